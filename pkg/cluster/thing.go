@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/order"
 )
 
 // A Thing is one resource of a group, as it is taken and let go of: what a change of the definition can add to a group that runs, or take
@@ -80,7 +82,7 @@ func FileSystemKey(f *FileSystem) string {
 
 // FileSystemsOf is how all file systems of a volume group are called, where a resource has a class and a name: its name is the volume
 // group's.
-const FileSystemsOf = "file_systems_of"
+const FileSystemsOf = order.FileSystemsOf
 
 // FileSystemsOfKey is the key of all file systems of a volume group.
 func FileSystemsOfKey(volumeGroup string) string { return FileSystemsOf + "/" + volumeGroup }

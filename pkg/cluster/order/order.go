@@ -1,0 +1,332 @@
+// Package order works out in which order the resources of one group are acquired. It knows a resource only by its class
+// and name; package cluster tells it what the resources need and what the group says.
+package order
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Phases is how many phases the default order has.
+const Phases = 7
+
+// FileSystemsOf is the class of the step that mounts all file systems of a volume group.
+const FileSystemsOf = "file_systems_of"
+
+// A Step is one resource of a group, by its class and name.
+type Step struct{ Class, Name string }
+
+func (s Step) String() string { return strings.ReplaceAll(s.Class, "_", " ") + " " + s.Name }
+
+// Rules is what a group says about the order of its resources.
+type Rules struct {
+	After               map[string][]string
+	Serial, Parallel    []string
+	FileSystemsOneByOne bool
+}
+
+// A Graph holds the resources of one group and what each waits for. It is good for one call of Explicit or Stages.
+type Graph struct {
+	rules   Rules
+	suggest func(word string, candidates []string) string
+	steps   []Step
+	phase   []int // of the default order
+	waits   [][]wait
+}
+
+// A wait says that a resource comes after another one of the group.
+type wait struct {
+	on   int
+	path string // where the definition says so, below the group; empty: it is in the nature of the two
+}
+
+// New makes an empty graph. suggest words the hint for a misspelt name.
+func New(rules Rules, suggest func(word string, candidates []string) string) *Graph {
+	return &Graph{rules: rules, suggest: suggest}
+}
+
+// Add appends a resource, with its phase in the default order.
+func (o *Graph) Add(s Step, phase int) {
+	o.steps, o.phase, o.waits = append(o.steps, s), append(o.phase, phase), append(o.waits, nil)
+}
+
+// Steps lists the resources as they were added. Need and Find refer to them by their index in this list.
+func (o *Graph) Steps() []Step { return o.steps }
+
+// Need notes that a resource cannot be there without another one.
+func (o *Graph) Need(at, on int) { o.waits[at] = append(o.waits[at], wait{on: on}) }
+
+// way is the shortest chain of waits from one resource to another, both included; nil: there is none.
+func (o *Graph) way(from, to int) []int {
+	came := o.reach(from)
+	if came[to] < 0 {
+		return nil
+	}
+	out := []int{to}
+	for at := to; at != from; at = came[at] {
+		out = append(out, came[at])
+	}
+	slices.Reverse(out)
+	return out
+}
+
+// reach says for each resource from which one the shortest chain of waits from the given one comes to it; -1: there is none.
+func (o *Graph) reach(from int) []int {
+	came := slices.Repeat([]int{-1}, len(o.steps))
+	came[from] = from
+	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
+		for _, w := range o.waits[queue[0]] {
+			if came[w.on] < 0 {
+				came[w.on] = queue[0]
+				queue = append(queue, w.on)
+			}
+		}
+	}
+	return came
+}
+
+// Find is the resource of that name: NAME, or CLASS/NAME where several of the group share a name.
+func (o *Graph) Find(name string) (at int, want string, err error) {
+	class, plain, qualified := strings.Cut(name, "/")
+	if !qualified {
+		class, plain = "", name
+	}
+	var found []int
+	var all []string
+	for i, s := range o.steps {
+		if s.Class != FileSystemsOf {
+			all = append(all, s.Name)
+		}
+		if s.Name == plain && (class == s.Class || class == "" && s.Class != FileSystemsOf) { // those have their volume group's name
+			found = append(found, i)
+		}
+	}
+	switch {
+	case len(found) == 1:
+		return found[0], "", nil
+	case len(found) == 0:
+		return -1, "a resource of the group" + o.suggest(plain, all), fmt.Errorf("the group has no resource %q", name)
+	}
+	var words []string
+	for _, i := range found {
+		words = append(words, o.steps[i].Class+"/"+plain)
+	}
+	return -1, "one of " + strings.Join(words, ", "), fmt.Errorf("several resources of the group have the name %q", plain)
+}
+
+// Explicit adds what the group says of its order, and reports what cannot be: below the group's path, what is wanted, and what is wrong.
+// What is reported is left out.
+func (o *Graph) Explicit(report func(path, want, format string, args ...any)) {
+	resolve := func(path, name string) int {
+		at, want, err := o.Find(name)
+		if err != nil {
+			report(path, want, "%v", err)
+		}
+		return at
+	}
+	order := func(path string, later, earlier int) {
+		switch circle := o.way(earlier, later); {
+		case later == earlier:
+			report(path, "another resource of the group", "%s cannot come after itself", o.steps[later])
+		case circle != nil:
+			report(path, "remove one of these rules", "the order is impossible, because %s comes after %s, but %s", o.steps[later], o.steps[earlier], o.say(circle))
+		default:
+			o.waits[later] = append(o.waits[later], wait{earlier, path})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.rules.After)) {
+		later := resolve("after."+name, name)
+		if len(o.rules.After[name]) == 0 {
+			report("after."+name, "the resources that it comes after", "the list is empty")
+		}
+		for k, earlier := range o.rules.After[name] {
+			path := fmt.Sprintf("after.%s[%d]", name, k)
+			if e := resolve(path, earlier); later >= 0 && e >= 0 {
+				order(path, later, e)
+			}
+		}
+	}
+	last := -1
+	for k, name := range o.rules.Serial {
+		path := fmt.Sprintf("serial[%d]", k)
+		at := resolve(path, name)
+		if at >= 0 && last >= 0 {
+			order(path, at, last)
+		}
+		if at >= 0 {
+			last = at
+		}
+	}
+	o.beside(resolve, report)
+}
+
+// beside checks the resources that need not wait for each other.
+func (o *Graph) beside(resolve func(path, name string) int, report func(path, want, format string, args ...any)) {
+	var members []int
+	places := map[int]string{}
+	for k, name := range o.rules.Parallel {
+		path := fmt.Sprintf("parallel[%d]", k)
+		if at := resolve(path, name); at >= 0 && places[at] == "" {
+			members, places[at] = append(members, at), path
+		}
+	}
+	for _, at := range members {
+		came := o.reach(at)
+		for _, other := range members {
+			if at != other && came[other] >= 0 {
+				report(places[at], "remove it, or the rule that orders them", "the order is impossible, because %s and %s are parallel, but %s", o.steps[other], o.steps[at],
+					o.say(o.way(at, other)))
+				break
+			}
+		}
+	}
+}
+
+// say puts a chain of waits into words; of a long one only the beginning.
+func (o *Graph) say(way []int) string {
+	var parts []string
+	for k := 0; k+1 < len(way); k++ {
+		if k == 8 {
+			parts = append(parts, "...")
+			break
+		}
+		verb := "comes after"
+		for _, w := range o.waits[way[k]] {
+			if w.on == way[k+1] && w.path == "" {
+				verb = "needs"
+			}
+		}
+		parts = append(parts, fmt.Sprintf("%s %s %s", o.steps[way[k]], verb, o.steps[way[k+1]]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// serve lets the addresses come after the exports also where these come later than usual (after an NFS server that the group starts), unless
+// the group says otherwise.
+func (o *Graph) serve() {
+	for address, a := range o.steps {
+		for export, e := range o.steps {
+			if a.Class == "service_ip" && e.Class == "nfs_export" && o.reach(export)[address] < 0 {
+				o.waits[address] = append(o.waits[address], wait{on: export})
+			}
+		}
+	}
+}
+
+// Stages puts the resources into stages: those of a stage do not wait for each other. Rules that cannot be kept are left out.
+func (o *Graph) Stages() [][]Step {
+	o.Explicit(func(string, string, string, ...any) {})
+	o.serve()
+	phase := o.settled()
+	line := o.line(phase)
+	o.oneByOne(phase, line)
+	level := make([]int, len(o.steps))
+	most := 0
+	for _, at := range line {
+		for _, w := range o.waits[at] {
+			if phase[w.on] == phase[at] {
+				level[at] = max(level[at], level[w.on]+1)
+			}
+		}
+		most = max(most, level[at])
+	}
+	byPlace := map[[2]int][]int{}
+	for at := range o.steps {
+		place := [2]int{phase[at], level[at]}
+		byPlace[place] = append(byPlace[place], at)
+	}
+	var out [][]Step
+	for p := range Phases {
+		for l := range most + 1 {
+			var stage []Step
+			for _, at := range byPlace[[2]int{p, l}] {
+				stage = append(stage, o.steps[at])
+			}
+			if len(stage) > 0 {
+				out = append(out, stage)
+			}
+		}
+	}
+	return out
+}
+
+// settled is the phase of each resource: that of its kind, or of the last resource that it waits for.
+func (o *Graph) settled() []int {
+	phase := slices.Clone(o.phase)
+	for _, at := range o.line(make([]int, len(phase))) {
+		for _, w := range o.waits[at] {
+			phase[at] = max(phase[at], phase[w.on])
+		}
+	}
+	return phase
+}
+
+// line puts the resources in a row that keeps all waits: by phase, and within one as they are listed where nothing else is said. Of
+// file systems that need each other in a circle the first comes first.
+func (o *Graph) line(phase []int) []int {
+	var out []int
+	left := make([]int, len(o.steps)) // how many it still waits for; -1: it is in the row
+	for at := range o.steps {
+		left[at] = len(o.waits[at])
+	}
+	waiters := make([][]int, len(o.steps))
+	for at, list := range o.waits {
+		for _, w := range list {
+			waiters[w.on] = append(waiters[w.on], at)
+		}
+	}
+	for len(out) < len(o.steps) {
+		best, first := -1, -1
+		for at, n := range left {
+			if n == 0 && (best < 0 || phase[at] < phase[best]) {
+				best = at
+			}
+			if n > 0 && first < 0 {
+				first = at
+			}
+		}
+		if best < 0 {
+			best = first
+		}
+		left[best] = -1
+		out = append(out, best)
+		for _, w := range waiters[best] {
+			if left[w] > 0 {
+				left[w]--
+			}
+		}
+	}
+	return out
+}
+
+// oneByOne lets the resources of kinds that come one after another wait for each other, except those that are parallel.
+func (o *Graph) oneByOne(phase, line []int) {
+	beside := map[int]bool{}
+	for _, name := range o.rules.Parallel {
+		if at, _, err := o.Find(name); err == nil {
+			beside[at] = true
+		}
+	}
+	type place struct {
+		class string
+		phase int
+	}
+	last, before := map[place][]int{}, map[place][]int{} // the newest resources of a place, and those before them
+	for _, at := range line {
+		s := o.steps[at]
+		if s.Class == "service_ip" || s.Class == "file_system" && !o.rules.FileSystemsOneByOne {
+			continue
+		}
+		p := place{s.Class, phase[at]}
+		if now := last[p]; beside[at] && len(now) > 0 && beside[now[0]] {
+			last[p] = append(now, at)
+		} else {
+			before[p], last[p] = now, []int{at}
+		}
+		for _, b := range before[p] {
+			o.waits[at] = append(o.waits[at], wait{on: b})
+		}
+	}
+}
