@@ -1,0 +1,27 @@
+package shorten
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+func TestTheCauseSurvivesRepeatedShortening(t *testing.T) {
+	const cause = "No space left on device"
+	s := "start db: " + strings.Repeat("prefix: ", 100) + cause
+	for _, limit := range []int{400, 160, 60} {
+		if s = Middle(s, limit); !strings.HasPrefix(s, "start db: ") || !strings.HasSuffix(s, cause) || !strings.Contains(s, gap) {
+			t.Errorf("limit %d: %q", limit, s)
+		}
+	}
+}
+
+func TestEveryLimitIsKept(t *testing.T) {
+	s := strings.Repeat("größer €", 8)
+	for limit := range len(s) + 2 {
+		got := Middle(s, limit)
+		if len(got) > limit || !utf8.ValidString(got) || (got == s) != (limit >= len(s)) {
+			t.Errorf("limit %d: %q", limit, got)
+		}
+	}
+}
