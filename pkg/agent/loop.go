@@ -79,6 +79,7 @@ func (m *member) runLoop(ctx context.Context) {
 			m.heartbeats.Follow(now)
 		}
 		m.nodePass(view, now)
+		m.Concerns.Send(view, now)
 		m.publish(view, now)
 		m.lastKnown.Pass(view, now)
 		if took := m.Now().Sub(now); took > slowPass {

@@ -105,6 +105,7 @@ var happenings = []Happening{
 	{"backup_failed", SeverityError, "clmgr query backup shows what has failed on which node. Repair the cause, then: clmgr start backup NAME"},
 	{"update_progress", SeverityInfo, ""}, {"update_complete", SeverityInfo, ""},
 	{"update_failed", SeverityError, "clmgr query update shows how to go on and how to go back."},
+	{"problem_found", SeverityWarning, "clmgr check -v shows the cause and what to do."}, {"problem_solved", SeverityInfo, ""},
 	{"backup_overdue", SeverityError, "There is no new backup, and the old ones get older. clmgr query backup shows the last run."},
 }
 

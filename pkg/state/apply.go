@@ -165,6 +165,8 @@ func (t *tx) apply(c *Command) {
 		t.restartGroup(c.RestartGroup)
 	case c.Restarted != nil:
 		t.restarted(c.Restarted)
+	case c.Concerns != nil:
+		applyConcerns(t, c.Concerns)
 	case c.Note != nil:
 		t.event(c.Note.Event, c.Note.Node, c.Note.Group, "%s", c.Note.Sentence)
 	case c.Noop != nil:

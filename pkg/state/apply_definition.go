@@ -234,6 +234,7 @@ func (t *tx) install(d *cluster.Definition) {
 	t.fitTimers(old, d)
 	fitRebuilds(t)
 	t.fitFenceChecks(old, d)
+	t.s.Concerns = t.s.Concerns.OfNodes(func(node string) bool { return d.Node(node) != nil })
 }
 
 // retire forgets a node that was removed, but for the number of its last boot.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // An Entry is one committed log entry.
@@ -86,6 +87,8 @@ type Command struct {
 	Restarted     *Restarted     `json:"restarted,omitempty"`
 	Note          *Note          `json:"note,omitempty"`
 	Noop          *Noop          `json:"noop,omitempty"`
+
+	Concerns *concern.Report `json:"concerns,omitempty"`
 }
 
 // A Result is what Apply answers. A refusal is a normal result: Refused is one sentence that names subject and cause.

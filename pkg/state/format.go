@@ -1,16 +1,16 @@
 package state
 
 import (
-	"slices"
-
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state/clients"
+	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 )
 
 // Needs is the oldest format in which the command can be written. A leader proposes it only when every node of the cluster
 // understands that format (BehindFormat): a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
+	case c.Concerns != nil:
+		return 10
 	case c.GiveUp != nil && c.GiveUp.Retry != nil, c.Report != nil && c.Report.Former != 0,
 		c.AppReport != nil, c.RestartGroup != nil, c.Restarted != nil, c.ClearGroup != nil && c.ClearGroup.Restart,
 		c.CertInUse != nil && c.CertInUse.Key != "", c.SetMember != nil && c.SetMember.Key != "",
@@ -18,18 +18,18 @@ func (c *Command) Needs() int {
 		c.LoginOpen != nil, c.ClientAdd != nil && (c.ClientAdd.Login || c.ClientAdd.URL != ""):
 		return 9
 	case c.Create != nil:
-		return definitionNeeds(c.Create.Definition)
+		return formats.OfDefinition(c.Create.Definition)
 	case c.SetDefinition != nil && c.SetDefinition.Keep:
-		return max(5, definitionNeeds(c.SetDefinition.Definition))
+		return max(5, formats.OfDefinition(c.SetDefinition.Definition))
 	case c.Activate != nil && c.Activate.Keep, c.Changed != nil,
 		c.Report != nil && c.Report.Stale:
 		return 5
 	case c.SetDefinition != nil:
-		return definitionNeeds(c.SetDefinition.Definition)
+		return formats.OfDefinition(c.SetDefinition.Definition)
 	case c.Stage != nil && c.Stage.Base != 0:
-		return max(6, definitionNeeds(c.Stage.Definition))
+		return max(6, formats.OfDefinition(c.Stage.Definition))
 	case c.Stage != nil:
-		return max(2, definitionNeeds(c.Stage.Definition))
+		return max(2, formats.OfDefinition(c.Stage.Definition))
 	case c.Activate != nil:
 		return 2
 	case c.LockOpen != nil, c.LockClose != nil, c.LockAcquire != nil, c.LockRelease != nil, c.LockBreak != nil, c.LocksEnd != nil:
@@ -50,7 +50,10 @@ func (c *Command) Needs() int {
 
 // needs is the oldest format in which the state can be written.
 func (s *State) needs() int {
-	least := definitionNeeds(s.Definition)
+	least := formats.OfDefinition(s.Definition)
+	if len(s.Concerns) > 0 {
+		least = max(least, 10)
+	}
 	if s.Certs != nil || s.GossipKeys != nil {
 		least = max(least, 4)
 	}
@@ -86,7 +89,7 @@ func (s *State) needs() int {
 		}
 	}
 	if s.Staged != nil {
-		least = max(least, definitionNeeds(s.Staged.Definition))
+		least = max(least, formats.OfDefinition(s.Staged.Definition))
 	}
 	if s.Staged != nil || s.StagedVersion != 0 {
 		least = max(least, 2)
@@ -119,114 +122,6 @@ func (s *State) keeps() bool {
 		}
 	}
 	return false
-}
-
-func definitionNeeds(d *cluster.Definition) int {
-	if d == nil {
-		return 1
-	}
-	if len(d.Stores)+len(d.Backups) > 0 {
-		return 9
-	}
-	if slices.ContainsFunc(d.ApplicationMonitors, func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
-		return 9 // an older daemon would take the application for dead, and restart it
-	}
-	if slices.ContainsFunc(d.ServiceIPs, func(s cluster.ServiceIP) bool { return s.NoConnectionReset }) {
-		return 9
-	}
-	if len(d.Settings.AcquisitionOrder)+len(d.Settings.ReleaseOrder) > 0 {
-		return 7 // an older leader would start them side by side
-	}
-	if len(d.UserEvents) > 0 {
-		return 7
-	}
-	for i := range d.FenceDevices {
-		if f := &d.FenceDevices[i]; f.Storage || f.CheckInterval != nil {
-			return 7 // an older daemon would take a node without disks for one without power
-		}
-	}
-	if len(d.RawDisks) > 0 || slices.ContainsFunc(d.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.AllFileSystems }) {
-		return 7 // an older daemon would take a group for released, or well, without looking at them
-	}
-	for i := range d.Methods {
-		if d.Methods[i].Type == cluster.MethodNotify {
-			return 5
-		}
-	}
-	for i := range d.VolumeGroups {
-		if d.VolumeGroups[i].Critical {
-			return 5
-		}
-	}
-	if len(d.Events) > 0 {
-		return 4
-	}
-	s := &d.Settings
-	if s.ActionPlan != "" || s.NoRepositoryReplacement || s.RepositoryLossTime != 0 {
-		return 4
-	}
-	for i := range d.Repositories {
-		if d.Repositories[i].Lost {
-			return 4 // an older daemon would put it to use again
-		}
-	}
-	if len(d.FileCollections) > 0 || s.FreeCommands || s.CollectionInterval != 0 {
-		return 4
-	}
-	for i := range d.ResourceGroups {
-		if d.ResourceGroups[i].Ordered() {
-			return 4 // an older daemon would acquire them in another order
-		}
-	}
-	for i := range d.Networks {
-		if cluster.SourceRuleOf(d.Networks[i].Distribution) != cluster.SourceSystem {
-			return 4 // an older daemon knows no such preference
-		}
-	}
-	if len(d.VolumeGroups)+len(d.NFSExports)+len(d.Repositories) > 0 {
-		return 2
-	}
-	for i := range d.Nodes {
-		if len(d.Nodes[i].Interfaces) > 0 {
-			return 2
-		}
-	}
-	for i := range d.Networks {
-		if len(d.Networks[i].ProbeTargets) > 0 {
-			return 2
-		}
-	}
-	for i := range d.ApplicationControllers {
-		if d.ApplicationControllers[i].Agent != "" {
-			return 2
-		}
-	}
-	if len(d.Methods)+len(d.Waivers) > 0 || s.VerificationHour != 0 || s.NoDailyVerification || s.VerificationInterval != 0 || s.Changes != "" {
-		return 2
-	}
-	// An older daemon would take an application of an agent for one without scripts, and devices of one fence level, each of which
-	// proves nothing by itself, for devices that do.
-	for i := range d.ApplicationControllers {
-		if d.ApplicationControllers[i].OwnTimes() {
-			return 2
-		}
-	}
-	for i := range d.ApplicationMonitors {
-		if m := &d.ApplicationMonitors[i]; m.Type == "agent" || m.Depth != 0 {
-			return 2
-		}
-	}
-	for i := range d.FenceDevices {
-		if len(d.FenceDevices[i].Levels) > 0 {
-			return 2
-		}
-	}
-	for i := range d.ResourceGroups {
-		if d.ResourceGroups[i].RecoveryMethod != "" {
-			return 2
-		}
-	}
-	return 1
 }
 
 // SetAnew lets a command do what only newer daemons know how to, if every node's is such: the newest word of the operator counts over a release

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // Format is the newest version of the snapshot and command encoding that this code writes. It reads all older ones, and writes
@@ -23,7 +24,8 @@ import (
 //	8  a group that is being released to stay offline is started after that, if the operator wants it by then
 //	9  a group that nobody could take is tried again by itself; a node that has booted frees what its earlier boot held group by group;
 //	   applications that do not run as they should, and their restart where they are; the keys of members
-const Format = 9
+//	10 known failures that nodes report (package concern)
+const Format = 10
 
 // A State is everything that the log has decided. It is a value that never changes once made: Apply returns a new one, which
 // shares what did not change. All methods may be called by any goroutine. The zero value (or New) is the state before the
@@ -75,6 +77,9 @@ type State struct {
 
 	// FenceChecks are the newest news of each fence device, by name; a device that is missing was not asked yet.
 	FenceChecks map[string]FenceState `json:"fence_checks,omitempty"`
+
+	// Concerns are the known failures that nodes have reported. No decision reads them.
+	Concerns concern.Board `json:"concerns,omitempty"`
 
 	// Formers are the definitions by which nodes still let go of what groups have lost, by version; see Change.
 	Formers map[uint64]*cluster.Definition `json:"formers,omitempty"`

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the stories anew; review the difference")
@@ -323,6 +324,14 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{By: "n3", TokenUse: &TokenUse{Hash: strings.Repeat("c", 64), Node: "n3"}}),
 			do(Command{SetMember: &SetMember{Node: "n3", RaftID: "n3-b"}}), boot("n3", "n3-2", 1, true),
 			do(Command{By: "n3", TokenUse: &TokenUse{Hash: strings.Repeat("c", 64), Node: "n3"}}),
+		),
+		"concerns": with(
+			do(Command{Concerns: &concern.Report{Node: "n2", Incarnation: 1, Source: "readiness", List: []concern.Concern{
+				{Code: "not_ready", Group: "a", Blocks: true, What: "n2 could not take a over", Why: "the unit is masked"}}}}),
+			do(Command{Concerns: &concern.Report{Node: "n1", Incarnation: 1, Source: "backup", Cluster: true, List: []concern.Concern{
+				{Code: "backup_overdue", Quiet: true, What: "backup conf is overdue"}}}}),
+			do(Command{Concerns: &concern.Report{Node: "n2", Incarnation: 2, Source: "readiness"}}),
+			do(Command{Concerns: &concern.Report{Node: "n2", Incarnation: 1, Source: "readiness"}}),
 		),
 		"fences": with(
 			do(Command{FenceCheck: &FenceCheck{Device: "none"}}),

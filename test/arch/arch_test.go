@@ -17,7 +17,7 @@ import (
 const module = "github.com/holdfast-ha/holdfast/"
 
 // parts is what each part of the daemon may import, beside the adapters that it owns.
-const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
+const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
 // cliBase is what every job of clmgr is made of.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
@@ -36,7 +36,9 @@ var mayImport = []struct{ pkg, allowed string }{
 
 	// L1: the core. Pure, above L0 only.
 	{"pkg/state/clients", ""},
-	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/clients"},
+	{"pkg/state/concern", ""},
+	{"pkg/state/formats", "pkg/cluster"},
+	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/..."},
 	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state"},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
 
@@ -68,7 +70,7 @@ var mayImport = []struct{ pkg, allowed string }{
 
 	// L3: the daemon. Its parts are packages of their own; each sees the small package member, the core, and the adapters that it
 	// owns, but neither pkg/agent nor another part. pkg/agent wires them, and the tools run the core without a cluster.
-	{"pkg/agent/member", "pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/consensus pkg/peer pkg/identity"},
+	{"pkg/agent/member", "pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
 	{"pkg/agent/member/membertest", "pkg/agent/member pkg/cluster pkg/lease pkg/detector pkg/state pkg/consensus pkg/peer"},
 	{"pkg/agent/text", ""},
 	{"pkg/agent/resources", parts + " pkg/executor pkg/monitor"},
@@ -189,7 +191,7 @@ var importers = map[string][]string{
 
 // core are the packages that decide: no I/O, clock, randomness, goroutine or log.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
-	"pkg/state/clients"}
+	"pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +

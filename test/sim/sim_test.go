@@ -75,7 +75,7 @@ func TestSim(t *testing.T) {
 // commands of pkg/state and the situations of pkg/scheduler have both, and test/e2e with real processes.
 // Nor are nodes rebuilt: to the log, a rebuilt node is a dead one that joins with a token.
 var notModelled = []string{"rebuild", "rebuild_news", "app_report", "restart_group", "restarted", "changed", "replace_volume",
-	"login_open", "renew_certs", "cert_in_use", "gossip_key", "ca", "client_add", "client_delete", "fence_check"}
+	"login_open", "renew_certs", "cert_in_use", "gossip_key", "ca", "client_add", "client_delete", "fence_check", "concerns"}
 
 // A command that the model never gives would let a full run search for it twenty times as long, and then fail.
 func TestEachCommandIsModelledOrListed(t *testing.T) {

@@ -55,6 +55,9 @@ type Config struct {
 
 // A Member is this node in one cluster. Its methods may be called by any goroutine.
 type Member struct {
+	// Concerns makes known failures visible on all nodes.
+	Concerns *Concerns
+
 	cfg  Config
 	ctx  context.Context
 	stop context.CancelCauseFunc
@@ -83,6 +86,7 @@ type opened struct {
 func New(cfg Config) *Member {
 	m := &Member{cfg: cfg, handlers: map[string]handler{}, facts: map[string]bool{}}
 	m.ctx, m.stop = context.WithCancelCause(context.Background())
+	m.Concerns = &Concerns{m: m, lists: map[source]ownList{}}
 	m.Serve(methodReport, false, m.serveReport)
 	return m
 }

@@ -166,6 +166,8 @@ func subjectOf(c *state.Command) string {
 		return c.CertInUse.Node
 	case c.CA != nil && c.CA.Step == state.CAHold:
 		return c.CA.Node
+	case c.Concerns != nil:
+		return c.Concerns.Node
 	case c.Note != nil:
 		return c.Note.Node
 	}

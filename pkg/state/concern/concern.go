@@ -1,0 +1,156 @@
+// Package concern holds the known failures that nodes report through the log, so that every node can show them: a
+// standby that could not take over, an overdue backup, a certificate near its end. Concerns are for people. No decision
+// about a group, a lease or a vote reads them. The package is pure.
+package concern
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A Concern is one known failure. Its texts have no ages or counters, because each change of them is a log entry.
+type Concern struct {
+	Code   string `json:"code"`            // for programs: not_ready, backup_overdue
+	Class  string `json:"class,omitempty"` // what it is about, in the words of clmgr
+	Object string `json:"object,omitempty"`
+	Group  string `json:"group,omitempty"` // the resource group that it affects
+
+	Blocks   bool `json:"blocks,omitempty"`   // the node that reports it could not take Group over now
+	Critical bool `json:"critical,omitempty"` // a service is lost or at stake; otherwise it is a warning
+	Quiet    bool `json:"quiet,omitempty"`    // its source records its own events, so the history gets no second one
+
+	What    string `json:"what"`
+	Why     string `json:"why,omitempty"`
+	Advice  string `json:"advice,omitempty"`
+	Command string `json:"command,omitempty"`
+}
+
+// Is reports whether both are about the same failure, even if its description has changed.
+func (c Concern) Is(other Concern) bool {
+	return c.Code == other.Code && c.Class == other.Class && c.Object == other.Object && c.Group == other.Group
+}
+
+// Sentence is the failure with its cause.
+func (c Concern) Sentence() string {
+	if c.Why == "" {
+		return c.What
+	}
+	return c.What + ": " + c.Why
+}
+
+// Raised is a concern with its origin.
+type Raised struct {
+	Concern
+	Node   string    `json:"node,omitempty"` // empty: it is about the whole cluster
+	Source string    `json:"source"`         // the part of the daemon that found it
+	Since  time.Time `json:"since"`
+}
+
+// A Report replaces all concerns of one source.
+type Report struct {
+	Node        string    `json:"node"`
+	Incarnation uint64    `json:"incarnation"`
+	Source      string    `json:"source"`
+	Cluster     bool      `json:"cluster,omitempty"` // the leader reports for the whole cluster
+	List        []Concern `json:"list,omitempty"`
+}
+
+// Limits keep the state small whatever the nodes find.
+const (
+	MaxPerSource = 256
+	maxText      = 600
+)
+
+// Tidy returns the list as the log stores it: without duplicates, within the limits, and in a fixed order. The worst
+// come first, so that they survive the limit.
+func Tidy(list []Concern) []Concern {
+	out := slices.Clone(list)
+	for i := range out {
+		c := &out[i]
+		for _, text := range []*string{&c.Code, &c.Class, &c.Object, &c.Group, &c.What, &c.Why, &c.Advice, &c.Command} {
+			*text = shorten(*text)
+		}
+	}
+	slices.SortStableFunc(out, func(a, b Concern) int {
+		return cmp.Or(trueFirst(a.Critical, b.Critical), trueFirst(a.Blocks, b.Blocks), cmp.Compare(a.Group, b.Group),
+			cmp.Compare(a.Code, b.Code), cmp.Compare(a.Object, b.Object), cmp.Compare(a.Sentence(), b.Sentence()))
+	})
+	out = slices.Compact(out)
+	return out[:min(len(out), MaxPerSource)]
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// shorten cuts the middle, because the cause stands at the end. It also removes invalid UTF-8, which would not survive
+// JSON: the sender would never find its own text in the log, and would send it for ever.
+func shorten(text string) string {
+	const gap, head = " ... ", maxText / 4
+	if len(text) > maxText {
+		text = text[:head] + gap + text[len(text)-(maxText-head-len(gap)):]
+	}
+	return strings.ToValidUTF8(text, "")
+}
+
+// A Board has all concerns of a cluster, ordered by node and source. Its methods never change it.
+type Board []Raised
+
+// From lists the concerns of one source. The node is empty for those of the whole cluster.
+func (b Board) From(node, source string) []Concern {
+	var out []Concern
+	for _, r := range b {
+		if r.Node == node && r.Source == source {
+			out = append(out, r.Concern)
+		}
+	}
+	return out
+}
+
+// Replace returns the board with a new list for one source, and the concerns that came and went with it. A concern that
+// stays keeps its time.
+func (b Board) Replace(node, source string, list []Concern, now time.Time) (next Board, found, solved []Concern) {
+	var old Board
+	for _, r := range b {
+		if r.Node != node || r.Source != source {
+			next = append(next, r)
+			continue
+		}
+		old = append(old, r)
+		if !slices.ContainsFunc(list, r.Is) {
+			solved = append(solved, r.Concern)
+		}
+	}
+	for _, c := range list {
+		since := now
+		if i := slices.IndexFunc(old, func(r Raised) bool { return r.Is(c) }); i >= 0 {
+			since = old[i].Since
+		} else {
+			found = append(found, c)
+		}
+		next = append(next, Raised{Concern: c, Node: node, Source: source, Since: since})
+	}
+	slices.SortStableFunc(next, func(x, y Raised) int {
+		return cmp.Or(cmp.Compare(x.Node, y.Node), cmp.Compare(x.Source, y.Source))
+	})
+	return next, found, solved
+}
+
+// OfNodes returns the concerns of the whole cluster and those of the nodes that keep accepts.
+func (b Board) OfNodes(keep func(node string) bool) Board {
+	var out Board
+	for _, r := range b {
+		if r.Node == "" || keep(r.Node) {
+			out = append(out, r)
+		}
+	}
+	return out
+}

@@ -1,0 +1,118 @@
+// Package formats knows which format of the replicated state a definition needs. Nothing may enter the log that an
+// older daemon of the cluster would misread.
+package formats
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+// OfDefinition is the oldest format in which the definition can be written.
+func OfDefinition(d *cluster.Definition) int {
+	if d == nil {
+		return 1
+	}
+	if len(d.Stores)+len(d.Backups) > 0 {
+		return 9
+	}
+	if slices.ContainsFunc(d.ApplicationMonitors, func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
+		return 9 // an older daemon would take the application for dead, and restart it
+	}
+	if slices.ContainsFunc(d.ServiceIPs, func(s cluster.ServiceIP) bool { return s.NoConnectionReset }) {
+		return 9
+	}
+	if len(d.Settings.AcquisitionOrder)+len(d.Settings.ReleaseOrder) > 0 {
+		return 7 // an older leader would start them side by side
+	}
+	if len(d.UserEvents) > 0 {
+		return 7
+	}
+	for i := range d.FenceDevices {
+		if f := &d.FenceDevices[i]; f.Storage || f.CheckInterval != nil {
+			return 7 // an older daemon would take a node without disks for one without power
+		}
+	}
+	if len(d.RawDisks) > 0 || slices.ContainsFunc(d.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.AllFileSystems }) {
+		return 7 // an older daemon would take a group for released, or well, without looking at them
+	}
+	for i := range d.Methods {
+		if d.Methods[i].Type == cluster.MethodNotify {
+			return 5
+		}
+	}
+	for i := range d.VolumeGroups {
+		if d.VolumeGroups[i].Critical {
+			return 5
+		}
+	}
+	if len(d.Events) > 0 {
+		return 4
+	}
+	s := &d.Settings
+	if s.ActionPlan != "" || s.NoRepositoryReplacement || s.RepositoryLossTime != 0 {
+		return 4
+	}
+	for i := range d.Repositories {
+		if d.Repositories[i].Lost {
+			return 4 // an older daemon would put it to use again
+		}
+	}
+	if len(d.FileCollections) > 0 || s.FreeCommands || s.CollectionInterval != 0 {
+		return 4
+	}
+	for i := range d.ResourceGroups {
+		if d.ResourceGroups[i].Ordered() {
+			return 4 // an older daemon would acquire them in another order
+		}
+	}
+	for i := range d.Networks {
+		if cluster.SourceRuleOf(d.Networks[i].Distribution) != cluster.SourceSystem {
+			return 4 // an older daemon knows no such preference
+		}
+	}
+	if len(d.VolumeGroups)+len(d.NFSExports)+len(d.Repositories) > 0 {
+		return 2
+	}
+	for i := range d.Nodes {
+		if len(d.Nodes[i].Interfaces) > 0 {
+			return 2
+		}
+	}
+	for i := range d.Networks {
+		if len(d.Networks[i].ProbeTargets) > 0 {
+			return 2
+		}
+	}
+	for i := range d.ApplicationControllers {
+		if d.ApplicationControllers[i].Agent != "" {
+			return 2
+		}
+	}
+	if len(d.Methods)+len(d.Waivers) > 0 || s.VerificationHour != 0 || s.NoDailyVerification || s.VerificationInterval != 0 || s.Changes != "" {
+		return 2
+	}
+	// An older daemon would take an application of an agent for one without scripts, and devices of one fence level, each of which
+	// proves nothing by itself, for devices that do.
+	for i := range d.ApplicationControllers {
+		if d.ApplicationControllers[i].OwnTimes() {
+			return 2
+		}
+	}
+	for i := range d.ApplicationMonitors {
+		if m := &d.ApplicationMonitors[i]; m.Type == "agent" || m.Depth != 0 {
+			return 2
+		}
+	}
+	for i := range d.FenceDevices {
+		if len(d.FenceDevices[i].Levels) > 0 {
+			return 2
+		}
+	}
+	for i := range d.ResourceGroups {
+		if d.ResourceGroups[i].RecoveryMethod != "" {
+			return 2
+		}
+	}
+	return 1
+}
