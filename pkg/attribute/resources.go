@@ -86,6 +86,9 @@ func controllerClass() Class {
 			func(a *cluster.ApplicationController) *time.Duration { return &a.StartTimeout }),
 		seconds(Attribute{Name: "STOP_TIMEOUT", Default: "60", Doc: "how long a stop may take before it is killed and has failed; default of an agent: its own timeout"},
 			func(a *cluster.ApplicationController) *time.Duration { return &a.StopTimeout }),
+		seconds(Attribute{Name: "MONITOR_TIMEOUT",
+			Doc: "how long the agent may take to check the application; default: the agent's own timeout, or MONITORINTERVAL if that is longer"},
+			func(a *cluster.ApplicationController) *time.Duration { return &a.MonitorTimeout }),
 	)
 	runByAgent := func(d *cluster.Definition, name string) bool {
 		a := d.ApplicationController(name)

@@ -166,6 +166,9 @@ type ApplicationController struct {
 	StartTimeout time.Duration `json:"start_timeout,omitempty"` // default 60 s; of an agent: what it asks for itself
 	StopTimeout  time.Duration `json:"stop_timeout,omitempty"`  // likewise
 	Monitors     []string      `json:"monitors,omitempty"`
+	// MonitorTimeout bounds one call of an agent's monitor. Default: what the agent asks for, or the monitor's
+	// interval if that is longer.
+	MonitorTimeout time.Duration `json:"monitor_timeout,omitempty"`
 }
 
 // An ApplicationMonitor watches an application.

@@ -187,6 +187,13 @@ func (v resourceRules) controllers() {
 		if !a.OwnTimes() || a.StopTimeout != 0 {
 			v.within(p+".stop_timeout", a.StopTimeout, 7*24*time.Hour)
 		}
+		if a.MonitorTimeout != 0 {
+			v.within(p+".monitor_timeout", a.MonitorTimeout, 24*time.Hour)
+			if !a.OwnTimes() {
+				v.add(p+".monitor_timeout", "leave it out, and set monitor_interval of its monitor",
+					"it is only for applications that an agent or systemd runs")
+			}
+		}
 		v.distinct(p+".monitors", a.Monitors)
 	}
 }

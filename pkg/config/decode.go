@@ -27,7 +27,8 @@ var shortForm = map[reflect.Type]bool{
 // notZero are keys whose zero value cannot be told from "not set", with the default that they then have.
 var notZero = map[string]string{
 	"stop_timeout": "the default", "start_timeout": "the default", "monitor_interval": "the default", "timeout": "the default",
-	"stabilization": "the default", "restart_interval": "a computed one", "failure_window": "the default",
+	"monitor_timeout": "the default",
+	"stabilization":   "the default", "restart_interval": "a computed one", "failure_window": "the default",
 	"max_event_time": "the default", "max_group_time": "the default", "node_priority_timeout": "the default",
 	"instance_count": "the default", "hung_signal": "the default", "watchdog_timeout": "the default",
 }

@@ -30,7 +30,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/backup", ""},
 	{"pkg/update", ""},
 	{"pkg/rebuild", ""},
-	{"pkg/cluster", "pkg/lease pkg/backup"},
+	{"pkg/cluster/order", ""},
+	{"pkg/cluster", "pkg/lease pkg/backup pkg/cluster/order"},
 	{"pkg/detector", "pkg/lease"},
 	{"pkg/attribute", "pkg/backup pkg/cluster pkg/lease"}, // clmgr's classes and attributes: a way to write a definition
 
@@ -89,9 +90,10 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/rebuild", parts + " pkg/archive/... pkg/executor pkg/host pkg/identity pkg/netboot pkg/peer pkg/rebuild pkg/repository"},
 	{"pkg/agent/update", parts + " pkg/update pkg/executor pkg/host pkg/nim"},
 	{"pkg/agent/notices", parts + " pkg/notify pkg/executor"},
-	{"pkg/agent/inspect", parts + " pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
+	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
+	{"pkg/agent/inspect", parts + " pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
-	{"pkg/agent/define", parts + " pkg/agent/resources pkg/agent/timings pkg/config pkg/executor"},
+	{"pkg/agent/define", parts + " pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/config pkg/executor"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
@@ -191,7 +193,7 @@ var importers = map[string][]string{
 
 // core are the packages that decide: no I/O, clock, randomness, goroutine or log.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
-	"pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +

@@ -13,6 +13,11 @@ func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
 	}
+	for i := range d.ApplicationControllers {
+		if d.ApplicationControllers[i].MonitorTimeout != 0 {
+			return 10 // an older daemon would restart an application whose monitor is slow
+		}
+	}
 	if len(d.Stores)+len(d.Backups) > 0 {
 		return 9
 	}
