@@ -3,6 +3,7 @@ package grammar
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +24,13 @@ type liveAttribute struct {
 	Get  func(st *api.Status, object string) string
 }
 
-// LiveAttributes by class. They stand before the definition's own, because a person looks for them first.
+// Appended names, by class, the attributes that a query shows after all others, in this order. Scripts count the fields
+// of colon output, so a new live attribute is added to the end of its class's list here. So is a new attribute of the
+// definition, if the class has a list.
+var Appended = map[string][]string{}
+
+// LiveAttributes by class. They stand before the definition's own, because a person looks for them first; but see
+// Appended.
 var LiveAttributes = map[string][]liveAttribute{
 	"cluster": {
 		{"CLUSTER_ID", "the cluster's short number", func(st *api.Status, _ string) string { return strconv.FormatUint(st.Cluster.ID, 10) }},
@@ -289,7 +296,7 @@ func AppState(st *api.Status, name string) string {
 	return state
 }
 
-// AttributeNames lists what a query of the class shows.
+// AttributeNames lists what a query of the class shows, in order.
 func AttributeNames(c *attribute.Class) []string {
 	var out []string
 	for i, a := range c.Attributes {
@@ -300,5 +307,6 @@ func AttributeNames(c *attribute.Class) []string {
 			}
 		}
 	}
-	return out
+	last := Appended[c.Name]
+	return append(slices.DeleteFunc(out, func(name string) bool { return slices.Contains(last, name) }), last...)
 }

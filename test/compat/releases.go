@@ -1,0 +1,52 @@
+package compat
+
+import (
+	"bytes"
+	"fmt"
+	"os/exec"
+	"testing"
+)
+
+// A Release is a commit whose programs and data are in use.
+type Release struct {
+	Commit string
+	Format int // the newest format of the log that it understands
+}
+
+// The releases.
+var (
+	First  = Release{"38ff65ebe524cc075b8731ecbca4759c726d9408", 8}
+	Second = Release{"c3489ebf7ff605aea722d09009b4c4748b626452", 9}
+)
+
+// Releases lists them, oldest first.
+var Releases = []Release{First, Second}
+
+// String is the name by which the documentation knows the release.
+func (r Release) String() string { return r.Commit[:7] }
+
+// Archive is a tar archive of the release's sources: all of them, or those below the given paths. The test must run two
+// directories below the root of the checkout. It is skipped if the checkout lacks the commit.
+func (r Release) Archive(t *testing.T, paths ...string) []byte {
+	t.Helper()
+	if _, err := git(t, "cat-file", "-e", r.Commit+"^{commit}"); err != nil {
+		t.Skipf("left out: the comparison with release %s: this checkout lacks its commit (a shallow clone? git fetch --unshallow)", r)
+	}
+	out, err := git(t, append([]string{"archive", r.Commit}, paths...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func git(t *testing.T, args ...string) ([]byte, error) {
+	// In CI the checkout may belong to another user.
+	cmd := exec.CommandContext(t.Context(), "git", append([]string{"-c", "safe.directory=*", "-C", "../.."}, args...)...)
+	var errs bytes.Buffer
+	cmd.Stderr = &errs
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("git %s: %w: %s", args[0], err, &errs)
+	}
+	return out, nil
+}
