@@ -1,6 +1,7 @@
 package detector
 
 import (
+	"cmp"
 	"sort"
 	"strconv"
 	"strings"
@@ -483,14 +484,11 @@ func (d *Detector) Heard(name string, now lease.Instant) []Heard {
 	return out
 }
 
-// why says what led to a verdict.
+// why says what led to a verdict. Operators read it long afterwards, so its times are those of the past, not ages.
 func (d *Detector) why(n *node, v State, now lease.Instant) string {
 	ms := func(at lease.Instant) string { return now.Sub(at).Round(time.Millisecond).String() }
 	var parts []string
 	add := func(s ...string) { parts = append(parts, strings.Join(s, "")) }
-	if v == Isolated {
-		add("isolated: only its heartbeat on the repository volume is there")
-	}
 	switch {
 	case v == Alive && d.leading:
 		return "it asks for its lease"
@@ -498,26 +496,21 @@ func (d *Detector) why(n *node, v State, now lease.Instant) string {
 		return "it is heard"
 	case v == Unknown && n.last() == 0:
 		return "it was not heard yet"
-	case !d.leading:
-	case n.heard[PathLease] == 0:
-		add("no lease request since it is watched, ", ms(n.since))
+	case v == Isolated:
+		add("no network reaches it, but it still writes to the repository volume")
+	case d.leading:
+		add("it stopped renewing its lease, which was noticed after ", ms(cmp.Or(n.heard[PathLease], n.since)))
 	default:
-		add("no lease request for ", ms(n.heard[PathLease]))
-	}
-	if at := n.contact(); at != 0 {
-		add("no other message for ", ms(at))
-	}
-	if n.heard[PathDisk] != 0 {
-		add("last disk heartbeat ", ms(n.heard[PathDisk]), " ago")
+		add("it stopped answering, which was noticed after ", ms(n.last()))
 	}
 	if n.refused != 0 && n.refused > n.contact() {
-		add("its kernel refused a connection ", ms(n.refused), " ago")
+		add("its machine refused a connection to the daemon")
 	}
 	if n.failed > 0 {
 		add("probes without answer: ", strconv.Itoa(n.failed))
 	}
 	if n.gossipDown() {
-		add("gossip calls it down on all networks")
+		add("it was missing on all networks")
 	}
 	return strings.Join(parts, "; ")
 }

@@ -123,7 +123,7 @@ func TestSilentNodeIsLost(t *testing.T) {
 	l.leases(at(0), at(2100*ms), 500*ms)
 	l.until(at(10 * time.Second))
 	l.want(t, "0s n2 unknown>alive", "2.6s n2 alive>suspect", "3s n2 suspect>lost")
-	if want := "no lease request for 1s"; l.why[2] != want {
+	if want := "it stopped renewing its lease, which was noticed after 1s"; l.why[2] != want {
 		t.Errorf("why: %q, want %q", l.why[2], want)
 	}
 	l.observe(at(11*time.Second), "n2", PathRaft)
@@ -159,7 +159,7 @@ func TestRefusedProbesHoldLostBack(t *testing.T) {
 		l.pass()
 	}
 	l.want(t, "0s n2 unknown>alive", "600ms n2 alive>suspect", lp.Soft.String()+" n2 suspect>lost")
-	if !strings.Contains(l.why[2], "its kernel refused a connection") {
+	if !strings.Contains(l.why[2], "its machine refused a connection") {
 		t.Errorf("why: %q", l.why[2])
 	}
 }
@@ -230,7 +230,7 @@ func TestNothingShortensSilence(t *testing.T) {
 		l.pass()
 		l.until(at(10 * time.Second))
 		l.want(t, "0s n2 unknown>alive", "1ms n2 alive>suspect", p.Silence.String()+" n2 suspect>lost")
-		if why := l.why[2]; !strings.Contains(why, "probes without answer: 10; gossip calls it down on all networks") {
+		if why := l.why[2]; !strings.Contains(why, "probes without answer: 10; it was missing on all networks") {
 			t.Errorf("why: %q", why)
 		}
 	}

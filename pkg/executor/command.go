@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // Errors that callers of Runner.Run tell apart with errors.Is.
@@ -107,10 +108,7 @@ func (o Outcome) LastLine() string {
 	lines := strings.Split(strings.TrimSpace(o.Output), "\n")
 	last := strings.TrimSpace(lines[len(lines)-1])
 	// Everybody can read the message that it becomes part of, and it is sent by mail.
-	last = scrub.Line(last[:min(len(last), 1000)])
-	if len(last) > 200 {
-		last = last[:200] + "..."
-	}
+	last = shorten.Middle(scrub.Line(last), 250) // in this order: a cut could part a secret from the word that marks it
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '

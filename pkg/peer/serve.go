@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"sync/atomic"
+
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 const (
@@ -95,11 +97,7 @@ func (s *serverConn) reply(id uint32, answer []byte, err error) {
 		err = fmt.Errorf("%w: the answer has %d bytes, at most %d fit", ErrTooLarge, len(answer), MaxFrame-headSize)
 	}
 	if err != nil {
-		text := err.Error()
-		if len(text) > maxErrorText {
-			text = text[:maxErrorText]
-		}
-		_ = send(&s.w, kindFailure, id, 0, "", text)
+		_ = send(&s.w, kindFailure, id, 0, "", shorten.Middle(err.Error(), maxErrorText))
 		return
 	}
 	_ = send(&s.w, kindReply, id, 0, "", answer)

@@ -3,9 +3,9 @@ package scheduler
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -101,20 +101,27 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 
 // failure is why the group failed on the node in the present recovery chain, as the end of a sentence.
 func failure(g *group, node string) string {
-	why := ""
-	if mk := g.st.Marks[node]; mk != nil && mk.Kind == state.MarkApplication {
-		why = mk.Sentence
-	} else if i := g.st.Instances[node]; i != nil {
-		why = i.Sentence
-	}
+	why := causeOn(g, node)
 	if why == "" {
 		return ""
 	}
-	const most = 160 // of each node: a sentence names several
-	if len(why) > most {
-		why = strings.ToValidUTF8(why[:most], "") + "..."
+	// One sentence names the causes of all nodes, each once, and the log keeps 512 bytes of it.
+	causes := map[string]bool{why: true}
+	for _, other := range g.st.Tried {
+		causes[causeOn(g, other)] = true
 	}
-	return " (" + why + ")"
+	return " (" + shorten.Middle(why, max(360/len(causes), 120)) + ")"
+}
+
+// causeOn is the node's own report of why the group failed there.
+func causeOn(g *group, node string) string {
+	if mk := g.st.Marks[node]; mk != nil && mk.Kind == state.MarkApplication {
+		return mk.Sentence
+	}
+	if i := g.st.Instances[node]; i != nil {
+		return i.Sentence
+	}
+	return ""
 }
 
 // situation is what a placement is for: it decides which bars count.

@@ -3,6 +3,8 @@ package text
 
 import (
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // OneLine replaces line ends and other control characters by blanks.
@@ -15,13 +17,8 @@ func OneLine(s string) string {
 	}, s)
 }
 
-// Bounded cuts s after n bytes, never within a character, and shows that it did.
-func Bounded(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	return strings.ToValidUTF8(s[:n], "") + "..."
-}
+// Bounded fits s into n bytes. It leaves out the middle, because the end has the cause.
+func Bounded(s string, n int) string { return shorten.Middle(s, n) }
 
 // ForLog bounds a sentence to what the replicated log keeps of it unchanged.
 func ForLog(s string) string { return Bounded(s, 400) }

@@ -8,7 +8,7 @@ func TestText(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{OneLine("a\nb\tc\x7f"), "a b c "},
 		{Bounded("short", 5), "short"},
-		{Bounded("größer", 3), "gr..."}, // ö has two bytes: half of it would not be text
+		{Bounded("start: db: mount: data: disk is full", 21), "star ... disk is full"},
 		{Colon(""), ""},
 		{Colon("why"), ": why"},
 		{ListOr(nil, "none"), "none"},

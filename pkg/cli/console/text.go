@@ -152,7 +152,7 @@ func Hint(b bool, s string) string {
 	return ""
 }
 
-// Seconds shows an age or a length: 0.3 s, 12 s, 4 m 5 s.
+// Seconds shows an age or a length: 0.3 s, 12 s, 4 m 5 s, 60 min.
 func Seconds(f float64) string {
 	d := time.Duration(f * float64(time.Second))
 	switch {
@@ -160,8 +160,12 @@ func Seconds(f float64) string {
 		return fmt.Sprintf("%.1f s", f)
 	case d < 2*time.Minute:
 		return fmt.Sprintf("%d s", int(d.Seconds()))
+	case d < 2*time.Hour && int(d.Seconds())%60 == 0:
+		return fmt.Sprintf("%d min", int(d.Minutes()))
 	case d < 2*time.Hour:
 		return fmt.Sprintf("%d m %d s", int(d.Minutes()), int(d.Seconds())%60)
+	case int(d.Minutes())%60 == 0:
+		return fmt.Sprintf("%d h", int(d.Hours()))
 	}
 	return fmt.Sprintf("%d h %d m", int(d.Hours()), int(d.Minutes())%60)
 }

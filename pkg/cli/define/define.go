@@ -81,6 +81,9 @@ func DeleteObjects(ctx context.Context, s *session.Session, t *grammar.Target) e
 		return err
 	}
 	sentence := t.Class.Name + " " + console.Join(t.Names) + " is removed on all nodes"
+	if len(t.Names) > 1 {
+		sentence = t.Class.Name + " " + console.Join(t.Names) + " are removed on all nodes"
+	}
 	if t.Class.Name == "node" { // its disk has the keys of the cluster
 		sentence += ". If others get the machine or its disk, run: clmgr rotate ca"
 	}

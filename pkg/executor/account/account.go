@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // A User is one user as the node's own files have it.
@@ -360,10 +361,7 @@ func said(o executor.Outcome) error {
 	if text == "" || o.Exit < 0 {
 		return o.Err
 	}
-	if len(text) > 400 {
-		text = text[:400] + "..."
-	}
-	return fmt.Errorf("exit status %d: %s", o.Exit, text)
+	return fmt.Errorf("exit status %d: %s", o.Exit, shorten.Middle(text, 400))
 }
 
 var commandDirs = []string{"/usr/sbin", "/usr/bin", "/sbin", "/bin"}
