@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // openBoard wires the package status.
@@ -42,14 +43,28 @@ func (m *member) publish(view *state.State, now lease.Instant) {
 	n := &m.loop.node
 	m.shown.WriteHistory(view)
 	m.volume.Publish(view)
-	m.shown.Publish(view, m.localNow(now), n.version, now.Sub(m.watchdog.Contact()) > m.Params().Soft)
+	contact := m.lastNews(now)
+	loc, troubles := m.localNow(now, contact)
+	m.Concerns.Raise(status.OwnTroubles, troubles)
+	m.shown.Publish(view, loc, n.version, now.Sub(contact) > m.Params().Soft)
 }
 
-func (m *member) localNow(now lease.Instant) *status.Local {
+// lastNews is when this node last knew its view to be the newest; 0: never. That takes a grant, which only a leader with
+// a majority gives, and the log, which may be stuck while grants arrive.
+func (m *member) lastNews(now lease.Instant) lease.Instant {
+	ago, heard := m.LastContact()
+	if !heard {
+		return 0
+	}
+	return min(m.watchdog.Contact(), now.Add(-ago))
+}
+
+// localNow is what this node alone knows. The troubles are the part of it without which another node would say "All is well".
+func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubles []concern.Concern) {
 	info, _, warnings, connected := m.watchdog.Seen()
-	loc := &status.Local{Armed: m.watchdog.Armed(), Apps: map[string]status.App{}, Warnings: slices.Clone(warnings)}
+	loc = &status.Local{Armed: m.watchdog.Armed(), Apps: map[string]status.App{}, Warnings: slices.Clone(warnings), CutOff: m.watchdog.CutOff()}
 	wall := m.Wall()
-	if contact := m.watchdog.Contact(); contact != 0 {
+	if contact != 0 {
 		loc.Contact = wall.Add(-now.Sub(contact))
 	}
 	if _, requested, _ := m.watchdog.Lease(); requested != 0 {
@@ -59,6 +74,7 @@ func (m *member) localNow(now lease.Instant) *status.Local {
 		loc.Class, loc.Backend = string(info.Class), m.opt.Node.Deadman.Backend
 	} else {
 		loc.Warnings = append(loc.Warnings, "this node cannot run groups, because the daemon cannot reach the deadman. Check that it runs and that the machine has a watchdog: "+machine.DeadmanHint())
+		troubles = append(troubles, m.unfit("deadman_gone", "its daemon cannot reach the deadman"))
 	}
 	if m.watchdog.CutOff() {
 		loc.Warnings = append(loc.Warnings,
@@ -67,10 +83,14 @@ func (m *member) localNow(now lease.Instant) *status.Local {
 	loc.Warnings = append(loc.Warnings, m.space.Warnings(m.View())...)
 	if why := m.fencing.Trouble(); why != "" {
 		loc.Warnings = append(loc.Warnings, "this node starts no groups, because it is not registered with its disks: "+why)
+		troubles = append(troubles, m.unfit("not_registered", "it is not registered with its disks"))
 	}
 	wrong := m.groups.Losses.Found()
 	for _, f := range wrong {
 		loc.Wrong = append(loc.Wrong, status.Wrong{Resource: f.R, Gone: f.Is == groups.IsGone, State: f.Is.Word(), Why: f.Why})
+		troubles = append(troubles, concern.Concern{Code: "resource_lost", Class: string(f.R.Kind), Object: f.R.Name, Group: f.R.Group, Quiet: true,
+			What:   fmt.Sprintf("%s is %s on %s", groups.SayResource(f.R), f.Is.Word(), m.Name()),
+			Advice: "To see the cause, run on " + m.Name(), Command: "clmgr check -v"})
 		switch {
 		case f.Is == groups.IsTaken:
 			loc.Warnings = append(loc.Warnings, groups.TakenSentence(f, m.Name()))
@@ -83,7 +103,13 @@ func (m *member) localNow(now lease.Instant) *status.Local {
 	for name, a := range apps {
 		loc.Apps[name] = status.App{Group: a.Group, State: a.State, Reason: a.Reason, Restarts: a.Restarts}
 	}
-	return loc
+	return loc, troubles
+}
+
+// unfit is the concern that this node could take over no group.
+func (m *member) unfit(code, why string) concern.Concern {
+	return concern.Concern{Code: code, Class: "node", Object: m.Name(), Blocks: true, Quiet: true, What: m.Name() + " cannot start groups", Why: why,
+		Advice: "To see the cause, run on " + m.Name(), Command: "clmgr check -v"}
 }
 
 // machineID is the machine's own, empty if it has none.

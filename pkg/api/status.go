@@ -94,6 +94,9 @@ type Status struct {
 	Severity Severity `json:"severity,omitempty"`
 	// Problems are the reasons, the worst first, then information (SeverityInfo).
 	Problems []Problem `json:"problems,omitempty"`
+	// Concerns are the failures that the nodes have reported to each other, such as an overdue backup. Problems
+	// includes them.
+	Concerns []Problem `json:"concerns,omitempty"`
 }
 
 // Node finds a node by name, nil if there is none.
@@ -157,6 +160,9 @@ type Cluster struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Remarks are those Warnings that are about the protection of the answering node. They need no action now.
 	Remarks []string `json:"remarks,omitempty"`
+	// CutOff means that no network reaches the answering node, while the leader still renews its lease through the
+	// repository volume.
+	CutOff bool `json:"cut_off,omitempty"`
 }
 
 // An Authority is the cluster's CA, and how far its rotation is.
@@ -360,6 +366,27 @@ type Group struct {
 	Queued *PendingStep `json:"queued,omitempty"`
 	// PreviousNodes is where it ran before the event that is being handled; empty when none is.
 	PreviousNodes []string `json:"previous_nodes,omitempty"`
+	// Recovery is set while the group is stopped or started because of a failure, and not as planned.
+	Recovery *Recovery `json:"recovery,omitempty"`
+	// NoTakeover is set if the group runs, but would not run anywhere after a crash of one node.
+	NoTakeover *NoTakeover `json:"no_takeover,omitempty"`
+}
+
+// A Recovery is the cluster's attempt to get a group back after a failure.
+type Recovery struct {
+	Why string `json:"why"`
+	// Again means that a start has failed already, so the next one may fail too.
+	Again bool `json:"again,omitempty"`
+}
+
+// A NoTakeover says why no other node would take a group over.
+type NoTakeover struct {
+	Node string `json:"node"` // whose crash the group would not survive
+	Why  string `json:"why"`
+	// ByDesign means that the definition wants it so, for example with a list of one node. There is nothing to repair.
+	ByDesign bool   `json:"by_design,omitempty"`
+	Advice   string `json:"advice,omitempty"`
+	Command  string `json:"command,omitempty"` // empty: clmgr explain shows more
 }
 
 // On is the group's state on a node; nil if the node is not in its list.
@@ -404,6 +431,8 @@ type InstanceChange struct {
 	Version  uint64 `json:"version"`          // of the definition
 	Failed   string `json:"failed,omitempty"` // why the node could not do it; empty: not done yet
 	Sentence string `json:"sentence"`
+	// Since is when the answering node first showed the change; nil: not known.
+	Since *time.Time `json:"since,omitempty"`
 }
 
 // Text is the state in the words of clRGinfo.

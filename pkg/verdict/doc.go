@@ -3,7 +3,9 @@
 //
 // It is one pure function of the status. The rules stand in a table (rules.go), and each has a scenario in the test. They follow
 // these principles:
-//   - What the operator has done himself is no alarm. What he may have forgotten (a suspended group) is a warning.
+//   - "All is well" is a promise, which docs/all-is-well.md defines. Without an alarm the headline may still be another.
+//   - What the operator has chosen is no alarm. What may have been forgotten (a suspended group, a standby in
+//     maintenance) is a warning.
 //   - A move under way is no alarm until it takes longer than MAX_EVENT_TIME.
 //   - What is old or unknown is never well.
 //   - Services come first, machines second.

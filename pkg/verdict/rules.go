@@ -30,29 +30,35 @@ const (
 // rules are applied in this order. A rule may leave out what an earlier one has told of.
 var rules = []rule{
 	{"not_configured", api.SeverityUnknown, aCluster, notConfigured},
+	{"cut_off", api.SeverityUnknown, aCluster, cutOff},
 	{"no_quorum", api.SeverityUnknown, aCluster, noQuorum},
 	{"stale", api.SeverityUnknown, aCluster, stale},
 	{"no_leader", api.SeverityWarning, aCluster, noLeader},
 	{"cluster_stopped", api.SeverityWarning, aCluster, clusterStopped},
 	{"group_error", api.SeverityError, aGroup, groupError},
 	{"group_unknown", api.SeverityError, aGroup, groupUnknown},
+	{"change_failed", api.SeverityError, aGroup, changeFailed},
+	{"group_recovering", api.SeverityWarning, aGroup, groupRecovering},
 	{"group_moving", api.SeverityInfo, aGroup, groupMoving},
 	{"group_offline", api.SeverityInfo, aGroup, groupOffline},
 	{"group_nowhere", api.SeverityError, aGroup, groupNowhere},
 	{"application_failed", api.SeverityError, aApp, applicationFailed},
 	{"not_monitored", api.SeverityWarning, aApp, notMonitored},
 	{"resource_lost", api.SeverityWarning, aGroup, resourceLost},
-	{"change_failed", api.SeverityWarning, aGroup, changeFailed},
+	{"change_waiting", api.SeverityInfo, aGroup, changeWaiting},
 	{"group_suspended", api.SeverityWarning, aGroup, groupSuspended},
 	{"group_unmanaged", api.SeverityWarning, aGroup, groupUnmanaged},
 	{"node_quarantined", api.SeverityWarning, aNode, nodeQuarantined},
 	{"node_down", api.SeverityWarning, aNode, nodeDown},
 	{"node_stopped", api.SeverityInfo, aNode, nodeStopped},
+	{"concern", api.SeverityWarning, aCluster, concerns},
 	{"quorum_risk", api.SeverityWarning, aCluster, quorumRisk},
 	{"fence_down", api.SeverityWarning, aFence, fenceDown},
 	{"backup_unusable", api.SeverityWarning, aVolume, backupUnusable},
 	{"network_down", api.SeverityWarning, aNetwork, networkDown},
 	{"warning", api.SeverityWarning, aCluster, otherWarnings},
+	{"no_takeover", api.SeverityWarning, aGroup, noTakeover},
+	{"no_standby", api.SeverityInfo, aGroup, noStandby},
 	{"unsynced", api.SeverityInfo, aCluster, unsynced},
 }
 
@@ -63,6 +69,18 @@ func notConfigured(j *judge) {
 	j.blind = true
 	j.add(api.Problem{What: "this node does not belong to a cluster yet", Advice: "Create a cluster with clmgr add cluster, or join one",
 		Command: "clmgr join cluster"})
+}
+
+// cutOff comes before noQuorum, whose advice would be harmful here: the lease shows that the rest of the cluster lives.
+func cutOff(j *judge) {
+	c := &j.st.Cluster
+	if !c.CutOff || !c.Stale() {
+		return
+	}
+	j.blind = true
+	j.add(api.Problem{Object: c.Name, What: "no network connects " + c.LocalNode + " to the rest of the cluster",
+		Why:    "the leader reaches it only through the repository volume, so it gives up its groups and does not learn where they run",
+		Advice: "Repair the networks of " + c.LocalNode + ". To see the state of the cluster, run on another node", Command: "clmgr check -v"})
 }
 
 // noQuorum speaks where this node hears too few votes to hope for a leader.
@@ -193,9 +211,12 @@ func groupUnknown(j *judge) {
 			if in.State != api.Unknown {
 				continue
 			}
-			p := api.Problem{Object: g.Name, Node: in.Node, What: fmt.Sprintf("it is not known whether %s still runs on %s", g.Name, in.Node), Why: orWhy(g.Why, in.Reason), Since: in.Since,
+			p := api.Problem{Object: g.Name, Node: in.Node, What: fmt.Sprintf("it is not known whether %s still runs on %s", g.Name, in.Node), Why: orWhy(g.Why, in.Reason),
 				Advice:  fmt.Sprintf("The group starts elsewhere when %s is proven to be off. Confirm this only if you have checked it", in.Node),
 				Command: "clmgr confirm node_down " + in.Node, Risky: true}
+			if n := j.st.Node(in.Node); n != nil { // the instance's own time is when the group started
+				p.Since = n.Since
+			}
 			if g.Forecast != "" {
 				p.Severity, p.What, p.Why = api.SeverityWarning, fmt.Sprintf("%s does not answer; %s", in.Node, g.Forecast), in.Reason
 				p.Advice, p.Command, p.Risky = "Wait while the cluster handles this", "clmgr explain "+g.Name, false
@@ -203,6 +224,27 @@ func groupUnknown(j *judge) {
 			j.add(p)
 			return
 		}
+	})
+}
+
+// groupRecovering is an alarm, unlike a planned move: nobody has chosen this outage, and it may not end.
+func groupRecovering(j *judge) {
+	j.eachGroup(func(g *api.Group) {
+		busy := g.Queued != nil || slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
+			return i.State == api.GroupAcquiring || i.State == api.GroupReleasing
+		})
+		if g.Recovery == nil || !busy || g.Wanted == api.GroupOffline {
+			return
+		}
+		p := api.Problem{Object: g.Name, What: g.Name + " is being recovered after a failure", Why: g.Recovery.Why,
+			Advice: "Wait while the cluster handles this. To see how far it is", Command: "clmgr explain " + g.Name}
+		if g.Recovery.Again {
+			p.What, p.Advice = g.Name+" could not be started, and the cluster is trying again", "Repair the cause. To see where it has failed"
+			if !serves(g) {
+				p.Severity = api.SeverityError
+			}
+		}
+		j.add(p)
 	})
 }
 
@@ -325,16 +367,36 @@ func resourceLost(j *judge) {
 	})
 }
 
+// changeOf finds the first change of a group that has failed, or the first that has not.
+func changeOf(g *api.Group, failed bool) (node string, c *api.InstanceChange) {
+	for i := range g.Instances {
+		in := &g.Instances[i]
+		if k := slices.IndexFunc(in.Changes, func(c api.InstanceChange) bool { return (c.Failed != "") == failed }); k >= 0 && in.State != api.GroupOffline {
+			return in.Node, &in.Changes[k]
+		}
+	}
+	return "", nil
+}
+
+// changeFailed is an error although the group is ONLINE: a part of it is stopped, and nothing watches that part.
 func changeFailed(j *judge) {
 	j.eachGroup(func(g *api.Group) {
-		for i := range g.Instances {
-			for _, c := range g.Instances[i].Changes {
-				if c.Failed != "" {
-					j.add(api.Problem{Object: g.Name, What: fmt.Sprintf("a change of %s failed on %s", g.Name, g.Instances[i].Node), Why: c.Sentence,
-						Advice: "Repair the cause, then repeat the change", Command: "clmgr explain " + g.Name})
-					return
-				}
+		if node, c := changeOf(g, true); c != nil {
+			j.add(api.Problem{Object: g.Name, Node: node, What: fmt.Sprintf("a change of %s failed on %s", g.Name, node), Why: c.Sentence,
+				Advice: "Repair the cause, then finish the change", Command: "clmgr clear resource_group " + g.Name})
+		}
+	})
+}
+
+// changeWaiting is news, and a warning when it takes too long. A suspended or unmanaged group has its own warning.
+func changeWaiting(j *judge) {
+	j.eachGroup(func(g *api.Group) {
+		if node, c := changeOf(g, false); c != nil && !g.Suspended && g.On(node).State == api.GroupOnline {
+			p := j.step(&api.PendingStep{Group: g.Name, Node: node, Reason: c.Sentence, Since: c.Since}, fmt.Sprintf("%s is being changed on %s", g.Name, node))
+			if p.Code != "" {
+				p.Advice = "Find out what it waits for"
 			}
+			j.add(p)
 		}
 	})
 }
@@ -386,11 +448,11 @@ func nodeDown(j *judge) {
 		p := api.Problem{Object: n.Name, Why: n.Reason, Since: n.Since, Command: "clmgr query node " + n.Name}
 		switch n.State {
 		case api.NodeDead:
-			p.What, p.Advice = n.Name+" is down", "Find out why, then start the node. It joins the cluster by itself"
+			p.What, p.Advice = n.Name+" is down", "Start the machine; it joins the cluster by itself. To see what is known about it"
 		case api.NodeSilent:
-			p.What, p.Advice = n.Name+" does not answer", "Check that the machine runs and that its networks work"
+			p.What, p.Advice = n.Name+" does not answer", "Check that the machine runs and that its networks work. To see what is known about it"
 		case api.NodeIsolated:
-			p.What, p.Advice = "no network connection to "+n.Name, "Repair its networks. Its groups move to other nodes"
+			p.What, p.Advice = "no network connection to "+n.Name, "Repair its networks; its groups move to other nodes. To see what is known about it"
 		default:
 			return
 		}
@@ -418,21 +480,31 @@ func quorumRisk(j *judge) {
 		}
 		j.add(api.Problem{Object: c.Name, What: what, Advice: advice, Command: c.Quorum.Command})
 	case len(j.st.Nodes) > 1 && c.Quorum.Have && c.Quorum.Spare() == 0:
-		down := ""
-		for i := range j.st.Nodes {
-			if j.told(aNode, j.st.Nodes[i].Name) && j.st.Nodes[i].Voter {
-				down = j.st.Nodes[i].Name
-				break
-			}
-		}
 		p := api.Problem{Object: c.Name, What: "the cluster does not survive another failure: if one more vote is lost, it stops all groups",
-			Why: fmt.Sprintf("%d of %d votes answer, but %d are needed", c.Quorum.Alive, c.Quorum.Voters, c.Quorum.Needed), Advice: "Start the nodes or the repository whose " +
-				"votes are missing",
-			Command: "clmgr query cluster"}
-		if down != "" {
-			p.Advice, p.Command = "Start "+down+" again", "clmgr query node "+down
+			Why:    fmt.Sprintf("%d of %d votes answer, which is the minimum", c.Quorum.Alive, c.Quorum.Voters),
+			Advice: "Bring back the missing votes. To see which they are", Command: "clmgr query cluster"}
+		if k := slices.IndexFunc(j.st.Nodes, func(n api.Node) bool { return n.Voter && absent(&n) }); k >= 0 {
+			name := j.st.Nodes[k].Name
+			p.Advice, p.Command = "Bring "+name+" back, because its vote is missing. To see what is known about it", "clmgr query node "+name
 		}
 		j.add(p)
+	}
+}
+
+func absent(n *api.Node) bool {
+	return n.State == api.NodeDead || n.State == api.NodeSilent || n.State == api.NodeIsolated
+}
+
+// concerns passes on what the nodes have reported to each other.
+func concerns(j *judge) {
+	for _, p := range j.st.Concerns {
+		j.found = append(j.found, p) // not add: a concern must not hide what a later rule finds about the same object
+		if p.Group != "" && p.Class != aGroup && p.Class != aApp {
+			j.alsoAbout(aGroup, p.Group, p)
+		}
+		if p.Node != "" && p.Class != aNode && p.Class != aNetwork {
+			j.alsoAbout(aNode, p.Node, p)
+		}
 	}
 }
 

@@ -30,8 +30,8 @@ func (v *Verdict) Lines(width int, place *time.Location, now time.Time) []Line {
 
 // Next says in one line what to do about a problem: the advice with its command.
 func Next(p *api.Problem) string {
-	if p.Advice == "" {
-		return p.Command
+	if p.Advice == "" || p.Command == "" {
+		return p.Advice + p.Command
 	}
 	return p.Advice + ": " + p.Command
 }
@@ -45,6 +45,12 @@ func lines(p *api.Problem, width int, place *time.Location, now time.Time) []Lin
 	out := fold(string(p.Severity)+": "+what, "", indent, width, p.Severity)
 	if p.Why != "" && !strings.Contains(p.What, p.Why) {
 		out = append(out, fold("Cause: "+p.Why, indent, indent, width, p.Severity)...)
+	}
+	if p.Command == "" {
+		if p.Advice != "" {
+			out = append(out, fold(p.Advice, indent, indent, width, p.Severity)...)
+		}
+		return out
 	}
 	if p.Advice != "" {
 		out = append(out, fold(p.Advice+":", indent, indent, width, p.Severity)...)

@@ -15,11 +15,16 @@ type Verdict struct {
 	Headline string       // one line: the first thing that anybody should read
 	// Problems has the worst first; what is only worth knowing (api.SeverityInfo) comes last.
 	Problems []api.Problem
+
+	also map[subject][]api.Problem // problems that touch an object without being about it alone
 }
+
+// A subject is an object, or without a name all objects of a class.
+type subject struct{ class, name string }
 
 // Judge applies the rules to a status.
 func Judge(st *api.Status) Verdict {
-	j := &judge{st: st, seen: map[string]bool{}}
+	j := &judge{st: st, seen: map[string]bool{}, also: map[subject][]api.Problem{}}
 	for _, r := range rules {
 		j.rule = r
 		r.look(j)
@@ -27,8 +32,8 @@ func Judge(st *api.Status) Verdict {
 			break
 		}
 	}
-	slices.SortStableFunc(j.found, func(a, b api.Problem) int { return cmp.Compare(rank(a.Severity), rank(b.Severity)) })
-	v := Verdict{Severity: api.SeverityOK, Problems: j.found}
+	worstFirst(j.found)
+	v := Verdict{Severity: api.SeverityOK, Problems: j.found, also: j.also}
 	if len(j.found) > 0 && j.found[0].Severity != api.SeverityInfo {
 		v.Severity = j.found[0].Severity
 	}
@@ -56,7 +61,13 @@ func (v *Verdict) About(class, object string) []api.Problem {
 			out = append(out, p)
 		}
 	}
+	out = append(out, v.also[subject{class, object}]...)
+	worstFirst(out)
 	return out
+}
+
+func worstFirst(list []api.Problem) {
+	slices.SortStableFunc(list, func(a, b api.Problem) int { return cmp.Compare(rank(a.Severity), rank(b.Severity)) })
 }
 
 func rank(severity api.Severity) int {
@@ -77,7 +88,7 @@ func Worst(list []api.Problem) api.Severity {
 func headline(v *Verdict, st *api.Status) string {
 	alarms := v.Alarms()
 	if len(alarms) == 0 {
-		return "All is well: " + Counts(st)
+		return calm(v, st)
 	}
 	first, more := alarms[0].What, ""
 	switch n := len(alarms) - 1; {
@@ -98,14 +109,43 @@ func headline(v *Verdict, st *api.Status) string {
 	return "Problem: " + first + more
 }
 
+// AllIsWell reports whether the headline makes the promise of docs/all-is-well.md. A verdict without it can still be OK.
+func (v *Verdict) AllIsWell() bool { return strings.HasPrefix(v.Headline, allIsWell) }
+
+const allIsWell = "All is well: "
+
+// calm is the headline where nobody has to do anything. It says "All is well" only if every group runs and would survive
+// a crash, which is not so in the middle of a move, or where the operator has chosen otherwise.
+func calm(v *Verdict, st *api.Status) string {
+	first := func(codes ...string) *api.Problem {
+		if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return slices.Contains(codes, p.Code) }); k >= 0 {
+			return &v.Problems[k]
+		}
+		return nil
+	}
+	if p := first("group_moving", "change_waiting"); p != nil {
+		return "In progress: " + p.What + "; " + numbers(st)
+	}
+	if st.Cluster.State == api.ClusterUnstable {
+		return "In progress: the cluster has steps left to do; " + numbers(st)
+	}
+	if p := first("group_offline", "no_standby"); p != nil {
+		return "No problems: " + Counts(st) + "; " + p.What
+	}
+	return allIsWell + Counts(st)
+}
+
 // Counts is the cluster in numbers: "2 of 2 groups online, 3 of 3 nodes up, one more failure is survived".
 func Counts(st *api.Status) string {
-	n := Count(st)
-	out := []string{fmt.Sprintf("%d of %d groups online", n.Online, n.Groups), fmt.Sprintf("%d of %d nodes up", n.Up, n.Nodes)}
 	if st.Cluster.Quorum.Sentence != "" && len(st.Nodes) > 1 {
-		out = append(out, st.Cluster.Quorum.Sentence)
+		return numbers(st) + ", " + st.Cluster.Quorum.Sentence
 	}
-	return strings.Join(out, ", ")
+	return numbers(st)
+}
+
+func numbers(st *api.Status) string {
+	n := Count(st)
+	return fmt.Sprintf("%d of %d groups online, %d of %d nodes up", n.Online, n.Groups, n.Up, n.Nodes)
 }
 
 // Numbers are what monitoring draws graphs of.
@@ -149,7 +189,15 @@ type judge struct {
 	rule  rule
 	found []api.Problem
 	seen  map[string]bool // objects that a worse rule has told of already
+	also  map[subject][]api.Problem
 	blind bool
+}
+
+// alsoAbout lets About find a problem under an object that it does not name as its own.
+func (j *judge) alsoAbout(class, name string, p api.Problem) {
+	for _, s := range []subject{{class, name}, {class, ""}} {
+		j.also[s] = append(j.also[s], p)
+	}
 }
 
 // add notes a problem of the rule that looks.

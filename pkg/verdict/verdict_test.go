@@ -81,14 +81,14 @@ var scenarios = []scenario{
 		"clmgr confirm node_down node1"},
 	{"silent holder, its lease runs out", func(st *api.Status) { silent(st); st.Groups[0].Forecast = "app_rg starts on node2 in at most 4 s" }, api.SeverityWarning, "group_unknown",
 		"app_rg starts on node2 in at most 4 s", "clmgr explain app_rg"},
-	{"move in progress", func(st *api.Status) { moves(st, 2*time.Second) }, api.SeverityOK, "group_moving", "All is well: 1 of 2 groups online", "clmgr explain app_rg"},
+	{"move in progress", func(st *api.Status) { moves(st, 2*time.Second) }, api.SeverityOK, "group_moving", "In progress: app_rg is being started on node2; 1 of 2 groups online", "clmgr explain app_rg"},
 	{"move that hangs", func(st *api.Status) { moves(st, 4*time.Minute) }, api.SeverityWarning, "group_slow", "for more than 180 s", "clmgr view log hacmp.out"},
 	{"between stop and start", func(st *api.Status) { waits(st, time.Second) }, api.SeverityOK, "group_moving",
-		"All is well: 1 of 2 groups online", "clmgr explain app_rg"},
+		"In progress: app_rg waits for its start on node2", "clmgr explain app_rg"},
 	{"start that never begins", func(st *api.Status) { waits(st, 4*time.Minute) }, api.SeverityWarning, "group_slow",
 		"app_rg waits for its start on node2, for more than 180 s", "clmgr explain app_rg"},
 	{"taken offline by the operator", func(st *api.Status) { offline(&st.Groups[0]); st.Groups[0].Wanted = api.GroupOffline }, api.SeverityOK, "group_offline",
-		"All is well: 1 of 1 groups online", "clmgr online resource_group app_rg"},
+		"No problems: 1 of 1 groups online, 3 of 3 nodes up, one more failure is survived; app_rg is offline", "clmgr online resource_group app_rg"},
 	{"no node can take it", func(st *api.Status) { offline(&st.Groups[0]); st.Groups[0].Why = "no node has net2" }, api.SeverityError, "group_nowhere", "app_rg runs on no node",
 		"clmgr explain app_rg"},
 	{"dead application", func(st *api.Status) { st.Groups[0].Applications[0].State = api.AppFailed }, api.SeverityError, "application_failed",
@@ -100,8 +100,36 @@ var scenarios = []scenario{
 		"clmgr query service_ip svc"},
 	{"change that failed", func(st *api.Status) {
 		st.Groups[0].Instances[0].Changes = []api.InstanceChange{{Failed: "no device", Sentence: "no device"}}
+	}, api.SeverityError,
+		"change_failed", "Problem: a change of app_rg failed on node1", "clmgr clear resource_group app_rg"},
+	{"change that failed while a resource is lost", func(st *api.Status) {
+		st.Groups[0].Resources[0].State = "stopped"
+		st.Groups[0].Instances[0].Changes = []api.InstanceChange{{}, {Failed: "no device"}}
+	}, api.SeverityError, "change_failed", "a change of app_rg failed", "clmgr clear resource_group app_rg"},
+	{"change in progress", func(st *api.Status) { st.Groups[0].Instances[0].Changes = []api.InstanceChange{{Since: &noon}} }, api.SeverityOK,
+		"change_waiting", "In progress: app_rg is being changed on node1", "clmgr explain app_rg"},
+	{"change that hangs", func(st *api.Status) {
+		st.Groups[0].Instances[0].Changes = []api.InstanceChange{{Since: new(noon.Add(-time.Hour))}}
+	}, api.SeverityWarning, "group_slow", "is being changed on node1, for more than 180 s", "clmgr explain app_rg"},
+	{"planned step that has not begun", func(st *api.Status) { st.Cluster.State = api.ClusterUnstable }, api.SeverityOK, "", "In progress", ""},
+	{"takeover", func(st *api.Status) {
+		moves(st, time.Second)
+		st.Groups[0].Recovery = &api.Recovery{Why: "node1 failed"}
 	}, api.SeverityWarning,
-		"change_failed", "a change of app_rg failed on node1", "clmgr explain app_rg"},
+		"group_recovering", "app_rg is being recovered after a failure", "clmgr explain app_rg"},
+	{"between two failed starts", func(st *api.Status) { waits(st, time.Second); st.Groups[0].Recovery = &api.Recovery{Again: true} }, api.SeverityError,
+		"group_recovering", "app_rg could not be started", "clmgr explain app_rg"},
+	{"lease only through the disk", func(st *api.Status) {
+		st.Cluster.AgeSeconds, st.Cluster.CutOff, st.Cluster.Quorum.Unheard = new(20.0), true, []string{"node2", "node3"}
+	}, api.SeverityUnknown, "cut_off", "no network connects node1", "clmgr check -v"},
+	{"standby in maintenance", func(st *api.Status) {
+		st.Groups[0].NoTakeover = &api.NoTakeover{Node: "node1", Why: "cluster services of node2 are off", Command: "clmgr online node node2"}
+	}, api.SeverityWarning, "no_takeover", "no node could take over app_rg if node1 fails", "clmgr online node node2"},
+	{"list of one node", func(st *api.Status) { st.Groups[0].NoTakeover = &api.NoTakeover{Node: "node1", ByDesign: true} }, api.SeverityOK,
+		"no_standby", "No problems: ", "clmgr explain app_rg"},
+	{"reported failure", func(st *api.Status) {
+		st.Concerns = []api.Problem{{Code: "concern", Severity: api.SeverityWarning, Class: "backup", What: "the backup is overdue", Command: "clmgr query backup"}}
+	}, api.SeverityWarning, "concern", "the backup is overdue", "clmgr query backup"},
 	{"suspended", func(st *api.Status) { st.Groups[0].Suspended = true }, api.SeverityWarning, "group_suspended", "Services run, with a warning: app_rg is suspended",
 		"clmgr resume resource_group app_rg"},
 	{"unmanaged group", func(st *api.Status) { st.Groups[0].Instances[0].State = api.GroupUnmanaged }, api.SeverityWarning, "group_unmanaged", "runs unmanaged on node1",
@@ -240,8 +268,8 @@ func TestLinesAreWrapped(t *testing.T) {
 WARNING: node3 is down (since 11:40:00)
   Cause: the fence device ipmi says?[2J that it is off, and
   has said so for some time now
-  Find out why, then start the node. It joins the cluster by
-  itself:
+  Start the machine; it joins the cluster by itself. To see
+  what is known about it:
     clmgr query node node3`
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got\n%s\nwant\n%s", text, want)
@@ -270,5 +298,45 @@ func TestNothingIsToldTwice(t *testing.T) {
 	st.Cluster.Warnings = []string{st.Cluster.Quorum.Warning()}
 	if v := Judge(st); len(v.Problems) != 1 || Next(&v.Problems[0]) != "Format it: clmgr format repository r" {
 		t.Errorf("%+v", v.Problems)
+	}
+}
+
+func TestOneMissingStandbyIsOneProblem(t *testing.T) {
+	st := well()
+	for i := range st.Groups {
+		st.Groups[i].NoTakeover = &api.NoTakeover{Node: "node1", Why: "node2 is quarantined"}
+	}
+	v := Judge(st)
+	if len(v.Problems) != 1 || v.Problems[0].What != "no node could take over app_rg and db_rg if node1 fails" {
+		t.Errorf("%+v", v.Problems)
+	}
+	if about := v.About(aGroup, "db_rg"); len(about) != 1 || about[0].Command != "clmgr explain db_rg" {
+		t.Errorf("about db_rg: %+v", about)
+	}
+}
+
+func TestAConcernCountsForItsGroupAndItsNode(t *testing.T) {
+	st := well()
+	st.Concerns = []api.Problem{{Code: "not_ready", Severity: api.SeverityError, Class: "file_system", Object: "data", Group: "db_rg", Node: "node1", What: "no disk"}}
+	v := Judge(st)
+	for s, want := range map[subject]int{{aGroup, "db_rg"}: 1, {aGroup, ""}: 1, {aNode, "node1"}: 1, {aGroup, "app_rg"}: 0, {aNode, "node2"}: 0} {
+		if got := v.About(s.class, s.name); len(got) != want {
+			t.Errorf("about %v: %+v", s, got)
+		}
+	}
+	if v.AllIsWell() || v.Severity != api.SeverityError {
+		t.Errorf("%s %q", v.Severity, v.Headline)
+	}
+}
+
+func TestASilentNodeIsDatedByItsSilence(t *testing.T) {
+	st := well()
+	silent(st)
+	st.Nodes[1].State = api.NodeOffline // it still votes, so the advice must not be about it
+	st.Nodes[0].Since, st.Groups[0].Instances[0].Since = &noon, new(noon.Add(-time.Hour))
+	for _, p := range Judge(st).Problems {
+		if p.Code == "group_unknown" && !p.Since.Equal(noon) || p.Code == "quorum_risk" && p.Command != "clmgr query node node1" {
+			t.Errorf("%+v", p)
+		}
 	}
 }

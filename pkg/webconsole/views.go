@@ -193,6 +193,8 @@ func (c *console) node(r *http.Request, o *one) (*page, error) {
 			f := row{Sign: off, Page: "group", Name: g.Name, State: strings.ToLower(in.Text()), Note: in.Reason}
 			if in.State != api.GroupOffline {
 				f.Sign = o.groupRow(g).Sign
+			} else if on := g.OnlineOn(); len(on) > 0 {
+				f.State, f.Note = "runs on "+strings.Join(on, ", "), ""
 			}
 			runs = append(runs, f)
 		}
@@ -212,7 +214,7 @@ func (c *console) node(r *http.Request, o *one) (*page, error) {
 		f := row{Name: "Lease", State: "the deadman is not armed, so this node cannot run groups now"}
 		if l.Armed {
 			f.State = "the deadman is armed"
-			if l.MarginSeconds != nil {
+			if l.MarginSeconds != nil && *l.MarginSeconds < o.status.Cluster.StaleSeconds/2 { // a lease that is renewed in time is no news
 				f.Note = fmt.Sprintf("%.1f s are left until the node must stop its groups, unless the lease is renewed", *l.MarginSeconds)
 			}
 		}
@@ -309,6 +311,7 @@ type tile struct {
 	Name, Headline string
 	Seen           string
 	Groups, Nodes  []row
+	allIsWell      bool
 }
 
 // tiles are all clusters, the worst first.
@@ -316,7 +319,7 @@ func (c *console) tiles(all []news) []tile {
 	var out []tile
 	for i := range all {
 		o := c.one(i, all[i])
-		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: o.verdict.Headline}
+		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: o.verdict.Headline, allIsWell: o.verdict.AllIsWell()}
 		if !o.seen.IsZero() {
 			t.Seen = o.clock(o.seen)
 		}
@@ -342,6 +345,8 @@ func (c *console) all(_ *http.Request, all []news) (*page, error) {
 	}
 	j := judgement{Sign: tiles[0].Sign, Heading: "All clusters are well"}
 	switch {
+	case n == 0 && slices.ContainsFunc(tiles, func(t tile) bool { return !t.allIsWell }):
+		j.Heading = "No cluster needs attention"
 	case n == 1:
 		j.Heading = "1 cluster needs attention"
 	case n > 1:

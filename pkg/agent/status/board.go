@@ -24,6 +24,7 @@ import (
 // Local is what the loop publishes of itself for the status: values, replaced as a whole.
 type Local struct {
 	Contact  time.Time // when this node last knew its view to be the newest; zero: never
+	CutOff   bool      // the newest grant came through the repository volume
 	Armed    bool
 	Class    string
 	Backend  string
@@ -92,6 +93,7 @@ type Board struct {
 	*member.Member
 	needs   Needs
 	history *historyLog
+	gaps    gapCache
 
 	version atomic.Uint64
 	changed member.Signal // a new version

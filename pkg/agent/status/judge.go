@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -35,6 +36,40 @@ func wanted(view *state.State, def *cluster.ResourceGroup, g *state.Group) strin
 		}
 	}
 	return api.GroupOffline
+}
+
+// recovery tells a stop or start after a failure from a planned one; nil: the group runs, or nothing has failed.
+func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
+	if def.Concurrent() {
+		return concurrentRecovery(def, g)
+	}
+	if _, held := g.Holder(); g.Offline || held != nil && held.State == state.Online {
+		return nil
+	}
+	for _, node := range slices.Backward(g.Tried) {
+		if mark := g.Marks[node]; mark != nil {
+			return &api.Recovery{Why: "it failed on " + node + ": " + mark.Sentence, Again: mark.Kind == state.MarkAcquisition}
+		}
+	}
+	switch {
+	case g.Retry != nil && !g.Retry.At.IsZero():
+		return &api.Recovery{Why: "no node could start it at the last try", Again: true}
+	case len(g.Tried) > 0:
+		return &api.Recovery{Why: "it failed on " + strings.Join(g.Tried, ", ")}
+	case g.Unreleased != "", g.Intent != nil && g.Intent.Cause == state.CauseFailure:
+		return &api.Recovery{Why: cmp.Or(g.Freed, g.LastReason)}
+	}
+	return nil
+}
+
+// concurrentRecovery is recovery for a group whose instances fail and are tried again one by one.
+func concurrentRecovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
+	for _, node := range def.Nodes {
+		if i := g.Instances[node]; i != nil && i.State == state.Acquiring && i.Again != nil && !i.Again.At.IsZero() {
+			return &api.Recovery{Why: "it failed on " + node + " at the last try", Again: true}
+		}
+	}
+	return nil
 }
 
 // expect says of groups that are wanted and run nowhere that they wait for their turn, or what is in the way, and

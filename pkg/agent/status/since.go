@@ -16,6 +16,7 @@ type timeBook struct {
 	newest  time.Time            // its time
 	at      map[uint64]time.Time // by index
 	stopped map[string]time.Time // when a node's services were last off, by a stop or a boot
+	changed map[uint64]time.Time // when an unfinished change was first shown, by the definition's version
 }
 
 // maxTimes is how many times are kept before those that nothing refers to are dropped.
@@ -76,6 +77,19 @@ func (b *timeBook) ofNewest() *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return known(b.newest)
+}
+
+// ofVersion is since when the changes of a version of the definition are known to wait.
+func (b *timeBook) ofVersion(version uint64, now time.Time) *time.Time {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if _, ok := b.changed[version]; !ok {
+		if b.changed == nil || len(b.changed) > maxTimes {
+			b.changed = map[uint64]time.Time{}
+		}
+		b.changed[version] = now
+	}
+	return known(b.changed[version])
 }
 
 // ofNode is since when a node is in its state.

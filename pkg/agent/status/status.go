@@ -41,6 +41,11 @@ func (m *Board) Status() api.Status {
 	s.Fences = m.needs.Fences(view)
 	s.Pending = m.pending(view)
 	m.observed(&s, view)
+	if !s.Cluster.Stale() {
+		concerns := m.Concerns.All(view)
+		s.Concerns = problems(concerns, m.Name())
+		m.takeovers(&s, view, concerns)
+	}
 	s.Cluster.State = clusterState(&s)
 	if s.Cluster.State == api.ClusterStable || s.Cluster.State == api.ClusterError {
 		// What is planned and not yet begun is no rest either.
@@ -71,6 +76,7 @@ func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.
 		age := now.Sub(loc.Contact).Seconds()
 		c.AgeSeconds = &age
 	}
+	c.CutOff = loc.CutOff && now.Sub(loc.LeaseAt) < m.Params().Soft
 	c.Quorum = m.quorum(view, &c)
 	_, c.Remarks, _ = m.needs.Deadman()
 	c.Quorum.Risk, c.Quorum.Command = m.voteRisk(view, c.Quorum)
@@ -119,7 +125,7 @@ func (m *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	case spare == 1:
 		q.Sentence = "one more failure is survived"
 	default:
-		q.Sentence = fmt.Sprintf("%d more failures are survived", spare)
+		q.Sentence = fmt.Sprintf("one more failure is survived (the votes survive %d)", spare)
 	}
 	return q
 }
@@ -280,6 +286,7 @@ func (m *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id in
 	g := view.Group(def.Name)
 	if g != nil {
 		out.Generation, out.Suspended, out.Sentence, out.Wanted = g.Generation, g.Suspended, g.LastReason, wanted(view, def, g)
+		out.Recovery = recovery(def, g)
 		if g.Override != nil {
 			out.Override = &api.Override{Node: g.Override.Node, Time: g.Override.At, User: g.Override.By}
 		}
@@ -330,7 +337,8 @@ func (m *Board) instanceStatus(view *state.State, g *state.Group, group, node st
 	}
 	i.Since = m.history.times.of(view.Instance(group, node).Since)
 	for _, c := range view.Instance(group, node).Changes {
-		i.Changes = append(i.Changes, api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node)})
+		i.Changes = append(i.Changes, api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node),
+			Since: m.history.times.ofVersion(c.Version, m.Wall())})
 	}
 	for _, t := range g.Tried {
 		i.Tried = i.Tried || t == node
@@ -392,9 +400,10 @@ func applications(view *state.State, def *cluster.ResourceGroup, self string, lo
 
 func (m *Board) pending(view *state.State) []api.PendingStep {
 	var out []api.PendingStep
-	for _, group := range view.GroupNames() {
-		g := view.Group(group)
-		for _, node := range view.Definition.Group(group).Nodes {
+	for k := range view.Definition.ResourceGroups {
+		def := &view.Definition.ResourceGroups[k]
+		group, g := def.Name, view.Group(def.Name)
+		for _, node := range def.Nodes {
 			i := g.Instances[node]
 			if i == nil {
 				continue

@@ -16,6 +16,9 @@ func (m *Watchdog) Granted(g *lease.Grant, requested lease.Instant) (afterGap bo
 		afterGap = true
 	}
 	m.contact = now
+	if !g.Isolated {
+		m.networked = now
+	}
 	m.requested = max(m.requested, requested)
 	if g.Newer(m.grant) {
 		m.grant, m.listAt = g, requested
@@ -32,8 +35,9 @@ func (m *Watchdog) Lease() (g *lease.Grant, requested lease.Instant, soft time.D
 	return m.grant, m.requested, m.soft()
 }
 
-// Contact is when a grant came last, 0 if none did. Of the loop.
-func (m *Watchdog) Contact() lease.Instant { return m.contact }
+// Contact is when a grant came last over a network, 0 if none did. A grant through the repository volume does not count: it renews the
+// lease, but the log does not come that way. Of the loop.
+func (m *Watchdog) Contact() lease.Instant { return m.networked }
 
 // CutOff reports whether the newest grant came by mail: this node hands over what it holds. Of the loop.
 func (m *Watchdog) CutOff() bool { return m.grant != nil && m.grant.Isolated }

@@ -55,6 +55,7 @@ type Watchdog struct {
 	requested lease.Instant // t_req of the newest grant taken
 	listAt    lease.Instant // t_req of the grant whose list is in force
 	contact   lease.Instant // when a grant came last
+	networked lease.Instant // when one came last over a network
 	toldDead  uint64        // the incarnation that the leader called dead
 }
 

@@ -1,0 +1,34 @@
+package status
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// OwnTroubles is the source of the concerns that repeat a node's Local for the other nodes. The node itself shows them
+// as warnings and as states of its resources.
+const OwnTroubles = "node"
+
+// problems turns concerns into what the status of the node self shows.
+func problems(list []concern.Raised, self string) []api.Problem {
+	var out []api.Problem
+	for i := range list {
+		c := &list[i]
+		if c.Source == OwnTroubles && c.Node == self {
+			continue
+		}
+		p := api.Problem{Code: c.Code, Severity: api.SeverityWarning, Class: cmp.Or(c.Class, "cluster"), Object: c.Object, Group: c.Group, Node: c.Node,
+			What: c.What, Why: c.Why, Advice: c.Advice, Command: c.Command, Since: known(c.Since)}
+		if c.Critical {
+			p.Severity = api.SeverityError
+		}
+		if !strings.Contains(p.What, c.Node) { // it is read on other nodes too
+			p.What += " (reported by " + c.Node + ")"
+		}
+		out = append(out, p)
+	}
+	return out
+}

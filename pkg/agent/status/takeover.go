@@ -1,0 +1,69 @@
+package status
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// takeovers notes in the status which groups would not survive a crash, and corrects what the votes alone promise.
+func (m *Board) takeovers(s *api.Status, view *state.State, concerns []concern.Raised) {
+	gaps := m.gaps.of(view, concerns, s.Time)
+	all := true
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if gap, ok := gaps[g.Name]; ok {
+			g.NoTakeover = &api.NoTakeover{Node: gap.Node, Why: gap.Why, ByDesign: gap.ByDesign, Advice: gap.Advice, Command: gap.Command}
+		}
+		pinned := slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
+			return i.State == api.GroupUnmanaged || g.Suspended && i.State == api.GroupOnline
+		})
+		all = all && g.NoTakeover == nil && !pinned
+	}
+	if q := &s.Cluster.Quorum; !all && q.Spare() > 0 {
+		q.Sentence = "the votes survive another failure, but not every group does"
+	}
+}
+
+// gapsKept bounds the age of cached gaps, because the marks of failed applications expire while the state stays the same.
+const gapsKept = 5 * time.Second
+
+// A gapCache keeps the newest gaps: finding them takes a plan for each node, and many callers ask about one state.
+type gapCache struct {
+	mu     sync.Mutex
+	view   *state.State
+	blocks []concern.Raised
+	at     time.Time
+	gaps   map[string]scheduler.Gap
+}
+
+// of returns the gaps of a view. The caller must not change them.
+func (c *gapCache) of(view *state.State, concerns []concern.Raised, now time.Time) map[string]scheduler.Gap {
+	blocks := slices.DeleteFunc(slices.Clone(concerns), func(r concern.Raised) bool { return !r.Blocks })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.view != view || now.Sub(c.at).Abs() > gapsKept || !slices.Equal(c.blocks, blocks) {
+		c.view, c.blocks, c.at, c.gaps = view, blocks, now, scheduler.Gaps(view, now, unfit(blocks))
+	}
+	return c.gaps
+}
+
+// unfit answers from the concerns that block. One without a group blocks all groups on its node.
+func unfit(blocks []concern.Raised) scheduler.Unfit {
+	type place struct{ group, node string }
+	why := map[place]string{}
+	for _, r := range slices.Backward(blocks) { // the worst comes first, and wins
+		why[place{r.Group, r.Node}] = r.Node + " is not ready: " + r.Sentence()
+	}
+	return func(group, node string) string {
+		if s := why[place{"", node}]; s != "" {
+			return s
+		}
+		return why[place{group, node}]
+	}
+}

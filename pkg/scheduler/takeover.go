@@ -1,0 +1,233 @@
+package scheduler
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// A Gap says why a group that runs would run nowhere after the crash of a node.
+type Gap struct {
+	Node string // that crashes
+	Why  string
+	// ByDesign means that the definition wants it so, and that nothing is broken.
+	ByDesign bool
+	// Advice and Command close the gap; empty if no single command does.
+	Advice, Command string
+}
+
+// Unfit says why a node could not start a group although the log knows no obstacle; empty if nothing is known against it.
+type Unfit func(group, node string) string
+
+// Gaps lets each node crash in turn, plans the takeover, and returns the running groups that would find no node, by name.
+// It asks the planner itself, so that its answer cannot differ from what a crash would bring. A node where the start would
+// be tried in vain does not count. Gaps is for people and monitoring, and decides nothing.
+func Gaps(v *state.State, now time.Time, unfit Unfit) map[string]Gap {
+	if v == nil || v.Definition == nil {
+		return nil
+	}
+	before := newModel(v, now)
+	before.decide()
+	f := gapFinder{before: before, unfit: unfit, gaps: map[string]Gap{}}
+	f.atRest = len(before.res.Decisions) == 0 &&
+		!slices.ContainsFunc(before.groups, func(g group) bool { return g.status == acquiring || g.status == releasing })
+	holds := make([]bool, len(before.nodes))
+	for i := range before.groups {
+		switch g := &before.groups[i]; {
+		case g.def.Concurrent():
+			f.concurrent(g)
+		case g.status == online:
+			holds[g.holder] = true
+		}
+	}
+	for k := range holds {
+		if holds[k] {
+			f.crash(k)
+		}
+	}
+	return f.gaps
+}
+
+type gapFinder struct {
+	before *model
+	unfit  Unfit
+	atRest bool // no group is on its way, so each wait in a plan is one that lasts
+	gaps   map[string]Gap
+}
+
+// crash finds the gaps that the crash of one node shows.
+func (f *gapFinder) crash(k int) {
+	n := f.before.nodes[k].st
+	r := rehearsal{s: f.before.v, now: f.before.now}
+	r.apply(state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "rehearsal"}})
+	after := newModel(r.s, r.now)
+	for i := range after.groups {
+		f.excludeUnfit(after, &after.groups[i])
+	}
+	after.decide()
+	for i := range after.groups {
+		was, g := &f.before.groups[i], &after.groups[i]
+		if was.def.Concurrent() || was.status != online || was.st.Suspended || was.st.Offline {
+			continue
+		}
+		_, known := f.gaps[g.def.Name]
+		switch {
+		case was.holder != k:
+			if g.leave.cause == state.CauseDisplaced && g.leave.to < 0 && !known {
+				f.gaps[g.def.Name] = Gap{Node: n.Name, Why: g.leave.why, ByDesign: true}
+			}
+		case g.target < 0:
+			if gap, lasts := f.explain(after, g, k); lasts {
+				f.gaps[g.def.Name] = gap
+			}
+		case !provable(f.before.v, n, was.inst):
+			f.gaps[g.def.Name] = Gap{Node: n.Name, Why: "the cluster could not be sure that " + n.Name +
+				" is off, because its watchdog does not guarantee that and no fence device for it answers",
+				Advice: "Give it a watchdog device or a working fence device. To see what is missing", Command: "clmgr verify cluster"}
+		}
+	}
+}
+
+// provable reports whether the end of a node that holds the instance would be proven without an operator.
+func provable(v *state.State, n *state.Node, inst *state.Instance) bool {
+	if !inst.Outside && !n.Forced && n.Armed != nil && n.Armed.TimeProves() {
+		return true
+	}
+	return slices.ContainsFunc(v.Definition.FenceLevelsOf(n.Name), func(level []*cluster.FenceDevice) bool {
+		return !slices.ContainsFunc(level, func(d *cluster.FenceDevice) bool { return v.FenceChecks[d.Name].Failed != "" })
+	})
+}
+
+// doomed says why the planner would try a node in vain; empty if the start is expected to work.
+func (f *gapFinder) doomed(g *group, node string) string {
+	if why := f.unfit(g.def.Name, node); why != "" {
+		return why
+	}
+	if mk := g.st.Marks[node]; mk != nil && mk.Kind == state.MarkAcquisition {
+		return "its last start on " + node + " failed: " + mk.Sentence
+	}
+	return ""
+}
+
+// excludeUnfit lets the plan go on as it would after the doomed starts of a free group have failed.
+func (f *gapFinder) excludeUnfit(m *model, g *group) {
+	if g.def.Concurrent() || g.status != free {
+		return
+	}
+	for _, k := range g.list {
+		if n := &m.nodes[k]; n.bar == barNone && f.doomed(g, n.name) != "" {
+			tried := *g.st // the state is shared
+			tried.Tried = append(slices.Clip(tried.Tried), n.name)
+			g.st = &tried
+		}
+	}
+}
+
+// explain says why the plan has no node for a group of the crashed node. lasts is false if the cause may only be that
+// other groups are moving.
+func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts bool) {
+	gap = Gap{Node: m.nodes[crashed].name, ByDesign: true}
+	if m.leader(&m.units[g.unit]).def.Fallover == cluster.FalloverBringOffline {
+		gap.Why = "its failover policy is BO"
+		return gap, true
+	}
+	var reasons []string
+	lasts = true
+	for _, k := range g.list {
+		if k == crashed {
+			continue
+		}
+		b, why := f.obstacle(m, g, k)
+		if b == barNone {
+			return f.waits(m, g, gap.Node), f.atRest
+		}
+		reasons = append(reasons, why)
+		gap.ByDesign = gap.ByDesign && (b == barList || b == barExclusion)
+		lasts = lasts && (f.atRest || b != barCapacity && b != barExclusion)
+		if gap.Command == "" {
+			gap.Advice, gap.Command = remedy(b, g.def.Name, m.nodes[k].name)
+		}
+	}
+	if gap.Why = strings.Join(reasons, "; "); gap.Why == "" {
+		gap.Why = "its list has no other node"
+	}
+	return gap, lasts
+}
+
+// waits is the gap of a group that some node could take by itself, but not with its same-node set or without its parent.
+func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
+	gap := Gap{Node: crashed, Why: g.wait}
+	for _, i := range slices.Concat(g.parents, g.targets) {
+		if up := &m.groups[i]; g.blocked && up.status == free && up.target < 0 && !up.def.Concurrent() {
+			if cause, _ := f.explain(m, up, m.nodeIdx[crashed]); f.before.groups[i].status == online {
+				gap.Why, gap.ByDesign = "it needs "+up.def.Name+", which would run nowhere", cause.ByDesign
+			}
+		}
+	}
+	return gap
+}
+
+// obstacle says why a node would not take the group. barTried stands for a node that is unfit.
+func (f *gapFinder) obstacle(m *model, g *group, k int) (bar, string) {
+	n, members := &m.nodes[k], []int{g.index}
+	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
+	if why := f.doomed(g, n.name); why != "" && o.bar == barTried {
+		if f.unfit(g.def.Name, n.name) == "" {
+			return barMarked, why
+		}
+		return barTried, why
+	}
+	if o.bar == barNone && m.marked(members, k, true) == marked {
+		o, of = obstacle{bar: barMarked}, g
+	}
+	return o.bar, m.sentence(of, n, o)
+}
+
+// remedy is the command that removes an obstacle; empty if there is none.
+func remedy(b bar, group, node string) (advice, command string) {
+	switch b {
+	case barServices:
+		return "Start cluster services when the maintenance is over", "clmgr online node " + node
+	case barQuarantined:
+		return "Repair " + node + ", then end its quarantine", "clmgr clear node " + node
+	case barMarked:
+		return "Repair the cause on " + node + ", then let the cluster use it again", "clmgr clear resource_group " + group
+	case barDead, barSilent, barNetwork:
+		return "Repair " + node + ". To see what is known about it", "clmgr query node " + node
+	case barTried:
+		return "Repair the cause on " + node + ". To check it again", "clmgr verify cluster"
+	}
+	return "", ""
+}
+
+// concurrent finds the gap of a group that is meant to run on all its nodes: it has one if a single instance is left.
+func (f *gapFinder) concurrent(g *group) {
+	m := f.before
+	gap := Gap{ByDesign: true}
+	var reasons []string
+	for r, inst := range g.insts {
+		n := m.nodes[g.list[r]].name
+		if m.runs(g, r, inst) {
+			if gap.Node != "" {
+				return
+			}
+			gap.Node = n
+			continue
+		}
+		why := m.concurrentBar(g, r)
+		if why == "" || inst != nil && inst.State == state.Acquiring {
+			return // the second instance is on its way
+		}
+		gap.ByDesign = gap.ByDesign && slices.Contains(g.st.OfflineOn, n)
+		reasons = append(reasons, n+": "+why)
+	}
+	if gap.Why = strings.Join(reasons, "; "); gap.Why == "" {
+		gap.Why = "its list has no other node"
+	}
+	if gap.Node != "" && !g.st.Offline {
+		f.gaps[g.def.Name] = gap
+	}
+}
