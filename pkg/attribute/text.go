@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // What an attribute refuses whatever its kind is. It stands here and not in the single kinds, so that a new attribute has it too.
@@ -63,7 +64,7 @@ func (a *Attribute) lists() bool {
 func bounded(err error) error {
 	const most = 600
 	if text := err.Error(); len(text) > most {
-		return errors.New(strings.ToValidUTF8(text[:most], "") + "...")
+		return errors.New(shorten.Middle(text, most))
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // A Fault is one thing that is wrong with a file.
@@ -82,11 +83,7 @@ func (r *report) spoil(at place, key, format string, args ...any) {
 
 // clip keeps a hostile value from filling the screen.
 func clip(s string) string {
-	const most = 600
-	if len(s) <= most {
-		return s
-	}
-	return strings.ToValidUTF8(s[:most], "") + "..."
+	return shorten.Middle(s, 600)
 }
 
 // find is where a key stands; for a key that the file does not have, where the nearest thing around it stands.

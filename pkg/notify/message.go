@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // An Event is one line of the cluster's history.
@@ -85,10 +86,5 @@ func line(s string) string {
 
 // cut bounds a text to n bytes, between characters.
 func cut(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n -= len("..."); n > 0 && s[n]&0xc0 == 0x80; n-- {
-	}
-	return s[:n] + "..."
+	return shorten.Middle(s, n)
 }

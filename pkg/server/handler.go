@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // A route is a call with the function that answers it. Question is a pointer to the question.
@@ -224,10 +225,7 @@ func (c *call) read(rt route) (any, error) {
 }
 
 func bounded(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	return s[:n] + "..."
+	return shorten.Middle(s, n)
 }
 
 // answer encodes an answer, calls made, and sends it: a caller who reads slowly takes no processor.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // Apply gives the state after the entry, and what it answers. It never changes s. See the package comment for what it
@@ -352,14 +353,7 @@ func withSorted(list []string, name string) []string {
 }
 
 func bounded(s string) string {
-	if len(s) <= maxSentence {
-		return s
-	}
-	cut := maxSentence
-	for cut > 0 && s[cut]&0xc0 == 0x80 { // not inside a character
-		cut--
-	}
-	return s[:cut]
+	return shorten.Middle(s, maxSentence)
 }
 
 // each calls f for every group whose list has the node, in the definition's order.

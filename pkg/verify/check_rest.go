@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 var securityChecks = []Check{
@@ -246,10 +247,7 @@ func oneLine(s string, n int) string {
 	if s == "" {
 		return "there was no output"
 	}
-	if len(s) > n {
-		s = strings.ToValidUTF8(s[:n], "") + "..."
-	}
-	return s
+	return shorten.Middle(s, n)
 }
 
 func (in *Input) eachSpace(f func(n *cluster.Node, path string, s Space)) {

@@ -16,6 +16,9 @@ import (
 
 const module = "github.com/holdfast-ha/holdfast/"
 
+// leaf has small pure functions that every package may import.
+const leaf = "pkg/shorten"
+
 // parts is what each part of the daemon may import, beside the adapters that it owns.
 const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
@@ -26,6 +29,7 @@ const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/c
 // package that stands in no line fails the test: it must be given its place first.
 var mayImport = []struct{ pkg, allowed string }{
 	// L0: words and arithmetic. The definition's timings are checked by the arithmetic that uses them.
+	{leaf, ""},
 	{"pkg/lease", ""},
 	{"pkg/backup", ""},
 	{"pkg/update", ""},
@@ -193,7 +197,7 @@ var importers = map[string][]string{
 
 // core are the packages that decide: no I/O, clock, randomness, goroutine or log.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
-	"pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	leaf, "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
@@ -301,7 +305,7 @@ func TestImportDirection(t *testing.T) {
 		}
 		for _, i := range s.imports() {
 			own, ours := strings.CutPrefix(i, module)
-			if ours && own != s.pkg && !matchesAny(allowed, own) {
+			if ours && own != s.pkg && own != leaf && !matchesAny(allowed, own) {
 				t.Errorf("%s imports %s: %s may import only %v", s.path, own, s.pkg, allowed)
 			}
 			if ours && strings.HasPrefix(own, "cmd/") {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -233,12 +234,7 @@ func (b *Backups) do(ctx context.Context, x *try, job *cluster.Backup, def *clus
 
 // short bounds a reason, which travels and is stored on all nodes.
 func short(text string) string {
-	const most = 400
-	text = strings.Join(strings.Fields(text), " ")
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "..."
-	}
-	return text
+	return shorten.Middle(strings.Join(strings.Fields(text), " "), 400)
 }
 
 func (b *Backups) orderFor(job *cluster.Backup, def *cluster.Definition, q question, env []string) order {

@@ -237,7 +237,7 @@ func VoteMissing(st *api.Status) []string {
 		}
 	}
 	if q := st.Cluster.Quorum; len(st.Nodes) == 2 && running == 2 && (q.Voters < 3 || q.Alive < 3) {
-		return []string{fmt.Sprintf("waiting for 3 votes of the two nodes and the repository: %d of %d answer", q.Alive, q.Voters)}
+		return []string{fmt.Sprintf("waiting for both nodes and the repository to vote (%d of 3 votes so far)", q.Alive)}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // Defaults of Options.
@@ -164,9 +165,7 @@ func failed(o executor.Outcome) error {
 		return o.Err
 	}
 	text := strings.Join(messages, " ")
-	if len(text) > 400 {
-		text = text[:400] + "..."
-	}
+	text = shorten.Middle(text, 400)
 	return fmt.Errorf("%w: %s", errStatus(o), text)
 }
 
@@ -222,9 +221,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // LogError writes an entry into the system's error log (errpt shows it as OPMSG), at most 1024 bytes of it.
 func (s *System) LogError(ctx context.Context, text string) error {
-	if len(text) > 1024 {
-		text = text[:1021] + "..."
-	}
+	text = shorten.Middle(text, 1024)
 	o := s.run(ctx, step{r: executor.Resource{Kind: "errlog", Name: "errlogger"}, op: "errlogger", timeout: s.o.QueryTimeout, look: true,
 		command: "errlogger", args: []string{text}})
 	if o.Err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/lvmsnapshot"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // VolumeGroups is the executor of LVM2 volume groups with a system id.
@@ -669,9 +670,7 @@ func lastSaid(o executor.Outcome) error {
 		}
 	}
 	text := strings.Join(lines, " ")
-	if len(text) > 400 {
-		text = text[:400] + "..."
-	}
+	text = shorten.Middle(text, 400)
 	switch {
 	case o.Err == nil:
 		return fmt.Errorf("it printed %q", text)

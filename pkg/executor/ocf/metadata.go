@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // A Meta is what an agent says about itself.
@@ -103,11 +104,7 @@ func ParseMeta(text string) (*Meta, error) {
 
 // line is text on one line, shortened.
 func line(s string) string {
-	s = strings.Join(strings.Fields(s), " ")
-	if len(s) > maxLine {
-		s = s[:maxLine] + "..."
-	}
-	return s
+	return shorten.Middle(strings.Join(strings.Fields(s), " "), maxLine)
 }
 
 func yes(s string) bool {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // A Concern is one known failure. Its texts have no ages or counters, because each change of them is a log entry.
@@ -70,7 +72,8 @@ func Tidy(list []Concern) []Concern {
 	for i := range out {
 		c := &out[i]
 		for _, text := range []*string{&c.Code, &c.Class, &c.Object, &c.Group, &c.What, &c.Why, &c.Advice, &c.Command} {
-			*text = shorten(*text)
+			// Invalid UTF-8 would not survive JSON: the sender would never find its text in the log, and send it for ever.
+			*text = shorten.Middle(strings.ToValidUTF8(*text, ""), maxText)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Concern) int {
@@ -89,16 +92,6 @@ func trueFirst(a, b bool) int {
 		return -1
 	}
 	return 1
-}
-
-// shorten cuts the middle, because the cause stands at the end. It also removes invalid UTF-8, which would not survive
-// JSON: the sender would never find its own text in the log, and would send it for ever.
-func shorten(text string) string {
-	const gap, head = " ... ", maxText / 4
-	if len(text) > maxText {
-		text = text[:head] + gap + text[len(text)-(maxText-head-len(gap)):]
-	}
-	return strings.ToValidUTF8(text, "")
 }
 
 // A Board has all concerns of a cluster, ordered by node and source. Its methods never change it.
