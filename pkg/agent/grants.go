@@ -14,6 +14,7 @@ func (m *member) openGrants() {
 		Members: m.addresses.Members,
 		ByMail:  func(req lease.Request, take func(*lease.Grant)) bool { return m.volume.AskByMail(req, take) },
 		Taken:   m.grantTaken,
+		Refused: m.opt.Metrics.LeaseRefused,
 		Dead: func(incarnation uint64, sentence string) {
 			m.OnLoop(func() { m.watchdog.CalledDead(incarnation, sentence) })
 		},

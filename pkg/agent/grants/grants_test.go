@@ -142,13 +142,14 @@ type aDeadman struct {
 	requests chan deadman.Request
 	done     chan struct{}
 	granted  chan lease.Nonce
+	refusal  error
 }
 
 func (d *aDeadman) Requests() <-chan deadman.Request { return d.requests }
 func (d *aDeadman) Done() <-chan struct{}            { return d.done }
 func (d *aDeadman) Grant(n lease.Nonce, _ string, _ lease.Instant, _ time.Duration) error {
 	d.granted <- n
-	return nil
+	return d.refusal
 }
 
 // A request goes on until there is a leader, and its grant reaches the deadman. A node that is dead by proof is told so and gets none.
@@ -161,7 +162,8 @@ func TestARequestWaitsForALeader(t *testing.T) {
 		own := cluster.Member("n2")
 		m := NewRequests(own, RequestNeeds{LoopAlive: func() bool { return true }, Members: func() []string { return []string{"n1", "n2", "n3"} },
 			ByMail: func(lease.Request, func(*lease.Grant)) bool { return false },
-			Taken:  func(*lease.Grant, lease.Instant, lease.Instant) { taken.Add(1) }, Dead: func(uint64, string) { dead.Add(1) }})
+			Taken:  func(*lease.Grant, lease.Instant, lease.Instant) { taken.Add(1) }, Dead: func(uint64, string) { dead.Add(1) },
+			Refused: func() {}})
 		own.Go(func(ctx context.Context) { m.Carry(ctx, dm) })
 		dm.requests <- deadman.Request{Nonce: lease.Nonce{7}, At: m.Now()}
 		time.Sleep(100 * time.Millisecond)
@@ -183,4 +185,51 @@ func TestARequestWaitsForALeader(t *testing.T) {
 		}
 		close(dm.done)
 	})
+}
+
+func TestARequestWithoutAGrantCountsOnce(t *testing.T) {
+	for _, c := range []struct {
+		name                                 string
+		noLeader, stuck, tooOld, mail, ended bool
+		want                                 int64
+	}{
+		{name: "granted"},
+		{name: "no leader, however often it is tried", noLeader: true, want: 1},
+		{name: "the loop does not run", stuck: true, want: 1},
+		{name: "the deadman does not take the grant", tooOld: true, want: 1},
+		{name: "granted by mail", noLeader: true, mail: true},
+		{name: "the daemon ends meanwhile", noLeader: true, ended: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster, _, _ := leading(t, Needs{})
+			if c.noLeader {
+				cluster.Lead("")
+			}
+			dm := &aDeadman{requests: make(chan deadman.Request, 1), done: make(chan struct{}), granted: make(chan lease.Nonce, 1)}
+			if c.tooOld {
+				dm.refusal = errors.New("too old")
+			}
+			var refused atomic.Int64
+			m := NewRequests(cluster.Member("n2"), RequestNeeds{LoopAlive: func() bool { return !c.stuck },
+				Members: func() []string { return []string{"n1", "n2", "n3"} },
+				ByMail: func(req lease.Request, take func(*lease.Grant)) bool {
+					if c.mail {
+						go take(&lease.Grant{Nonce: req.Nonce, Node: req.Node})
+					}
+					return c.mail
+				},
+				Taken: func(*lease.Grant, lease.Instant, lease.Instant) {}, Refused: func() { refused.Add(1) }})
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			go m.Carry(ctx, dm)
+			dm.requests <- deadman.Request{Nonce: lease.Nonce{7}, At: m.Now()}
+			if synctest.Wait(); c.ended {
+				cancel()
+			}
+			time.Sleep(2 * m.Params().MaxAge)
+			if got := refused.Load(); got != c.want {
+				t.Errorf("%s: %d refusals, want %d", c.name, got, c.want)
+			}
+		})
+	}
 }

@@ -34,6 +34,8 @@ type RequestNeeds struct {
 	ByMail func(req lease.Request, take func(*lease.Grant)) bool
 	// Taken is called when the deadman has taken a grant.
 	Taken func(g *lease.Grant, requested, received lease.Instant)
+	// Refused is called once for each request that has brought the deadman no grant.
+	Refused func()
 	// Dead is called when the leader calls this incarnation dead, and Unknown when it does not know this boot.
 	Dead    func(incarnation uint64, sentence string)
 	Unknown func()
@@ -71,15 +73,26 @@ func (m *Requests) Carry(ctx context.Context, dm Deadman) {
 			}
 			if !m.needs.LoopAlive() {
 				m.Log().Error("the daemon's loop does not run, so it does not send the lease request", "limit", ProgressLimit)
+				m.needs.Refused()
 				continue
 			}
-			m.Go(func(context.Context) { m.carry(ctx, dm, r) })
+			m.Go(func(context.Context) {
+				var taken atomic.Bool // a grant by mail arrives on another goroutine
+				m.carry(ctx, r, func(g *lease.Grant) {
+					if m.takeGrant(dm, r, g) {
+						taken.Store(true)
+					}
+				})
+				if !taken.Load() && ctx.Err() == nil {
+					m.needs.Refused()
+				}
+			})
 		}
 	}
 }
 
 // carry asks until there is a grant, a clear no, or the request is too old to be of use.
-func (m *Requests) carry(ctx context.Context, dm Deadman, r deadman.Request) {
+func (m *Requests) carry(ctx context.Context, r deadman.Request, take func(*lease.Grant)) {
 	ctx, cancel := context.WithTimeout(ctx, m.Params().MaxAge)
 	defer cancel()
 	req := lease.Request{Nonce: r.Nonce, Node: m.Name(), BootID: m.BootKey(), Urgent: m.urgent.Swap(false)}
@@ -88,14 +101,14 @@ func (m *Requests) carry(ctx context.Context, dm Deadman, r deadman.Request) {
 		view := m.View()
 		req.Incarnation, req.Applied = m.Incarnation(view), view.Index
 		if !mailed {
-			mailed = m.needs.ByMail(req, func(g *lease.Grant) { m.takeGrant(dm, r, g) })
+			mailed = m.needs.ByMail(req, take)
 		}
 		a, err := m.askLease(ctx, req)
 		switch {
 		case err != nil || a.Leader != "":
 			// No leader, or not reachable: the request lives on for as long as a grant for it could be taken.
 		case a.Grant != nil:
-			m.takeGrant(dm, r, a.Grant)
+			take(a.Grant)
 			return
 		case a.Dead != "":
 			m.needs.Dead(req.Incarnation, a.Dead)
@@ -114,10 +127,11 @@ func (m *Requests) carry(ctx context.Context, dm Deadman, r deadman.Request) {
 	}
 }
 
-func (m *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) {
+// takeGrant hands a grant to the deadman, and reports whether it has taken it.
+func (m *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) bool {
 	if g.Nonce != r.Nonce || g.Node != m.Name() {
 		m.Log().Error("the leader's grant answers another request; ignored", "leader", g.Leader)
-		return
+		return false
 	}
 	now := m.Now()
 	if err := dm.Grant(g.Nonce, g.LeaderBoot, g.LeaderTime, g.Next); err != nil {
@@ -126,9 +140,10 @@ func (m *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) {
 			level = slog.LevelDebug
 		}
 		m.Log().Log(context.Background(), level, "the deadman did not accept the grant", "error", err)
-		return
+		return false
 	}
 	m.needs.Taken(g, r.At, now)
+	return true
 }
 
 // askLease sends the request to the leader, which may be this node.
