@@ -1,0 +1,165 @@
+//go:build linux
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/test/soak/judge"
+)
+
+func (r *round) move() {
+	r.operate("move resource_group " + r.target.name + " NODE=" + r.standby(r.target).Name)
+}
+
+// suspend takes a group out of the cluster's care, often to change it.
+func (r *round) suspend() {
+	name := r.target.name
+	r.hindered.Store(true)
+	if r.operate("suspend resource_group " + name) {
+		r.suspended = append(r.suspended, name)
+	}
+	r.judge.Disturbed(r.now(), judge.Notice)
+	r.dormant = true
+	r.undo(r.anyNode(), "clmgr --no-wait resume resource_group "+name)
+	if r.dice.IntN(3) > 0 {
+		r.changes()
+	}
+}
+
+func (r *round) maintenance() {
+	n := r.anyNode()
+	r.hindered.Store(true)
+	if len(r.suspended) > 0 {
+		r.faulty = true // a suspended group may be stopped and not be started elsewhere
+	}
+	r.operate("offline node " + n.Name + " MANAGE=move")
+	r.judge.Disturbed(r.now(), judge.Notice)
+	r.dormant = true
+	r.undo(n, "clmgr --no-wait online node "+n.Name)
+}
+
+func (r *round) reboot() {
+	n := r.anyNode()
+	r.note("  %s# systemctl reboot", n.Name)
+	r.lose(n)
+	boots := n.boots.Load()
+	r.try(n, "systemctl --no-block reboot")
+	rebooted := func() error {
+		if n.boots.Load() == boots {
+			return fmt.Errorf("%s has not come to the end of its shutdown", n.Name)
+		}
+		return n.Booted(r.ctx)
+	}
+	r.within(pick(r.dice, 0, 20*time.Second), func() bool { return n.boots.Load() > boots })
+	// Another fault may hold the shutdown up, so this wait comes after all other repairs.
+	r.repairs = slices.Insert(r.repairs, 0, func() { r.insist(rebooted) })
+}
+
+func (r *round) unit() string { return strings.TrimPrefix(r.value(web, "AGENT"), "systemd:") }
+
+// startByHand starts web's unit on a standby, as the script of a package does. The cluster must stop it, and only it.
+func (r *round) startByHand() {
+	n := r.standby(web)
+	command := "systemctl start " + r.unit()
+	r.note("  %s# %s", n.Name, command)
+	r.judged(command+" on "+n.Name, nil, 2*time.Second, func() string {
+		r.try(n, "systemctl start web-by-hand; "+command) // the cluster may stop it before the start is complete
+		r.within(patience, func() bool {
+			return !slices.ContainsFunc(processes(r.room.Shared), func(p process) bool { return p.byHand && p.node == n.Name })
+		})
+		return ""
+	})
+}
+
+// enable enables web's unit on the standbys, as the installation of a package does.
+func (r *round) enable() {
+	r.target, r.dormant = web, true
+	for _, n := range r.standbys(web) {
+		r.note("  %s# systemctl enable %s", n.Name, r.unit())
+		r.try(n, "systemctl enable "+r.unit())
+		r.undo(n, "systemctl disable "+r.unit())
+	}
+	r.judge.Disturbed(r.now(), judge.Readiness)
+}
+
+// standbys are one or all of the nodes that do not run a service.
+func (r *round) standbys(v service) []*node {
+	holder := r.holder(v)
+	if one := r.present(holder); r.dice.IntN(3) == 0 {
+		return []*node{one}
+	}
+	return slices.DeleteFunc(slices.Clone(r.nodes), func(n *node) bool { return n == holder })
+}
+
+func (r *round) goodUpdate() {
+	r.update(pick(r.dice, "true", "sleep 5", "systemctl restart holdfast", "exit 100"))
+}
+
+// badUpdate installs a patch that fails, or that breaks an application. The service must be back while the patched nodes are still
+// broken: the update must have left a good one.
+func (r *round) badUpdate() {
+	breaks := "touch " + r.target.brokenFile()
+	r.update(pick(r.dice, breaks, breaks, breaks+"; exit 1"))
+	for _, n := range r.nodes {
+		r.undo(n, "rm -f "+r.target.brokenFile())
+	}
+	r.fault(never)
+}
+
+func (r *round) update(patch string) {
+	n := r.anyNode()
+	r.note("  %s# clmgr update cluster, with the patch %q", n.Name, patch)
+	r.faulty = true
+	r.setPatch(patch)
+	if !r.try(n, "clmgr --no-wait update cluster COMMAND=/opt/soak/patch SOAK=2") {
+		r.note("    (it was refused)")
+		return
+	}
+	state := r.awaitUpdate()
+	r.judge.Expect(r.now(), "the end of the update")
+	r.awaitService()
+	if state == "success" {
+		return
+	}
+	r.repairs = append(r.repairs, func() {
+		r.note("  %s# clmgr start update, with a good patch", n.Name)
+		r.setPatch("true")
+		r.insist(func() error {
+			_, err := r.shell(n, "for group in web db shop; do clmgr --timeout 60 clear resource_group $group; done; clmgr --no-wait start update")
+			return err
+		})
+		r.awaitUpdate()
+	})
+}
+
+func (r *round) setPatch(text string) {
+	if err := os.WriteFile(filepath.Join(r.room.Shared, "patch"), []byte(text+"\n"), 0o644); err != nil {
+		r.fail(err)
+	}
+}
+
+// awaitUpdate returns the state in which the update has ended. The services must come back again and again meanwhile.
+func (r *round) awaitUpdate() string {
+	var update struct{ State, Waits string }
+	turn := 0
+	ended := r.within(3*patience, func() bool {
+		r.judge.Expect(r.now(), "a step of the update")
+		r.awaitService()
+		r.pause(2 * time.Second)
+		turn++
+		out := r.query(r.nodes[turn%len(r.nodes)], "clmgr", "--confirmed", "-o", "json", "query", "update")
+		return json.Unmarshal([]byte(out), &update) == nil && slices.Contains([]string{"success", "failed", "stopped"}, update.State)
+	})
+	if !ended {
+		r.fail(fmt.Errorf("the update does not end: it is %s, and waits for: %s", update.State, update.Waits))
+	}
+	r.note("    (the update has ended: %s)", update.State)
+	return update.State
+}

@@ -1,0 +1,1 @@
+deadman: {backend: lab, device: /mnt/outside/watchdog}

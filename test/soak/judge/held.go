@@ -1,0 +1,53 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// A Holding is a thing that a machine has: an address, a mounted disk, a running application.
+type Holding struct {
+	Thing  string
+	Node   string
+	ByHand bool // the administrator has started it where the cluster does not run it
+}
+
+// Held records two looks at all machines, one straight after the other. A look takes time, so it may see a thing on the node that it
+// leaves and then on the node that gets it. What both looks have seen on two nodes was on both at once.
+//
+// A copy that was started by hand is the administrator's overlap, and becomes the cluster's if it is not ended in time. That time
+// runs only while the cluster is able to act: it has all its nodes, and no group is suspended.
+func (j *Judge) Held(at time.Duration, first, second []Holding, able bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	strays := map[Holding]time.Duration{}
+	for _, a := range first {
+		for _, b := range first {
+			if a.Thing != b.Thing || a.Node == b.Node || !slices.Contains(second, a) || !slices.Contains(second, b) {
+				continue
+			}
+			if !a.ByHand && !b.ByHand {
+				j.find(HeldOnce, "%s is on %s and on %s", a.Thing, a.Node, b.Node)
+			}
+			if !a.ByHand || !able {
+				continue
+			}
+			since, known := j.strays[a]
+			if !known {
+				since = at
+			}
+			strays[a] = since
+			if at > since+Readiness {
+				j.find(HeldOnce, "%s was started by hand on %s, and after %v it still runs there and on %s", a.Thing, a.Node, Readiness, b.Node)
+			}
+		}
+	}
+	j.strays = strays
+}
+
+// Witnessed records an overlap that an application has seen itself, however short it was.
+func (j *Judge) Witnessed(what string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.find(HeldOnce, "%s", what)
+}

@@ -1,0 +1,95 @@
+//go:build linux
+
+// Soak runs a cluster of systemd machines under a seeded random mix of administration and faults, until the time is over or the
+// judge finds a broken rule. See docs/development/soak.md.
+//
+// Under the name of a service, the same program is that service's application.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/test/machines"
+	"github.com/holdfast-ha/holdfast/test/soak/judge"
+)
+
+type options struct {
+	seed          uint64
+	length        time.Duration
+	nodes, from   int
+	steps         string
+	bin, units    string
+	logs, subnet  string
+	printCommands bool
+}
+
+func main() {
+	for _, v := range services {
+		if filepath.Base(os.Args[0]) == v.name {
+			fmt.Fprintln(os.Stderr, v.name+":", v.serve())
+			os.Exit(1)
+		}
+	}
+	var o options
+	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().Unix()), "decides the steps")
+	flag.DurationVar(&o.length, "for", 30*time.Minute, "no round begins after this time")
+	flag.IntVar(&o.nodes, "nodes", 0, "2 or 3 (default: 2 for an even seed, 3 for an odd one)")
+	flag.IntVar(&o.from, "from", 1, "the first round")
+	flag.StringVar(&o.steps, "steps", "", "use only these kinds of steps, with commas between them: "+strings.Join(stepNames(), ", "))
+	flag.StringVar(&o.bin, "bin", "bin", "the directory of the programs under test")
+	flag.StringVar(&o.units, "units", "deploy/systemd", "the directory of their units")
+	flag.StringVar(&o.logs, "logs", os.TempDir(), "where a failure leaves a directory with the machines' logs")
+	flag.StringVar(&o.subnet, "subnet", "10.97.1", "the machines' network, which the host does not see")
+	flag.BoolVar(&o.printCommands, "v", false, "print what the commands print")
+	flag.Parse()
+	if o.nodes == 0 {
+		o.nodes = 2 + int(o.seed%2)
+	}
+	err := run(o)
+	if err == nil {
+		return
+	}
+	fmt.Printf("FAILED: seed %d, %d nodes: %v\n", o.seed, o.nodes, err)
+	if _, ok := errors.AsType[*judge.Finding](err); ok {
+		os.Exit(1)
+	}
+	os.Exit(2)
+}
+
+func run(o options) (err error) {
+	if o.nodes != 2 && o.nodes != 3 {
+		return fmt.Errorf("the soak runs on 2 or 3 nodes, not on %d", o.nodes)
+	}
+	kinds, err := chooseSteps(o.steps)
+	if err != nil {
+		return err
+	}
+	if err := machines.Unavailable(); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	defer stop()
+	room, err := machines.New(machines.Options{Machines: o.nodes, Subnet: o.subnet, Isolated: true, Disks: disks()})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, room.Close()) }()
+	fmt.Printf("soak: seed %d, %d nodes, %v, the programs in %s\n", o.seed, o.nodes, o.length, o.bin)
+	s := newSoak(ctx, o, room)
+	if err := s.run(kinds); err != nil {
+		s.report(err)
+		return err
+	}
+	fmt.Printf("ok: seed %d, %d nodes, no finding: %d rounds, %d operations judged, %d crashes after \"All is well\"\n",
+		o.seed, o.nodes, s.rounds, s.operations, s.trials)
+	return nil
+}

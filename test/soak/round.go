@@ -1,0 +1,214 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/test/soak/judge"
+)
+
+// A round begins with a healthy cluster, takes a few steps, may try a crash, repairs everything, and ends with a healthy cluster.
+type round struct {
+	*soak
+	number int
+	dice   *rand.Rand // of the present step, so that what one step draws does not shift the next
+	target service    // what the steps are about
+
+	faulty    bool // something has failed, so a process may change without an operation
+	dormant   bool // a step has done something that shows only at a takeover
+	suspended []string
+	away      []*node // crashed, cut off, hanging or rebooting
+	hardware  []func()
+	repairs   []func()
+}
+
+func (s *soak) newRound(number int) *round { return &round{soak: s, number: number} }
+
+// roll gives the next part of the round its dice.
+func (r *round) roll(part int) {
+	r.dice = rand.New(rand.NewPCG(r.seed, uint64(r.number)<<8|uint64(part)))
+}
+
+func pick[T any](dice *rand.Rand, from ...T) T { return from[dice.IntN(len(from))] }
+
+func (r *round) play(kinds []step) {
+	r.roll(0)
+	r.note("round %d", r.number)
+	crashBefore, crashAfter := r.dice.IntN(3) == 0, r.dice.IntN(6) == 0
+	steps, target := draw(r.dice, kinds), pick(r.dice, services...)
+	for i, step := range steps {
+		r.roll(1 + i)
+		if r.target = target; r.dice.IntN(4) == 0 {
+			r.target = pick(r.dice, services...)
+		}
+		step.take(r)
+		r.pause(pick[time.Duration](r.dice, 0, 0, 1, 3, 8) * time.Second)
+	}
+	r.roll(100)
+	if crashBefore || r.dormant {
+		r.tryCrash()
+	}
+	r.repair()
+	if crashAfter && r.tryCrash() {
+		r.repair()
+	}
+}
+
+// tryCrash takes a node at its word: if it says "All is well", a node crashes and stays off until all services answer.
+func (r *round) tryCrash() bool {
+	asked, victim := r.anyNode(), r.anyNode()
+	if r.dice.IntN(4) > 0 {
+		victim = r.holder(r.target)
+	}
+	well := false
+	r.within(patience, func() bool {
+		binding := r.judge.Binding(r.now())
+		well = r.saysWell(asked)
+		return !well || binding || !r.pause(2*time.Second)
+	})
+	if !well {
+		return false
+	}
+	r.note("  %s says \"All is well\"", asked.Name)
+	r.crash(victim)
+	r.judge.Crashed(r.now(), victim.Name, asked.Name)
+	r.awaitService()
+	r.trials++
+	return true
+}
+
+// repair ends all faults. It starts no group and clears no error.
+func (r *round) repair() {
+	if len(r.hardware)+len(r.repairs) > 0 {
+		r.note("  repairs")
+	}
+	for _, repair := range r.hardware {
+		repair()
+	}
+	r.away = nil
+	for _, repair := range slices.Backward(r.repairs) {
+		repair()
+	}
+	r.hardware, r.repairs, r.suspended = nil, nil, nil
+	r.hindered.Store(false)
+	r.settle()
+}
+
+// settle waits for the services, and then until all nodes say "All is well". Only while the services answer does it help as an
+// operator would, by clearing the failures that the cluster remembers.
+func (s *soak) settle() {
+	s.judge.Repaired(s.now())
+	allWell := func() bool {
+		return !slices.ContainsFunc(s.nodes, func(n *node) bool { return !s.saysWell(n) })
+	}
+	steady := func() bool { return allWell() && s.pause(2*time.Second) && allWell() || !s.pause(time.Second) }
+	settled := s.within(patience, func() bool {
+		s.awaitService()
+		well := s.within(20*time.Second, steady)
+		s.judge.Repaired(s.now())
+		s.awaitService()
+		if !well {
+			s.note("  the services answer, but not all is well: clear the groups")
+			s.try(s.nodes[0], "clmgr check; for group in web db shop; do clmgr --timeout 60 clear resource_group $group; done")
+		}
+		return well
+	})
+	if !settled {
+		s.fail(fmt.Errorf("everything is repaired and cleared, but after %v not all nodes say \"All is well\"", patience))
+	}
+}
+
+// awaitService waits until all services answer. If that takes too long, the judge ends the soak.
+func (s *soak) awaitService() {
+	for !s.judge.Served() && s.pause(100*time.Millisecond) {
+	}
+}
+
+// fault records that something has failed, which the cluster must notice within the given time.
+func (r *round) fault(grace time.Duration) {
+	r.faulty = true
+	r.judge.Disturbed(r.now(), grace)
+}
+
+// lose records that a node is gone.
+func (r *round) lose(n *node) {
+	r.hindered.Store(true)
+	r.away = append(r.away, n)
+	r.fault(judge.Notice)
+}
+
+// undo adds a repair: a command that is repeated until it works.
+func (r *round) undo(n *node, command string) {
+	r.repairs = append(r.repairs, func() {
+		r.insist(func() error {
+			_, err := r.shell(n, command)
+			return err
+		})
+	})
+}
+
+// present picks a node that is not away and not the excepted one. If there is none, any node will do.
+func (r *round) present(except *node) *node {
+	first := r.dice.IntN(len(r.nodes))
+	for i := range r.nodes {
+		if n := r.nodes[(first+i)%len(r.nodes)]; n != except && !slices.Contains(r.away, n) {
+			return n
+		}
+	}
+	return r.nodes[first]
+}
+
+func (r *round) anyNode() *node { return r.present(nil) }
+
+// holder is the node on which the service's application runs, or any node.
+func (r *round) holder(v service) *node {
+	fallback, name := r.anyNode(), r.pids()[v.name].node
+	if i := slices.IndexFunc(r.nodes, func(n *node) bool { return n.Name == name }); i >= 0 {
+		return r.nodes[i]
+	}
+	return fallback
+}
+
+func (r *round) standby(v service) *node { return r.present(r.holder(v)) }
+
+// judged does something, and has the judge compare the applications' processes with the plan that it has printed.
+func (r *round) judged(what string, untouchable []string, watch time.Duration, do func() string) {
+	if r.faulty {
+		do()
+		return
+	}
+	describe := func() map[string]string {
+		all := map[string]string{}
+		for name, p := range r.pids() {
+			all[name] = fmt.Sprintf("%d on %s", p.pid, p.node)
+		}
+		return all
+	}
+	before := describe()
+	output := do()
+	r.pause(watch)
+	r.judge.Operated(judge.Operation{What: what, Output: output, Before: before, After: describe(), Untouchable: untouchable})
+	r.operations++
+	if !r.faulty {
+		r.judge.Expect(r.now(), fmt.Sprintf("%q", what))
+		r.awaitService()
+	}
+}
+
+// operate runs clmgr on a terminal, where it shows its plan. Its input is not the terminal, so it does not ask.
+func (r *round) operate(arguments string, untouchable ...string) (ok bool) {
+	n := r.anyNode()
+	r.note("  %s# clmgr %s", n.Name, arguments)
+	r.judged("clmgr "+arguments, untouchable, 4*time.Second, func() string {
+		out, err := r.shell(n, `TERM=dumb script -qec "stty cols 500 rows 50; clmgr --timeout 60 `+arguments+` </dev/null" /dev/null`)
+		if ok = err == nil; !ok {
+			r.note("    (it has failed or was refused)")
+		}
+		return out
+	})
+	return ok
+}

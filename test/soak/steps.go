@@ -1,0 +1,76 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// A step is one kind of thing that an administrator does, or that goes wrong.
+type step struct {
+	name   string
+	weight int
+	take   func(*round)
+	alone  bool // it needs a healthy cluster, and is a round of its own
+}
+
+var allSteps = []step{
+	{"change", 8, (*round).changes, false},
+	{"bad-change", 1, (*round).badChange, true},
+	{"move", 2, (*round).move, false},
+	{"suspend", 3, (*round).suspend, false},
+	{"maintenance", 2, (*round).maintenance, false},
+	{"update", 1, (*round).goodUpdate, true},
+	{"bad-update", 2, (*round).badUpdate, true},
+	{"start-by-hand", 2, (*round).startByHand, true},
+	{"enable", 1, (*round).enable, false},
+	{"reboot", 2, (*round).reboot, false},
+	{"crash", 2, func(r *round) { r.crash(r.anyNode()); r.linger() }, false},
+	{"cut", 2, (*round).cut, false},
+	{"kill-application", 2, (*round).killApplication, false},
+	{"kill-daemon", 2, (*round).killDaemon, false},
+	{"move-name", 2, (*round).moveName, false},
+	{"busy", 2, (*round).busy, false},
+	{"break-standby", 2, (*round).breakStandby, false},
+}
+
+func stepNames() []string {
+	var names []string
+	for _, s := range allSteps {
+		names = append(names, s.name)
+	}
+	return names
+}
+
+// chooseSteps returns the steps in a list of names, or all of them for an empty list.
+func chooseSteps(list string) ([]step, error) {
+	if list == "" {
+		return allSteps, nil
+	}
+	var chosen []step
+	for name := range strings.SplitSeq(list, ",") {
+		i := slices.Index(stepNames(), name)
+		if i < 0 {
+			return nil, fmt.Errorf("there is no step %q; the steps are %s", name, strings.Join(stepNames(), ", "))
+		}
+		chosen = append(chosen, allSteps[i])
+	}
+	return chosen, nil
+}
+
+// draw picks the steps of a round: up to three, each of another kind.
+func draw(dice *rand.Rand, kinds []step) []step {
+	var urn, steps []step
+	for _, s := range kinds {
+		urn = append(urn, slices.Repeat([]step{s}, s.weight)...)
+	}
+	for want := 1 + dice.IntN(3); len(steps) < want && len(urn) > 0; {
+		next := pick(dice, urn...)
+		steps = append(steps, next)
+		urn = slices.DeleteFunc(urn, func(s step) bool { return s.name == next.name || s.alone || next.alone })
+	}
+	return steps
+}
