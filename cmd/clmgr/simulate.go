@@ -84,7 +84,7 @@ func votesOf(ctx context.Context, c *client.Client) (*scheduler.Votes, error) {
 }
 
 func liveState(ctx context.Context, c *client.Client) (*state.State, error) {
-	raw, err := c.State(ctx)
+	raw, err := c.StateUpTo(ctx, state.Format)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,8 @@ func (a *Agent) Answers() []api.Answer {
 			h.Role = who.Role
 			return h, nil
 		}),
-		api.CallState.Of(plain(a, board, (*status.Board).State)),
+		api.CallState.Of(a.oldestState),
+		api.CallStateUpTo.Of(a.stateUpTo),
 		api.CallNotifications.Of(plain(a, func(m *member) *notices.Notices { return m.notices }, (*notices.Notices).List)),
 		api.CallAudit.Of(a.audit),
 		api.CallBackups.Of(plain(a, backups, (*backup.Backups).List)),

@@ -295,9 +295,18 @@ func (c *Client) Health(ctx context.Context) (api.Health, error) {
 	return ask(ctx, c, api.CallHealth, api.Nothing{})
 }
 
-// State reads the replicated state, as the local node has it.
+// State reads the replicated state as the local node has it, in the format of the first release.
 func (c *Client) State(ctx context.Context) (api.State, error) {
 	return ask(ctx, c, api.CallState, api.Nothing{})
+}
+
+// StateUpTo is State for a caller that reads every format up to the given one.
+func (c *Client) StateUpTo(ctx context.Context, format uint64) (api.State, error) {
+	s, err := ask(ctx, c, api.CallStateUpTo, api.StateQuery{Format: format})
+	if api.CodeOf(err) == api.CodeNotFound { // an older daemon, which answers in its own format
+		return c.State(ctx)
+	}
+	return s, err
 }
 
 // Do sends an operator's command; an empty id is filled.

@@ -166,13 +166,13 @@ func keysOf(t reflect.Type, path string, above []reflect.Type, out map[string]bo
 
 // A key that was stored once stays for ever: it may be neither renamed nor removed, because the decoder refuses what it does not know. A new one
 // is refused by older daemons in the same way, so it needs a format of its own: Needs and needs must say it, or a cluster that is half upgraded
-// stops. Whoever adds a key adds it to testdata/keys.txt too, with the format that brought it.
+// stops. Whoever adds a key adds it to downgrade/keys.txt too, with the format that brought it.
 func TestStoredKeys(t *testing.T) {
 	now := map[string]bool{}
 	keysOf(reflect.TypeFor[cluster.Definition](), "definition", nil, now)
 	keysOf(reflect.TypeFor[Command](), "command", []reflect.Type{reflect.TypeFor[cluster.Definition]()}, now)
 	keysOf(reflect.TypeFor[snapshot](), "state", []reflect.Type{reflect.TypeFor[cluster.Definition]()}, now)
-	text, err := os.ReadFile(filepath.Join("testdata", "keys.txt"))
+	text, err := os.ReadFile(filepath.Join("downgrade", "keys.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,7 +191,7 @@ func TestStoredKeys(t *testing.T) {
 	for key := range now {
 		if !stored[key] {
 			t.Errorf("the key %s is new: daemons before it refuse an entry that has it. Let Needs and needs ask for a newer format, and add the key "+
-				"to testdata/keys.txt with that format", key)
+				"to downgrade/keys.txt with that format", key)
 		}
 	}
 }

@@ -43,6 +43,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/state/clients", ""},
 	{"pkg/state/concern", ""},
 	{"pkg/state/formats", "pkg/cluster"},
+	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
 	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/..."},
 	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state"},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},

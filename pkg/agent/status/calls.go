@@ -7,12 +7,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// State answers api.CallState: it is for simulations.
-func (m *Board) State(context.Context) (api.State, error) {
-	b, err := m.View().Encode()
-	return api.State{Encoded: b}, err
-}
-
 // Explain answers api.CallExplain.
 func (m *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (api.Explanation, error) {
 	view := m.View()

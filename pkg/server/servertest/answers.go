@@ -46,6 +46,9 @@ func (b *Backend) answers() []api.Answer {
 		api.CallState.Of(func(context.Context, api.Nothing) (api.State, error) {
 			return api.State{}, api.Errorf(api.CodeUnavailable, "the test's backend has no state")
 		}),
+		api.CallStateUpTo.Of(func(context.Context, api.StateQuery) (api.State, error) {
+			return api.State{}, api.Errorf(api.CodeUnavailable, "the test's backend has no state")
+		}),
 		api.CallNotifications.Of(func(context.Context, api.Nothing) (api.NotificationList, error) {
 			if b.OnNotices == nil {
 				return api.NotificationList{Methods: []api.NotificationMethod{}, Waiting: []api.Notification{}, Records: []api.Notification{}}, nil
