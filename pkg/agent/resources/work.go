@@ -358,6 +358,7 @@ func (m *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor.
 	}
 	took := m.Now().Sub(began)
 	m.needs.Metrics.ExecutorRun(string(r.Kind))
+	m.needs.Metrics.ExecutorTook(string(r.Kind), string(j), took)
 	if res.Err != nil {
 		m.needs.Metrics.ExecutorFailed(string(r.Kind))
 		m.Log().Warn(string(j)+" failed", "kind", r.Kind, "resource", r.Name, "group", r.Group, "took", took, "status", res.Status, "error", res.Err)
