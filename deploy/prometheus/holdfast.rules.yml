@@ -135,8 +135,41 @@ groups:
           summary: Group {{ $labels.object }} has been suspended for an hour
           description: "If its node fails, no other node takes it over. When the maintenance is over: {{ $labels.command }}"
 
+      # The next four follow clmgr check. They leave out the problems that have an alert of their own.
+      - alert: HoldfastProblem
+        expr: max by (code, object, command) (holdfast_problem{severity="ERROR", code!~"application_failed|group_error|group_nowhere|group_unknown"}) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "A service is lost or at stake: {{ $labels.code }} {{ $labels.object }}"
+          description: "clmgr check -v shows the cause. Next: {{ $labels.command }}"
+
+      - alert: HoldfastNoTakeover
+        expr: max by (object, command) (holdfast_problem{code="no_takeover"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No node could take over after a crash: {{ $labels.object }}"
+          description: "clmgr check -v shows the cause. Next: {{ $labels.command }}"
+
+      - alert: HoldfastWarning
+        expr: max by (code, object, command) (holdfast_problem{severity="WARNING", code!~"no_takeover|group_error|group_suspended|group_unmanaged|node_down|quorum_risk|fence_down|backup_unusable|backup_overdue"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Something needs repair: {{ $labels.code }} {{ $labels.object }}"
+          description: "clmgr check -v shows the cause. Next: {{ $labels.command }}"
+
+      - alert: HoldfastStateUnknown
+        expr: max by (instance) (holdfast_problem{severity="UNKNOWN"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not know the state of the cluster"
+          description: It has no news from a leader. Run clmgr check -v there and on another node.
+
       - alert: HoldfastGroupUnknown
-        expr: max by (group, node) (holdfast_group_state{state="UNKNOWN"}) == 1
+        expr: max by (group, node) (holdfast_group_state{state="UNKNOWN"} unless on (instance) holdfast_problems{severity="UNKNOWN"} > 0) == 1
         for: 1m
         labels: {severity: critical}
         annotations:

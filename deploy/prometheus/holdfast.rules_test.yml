@@ -453,3 +453,53 @@ tests:
         eval_time: 70m
         exp_samples:
           - {labels: 'holdfast:transition_duration_seconds:p99{phase="acquire"}', value: 9.899999999999999e-01}
+
+  # What clmgr check says is an alert too. A node that is cut off knows nothing, which says nothing about the groups.
+  - interval: 15s
+    input_series:
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="ERROR",code="change_failed",class="resource_group",object="web",command="clmgr clear resource_group web"}', values: '1x60'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="WARNING",code="no_takeover",class="resource_group",object="db",command="clmgr online node node2"}', values: '1x60'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="WARNING",code="not_monitored",class="application_controller",object="pg",command="clmgr explain db"}', values: '1x60'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="INFO",code="group_moving",class="resource_group",object="mail",command="clmgr explain mail"}', values: '1x60'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node3:6193",severity="UNKNOWN",code="cut_off",class="cluster",object="shop",command="clmgr check -v"}', values: '1x60'}
+      - {series: 'holdfast_problems{job="holdfast",instance="node3:6193",severity="UNKNOWN"}', values: '1x60'}
+      - {series: 'holdfast_group_state{job="holdfast",instance="node3:6193",group="db",node="node1",state="UNKNOWN"}', values: '1x60'}
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: HoldfastProblem
+      - eval_time: 1m
+        alertname: HoldfastProblem
+        exp_alerts:
+          - exp_labels: {severity: "critical", code: "change_failed", object: "web", command: "clmgr clear resource_group web"}
+            exp_annotations:
+              summary: "A service is lost or at stake: change_failed web"
+              description: "clmgr check -v shows the cause. Next: clmgr clear resource_group web"
+      - eval_time: 4m
+        alertname: HoldfastNoTakeover
+      - eval_time: 6m
+        alertname: HoldfastNoTakeover
+        exp_alerts:
+          - exp_labels: {severity: "warning", object: "db", command: "clmgr online node node2"}
+            exp_annotations:
+              summary: "No node could take over after a crash: db"
+              description: "clmgr check -v shows the cause. Next: clmgr online node node2"
+      - eval_time: 4m
+        alertname: HoldfastWarning
+      - eval_time: 6m
+        alertname: HoldfastWarning
+        exp_alerts:
+          - exp_labels: {severity: "warning", code: "not_monitored", object: "pg", command: "clmgr explain db"}
+            exp_annotations:
+              summary: "Something needs repair: not_monitored pg"
+              description: "clmgr check -v shows the cause. Next: clmgr explain db"
+      - eval_time: 30s
+        alertname: HoldfastStateUnknown
+      - eval_time: 2m
+        alertname: HoldfastStateUnknown
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "node3:6193"}
+            exp_annotations:
+              summary: "node3:6193 does not know the state of the cluster"
+              description: "It has no news from a leader. Run clmgr check -v there and on another node."
+      - eval_time: 6m
+        alertname: HoldfastGroupUnknown

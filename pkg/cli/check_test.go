@@ -24,7 +24,8 @@ func TestCheck(t *testing.T) {
 		status int
 		out    string
 	}{
-		{"check", well, check.CheckOK, "HOLDFAST OK - c1: All is well: 1 of 1 groups online, 3 of 3 nodes up, one more failure is survived | nodes_up=3;;;0;3 groups_online=1;;;0;1 quorum_spare=1"},
+		{"check", well, check.CheckOK, "HOLDFAST OK - c1: No problems: 1 of 1 groups online, 3 of 3 nodes up, one more failure is survived; rg2 is offline because an operator stopped it | nodes_up=3;;;0;3 groups_online=1;;;0;1 quorum_spare=1"},
+		{"check", func(st *api.Status) { st.Groups = st.Groups[:1] }, check.CheckOK, "HOLDFAST OK - c1: All is well: 1 of 1 groups online"},
 		{"chec resource_group rg1 NODE=node1", well, check.CheckOK, "HOLDFAST OK - c1: rg1 is ONLINE on node1"},
 		{"CHECK rg rg1 node=node2", well, check.CheckWarning, "HOLDFAST WARNING - c1: rg1 is ONLINE on node1, but not on node2"},
 		{"check rg1", well, check.CheckOK, "rg1 is ONLINE on node1"},
@@ -32,7 +33,7 @@ func TestCheck(t *testing.T) {
 		{"check node node2", well, check.CheckOK, "node2 is NORMAL"},
 		{"check node", well, check.CheckOK, "no problems with any node"},
 		{"check fence_device ipmi", well, check.CheckOK, "no problems with ipmi"},
-		{"check", func(st *api.Status) { st.Nodes[1].State = api.NodeDead }, check.CheckWarning, "HOLDFAST WARNING - c1: Services run, with a warning: node2 is down; Find out why"},
+		{"check", func(st *api.Status) { st.Nodes[1].State = api.NodeDead }, check.CheckWarning, "HOLDFAST WARNING - c1: Services run, with a warning: node2 is down; Start the machine"},
 		{"check node node2", func(st *api.Status) { st.Nodes[1].State = api.NodeDead }, check.CheckWarning, "node2 is down"},
 		{"check node node1", func(st *api.Status) { st.Nodes[1].State = api.NodeDead }, check.CheckOK, "node1 is NORMAL"},
 		{"check", failed, check.CheckCritical, "the application app1 of rg1 has failed on node1"},

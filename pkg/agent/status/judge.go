@@ -123,8 +123,7 @@ func (m *Board) unheard() []string {
 }
 
 // judgement is the verdict as a scrape shows it.
-func (m *Board) judgement() *metrics.Cluster {
-	st := m.Status()
+func judgement(st *api.Status) *metrics.Cluster {
 	out := &metrics.Cluster{Name: st.Cluster.Name, UUID: st.Cluster.UUID}
 	for _, p := range st.Problems {
 		if p.Risky { // a label has no room for the condition

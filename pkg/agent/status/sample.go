@@ -11,7 +11,8 @@ func (m *Board) Sample() metrics.Sample {
 	out := metrics.Sample{Raft: &metrics.Raft{Term: st.Term, LastIndex: st.LastIndex, CommitIndex: st.CommitIndex,
 		AppliedIndex: st.AppliedIndex, SnapshotIndex: st.SnapshotIndex, Voter: st.Voter, Voters: st.Voters, Servers: st.Servers,
 		StoreCalls: st.StoreCalls, SlowestStoreCall: st.SlowestStoreCall, Rounds: st.Rounds, RoundsFailed: st.RoundsFailed}}
-	cl := m.clusterStatus(view, loc, wall)
+	shown := m.Status()
+	cl := &shown.Cluster
 	if out.Raft.Spare = cl.Quorum.Alive - cl.Quorum.Needed; !cl.Quorum.Have {
 		out.Raft.Spare = -1
 	}
@@ -37,19 +38,20 @@ func (m *Board) Sample() metrics.Sample {
 	out.Waiting = m.needs.Waiting(view.Definition)
 	now := m.Now()
 	for _, name := range view.NodeNames() {
-		node := metrics.Node{Name: name, Up: view.Node(name).Up(), Silence: -1}
+		node := metrics.Node{Name: name, Up: view.Node(name).Up() && (!cl.Stale() || name == m.Name()), Silence: -1}
 		if silent, ok := m.silence(name, now); ok && name != m.Name() {
 			node.Silence = silent
 		}
 		out.Nodes = append(out.Nodes, node)
 	}
-	for _, group := range view.GroupNames() {
-		for _, node := range view.Definition.Group(group).Nodes {
-			out.Groups = append(out.Groups, metrics.Group{Name: group, Node: node, State: string(view.Shown(group, node).State)})
+	for i := range shown.Groups {
+		g := &shown.Groups[i]
+		for _, in := range g.Instances {
+			out.Groups = append(out.Groups, metrics.Group{Name: g.Name, Node: in.Node, State: in.State})
 		}
 	}
 	out.Gossip = m.ringSamples()
-	out.Cluster = m.judgement()
+	out.Cluster = judgement(&shown)
 	refused := m.needs.Refused()
 	out.Refused = &metrics.Refused{Void: refused.Void, Stranger: refused.Stranger, Client: refused.Client, Unknown: refused.Unknown}
 	out.Deadman = &metrics.Deadman{Connected: loc.Backend != "", Armed: loc.Armed}

@@ -378,7 +378,7 @@ func applications(view *state.State, def *cluster.ResourceGroup, self string, lo
 			switch sh.State {
 			case state.Online:
 				a.State = api.AppNotMonitored
-				if c := view.Definition.ApplicationController(name); c != nil && len(c.Monitors) > 0 {
+				if c := view.Definition.ApplicationController(name); c != nil && len(view.Definition.MonitorsOf(c)) > 0 {
 					a.State = api.AppMonitored
 				}
 				if sh.Failed {
