@@ -146,11 +146,23 @@ func TestMoveWaitsForItsEffect(t *testing.T) {
 	}
 }
 
+// runOutOfTime runs a command that can only end by its time limit; %d stands for the seconds. On a busy machine even
+// the daemon's first answer may come too late, so it tries longer limits until the daemon has answered.
+func (l *lab) runOutOfTime(args ...string) (got outcome) {
+	for _, seconds := range []string{"1", "5", "30"} {
+		got = l.run(strings.Fields(strings.ReplaceAll(strings.Join(args, " "), "%d", seconds))...)
+		if !strings.Contains(got.errors, "did not answer in time") && !strings.Contains(got.errors, "waiting for the daemon to answer") {
+			break
+		}
+	}
+	return got
+}
+
 func TestMoveIsNotDoneBeforeThisNodeHasAppliedIt(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(movedTo2) // it looks as wanted, but from before the command
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) { return api.Reply{Index: 11}, nil }
-	got := l.run("move", "rg", "rg1", "NODE=node2", "TIMEOUT=1")
+	got := l.runOutOfTime("move", "rg", "rg1", "NODE=node2", "TIMEOUT=%d")
 	if got.status != exit.Failed || !strings.Contains(got.errors, "index 10 of 11") {
 		t.Errorf("status %d, %q, %q", got.status, got.out, got.errors)
 	}
@@ -162,8 +174,8 @@ func TestTimeIsUpNamesWhatIsMissing(t *testing.T) {
 		st.Cluster.State = api.ClusterUnstable
 		setInstance(st, "rg1", "node1", api.GroupReleasing, "/ha/stop runs for 400 s")
 	})
-	got := l.run("--timeout", "0.9", "move", "rg", "rg1", "NODE=node2")
-	for _, want := range []string{"not finished after 900ms", "moving rg1 to node2: stopping it on node1 (/ha/stop runs for 400 s)"} {
+	got := l.runOutOfTime("--timeout", "%d.9", "move", "rg", "rg1", "NODE=node2")
+	for _, want := range []string{"not finished after ", ".9s", "moving rg1 to node2: stopping it on node1 (/ha/stop runs for 400 s)"} {
 		if got.status != exit.Failed || got.out != "" || !strings.Contains(got.errors, want) {
 			t.Errorf("status %d, %q, %q: want %q", got.status, got.out, got.errors, want)
 		}
@@ -187,7 +199,7 @@ func TestStaleKnowledgeIsNoEffect(t *testing.T) {
 	l := newLab(t)
 	age := 9.0
 	l.accept(func(st *api.Status) { movedTo2(st); st.Cluster.AgeSeconds = &age })
-	got := l.run("move", "rg", "rg1", "NODE=node2", "TIMEOUT=1")
+	got := l.runOutOfTime("move", "rg", "rg1", "NODE=node2", "TIMEOUT=%d")
 	if got.status != exit.Failed || !strings.Contains(got.errors, "node1 has not heard a leader for 9.0 s") {
 		t.Errorf("status %d, %q, %q", got.status, got.out, got.errors)
 	}
@@ -239,7 +251,7 @@ func TestAnUnknownOutcomeIsSaid(t *testing.T) {
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) {
 		return api.Reply{}, api.Errorf(api.CodeUncertain, "the leader was lost")
 	}
-	got := l.run("move", "rg", "rg1", "NODE=node2", "TIMEOUT=1")
+	got := l.runOutOfTime("move", "rg", "rg1", "NODE=node2", "TIMEOUT=%d")
 	if got.status != exit.Failed || !strings.Contains(got.errors, "does not know whether this was done") {
 		t.Errorf("status %d, %q", got.status, got.errors)
 	}
@@ -295,7 +307,7 @@ func TestWhatIsMissingIsSaidOnce(t *testing.T) {
 		})
 		return api.Reply{Index: 11, Waits: []api.Wait{{Group: "rg1", Node: "node2", State: api.GroupOnline}}}, nil
 	}
-	got := l.run("move", "rg", "rg1", "NODE=node2", "TIMEOUT=1")
+	got := l.runOutOfTime("move", "rg", "rg1", "NODE=node2", "TIMEOUT=%d")
 	line := "moving rg1 to node2: stopping it on node1 (stopping app1)"
 	unfolded := strings.ReplaceAll(got.errors, "\n    ", " ")
 	if got.status != exit.Failed || strings.Count(unfolded, line) != 2 || // on the way, and at the end

@@ -498,7 +498,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 
 	t.Run("new volume group", w.newVolumeGroup)
 
-	w.outages()
+	w.served(99)
 	if moves := w.loserFirst(); moves < 8 {
 		t.Errorf("the watcher saw only %d moves", moves)
 	}
@@ -510,7 +510,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 // second mount. The storage notes each mount of what somebody else has.
 func TestAllFileSystemsOnTheEmulator(t *testing.T) {
 	long(t)
-	w := beginAIX(t, setup{networks: 1, fence: true, profile: "default", allFileSystems: true})
+	w := beginAIX(t, setup{networks: 1, fence: true, allFileSystems: true})
 	w.complete("node1")
 	w.must("node1", "/bin/mkdir", "-p", "/app/hand")
 	w.emulated("node1", "mount", "-o", "log=/dev/loglv", "/dev/handlv", "/app/hand") // which mount asks for where /etc/filesystems has no entry

@@ -12,7 +12,7 @@ import (
 // install; the tests of pkg/agent/update have the emulated ones, and the disks.
 func TestAIXUpdateFromADirectory(t *testing.T) {
 	long(t)
-	w := beginAIX(t, setup{networks: 2, fence: true, profile: "default"})
+	w := beginAIX(t, setup{networks: 2, fence: true})
 	script := func(name, text string) {
 		w.must("node1", "sh", "-ec", `printf '#!/bin/sh\n%s\n' "$2" >"$1"; chmod 755 "$1"`, "sh",
 			"/shared/aix/bin/"+name, text)

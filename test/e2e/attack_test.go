@@ -134,7 +134,7 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 			t.Logf("node1 is %s (%s), the cluster says: %s", st.Node("node1").State, st.Node("node1").Reason, st.Cluster.Quorum.Sentence)
 			w.timeline(since)
 			w.loserFirst()
-			w.outages()
+			w.served(99)
 		})
 	}
 }
@@ -221,7 +221,7 @@ func TestA4UnmanagedAndSilent(t *testing.T) {
 	w.whole()
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // slowStart is a start script that takes its time and notes each step beside the application's data.
@@ -327,7 +327,7 @@ func TestA6ResourceUpAtBoot(t *testing.T) {
 	}
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 const slowStop = `sleep 1
@@ -337,7 +337,7 @@ exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 func TestA7ReleasePromisedWhileTheLeaderDies(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{fence: false, stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": slowStop}})
+	w := begin(t, setup{profile: "default", fence: false, stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": slowStop}})
 	w.ask()
 	for i := range 2 {
 		t.Run(fmt.Sprint("round ", i+1), func(t *testing.T) {
@@ -441,25 +441,32 @@ func (w *world) starts(prefix string) []string {
 func TestA9LateFence(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{profile: "fast", fence: true, fenceDelay: 2 * time.Second})
+	w := begin(t, setup{fence: true, fenceDelay: 2 * time.Second})
 	w.ask()
 	since := w.lastEvent()
 	for range 2 {
 		w.whole()
 		victim := w.other(w.leader())
 		w.place(victim)
+		before := w.lastEvent()
 		check(t, w.Crash(w.ctx(), victim))
-		time.Sleep(900 * time.Millisecond) // the order is given, the switch has not acted
-		_ = w.Boot(w.ctx(), victim)
+		w.happened(before, "node_fence", victim) // the order is given, and the switch takes its time
+		check(t, w.Boot(w.ctx(), victim))        // this fails if the switch has acted already
+		boots := w.boots(victim)
+		w.await("the order hits the new boot", func() string {
+			if n := w.lookAt(victim); n.State != lab.StateOff || n.Boots != boots {
+				return fmt.Sprintf("%s is %s in boot %d", victim, n.State, n.Boots)
+			}
+			return ""
+		})
 		w.online(group)
-		time.Sleep(3 * time.Second) // the shot has landed
 		check(t, w.PowerOn(w.ctx(), victim))
 		w.whole()
 		w.answersFrom(w.online(group))
 	}
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // B6: a leader whose store hangs does not go on leading.
@@ -529,7 +536,7 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 		t.Errorf("the group of a survivor was touched: on %s, process %s; it was on %s, process %s", on, w.appPID(on), holder, pid)
 	}
 	w.timeline(since)
-	w.outages()
+	w.served(99)
 }
 
 // ownStateFileSystem puts the state directory of a node that is down onto an empty file system of its own, and returns how to

@@ -17,7 +17,7 @@ const backup = "/shared/backup.vol"
 func TestTwoNodesBackupTakesOver(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2, profile: "fast", noAutoBoot: true})
+	w := begin(t, setup{nodes: 2, noAutoBoot: true})
 	w.ask()
 	w.whole()
 	w.must("node1", "truncate", "-s", "64M", backup)

@@ -67,7 +67,7 @@ func TestBackups(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("mounting file systems needs root")
 	}
-	w := begin(t, setup{profile: "fast", noWatch: true})
+	w := begin(t, setup{noWatch: true})
 	w.share("vault", 64)
 	for _, n := range w.nodes {
 		w.must(n, "sh", "-ec", "mkdir /run/conf; echo this is $(hostname) >/run/conf/name; install -m 777 /dev/null /run/open.sh")
@@ -134,14 +134,14 @@ func TestBackupsAndFaults(t *testing.T) {
 	result := w.startBackup("node1", "app")
 	w.place(w.other(home))
 	w.expect("a backup whose group moves", <-result, 0, "SUCCESS "+group, "at try 2")
-	var planned time.Duration
+	planned := 0
 	for _, o := range w.outages() {
 		switch {
 		case !interrupted(o): // an answer that was late
 		case planned == 0:
-			planned = o.Length
-		case o.Length > planned+time.Second:
-			t.Errorf("the client had no answer for %v; a move without a backup takes %v", o.Length, planned)
+			planned = o.Asked
+		case o.Asked > planned+asksPerSecond:
+			t.Errorf("%d requests got no answer; a move without a backup costs %d", o.Asked, planned)
 		}
 	}
 

@@ -79,9 +79,6 @@ func TestOldConnectionsAreReset(t *testing.T) {
 	back := w.gained(to)
 	t.Logf("after the crash of %s: the address is on %s, then the first client is reset after %v, the last one after %v", from, to,
 		c.first(service+":8080").Sub(back).Round(time.Millisecond), c.last(service+":8080").Sub(back).Round(time.Millisecond))
-	if late := c.last(service + ":8080").Sub(back); late > 500*time.Millisecond {
-		t.Errorf("the last client was reset %v after the address was back", late)
-	}
 	if len(bins) > 0 {
 		select {
 		case r := <-query:
@@ -89,7 +86,7 @@ func TestOldConnectionsAreReset(t *testing.T) {
 			if r.Code == 0 {
 				t.Errorf("the query ended without an error: %s", r.Stdout)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(patience):
 			t.Error("the database's client still waits")
 		}
 	}

@@ -67,7 +67,7 @@ func spread(list []time.Duration) string {
 func TestAgentKilledFiftyTimes(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{fence: true})
+	w := begin(t, setup{profile: "default", fence: true})
 	w.ask()
 	pid, boots := w.appPID("node1"), w.boots("node1")
 	for i := range *kills {
@@ -106,7 +106,7 @@ func TestAgentKilledFiftyTimes(t *testing.T) {
 		}
 	}
 	t.Logf("%d kills, process %s all along, daemon started %d times", *kills, pid, w.lookAt("node1").Agent.Starts)
-	w.outages()
+	w.served(99)
 }
 
 // All nodes lose power at once and come back.
@@ -136,7 +136,7 @@ func TestAllNodesCrashAtOnce(t *testing.T) {
 				t.Errorf("OHN: the group came up on %s", on)
 			}
 			w.timeline(since)
-			w.outages()
+			w.served(99)
 		})
 	}
 }
@@ -147,7 +147,7 @@ func TestColdStartWithoutTheHolder(t *testing.T) {
 	t.Parallel()
 	for _, fence := range []bool{true, false} {
 		t.Run(fmt.Sprintf("fence %v", fence), func(t *testing.T) {
-			w := begin(t, setup{fence: fence, profile: "fast"})
+			w := begin(t, setup{fence: fence})
 			w.place("node2") // the home node must be there at the start: OHN
 			since := w.lastEvent()
 			for _, n := range w.nodes {
@@ -242,7 +242,7 @@ func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 			if h := w.holders(); len(h) != seen {
 				t.Errorf("the address moved: %+v", h[seen:])
 			}
-			w.outages()
+			w.served(99)
 		})
 	}
 }
@@ -263,7 +263,7 @@ func TestPowerSwitchOutOfReach(t *testing.T) {
 	w.whole()
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // A node that was switched off by the operator while it held a group it cannot prove: the operator's word frees it.
@@ -289,7 +289,7 @@ func TestConfirmNodeDown(t *testing.T) {
 	w.refused("node2", 1, []string{"node node1 is not down"}, "-f", "confirm", "node_down", "node1")
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // Without a daemon to restart it, an application that dies moves when its restarts are used up.
@@ -316,5 +316,5 @@ func TestApplicationFailsTooOften(t *testing.T) {
 	w.answersFrom(w.elsewhere("node1"))
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }

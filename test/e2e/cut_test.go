@@ -79,7 +79,7 @@ func (w *world) sub(t *testing.T) *world {
 func TestFlappingCut(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{})
+	w := begin(t, setup{profile: "default"})
 	w.ask()
 	since, victim, cuts := w.lastEvent(), "node1", 0
 	for end := time.Now().Add(*flapFor); time.Now().Before(end); cuts++ {
@@ -96,7 +96,7 @@ func TestFlappingCut(t *testing.T) {
 	} else {
 		t.Logf("%d cuts, %d moves", cuts, moves)
 	}
-	w.outages()
+	w.served(99)
 }
 
 // grantedAgain waits until the node has a grant that it asked for after this call.
@@ -116,16 +116,17 @@ func (w *world) grantedAgain(node string) {
 	})
 }
 
-// A cut that is shorter than the lease costs nothing but itself.
+// A cut that is shorter than the lease costs nothing but itself, even if the node is called lost meanwhile. The longest
+// cut here is half a lease of the careful profile. test/cluster has the tight cases, in fake time.
 func TestShortCuts(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{})
 	w.ask()
 	pid := w.appPID("node1")
-	for i := range 20 {
+	for i := range 8 {
 		check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
-		time.Sleep(time.Duration(100+i*40) * time.Millisecond)
+		time.Sleep(time.Duration(100+i*700) * time.Millisecond)
 		check(t, w.Heal(w.ctx(), "node1"))
 		w.grantedAgain("node1") // several in a row could together be longer than the lease
 	}
@@ -134,7 +135,7 @@ func TestShortCuts(t *testing.T) {
 		t.Errorf("short cuts cost a restart: process %s, then %s", pid, now)
 	}
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // A3: stopped daemons. Whatever is stopped, in whatever order, the node dies before another starts.
@@ -184,9 +185,9 @@ func TestShortPause(t *testing.T) {
 	pid, boots := w.appPID("node1"), w.boots("node1")
 	for i := range 10 {
 		check(t, w.Pause(w.ctx(), "node1", "agent"))
-		time.Sleep(time.Duration(50*i) * time.Millisecond)
+		time.Sleep(time.Duration(400*i) * time.Millisecond)
 		check(t, w.Resume(w.ctx(), "node1", "agent"))
-		time.Sleep(time.Second)
+		w.grantedAgain("node1")
 	}
 	w.whole()
 	if now := w.appPID("node1"); now != pid || w.boots("node1") != boots {
@@ -248,7 +249,7 @@ func TestA2DeadmanKilledAtAnyPhase(t *testing.T) {
 func TestDeadmanKilledInPeace(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{})
+	w := begin(t, setup{profile: "default"})
 	pid, boots := w.appPID("node1"), w.boots("node1")
 	for i := range 10 {
 		starts := w.lookAt("node1").Deadman.Starts

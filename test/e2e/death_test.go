@@ -24,7 +24,7 @@ func (w *world) killDeadmen(node string) {
 // and whose application takes longer to stop than its lease lasts, ends before another one starts.
 func TestA2DeadmanAndHolderKilled(t *testing.T) {
 	t.Parallel()
-	w := begin(t, setup{stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": "sleep 20\nexec /holdfast/bin/cllab app stop --data /app/data --listen " + target + "\n"}})
+	w := begin(t, setup{profile: "default", stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": "sleep 20\nexec /holdfast/bin/cllab app stop --data /app/data --listen " + target + "\n"}})
 	w.ask()
 	victim := w.online(group)
 	pid, boots := w.appPID(victim), w.boots(victim)

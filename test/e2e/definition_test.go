@@ -49,11 +49,7 @@ func (w *world) definition(image bool) string {
 	if s.nodes == 2 {
 		p("repositories:\n  - {name: repo, device: %s}\n", cmp.Or(s.disk, volume))
 	}
-	profile := s.profile
-	if profile == "" {
-		profile = "default"
-	}
-	p("settings: {profile: %s%s}\n%s", profile, more(s.settings), s.more)
+	p("settings: {profile: %s%s}\n%s", s.profile, more(s.settings), s.more)
 	return b.String()
 }
 

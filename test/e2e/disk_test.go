@@ -151,7 +151,7 @@ func TestTwoNodesBadDisk(t *testing.T) {
 	t.Parallel()
 	disk := newBadDisk(t)
 	// Not the fast profile: a loop device on a busy machine takes half a second now and then, which is all that it allows.
-	w := begin(t, setup{nodes: 2, fence: true, disk: disk.device})
+	w := begin(t, setup{profile: "default", nodes: 2, fence: true, disk: disk.device})
 	t.Cleanup(disk.well) // before the lab ends: its processes could not
 	w.clmgr("node1", "-f", "format", "repository", "repo")
 	w.ask()

@@ -18,6 +18,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/test/marks"
 )
 
 var (
@@ -77,11 +79,11 @@ func runAll(m *testing.M) int {
 	return m.Run()
 }
 
-// long marks a test that only `make e2e` runs.
+// long marks a test that -short leaves out.
 func long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("left out by -short; `make e2e` runs it")
+		t.Skip("left out by -short; `make test-all` runs it")
 	}
 }
 
@@ -92,8 +94,11 @@ type setup struct {
 	prefer   string   // the networks' distribution preference
 	links    int      // interfaces of each node on each network; default 1
 	ips      []string // more service IPs of the group, on net1
-	profile  string   // default "default"
-	fence    bool
+	// profile is "careful" in tests, so that a busy machine loses no node. Only a test about timing names another one.
+	// Benchmarks get "default".
+	profile string
+	subnet  string // the first two octets; default 10.77
+	fence   bool
 	// app adds keys to the application controller, monitor and rg to theirs, more to the whole file, settings to the settings.
 	// They are YAML in flow form ("key: value, key: value"), more is a block at the left margin.
 	app, monitor, rg, more, settings string
@@ -143,12 +148,19 @@ func begin(t testing.TB, s setup) *world {
 	if s.networks == 0 {
 		s.networks = 1
 	}
+	if s.profile == "" {
+		s.profile = "careful"
+		if _, measures := t.(*testing.B); measures {
+			s.profile = "default"
+		}
+	}
 	w := &world{t: t, setup: s, clients: map[string]*client.Client{}}
 	for n := 1; n <= s.nodes; n++ {
 		w.nodes = append(w.nodes, lab.NodeName(n))
 	}
 	opt := lab.Options{Binary: filepath.Join(*binDir, "cllab"), Name: fmt.Sprintf("%s-%d-%d", *labPrefix, os.Getpid(), labs.Add(1)),
-		Nodes: s.nodes, Networks: s.networks, Links: s.links, Profile: s.profile, Fence: s.fence, Bare: s.bare, NoDaemons: s.noDaemons, NoAutoBoot: s.noAutoBoot, RebootDelay: 500 * time.Millisecond,
+		Nodes: s.nodes, Networks: s.networks, Links: s.links, Profile: s.profile, Subnet: s.subnet,
+		Fence: s.fence, Bare: s.bare, NoDaemons: s.noDaemons, NoAutoBoot: s.noAutoBoot, RebootDelay: 500 * time.Millisecond,
 		FenceDelay: s.fenceDelay, System: s.system, CommandDir: s.commandDir, Share: slices.Clone(s.files)}
 	if !s.bare && !s.noGroup {
 		dir := t.TempDir()
@@ -217,14 +229,19 @@ func (w *world) judge() {
 		return w.setup.notExclusive != "" && strings.HasPrefix(o.What, w.setup.notExclusive)
 	})
 	for _, o := range overlaps {
-		w.t.Errorf("OVERLAP: %s %s was on %s at once, from %s for %v", o.Kind, o.What, strings.Join(o.Nodes, " and "),
+		w.t.Errorf(marks.Overlap+": %s %s was on %s at once, from %s for %v", o.Kind, o.What, strings.Join(o.Nodes, " and "),
 			o.Begin.Format("15:04:05.000"), o.Took)
 	}
 	w.t.Logf("watcher: %d looks in %.0f s, at worst %v apart, %d overlaps", report.Samples, report.End.Sub(report.Begin).Seconds(),
 		report.WorstGap.Round(time.Millisecond), len(overlaps))
+	// A node sends a sign of life a few times within the silence limit, so half of the limit can already lose it.
+	if timings, err := lease.Profile(w.setup.profile); err == nil && report.WorstGap > timings.Silence/2 {
+		w.t.Logf(marks.Stalled+": the watcher did not run for %v; the %s profile loses a node after %v",
+			report.WorstGap.Round(time.Millisecond), w.setup.profile, timings.Silence)
+	}
 	if notes, _ := filepath.Glob(w.SharedPath("*/data/double-start")); len(notes) > 0 {
 		text, _ := os.ReadFile(notes[0])
-		w.t.Errorf("DOUBLE START, noted by the application itself: %s", text)
+		w.t.Errorf(marks.Overlap+": the application itself noted a double start: %s", text)
 	}
 }
 

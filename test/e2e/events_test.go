@@ -37,7 +37,7 @@ const eventCommands = `events:
 func TestEventCommands(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{profile: "fast", more: eventCommands, share: map[string]string{"note.sh": noteScript, "hang.sh": hangScript}})
+	w := begin(t, setup{more: eventCommands, share: map[string]string{"note.sh": noteScript, "hang.sh": hangScript}})
 	install := func(n string) { // a program must lie where only root can write
 		w.must(n, "install", "-m", "755", "/shared/note.sh", "/shared/hang.sh", "/run/")
 	}
@@ -128,7 +128,7 @@ func (w *world) says(node string, want ...string) {
 func TestUserEvents(t *testing.T) {
 	t.Parallel()
 	const condition = "#!/bin/sh\n[ ! -e /shared/full ] || { echo \"the spool is full\"; exit 3; }\n"
-	w := begin(t, setup{profile: "fast", share: map[string]string{"note.sh": noteScript, "full.sh": condition}})
+	w := begin(t, setup{share: map[string]string{"note.sh": noteScript, "full.sh": condition}})
 	for _, n := range w.nodes {
 		w.must(n, "install", "-m", "755", "/shared/note.sh", "/shared/full.sh", "/run/")
 	}

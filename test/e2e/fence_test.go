@@ -18,7 +18,7 @@ func TestStorageFence(t *testing.T) {
 	for i := 1; i <= 3; i++ {
 		devices += fmt.Sprintf("  - {name: pr%d, agent: %s, nodes: [node%d], storage: true, check_interval: 1s}\n", i, program("fence_cllab_disks"), i)
 	}
-	w := begin(t, setup{profile: "fast", more: devices})
+	w := begin(t, setup{more: devices})
 	w.ask()
 	registered := func() string {
 		return strings.Join(strings.Fields(w.must("node3", "ls", "/shared/registrations")), " ")
@@ -56,5 +56,5 @@ func TestStorageFence(t *testing.T) {
 	w.happened(broken, "fence_device_up", "")
 	w.refused("node2", 1, []string{"bring all groups offline first"}, "delete", "fence_device", "pr1")
 	w.timeline(since)
-	w.outages()
+	w.served(99)
 }

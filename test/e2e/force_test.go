@@ -15,7 +15,7 @@ import (
 func TestForcedConfiguration(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{profile: "fast"})
+	w := begin(t, setup{})
 	w.place("node2")
 	w.refused("node1", 1, []string{"leads, so the cluster has its majority"}, "confirm", "quorum_lost", "DEAD=node2,node3", "CONFIRM=node2,node3")
 	check(t, w.Crash(w.ctx(), "node2"))

@@ -34,7 +34,7 @@ func (w *world) resume(node string) {
 func TestBreakGlass(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2, profile: "fast", noAutoBoot: true})
+	w := begin(t, setup{nodes: 2, noAutoBoot: true})
 	w.ask()
 	w.place("node1")
 	glass := func(action string, more ...string) []string {

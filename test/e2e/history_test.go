@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/test/marks"
 )
 
 // events is the history as the newest node tells it.
@@ -103,7 +104,7 @@ func (w *world) loserFirst() (moves int) {
 		switch e.Event {
 		case "gained":
 			if held != "" && held != e.Node {
-				w.t.Errorf("%s got %s at %s while %s had it", e.Node, service, e.Time.Format("15:04:05.000"), held)
+				w.t.Errorf(marks.Overlap+": %s got %s at %s while %s had it", e.Node, service, e.Time.Format("15:04:05.000"), held)
 			}
 			if last != "" && last != e.Node {
 				moves++

@@ -41,7 +41,7 @@ func TestLocalUsersDelayNoLease(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("left out: only root can become another user")
 	}
-	w := begin(t, setup{}) // not beside other tests: this one takes what processors there are
+	w := begin(t, setup{profile: "default"}) // not beside other tests: this one takes what processors there are
 	w.ask()
 	w.whole()
 	on := w.online(group)

@@ -166,7 +166,7 @@ func TestNotifications(t *testing.T) {
 	const host = "10.77.1.254" // the client's
 	cert, key, err := notifytest.Certificate(host)
 	check(t, err)
-	w := begin(t, setup{profile: "fast", fence: true, share: map[string]string{"ca.pem": string(cert), "password": mailPassword + "\n", "hook.key": hookKey + "\n", "tell.sh": tellScript},
+	w := begin(t, setup{fence: true, share: map[string]string{"ca.pem": string(cert), "password": mailPassword + "\n", "hook.key": hookKey + "\n", "tell.sh": tellScript},
 		more: fmt.Sprintf(`methods:
   - {name: ops, type: notify, contacts: [ops@example.com], server: "%s:2525", from: cluster@example.com, user: cluster, secret_file: /run/password, ca_file: /run/ca.pem,
      text: "call 112", timeout: 5s}

@@ -142,7 +142,7 @@ func TestOperatorCommands(t *testing.T) {
 	})
 	w.whole()
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // A start script that fails on one node sends the group on; one that fails everywhere ends in ERROR, until the operator clears it.
@@ -180,7 +180,7 @@ exec /holdfast/bin/cllab app start --data /app/data --listen ` + target + "\n"
 	w.answersFrom(w.online(group))
 	w.timeline(since)
 	w.loserFirst()
-	w.outages()
+	w.served(99)
 }
 
 // A stop script that fails: with error, nothing starts elsewhere and the operator must look; with reset, the node gives up its
@@ -190,7 +190,7 @@ func TestStopScriptFails(t *testing.T) {
 	t.Parallel()
 	const stop = `[ -e /shared/broken ] && { echo "stop is broken"; exit 1; }
 exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
-	common := setup{profile: "fast", stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": stop}}
+	common := setup{stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": stop}}
 	t.Run("error", func(t *testing.T) {
 		w := begin(t, common)
 		w.ask()
@@ -212,7 +212,7 @@ exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 		w.answersFrom(w.online(group))
 		w.timeline(since)
 		w.loserFirst()
-		w.outages()
+		w.served(99)
 	})
 	t.Run("reset", func(t *testing.T) {
 		common.rg = "on_release_failure: reset"
@@ -229,6 +229,6 @@ exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 		w.whole()
 		w.timeline(since)
 		w.loserFirst()
-		w.outages()
+		w.served(99)
 	})
 }

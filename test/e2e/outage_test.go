@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"time"
-
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
@@ -36,7 +34,36 @@ func (w *world) outages() []lab.Outage {
 	return report.Outages
 }
 
-// interrupted tells a service that was stopped or hung from one process that answered late, as happens on a busy machine.
-func interrupted(o lab.Outage) bool {
-	return o.Before.Node != o.After.Node || o.Before.PID != o.After.PID || o.Length > time.Second
+// served ends the client. The service must answer at the end, its process must have changed at most that often, and
+// its counter, which lives on the group's file system, must never have gone back.
+func (w *world) served(changes int) {
+	w.t.Helper()
+	w.answersFrom("")
+	seen := 0
+	for _, o := range w.outages() {
+		if o.Open { // a late answer, after the one that was just awaited
+			continue
+		}
+		if changedProcess(o) {
+			seen++
+			if o.After.Count <= o.Before.Count {
+				w.t.Errorf("the counter went back from %+v to %+v", o.Before, o.After)
+			}
+		}
+	}
+	w.t.Logf("client: the process that answers changed %d times, of at most %d", seen, changes)
+	if seen > changes {
+		w.t.Errorf("the service was stopped %d times, want at most %d", seen, changes)
+	}
 }
+
+func changedProcess(o lab.Outage) bool {
+	return o.Before.Node != o.After.Node || o.Before.PID != o.After.PID
+}
+
+// asksPerSecond is the pace of the client. Tests count its unanswered requests instead of reading a clock, because a
+// machine that stalls stops the client too.
+const asksPerSecond = 100
+
+// interrupted tells a service that was stopped or hung from one process that answered late, as on a busy machine.
+func interrupted(o lab.Outage) bool { return !o.Open && changedProcess(o) || o.Asked > asksPerSecond }

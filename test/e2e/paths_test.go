@@ -42,7 +42,7 @@ func longerThan(size int) string {
 // Networks that work for some: two nodes that do not reach each other, and a port that loses large frames. The node concerned leads and serves.
 // Nothing moves, the client notices nothing, and changes can be made on every node.
 func TestHalfBrokenNetworks(t *testing.T) {
-	w := begin(t, setup{})
+	w := begin(t, setup{profile: "default"})
 	w.ask()
 	leader := w.leader()
 	w.place(leader)
@@ -109,7 +109,7 @@ func TestHalfBrokenNetworks(t *testing.T) {
 	w.loseNothing(leader)
 	w.whole()
 	for _, o := range w.outages() {
-		if o.Length > time.Second {
+		if interrupted(o) {
 			t.Errorf("the client had no answer for %v", o.Length)
 		}
 	}

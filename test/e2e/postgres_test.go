@@ -62,7 +62,7 @@ func TestPostgres(t *testing.T) {
 	}
 	bin := bins[len(bins)-1]
 	need(t, agentDir+"pgsql", "mkfs.ext4")
-	w := begin(t, setup{profile: "fast", fence: true, body: strings.ReplaceAll(postgresGroup, "BIN", bin), files: []string{databaseImage(t, bin)}})
+	w := begin(t, setup{fence: true, body: strings.ReplaceAll(postgresGroup, "BIN", bin), files: []string{databaseImage(t, bin)}})
 	sql := func(query string) string {
 		return w.must(lab.ClientNode, bin+"/psql", "-h", "10.77.1.100", "-U", "postgres", "-d", "postgres", "-qAt", "-v", "ON_ERROR_STOP=1", "-c", query)
 	}

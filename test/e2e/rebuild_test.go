@@ -22,7 +22,7 @@ func TestRebuild(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("loop devices need root")
 	}
-	w := begin(t, setup{profile: "fast", noWatch: true, noGroup: true})
+	w := begin(t, setup{noWatch: true, noGroup: true})
 	device := strings.TrimSpace(w.must("node1", "sh", "-ec", `mkdir /run/vault
 truncate -s 64M /shared/vault.img
 mkfs.ext4 -q /shared/vault.img

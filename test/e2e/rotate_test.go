@@ -71,7 +71,7 @@ func TestRotation(t *testing.T) {
 		t.Errorf("the removed %s is a member by its old certificate: %s", gone, n.State)
 	}
 	w.undisturbed(calm)
-	w.outages() // told only: a busy machine answers late, and what must not happen is looked for above
+	w.served(99)
 }
 
 func lacks(ok bool, what string) string {

@@ -233,7 +233,7 @@ func TestTwoNodesUnplugged(t *testing.T) {
 func TestTwoNodesBootBesideAnUnpluggedHost(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2})
+	w := begin(t, setup{profile: "default", nodes: 2})
 	w.whole()
 	w.moveHost("node1")
 	w.place("node1")
@@ -525,7 +525,7 @@ func TestTwoNodesPartitionInTime(t *testing.T) {
 func TestTwoNodesPlannedHandOver(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2, profile: "fast"})
+	w := begin(t, setup{nodes: 2})
 	w.ask()
 	for range 6 {
 		w.whole()

@@ -13,7 +13,7 @@ import (
 
 // Three nodes are updated and reboot, one after another and the leader last. The client of a group notices no more than planned moves.
 func TestUpdate(t *testing.T) {
-	w := begin(t, setup{profile: "fast"})
+	w := begin(t, setup{})
 	home := w.online(group)
 	w.ask()
 	w.place(w.other(home)) // a planned move, to compare with
@@ -51,8 +51,8 @@ func TestUpdate(t *testing.T) {
 	}
 	all := w.outages()
 	for _, o := range all {
-		if o.Length > all[0].Length+time.Second {
-			t.Errorf("the client had no answer for %v; a planned move takes %v", o.Length, all[0].Length)
+		if o.Asked > all[0].Asked+asksPerSecond {
+			t.Errorf("%d requests got no answer; a planned move costs %d", o.Asked, all[0].Asked)
 		}
 	}
 }

@@ -136,7 +136,7 @@ func (w *world) onTerminal(node, command, keys string) string {
 // Ten states of one cluster: every tool gives the same judgement, and names the same next command.
 func TestAllToolsAgree(t *testing.T) {
 	t.Parallel()
-	w := begin(t, setup{nodes: 2, profile: "fast", fence: true, disk: lateVolume, notExclusive: lateVolume, body: licensed, share: map[string]string{"db.sh": slowScript}})
+	w := begin(t, setup{nodes: 2, fence: true, disk: lateVolume, notExclusive: lateVolume, body: licensed, share: map[string]string{"db.sh": slowScript}})
 	w.clmgr("node1", "modify", "fence_device", "power", "CHECK_INTERVAL=1")
 	for _, c := range conditions {
 		c.enter(w)

@@ -28,7 +28,7 @@ func (w *world) reachesVolume(node string) {
 func TestTwoNodesRebuiltAndVolumeReplaced(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2, profile: "fast", noAutoBoot: true, noWatch: true}) // it would count the mounts that hide the volume
+	w := begin(t, setup{nodes: 2, noAutoBoot: true, noWatch: true}) // it would count the mounts that hide the volume
 	w.ask()
 	w.whole()
 	w.place("node1")

@@ -1,0 +1,53 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+)
+
+// The longer cuts and pauses outlast the silence limit, so the node is called lost. It keeps its lease and its groups.
+func TestTroubleShorterThanTheLeaseMovesNothing(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		before := r.ledger.takings
+		for i := range 20 {
+			length := time.Duration(100+i*40) * time.Millisecond
+			holder := r.victim(i%2 == 0)
+			r.lan.Isolate(holder)
+			time.Sleep(length)
+			r.lan.Heal()
+			time.Sleep(3 * time.Second)
+			r.machines[holder].freeze(false)
+			time.Sleep(length)
+			r.machines[holder].thaw()
+			time.Sleep(3 * time.Second)
+		}
+		r.recover(20 * time.Second)
+		if n := r.ledger.takings - before; n != 0 {
+			t.Errorf("%d resources were started again", n)
+		}
+	})
+}
+
+// docs/verification.md promises an answer within 8 seconds when a node does not answer.
+func TestVerificationWaitsEightSecondsForASilentNode(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		leader := r.leader()
+		silent := r.others(leader)[0]
+		r.lan.Isolate(silent)
+		began := time.Now()
+		report, err := ask(context.Background(), r.machines[leader].agent(), api.CallVerify, operator, api.VerifyRequest{})
+		must(t, err)
+		if took := time.Since(began); took > 8*time.Second {
+			t.Errorf("the verification took %v", took)
+		}
+		if !slices.ContainsFunc(report.Findings, func(f api.Finding) bool { return f.Check == "V0201" }) {
+			t.Errorf("the silent node is not reported: %+v", report.Findings)
+		}
+		r.lan.Heal()
+		r.recover(40 * time.Second)
+	})
+}
