@@ -98,6 +98,9 @@ type Attribute struct {
 	// noDefault says of which objects Default is not true.
 	noDefault func(d *cluster.Definition, name string) bool
 
+	// getAt is get for the object at a place of the class's names, without a search; nil: the class has no such list.
+	getAt func(d *cluster.Definition, i int) string
+
 	get func(d *cluster.Definition, name string) string
 	set func(d *cluster.Definition, name, value string) error
 }
@@ -177,13 +180,29 @@ func (c *Class) Get(d *cluster.Definition, name, attribute string) (string, erro
 	if a == nil {
 		return "", c.noAttribute(attribute)
 	}
-	if v := a.get(d, name); v != "" {
-		return v, nil
+	return a.shown(d, name, a.get(d, name)), nil
+}
+
+// Values returns what Get would for each of the class's attributes. The object is the one at place i of Names, so that a
+// query of all objects need not search for each.
+func (c *Class) Values(d *cluster.Definition, i int, name string) []string {
+	out := make([]string, len(c.Attributes))
+	for k := range c.Attributes {
+		if a := &c.Attributes[k]; a.getAt != nil {
+			out[k] = a.shown(d, name, a.getAt(d, i))
+		} else {
+			out[k] = a.shown(d, name, a.get(d, name))
+		}
 	}
-	if a.noDefault != nil && a.noDefault(d, name) {
-		return "", nil
+	return out
+}
+
+// shown puts the default in the place of a value that is not set.
+func (a *Attribute) shown(d *cluster.Definition, name, value string) string {
+	if value != "" || a.noDefault != nil && a.noDefault(d, name) {
+		return value
 	}
-	return a.Default, nil
+	return a.Default
 }
 
 // Set sets one attribute of an object: Modify with one assignment.

@@ -57,7 +57,9 @@ func newClass[T any](c Class, list func(*cluster.Definition) *[]T, name func(*T)
 	}
 	c.Attributes = append(c.Attributes, nameAttribute("NAME", c.Name))
 	for _, f := range fields {
-		c.Attributes = append(c.Attributes, bind(f, find))
+		a := bind(f, find)
+		a.getAt = func(d *cluster.Definition, i int) string { return f.read(d, &(*list(d))[i]) }
+		c.Attributes = append(c.Attributes, a)
 	}
 	return c
 }

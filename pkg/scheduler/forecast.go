@@ -8,10 +8,35 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
+// An Outlook answers questions about many groups of one state. It makes each plan that they need only once.
+type Outlook struct {
+	v       *state.State
+	now     time.Time
+	present *model            // the plan as things stand
+	ends    map[string]ending // by silent node
+}
+
+// An ending is the plan after a node's end is proven, or why the state would refuse the proof.
+type ending struct {
+	plan    *model
+	refused string
+}
+
+// NewOutlook makes an outlook for one goroutine.
+func NewOutlook(v *state.State, now time.Time) *Outlook {
+	return &Outlook{v: v, now: now, ends: map[string]ending{}}
+}
+
+// Forecast is Outlook.Forecast for one group.
+func Forecast(v *state.State, name string, now time.Time) string {
+	return NewOutlook(v, now).Forecast(name)
+}
+
 // Forecast says, of a group whose node is silent, where and when it will start; empty of any other group. The time is the latest: the lease ran
 // from before the node was called silent, and a fence device may prove the end sooner. It is for people, and measured by the wall clock; what
 // decides is the proof in the log.
-func Forecast(v *state.State, name string, now time.Time) string {
+func (o *Outlook) Forecast(name string) string {
+	v, now := o.v, o.now
 	if v == nil || v.Definition == nil || v.Definition.Group(name) == nil || v.Definition.Group(name).Concurrent() {
 		return ""
 	}
@@ -32,7 +57,7 @@ func Forecast(v *state.State, name string, now time.Time) string {
 		return name + " is UNMANAGED on " + node + ", so no other node takes it over. When you know that " + node + " is off: clmgr confirm node_down " + node +
 			", then clmgr online resource_group " + name
 	}
-	to, why := after(v, n, name, now)
+	to, why := o.after(n, name)
 	if to == "" {
 		return name + " will not start on another node, because " + why
 	}
@@ -62,17 +87,38 @@ func provenBy(v *state.State, n *state.Node, inst *state.Instance, now time.Time
 }
 
 // after plans as if the node's end were proven, and says where the group would start, or why nowhere.
-func after(v *state.State, n *state.Node, group string, now time.Time) (to, why string) {
-	next, res := state.Apply(v, state.Entry{Index: v.Index + 1, Term: v.Term, Command: &state.Command{At: now,
-		Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}})
-	if res.Refused != "" {
-		return "", res.Refused
+func (o *Outlook) after(n *state.Node, group string) (to, why string) {
+	end, known := o.ends[n.Name]
+	if !known {
+		next, res := state.Apply(o.v, state.Entry{Index: o.v.Index + 1, Term: o.v.Term, Command: &state.Command{At: o.now,
+			Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}})
+		if end.refused = res.Refused; end.refused == "" {
+			end.plan = newModel(next, o.now)
+			end.plan.decide()
+		}
+		o.ends[n.Name] = end
 	}
-	m := newModel(next, now)
-	m.decide()
+	if end.refused != "" {
+		return "", end.refused
+	}
+	m := end.plan
 	g := &m.groups[m.grpIdx[group]]
 	if g.target < 0 {
 		return "", g.wait
 	}
 	return m.nodes[g.target].name, g.why
+}
+
+// Verdicts says of each node of a defined group whether it could take the group, as Explain does.
+func (o *Outlook) Verdicts(name string) []NodeVerdict {
+	if o.present == nil {
+		o.present = newModel(o.v, o.now)
+		o.present.decide()
+	}
+	g := &o.present.groups[o.present.grpIdx[name]]
+	out := make([]NodeVerdict, len(g.list))
+	for r := range g.list {
+		out[r] = o.present.verdict(g, r)
+	}
+	return out
 }

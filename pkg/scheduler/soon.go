@@ -1,15 +1,12 @@
 package scheduler
 
-import (
-	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/state"
-)
+import "github.com/holdfast-ha/holdfast/pkg/state"
 
 // StartsSoon reports whether a group whose node is silent will start elsewhere without anybody's help: its node's lease runs out, or a fence
 // device is at work. It goes with Forecast, which says so in words.
-func StartsSoon(v *state.State, name string, now time.Time) bool {
-	if Forecast(v, name, now) == "" {
+func (o *Outlook) StartsSoon(name string) bool {
+	v, now := o.v, o.now
+	if o.Forecast(name) == "" {
 		return false
 	}
 	g := v.Groups[name]
@@ -18,7 +15,7 @@ func StartsSoon(v *state.State, name string, now time.Time) bool {
 	if g.Suspended || inst.State == state.Unmanaged {
 		return false
 	}
-	if to, _ := after(v, n, name, now); to == "" {
+	if to, _ := o.after(n, name); to == "" {
 		return false
 	}
 	_, certain := provenBy(v, n, inst, now)

@@ -74,15 +74,16 @@ func concurrentRecovery(def *cluster.ResourceGroup, g *state.Group) *api.Recover
 
 // expect says of groups that are wanted and run nowhere that they wait for their turn, or what is in the way, and
 // during an outage when they start elsewhere.
-func (m *Board) expect(view *state.State, groups []api.Group, now time.Time) {
+func (m *Board) expect(view *state.State, groups []api.Group, quorum bool, now time.Time) {
+	outlook := scheduler.NewOutlook(view, now)
 	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
 	for i := range groups {
 		g := &groups[i]
 		if g.Wanted != api.GroupOnline || slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State != api.GroupOffline && i.State != api.Unknown }) {
 			continue
 		}
-		if next := scheduler.Forecast(view, g.Name, now); next != "" {
-			if scheduler.StartsSoon(view, g.Name, now) {
+		if next := outlook.Forecast(g.Name); next != "" {
+			if outlook.StartsSoon(g.Name) {
 				g.Forecast = next
 			} else {
 				g.Why = next
@@ -94,8 +95,12 @@ func (m *Board) expect(view *state.State, groups []api.Group, now time.Time) {
 				Since: m.history.times.ofNewest()}
 			continue
 		}
+		if !quorum {
+			g.Why = "the cluster cannot decide anything now"
+			continue
+		}
 		var why []string
-		for _, n := range m.explained(view, g.Name).Nodes {
+		for _, n := range outlook.Verdicts(g.Name) {
 			if !n.Can {
 				why = append(why, n.Node+": "+n.Reason)
 			}

@@ -34,7 +34,7 @@ func (m *Board) Status() api.Status {
 	for i := range d.ResourceGroups {
 		s.Groups = append(s.Groups, m.groupStatus(view, &d.ResourceGroups[i], i+1, loc))
 	}
-	m.expect(view, s.Groups, now)
+	m.expect(view, s.Groups, s.Cluster.Quorum.Have, now)
 	for _, n := range d.Networks {
 		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
 	}
