@@ -9,7 +9,7 @@ import (
 // understands that format (BehindFormat): a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
-	case c.Concerns != nil:
+	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes:
 		return 10
 	case c.GiveUp != nil && c.GiveUp.Retry != nil, c.Report != nil && c.Report.Former != 0,
 		c.AppReport != nil, c.RestartGroup != nil, c.Restarted != nil, c.ClearGroup != nil && c.ClearGroup.Restart,
@@ -138,6 +138,7 @@ func (s *State) SetAnew(c *Command) {
 	case c.Release != nil && c.Release.Cause == CauseOffline:
 		anew = &c.Release.Anew
 	case c.ClearGroup != nil:
+		c.ClearGroup.Changes = len(s.BehindFormat(10)) == 0
 		anew = &c.ClearGroup.Restart
 	default:
 		return

@@ -20,7 +20,7 @@ const module = "github.com/holdfast-ha/holdfast/"
 const leaf = "pkg/shorten"
 
 // parts is what each part of the daemon may import, beside the adapters that it owns.
-const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
+const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
 // cliBase is what every job of clmgr is made of.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
@@ -45,7 +45,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/state/formats", "pkg/cluster"},
 	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
 	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/..."},
-	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state"},
+	{"pkg/scheduler/rework", "pkg/cluster pkg/state"},
+	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/rework"},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
 
 	// Beside the layers: files that survive a crash.
@@ -194,11 +195,12 @@ var importers = map[string][]string{
 	"go.uber.org/goleak":                  {},
 	"github.com/anishathalye/porcupine":   {},
 	"github.com/getkin/kin-openapi":       {},
+	"golang.org/x/exp":                    {}, // apidiff
 }
 
 // core are the packages that decide: no I/O, clock, randomness, goroutine or log.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
-	leaf, "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	leaf, "pkg/scheduler/rework", "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
