@@ -26,7 +26,7 @@ func (r *round) suspend() {
 		r.suspended = append(r.suspended, name)
 	}
 	r.judge.Disturbed(r.now(), judge.Notice)
-	r.dormant = true
+	r.atRisk = append(r.atRisk, r.target)
 	r.undo(r.anyNode(), "clmgr --no-wait resume resource_group "+name)
 	if r.dice.IntN(3) > 0 {
 		r.changes()
@@ -41,7 +41,7 @@ func (r *round) maintenance() {
 	}
 	r.operate("offline node " + n.Name + " MANAGE=move")
 	r.judge.Disturbed(r.now(), judge.Notice)
-	r.dormant = true
+	r.atRisk = append(r.atRisk, r.target)
 	r.undo(n, "clmgr --no-wait online node "+n.Name)
 }
 
@@ -80,7 +80,7 @@ func (r *round) startByHand() {
 
 // enable enables web's unit on the standbys, as the installation of a package does.
 func (r *round) enable() {
-	r.target, r.dormant = web, true
+	r.atRisk = append(r.atRisk, web)
 	for _, n := range r.standbys(web) {
 		r.note("  %s# systemctl enable %s", n.Name, r.unit())
 		r.try(n, "systemctl enable "+r.unit())

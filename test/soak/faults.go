@@ -131,7 +131,7 @@ func (r *round) busy() {
 // breakStandby takes away something that a takeover needs.
 func (r *round) breakStandby() {
 	v := r.target
-	r.dormant = true
+	r.atRisk = append(r.atRisk, v)
 	hide := func(path string) [2]string {
 		return [2]string{"mv " + path + " " + path + ".gone", "[ -e " + path + " ] || mv " + path + ".gone " + path}
 	}

@@ -18,8 +18,8 @@ type round struct {
 	dice   *rand.Rand // of the present step, so that what one step draws does not shift the next
 	target service    // what the steps are about
 
-	faulty    bool // something has failed, so a process may change without an operation
-	dormant   bool // a step has done something that shows only at a takeover
+	faulty    bool      // something has failed, so a process may change without an operation
+	atRisk    []service // a step has done something to these that shows only at a takeover
 	suspended []string
 	away      []*node // crashed, cut off, hanging or rebooting
 	hardware  []func()
@@ -49,7 +49,7 @@ func (r *round) play(kinds []step) {
 		r.pause(pick[time.Duration](r.dice, 0, 0, 1, 3, 8) * time.Second)
 	}
 	r.roll(100)
-	if crashBefore || r.dormant {
+	if crashBefore || len(r.atRisk) > 0 {
 		r.tryCrash()
 	}
 	r.repair()
@@ -61,8 +61,8 @@ func (r *round) play(kinds []step) {
 // tryCrash takes a node at its word: if it says "All is well", a node crashes and stays off until all services answer.
 func (r *round) tryCrash() bool {
 	asked, victim := r.anyNode(), r.anyNode()
-	if r.dice.IntN(4) > 0 {
-		victim = r.holder(r.target)
+	if len(r.atRisk) > 0 {
+		victim = r.holder(pick(r.dice, r.atRisk...))
 	}
 	well := false
 	r.within(patience, func() bool {
@@ -93,7 +93,7 @@ func (r *round) repair() {
 	for _, repair := range slices.Backward(r.repairs) {
 		repair()
 	}
-	r.hardware, r.repairs, r.suspended = nil, nil, nil
+	r.hardware, r.repairs, r.suspended, r.atRisk = nil, nil, nil, nil
 	r.hindered.Store(false)
 	r.settle()
 }

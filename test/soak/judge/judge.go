@@ -25,6 +25,7 @@ const (
 	Notice    = 30 * time.Second  // to stop saying "All is well" after a service or a node has failed
 	Readiness = 90 * time.Second  // to find what only a periodic check finds: a broken standby, a copy that was started by hand
 	Reach     = 10 * time.Second  // for the client to get through to a service that has just returned
+	Lease     = 20 * time.Second  // how long services may still answer after a crash that has cost the cluster its quorum
 	Takeover  = 120 * time.Second // from a crash until all services answer
 	Recovery  = 240 * time.Second // from the last repair until all services answer
 )
@@ -62,6 +63,7 @@ type demand struct {
 	rule         Rule
 	after        string
 	since, limit time.Duration
+	blind        time.Duration // answers do not count for so long
 }
 
 // New returns a judge for services with these names.
@@ -104,7 +106,7 @@ func (j *Judge) Asked(at time.Duration, name string, answered bool) {
 	}
 	var silent []string
 	for _, s := range j.services {
-		if s.failing || s.answered <= j.demand.since {
+		if s.failing || s.answered <= j.demand.since+j.demand.blind {
 			silent = append(silent, s.name)
 		}
 	}
@@ -144,14 +146,14 @@ func (j *Judge) Binding(at time.Duration) bool {
 func (j *Judge) Crashed(at time.Duration, victim, promiser string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.demand = &demand{AllIsWell, fmt.Sprintf("the crash of %s, just before which %s had said so", victim, promiser), at, Takeover}
+	j.demand = &demand{AllIsWell, fmt.Sprintf("the crash of %s, just before which %s had said so", victim, promiser), at, Takeover, Lease}
 }
 
 // Expect records that nothing keeps the cluster from serving after the named event.
 func (j *Judge) Expect(at time.Duration, after string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.demand = &demand{Returns, after, at, Recovery}
+	j.demand = &demand{Returns, after, at, Recovery, 0}
 }
 
 // Repaired records that all faults have ended.

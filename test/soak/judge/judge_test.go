@@ -139,7 +139,7 @@ func TestAllServicesMustReturnInTime(t *testing.T) {
 				j := New("web", "db")
 				c.event(j)
 				j.Asked(start-second, "db", true) // the answer to an earlier question proves nothing
-				j.Asked(start+second, "web", true)
+				j.Asked(start+Lease+second, "web", true)
 				if j.Served() {
 					t.Error("served, although db has not answered since")
 				}
@@ -157,6 +157,14 @@ func TestAllServicesMustReturnInTime(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAnAnswerFromALeaseThatIsRunningOutIsNoTakeover(t *testing.T) {
+	j := New("web")
+	j.Crashed(0, "node2", "node1")
+	ask(j, "web", 0, Lease, true)
+	ask(j, "web", Lease+second, Takeover+second, false)
+	wantRule(t, j, AllIsWell)
 }
 
 func TestOnlyWhatThePlanStopsMayGetANewProcess(t *testing.T) {
