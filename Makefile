@@ -1,6 +1,8 @@
 # Holdfast: `make demo` shows the product at work, `make test` passes the tests, `make help` lists the rest.
 SHELL := /bin/bash
 export CGO_ENABLED ?= 0
+# With the same flags for programs and tests, the tree is compiled once.
+export GOFLAGS := $(filter-out -trimpath,$(shell $(or $(GO),go) env GOFLAGS)) -trimpath
 GO      ?= go
 BIN     := $(CURDIR)/bin
 CACHE   := $(CURDIR)/.cache
@@ -62,19 +64,20 @@ vm: build ## two nodes on emulated machines, LVM, crashes, pauses, NFS: needs ro
 	@./test/vm/build.sh
 	@set -e; for s in $(or $(VM),takeover storage twonodes nfs watchdog); do ./test/vm/$$s.sh; done
 
-test: ## unit, property, scenario, simulation, fake-time and real-process tests; LONG=yes: the long ones with real processes too
-	@LONG=$(LONG) ./test/run.sh test
+test: ## the quick tests, for every commit: no root, no extra packages, cached. LONG=yes is make test-all
+	@./test/run.sh $(if $(LONG),all,quick)
 
-# A bubble of testing/synctest has one context of the race detector for all its timers, and in Go 1.26 two threads that run timers of one
-# bubble at once (runtime.(*timer).maybeRunChan) write over it together and crash: so one thread runs Go code there. What races is found
-# by the order of events, not by two threads meeting.
-RACED := ./pkg/... ./test/cluster/... ./test/sim/...
-BUBBLES = $(GO) list -test -f '{{$$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$$p}}{{"\n"}}{{end}}{{end}}' $(RACED) | sort -u | sed '/^$$/d'
+test-ci: ## the tests that CI adds: those of the operating system's adapters, and chosen lab tests
+	@./test/run.sh ci
 
-race: ## the tests of the packages under the race detector (needs a C compiler)
-	@export CGO_ENABLED=1; bubbles=$$($(BUBBLES)); [ -n "$$bubbles" ] || exit 1; set -x; \
-	$(GO) test -race -short -timeout 30m -cpu 1 $$bubbles && \
-	$(GO) test -race -short -timeout 20m $$($(GO) list $(RACED) | grep -vxF "$$bubbles")
+test-all: ## every test at its full size, with all lab tests: before a release
+	@./test/run.sh all
+
+race: ## the tests of the packages that have goroutines, under the race detector (needs a C compiler); ALL=yes: of all packages
+	@./test/run.sh race $(ALL)
+
+soak: $(if $(filter command line,$(origin BIN)),,build) ## administrators and faults at random on systemd machines (root): SEED=n, FOR=30m, NODES=2|3, BIN=other programs
+	@$(GO) run ./test/soak -bin $(BIN) -for $(or $(FOR),30m) $(if $(SEED),-seed $(SEED)) $(if $(NODES),-nodes $(NODES)) $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
 docs: ## write the pages, manuals and completion files that are made from the tables anew
 	$(GO) test ./pkg/cli -run "^TestGenerated$$" -count=1 -args -update
@@ -139,4 +142,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: help build packages nfpm package-built docs demo vm zabbix test race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
+.PHONY: help build packages nfpm package-built docs demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean

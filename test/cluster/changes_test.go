@@ -38,8 +38,12 @@ func TestChangeHistories(t *testing.T) {
 	found := map[string]int{}
 	judged := 0
 	missing := func() string {
-		return unreached(found, "set done", "set conflict", "stage done", "stage conflict", "sync done", "undo done", "set unknown", "move done", "move unknown",
-			"suspend done", "resume done", "confirmed reads", "older reads", "asked again", "nothing was done")
+		wanted := []string{"set done", "set conflict", "stage done", "stage conflict", "sync done", "undo done", "move done",
+			"suspend done", "resume done", "confirmed reads", "older reads", "asked again"}
+		if !testing.Short() { // these need a fault at the right moment, which a few histories can miss
+			wanted = append(wanted, "set unknown", "move unknown", "nothing was done")
+		}
+		return unreached(found, wanted...)
 	}
 	enough := uint64(*changeHistories+each-1) / each
 	for s := uint64(1); s <= enough || s <= 3*enough && missing() != ""; s++ { // what is rare may need more of them
