@@ -46,7 +46,7 @@ func TestChangeHistories(t *testing.T) {
 		return unreached(found, wanted...)
 	}
 	enough := uint64(*changeHistories+each-1) / each
-	for s := uint64(1); s <= enough || s <= 3*enough && missing() != ""; s++ { // what is rare may need more of them
+	for s := uint64(1); s <= enough || s <= 10*enough && missing() != ""; s++ { // what is rare may need more of them
 		if *seed != 0 {
 			s = *seed
 		}

@@ -33,7 +33,7 @@ func TestLockHistories(t *testing.T) {
 		return unreached(found, "acquired", "busy", "released", "told lost", "died", "without an answer", "taken up again")
 	}
 	enough := uint64(*histories+each-1) / each
-	for s := uint64(1); s <= enough || s <= 3*enough && missing() != ""; s++ { // what is rare may need more of them
+	for s := uint64(1); s <= enough || s <= 10*enough && missing() != ""; s++ { // what is rare may need more of them
 		if *seed != 0 {
 			s = *seed
 		}
