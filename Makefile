@@ -118,9 +118,10 @@ fuzz: ## each fuzz target for FUZZTIME (default 20s)
 mutate: ## how many small mistakes in the planner and the state the tests notice: N=per package, SEED=n, PKG=pkg/state
 	$(GO) run ./test/mutate -n $(or $(N),180) -seed $(or $(SEED),1) $(PKG)
 
-cross: ## build and vet, tests included, for every platform that is promised
-	@for t in $(PLATFORMS); do export GOOS=$${t%/*} GOARCH=$${t#*/} CGO_ENABLED=0; \
-	  echo "build and vet $$t"; $(GO) build ./... && $(GO) vet ./... || exit 1; done
+# Only AIX has files of its own, so only there does vet see more than in make lint.
+cross: ## build the programs for every platform that is promised; for AIX, vet everything, tests included
+	@for t in $(PLATFORMS); do echo "build $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} CGO_ENABLED=0 $(GO) build ./cmd/... || exit 1; done
+	GOOS=aix GOARCH=ppc64 CGO_ENABLED=0 $(GO) vet ./...
 
 verify: lint cross test ## all that must hold before a commit
 

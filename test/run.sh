@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
-# Runs the tests that this machine can run, and says in one line each what it had to leave out and why.
-#   run.sh test          all tests that `make test` promises; with LONG=yes the long end-to-end tests too
+# Runs one tier of the tests (docs/development/testing.md), and says in one line each what it had to leave out and why.
+#   run.sh quick         make test
+#   run.sh ci            make test-ci
+#   run.sh all           make test-all
+#   run.sh race [all]    make race
 #   run.sh fuzz 20s      each fuzz target for that long
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -39,32 +42,74 @@ missing_tools() {
 # can_namespace: may this user make the namespaces that the lab and the executors' tests need?
 can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true 2>/dev/null || { [ "$(id -u)" = 0 ] && unshare --mount --net --pid --fork true 2>/dev/null; }; }
 
-# end_to_end ARGUMENTS: runs the end-to-end tests. If some fail, the output ends with their names and errors.
-end_to_end() {
-  log=$(mktemp)
-  trap 'rm -f "$log"' EXIT
-  $GO test ./test/e2e -count=1 -timeout 40m -v "$@" 2>&1 | tee "$log" && return
-  awk -f test/failures/list.awk "$log"
-  return 1
-}
+# These packages work on the real machine: they start processes, mount, wait in real time, or need other programs.
+machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|script|systemd)(/.*)?)?|pkg/netboot|test/runner)$'
+# These tests take several seconds each, in packages that are quick otherwise.
+slow='^Test(Hostile(Values|Arguments|CommandLines|Files)|MonitoringScripts|RefusalsDoNotWashTheRecordAway)$'
+# These have no goroutines that could race.
+sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|scenario|scheduler|state|update|verdict)(/.*)?$'
 
-short=-short
-[ -z "${LONG:-}" ] || short=
-case "${1:-test}" in
-test)
-  missing_tools
-  packages=$($GO list ./... | grep -v '/test/e2e$')
-  $GO test -count=1 -timeout 20m $packages
+packages() { $GO list ./... | grep -v '/test/e2e$'; }
+
+# chosen FILE: a pattern for the tests that a list names.
+chosen() { echo "^($(awk '/^Test/ {print $1}' "$1" | paste -sd'|'))\$"; }
+
+# tests NAME ARGUMENTS: go test. The full output and the time of each test stay in .cache/tests.
+tests() { GO=$GO $GO run ./test/runner -out ".cache/tests/$1" ${each:+-each} -- "${@:2}"; }
+
+# lab NAME ARGUMENTS: lab tests, where this machine allows them. They mostly wait, so more run at once than there are cores.
+lab() {
   if [ "$(uname -s)" != Linux ]; then
-    left_out "test/e2e: the lab needs Linux namespaces, this is $(uname -s)"
+    left_out "test/e2e: the lab needs Linux namespaces, and this is $(uname -s)"
   elif ! can_namespace; then
     left_out "test/e2e: this kernel or user may not make namespaces (try as root)"
   else
-    [ -z "$short" ] || left_out "the long end-to-end tests, a quarter of an hour: make test LONG=yes runs them"
     make -s build
-    end_to_end ${short}
+    each=yes tests "$1" ./test/e2e -count=1 -timeout 80m -parallel "${LABS:-3}" "${@:2}"
   fi
+}
+
+# A bubble of testing/synctest has one context of the race detector for all its timers. In Go 1.26, two threads that run
+# timers of one bubble at once (runtime.(*timer).maybeRunChan) overwrite it together and crash, so one thread runs Go
+# code there. Races are found by the order of events, not by two threads that meet.
+race() {
+  export CGO_ENABLED=1
+  local all bubbles skip=
+  [ -n "$1" ] || skip=$slow
+  all=$($GO list ./pkg/... ./test/cluster ./test/sim)
+  [ -n "$1" ] || all=$(grep -Ev "$sequential|/test/|/pkg/executor/(aix|ocf)$" <<<"$all")
+  bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
+  tests race-bubbles -race -short -timeout 40m ${skip:+-skip "$skip"} -cpu 1 $bubbles
+  tests race -race -short -timeout 20m ${skip:+-skip "$skip"} $(grep -vxF "$bubbles" <<<"$all")
+  [ -n "$1" ] || tests race-cluster -race -short -cpu 1 ./test/cluster -run "$(chosen test/cluster/quick.txt)"
+}
+
+case "${1:-}" in
+quick)
+  tests quick -short -timeout 20m -skip "$slow" $(packages | grep -Ev "$machine|/test/(cluster|sim)$")
+  tests quick-cluster -short ./test/cluster -run "$(chosen test/cluster/quick.txt)"
+  lab quick-lab -run '^TestFailoverWithFence$'
+  left_out "the operating system's adapters, long searches and the other lab tests: make test-ci, make test-all"
   ;;
+ci)
+  missing_tools
+  # In one run, so that the packages that wait share the cores with those that compute.
+  tests ci -short -timeout 30m ./test/cluster ./test/sim $(packages | grep -E "$machine")
+  tests ci-slow -run "$slow" ./pkg/cli ./pkg/config ./pkg/server
+  lab ci-lab -run "$(chosen test/e2e/ci.txt)"
+  ;;
+all)
+  missing_tools
+  tests all -count=1 -timeout 40m $(packages)
+  if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null; then
+    tests all-firmware ./pkg/netboot -count=1 -run '^TestRealFirmwareBoots$/slow' -firmware
+  else
+    left_out "real firmware boots over the network: it needs root and QEMU (Debian: qemu-system-x86 ovmf ipxe ipxe-qemu)"
+  fi
+  make -s sim STEPS=3000000
+  lab all-lab
+  ;;
+race) race "${2:-}" ;;
 fuzz)
   time=${2:-20s}
   for pkg in $($GO list ./...); do
@@ -74,5 +119,5 @@ fuzz)
     done
   done
   ;;
-*) echo "usage: run.sh test | fuzz [TIME]" >&2; exit 2 ;;
+*) echo "usage: run.sh quick | ci | all | race [all] | fuzz [TIME]" >&2; exit 2 ;;
 esac

@@ -218,9 +218,14 @@ type source struct {
 
 var fileSet = token.NewFileSet()
 
+var parsed []source
+
 // sources parses every file of the module, once.
 func sources(t *testing.T) []source {
 	t.Helper()
+	if parsed != nil {
+		return parsed
+	}
 	root, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
@@ -258,6 +263,7 @@ func sources(t *testing.T) []source {
 	if len(out) < 20 {
 		t.Fatalf("only %d files were found", len(out))
 	}
+	parsed = out
 	return out
 }
 
