@@ -7,24 +7,42 @@ import (
 	"os"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/nim"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // openUpdates wires the package update.
 func (m *member) openUpdates() {
 	m.updates = update.New(m.Member, update.Needs{ClusterID: m.id.ClusterUUID, StateDir: m.opt.Node.StateDir, BootID: m.opt.BootID, OutputDir: m.opt.Runner.OutputDir(),
 		Status: m.shown.Status, Image: m.backups.Fresh, CheckScript: executor.CheckScript, Run: m.opt.Runner.Run, Reboot: m.reboot,
-		NIM: nim.Options{Runner: m.opt.Runner, CommandDir: m.opt.Node.CommandDir},
+		Probe: m.probeApplication,
+		NIM:   nim.Options{Runner: m.opt.Runner, CommandDir: m.opt.Node.CommandDir},
 		Do: func(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 			return m.operations.Do(ctx, who, r)
 		},
 		Verify: func(ctx context.Context, who api.Caller, r api.VerifyRequest) (api.VerifyReport, error) {
 			return m.inspection.Verify(ctx, who, r)
 		}})
+}
+
+// probeApplication says how an application of a group that is online on this node is.
+func (m *member) probeApplication(ctx context.Context, view *state.State, group, name string) (executor.Status, string) {
+	t, err := m.worker.Target(view.Definition, group, view.Instance(group, m.Name()).Generation)
+	if err != nil {
+		return executor.Unknown, err.Error()
+	}
+	for _, r := range t.Resources {
+		if r.App != nil && r.Name == name {
+			result := m.worker.Step(executor.WithGeneration(ctx, t.Generation), r, resources.JobProbe)
+			return result.Status, resources.SentenceOf(result)
+		}
+	}
+	return executor.Unknown, "group " + group + " has no application " + name
 }
 
 // rebootLimit is how long the system may take to accept that it is to reboot.

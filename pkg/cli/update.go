@@ -22,7 +22,8 @@ func bringUpdates() {
 		{Class: "cluster", Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [SOAK=seconds] [DRY_RUN=yes]",
 			Names: grammar.NamesNone, Run: updateCluster,
 			Doc: "run a program of yours on each node, one node after another and the leader last. Before that, the groups of the node move away and its cluster services stop; " +
-				"afterwards they start again, and the cluster is verified. The first failure stops the update. If you interrupt clmgr, the update goes on",
+				"if a group does not stay healthy elsewhere, it comes back and the node is not touched. " +
+				"Afterwards the services start again, and the cluster is verified. The first failure stops the update. If you interrupt clmgr, the update goes on",
 			Attrs: []grammar.Argument{
 				{"COMMAND", "path", "the program. It must be on all nodes, and only root may be able to change it. Exit status 0: done; 100: done, and the node must reboot; all others: failed"},
 				{"SOAK", "SECONDS", "how long the cluster must stay quiet before the next node (default 60)"},
@@ -35,7 +36,7 @@ func bringUpdates() {
 	grammar.BringOperation("online", grammar.Operation{Class: "update", Names: grammar.NamesNone, Run: resumeUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 		Doc: "go on with an update that was stopped or has failed, and wait for its end"})
 	grammar.BringOperation("offline", grammar.Operation{Class: "update", Names: grammar.NamesNone, Run: stopUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-		Doc: "stop the update as soon as the node that is being updated is done"})
+		Doc: "stop the update as soon as the node that is being updated is done. After a failure: give the update up, which ends the warning about it"})
 }
 
 // soakDefault is how long the cluster must stay quiet after each node.

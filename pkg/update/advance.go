@@ -1,6 +1,7 @@
 package update
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -49,6 +50,19 @@ type Seen struct {
 	// Faults are the errors that the last verification found; Verified: there was one for this step.
 	Faults   []string
 	Verified bool
+
+	Groups []Group
+	Event  uint64 // the newest of the history
+	// Findings are the groups that were not healthy, by name; Checked: the nodes were asked since the last decision.
+	Findings map[string]Finding
+	Checked  bool
+}
+
+func (s *Seen) group(name string) *Group {
+	if i := slices.IndexFunc(s.Groups, func(g Group) bool { return g.Name == name }); i >= 0 {
+		return &s.Groups[i]
+	}
+	return nil
 }
 
 // An Order is what is to be done now.
@@ -62,6 +76,8 @@ const (
 	Reboot   Order = "reboot"
 	Start    Order = "start" // cluster services
 	Verify   Order = "verify"
+	Check    Order = "check"     // the applications of all groups
+	MoveBack Order = "move back" // the moves that are due
 )
 
 // RebootNeeded is the exit status of a program that needs a reboot.
@@ -102,11 +118,18 @@ func (r *Run) Advance(s Seen, now time.Time) Order {
 		p.fail("node " + p.Node + " does not belong to the cluster any more")
 		return Nothing
 	}
+	if p.Retreat != "" {
+		order := r.goBack(p, n, &s, now)
+		if p.Failed == "" {
+			r.Waits = "the update stops, because " + p.Retreat + "; " + r.Waits
+		}
+		return order
+	}
 	switch p.Step {
 	case Waiting, Leaving:
-		return r.leave(p, n, s, now)
+		return r.leave(p, n, &s, now)
 	case Running:
-		return r.run(p, s, now)
+		return r.run(p, n, s, now)
 	case Rebooting:
 		return r.reboot(p, n, s, now)
 	case Joining:
@@ -114,7 +137,7 @@ func (r *Run) Advance(s Seen, now time.Time) Order {
 	case Verifying:
 		return r.verify(p, s, now)
 	case Soaking:
-		r.soak(p, s, now)
+		return r.soak(p, &s, now)
 	}
 	return Nothing
 }
@@ -165,9 +188,16 @@ func (s *Seen) Whole(nodes []Part, but string) string {
 			return "node " + name + " is " + s.Nodes[name].State
 		}
 	}
-	switch {
-	case s.Trouble != "":
+	if s.Trouble != "" {
 		return s.Trouble
+	}
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if x := cmp.Or(g.Failure, g.Restarting); x.Node != "" && !g.Exempt {
+			return "group " + g.Name + " is not healthy on node " + x.Node + ": " + x.Why
+		}
+	}
+	switch {
 	case but == "" && s.Risk != "":
 		return s.Risk
 	case but == "" && s.Busy:
@@ -184,36 +214,89 @@ func (n *Node) Refuses() string {
 	return n.Stale
 }
 
-func (r *Run) leave(p *Part, n Node, s Seen, now time.Time) Order {
+func (r *Run) leave(p *Part, n Node, s *Seen, now time.Time) Order {
+	var order Order
 	switch {
 	case n.Up:
-		if why := s.Whole(r.Parts, ""); why != "" {
-			p.Untouched = r.trouble(p, why, calmLimit, now) && p.Step == Waiting
-			return Nothing
-		}
-		if why := n.Refuses(); why != "" {
-			p.fail(why)
-			p.Untouched = p.Step == Waiting
-			return Nothing
-		}
-		if p.Step == Waiting {
-			p.to(Leaving, now)
-			p.Begun = now
-			if n.Bare {
-				p.Warning = "no backup covers node " + p.Node
-			}
-		}
-		return StopNode
+		order = r.stop(p, n, s, now)
+		p.Untouched = p.Failed != "" && p.Step == Waiting
 	case p.Step == Waiting: // nobody has stopped it for this update
 		p.Untouched = r.trouble(p, "node "+p.Node+" is "+n.State, calmLimit, now)
-		return Nothing
-	case !n.Off:
-		r.late(p, "the groups of node "+p.Node+" move away, and its cluster services stop", leaveLimit, now)
+	default:
+		if order = r.handOver(p, n, s, now); p.Failed != "" && n.Off {
+			p.retreat(p.Failed, now)
+		}
+	}
+	return order
+}
+
+// stop stops the node's cluster services, once the cluster can do without them.
+func (r *Run) stop(p *Part, n Node, s *Seen, now time.Time) Order {
+	if f := r.firstFault(p, s); f != nil {
+		r.retreatFrom(p, f, s, now)
 		return Nothing
 	}
-	if why := s.Whole(r.Parts, p.Node); why != "" {
+	if why := s.Whole(r.Parts, ""); why != "" {
 		r.trouble(p, why, calmLimit, now)
 		return Nothing
+	}
+	if why := n.Refuses(); why != "" {
+		p.fail(why)
+		return Nothing
+	}
+	if proven, next := r.proveOrRetreat(p, s, 0, now); !proven {
+		return next
+	}
+	if p.Step == Waiting {
+		p.to(Leaving, now)
+		p.Begun = now
+		if n.Bare {
+			p.Warning = "no backup covers node " + p.Node
+		}
+	}
+	p.remember(s)
+	return StopNode
+}
+
+// handOver begins the program when the node is stopped, and all groups have proven healthy on the other nodes.
+func (r *Run) handOver(p *Part, n Node, s *Seen, now time.Time) Order {
+	if f := r.firstFault(p, s); f != nil {
+		r.retreatFrom(p, f, s, now)
+		return Nothing
+	}
+	missing, broken := p.missing(s), s.Whole(r.Parts, p.Node)
+	switch {
+	case !n.Off:
+		r.late(p, "the groups of node "+p.Node+" move away, and its cluster services stop", leaveLimit, now)
+	case missing != "" && (broken != "" || !s.Busy): // nothing suggests that it will start
+		if r.Waits = missing; p.lasts(minProbation, now) {
+			p.fail(missing + " without node " + p.Node + because(broken))
+		}
+	case broken != "":
+		r.trouble(p, broken, calmLimit, now)
+	case s.Busy:
+		r.late(p, "the groups start on other nodes", leaveLimit, now)
+	default:
+		return r.begin(p, s, now)
+	}
+	p.Well = time.Time{}
+	return Nothing
+}
+
+func because(why string) string {
+	if why == "" {
+		return ""
+	}
+	return " (" + why + ")"
+}
+
+func (r *Run) begin(p *Part, s *Seen, now time.Time) Order {
+	var probation time.Duration
+	if len(p.Left) > 0 {
+		probation = r.probation()
+	}
+	if proven, next := r.proveOrRetreat(p, s, probation, now); !proven {
+		return next
 	}
 	if p.Try == 0 || p.Over {
 		p.Try++
@@ -223,7 +306,7 @@ func (r *Run) leave(p *Part, n Node, s Seen, now time.Time) Order {
 	return Begin
 }
 
-func (r *Run) run(p *Part, s Seen, now time.Time) Order {
+func (r *Run) run(p *Part, n Node, s Seen, now time.Time) Order {
 	g := s.Program
 	if g.Answers && g.Try == p.Try {
 		p.Reached = g.Reached
@@ -232,8 +315,8 @@ func (r *Run) run(p *Part, s Seen, now time.Time) Order {
 	case !g.Answers || g.Try != p.Try:
 		r.trouble(p, "node "+p.Node+" does not answer", bootLimit, now)
 	case g.State == "":
-		if why := s.Whole(r.Parts, p.Node); why != "" {
-			r.trouble(p, why, calmLimit, now)
+		if !n.Off || s.Whole(r.Parts, p.Node) != "" || p.missing(&s) != "" { // since the decision
+			p.to(Leaving, now)
 			return Nothing
 		}
 		return Begin
@@ -270,7 +353,7 @@ func (r *Run) reboot(p *Part, n Node, s Seen, now time.Time) Order {
 		r.late(p, "node "+p.Node+" reboots", bootLimit, now)
 		return Nothing
 	}
-	if why := s.Whole(r.Parts, p.Node); why != "" {
+	if why := cmp.Or(s.Whole(r.Parts, p.Node), p.missing(&s)); why != "" {
 		r.trouble(p, why, calmLimit, now)
 		return Nothing
 	}
@@ -308,33 +391,45 @@ func (r *Run) verify(p *Part, s Seen, now time.Time) Order {
 		}
 	}
 	p.to(Soaking, now)
-	p.Joined = now
+	p.Joined, p.Event = now, s.Event
 	return Nothing
 }
 
-func (r *Run) soak(p *Part, s Seen, now time.Time) {
-	if why := s.Whole(r.Parts, ""); why != "" {
-		if p.Since = now; r.trouble(p, why, calmLimit, now) { // from the beginning
-			return
-		}
-		r.expired(p, "the cluster does not stay quiet ("+why+")", p.Joined, r.Soak+restLimit, now)
-		return
+func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
+	if f := r.firstFault(p, s); f != nil {
+		r.retreatFrom(p, f, s, now)
+		return Nothing
 	}
-	p.Trouble = time.Time{}
+	if why := cmp.Or(s.Whole(r.Parts, ""), p.missing(s), p.restarted(s)); why != "" {
+		p.Since, p.Well, p.Event = now, time.Time{}, s.Event // from the beginning
+		if !r.trouble(p, why, calmLimit, now) {
+			r.expired(p, "the cluster does not stay quiet ("+why+")", p.Joined, r.Soak+restLimit, now)
+		}
+		return Nothing
+	}
 	if now.Before(p.Since) { // the clock was set back
 		p.Since = now
 	}
 	if end := p.Since.Add(r.Soak); now.Before(end) {
+		p.Trouble = time.Time{}
 		r.Waits = "the cluster must stay quiet until " + end.UTC().Format("15:04:05") + " UTC"
-		return
+		return Nothing
+	}
+	var probation time.Duration
+	if s.Nodes[p.Node].Groups > 0 { // they have fallen back, or run on all nodes
+		probation = minProbation
+	}
+	if proven, next := r.proveOrRetreat(p, s, probation, now); !proven {
+		return next
 	}
 	p.to(Done, now)
-	p.Ended = now
+	p.Ended, p.Ran, p.Left = now, nil, nil
 	for i := range r.Parts { // their time to wait begins now
 		if r.Parts[i].Step == Waiting {
 			r.Parts[i].Since, r.Parts[i].Trouble = now, time.Time{}
 		}
 	}
+	return Nothing
 }
 
 // Refused notes that an order was not carried out. It is given again until that takes too long.
@@ -346,10 +441,16 @@ func (r *Run) Refused(why string, now time.Time) {
 
 // trouble waits for something to be right again, and fails when that takes too long.
 func (r *Run) trouble(p *Part, why string, limit time.Duration, now time.Time) (failed bool) {
+	p.lasts(limit, now)
+	return r.expired(p, why, p.Trouble, limit, now)
+}
+
+// lasts notes that something is not right, and reports whether that has been so for the given time.
+func (p *Part) lasts(d time.Duration, now time.Time) bool {
 	if p.Trouble.IsZero() || now.Before(p.Trouble) {
 		p.Trouble = now
 	}
-	return r.expired(p, why, p.Trouble, limit, now)
+	return now.Sub(p.Trouble) >= d
 }
 
 // late waits for the end of a step, and fails when that takes too long.
@@ -370,6 +471,13 @@ func (r *Run) expired(p *Part, why string, since time.Time, limit time.Duration,
 	return true
 }
 
-func (p *Part) to(step Step, now time.Time) { p.Step, p.Since, p.Trouble = step, now, time.Time{} }
+func (p *Part) to(step Step, now time.Time) {
+	p.Step, p.Since, p.Trouble, p.Well = step, now, time.Time{}, time.Time{}
+}
 
-func (p *Part) fail(why string) { p.Failed = why }
+func (p *Part) fail(why string) {
+	if p.Retreat != "" {
+		why = p.Retreat + ". The update could not go back either: " + why
+	}
+	p.Failed, p.Retreat = why, ""
+}

@@ -2,7 +2,8 @@
 // I/O and no clock.
 //
 // A run may be advanced by any leader, from any copy of it that is not newer than what was done: each order can be given again without harm. Two
-// nodes never hold one group because of an update, because it asks only for what operators ask for: to stop and to start cluster services.
+// nodes never hold one group because of an update, because it asks only for what operators ask for: to stop and to start cluster services, and
+// to move a group.
 package update
 
 import (
@@ -48,6 +49,19 @@ type Part struct {
 	// Disk gets a copy of rootvg before an lpp_source is installed; zero: there is no free one.
 	Disk    Disk    `json:"disk,omitzero"`
 	Reached Reached `json:"reached,omitzero"`
+	// Touched means that the program may have changed the node before the update was resumed.
+	Touched bool `json:"touched,omitempty"`
+
+	// Ran are the groups that were online before the node left, and Left those that were online on it.
+	Ran  []string `json:"ran,omitempty"`
+	Left []string `json:"left,omitempty"`
+	// Event is the newest one of the history when the step began. Well is since when all groups are healthy.
+	Event uint64    `json:"event,omitempty"`
+	Well  time.Time `json:"well,omitzero"`
+	// Retreat is why the update will fail, once the Moves are done. Suspect is the updated node on which a group failed.
+	Retreat string `json:"retreat,omitempty"`
+	Moves   []Move `json:"moves,omitempty"`
+	Suspect string `json:"suspect,omitempty"`
 }
 
 // Reached is how far the installation of an lpp_source has come on a node. The way back depends on it.
@@ -72,6 +86,8 @@ type Run struct {
 	Looked bool     `json:"looked,omitempty"`
 	// Waits is what the run waits for now.
 	Waits string `json:"waits,omitempty"`
+	// Dismissed means that an operator has given up the failed run.
+	Dismissed bool `json:"dismissed,omitempty"`
 }
 
 // New is a run that begins.
@@ -90,6 +106,10 @@ func (r *Run) Clone() *Run {
 	}
 	c := *r
 	c.Parts, c.Known = slices.Clone(r.Parts), slices.Clone(r.Known)
+	for i := range c.Parts {
+		p := &c.Parts[i]
+		p.Ran, p.Left, p.Moves = slices.Clone(p.Ran), slices.Clone(p.Left), slices.Clone(p.Moves)
+	}
 	return &c
 }
 
@@ -131,19 +151,32 @@ func (r *Run) Ended() bool {
 	return s == Stopped || s == Failed || s == Success
 }
 
+// FailedPart is the part at which the run has failed; nil: none.
+func (r *Run) FailedPart() *Part {
+	if i := slices.IndexFunc(r.Parts, func(p Part) bool { return p.Failed != "" }); i >= 0 {
+		return &r.Parts[i]
+	}
+	return nil
+}
+
 // Current is the part that is being done; nil: none.
 func (r *Run) Current() *Part {
 	for i := range r.Parts {
-		if s := r.Parts[i].Step; s != Waiting && s != Done {
+		if s := r.Parts[i].Step; s != Waiting && s != Done || r.Parts[i].Retreat != "" {
 			return &r.Parts[i]
 		}
 	}
 	return nil
 }
 
-// Resume lets a run that has ended early go on, with the nodes that the cluster has now.
-func (r *Run) Resume(nodes []string, now time.Time) {
-	r.Stop, r.Told, r.Waits = false, false, ""
+// Resume lets a run that has ended early go on, with the nodes that the cluster has now. Failures of applications up to
+// that event of the history do not count any more.
+func (r *Run) Resume(nodes []string, event uint64, now time.Time) {
+	if !r.Ended() { // it was only to stop
+		r.Stop = false
+		return
+	}
+	r.Stop, r.Told, r.Dismissed, r.Waits = false, false, false, ""
 	r.Parts = slices.DeleteFunc(r.Parts, func(p Part) bool { return !slices.Contains(nodes, p.Node) })
 	for _, n := range nodes {
 		if !slices.ContainsFunc(r.Parts, func(p Part) bool { return p.Node == n }) {
@@ -156,8 +189,12 @@ func (r *Run) Resume(nodes []string, now time.Time) {
 			continue
 		}
 		p.Failed, p.Untouched, p.Since, p.Joined, p.Trouble = "", false, now, now, time.Time{}
-		if p.Step == Running { // an operator may have started cluster services meanwhile
-			p.Step = Leaving
+		p.Event, p.Well, p.Moves, p.Suspect = event, time.Time{}, nil, ""
+		switch p.Step {
+		case Waiting:
+			p.Ran = nil
+		case Running: // an operator may have started cluster services meanwhile
+			p.Step, p.Touched, p.Left = Leaving, true, nil
 		}
 	}
 }

@@ -189,14 +189,14 @@ func TestFailures(t *testing.T) {
 			r := w.run()
 			w.finish(t, r)
 			i := slices.IndexFunc(r.Parts, func(p Part) bool { return p.Failed != "" })
-			if r.State() != Failed || r.Parts[i].Step != c.step || !strings.Contains(r.Parts[i].Failed, c.why) || !strings.Contains(r.Advice(), c.advice) {
-				t.Fatalf("%s: %+v\n%s", r.State(), r.Parts, r.Advice())
+			if r.State() != Failed || r.Parts[i].Step != c.step || !strings.Contains(r.Parts[i].Failed, c.why) || !strings.Contains(r.Advice(&Seen{Nodes: w.see(r).Nodes}), c.advice) {
+				t.Fatalf("%s: %+v\n%s", r.State(), r.Parts, r.Advice(&Seen{Nodes: w.see(r).Nodes}))
 			}
 			if r.Advance(w.see(r), w.now.Add(time.Hour)) != Nothing {
 				t.Error("something is done after the failure")
 			}
 			c.repair(w)
-			r.Resume(names, w.now)
+			r.Resume(names, 0, w.now)
 			w.finish(t, r)
 			if r.State() != Success || len(w.began) != c.began {
 				t.Errorf("after the repair: %s, programs on %v: %+v", r.State(), w.began, r.Parts)
@@ -235,7 +235,7 @@ func TestAClusterThatIsNeverQuiet(t *testing.T) {
 		t.Errorf("%s, waits: %s, %+v", r.State(), r.Waits, r.Parts)
 	}
 	w.nodes["n3"].up = true
-	r.Resume(names, w.now)
+	r.Resume(names, 0, w.now)
 	w.finish(t, r)
 	if r.State() != Success {
 		t.Errorf("%s: %+v", r.State(), r.Parts)
@@ -257,7 +257,7 @@ func TestStopAndGoOn(t *testing.T) {
 	if r.State() != Stopped || r.Current() != nil || len(w.order) != 1 || !w.nodes["n2"].up {
 		t.Errorf("stopped: %s %+v", r.State(), r.Parts)
 	}
-	r.Resume(names, w.now)
+	r.Resume(names, 0, w.now)
 	w.finish(t, r)
 	if r.State() != Success || len(w.began) != 3 {
 		t.Errorf("%s: programs on %v", r.State(), w.began)

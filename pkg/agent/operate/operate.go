@@ -54,6 +54,8 @@ type Needs struct {
 	NoLeader func() error
 	// Requests are those that another part carries out.
 	Requests map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error)
+	// GuardStart calls start unless cluster services must stay stopped on one of the nodes (none: all).
+	GuardStart func(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error)
 	// Fits says why the nodes cannot use a new definition, before it goes to the leader.
 	Fits       func(context.Context, api.DefinitionChange) error
 	Change     func(context.Context, api.Caller, api.DefinitionChange) (api.Reply, error)

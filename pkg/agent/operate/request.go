@@ -11,11 +11,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// request does what an operator asks for, group by group.
+// request does what an operator asks for.
 func (m *Operations) request(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	if other := m.needs.Requests[r.Op]; other != nil {
 		return other(ctx, who, r)
 	}
+	if r.Op == api.OpStart {
+		return m.needs.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return m.commit(ctx, who, r) })
+	}
+	return m.commit(ctx, who, r)
+}
+
+// commit brings a request into the log, group by group.
+func (m *Operations) commit(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	r.Groups = inOrder(m.View(), r)
 	commands, err := translate(r)
 	if err != nil {

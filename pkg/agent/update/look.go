@@ -24,10 +24,28 @@ func (u *Updates) see(ctx context.Context, r *rules.Run) rules.Seen {
 	return s
 }
 
-// look is the cluster by its status.
+// look is the cluster as it stands, with what keeps each node from being updated.
 func (u *Updates) look() rules.Seen {
 	st := u.needs.Status()
-	s := rules.Seen{Leader: u.Name(), Nodes: map[string]rules.Node{}, Risk: st.Cluster.Quorum.Risk, Busy: st.Cluster.State == api.ClusterUnstable}
+	s := u.standing(&st)
+	for name, n := range s.Nodes {
+		for i := range st.Groups {
+			if n.Up && n.Stays == "" && has(&st.Groups[i], name) {
+				n.Stays = u.stays(&st.Groups[i], name)
+			}
+		}
+		covered, why := u.needs.Image(name)
+		n.Bare, n.Stale = !covered, why
+		s.Nodes[name] = n
+	}
+	return s
+}
+
+// standing is how the nodes and the groups are.
+func (u *Updates) standing(st *api.Status) rules.Seen {
+	view := u.View()
+	s := rules.Seen{Groups: groupsOf(view), Event: view.LastEvent(),
+		Leader: u.Name(), Nodes: map[string]rules.Node{}, Risk: st.Cluster.Quorum.Risk, Busy: st.Cluster.State == api.ClusterUnstable}
 	if st.Cluster.Stale() {
 		s.Trouble = "this node does not hear the cluster"
 	}
@@ -37,13 +55,8 @@ func (u *Updates) look() rules.Seen {
 			if has(&st.Groups[j], st.Nodes[i].Name) {
 				n.Groups++
 				n.Off = false
-				if n.Stays == "" {
-					n.Stays = u.stays(&st.Groups[j], st.Nodes[i].Name)
-				}
 			}
 		}
-		covered, why := u.needs.Image(st.Nodes[i].Name)
-		n.Bare, n.Stale = !covered, why
 		s.Nodes[st.Nodes[i].Name] = n
 	}
 	for i := range st.Groups {

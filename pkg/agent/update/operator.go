@@ -125,9 +125,13 @@ func (u *Updates) refuses(ctx context.Context, r *rules.Run, s *rules.Seen) stri
 	return ""
 }
 
-// Stop ends the update when its present node is done.
+// Stop ends the update when its present node is done, or gives up one that has failed.
 func (u *Updates) Stop(ctx context.Context, _ api.Caller, _ api.Request) (api.Reply, error) {
 	return u.change(ctx, func(r *rules.Run) (api.Reply, bool) {
+		if r.State() == rules.Failed && !r.Dismissed {
+			r.Dismissed = true
+			return api.Reply{Sentence: "the failed update is given up; its nodes stay as they are (see clmgr query update)"}, true
+		}
 		if r.Ended() {
 			return api.Reply{Already: true, Sentence: "no update runs"}, false
 		}
@@ -141,7 +145,10 @@ func (u *Updates) Stop(ctx context.Context, _ api.Caller, _ api.Request) (api.Re
 }
 
 // Resume lets an update go on.
-func (u *Updates) Resume(ctx context.Context, _ api.Caller, _ api.Request) (api.Reply, error) {
+func (u *Updates) Resume(ctx context.Context, who api.Caller, _ api.Request) (api.Reply, error) {
+	if reply, err := u.forgive(ctx, who); err != nil || reply.Refused != "" {
+		return reply, err
+	}
 	return u.change(ctx, func(r *rules.Run) (api.Reply, bool) {
 		switch r.State() {
 		case rules.Success:
@@ -149,9 +156,27 @@ func (u *Updates) Resume(ctx context.Context, _ api.Caller, _ api.Request) (api.
 		case rules.Goes:
 			return api.Reply{Already: true, Run: r.ID, Sentence: "the update runs already"}, false
 		}
-		r.Resume(u.View().NodeNames(), u.Wall())
+		r.Resume(u.View().NodeNames(), u.View().LastEvent(), u.Wall())
 		return api.Reply{Run: r.ID}, true
 	})
+}
+
+// forgive clears the failures of groups on updated nodes. An operator who resumes a failed update has repaired them.
+func (u *Updates) forgive(ctx context.Context, who api.Caller) (api.Reply, error) {
+	if term := u.Term(); term == nil || !u.prepared(ctx, term) {
+		return api.Reply{}, errNotPrepared()
+	}
+	u.mu.Lock()
+	r := u.book.Run.Clone()
+	u.mu.Unlock()
+	if r == nil || r.State() != rules.Failed {
+		return api.Reply{}, nil
+	}
+	groups := r.Marked(&rules.Seen{Groups: groupsOf(u.View())})
+	if len(groups) == 0 {
+		return api.Reply{}, nil
+	}
+	return u.needs.Do(ctx, who, api.Request{Op: api.OpClear, Groups: groups, Reason: "update"})
 }
 
 // change changes the run as an operator wants it, and lets the others know.
@@ -173,6 +198,7 @@ func (u *Updates) change(ctx context.Context, f func(*rules.Run) (api.Reply, boo
 	u.mu.Unlock()
 	reply.Index = u.View().Index
 	if changed {
+		u.raise()
 		if err := u.keep(ctx); err != nil {
 			u.Log().Info("not all nodes know yet what an operator wants of the update", "reason", err)
 		}
@@ -201,18 +227,19 @@ func (u *Updates) Show(ctx context.Context) (api.Update, error) {
 	if err := json.Unmarshal(raw, &b); err != nil {
 		return api.Update{}, fmt.Errorf("cannot read the leader's state of the update: %w", err)
 	}
-	out := forPeople(b.Run)
+	st := u.needs.Status()
+	out := forPeople(b.Run, u.standing(&st))
 	out.Node, out.Copy = from, !leads
 	return out, nil
 }
 
-func forPeople(r *rules.Run) api.Update {
+func forPeople(r *rules.Run, s rules.Seen) api.Update {
 	out := api.Update{Nodes: []api.UpdateNode{}}
 	if r == nil {
 		return out
 	}
 	out.ID, out.State, out.Command, out.By, out.Begun, out.Soak = r.ID, string(r.State()), r.Command, r.By, &r.Begun, r.Soak.Seconds()
-	out.Waits, out.Advice, out.LPPSource = r.Waits, r.Advice(), r.Source
+	out.Waits, out.Advice, out.LPPSource = r.Waits, r.Advice(&s), r.Source
 	for i := range r.Parts {
 		p := &r.Parts[i]
 		n := api.UpdateNode{Node: p.Node, State: string(p.Step), Since: timeOrNil(p.Since), Begun: timeOrNil(p.Begun), Ended: timeOrNil(p.Ended), Reason: p.Failed, Warning: p.Warning}

@@ -1,8 +1,9 @@
 // Package update updates the cluster's nodes one after another with a program of the administrator, or from an
 // lpp_source of AIX. The rules are those of pkg/update.
 //
-// The leader does what operators would do: it asks for cluster services to stop and to start, through the same requests. Nothing here decides who
-// holds a group. What is known of the update is a book, of which each member has a copy before anything is done by it; the replicated log gets lines
+// The leader does what operators would do: it asks for cluster services to stop and to start, through the same requests, and for groups
+// that have failed to move back. Nothing here decides who holds a group.
+// What is known of the update is a book, of which each member has a copy before anything is done by it; the replicated log gets lines
 // of history.
 package update
 
@@ -61,6 +62,7 @@ type Updates struct {
 	path     string // of the book
 	wake     chan struct{}
 	gathered atomic.Uint64 // the term for which this node has asked for the others' books
+	gate     sync.RWMutex  // read-locked while a start of cluster services is checked and committed
 	node     sync.Mutex
 	reboots  bool   // this node was told to reboot; under node, as the next
 	began    string // the directory of the try that this daemon has begun
@@ -70,6 +72,8 @@ type Updates struct {
 	starting bool
 	unshared bool      // members may not have the book yet
 	verified *verified // the result that the next look takes
+	// findings are the result of a check of the applications, for the next look; nil: there was none.
+	findings map[string]rules.Finding
 }
 
 type verified struct {
@@ -87,6 +91,8 @@ type Needs struct {
 	Image       func(node string) (covered bool, why string)
 	CheckScript func(path string) error
 	Run         func(context.Context, executor.Command) executor.Outcome
+	// Probe says how an application of a group that is online here is, by its monitors if it has any.
+	Probe func(ctx context.Context, view *state.State, group, application string) (executor.Status, string)
 	// Reboot has the system reboot this node.
 	Reboot func(context.Context) error
 	// NIM says how the commands of AIX are run.
@@ -119,20 +125,24 @@ func New(own *member.Member, needs Needs) *Updates {
 		if err := u.adopt(raw); err != nil {
 			return struct{}{}, err
 		}
+		u.raise()
 		return struct{}{}, u.save()
 	})
 	member.Serve(own, rpcBook, func(context.Context, string, []byte) ([]byte, error) { return u.encoded() })
 	member.Serve(own, rpcNode, u.serveNode)
 	member.Serve(own, rpcSurvey, u.serveSurvey)
 	member.Serve(own, rpcChoose, u.serveChoose)
+	member.Serve(own, rpcHealth, u.serveHealth)
 	return u
 }
 
 // Start begins to follow the update.
 func (u *Updates) Start() {
+	u.raise()
 	u.Go(func(ctx context.Context) {
 		for {
 			timer := time.NewTimer(u.pass(ctx))
+			u.raise()
 			select {
 			case <-ctx.Done():
 				timer.Stop()
@@ -235,6 +245,9 @@ func (u *Updates) prepared(ctx context.Context, term *member.Term) bool {
 	if len(silent) > 0 {
 		return false
 	}
+	u.mu.Lock()
+	u.verified, u.findings = nil, nil // from an earlier term
+	u.mu.Unlock()
 	u.gathered.Store(term.Number)
 	return true
 }
@@ -285,6 +298,7 @@ func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err er
 	if v := u.verified; v != nil {
 		seen.Verified, seen.Faults, u.verified = true, v.faults, nil
 	}
+	seen.Checked, seen.Findings, u.findings = u.findings != nil, u.findings, nil
 	order := r.Advance(seen, u.Wall())
 	notes := u.news(before, r)
 	r.Told = r.Ended()
@@ -293,6 +307,7 @@ func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err er
 	}
 	unshared := u.unshared
 	u.mu.Unlock()
+	u.raise()
 	u.Note(notes...)
 	if unshared {
 		if err := u.keep(term.Context); err != nil {
@@ -305,7 +320,8 @@ func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err er
 	if err := term.Confirm(term.Context); err != nil {
 		return changed, fmt.Errorf("this node could not confirm that it leads: %w", err)
 	}
-	return changed, u.obey(term.Context, r, order)
+	// While a check keeps finding something, the next one is not hurried.
+	return changed && (order != rules.Check || !seen.Checked), u.obey(term.Context, r, order)
 }
 
 // news are the lines of history that a decision is worth.
@@ -329,20 +345,11 @@ func (u *Updates) news(before, now *rules.Run) []state.Note {
 	n := state.Note{Event: eventComplete, Node: u.Name(), Sentence: "all nodes are updated"}
 	switch now.State() {
 	case rules.Failed:
-		n.Event, n.Sentence = eventFailed, "the update has stopped: "+failure(now)
+		n.Event, n.Sentence = eventFailed, "the update has stopped: "+now.FailedPart().Failed
 	case rules.Stopped:
 		n.Event, n.Sentence = eventProgress, "an operator has stopped the update"
 	}
 	return append(out, n)
-}
-
-func failure(r *rules.Run) string {
-	for i := range r.Parts {
-		if r.Parts[i].Failed != "" {
-			return r.Parts[i].Failed
-		}
-	}
-	return ""
 }
 
 // caller is who asks for what an update needs: the operator who has started it.
@@ -352,8 +359,12 @@ func caller(r *rules.Run) api.Caller {
 
 // obey carries out an order.
 func (u *Updates) obey(ctx context.Context, r *rules.Run, order rules.Order) error {
-	if order == rules.Verify {
+	switch order {
+	case rules.Verify:
 		return u.verify(ctx, r)
+	case rules.Check:
+		u.checkHealth(ctx)
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, doLimit)
 	defer cancel()
@@ -363,7 +374,12 @@ func (u *Updates) obey(ctx context.Context, r *rules.Run, order rules.Order) err
 		return u.request(ctx, r, api.Request{Op: api.OpStop, Nodes: []string{p.Node}, Manage: api.ManageMove, Reason: "update"})
 	case rules.Start:
 		return u.request(ctx, r, api.Request{Op: api.OpStart, Nodes: []string{p.Node}, Manage: api.ManageAuto, Reason: "update"})
+	case rules.MoveBack:
+		return u.moveBack(ctx, r)
 	case rules.Begin:
+		if err := u.stillStopped(p.Node); err != nil {
+			return err
+		}
 		q := question{Run: r.ID, Try: p.Try, Begin: r.Command, Install: r.Source, Disk: p.Disk}
 		_, err := member.Ask[answer](ctx, u.Member, p.Node, rpcNode, q)
 		return err

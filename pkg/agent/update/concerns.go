@@ -1,0 +1,32 @@
+package update
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	rules "github.com/holdfast-ha/holdfast/pkg/update"
+)
+
+// raise shows an update that needs an operator. Every node does so from its own copy, so that a new leader has the list
+// at once.
+func (u *Updates) raise() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.Concerns.RaiseForCluster("update", concernsOf(u.book.Run, u.Wall()))
+}
+
+func concernsOf(r *rules.Run, now time.Time) []concern.Concern {
+	if r == nil {
+		return nil
+	}
+	if p := r.FailedPart(); p != nil && !r.Dismissed {
+		return []concern.Concern{{Code: "update_failed", Class: "update", Quiet: true,
+			What: "the rolling update has failed", Why: p.Failed, Command: "clmgr query update",
+			Advice: "Repair the cause and run clmgr start update. To give it up and end this warning, run clmgr stop update"}}
+	}
+	if why, advice := r.Stuck(now); why != "" {
+		return []concern.Concern{{Code: "update_stuck", Class: "update", What: "the rolling update seems stuck", Why: why,
+			Advice: advice, Command: "clmgr query update"}}
+	}
+	return nil
+}

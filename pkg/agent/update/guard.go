@@ -1,0 +1,79 @@
+package update
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	rules "github.com/holdfast-ha/holdfast/pkg/update"
+)
+
+// Nothing starts on a node while its program runs, because its cluster services stay stopped: no group moves or fails over
+// to such a node, and neither a boot nor a new daemon starts services that were stopped. That leaves requests to start
+// them, which all pass GuardStart on the leader.
+
+// GuardStart calls start, which starts cluster services on the nodes (none: all), unless one of them is being updated.
+func (u *Updates) GuardStart(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error) {
+	if term := u.Term(); term != nil {
+		u.prepared(ctx, term) // if a node does not answer, this node's own copy must do
+	}
+	u.gate.RLock()
+	defer u.gate.RUnlock()
+	u.mu.Lock()
+	r := u.book.Run.Clone()
+	u.mu.Unlock()
+	if len(nodes) == 0 {
+		nodes = u.View().NodeNames()
+	}
+	if r == nil || r.Current() == nil || !slices.Contains(nodes, r.Current().Node) {
+		return start()
+	}
+	p := r.Current()
+	why := u.occupied(ctx, r, p)
+	if why == "" {
+		return start()
+	}
+	why = "cluster services of node " + p.Node + " cannot be started, because " + why + "; see clmgr query update"
+	if rest := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == p.Node }); len(rest) > 0 {
+		why += ". To start the other nodes, run clmgr start node " + strings.Join(rest, ",")
+	}
+	return api.Reply{Refused: why}, nil
+}
+
+// occupied says why nothing may start on the part's node; empty if it may.
+func (u *Updates) occupied(ctx context.Context, r *rules.Run, p *rules.Part) string {
+	const runs = "the program of a rolling update is running there"
+	switch {
+	case p.Failed == "" && p.Step == rules.Running:
+		return runs
+	case p.Failed == "" && p.Step == rules.Rebooting:
+		return "it is rebooting for a rolling update"
+	case p.Try == 0 || p.Over || !u.View().Node(p.Node).Alive():
+		return ""
+	}
+	// The update has lost sight of the program, which may have outlived that.
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+	a, err := member.Ask[answer](ctx, u.Member, p.Node, rpcNode, question{Run: r.ID, Try: p.Try})
+	switch {
+	case err != nil:
+		return "the program of a rolling update may still be running there (" + member.PlainCause(err) + ")"
+	case a.State == rules.ProgramRuns:
+		return runs
+	}
+	return ""
+}
+
+// stillStopped waits for the starts that GuardStart admitted before the run reached its present step, and fails if one of
+// them was for this node. The node checks too, but its view of the log may be older.
+func (u *Updates) stillStopped(node string) error {
+	u.gate.Lock()
+	defer u.gate.Unlock()
+	if u.View().Node(node).Up() {
+		return fmt.Errorf("cluster services of node %s were started again", node)
+	}
+	return nil
+}
