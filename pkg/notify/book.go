@@ -33,6 +33,12 @@ const (
 	GivenUp   = "given up"
 )
 
+// Reasons to give up a message that say nothing about its receiver.
+const (
+	methodRemoved  = "the method was removed"
+	contactRemoved = "the contact was removed"
+)
+
 // An Item is one event that is to be told to one contact of a method.
 type Item struct {
 	Method   string           `json:"method"`
@@ -138,14 +144,18 @@ func (b *Book) take(def *cluster.Definition, events []Event, last uint64, by str
 	return changed
 }
 
+// contactsOf lists the contacts for which a method has separate items. Only mail has more than one.
+func contactsOf(m *cluster.Method) []string {
+	if m.Via() == cluster.ViaMail {
+		return m.Contacts
+	}
+	return []string{""}
+}
+
 // enter makes an item for each contact of the method.
 func (b *Book) enter(m *cluster.Method, item Item, by string, now time.Time) {
 	item.Method = m.Name
-	contacts := []string{""}
-	if m.Via() == cluster.ViaMail {
-		contacts = m.Contacts
-	}
-	for _, c := range contacts {
+	for _, c := range contactsOf(m) {
 		item.Contact = c
 		b.Items = append(b.Items, item)
 	}
@@ -207,9 +217,9 @@ func (b *Book) hopeless(def *cluster.Definition, i *Item, now time.Time) string 
 	}
 	switch {
 	case m == nil || m.Type != cluster.MethodNotify:
-		return "the method was removed"
+		return methodRemoved
 	case i.Contact != "" && !slices.Contains(m.Contacts, i.Contact):
-		return "the contact was removed"
+		return contactRemoved
 	case i.Event == TestEvent && now.Sub(i.At) > testAge:
 		return "the test took longer than " + cluster.FormatDuration(testAge) + last
 	case now.Sub(i.At) > m.MaxAge:
@@ -239,6 +249,15 @@ func (b *Book) due(method string, now time.Time) (at int, next time.Time) {
 		}
 	}
 	return at, next
+}
+
+// hurry ends the pauses of a contact's messages.
+func (b *Book) hurry(method, contact string) {
+	for i := range b.Items {
+		if x := &b.Items[i]; x.Method == method && x.Contact == contact {
+			x.Due = time.Time{}
+		}
+	}
 }
 
 func (b *Book) find(key string) int {

@@ -39,6 +39,7 @@ type Config struct {
 	Share           func(ctx context.Context, book []byte)     // gives it to the other members, as far as they are there
 	Gather          func(ctx context.Context) (books [][]byte) // asks them for theirs
 	Told            func(method, result string)                // "delivered", "failed" (a try) or "given_up"
+	Failing         func([]Failure)                            // gets all present failures after each look; it must not block
 }
 
 // A Desk keeps this node's book and, while the node leads, tells. Its methods may be called by any goroutine, and do not wait for a
@@ -224,6 +225,7 @@ func (d *Desk) pass(ctx context.Context) time.Duration {
 	if d.leads() && view.Ready {
 		next = d.tell(ctx, view.Definition, now)
 	}
+	d.c.Failing(d.book.failures(view.Definition))
 	if wait := d.save(now); wait > 0 {
 		next = min(next, wait)
 	}
@@ -334,7 +336,9 @@ func (d *Desk) settle(ctx context.Context, method, key string, err error) {
 		delete(d.failing, method)
 		delete(d.paused, method)
 		d.c.Log.Info("notification sent", "method", method, "contact", i.Contact, "event", i.Event, "id", i.ID, "tries", i.Tries)
-		d.book.end(at, Delivered, "", d.c.Node, now)
+		if r := d.book.end(at, Delivered, "", d.c.Node, now); r.Event == TestEvent {
+			d.book.hurry(method, r.Contact) // an operator has repaired the receiver
+		}
 		d.c.Told(method, "delivered")
 		d.changed()
 		return

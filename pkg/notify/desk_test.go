@@ -31,6 +31,8 @@ type world struct {
 	got   []string // contact and id, in the order in which they were told
 	tries int
 	told  map[string]int
+
+	failures []Failure // as the leader has reported them last
 }
 
 func newWorld(t *testing.T, methods ...cluster.Method) *world {
@@ -90,6 +92,13 @@ func (w *world) start(name string) {
 				out = append(out, b)
 			}
 			return out
+		},
+		Failing: func(list []Failure) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			if w.leads == name {
+				w.failures = list
+			}
 		},
 		Told: func(method, result string) {
 			w.mu.Lock()

@@ -77,7 +77,11 @@ func sendMail(ctx context.Context, m *cluster.Method, to string, msg *Message, l
 	if err != nil {
 		return err
 	}
-	o := []mail.Option{mail.WithPort(number), mail.WithTimeout(limit), mail.WithTLSConfig(config), mail.WithHELO(helo(msg.By)), mail.WithoutNoop()}
+	hello, err := greeting(ctx, host, port)
+	if err != nil {
+		return fmt.Errorf("mail server %s: %w", m.Server, err)
+	}
+	o := []mail.Option{mail.WithPort(number), mail.WithTimeout(limit), mail.WithTLSConfig(config), mail.WithHELO(hello), mail.WithoutNoop()}
 	switch m.TLS {
 	case cluster.TLSAlong:
 		o = append(o, mail.WithSSL())
@@ -127,13 +131,6 @@ func mailError(server string, err error, secret string) error {
 		return fmt.Errorf("the mail server %s has %w it: %s", server, ErrRefused, text)
 	}
 	return fmt.Errorf("mail server %s: %s", server, text)
-}
-
-func helo(node string) string {
-	if node == "" {
-		return "localhost"
-	}
-	return node
 }
 
 func domainOf(address string) string {

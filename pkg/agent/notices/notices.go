@@ -58,7 +58,8 @@ func New(own *member.Member, needs Needs) (*Notices, error) {
 	sender := &notify.Sender{Now: m.Wall, Run: m.runNotify}
 	m.desk = notify.New(notify.Config{Node: m.Name(), ClusterID: needs.ClusterID, Kept: kept, Now: m.Wall, Log: m.Log(), View: m.noticed,
 		Send: sender.Send, Keep: func(b []byte) error { return durable.Write(path, b, 0o600) },
-		Share: m.shareNotices, Gather: m.gatherNotices, Told: needs.Metrics.Notification})
+		Share: m.shareNotices, Gather: m.gatherNotices, Told: needs.Metrics.Notification,
+		Failing: func(list []notify.Failure) { m.Concerns.RaiseForCluster("notifications", concernsOf(list)) }})
 	member.Serve(own, rpcNotices, func(_ context.Context, _ string, book []byte) (struct{}, error) {
 		return struct{}{}, m.desk.Adopt(book)
 	})

@@ -54,6 +54,8 @@ type Letter struct {
 	User string // who was authenticated; "": nobody
 	TLS  bool
 	Data string // headers and text
+	// Greeting is the name that the client gave in EHLO or HELO.
+	Greeting string
 }
 
 // A MailServer accepts mail. Its fields are set before it serves.
@@ -118,6 +120,7 @@ type talk struct {
 	r      *bufio.Reader
 	letter Letter
 	user   string
+	name   string // from its greeting
 	tls    bool
 }
 
@@ -134,6 +137,7 @@ func (t *talk) run() {
 		word, rest, _ := strings.Cut(text, " ")
 		switch strings.ToUpper(word) {
 		case "EHLO", "HELO":
+			t.name = rest
 			t.hello()
 		case "STARTTLS":
 			if !t.secure() {
@@ -146,7 +150,7 @@ func (t *talk) run() {
 				t.say("530 5.7.0 authenticate first")
 				continue
 			}
-			t.letter = Letter{From: address(rest), User: t.user, TLS: t.tls}
+			t.letter = Letter{From: address(rest), User: t.user, TLS: t.tls, Greeting: t.name}
 			t.say("250 ok")
 		case "RCPT":
 			if a := address(rest); a == t.s.Refuse && a != "" {

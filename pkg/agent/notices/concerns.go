@@ -1,0 +1,25 @@
+package notices
+
+import (
+	"github.com/holdfast-ha/holdfast/pkg/notify"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// concernsOf shows notifications that do not arrive. They raise no event, which would be one more notification that fails.
+func concernsOf(failures []notify.Failure) []concern.Concern {
+	var out []concern.Concern
+	for _, f := range failures {
+		c := concern.Concern{Code: "notification_failing", Class: "method", Object: f.Method, Quiet: true,
+			What: "notifications of method " + f.Method + " are not delivered", Why: f.Why,
+			Advice:  "Repair the receiver or the method. The warning ends when a message is delivered",
+			Command: "clmgr test method " + f.Method}
+		if f.Contact != "" {
+			c.What += " to " + f.Contact
+		}
+		if f.Retried {
+			c.Advice = "Repair the receiver or the method. The messages wait, and are sent again"
+		}
+		out = append(out, c)
+	}
+	return out
+}
