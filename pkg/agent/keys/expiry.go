@@ -1,0 +1,41 @@
+package keys
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/clients"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// From how long before the end of an access file until how long after it the cluster warns. After that, nobody seems to
+// miss the client.
+const (
+	warnBefore = 30 * 24 * time.Hour
+	warnAfter  = 7 * 24 * time.Hour
+)
+
+// expiring lists the access files that are near their end. Certificates of nodes and the CA have no end, and a person
+// whose login ends asks for a new link.
+func expiring(view *state.State, now time.Time) []concern.Concern {
+	var out []concern.Concern
+	for _, name := range view.ClientNames() {
+		c := view.Client(name)
+		if left := c.Expires.Sub(now); c.Login != "" || left > warnBefore || left < -warnAfter {
+			continue
+		}
+		code, verb := "access_expiring", " expires on "
+		if !c.Good(now) {
+			code, verb = "access_expired", " expired on "
+		}
+		add := "clmgr add client " + name + " ROLE=" + c.Role
+		if c.URL != "" {
+			add += " URL=" + c.URL
+		}
+		out = append(out, concern.Concern{Code: code, Class: "client", Object: name,
+			What:    "the access file of client " + name + verb + clients.Day(c.Expires),
+			Advice:  "Delete the client. If it is still needed, then run " + add + " and give it the new file",
+			Command: "clmgr delete client " + name})
+	}
+	return out
+}
