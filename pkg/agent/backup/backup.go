@@ -65,6 +65,8 @@ type Backups struct {
 	reading    sync.Map // volume group -> chan struct{}: one backup at a time reads it
 	limits     map[limitKey]time.Time
 	storeTried map[string]time.Time
+	unprepared map[string]error // why stores could not be prepared
+	watch      storeWatch
 	stuck      map[string]stuckProcess // stores in which a process hangs
 }
 
@@ -90,7 +92,8 @@ type Needs struct {
 // New reads what this node has kept.
 func New(own *member.Member, needs Needs) (*Backups, error) {
 	b := &Backups{Member: own, needs: needs, path: filepath.Join(needs.StateDir, "backups.json"), reports: filepath.Join(needs.RunDir, "backup"),
-		wake: make(chan struct{}, 1), storeTried: map[string]time.Time{}, stuck: map[string]stuckProcess{}, limits: map[limitKey]time.Time{}, book: newBook(needs.ClusterID), tries: tries{path: filepath.Join(needs.StateDir, "backup-tries.json")}}
+		wake: make(chan struct{}, 1), storeTried: map[string]time.Time{}, unprepared: map[string]error{},
+		stuck: map[string]stuckProcess{}, limits: map[limitKey]time.Time{}, book: newBook(needs.ClusterID), tries: tries{path: filepath.Join(needs.StateDir, "backup-tries.json")}}
 	if err := cleanReports(b.reports); err != nil {
 		return nil, err
 	}
@@ -175,6 +178,12 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 	b.tries.mend(b.Wall())
 	if term == nil || !term.Ready() || view.Definition == nil || len(view.Definition.Stores)+len(view.Definition.Backups) == 0 && !b.busy() {
 		b.measure(nil)
+		if view.Definition != nil { // a follower's list counts as soon as it leads
+			b.raise(view.Definition, b.Wall())
+			if len(view.Definition.Stores) == 0 {
+				b.Concerns.RaiseForCluster(sourceStores, nil)
+			}
+		}
 		return idlePace
 	}
 	b.gather(ctx, term.Number)
@@ -192,6 +201,8 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 		b.keep(ctx)
 	}
 	b.measure(b.ages(view.Definition))
+	b.raise(view.Definition, now)
+	b.watchStores(term.Context, term.Number, view.DefinitionVersion, view.Definition, now)
 	b.checkImages(term.Context, view.Definition, now)
 	if len(asked) > 0 || b.busy() {
 		return busyPace
@@ -430,6 +441,7 @@ func (b *Backups) tell(view *state.State, now time.Time) (changed bool) {
 			continue
 		}
 		b.book.Told[id], changed = true, true
+		b.watch.at = time.Time{} // the run may have filled a store, or found it gone
 		event := eventComplete
 		if r.State() != rules.Success {
 			event = eventFailed
@@ -440,9 +452,8 @@ func (b *Backups) tell(view *state.State, now time.Time) (changed bool) {
 		j := &view.Definition.Backups[i]
 		for _, of := range subjects(view.Definition, j) {
 			key := j.Name + "/" + of
-			last := b.book.lastGood(j, of)
-			switch limit := b.limit(j, last); {
-			case limit.IsZero() || !now.After(limit) && !last.After(now.Add(rules.ClockError)):
+			switch limit, overdue := b.overdue(j, of, now); {
+			case !overdue:
 				if _, told := b.book.Overdue[key]; told {
 					delete(b.book.Overdue, key)
 					changed = true
@@ -458,6 +469,16 @@ func (b *Backups) tell(view *state.State, now time.Time) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// overdue reports whether a subject lacks a recent good backup, and from when on it does. Called with the lock.
+func (b *Backups) overdue(j *cluster.Backup, of string, now time.Time) (limit time.Time, is bool) {
+	last := b.book.lastGood(j, of)
+	if last.IsZero() { // a follower has not heard of the job yet
+		return time.Time{}, false
+	}
+	limit = b.limit(j, last)
+	return limit, !limit.IsZero() && (now.After(limit) || last.After(now.Add(rules.ClockError)))
 }
 
 // limit is from when on a subject is overdue. It is computed once for each answer, because this is asked in each look.

@@ -161,18 +161,24 @@ const storePause = 30 * time.Second
 func (b *Backups) makeStores(ctx context.Context, d *cluster.Definition) {
 	b.mu.Lock()
 	maps.DeleteFunc(b.book.Stores, func(name, _ string) bool { return d.Store(name) == nil }) // it may come back with an empty disk
+	maps.DeleteFunc(b.unprepared, func(name string, _ error) bool {
+		s := d.Store(name)
+		return s == nil || len(s.Nodes) > 0 || b.book.Stores[name] == s.Where()
+	})
 	b.mu.Unlock()
 	for i := range d.Stores {
 		s := &d.Stores[i]
 		if len(s.Nodes) > 0 || !b.dueStore(s, b.Wall()) { // each keeper prepares its own
 			continue
 		}
-		if _, err := b.once(ctx, order{Do: "create", State: b.needs.StateDir, Address: b.Address(s)}, lookLimit); err != nil {
+		_, err := b.once(ctx, order{Do: "create", State: b.needs.StateDir, Address: b.Address(s)}, lookLimit)
+		if err != nil {
 			b.Log().Error("a store for backups cannot be prepared", "store", s.Name, "error", err)
-			continue
 		}
 		b.mu.Lock()
-		b.book.Stores[s.Name] = s.Where()
+		if b.unprepared[s.Name] = err; err == nil {
+			b.book.Stores[s.Name], b.watch.at = s.Where(), time.Time{}
+		}
 		b.mu.Unlock()
 	}
 }

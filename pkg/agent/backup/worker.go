@@ -24,7 +24,7 @@ import (
 
 // An order is what the process does.
 type order struct {
-	Do     string `json:"do"` // look, create, take, list, restore, serve, or what api.ChangeImage does
+	Do     string `json:"do"` // look, create, room, take, list, restore, serve, or what api.ChangeImage does
 	Report string `json:"report"`
 	stores.Address
 	From  string `json:"from,omitempty"`  // serve: the member that asks
@@ -46,6 +46,9 @@ type order struct {
 	Bandwidth int64         `json:"bandwidth,omitempty"`
 	Keep      int           `json:"keep,omitempty"`
 
+	// room
+	Subjects []archive.Subject `json:"subjects,omitempty"`
+
 	// list, restore and changes
 	Job     string            `json:"job,omitempty"`
 	Image   string            `json:"image,omitempty"`
@@ -62,6 +65,7 @@ type report struct {
 	Done     bool             `json:"done,omitempty"`
 	Error    string           `json:"error,omitempty"`
 	Final    bool             `json:"final,omitempty"`   // another try would fail in the same way
+	Full     bool             `json:"full,omitempty"`    // the store has no room
 	Missing  bool             `json:"missing,omitempty"` // the image, or the file in it, does not exist
 	Image    *archive.Image   `json:"image,omitempty"`
 	Kept     int              `json:"kept,omitempty"`
@@ -126,7 +130,8 @@ func work(ctx context.Context, o order) error {
 		var r report
 		if err := o.run(ctx, progress, &r, watch); err != nil {
 			r.Error, r.Missing = err.Error(), errors.Is(err, archive.ErrNoImage) || errors.Is(err, archive.ErrNoMatch)
-			r.Final = errors.Is(err, archive.ErrFull) || errors.Is(err, archive.ErrNoStore) || errors.Is(err, errFinal)
+			r.Full = errors.Is(err, archive.ErrFull)
+			r.Final = r.Full || errors.Is(err, archive.ErrNoStore) || errors.Is(err, errFinal)
 		}
 		r.Done = true
 		done <- r
@@ -238,6 +243,13 @@ func (o *order) run(ctx context.Context, p *archive.Progress, r *report, watch f
 	switch o.Do {
 	case "take":
 		return o.take(ctx, s, p, r)
+	case "room":
+		for _, subject := range o.Subjects {
+			if err := s.CheckRoom(subject); err != nil {
+				return err
+			}
+		}
+		return nil
 	case "list":
 		if r.Images, err = s.List(o.Job); err != nil && len(r.Images) > 0 {
 			r.Silent, err = err.Error(), nil

@@ -1,0 +1,144 @@
+package backup
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/archive"
+	rules "github.com/holdfast-ha/holdfast/pkg/backup"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// Sources of concerns. They are apart because a new leader knows the runs at once, but must first look at the stores.
+const (
+	sourceBackups = "backups"
+	sourceStores  = "stores"
+)
+
+// raise shows the subjects whose last backup has failed, or that have no recent one. Both have events of their own.
+func (b *Backups) raise(d *cluster.Definition, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var list []concern.Concern
+	for i := range d.Backups {
+		j := &d.Backups[i]
+		runs := b.book.of(j.Name)
+		for _, of := range subjects(d, j) {
+			c := concern.Concern{Class: "backup", Object: j.Name, Quiet: true, Command: "clmgr start backup " + j.Name,
+				Advice: "Repair the cause. The warning ends with the next good backup"}
+			good := b.book.Good[j.Name+"/"+of]
+			failure := lastFailure(runs, of, good)
+			switch _, overdue := b.overdue(j, of, now); {
+			case overdue:
+				c.Code, c.What = eventOverdue, "backup "+j.Name+" of "+of+" is overdue"
+				c.Why = "there is no good one yet"
+				if !good.Ended.IsZero() {
+					c.Why = "the newest good one is of " + moment(good.Ended)
+				}
+				if failure != "" {
+					c.Why += ", and the last try failed: " + failure
+				}
+			case failure != "":
+				c.Code, c.What, c.Why = eventFailed, "backup "+j.Name+" of "+of+" has failed", failure
+			default:
+				continue
+			}
+			list = append(list, c)
+		}
+	}
+	b.Concerns.RaiseForCluster(sourceBackups, list)
+}
+
+// lastFailure says why the newest finished backup of a subject has failed; empty if it has not. One that an operator has
+// stopped proves nothing either way.
+func lastFailure(runs []rules.Run, of string, newest good) string {
+	for _, r := range slices.Backward(runs) {
+		i := slices.IndexFunc(r.Parts, func(p rules.Part) bool { return p.Of == of })
+		switch {
+		case !newest.Ended.IsZero() && !r.Planned.After(newest.Planned):
+			return ""
+		case i < 0 || !r.Parts[i].Done() || r.Parts[i].State == rules.Stopped:
+		case r.Parts[i].State == rules.Success:
+			return ""
+		default:
+			return r.Parts[i].Reason
+		}
+	}
+	return ""
+}
+
+// How often the leader looks at the stores: rarely while they work, because each look is a login or a mount.
+const (
+	probeEvery   = 5 * time.Minute
+	probeFailing = 30 * time.Second
+	probeLimit   = 3 * time.Minute
+)
+
+// storeWatch is when the leader has looked at the stores last, and under which circumstances. It is under Backups.mu.
+type storeWatch struct {
+	busy          bool
+	failing       bool
+	at            time.Time // zero: look at once
+	term, version uint64
+}
+
+// watchStores begins to look at all stores if that is due. Without it, a store that is full or gone would be noticed only
+// by the next backup, and would seem broken until the one after that.
+func (b *Backups) watchStores(ctx context.Context, term, version uint64, d *cluster.Definition, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	w, pause := &b.watch, probeEvery
+	if w.failing {
+		pause = probeFailing
+	}
+	if w.busy || w.term == term && w.version == version && !now.Before(w.at) && now.Sub(w.at) < pause {
+		return
+	}
+	w.busy, w.at, w.term, w.version = true, now, term, version
+	b.Go(func(context.Context) {
+		var list []concern.Concern
+		for i := range d.Stores {
+			list = append(list, b.probeStore(ctx, d, &d.Stores[i])...)
+		}
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		w.busy, w.failing = false, len(list) > 0
+		if ctx.Err() == nil {
+			b.Concerns.RaiseForCluster(sourceStores, list)
+		}
+	})
+}
+
+// probeStore finds out whether the store answers, and has room for the next image of each subject.
+func (b *Backups) probeStore(ctx context.Context, d *cluster.Definition, s *cluster.Store) []concern.Concern {
+	o := order{Do: "room", State: b.needs.StateDir, Address: b.Address(s)}
+	for i := range d.Backups {
+		if j := &d.Backups[i]; j.Store == s.Name {
+			for _, of := range subjects(d, j) {
+				o.Subjects = append(o.Subjects, archive.Subject{Job: j.Name, Of: of})
+			}
+		}
+	}
+	b.mu.Lock()
+	err := b.unprepared[s.Name] // the cause, where the process would only find that this is not a store
+	b.mu.Unlock()
+	var r report
+	if err == nil {
+		r, err = b.once(ctx, o, probeLimit)
+	}
+	c := concern.Concern{Class: "store", Object: s.Name}
+	switch {
+	case err == nil:
+		return nil
+	case r.Full: // the error has the free space, which changes all the time
+		c.Code, c.What, c.Why = "store_full", "store "+s.Name+" is full", s.Where()+" has no room for the next backup"
+		c.Advice, c.Command = "Make it larger, or delete images with clmgr delete image", "clmgr query image"
+	default:
+		c.Code, c.What = "store_unreachable", "store "+s.Name+" cannot be used from node "+b.Name()
+		c.Why = short(err.Error())
+		c.Advice, c.Command = "Repair it. The warning ends within a minute after that", "clmgr -v query store "+s.Name
+	}
+	return []concern.Concern{c}
+}
