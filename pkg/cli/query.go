@@ -38,20 +38,22 @@ func queryObjects(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err != nil {
 		return err
 	}
+	all := t.Class.Names(d)
 	names := t.Names
 	if len(names) == 0 {
-		names = t.Class.Names(d)
+		names = all
 	}
+	objects := newCatalogue(d, &st, t.Class, all)
 	for _, n := range names {
-		if !t.Class.Has(d, n) {
-			return exit.Fail(exit.NotFound, "there is no %s %q%s", t.Class.Name, n, cluster.DidYouMean(n, t.Class.Names(d)))
+		if _, ok := objects.place[n]; !ok {
+			return exit.Fail(exit.NotFound, "there is no %s %q%s", t.Class.Name, n, cluster.DidYouMean(n, all))
 		}
 	}
 	bare := len(t.Names) == 0 && !t.Class.Singleton && !s.Verbose && len(s.Attrs) == 0 && len(s.Set) == 0
 	if bare && s.Form != session.FormJSON {
 		return s.PrintNames(t.Class.Name, names)
 	}
-	list, err := matching(s, d, &st, t.Class, names, columns)
+	list, err := matching(s, objects, names, columns)
 	if err != nil {
 		return err
 	}
@@ -62,7 +64,8 @@ func queryObjects(ctx context.Context, s *session.Session, t *grammar.Target) er
 }
 
 // matching builds the records of the objects that meet the conditions ATTR=VALUE; VALUE may have * for any text.
-func matching(s *session.Session, d *cluster.Definition, st *api.Status, c *attribute.Class, names, columns []string) ([]session.Record, error) {
+func matching(s *session.Session, objects *catalogue, names, columns []string) ([]session.Record, error) {
+	c := objects.class
 	for _, cond := range s.Set {
 		if _, err := chosenAttributes(c, []string{cond.Attribute}); err != nil {
 			return nil, err
@@ -70,7 +73,7 @@ func matching(s *session.Session, d *cluster.Definition, st *api.Status, c *attr
 	}
 	var list []session.Record
 	for _, n := range names {
-		all := recordOf(d, st, c, n)
+		all := objects.record(n)
 		if !slices.ContainsFunc(s.Set, func(a attribute.Assignment) bool { return !matches(a.Value, all.Value(canonical(c, a.Attribute))) }) {
 			r := make(session.Record, 0, len(columns))
 			for _, col := range columns {
@@ -100,19 +103,46 @@ func matches(pattern, value string) bool {
 	return slices.ContainsFunc(cluster.SplitList(value), re.MatchString)
 }
 
-// recordOf is an object with all its attributes, live ones after the name.
-func recordOf(d *cluster.Definition, st *api.Status, c *attribute.Class, name string) session.Record {
-	var r session.Record
-	live := grammar.LiveAttributes[c.Name]
-	for i, a := range c.Attributes {
-		v, err := c.Get(d, name, a.Name)
-		if err != nil {
-			v = api.Unknown
+// A catalogue finds the objects of one class without searching, so that a query of all of them takes linear time.
+type catalogue struct {
+	d      *cluster.Definition
+	st     *api.Status
+	class  *attribute.Class
+	place  map[string]int         // in the class's names
+	groups map[string][]api.Group // that are the object, or have it as a resource
+}
+
+func newCatalogue(d *cluster.Definition, st *api.Status, class *attribute.Class, names []string) *catalogue {
+	c := &catalogue{d: d, st: st, class: class, place: make(map[string]int, len(names)), groups: map[string][]api.Group{}}
+	for i, n := range names {
+		c.place[n] = i
+	}
+	kind := strings.TrimSuffix(class.Name, "_controller") // a group's resource is called application
+	for _, g := range st.Groups {
+		if class.Name == "resource_group" {
+			c.groups[g.Name] = []api.Group{g}
 		}
-		r = append(r, session.Pair{a.Name, v})
+		for _, r := range g.Resources {
+			if r.Kind == kind {
+				c.groups[r.Name] = append(c.groups[r.Name], g)
+			}
+		}
+	}
+	return c
+}
+
+// record is an object with all its attributes, live ones after the name.
+func (c *catalogue) record(name string) session.Record {
+	st := *c.st
+	if groups, ok := c.groups[name]; ok { // the live attributes search the groups
+		st.Groups = groups
+	}
+	var r session.Record
+	for i, v := range c.class.Values(c.d, c.place[name], name) {
+		r = append(r, session.Pair{c.class.Attributes[i].Name, v})
 		if i == 0 {
-			for _, l := range live {
-				r = append(r, session.Pair{l.Name, l.Get(st, name)})
+			for _, l := range grammar.LiveAttributes[c.class.Name] {
+				r = append(r, session.Pair{l.Name, l.Get(&st, name)})
 			}
 		}
 	}

@@ -124,9 +124,9 @@ func ReadLine(r io.Reader) string {
 }
 
 // Quoted escapes what would end a value, so that a shell that evaluates the lines sees just text.
-func Quoted(v string) string {
-	return strings.NewReplacer("\\", "\\\\", "\"", "\\\"", "$", "\\$", "`", "\\`", "\n", " ").Replace(Printable(v))
-}
+func Quoted(v string) string { return quoter.Replace(Printable(v)) }
+
+var quoter = strings.NewReplacer("\\", "\\\\", "\"", "\\\"", "$", "\\$", "`", "\\`", "\n", " ")
 
 // Count is a number with its noun: "1 node", "2 nodes".
 func Count(n int, what string) string {
