@@ -30,6 +30,11 @@ func Explain(v *state.State, name string, now time.Time) Explanation {
 
 // ExplainWith is Explain by somebody who has counted the votes: what needs a decision that nobody could take is not promised.
 func ExplainWith(v *state.State, name string, now time.Time, votes *Votes) Explanation {
+	return ExplainKnowing(v, name, now, votes, func(_, _ string) string { return "" })
+}
+
+// ExplainKnowing is ExplainWith by somebody who also knows where a start would fail.
+func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, unfit Unfit) Explanation {
 	out := Explanation{Group: name}
 	if v == nil || v.Definition == nil {
 		out.Sentences = []string{"there is no cluster yet"}
@@ -86,9 +91,13 @@ func ExplainWith(v *state.State, name string, now time.Time, votes *Votes) Expla
 		say(s)
 	}
 	for r := range g.list {
-		out.Nodes = append(out.Nodes, m.verdict(g, r))
+		verdict := m.verdict(g, r)
+		if why := unfit.doomed(g, verdict.Node); why != "" && verdict.Can && !v.Instance(name, verdict.Node).Held {
+			verdict.Can, verdict.Reason = false, why
+		}
+		out.Nodes = append(out.Nodes, verdict)
 	}
-	say(m.wouldMove(g))
+	say(m.wouldMove(g, unfit))
 	return out
 }
 
@@ -237,7 +246,7 @@ func then(s string) string {
 }
 
 // wouldMove says what would take the group elsewhere.
-func (m *model) wouldMove(g *group) string {
+func (m *model) wouldMove(g *group, unfit Unfit) string {
 	if g.status != online || g.def.Concurrent() || g.st.Suspended {
 		return ""
 	}
@@ -249,6 +258,8 @@ func (m *model) wouldMove(g *group) string {
 	m.book(g, g.holder)
 	if lack := m.votes.Without(here); lack != "" {
 		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+then(m.votes.Remedy))
+	} else if c.node >= 0 && unfit.doomed(g, m.nodes[c.node].name) != "" {
+		out = append(out, "if "+here+" fails, the cluster tries "+m.nodes[c.node].name+" first, but "+unfit.doomed(g, m.nodes[c.node].name))
 	} else if c.node >= 0 {
 		out = append(out, "if "+here+" fails, it moves to "+m.nodes[c.node].name+" ("+c.why+")")
 	} else {

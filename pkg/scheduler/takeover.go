@@ -102,8 +102,8 @@ func provable(v *state.State, n *state.Node, inst *state.Instance) bool {
 }
 
 // doomed says why the planner would try a node in vain; empty if the start is expected to work.
-func (f *gapFinder) doomed(g *group, node string) string {
-	if why := f.unfit(g.def.Name, node); why != "" {
+func (unfit Unfit) doomed(g *group, node string) string {
+	if why := unfit(g.def.Name, node); why != "" {
 		return why
 	}
 	if mk := g.st.Marks[node]; mk != nil && mk.Kind == state.MarkAcquisition {
@@ -118,7 +118,7 @@ func (f *gapFinder) excludeUnfit(m *model, g *group) {
 		return
 	}
 	for _, k := range g.list {
-		if n := &m.nodes[k]; n.bar == barNone && f.doomed(g, n.name) != "" {
+		if n := &m.nodes[k]; n.bar == barNone && f.unfit.doomed(g, n.name) != "" {
 			tried := *g.st // the state is shared
 			tried.Tried = append(slices.Clip(tried.Tried), n.name)
 			g.st = &tried
@@ -174,7 +174,7 @@ func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
 func (f *gapFinder) obstacle(m *model, g *group, k int) (bar, string) {
 	n, members := &m.nodes[k], []int{g.index}
 	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
-	if why := f.doomed(g, n.name); why != "" && o.bar == barTried {
+	if why := f.unfit.doomed(g, n.name); why != "" && o.bar == barTried {
 		if f.unfit(g.def.Name, n.name) == "" {
 			return barMarked, why
 		}

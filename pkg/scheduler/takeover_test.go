@@ -133,3 +133,10 @@ func BenchmarkGaps(b *testing.B) {
 		Gaps(s, start, func(_, _ string) string { return "" })
 	}
 }
+
+func TestExplainPromisesNothingOfAnUnfitNode(t *testing.T) {
+	e := ExplainKnowing(pair(), "db", start, nil, func(_, node string) string { return node + " has no unit" })
+	if !e.Nodes[0].Can || e.Nodes[1].Can || !strings.Contains(strings.Join(e.Sentences, "; "), "tries n2 first, but n2 has no unit") {
+		t.Errorf("%+v", e)
+	}
+}

@@ -15,7 +15,7 @@ import (
 
 // explained answers for one group.
 func (m *Board) explained(view *state.State, group string) scheduler.Explanation {
-	return scheduler.ExplainWith(view, group, m.Wall(), m.countVotes(view))
+	return scheduler.ExplainKnowing(view, group, m.Wall(), m.countVotes(view), unfit(blocking(m.Concerns.All(view))))
 }
 
 // countVotes is the quorum of the status, as the planner's explanations need it.

@@ -44,13 +44,17 @@ type gapCache struct {
 
 // of returns the gaps of a view. The caller must not change them.
 func (c *gapCache) of(view *state.State, concerns []concern.Raised, now time.Time) map[string]scheduler.Gap {
-	blocks := slices.DeleteFunc(slices.Clone(concerns), func(r concern.Raised) bool { return !r.Blocks })
+	blocks := blocking(concerns)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.view != view || now.Sub(c.at).Abs() > gapsKept || !slices.Equal(c.blocks, blocks) {
 		c.view, c.blocks, c.at, c.gaps = view, blocks, now, scheduler.Gaps(view, now, unfit(blocks))
 	}
 	return c.gaps
+}
+
+func blocking(concerns []concern.Raised) []concern.Raised {
+	return slices.DeleteFunc(slices.Clone(concerns), func(r concern.Raised) bool { return !r.Blocks })
 }
 
 // unfit answers from the concerns that block. One without a group blocks all groups on its node.
