@@ -1,0 +1,32 @@
+package status
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+func TestConcernsBecomeProblems(t *testing.T) {
+	got := problems([]concern.Raised{
+		{Concern: concern.Concern{Code: "backup_overdue", What: "the backup is overdue"}},
+		{Concern: concern.Concern{Code: "not_ready", What: "the unit is missing", Critical: true}, Node: "n2"},
+		{Concern: concern.Concern{Code: "deadman_gone", What: "n1 cannot start groups"}, Node: "n1", Source: OwnTroubles},
+		{Concern: concern.Concern{Code: "deadman_gone", What: "n2 cannot start groups"}, Node: "n2", Source: OwnTroubles},
+	}, "n1")
+	want := []api.Problem{
+		{Code: "backup_overdue", Severity: api.SeverityWarning, Class: "cluster", What: "the backup is overdue"},
+		{Code: "not_ready", Severity: api.SeverityError, Class: "cluster", Node: "n2", What: "the unit is missing (reported by n2)"},
+		{Code: "deadman_gone", Severity: api.SeverityWarning, Class: "cluster", Node: "n2", What: "n2 cannot start groups"},
+	}
+	if len(got) != len(want) || [3]api.Problem(got) != [3]api.Problem(want) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestAConcernWithoutAGroupBlocksAllGroups(t *testing.T) {
+	why := unfit([]concern.Raised{{Concern: concern.Concern{Group: "db", What: "no unit"}, Node: "n1"}, {Concern: concern.Concern{What: "no deadman"}, Node: "n2"}})
+	if why("db", "n1") == "" || why("web", "n1") != "" || why("web", "n2") != "n2 is not ready: no deadman" {
+		t.Errorf("%q, %q, %q", why("db", "n1"), why("web", "n1"), why("web", "n2"))
+	}
+}

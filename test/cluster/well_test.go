@@ -1,0 +1,119 @@
+package cluster
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
+)
+
+// "All is well" as docs/all-is-well.md defines it, on two nodes and a repository volume.
+
+var oneGroup = options{nodes: 2, groups: []string{"g1 n1 n2"}}
+
+func (r *rig) verdictOf(node string) verdict.Verdict {
+	return verdict.Judge(new(r.machines[node].agent().Status()))
+}
+
+func (r *rig) awaitAllWell() {
+	r.t.Helper()
+	r.await(time.Minute, `all nodes say "All is well"`, func() bool {
+		return !slices.ContainsFunc(r.names, func(n string) bool { v := r.verdictOf(n); return !v.AllIsWell() })
+	})
+}
+
+// awaitProblem waits until the node shows the problem as an alarm, and returns it.
+func (r *rig) awaitProblem(node, code string) (found api.Problem) {
+	r.t.Helper()
+	r.await(time.Minute, node+" shows "+code, func() bool {
+		v := r.verdictOf(node)
+		k := slices.IndexFunc(v.Alarms(), func(p api.Problem) bool { return p.Code == code })
+		if k >= 0 {
+			found = v.Problems[k]
+		}
+		return k >= 0
+	})
+	return found
+}
+
+func TestAllIsNotWellDuringMaintenance(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		r.awaitAllWell()
+		r.do(api.Request{Op: api.OpStop, Nodes: []string{"n1"}, Manage: api.ManageMove})
+		for _, n := range r.names {
+			if p := r.awaitProblem(n, "no_takeover"); p.Command != "clmgr online node n1" {
+				t.Errorf("%s: %+v", n, p)
+			}
+			if s := r.machines[n].agent().Status().Cluster.Quorum.Sentence; strings.Contains(s, "is survived") {
+				t.Errorf("%s says that %s", n, s)
+			}
+		}
+		r.do(api.Request{Op: api.OpStart, Nodes: []string{"n1"}})
+		r.awaitAllWell()
+	})
+}
+
+func TestAPlannedMoveIsNoAlarm(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		r.awaitAllWell()
+		r.snag(&snag{delay: 200 * time.Millisecond}, 0)
+		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: "n2"})
+		moving := false
+		for range 2000 {
+			v := r.verdictOf("n1")
+			if v.Severity != api.SeverityOK || v.AllIsWell() && !strings.Contains(v.Headline, "1 of 1 groups") {
+				r.fatal("%s", v.Headline)
+			}
+			moving = moving || strings.HasPrefix(v.Headline, "In progress")
+			time.Sleep(5 * time.Millisecond)
+		}
+		if !moving || r.holder("g1") != "n2" {
+			t.Errorf("the move was shown: %v; g1 is on %q", moving, r.holder("g1"))
+		}
+		r.awaitAllWell()
+	})
+}
+
+func TestAStandbyWhereTheStartFailedDoesNotCount(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		r.awaitAllWell()
+		repair := r.snag(&snag{node: "n2", op: "start", resource: "g1_app", err: errors.New("licence expired")}, 0)
+		r.snag(&snag{node: "n1", op: "start", resource: "g1_app", delay: 3 * time.Second}, 1)
+		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: "n2"})
+		if p := r.awaitProblem("n2", "group_recovering"); p.Severity != api.SeverityError {
+			t.Errorf("between two starts: %+v", p)
+		}
+		if p := r.awaitProblem("n1", "no_takeover"); !strings.HasSuffix(p.Why, "licence expired") || p.Command != "clmgr clear resource_group g1" {
+			t.Errorf("%+v", p)
+		}
+		repair()
+		r.do(api.Request{Op: api.OpClear, Groups: []string{"g1"}})
+		r.awaitAllWell()
+	})
+}
+
+func TestALeaseThroughTheDiskIsNoKnowledge(t *testing.T) {
+	inBubble(t, options{nodes: 2, groups: []string{"g1 n1 n2", "g2 n2 n1"}}, func(r *rig) {
+		r.awaitAllWell()
+		r.lan.Cut("n1", "n2")
+		time.Sleep(45 * time.Second)
+		winner := r.leader()
+		alone := r.others(winner)[0]
+		st := r.machines[alone].agent().Status()
+		if st.Severity != api.SeverityUnknown || st.Problems[0].Code != "cut_off" || st.Node(winner).State != api.Unknown {
+			t.Errorf("%s is %s: %+v", alone, st.Severity, st.Problems)
+		}
+		for _, g := range st.Groups {
+			if g.On(alone).State != api.GroupOffline || g.On(winner).State != api.Unknown {
+				t.Errorf("%s shows %s as %+v", alone, g.Name, g.Instances)
+			}
+		}
+		r.lan.Heal()
+		r.recover(time.Minute)
+		r.awaitAllWell()
+	})
+}
