@@ -337,8 +337,11 @@ func (m *Board) instanceStatus(view *state.State, g *state.Group, group, node st
 	}
 	i.Since = m.history.times.of(view.Instance(group, node).Since)
 	for _, c := range view.Instance(group, node).Changes {
-		i.Changes = append(i.Changes, api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node),
-			Since: m.history.times.ofVersion(c.Version, m.Wall())})
+		change := api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node)}
+		if !g.Suspended { // the change waits for the operator then, and is not late
+			change.Since = m.history.times.ofVersion(c.Version, m.Wall())
+		}
+		i.Changes = append(i.Changes, change)
 	}
 	for _, t := range g.Tried {
 		i.Tried = i.Tried || t == node
