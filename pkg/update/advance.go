@@ -400,7 +400,7 @@ func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
 		r.retreatFrom(p, f, s, now)
 		return Nothing
 	}
-	if why := cmp.Or(s.Whole(r.Parts, ""), p.missing(s), p.restarted(s)); why != "" {
+	if why := cmp.Or(s.Whole(r.Parts, ""), p.missing(s), r.restarted(p, s)); why != "" {
 		p.Since, p.Well, p.Event = now, time.Time{}, s.Event // from the beginning
 		if !r.trouble(p, why, calmLimit, now) {
 			r.expired(p, "the cluster does not stay quiet ("+why+")", p.Joined, r.Soak+restLimit, now)
@@ -423,7 +423,7 @@ func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
 		return next
 	}
 	p.to(Done, now)
-	p.Ended, p.Ran, p.Left = now, nil, nil
+	p.Ended, p.Ran, p.Left, p.Restarted = now, nil, nil, nil
 	for i := range r.Parts { // their time to wait begins now
 		if r.Parts[i].Step == Waiting {
 			r.Parts[i].Since, r.Parts[i].Trouble = now, time.Time{}

@@ -91,14 +91,19 @@ func (p *Part) missing(s *Seen) string {
 	return ""
 }
 
-// restarted names a watched group whose application has failed since the part last looked; empty if there is none.
-func (p *Part) restarted(s *Seen) string {
+// restarted names a watched group whose application has failed since the part last looked; empty if there is none. It
+// notes the groups that have failed on updated nodes.
+func (r *Run) restarted(p *Part, s *Seen) (why string) {
 	for _, g := range p.watched(s) {
-		if g.Last.Event > p.Event {
-			return "an application of group " + g.Name + " failed on node " + g.Last.Node
+		if g.Last.Event <= p.Event {
+			continue
+		}
+		why = "an application of group " + g.Name + " failed on node " + g.Last.Node
+		if r.updated(g.Last.Node) && !slices.Contains(p.Restarted, g.Name) {
+			p.Restarted = append(p.Restarted, g.Name)
 		}
 	}
-	return ""
+	return why
 }
 
 // updated reports whether the program has succeeded on the node.
@@ -121,12 +126,14 @@ func (r *Run) answersFor(p *Part, g *Group, node string) bool {
 }
 
 // faultOf finds a failure of the group that counts against the update. A group that has just left must not fail even
-// once, while a single restart later on only delays the update.
+// once. Later on, its first restart only delays the update.
 func (r *Run) faultOf(p *Part, g *Group) *fault {
 	switch {
 	case r.answersFor(p, g, g.Failure.Node):
 		return &fault{group: g, Incident: g.Failure}
-	case p.Step == Leaving && p.left(g) && g.Last.Event > p.Event && g.Last.Node != p.Node:
+	case g.Last.Event <= p.Event:
+	case p.Step == Leaving && p.left(g) && g.Last.Node != p.Node,
+		r.updated(g.Last.Node) && slices.Contains(p.Restarted, g.Name):
 		return &fault{group: g, Incident: g.Last, over: !slices.Contains(g.On, g.Last.Node)}
 	}
 	for _, node := range g.Nodes {

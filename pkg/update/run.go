@@ -55,6 +55,8 @@ type Part struct {
 	// Ran are the groups that were online before the node left, and Left those that were online on it.
 	Ran  []string `json:"ran,omitempty"`
 	Left []string `json:"left,omitempty"`
+	// Restarted are the groups that have failed once on an updated node since this one joined.
+	Restarted []string `json:"restarted,omitempty"`
 	// Event is the newest one of the history when the step began. Well is since when all groups are healthy.
 	Event uint64    `json:"event,omitempty"`
 	Well  time.Time `json:"well,omitzero"`
@@ -109,6 +111,7 @@ func (r *Run) Clone() *Run {
 	for i := range c.Parts {
 		p := &c.Parts[i]
 		p.Ran, p.Left, p.Moves = slices.Clone(p.Ran), slices.Clone(p.Left), slices.Clone(p.Moves)
+		p.Restarted = slices.Clone(p.Restarted)
 	}
 	return &c
 }
@@ -189,7 +192,7 @@ func (r *Run) Resume(nodes []string, event uint64, now time.Time) {
 			continue
 		}
 		p.Failed, p.Untouched, p.Since, p.Joined, p.Trouble = "", false, now, now, time.Time{}
-		p.Event, p.Well, p.Moves, p.Suspect = event, time.Time{}, nil, ""
+		p.Event, p.Well, p.Moves, p.Restarted, p.Suspect = event, time.Time{}, nil, nil, ""
 		switch p.Step {
 		case Waiting:
 			p.Ran = nil

@@ -37,6 +37,7 @@ type rig struct {
 	images []archive.Image
 	rotten string // the image that has changed on its disk
 	hangs  bool   // processes report an end and cannot be killed
+	full   bool   // the store has no room
 }
 
 func newRig(t *testing.T, names ...string) *rig {
@@ -112,6 +113,11 @@ func (r *rig) run(ctx context.Context, node string, c executor.Command) executor
 		}
 		r.mu.Unlock()
 	}
+	r.with(func() {
+		if o.Do == "room" && r.full {
+			out.Full, fail = true, archive.ErrFull.Error()
+		}
+	})
 	if o.Do == "list" {
 		r.mu.Lock()
 		out.Images = slices.Clone(r.images)

@@ -1,0 +1,67 @@
+package backup
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// shows checks the codes of the leader's concerns.
+func (r *rig) shows(leader string, want ...string) {
+	r.t.Helper()
+	synctest.Wait()
+	var got, texts []string
+	for _, c := range r.Member(leader).Concerns.All(r.Member(leader).View()) {
+		got, texts = append(got, c.Code), append(texts, c.Sentence())
+	}
+	if !slices.Equal(got, want) {
+		r.t.Errorf("%s shows %v, want %v: %s", leader, got, want, strings.Join(texts, "; "))
+	}
+}
+
+func TestAFailedBackupIsAConcernUntilTheNextGoodOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "n1", "n2", "n3")
+		r.with(func() { r.fail["n3"] = "tar is missing" })
+		r.Found(definition("n1", "n2", "n3"))
+		time.Sleep(time.Minute)
+		r.shows("n1")
+		r.startRun("n1")
+		time.Sleep(5 * time.Minute)
+		r.shows("n1", "backup_failed")
+		r.Lead("n2")
+		r.shows("n2", "backup_failed")
+		time.Sleep(3 * time.Hour)
+		r.shows("n2", "backup_overdue")
+		r.with(func() { clear(r.fail) })
+		r.startRun("n2")
+		time.Sleep(time.Minute)
+		r.shows("n2")
+		r.Lead("n1")
+		r.shows("n1")
+	})
+}
+
+func TestAStoreIsAConcernWhileItCannotBeUsed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "n1", "n2")
+		r.with(func() { r.fail["n1"] = "permission denied" }) // it cannot even be prepared
+		r.Found(definition("n1", "n2"))
+		time.Sleep(time.Minute)
+		r.shows("n1", "store_unreachable")
+		r.with(func() { clear(r.fail) })
+		time.Sleep(time.Minute)
+		r.shows("n1")
+		r.with(func() { r.full = true })
+		time.Sleep(probeEvery + time.Minute)
+		r.shows("n1", "store_full")
+		r.Lead("n2")
+		time.Sleep(10 * time.Second)
+		r.shows("n2", "store_full")
+		r.with(func() { r.full = false })
+		time.Sleep(time.Minute)
+		r.shows("n2")
+	})
+}

@@ -1,0 +1,96 @@
+package update
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	rules "github.com/holdfast-ha/holdfast/pkg/update"
+)
+
+// refusal asks the leader to start cluster services.
+func (r *rig) refusal(leader string, nodes ...string) string {
+	r.t.Helper()
+	started := false
+	reply, err := r.nodes[leader].GuardStart(r.t.Context(), nodes, func() (api.Reply, error) {
+		started = true
+		return api.Reply{}, nil
+	})
+	if err != nil || started == (reply.Refused != "") {
+		r.t.Fatalf("started: %v, %+v, %v", started, reply, err)
+	}
+	return reply.Refused
+}
+
+func (r *rig) concerns(node string) (codes string) {
+	synctest.Wait()
+	for _, c := range r.Member(node).Concerns.All(r.Member(node).View()) {
+		codes += c.Code
+	}
+	return codes
+}
+
+func TestNothingStartsWhileTheProgramRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "n1", "n2", "n3")
+		r.exit = 7
+		r.begin("n1", "/patch")
+		for i := 0; i < 100 && r.programs() == ""; i++ {
+			time.Sleep(time.Second)
+		}
+		for _, leader := range []string{"n1", "n3"} {
+			r.Lead(leader)
+			if why := r.refusal(leader, "n2"); !strings.Contains(why, "is running there") {
+				t.Errorf("the node, under %s: %q", leader, why)
+			}
+			if why := r.refusal(leader); !strings.Contains(why, "clmgr start node n1,n3") {
+				t.Errorf("all nodes, under %s: %q", leader, why)
+			}
+			if why := r.refusal(leader, "n1"); why != "" {
+				t.Errorf("another node, under %s: %q", leader, why)
+			}
+		}
+		r.until("failed")
+		if why := r.refusal("n3", "n2"); why != "" {
+			t.Errorf("after the program's end: %q", why)
+		}
+	})
+}
+
+func TestAFailedUpdateIsAConcernUntilItIsGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "n1", "n2")
+		r.exit = 7
+		r.begin("n1", "/patch")
+		r.until("failed")
+		for _, leader := range []string{"n1", "n2"} {
+			r.Lead(leader)
+			if got := r.concerns(leader); got != "update_failed" {
+				t.Errorf("under %s: %q", leader, got)
+			}
+		}
+		if _, err := r.nodes["n2"].Stop(t.Context(), api.Caller{}, api.Request{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, leader := range []string{"n2", "n1"} {
+			r.Lead(leader)
+			if got := r.concerns(leader); got != "" {
+				t.Errorf("given up, under %s: %q", leader, got)
+			}
+		}
+	})
+}
+
+func TestAProgramThatHangsIsAConcern(t *testing.T) {
+	began := time.Unix(1e9, 0)
+	r := rules.New("run", "/patch", "root", time.Minute, []string{"n1", "n2"}, began)
+	r.Parts[1].Step = rules.Running
+	if list := concernsOf(r, began.Add(30*time.Minute)); len(list) != 0 {
+		t.Errorf("after half an hour: %+v", list)
+	}
+	if list := concernsOf(r, began.Add(2*time.Hour)); len(list) != 1 || !strings.Contains(list[0].Why, "on node n2") {
+		t.Errorf("after two hours: %+v", list)
+	}
+}
