@@ -69,10 +69,15 @@ func (m *Board) ringSamples() []metrics.Ring {
 	if g == nil {
 		return nil
 	}
+	health := map[string]int{}
+	for _, c := range g.Counters() {
+		health[c.Network] = c.Health
+	}
 	var out []metrics.Ring
 	for _, s := range g.Status() {
 		if len(out) == 0 || out[len(out)-1].Network != s.Network {
-			out = append(out, metrics.Ring{Network: s.Network, Members: 1, Alive: 1}) // this node, of which gossip says nothing
+			// The first member is this node, of which gossip says nothing.
+			out = append(out, metrics.Ring{Network: s.Network, Members: 1, Alive: 1, Score: health[s.Network]})
 		}
 		r := &out[len(out)-1]
 		r.Members++
