@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -317,8 +318,7 @@ func (r *Runner) environment(a *action) []string {
 			env = append(env, name+"="+v)
 		}
 	}
-	env = append(env, a.c.Env...)
-	return append(env, "LC_ALL=C", markerVariable+"="+a.Marker)
+	return slices.Concat(env, a.c.Env, a.c.locale(), []string{markerVariable + "=" + a.Marker})
 }
 
 // await waits for the end of the program and brings it about when the time is over.

@@ -47,7 +47,7 @@ func TestRunReturnsExitOutputAndEnvironment(t *testing.T) {
 		dir := executortest.ScriptDir(t)
 		out := r.Run(t.Context(), executor.Command{Scope: app, Op: "stop", Env: []string{"A=b c"}, Stdin: []byte("line\n"),
 			Path: executortest.Script(t, dir, "s", `read x; echo "$x|$A|$LC_ALL|$1"; pwd; echo oops >&2; exit 3`), Args: []string{"$(id) *"}})
-		if out.Exit != 3 || out.Output != "line|b c|C|$(id) *\n/\noops\n" {
+		if out.Exit != 3 || out.Output != "line|b c||$(id) *\n/\noops\n" {
 			t.Errorf("exit %d, output %q", out.Exit, out.Output)
 		}
 		if out.Err == nil || !strings.Contains(out.Err.Error(), `exit status 3: "oops"`) {

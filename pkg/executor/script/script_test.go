@@ -197,6 +197,8 @@ func TestBackgroundStartIsNotAwaited(t *testing.T) {
 func TestScriptsGetTheirEnvironment(t *testing.T) {
 	w := newWorld(t, "", nil)
 	t.Setenv("NOTIFY_SOCKET", "/run/secret")
+	t.Setenv("LANG", "de_DE.UTF-8")
+	t.Setenv("LC_ALL", "C")
 	r := w.app(t, "env", "env >"+w.dir+"/env", "exit 0")
 	r.App.StartTimeout = time.Minute
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
@@ -205,10 +207,13 @@ func TestScriptsGetTheirEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"HOLDFAST_GROUP=rg\n", "HOLDFAST_NODE=n1\n", "HOLDFAST_RESOURCE=env\n", "GROUPNAME=rg\n",
-		"LOCALNODENAME=n1\n", "LC_ALL=C\n", "HOLDFAST_ACTION="} {
+		"LOCALNODENAME=n1\n", "LANG=de_DE.UTF-8\n", "HOLDFAST_ACTION="} {
 		if !strings.Contains(string(got), want) {
 			t.Errorf("%q is missing in the environment:\n%s", want, got)
 		}
+	}
+	if strings.Contains(string(got), "LC_ALL") {
+		t.Error("LC_ALL would override the locale that a script sets")
 	}
 	if strings.Contains(string(got), "NOTIFY_SOCKET") {
 		t.Error("the daemon's own environment reaches the application")
