@@ -66,7 +66,8 @@ func (c *installed) find(ctx context.Context, r executor.Resource) (*agent, erro
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return nil, fmt.Errorf("the agent %s is %w: %s is missing (the agents of heartbeat are in the package resource-agents)", name, errNotInstalled, path)
+		return nil, &executor.MissingError{Path: path,
+			Err: fmt.Errorf("the agent %s is %w: %s is missing (the agents of heartbeat are in the package resource-agents)", name, errNotInstalled, path)}
 	case err != nil:
 		return nil, fmt.Errorf("read the agent %s: %w", name, err)
 	}

@@ -1,6 +1,7 @@
 package ocf
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,17 +101,15 @@ func (x *Applications) Validate(ctx context.Context, r executor.Resource) error 
 		return nil
 	}
 	if err := explain("validate-all", o); err != nil {
-		return fmt.Errorf("application %s (%s): %w", r.Name, a.name, err)
+		return &executor.RejectedError{Output: o.Output, Err: fmt.Errorf("application %s (%s): %w", r.Name, a.name, err)}
 	}
 	return nil
 }
 
-// Fit refuses a promotable agent, and parameters that the agent does not take. What is not installed here cannot be judged here.
+// Fit is the part of Validate that does not run the agent, once its meta-data is known.
 func (x *Applications) Fit(ctx context.Context, r executor.Resource) error {
-	if _, err := x.fit(ctx, r); err != nil && !errors.Is(err, errNotInstalled) {
-		return err
-	}
-	return nil
+	_, err := x.fit(ctx, r)
+	return err
 }
 
 // fit finds the agent and checks what can be checked of the resource without running it.
@@ -164,7 +163,7 @@ func (x *Applications) act(ctx context.Context, r executor.Resource, a *agent, c
 	if !ok {
 		return executor.Outcome{}, fmt.Errorf("application %s: %s has no action %s", r.Name, a.name, c.action)
 	}
-	limit := x.limit(r, a, c.action, c.depth)
+	limit := x.limit(ctx, r, a, c.action, c.depth)
 	var redact []string
 	for _, k := range sortedKeys(r.App.Params) {
 		if v := r.App.Params[k]; cluster.Secret(k) && len(v) > 3 {
@@ -195,17 +194,18 @@ func (x *Applications) environment(r executor.Resource, a *agent, c call, limit 
 }
 
 // limit is how long one action may take: what the definition says, else the agent, else DefaultTimeout.
-func (x *Applications) limit(r executor.Resource, a *agent, action string, depth int) time.Duration {
+func (x *Applications) limit(ctx context.Context, r executor.Resource, a *agent, action string, depth int) time.Duration {
 	switch {
 	case action == "start" && r.App.StartTimeout > 0:
 		return r.App.StartTimeout
 	case action == "stop" && r.App.StopTimeout > 0:
 		return r.App.StopTimeout
 	}
-	if d := a.meta.Timeout(action, depth); d > 0 {
-		return min(d, maxTimeout)
+	own := cmp.Or(min(a.meta.Timeout(action, depth), maxTimeout), DefaultTimeout)
+	if action == "monitor" {
+		return executor.MonitorTimeout(ctx, r, own)
 	}
-	return DefaultTimeout
+	return own
 }
 
 // Limit is how long an operation may take with all that it asks of the agent.
@@ -217,12 +217,17 @@ func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string
 	if err != nil {
 		return 0
 	}
-	look := x.limit(r, a, "monitor", 0)
+	look := x.limit(ctx, r, a, "monitor", 0)
 	switch op {
 	case executor.OpStart: // one that is half there is stopped first
-		return x.limit(r, a, "start", 0) + x.limit(r, a, "stop", 0) + 3*look
+		return x.limit(ctx, r, a, "start", 0) + x.limit(ctx, r, a, "stop", 0) + 3*look
 	case executor.OpStop:
-		return x.limit(r, a, "stop", 0) + 2*look
+		return x.limit(ctx, r, a, "stop", 0) + 2*look
+	}
+	for _, m := range a.meta.Actions { // a thorough check may have a longer timeout
+		if m.Name == "monitor" {
+			look = max(look, x.limit(ctx, r, a, "monitor", m.Depth))
+		}
 	}
 	return look
 }

@@ -84,7 +84,7 @@ func (c *types) find(_ context.Context, r executor.Resource) (*agent, error) {
 func (c *types) read(name cluster.AgentName, path string) (*cluster.ResourceType, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("the resource type %s is %w: %s is missing", name.Type, errNotInstalled, path)
+		return nil, &executor.MissingError{Path: path, Err: fmt.Errorf("the resource type %s is %w: %s is missing", name.Type, errNotInstalled, path)}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the manifest of resource type %s: %w", name.Type, err)

@@ -7,18 +7,14 @@
 package systemd
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
@@ -45,6 +41,7 @@ type Options struct {
 	Systemctl string           // default: /usr/bin/systemctl or /bin/systemctl
 	Runtime   string           // where drop-ins are written; default /run/systemd/system
 	Cgroups   string           // where the cgroup hierarchy is mounted; default /sys/fs/cgroup
+	Root      string           // where systemd's root directory is seen; default /
 	Logger    *slog.Logger
 }
 
@@ -58,6 +55,7 @@ var (
 	_ executor.Executor  = (*Units)(nil)
 	_ executor.Restarter = (*Units)(nil)
 	_ executor.Timed     = (*Units)(nil)
+	_ executor.Surveyor  = (*Units)(nil)
 )
 
 // New makes the executor of systemd units.
@@ -83,125 +81,19 @@ func New(o Options) *Units {
 // Kind is that of systemd units.
 func (x *Units) Kind() executor.Kind { return executor.KindSystemd }
 
-// A unit is what systemd says of one.
-type unit struct {
-	name        string
-	load, error string // LoadState, LoadError
-	active, sub string
-	file        string // UnitFileState
-	result      string
-	cgroup      string
-	outdated    bool          // its files are not what systemd has loaded
-	start, stop time.Duration // its own timeouts; 0: none, or for ever
-}
-
-var errMissing = errors.New("internal error: the resource has no application")
-
-func unitOf(r executor.Resource) (string, error) {
-	if r.App == nil {
-		return "", errMissing
-	}
-	n, err := cluster.ParseAgent(r.App.Agent)
-	if err != nil {
-		return "", err
-	}
-	if n.Class != cluster.AgentSystemd {
-		return "", fmt.Errorf("internal error: %s is not a systemd unit", n)
-	}
-	return n.Type, nil
-}
-
-// show asks systemd for the unit.
-func (x *Units) show(ctx context.Context, r executor.Resource) (unit, error) {
-	name, err := unitOf(r)
-	if err != nil {
-		return unit{}, err
-	}
-	u := unit{name: name}
-	o := x.systemctl(ctx, r, "show", askTimeout, "--property=LoadState,LoadError,ActiveState,SubState,UnitFileState,Result,ControlGroup,NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec", name)
-	if o.Err != nil {
-		return u, fmt.Errorf("query systemd for unit %s: %w", name, o.Err)
-	}
-	for s := bufio.NewScanner(strings.NewReader(o.Output)); s.Scan(); {
-		key, value, _ := strings.Cut(s.Text(), "=")
-		switch key {
-		case "LoadState":
-			u.load = value
-		case "LoadError":
-			u.error = value
-		case "ActiveState":
-			u.active = value
-		case "SubState":
-			u.sub = value
-		case "UnitFileState":
-			u.file = value
-		case "Result":
-			u.result = value
-		case "ControlGroup":
-			u.cgroup = value
-		case "NeedDaemonReload":
-			u.outdated = value == "yes"
-		case "TimeoutStartUSec":
-			u.start = parseSpan(value)
-		case "TimeoutStopUSec":
-			u.stop = parseSpan(value)
-		}
-	}
-	if u.load == "" || u.active == "" {
-		return u, fmt.Errorf("query systemd for unit %s: its answer has no LoadState or no ActiveState (%q)", name, o.LastLine())
-	}
-	return u, nil
-}
-
 func (x *Units) systemctl(ctx context.Context, r executor.Resource, op string, limit time.Duration, args ...string) executor.Outcome {
-	return x.o.Runner.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: op, Path: x.o.Systemctl,
-		Args: append([]string{"--no-pager", "--no-ask-password", op}, args...), Timeout: limit, Trusted: true, Unrecorded: op == "show",
-		Env: []string{"SYSTEMD_PAGER="}})
+	return x.o.Runner.Run(ctx, x.command(executor.ScopeOf(r), op, limit, args))
 }
 
-// parseSpan reads a time as systemd prints it: "1min 30s". 0: it cannot be read, or is infinity.
-func parseSpan(s string) time.Duration {
-	units := map[string]time.Duration{"us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "min": time.Minute, "h": time.Hour,
-		"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
-	var sum time.Duration
-	for word := range strings.FieldsSeq(s) {
-		number := strings.TrimRight(word, "abcdefghijklmnopqrstuvwxyz")
-		f, err := strconv.ParseFloat(number, 64)
-		unit, ok := units[word[len(number):]]
-		if err != nil || !ok || f < 0 || f > 1e6 {
-			return 0
-		}
-		sum += time.Duration(f * float64(unit))
-	}
-	return sum
-}
-
-// Validate checks that systemd knows the unit and does not start it by itself.
-func (x *Units) Validate(ctx context.Context, r executor.Resource) error {
-	u, err := x.show(ctx, r)
-	if err != nil {
-		return fmt.Errorf("application %s: %w", r.Name, err)
-	}
-	switch u.load {
-	case "loaded":
-	case "not-found":
-		return fmt.Errorf("application %s: systemd does not know unit %s; install it on this node", r.Name, u.name)
-	case "masked":
-		return fmt.Errorf("application %s: the unit %s is masked; fix: systemctl unmask %s", r.Name, u.name, u.name)
-	default:
-		return fmt.Errorf("application %s: systemd cannot load the unit %s (%s): %s", r.Name, u.name, u.load, u.error)
-	}
-	switch u.file {
-	case "enabled", "enabled-runtime":
-		return fmt.Errorf("application %s: systemd starts the unit %s at boot, even while another node runs the group; fix: systemctl disable %s", r.Name, u.name, u.name)
-	}
-	return nil
+func (x *Units) command(scope executor.Scope, op string, limit time.Duration, args []string) executor.Command {
+	return executor.Command{Scope: scope, Op: op, Path: x.o.Systemctl, Args: append([]string{"--no-pager", "--no-ask-password", op}, args...),
+		Timeout: limit, Trusted: true, Unrecorded: op == "show", Env: []string{"SYSTEMD_PAGER="}}
 }
 
 // Limit is what the definition says, else the unit, and a while for looking.
 func (x *Units) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
 	if op == executor.OpProbe {
-		return 0
+		return executor.MonitorTimeout(ctx, r, askTimeout)
 	}
 	u, err := x.show(ctx, r)
 	if err != nil {
@@ -286,7 +178,7 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 	if res := x.judge(r, u); res.Status == executor.Running {
 		return res
 	}
-	if err := x.Validate(ctx, r); err != nil {
+	if err := x.loaded(r, u); err != nil {
 		res := x.judge(r, u)
 		res.Err, res.Detail = err, err.Error()
 		return res

@@ -1,0 +1,175 @@
+package systemd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// A unit is what systemd says of one.
+type unit struct {
+	name        string
+	names       []string // with its aliases
+	load, error string   // LoadState, LoadError
+	active, sub string
+	file        string // UnitFileState
+	fragment    string // its file
+	result      string
+	cgroup      string
+	outdated    bool          // its files are not what systemd has loaded
+	start, stop time.Duration // its own timeouts; 0: none, or for ever
+
+	refusesStart bool
+	programs     []string // without which its start fails
+	ownRoot      bool     // it sees other files than the machine's
+
+	wantedBy, requiredBy, triggeredBy, boundBy, parts []string
+}
+
+const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
+	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
+	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf"
+
+var errMissing = errors.New("internal error: the resource has no application")
+
+func unitOf(r executor.Resource) (string, error) {
+	if r.App == nil {
+		return "", errMissing
+	}
+	n, err := cluster.ParseAgent(r.App.Agent)
+	if err != nil {
+		return "", err
+	}
+	if n.Class != cluster.AgentSystemd {
+		return "", fmt.Errorf("internal error: %s is not a systemd unit", n)
+	}
+	return n.Type, nil
+}
+
+// show asks systemd for the unit.
+func (x *Units) show(ctx context.Context, r executor.Resource) (unit, error) {
+	name, err := unitOf(r)
+	if err != nil {
+		return unit{}, err
+	}
+	list, err := x.showAll(ctx, executor.ScopeOf(r), executor.MonitorTimeout(ctx, r, askTimeout), []string{name})
+	if err != nil {
+		return unit{name: name}, err
+	}
+	return list[0], nil
+}
+
+// showAll asks systemd for several units at once. It answers in their order, with an empty line between two.
+func (x *Units) showAll(ctx context.Context, scope executor.Scope, limit time.Duration, names []string) ([]unit, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	what := "query systemd for unit " + strings.Join(names, ", ")
+	c := x.command(scope, "show", limit, slices.Concat([]string{"--property=" + properties, "--"}, names))
+	c.OutputLimit = executor.DefaultOutputLimit * len(names)
+	o := x.o.Runner.Run(ctx, c)
+	if o.Err != nil {
+		return nil, fmt.Errorf("%s: %w", what, o.Err)
+	}
+	blocks := strings.Split(strings.TrimSpace(o.Output), "\n\n")
+	if len(blocks) != len(names) {
+		return nil, fmt.Errorf("%s: its answer has %d units instead of %d (%q)", what, len(blocks), len(names), o.LastLine())
+	}
+	units := make([]unit, len(names))
+	for i, block := range blocks {
+		units[i].name = names[i]
+		for line := range strings.SplitSeq(block, "\n") {
+			key, value, _ := strings.Cut(line, "=")
+			units[i].set(key, value)
+		}
+		if units[i].load == "" || units[i].active == "" {
+			return nil, fmt.Errorf("%s: its answer has no LoadState or no ActiveState (%q)", what, o.LastLine())
+		}
+	}
+	return units, nil
+}
+
+func (u *unit) set(key, value string) {
+	switch key {
+	case "Names":
+		u.names = parseNames(value)
+	case "LoadState":
+		u.load = value
+	case "LoadError":
+		u.error = value
+	case "ActiveState":
+		u.active = value
+	case "SubState":
+		u.sub = value
+	case "UnitFileState":
+		u.file = value
+	case "FragmentPath":
+		u.fragment = value
+	case "Result":
+		u.result = value
+	case "ControlGroup":
+		u.cgroup = value
+	case "NeedDaemonReload":
+		u.outdated = value == "yes"
+	case "TimeoutStartUSec":
+		u.start = parseSpan(value)
+	case "TimeoutStopUSec":
+		u.stop = parseSpan(value)
+	case "RefuseManualStart":
+		u.refusesStart = value == "yes"
+	case "ExecStartPre", "ExecStart": // one line each: { path=/bin/x ; argv[]=/bin/x -a ; ignore_errors=no ; ... }
+		path, _, _ := strings.Cut(strings.TrimPrefix(value, "{ path="), " ; ")
+		if filepath.IsAbs(path) && strings.Contains(value, " ; ignore_errors=no ; ") {
+			u.programs = append(u.programs, path)
+		}
+	case "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths":
+		u.ownRoot = u.ownRoot || value != ""
+	case "WantedBy":
+		u.wantedBy = parseNames(value)
+	case "RequiredBy":
+		u.requiredBy = parseNames(value)
+	case "TriggeredBy":
+		u.triggeredBy = parseNames(value)
+	case "BoundBy":
+		u.boundBy = parseNames(value)
+	case "ConsistsOf":
+		u.parts = parseNames(value)
+	}
+}
+
+// parseNames reads a list of units, and sorts it. systemd quotes a name that has a backslash.
+func parseNames(s string) []string {
+	names := strings.Fields(s)
+	for i, name := range names {
+		if plain, err := strconv.Unquote(name); err == nil {
+			names[i] = plain
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// parseSpan reads a time as systemd prints it: "1min 30s". 0: it cannot be read, or is infinity.
+func parseSpan(s string) time.Duration {
+	units := map[string]time.Duration{"us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "min": time.Minute, "h": time.Hour,
+		"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
+	var sum time.Duration
+	for word := range strings.FieldsSeq(s) {
+		number := strings.TrimRight(word, "abcdefghijklmnopqrstuvwxyz")
+		f, err := strconv.ParseFloat(number, 64)
+		unit, ok := units[word[len(number):]]
+		if err != nil || !ok || f < 0 || f > 1e6 {
+			return 0
+		}
+		sum += time.Duration(f * float64(unit))
+	}
+	return sum
+}
