@@ -188,7 +188,8 @@ type Watcher interface {
 }
 
 // A Fitter is an Executor that can say of a definition, on a node that has what it needs for that, that the resource could never
-// run: its agent does not take these parameters, or is of a kind that is not supported. Nil: it could, or nobody can say here.
+// run: its agent does not take these parameters, or is of a kind that is not supported. An agent that is not installed is a
+// MissingError. Fit does not run the agent, except to read its meta-data.
 type Fitter interface {
 	Fit(ctx context.Context, r Resource) error
 }

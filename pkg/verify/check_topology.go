@@ -13,7 +13,7 @@ import (
 )
 
 // checkTable is the one table, in the order of the numbers. Numbers are never given twice, also not after a check is gone.
-var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, systemChecks, addressChecks, scriptChecks, policyChecks,
+var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, systemChecks, addressChecks, scriptChecks, agentChecks, policyChecks,
 	serviceChecks, safetyChecks, securityChecks, capacityChecks, stateChecks)
 
 var definitionChecks = []Check{

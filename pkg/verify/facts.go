@@ -32,6 +32,8 @@ type Facts struct {
 	Daemon     Daemon               `json:"daemon"`
 	Power      map[string]Power     `json:"power,omitempty"`   // by "device/node": what fence devices answered
 	Methods    map[string]MethodRun `json:"methods,omitempty"` // by the method's name
+	// Agents is what the node has found wrong with the agents and units of its groups.
+	Agents []AgentFinding `json:"agents,omitempty"`
 	// Secrets says of each file with a secret that a method of type notify names why it cannot be used; "": it can. What is in it,
 	// and its digest, stay where it is.
 	Secrets map[string]string `json:"secrets,omitempty"`

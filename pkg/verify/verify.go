@@ -160,7 +160,7 @@ func judge(in *Input) (api.VerifyReport, []hit) {
 }
 
 // notLookedAt is what PowerHA's verification knows and this product does not have.
-var notLookedAt = []string{"volume groups and NFS exports on the nodes", "requirements of OCF agents and systemd units on the nodes", "the repository volume's content", "sites and replication"}
+var notLookedAt = []string{"the repository volume's content", "sites and replication"}
 
 func (f *hit) sortKey() string { return f.Node + "|" + f.Object + "|" + f.Saw }
 

@@ -267,6 +267,15 @@ var plants = map[string]plant{
 	"V1209": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		file(n, "/ha/start", func(f *verify.File) { f.Shared = "nfs4" })
 	}},
+	"V1210": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.Agents = []verify.AgentFinding{{Check: verify.CheckAgentWorks, Application: "app", Saw: "the unit is masked"}}
+	}},
+	"V1211": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.Agents = []verify.AgentFinding{{Check: verify.CheckUnitDisabled, Application: "app", Saw: "the unit is enabled"}}
+	}},
+	"V1212": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.Agents = []verify.AgentFinding{{Check: verify.CheckUnitWatched, Application: "app", Saw: "the unit has no process"}}
+	}},
 	"V1301": {"", func(_ *verify.Input, d *cluster.Definition, _ *verify.Facts) {
 		for i := range 4 {
 			d.ResourceGroups = append(d.ResourceGroups, cluster.ResourceGroup{Name: fmt.Sprint("x", i), Nodes: []string{"n1", "n2"}, Startup: "OUDP", ServiceIPs: []string{"app_svc"}})

@@ -2,57 +2,131 @@ package define
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
-	"reflect"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Before a definition is taken, the nodes that may run the applications that it adds or changes look at them by their
-// executors, so that an agent that could never run is refused before it is needed. A node that does not answer refuses
-// nothing, because a cluster can be changed while a node is down: there the start would fail, with the same reason.
+// Before a definition is taken, the nodes that may run the agents and units that it adds or changes check them, so that
+// one that cannot run is refused before anything is stopped for it. A node that does not answer refuses nothing, because
+// a cluster can be changed while a node is down. When it is back, its own checks report the fault.
 
-// fitLimit is how long the other nodes may take. Their agents are asked for their meta-data, and not run.
-const fitLimit = 10 * time.Second
+const (
+	fitLimit   = 10 * time.Second // for the other nodes to answer
+	agentLimit = 7 * time.Second  // for an agent; one that takes longer refuses nothing
+)
 
-// fitRequest asks a node to look at applications.
+// fitRequest asks a node to check applications.
 type fitRequest struct {
 	Controllers []cluster.ApplicationController `json:"controllers"`
+	// Definition is the new one, Node is the node that is asked, and Running are the resources that run there. Without
+	// a definition, the applications are checked as if they were in no group.
+	Definition *cluster.Definition `json:"definition,omitempty"`
+	Node       string              `json:"node,omitempty"`
+	Running    map[string]bool     `json:"running,omitempty"`
 }
 
 // fitAnswer says what is wrong, by the name of the application.
 type fitAnswer struct {
 	Faults map[string]string `json:"faults,omitempty"`
+	// Lacks are the applications in no group that this node cannot run. That is a fault only if no node can.
+	Lacks map[string]string `json:"lacks,omitempty"`
 }
 
-// lookAtFit lets this node's executors look. They judge only what this node has.
+// lookAtFit checks applications on this node.
 func lookAtFit(ctx context.Context, executors executor.Registry, q fitRequest) fitAnswer {
-	out := fitAnswer{Faults: map[string]string{}}
+	ctx, cancel := context.WithTimeout(ctx, agentLimit)
+	defer cancel()
+	out := fitAnswer{Faults: map[string]string{}, Lacks: map[string]string{}}
+	grouped := map[string]bool{}
 	for i := range q.Controllers {
-		a := &q.Controllers[i]
-		if x, ok := executors[executor.KindOf(a)].(executor.Fitter); ok {
-			if err := x.Fit(ctx, executor.Resource{Kind: executor.KindOf(a), Name: a.Name, App: a}); err != nil {
-				out.Faults[a.Name] = err.Error()
-			}
+		if a := &q.Controllers[i]; groupOf(q.Definition, a.Name) != nil {
+			grouped[a.Name] = true
+		} else {
+			out.addUngrouped(ctx, executors, a)
+		}
+	}
+	if len(grouped) == 0 {
+		return out
+	}
+	c := readiness.NewChecker(ctx, q.Definition, q.Node, executors, q.Running)
+	for _, f := range c.Agents(ctx, true, func(name string) bool { return grouped[name] }) {
+		if f.Kind == readiness.NotReady && !f.Waived(q.Definition, q.Node, time.Now()) {
+			out.Faults[f.Resource.Name] = f.Why
 		}
 	}
 	return out
 }
 
-// newFor lists what a definition adds or changes of the applications that a node may run.
+// addUngrouped checks an application that is in no group yet. Its files may lie on a file system that is defined later,
+// so only the agent or unit itself is checked.
+func (out fitAnswer) addUngrouped(ctx context.Context, executors executor.Registry, a *cluster.ApplicationController) {
+	r := executor.Resource{Kind: executor.KindOf(a), Name: a.Name, App: a}
+	var err error
+	fitter, isAgent := executors[r.Kind].(executor.Fitter)
+	if isAgent {
+		err = fitter.Fit(ctx, r)
+	} else if x := executors[r.Kind]; x != nil && a.Agent != "" {
+		err = x.Validate(ctx, r)
+	}
+	missing, isMissing := errors.AsType[*executor.MissingError](err)
+	switch {
+	case err == nil, ctx.Err() != nil:
+	case isMissing && missing.Path != "" && (!isAgent || behindLink(missing.Path)):
+	case isAgent && !isMissing:
+		out.Faults[a.Name] = err.Error()
+	default:
+		out.Lacks[a.Name] = err.Error()
+	}
+}
+
+// behindLink reports whether a file or its directory is a symbolic link.
+func behindLink(path string) bool {
+	_, errFile := os.Readlink(path)
+	_, errDir := os.Readlink(filepath.Dir(path))
+	return errFile == nil || errDir == nil
+}
+
+func groupOf(d *cluster.Definition, application string) *cluster.ResourceGroup {
+	if d == nil {
+		return nil
+	}
+	for i := range d.ResourceGroups {
+		if slices.Contains(d.ResourceGroups[i].Applications, application) {
+			return &d.ResourceGroups[i]
+		}
+	}
+	return nil
+}
+
+// newFor lists the agents and units that a node may run by the new definition, and could not run so before. A fault
+// that was there before must not stand in the way of other changes.
 func newFor(node string, before, d *cluster.Definition) fitRequest {
 	var q fitRequest
 	for i := range d.ApplicationControllers {
 		a := &d.ApplicationControllers[i]
-		if d.MayRun(node, a.Name) && (before == nil || !reflect.DeepEqual(before.ApplicationController(a.Name), a)) {
+		if a.Agent == "" || !d.MayRun(node, a.Name) {
+			continue
+		}
+		var old *cluster.ApplicationController
+		if before != nil {
+			old = before.ApplicationController(a.Name)
+		}
+		was := groupOf(before, a.Name)
+		joins := groupOf(d, a.Name) != nil && (was == nil || !was.Has(node))
+		if old == nil || cluster.ApplicationKey(old) != cluster.ApplicationKey(a) || joins {
 			q.Controllers = append(q.Controllers, *a)
 		}
 	}
@@ -75,11 +149,22 @@ func (m *Definitions) fits(ctx context.Context, before, d *cluster.Definition, f
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	faults := map[string]map[string][]string{} // application -> what is wrong -> nodes
-	for _, node := range m.View().NodeNames() {
+	add := func(node string, found map[string]string) {
+		for name, text := range found {
+			if faults[name] == nil {
+				faults[name] = map[string][]string{}
+			}
+			faults[name][text] = append(faults[name][text], node)
+		}
+	}
+	view := m.View()
+	lacks := map[string]map[string]string{} // node -> application -> why
+	for _, node := range view.NodeNames() {
 		q := newFor(node, before, d)
 		if len(q.Controllers) == 0 {
 			continue
 		}
+		q.Definition, q.Node, q.Running = d, node, readiness.Running(view, node)
 		wg.Go(func() {
 			answer, err := member.Ask[fitAnswer](ctx, m.Member, node, rpcFit, q)
 			if err != nil {
@@ -88,15 +173,18 @@ func (m *Definitions) fits(ctx context.Context, before, d *cluster.Definition, f
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			for name, text := range answer.Faults {
-				if faults[name] == nil {
-					faults[name] = map[string][]string{}
-				}
-				faults[name][text] = append(faults[name][text], node)
-			}
+			add(node, answer.Faults)
+			lacks[node] = answer.Lacks
 		})
 	}
 	wg.Wait()
+	for node, found := range lacks {
+		for name, text := range found {
+			if !slices.ContainsFunc(view.NodeNames(), func(other string) bool { return lacks[other][name] == "" }) {
+				add(node, map[string]string{name: text})
+			}
+		}
+	}
 	return unfit(d, faults, file)
 }
 
@@ -117,7 +205,8 @@ func unfit(d *cluster.Definition, faults map[string]map[string][]string, file st
 	return nil
 }
 
-// FitsAlone is Fits of a node that founds a cluster, and is its only member.
+// FitsAlone is Fits of a node that founds a cluster, and is its only member. It accepts agents and units that are
+// not installed, because a cluster may be restored before its applications are.
 func FitsAlone(ctx context.Context, executors executor.Registry, node string, d *cluster.Definition, file string) error {
 	faults := map[string]map[string][]string{}
 	for name, text := range lookAtFit(ctx, executors, newFor(node, nil, d)).Faults {

@@ -25,7 +25,7 @@ import (
 // groups have watchers of their own.
 //
 // The same look finds what must not be here: an address or a mount of a group that another node has. And it asks the network now and then
-// whether a stranger answers for an address of ours.
+// whether a stranger answers for an address of ours. Package readiness finds the applications that must not be here.
 //
 // The watcher only looks, in a goroutine of its own: what is done about a finding is decided by the loop (restore.go).
 
@@ -147,6 +147,16 @@ type Losses struct {
 
 // LookAgain has resources of these kinds looked at now. Any goroutine.
 func (m *Losses) LookAgain(kinds ...executor.Kind) { m.found.Wake(kinds...) }
+
+// FoundRunning lets the node's own rule stop an application that runs here although another node has its group. Any goroutine.
+func (m *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Instant) {
+	m.OnLoop(func() {
+		g := m.groups.Get(r.Group)
+		if m.seeForeign(m.View(), Finding{R: r, Is: isForeign, Why: detail, seen: seen}, m.Now()); g.SeenAt == 0 {
+			g.sentence = detail // for the event
+		}
+	})
+}
 
 // Found is what the newest look found wrong. Any goroutine.
 func (m *Losses) Found() []Finding {

@@ -224,6 +224,7 @@ func (m *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Fa
 	node := m.host.Node
 	id := m.host.IdentityDir
 	began := time.Now()
+	addAgents := m.inspectAgents(ctx, ask, d)
 	f := m.needs.Look(ctx, collect.Options{Node: m.Name(), Definition: d,
 		Places: []collect.Place{{Path: node.StateDir, Purpose: "the daemon's state", NeedMiB: 64}, {Path: node.LogDir, Purpose: "the logs", NeedMiB: 32},
 			{Path: node.RunDir, Purpose: "the run directory", NeedMiB: 1}},
@@ -238,6 +239,7 @@ func (m *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Fa
 	inspectSecrets(d, f)
 	m.inspectReach(ctx, d, f)
 	m.inspectResources(ctx, d, f)
+	addAgents(f)
 	if !ask.Quick {
 		m.inspectPower(ctx, d, f)
 		if ask.YAML == "" {

@@ -35,7 +35,7 @@ func (m *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gener
 			return m.runMethod(ctx, r, method)
 		},
 		Look: func(ctx context.Context, depth int) (monitor.State, string) {
-			return m.lookAtAgent(ctx, r, depth)
+			return m.lookAtAgent(executor.WithMonitorInterval(ctx, agentInterval(d, r.App, depth)), r, depth)
 		},
 		Cleanup: func(ctx context.Context, method string) error {
 			return m.restarter(ctx, generation, r, JobStop, func(ctx context.Context, x executor.Restarter) error {
@@ -49,6 +49,17 @@ func (m *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gener
 		}}
 	c.Monitors = d.MonitorsOf(r.App)
 	return c
+}
+
+// agentInterval is the longest interval of the monitors that ask an application's agent at this depth.
+func agentInterval(d *cluster.Definition, a *cluster.ApplicationController, depth int) time.Duration {
+	var longest time.Duration
+	for _, m := range d.MonitorsOf(a) {
+		if m.Type == monitor.TypeAgent && m.Depth == depth {
+			longest = max(longest, m.MonitorInterval)
+		}
+	}
+	return longest
 }
 
 // lookAtAgent asks the executor of an application that an agent runs.

@@ -1,0 +1,59 @@
+package inspect
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
+)
+
+// agentsLimit is how long this node's agents and systemd may take, beside the rest of an inspection.
+const agentsLimit = 6 * time.Second
+
+// inspectAgents begins to check the agents and units of this node. The function that it returns adds the result.
+func (m *Inspection) inspectAgents(ctx context.Context, ask inspectRequest, d *cluster.Definition) (addTo func(*verify.Facts)) {
+	ctx, cancel := context.WithTimeout(ctx, agentsLimit)
+	// An agent validates its parameters as root, so those of a definition that is not active need an administrator.
+	validate := !ask.Quick || ask.YAML == "" && !ask.Staged
+	done := make(chan []readiness.Finding, 1)
+	go func() {
+		c := readiness.NewChecker(ctx, d, m.Name(), m.needs.Executors, readiness.Running(m.View(), m.Name()))
+		done <- c.Agents(ctx, validate, func(string) bool { return true })
+	}()
+	giveUp := time.After(agentsLimit + time.Second)
+	return func(f *verify.Facts) {
+		defer cancel()
+		select {
+		case found := <-done:
+			addAgentFindings(f, found)
+		case <-giveUp:
+			f.Missed = orMap(f.Missed)
+			f.Missed["applications"] = "no answer within " + agentsLimit.String()
+		}
+	}
+}
+
+func addAgentFindings(f *verify.Facts, found []readiness.Finding) {
+	var missed []string
+	for _, x := range found {
+		switch x.Kind {
+		case readiness.Unanswered:
+			missed = append(missed, x.Why)
+		case readiness.Undecidable:
+			missed = append(missed, x.Resource.Name+" can only be validated where its group runs")
+		default:
+			fix := x.Advice
+			if x.Command != "" {
+				fix = strings.ToLower(fix[:1]) + fix[1:] + ": " + x.Command
+			}
+			f.Agents = append(f.Agents, verify.AgentFinding{Check: x.Check(), Application: x.Resource.Name, Saw: x.Why, Fix: fix})
+		}
+	}
+	if len(missed) > 0 {
+		f.Missed = orMap(f.Missed)
+		f.Missed["applications"] = strings.Join(missed, "; ")
+	}
+}

@@ -1,0 +1,100 @@
+package readiness
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
+)
+
+// A Kind says what a finding means. The kinds that become concerns are their codes.
+type Kind string
+
+const (
+	NotReady        Kind = "not_ready"         // a start on this node would fail
+	Unanswered      Kind = "readiness_unknown" // the check did not end in time
+	Undecidable     Kind = "undecidable"       // the check failed, but may pass once the group is here
+	StartsAtBoot    Kind = "starts_at_boot"
+	StartsWithOther Kind = "starts_with_other"
+	NotMonitored    Kind = "not_monitored"
+)
+
+// A Finding is something that is wrong with one resource on this node.
+type Finding struct {
+	Kind                 Kind
+	Resource             executor.Resource
+	Why, Advice, Command string
+}
+
+// Check is the number of the verification's check that reports the finding.
+func (f Finding) Check() string {
+	return f.checks()[0]
+}
+
+// checks lists all checks that may report the finding.
+func (f Finding) checks() []string {
+	switch r := f.Resource; {
+	case f.Kind == StartsAtBoot, f.Kind == StartsWithOther:
+		return []string{verify.CheckUnitDisabled}
+	case f.Kind == NotMonitored:
+		return []string{verify.CheckUnitWatched}
+	case r.App != nil && r.App.Agent != "":
+		return []string{verify.CheckAgentWorks}
+	case r.App != nil:
+		return []string{"V1201", "V1202", "V1203", "V1205", "V1206"}
+	case r.FileSystem != nil:
+		return []string{"V0401", "V0404"}
+	}
+	return []string{"V0411"}
+}
+
+// Waived reports whether the administrator has accepted the finding on this node.
+func (f Finding) Waived(d *cluster.Definition, node string, now time.Time) bool {
+	object := classOf(f.Resource) + " " + f.Resource.Name
+	return slices.ContainsFunc(d.Waivers, func(w cluster.Waiver) bool {
+		return slices.Contains(f.checks(), w.Check) && (w.Node == "" || w.Node == node) &&
+			(w.Object == "" || w.Object == object) && !w.Expired(now)
+	})
+}
+
+// classOf is the class of a resource in clmgr.
+func classOf(r executor.Resource) string {
+	switch {
+	case r.App != nil:
+		return "application_controller"
+	case r.All != nil:
+		return "volume_group"
+	}
+	return string(r.Kind)
+}
+
+// concern is how all nodes show the finding. Some findings are only for a verification.
+func (f Finding) concern(node string, held bool) (c concern.Concern, shown bool) {
+	r := f.Resource
+	c = concern.Concern{Code: string(f.Kind), Class: classOf(r), Object: r.Name, Group: r.Group,
+		Why: strings.ReplaceAll(f.Why, "\n", "; "), Advice: f.Advice, Command: f.Command}
+	switch f.Kind {
+	case NotReady:
+		c.What, c.Blocks = fmt.Sprintf("%s could not start %s", node, r.Group), !held
+		if held {
+			c.What = fmt.Sprintf("%s could not stop or restart application %s of %s", node, r.Name, r.Group)
+		}
+		c.Advice, c.Command = "Repair this on "+node+", then check the cluster", "clmgr verify cluster"
+	case Unanswered:
+		c.What = fmt.Sprintf("it is unknown whether %s could start %s", node, r.Group)
+		c.Advice, c.Command = "Find out what hangs on "+node, "clmgr verify cluster"
+	case StartsAtBoot:
+		c.What = fmt.Sprintf("%s starts application %s at boot", node, r.Name)
+		c.Advice = strings.Replace(c.Advice, "this node", node, 1)
+	case NotMonitored:
+		c.What = fmt.Sprintf("application %s is not monitored on %s", r.Name, node)
+	default:
+		return c, false
+	}
+	return c, true
+}

@@ -1,0 +1,54 @@
+package readiness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+const quickLimit = 30 * time.Second
+
+// quickRound makes the checks that take a few system calls each, and asks systemd about all units at once. Of a group
+// that this node holds it checks only the applications, because package groups watches the rest.
+func (m *Readiness) quickRound(ctx context.Context, c *Checker, view *state.State) []Finding {
+	var found []Finding
+	var units []item
+	networks := map[string]bool{} // those on which an address can be placed
+	for _, it := range c.items {
+		if c.surveyed(it) {
+			units = append(units, it)
+		}
+		if it.App == nil && (view.Instance(it.Group, m.Name()).Held || m.slow(it)) {
+			continue
+		}
+		network := ""
+		if it.IP != nil { // each check lists all addresses of the node, and a cluster may have hundreds
+			network = fmt.Sprint(it.IP.Network, it.IP.Interface, slices.Contains([]byte(it.IP.Address), ':'))
+		}
+		if networks[network] {
+			continue
+		}
+		err, stuck := bounded(ctx, m, nameOf(it), quickLimit, func(ctx context.Context) error { return c.quick(ctx, it) })
+		err = cmp.Or(err, stuck)
+		networks[network] = it.IP != nil && err == nil
+		found = append(found, c.ofError(it, err)...)
+	}
+	began := m.Now()
+	reports, stuck := bounded(ctx, m, "the units", quickLimit, func(ctx context.Context) []executor.Report { return c.survey(ctx, units) })
+	for i, it := range units {
+		report := executor.Report{Err: stuck, Status: executor.Unknown}
+		if stuck == nil {
+			report = reports[i]
+		}
+		found = append(found, c.ofReport(it, report)...)
+		m.saw(view, it.Resource, report, began)
+	}
+	return found
+}
+
+func nameOf(it item) string { return classOf(it.Resource) + " " + it.Name }

@@ -1,0 +1,184 @@
+// Package readiness finds out whether this node could take over the groups that it stands by for, and whether one of
+// their applications runs here although another node has the group. It checks all the time and raises concerns.
+// Verifications and changes of the definition use the same Checker. It starts and stops nothing itself.
+package readiness
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+const (
+	source = "readiness"
+
+	roundEvery = 8 * time.Second
+	// fullRound is the number of resources up to which rounds are roundEvery apart. With more, the pause grows, so
+	// that the checks take the same share of the processor.
+	fullRound = 200
+	settle    = 500 * time.Millisecond // between a change in the cluster and the round that it causes
+	// grace is how long a check may take to return after its time is over. Then it counts as stuck in the kernel.
+	grace = 5 * time.Second
+)
+
+// Needs are what the checks need of the rest of the daemon.
+type Needs struct {
+	Executors executor.Registry
+	// AIX says that checking an address or a disk takes a command, so that it is done less often.
+	AIX bool
+	// FoundRunning has an application stopped that runs here although another node has its group. It must not block.
+	FoundRunning func(r executor.Resource, detail string, seen lease.Instant)
+}
+
+// Readiness is the part of the daemon that checks this node. Quick checks (quick.go) and slow ones (slow.go) each have
+// a goroutine, so that a slow agent does not hide a missing disk.
+type Readiness struct {
+	*member.Member
+	needs Needs
+	stuck sync.Map // the checks that have not returned, by name
+
+	mu        sync.Mutex
+	findings  map[string][]Finding // by the lane that found them
+	sightings map[key]sighting
+}
+
+// A key names a resource.
+type key struct {
+	group string
+	kind  executor.Kind
+	name  string
+}
+
+func keyOf(r executor.Resource) key { return key{r.Group, r.Kind, r.Name} }
+
+// New makes the part. It checks nothing before Start.
+func New(own *member.Member, needs Needs) *Readiness {
+	return &Readiness{Member: own, needs: needs, findings: map[string][]Finding{}, sightings: map[key]sighting{}}
+}
+
+// Start begins the checks.
+func (m *Readiness) Start() {
+	slow := &slowChecks{m: m, known: map[key]slowResult{}}
+	m.Go(func(ctx context.Context) { m.repeat(ctx, "quick", m.quickRound) })
+	m.Go(func(ctx context.Context) { m.repeat(ctx, "slow", slow.round) })
+}
+
+// repeat runs a round of checks regularly, and soon after the definition or the place of a group has changed.
+func (m *Readiness) repeat(ctx context.Context, lane string, round func(context.Context, *Checker, *state.State) []Finding) {
+	var c *Checker
+	var made lease.Instant
+	var version uint64
+	for ctx.Err() == nil {
+		view, pause := m.View(), roundEvery
+		if d := view.Definition; d != nil && d.Node(m.Name()) != nil {
+			if c == nil || version != view.DefinitionVersion || m.Now().Sub(made) > time.Minute { // for the system's table
+				// Nothing counts as running, so that no check touches a file system that is about to be unmounted.
+				fresh, err := bounded(ctx, m, lane, quickLimit, func(ctx context.Context) *Checker {
+					return NewChecker(ctx, d, m.Name(), m.needs.Executors, nil)
+				})
+				if err == nil {
+					c, made, version = fresh, m.Now(), view.DefinitionVersion
+				}
+			}
+			if c != nil {
+				if found := round(ctx, c, view); ctx.Err() == nil {
+					m.report(lane, found)
+				}
+				pause = max(pause, roundEvery*time.Duration(len(c.items))/fullRound)
+			}
+		}
+		m.wait(ctx, view, pause)
+	}
+}
+
+// wait returns after the pause, or when this node's place in the cluster is no longer that in the view.
+func (m *Readiness) wait(ctx context.Context, view *state.State, pause time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, pause)
+	defer cancel()
+	before := m.roles(view)
+	for ctx.Err() == nil {
+		news, now := m.News(), m.View()
+		changed := now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, m.roles(now))
+		if !changed {
+			select {
+			case <-news:
+			case <-ctx.Done():
+			}
+		}
+		select {
+		case <-time.After(settle):
+		case <-ctx.Done():
+		}
+		if changed {
+			return
+		}
+	}
+}
+
+// roles says how each group stands on this node.
+func (m *Readiness) roles(view *state.State) map[string]state.InstanceState {
+	roles := map[string]state.InstanceState{}
+	for name := range view.Groups {
+		if i := view.Instance(name, m.Name()); i.Held {
+			roles[name] = i.State
+		}
+	}
+	return roles
+}
+
+// report replaces the findings of one lane, and raises the concerns of both.
+func (m *Readiness) report(lane string, found []Finding) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.findings[lane] = found
+	view := m.View()
+	list := m.tendStrays(view)
+	for _, f := range slices.Concat(m.findings["quick"], m.findings["slow"]) {
+		held := view.Instance(f.Resource.Group, m.Name()).Held
+		c, shown := f.concern(m.Name(), held)
+		if shown && (held || f.Kind != NotMonitored) && !f.Waived(view.Definition, m.Name(), m.Wall()) && !slices.ContainsFunc(list, c.Is) {
+			list = append(list, c)
+		}
+	}
+	if len(m.findings) == 2 || len(list) > 0 { // until both lanes have reported, the earlier daemon's concerns stand
+		m.Concerns.Raise(source, concern.Tidy(list))
+	}
+}
+
+// bounded runs a check for at most the limit. One that is stuck, for example on a dead NFS server, is left behind and
+// not begun again until it returns.
+func bounded[T any](ctx context.Context, m *Readiness, name string, limit time.Duration, check func(context.Context) T) (T, error) {
+	var none T
+	stuck := func() error { return fmt.Errorf("the check of %s %w", name, executor.ErrTimeout) }
+	if _, busy := m.stuck.LoadOrStore(name, true); busy {
+		return none, stuck()
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	done := make(chan T, 1)
+	go func() {
+		result := check(ctx)
+		m.stuck.Delete(name)
+		done <- result
+	}()
+	select {
+	case result := <-done:
+		return result, nil
+	case <-ctx.Done():
+	}
+	select {
+	case result := <-done:
+		return result, nil
+	case <-time.After(grace):
+		return none, stuck()
+	}
+}

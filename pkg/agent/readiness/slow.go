@@ -1,0 +1,135 @@
+package readiness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// The checks in this file run programs. A round makes those that are due.
+const (
+	probeEvery    = 20 * time.Second // whether an application runs here, and whether a fault was repaired
+	validateEvery = time.Minute
+	// fullSlowRound is the number of resources up to which these intervals hold. With more, they grow.
+	fullSlowRound = 10
+	slowLimit     = 2 * time.Minute
+)
+
+// slow reports whether checking an item takes a program of its own.
+func (m *Readiness) slow(it item) bool {
+	if it.App != nil {
+		return it.App.Agent != "" && it.Kind != executor.KindSystemd
+	}
+	return it.VolumeGroup != nil || m.needs.AIX && it.FileSystem == nil
+}
+
+type slowChecks struct {
+	m     *Readiness
+	known map[key]slowResult
+}
+
+// A slowResult is the newest validation of a resource.
+type slowResult struct {
+	findings          []Finding
+	inputs            string
+	validated, probed lease.Instant
+}
+
+func (s *slowChecks) round(ctx context.Context, c *Checker, view *state.State) []Finding {
+	items := slices.DeleteFunc(slices.Clone(c.items), func(it item) bool {
+		return !s.m.slow(it) || view.Instance(it.Group, s.m.Name()).Held
+	})
+	stretch := time.Duration(max(1, len(items)/fullSlowRound))
+	known := map[key]slowResult{}
+	var found []Finding
+	for _, it := range items {
+		k := keyOf(it.Resource)
+		known[k] = s.check(ctx, c, it, s.known[k], stretch)
+		found = append(found, known[k].findings...)
+	}
+	s.known = known
+	return found
+}
+
+// check makes the checks of one item that are due.
+func (s *slowChecks) check(ctx context.Context, c *Checker, it item, last slowResult, stretch time.Duration) slowResult {
+	m, name := s.m, nameOf(it)+" of "+it.Group
+	due := func(at lease.Instant, every time.Duration) bool { return at == 0 || m.Now().Sub(at) >= every*stretch }
+	ctx, cancel := m.untilHeld(ctx, it.Group)
+	defer cancel()
+
+	if it.App != nil && m.standsBy(m.View(), it.Group) && (due(last.probed, probeEvery) || m.seenRunning(it.Resource)) {
+		view, began := m.View(), m.Now()
+		res, stuck := bounded(ctx, m, name, slowLimit, func(ctx context.Context) executor.Result {
+			if x := c.executors[it.Kind]; x != nil {
+				return x.Probe(ctx, it.Resource)
+			}
+			return executor.Result{Status: executor.Unknown}
+		})
+		if last.probed = began; stuck == nil {
+			m.saw(view, it.Resource, executor.Report{Status: res.Status, Detail: res.Detail}, began)
+		}
+	}
+
+	every := validateEvery
+	if slices.ContainsFunc(last.findings, func(f Finding) bool { return f.Kind != Undecidable }) {
+		every = probeEvery
+	}
+	inputs, _ := bounded(ctx, m, name, quickLimit, func(ctx context.Context) string { return c.inputs(ctx, it) })
+	if inputs == last.inputs && !due(last.validated, every) {
+		return last
+	}
+	err, stuck := bounded(ctx, m, name, slowLimit, func(ctx context.Context) error { return c.validate(ctx, it.Resource) })
+	if ctx.Err() == nil {
+		last.findings, last.inputs, last.validated = c.ofError(it, cmp.Or(err, stuck)), inputs, m.Now()
+	}
+	return last
+}
+
+// inputs describes what a validation depends on, as far as that is cheap to see. When it changes, the validation is
+// repeated at once.
+func (c *Checker) inputs(ctx context.Context, it item) string {
+	text := resources.Key(it.Resource)
+	if it.App == nil {
+		return text
+	}
+	text += fmt.Sprint(c.fit(ctx, it.Resource))
+	for _, name := range slices.Sorted(maps.Keys(it.App.Params)) {
+		if path := it.App.Params[name]; filepath.IsAbs(path) && !c.absent.has(path) {
+			if info, err := os.Stat(path); err == nil {
+				text += fmt.Sprint(name, info.Mode())
+			}
+		}
+	}
+	return text
+}
+
+// untilHeld returns a context that ends when the group is given to this node. An agent does one thing at a time, and a
+// takeover must not wait for a check.
+func (m *Readiness) untilHeld(ctx context.Context, group string) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		defer cancel()
+		for ctx.Err() == nil {
+			news := m.News()
+			if m.View().Instance(group, m.Name()).Held {
+				return
+			}
+			select {
+			case <-news:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return ctx, cancel
+}

@@ -1,0 +1,166 @@
+package readiness
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// A stray is an application that runs on this node although another node has its group: somebody, or the script of a
+// package, has started it. The node's own rule stops it, together with everything else of that group that is here. So
+// nothing is stopped while any application of the group might be, or might take with it, one that belongs here.
+
+// A sighting is what is known of one application of a group that this node stands by for.
+type sighting struct {
+	r      executor.Resource
+	report executor.Report
+	at     lease.Instant
+	times  int  // in a row that it was seen running
+	told   bool // Needs.FoundRunning has heard of this sighting
+	// stoppedBeside are the applications with the same agent that ran here when it was last seen stopped. The agent
+	// has shown that it does not mistake those for this one.
+	stoppedBeside []neighbour
+}
+
+// A neighbour is an application of a group that this node holds.
+type neighbour struct {
+	name, agent, params string
+	online              bool
+}
+
+// standsBy reports whether another node runs a group that must not run here too. While a group is offline, suspended
+// or unmanaged, the administrator may run its applications anywhere.
+func (m *Readiness) standsBy(view *state.State, group string) bool {
+	g := view.Definition.Group(group)
+	if g == nil || g.Concurrent() || view.Instance(group, m.Name()).Held || view.Groups[group] == nil || view.Groups[group].Suspended {
+		return false
+	}
+	return slices.ContainsFunc(g.Nodes, func(node string) bool {
+		i := view.Instance(group, node)
+		return i.Held && i.State == state.Online
+	})
+}
+
+func neighbourOf(app *cluster.ApplicationController) neighbour {
+	name, _ := cluster.ParseAgent(app.Agent) // the definition is valid
+	return neighbour{name: app.Name, agent: name.String(), params: fmt.Sprint(app.Params)}
+}
+
+// neighbours lists the applications on this node that one of these agents runs.
+func (m *Readiness) neighbours(view *state.State, agents ...string) []neighbour {
+	var out []neighbour
+	for i := range view.Definition.ResourceGroups {
+		g := &view.Definition.ResourceGroups[i]
+		inst := view.Instance(g.Name, m.Name())
+		if !inst.Held {
+			continue
+		}
+		for _, name := range g.Applications {
+			if app := view.Definition.ApplicationController(name); app != nil && app.Agent != "" {
+				if n := neighbourOf(app); slices.Contains(agents, n.agent) {
+					n.online = inst.State == state.Online && inst.Apps[name] == nil
+					out = append(out, n)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// saw records a look at an application that began with that view.
+func (m *Readiness) saw(view *state.State, r executor.Resource, report executor.Report, began lease.Instant) {
+	if report.Status == executor.Unknown || !m.standsBy(view, r.Group) {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.sightings[keyOf(r)]
+	s.r, s.report, s.at, s.told = r, report, began, false
+	if s.times++; report.Status != executor.Running { // many agents report a failure when their files are elsewhere
+		s.times, s.stoppedBeside = 0, nil
+		if r.Kind != executor.KindSystemd {
+			s.stoppedBeside = m.neighbours(view, neighbourOf(r.App).agent)
+		}
+	}
+	m.sightings[keyOf(r)] = s
+}
+
+func (m *Readiness) seenRunning(r executor.Resource) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.sightings[keyOf(r)].times > 0
+}
+
+// entangled names an application that belongs on this node and might be hit by a stop of this one. With same, both
+// are the same thing.
+func (m *Readiness) entangled(view *state.State, app *cluster.ApplicationController, s sighting) (other string, same bool) {
+	self := neighbourOf(app)
+	for _, n := range m.neighbours(view, append([]string{self.agent}, s.report.Names...)...) {
+		if n.params == self.params {
+			return n.name, true
+		}
+		if !n.online || !slices.Contains(s.stoppedBeside, n) {
+			other = n.name
+		}
+	}
+	if tied := m.neighbours(view, s.report.StopsToo...); len(tied) > 0 && s.times > 0 {
+		other = tied[0].name
+	}
+	return other, false
+}
+
+// protected names an application that belongs on this node and might be hit by a stop of the group.
+func (m *Readiness) protected(view *state.State, group string) string {
+	for _, name := range view.Definition.Group(group).Applications {
+		app := view.Definition.ApplicationController(name)
+		if app == nil || app.Agent == "" {
+			continue
+		}
+		if other, _ := m.entangled(view, app, m.sightings[key{group, executor.KindOf(app), name}]); other != "" {
+			return other
+		}
+	}
+	return ""
+}
+
+// tendStrays has new strays stopped, and returns the concerns about those that stay. The caller holds the lock.
+func (m *Readiness) tendStrays(view *state.State) []concern.Concern {
+	maps.DeleteFunc(m.sightings, func(k key, s sighting) bool {
+		app := view.Definition.ApplicationController(k.name)
+		return !m.standsBy(view, k.group) || app == nil || neighbourOf(app) != neighbourOf(s.r.App) ||
+			!slices.Contains(view.Definition.Group(k.group).Applications, k.name)
+	})
+	var list []concern.Concern
+	for k, s := range m.sightings {
+		if s.times == 0 {
+			continue
+		}
+		if _, same := m.entangled(view, s.r.App, s); same {
+			continue // it runs here for the other group
+		}
+		c := concern.Concern{Code: "runs_twice", Class: classOf(s.r), Object: k.name, Group: k.group, Critical: true,
+			What:   fmt.Sprintf("application %s runs on %s, although another node has %s", k.name, m.Name(), k.group),
+			Why:    "the cluster's attempt to stop it there has not ended it, or something starts it again",
+			Advice: "Stop it on " + m.Name() + ", and find out what starts it", Command: "clmgr query events"}
+		if other := m.protected(view, k.group); other != "" {
+			c.Critical = false
+			c.What = fmt.Sprintf("application %s seems to run on %s, although another node has %s", k.name, m.Name(), k.group)
+			c.Why = fmt.Sprintf("the cluster does not stop it, because that might also stop application %s, which belongs there", other)
+			c.Advice = "Stop it by hand if it runs there. Otherwise give the applications parameters that tell them apart"
+		} else if !s.told {
+			s.told = true
+			m.sightings[k] = s
+			m.needs.FoundRunning(s.r, s.report.Detail, s.at)
+		}
+		if s.times > 1 {
+			list = append(list, c)
+		}
+	}
+	return list
+}
