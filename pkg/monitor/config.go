@@ -101,11 +101,13 @@ type Config struct {
 	Restart func(ctx context.Context, method string) error
 	// Report is told each event, in their order. It must not block.
 	Report func(Event)
-	// Running says that the application is known to run already (it was adopted): there is no stabilization at first.
+	// Running says that the application is known to run already (it was adopted): it gets only what is left of its stabilization.
 	Running bool
 	// Suspect says that the application is known not to be well: it is told when a monitor sees it well.
 	Suspect bool
-	Logger  *slog.Logger
+	// Memory is what earlier watches of the application have learnt, and takes what this one learns; nil: nothing is known.
+	Memory *Memory
+	Logger *slog.Logger
 }
 
 func interval(m *cluster.ApplicationMonitor) time.Duration {

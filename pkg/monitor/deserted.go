@@ -31,7 +31,7 @@ func lastDeath(ctx context.Context, c Config, patience time.Time) <-chan struct{
 		if !sleep(ctx, time.Until(patience)) {
 			return
 		}
-		had := false
+		had := c.Memory.sawProcess()
 		for ctx.Err() == nil {
 			oldest, ok := oldestOf(c.Own(ctx))
 			if !ok && had && sleep(ctx, forgivenGap) {
@@ -44,6 +44,7 @@ func lastDeath(ctx context.Context, c Config, patience time.Time) <-chan struct{
 				return
 			}
 			had = true
+			c.Memory.noteProcess()
 			// The oldest lives longest, as a rule: the table is not read for each that comes and goes.
 			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && !sleep(ctx, time.Second) {
 				return

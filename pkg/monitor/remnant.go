@@ -18,7 +18,7 @@ const lookPause = 100 * time.Millisecond
 // an application that ended at once, or has told a service manager to start it. A restart would be an outage in the second case, so it is told
 // as a failure, and nothing is restarted. The watch goes on, because somebody may start the application again.
 func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, patience time.Time, tell func(Kind, string)) {
-	seen, told := false, false
+	seen, well, told := c.Memory.sawProcess(), false, false
 	for ctx.Err() == nil {
 		oldest, ok := ownOldest(ctx, c)
 		if !ok && seen && sleep(ctx, forgivenGap) { // it may be replacing itself
@@ -28,8 +28,9 @@ func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, pati
 		case ctx.Err() != nil:
 			return
 		case ok:
-			if !seen {
-				seen = true
+			if !well {
+				seen, well = true, true
+				c.Memory.noteProcess()
 				tell(seenWell, fmt.Sprintf("monitor %s: %s", m.Name, describe([]process{oldest})))
 			}
 			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && !sleep(ctx, time.Second) {

@@ -47,6 +47,12 @@ func Watch(ctx context.Context, c Config) *Watcher {
 	if c.Report == nil {
 		c.Report = func(Event) {}
 	}
+	if c.Memory == nil {
+		c.Memory = &Memory{}
+	}
+	if !c.Running {
+		c.Memory.noteStart()
+	}
 	w := &Watcher{c: c, log: c.Logger.With("component", "monitor", "application", c.App.Name), cancel: cancel,
 		done: make(chan struct{}), control: make(chan bool)}
 	w.c.Monitors = nil
@@ -120,6 +126,7 @@ func (w *Watcher) loop(ctx context.Context) {
 		default:
 			pending[f.monitor] = true
 		}
+		w.c.Memory.noteStart()
 	}
 }
 
@@ -130,7 +137,7 @@ func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool)
 	began := time.Now()
 	var wg sync.WaitGroup
 	for i := range w.c.Monitors {
-		wg.Go(func() { w.watch(ctx, i, running, findings) })
+		wg.Go(func() { w.watch(ctx, i, findings) })
 	}
 	defer wg.Wait()
 	defer cancel()
@@ -179,22 +186,39 @@ func (w *Watcher) suspendedUntilResume(ctx context.Context) bool {
 	}
 }
 
-func (w *Watcher) watch(ctx context.Context, i int, running bool, findings chan<- finding) {
+// watch runs one monitor until it finds a failure that calls for a restart.
+func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 	m := &w.c.Monitors[i]
+	doubted, told := false, false
 	tell := func(kind Kind, detail string) {
+		switch {
+		case kind == seenWell:
+			w.c.Memory.noteWell(m.Name)
+		case kind != deserted && w.c.Memory.isUntried(m.Name):
+			if doubted = true; told {
+				return
+			}
+			told, kind = true, deserted
+			detail = fmt.Sprintf("application %s is not restarted, because monitor %s is new or changed and has not seen it well yet. "+
+				"Correct the monitor, or run clmgr restart application_controller %s: %s", w.c.App.Name, m.Name, w.c.App.Name, detail)
+		}
 		select {
 		case findings <- finding{i, kind, detail}:
 		case <-ctx.Done():
 		}
 	}
-	patience := time.Now().Add(Stabilization(m))
-	if running {
-		patience = time.Time{}
-	}
-	if m.Type == TypeProcess {
-		watchProcesses(ctx, w.c, m, patience, tell)
-	} else {
-		w.watchHealth(ctx, m, patience, tell)
+	for {
+		pause := interval(m)
+		if m.Type == TypeProcess {
+			pause = time.Second
+			watchProcesses(ctx, w.c, m, w.c.Memory.patience(m), tell)
+		} else {
+			w.watchHealth(ctx, m, w.c.Memory.patience(m), tell)
+		}
+		if !doubted || !sleep(ctx, pause) {
+			return
+		}
+		doubted = false
 	}
 }
 

@@ -1,12 +1,27 @@
 package scheduler
 
 import (
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // wantsOffline is why a group is released that the operator takes offline. When it is acquired again that is over.
 const wantsOffline = "the operator wants it offline"
+
+// servicesStop begins the reason why groups are released on a node whose services stop.
+func servicesStop(node string) string { return "cluster services of " + node + " are being stopped" }
+
+// freedBy is what made the group free, as long as that is a cause of what happens to it now: not the stop of services that run again.
+func freedBy(g *group, nodes []node) string {
+	for k := range nodes {
+		if nodes[k].st.Up() && strings.HasPrefix(g.st.Freed, servicesStop(nodes[k].name)) {
+			return ""
+		}
+	}
+	return g.st.Freed
+}
 
 // mustLeave finds what has to stop where it is, wherever it may go then.
 func (m *model) mustLeave() {
@@ -64,9 +79,9 @@ func (m *model) forced(g *group, k int, inst *state.Instance) leaving {
 	case g.st.Offline:
 		return leaving{cause: state.CauseOffline, to: -1, why: wantsOffline}
 	case n.st.Services == state.ServicesStopping && n.st.StopMode == state.StopMove:
-		return leaving{cause: state.CauseStopMove, to: -1, why: "cluster services of " + n.name + " are being stopped, and its groups move"}
+		return leaving{cause: state.CauseStopMove, to: -1, why: servicesStop(n.name) + ", and its groups move"}
 	case n.st.Services == state.ServicesStopping || n.st.Services == state.ServicesOff:
-		return leaving{cause: state.CauseStop, to: -1, dueTo: state.DueToNodeForcedDown, why: "cluster services of " + n.name + " are being stopped"}
+		return leaving{cause: state.CauseStop, to: -1, dueTo: state.DueToNodeForcedDown, why: servicesStop(n.name)}
 	case inst.Failed:
 		why := "its application failed on " + n.name
 		if mk := g.st.Marks[n.name]; mk != nil && mk.Sentence != "" {
@@ -444,6 +459,13 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 
 // together adds what must stop because something else stops. A move that need not be and costs too much was not planned at all: see tooDear.
 func (m *model) together() {
+	for i := range m.groups {
+		if g := &m.groups[i]; g.leave.cause == "" && interrupted(m.v, g) {
+			for _, c := range g.children {
+				m.drag(&m.groups[c], state.CauseParent, state.DueToParentOffline, "a change interrupts its parent "+g.def.Name)
+			}
+		}
+	}
 	for changed := true; changed; {
 		changed = false
 		for i := range m.groups {

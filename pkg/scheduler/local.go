@@ -34,7 +34,7 @@ type LocalView struct {
 	CaughtUp bool
 	// Groups by name. A group that is missing has not been looked at: its zero value.
 	Groups map[string]LocalGroup
-	// Now is the agent's own clock, for LocalGroup.Foreign.
+	// Now is the agent's own clock, for LocalGroup.Foreign and LocalGroup.Releases.
 	Now lease.Instant
 }
 
@@ -75,6 +75,8 @@ type LocalGroup struct {
 	StopFailed      bool
 	StopFailedSince uint64
 	StopWhy         string
+	// Releases are the tries to release it that have failed in a row.
+	Releases ReleaseTries
 	// StopFor is the failure for which it is being stopped; empty: it is stopped for another reason.
 	StopFor string
 	// Empty: the group has no resources, and whether it runs is the log's word alone. A group that others depend on is often so.
@@ -408,7 +410,7 @@ func (l *localPlan) stop(name string, g LocalGroup, inst state.Instance, since u
 	}
 }
 
-// heal reports a group as released when it is found stopped after its release had failed.
+// heal tries a failed release again from time to time, and reports the group as released when it is found stopped.
 func (l *localPlan) heal(name string, g LocalGroup, inst state.Instance) {
 	switch {
 	case g.Busy != Idle:
@@ -416,6 +418,9 @@ func (l *localPlan) heal(name string, g LocalGroup, inst state.Instance) {
 		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: inst.Since, Reason: "its release has failed"})
 	case g.Seen == SeenStopped:
 		l.do(LocalAction{Kind: DoTombstone, Group: name, Generation: inst.Generation, Reason: "it is stopped now"})
+	case releasesAgain(l.v, name, g.Releases, &l.view):
+		l.wantArm = true
+		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: inst.Since, Reason: "its failed release is tried again"})
 	default:
 		l.wantArm = true
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "its release has failed"})
@@ -448,6 +453,9 @@ func (l *localPlan) run(name string, g LocalGroup, inst state.Instance, listed b
 	case l.view.Soft || l.view.Isolated:
 	case g.Seen == SeenRunning || g.Empty && inst.State == state.Online:
 		l.do(LocalAction{Kind: DoAdopt, Group: name, Generation: inst.Generation, Reason: "it already runs here, and the leader grants it to this node"})
+	case g.Seen == SeenPartly && (inst.State == state.Online || inst.Outside) && (len(inst.Changes) > 0 || l.v.Groups[name].Suspended):
+		// A start would touch a suspended group, or put the new things of a change on top of the old ones.
+		l.do(LocalAction{Kind: DoAdopt, Group: name, Generation: inst.Generation, Reason: "part of it runs here, and it is suspended or being changed"})
 	case g.Seen == SeenUnclear && inst.State == state.Online:
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "what runs here could not be seen"})
 	default:

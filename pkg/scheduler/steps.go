@@ -187,18 +187,18 @@ func (m *model) startIfClear(g *group, k int, based uint64, why string) {
 		return
 	}
 	n.actual += g.def.Weight
-	reason := why
+	reason, freed := why, freedBy(g, m.nodes)
 	switch {
 	case g.st.Phase == state.PhaseError && !g.def.Concurrent():
 		reason = "another try after an error; " + why
-	case g.st.Freed == why && g.st.Intent != nil:
+	case freed == why && g.st.Intent != nil:
 		reason = why + "; it has left " + g.st.Intent.From
-	case g.st.Freed != "" && g.st.Freed != why && g.st.Freed != wantsOffline && g.st.Phase != state.PhaseStart: // how the last start of services ended is no cause of this one
-		reason = g.st.Freed + "; " + why
+	case freed != "" && freed != why && freed != wantsOffline && g.st.Phase != state.PhaseStart: // how the last start of services ended is no cause of this one
+		reason = freed + "; " + why
 	}
 	d := Decision{Op: OpAcquire, Group: g.def.Name, Node: n.name, Incarnation: n.st.Incarnation, Generation: based, Dynamic: g.dynamic, Reason: reason}
-	if g.st.Freed != "" {
-		d.Requires = append(d.Requires, g.st.Freed)
+	if freed != "" {
+		d.Requires = append(d.Requires, freed)
 	}
 	for _, p := range g.parents {
 		d.Requires = append(d.Requires, m.groups[p].def.Name+" is online")
@@ -214,6 +214,9 @@ func (m *model) startsAfter(g *group, k int) string {
 	for _, p := range g.parents {
 		if up := &m.groups[p]; !m.serves(up) {
 			return "it starts after its parent " + up.def.Name + " is online"
+		}
+		if up := &m.groups[p]; downByChange(m.v, up) {
+			return "it starts after the change of its parent " + up.def.Name + " is done"
 		}
 	}
 	for _, t := range g.targets {
@@ -307,8 +310,8 @@ func (m *model) giveUps() {
 		if g.def.Fallover == cluster.FalloverBringOffline {
 			network = false
 		}
-		if g.st.Freed != "" && g.st.Freed != why {
-			why = g.st.Freed + "; " + why
+		if freed := freedBy(g, m.nodes); freed != "" && freed != why {
+			why = freed + "; " + why
 		}
 		m.res.Decisions = append(m.res.Decisions, Decision{Op: OpGiveUp, Group: g.def.Name, Node: last, Generation: m.v.Based(g.def.Name, last),
 			ForNetwork: network, Retry: m.nextRetry(g), Reason: why})

@@ -209,7 +209,8 @@ func (t *tx) clearGroup(c *ClearGroup) {
 	if d == nil {
 		return
 	}
-	if len(g.Marks) == 0 && len(g.Tried) == 0 && g.Phase != PhaseError && !anyState(g, Error) && !anyState(g, TempError) && !anyFailed(g) {
+	changes := c.Changes && !g.Suspended && clearChanges(t, d)
+	if !changes && len(g.Marks) == 0 && len(g.Tried) == 0 && g.Phase != PhaseError && !anyState(g, Error) && !anyState(g, TempError) && !anyFailed(g) {
 		return // there is nothing to clear
 	}
 	t.event(EventExternalStateChange, "", c.Group, "the errors of group %s are cleared by %s", c.Group, t.by())

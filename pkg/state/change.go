@@ -23,7 +23,7 @@ type Change struct {
 	Gone    bool   `json:"gone,omitempty"`
 	Version uint64 `json:"version"`        // of the definition that changed it
 	From    uint64 `json:"from,omitempty"` // with Gone: the newest version that had it, one of State.Formers
-	// Failed is why the node could not do it; it tries again what is Gone, and nothing else.
+	// Failed is why the node could not do it. It tries again when the operator clears or restarts the group.
 	Failed string `json:"failed,omitempty"`
 }
 
@@ -222,4 +222,20 @@ func (t *tx) changes(c *Changed) {
 	for _, say := range events {
 		say()
 	}
+}
+
+// clearChanges forgets why changes of a group have failed, at which their nodes try again, and reports whether any had. The changes
+// themselves stay, and with them the knowledge of what a node may still hold.
+func clearChanges(t *tx, d *cluster.ResourceGroup) (cleared bool) {
+	for _, node := range heldNodes(t.s.Groups[d.Name]) {
+		list := slices.Clone(t.s.Instance(d.Name, node).Changes)
+		if !slices.ContainsFunc(list, func(c Change) bool { return c.Failed != "" }) {
+			continue
+		}
+		for k := range list {
+			list[k].Failed = ""
+		}
+		t.instance(d.Name, node).Changes, cleared = list, true
+	}
+	return cleared
 }

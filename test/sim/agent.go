@@ -427,8 +427,8 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 
 func (a *agent) localView(now lease.Instant) scheduler.LocalView {
 	v := scheduler.LocalView{BootID: a.m.bootID, Incarnation: a.incarnation, Armed: a.armed, Soft: a.softExpired(now), CaughtUp: a.caughtUp,
-		ToldDead: a.toldDead != 0 && a.toldDead == a.incarnation,
-		Groups:   make(map[string]scheduler.LocalGroup, len(a.groups))}
+		ToldDead: a.toldDead != 0 && a.toldDead == a.incarnation, Now: now,
+		Groups: make(map[string]scheduler.LocalGroup, len(a.groups))}
 	if a.armed {
 		v.Arming = a.arming
 		if a.grant != nil && a.listAt > a.armedAt {

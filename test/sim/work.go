@@ -314,6 +314,7 @@ func (a *agent) finishWork(group string, gen uint64, d workDone) {
 		g.known = scheduler.LocalGroup{StartFailed: g.known.StartFailed, StartWhy: g.known.StartWhy}
 	default:
 		g.known.StopFailed, g.known.StopFailedSince, g.known.StopWhy, g.known.Started = true, g.stopSince, d.sentence, 0
+		g.known.Releases = g.known.Releases.Failed(a.now())
 	}
 	a.w.note("work done", a.name, "%s gen %d %s %s", group, gen, d.outcome, d.sentence)
 }

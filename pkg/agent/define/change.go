@@ -41,11 +41,14 @@ func (m *Definitions) Change(ctx context.Context, who api.Caller, c api.Definiti
 	if view.Definition.Equal(d) {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing changes"}, nil
 	}
+	if err := m.feasible(ctx, view, d); err != nil {
+		return api.Reply{}, err
+	}
 	res, err := m.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: Keeps(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, nil
+	return api.Reply{Index: res.Index, Refused: explainRefusal(view.Definition, d, res.Refused), DefinitionVersion: m.versionAfter(res)}, nil
 }
 
 // firstAnswer has the log answer as it did to the same command before.

@@ -14,17 +14,14 @@ import (
 // would do it: the state takes the definition, in memory only, and the planner plans from there. What it plans without
 // the change is not the change's doing.
 func MovesBy(view *state.State, d *cluster.Definition, now time.Time) []string {
-	d = d.Clone()
-	after, res := state.Apply(view, state.Entry{Index: view.Index + 1, Term: view.Term, Command: &state.Command{At: now,
-		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: Keeps(view)}}})
-	if res.Refused != "" {
+	after := withDefinition(view, d.Clone(), now)
+	if after == nil {
 		return nil // nothing moves by a change that is refused
 	}
-	anyway := scheduler.Plan(view, now).Decisions
+	anyway := scheduler.Releases(view, now)
 	var out []string
-	for _, x := range scheduler.Plan(after, now).Decisions {
-		same := func(o scheduler.Decision) bool { return o.Op == x.Op && o.Group == x.Group && o.Node == x.Node }
-		if x.Op != scheduler.OpRelease || slices.ContainsFunc(anyway, same) {
+	for _, x := range scheduler.Releases(after, now) {
+		if slices.ContainsFunc(anyway, func(o scheduler.Decision) bool { return o.Group == x.Group && o.Node == x.Node }) {
 			continue
 		}
 		if x.To != "" && x.To != x.Node {
@@ -34,4 +31,19 @@ func MovesBy(view *state.State, d *cluster.Definition, now time.Time) []string {
 		}
 	}
 	return out
+}
+
+// withDefinition is the state as it would be with a new definition; nil if that would be refused.
+func withDefinition(view *state.State, d *cluster.Definition, now time.Time) *state.State {
+	if view.Staged != nil { // it would be activated, or undone first
+		unstaged := *view
+		unstaged.Staged = nil
+		view = &unstaged
+	}
+	after, res := state.Apply(view, state.Entry{Index: view.Index + 1, Term: view.Term, Command: &state.Command{At: now,
+		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: Keeps(view)}}})
+	if res.Refused != "" {
+		return nil
+	}
+	return after
 }

@@ -12,8 +12,9 @@ import (
 
 // Calls between nodes.
 const (
-	rpcKept = "snapshot"
-	rpcFit  = "fit"
+	rpcKept     = "snapshot"
+	rpcFit      = "fit"
+	rpcFeasible = "feasible"
 )
 
 // Definitions is this node's part in changes of the definition.
@@ -40,5 +41,6 @@ func New(own *member.Member, needs Needs) *Definitions {
 	member.Serve(own, rpcFit, func(ctx context.Context, _ string, q fitRequest) (fitAnswer, error) {
 		return lookAtFit(ctx, needs.Executors, q), nil
 	})
+	member.Serve(own, rpcFeasible, m.serveFeasible)
 	return m
 }

@@ -5,22 +5,23 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What a change of the definition would do to what runs is worked out by the same comparison that does it
-// (followDefinition).
+// What a change of the definition would do to what runs is worked out by the function that the nodes go by (package rework).
 
 // effectsOf says what a definition would do to what runs now, and which of it stops something that serves.
 func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []string) {
 	d = d.Clone()
 	d.Defaults()
-	old := view.Definition
+	old, after := view.Definition, withDefinition(view, d, time.Time{})
 	stops := func(format string, args ...any) { disruptive = append(disruptive, fmt.Sprintf(format, args...)) }
 	tells := func(format string, args ...any) { effects = append(effects, fmt.Sprintf(format, args...)) }
 	for _, name := range view.GroupNames() {
@@ -34,7 +35,11 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 			} else if !fresh.Has(node) {
 				tells("group %s is on node %s, which this change removes from the list of the group; this is refused until the group has moved", name, node)
 			} else {
-				groupEffects(old, d, name, node, stops, tells)
+				plan := rework.Between(old, d, name)
+				if after != nil && Keeps(view) && len(plan.Stop)+len(plan.Start) > 0 { // with what earlier changes have left to be done
+					plan = rework.Pending(after, name, node)
+				}
+				groupEffects(old, plan, name, node, waitsFor(g, node), stops, tells)
 			}
 		}
 	}
@@ -56,26 +61,49 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 	return effects, disruptive
 }
 
-// groupEffects compares what a running group consists of.
-func groupEffects(old, d *cluster.Definition, name, node string, stops, tells func(string, ...any)) {
+// waitsFor says until when a group is not touched, as the end of a sentence; empty if it is changed at once.
+func waitsFor(g *state.Group, node string) string {
+	switch {
+	case g.Suspended:
+		return ", but not before the group is resumed (clmgr resume resource_group " + g.Name + ")"
+	case g.Instances[node].State == state.Unmanaged:
+		return ", but not before the group is managed again"
+	}
+	return ""
+}
+
+// groupEffects puts the plan for a running group into words.
+func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when string, stops, tells func(string, ...any)) {
 	before, err1 := resources.Of(old, old.Group(name), node)
-	after, err2 := resources.Of(d, d.Group(name), node)
+	w, err2 := resources.Resolve(plan, name, node)
 	if err1 != nil || err2 != nil {
 		return
 	}
-	gone, added := resources.Differ(before, after), resources.Differ(after, before)
-	for _, r := range slices.Backward(gone) {
-		stops("%s %s of group %s is released on node %s", r.Kind, r.Name, name, node)
+	for _, p := range plan.Stop {
+		if r := w.Resource[p]; p.For != nil {
+			stops("%s %s of group %s is stopped and started again on node %s for the change of %s%s", r.Kind, r.Name, name, node, cause(p).Name, when)
+		} else {
+			stops("%s %s of group %s is released on node %s%s", r.Kind, r.Name, name, node, when)
+		}
 	}
-	for _, r := range added {
-		tells("%s %s of group %s is acquired on node %s", r.Kind, r.Name, name, node)
-	}
-	for _, r := range before {
-		k := slices.IndexFunc(after, func(x executor.Resource) bool { return resources.Key(x) == resources.Key(r) })
-		if k >= 0 && resourceText(r) != resourceText(after[k]) {
+	for _, p := range plan.Parts {
+		r := w.Resource[p]
+		k := slices.IndexFunc(before, func(x executor.Resource) bool { return resources.Key(x) == p.Key })
+		switch {
+		case p.Fate == rework.Added:
+			tells("%s %s of group %s is acquired on node %s%s", r.Kind, r.Name, name, node, when)
+		case p.Fate == rework.Kept && p.For == nil && k >= 0 && resourceText(r) != resourceText(before[k]):
 			tells("%s %s of group %s keeps running unchanged on node %s; the change takes effect at its next start", r.Kind, r.Name, name, node)
 		}
 	}
+}
+
+// cause is the part that comes or goes for which another one stops.
+func cause(p *rework.Part) *rework.Part {
+	for p.For != nil {
+		p = p.For
+	}
+	return p
 }
 
 // resourceText is all of a resource that a change can touch.

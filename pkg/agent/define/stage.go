@@ -54,12 +54,18 @@ func (m *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequ
 		if err := m.admissible(view, fresh); err != nil {
 			return api.Reply{}, err
 		}
+		if err := m.feasible(ctx, view, fresh); err != nil {
+			return api.Reply{}, err
+		}
 		if err := m.keepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
 			return api.Reply{}, api.Errorf(api.CodeRefused, "the snapshot before the sync could not be kept, nothing was activated: %v", err)
 		}
 	}
 	command.Activate.Keep = Keeps(view)
 	res, err := m.Commit(ctx, command)
+	if view.Staged != nil {
+		res.Refused = explainRefusal(view.Definition, view.Staged.Definition, res.Refused)
+	}
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, err
 }
 

@@ -3,6 +3,7 @@ package groups
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,8 +23,8 @@ import (
 // Finished is the end of a piece of work, on its way to the loop.
 type Finished struct {
 	resources.Done
-	changed   bool // of a change: the definition's
-	changes   map[string]changeResult
+	change    *changeEnd  // of a change of the definition
+	rewatch   bool        // the work has ended the group's watch, which begins again
 	stuck     []string    // of a change: networks whose addresses are still on interfaces that have failed
 	restarted *restartEnd // of a restart of applications
 }
@@ -56,10 +57,10 @@ func (m *Groups) BeginJob(view *state.State, group string, generation uint64, j 
 		m.Log().Info("work begins", "job", j, "group", group, "generation", generation)
 	}
 	var watchers []watcher
-	if j == resources.JobStop && g.Watch != nil {
-		// A restart by a monitor and a release must not meet: the release begins when the monitors have ended.
-		watchers, g.Watch = g.Watch.watchers, nil
+	if j == resources.JobStop {
+		watchers = g.takeWatchers()
 	}
+	ranBefore := m.startedHere(view.Instance(group, m.Name()))
 	silent := g.hush()
 	dm := m.needs.Holder()
 	if j != resources.JobProbe {
@@ -76,6 +77,9 @@ func (m *Groups) BeginJob(view *state.State, group string, generation uint64, j 
 		var d resources.Done
 		switch j {
 		case resources.JobStart:
+			if ranBefore {
+				m.noteMissing(ctx, t)
+			}
 			d = m.startHeld(ctx, dm, t)
 		case resources.JobStop:
 			// A release, once begun, is finished: the daemon's own end does not cut it short.
@@ -86,6 +90,22 @@ func (m *Groups) BeginJob(view *state.State, group string, generation uint64, j 
 		d.Definition = t.Definition
 		m.done(Finished{Done: d})
 	})
+}
+
+// noteMissing tells what a group that is online here has lost while no daemon watched it, before that is started again.
+func (m *Groups) noteMissing(ctx context.Context, t resources.Target) {
+	seen := resources.SideBySide(t.Resources, func(r executor.Resource) executor.Result { return m.needs.Worker.Step(ctx, r, resources.JobProbe) })
+	for i, r := range t.Resources {
+		if seen[i].Status != executor.Stopped && seen[i].Status != executor.Degraded {
+			continue
+		}
+		event := eventResourceRestored
+		if r.App != nil {
+			event = "server_restart"
+		}
+		m.Submit(&state.Command{Note: &state.Note{Event: event, Node: m.Name(), Group: t.Group, Sentence: fmt.Sprintf(
+			"%s failed while the daemon of node %s was not running, and is started again: %s", SayResource(r), m.Name(), resources.SentenceOf(seen[i]))}})
+	}
 }
 
 // HurryEvents lets no work on a group wait for commands once this node must let go.
@@ -141,13 +161,19 @@ func (m *Groups) finishWork(d Finished) {
 	switch d.Job {
 	case resources.JobProbe:
 		g.Known.Resumed = false
+		if i := m.View().Instance(d.Group, m.Name()); i.Held && i.State == state.Error && g.Known.Releases.Count == 0 {
+			g.Known.Releases = g.Known.Releases.Failed(m.Now()) // the release of an earlier daemon has failed
+		}
 		return
 	case resources.JobChange:
 		if d.restarted != nil {
 			m.finishRestart(g, d)
 		}
-		if d.changed {
+		if d.change != nil {
 			m.Changes.finish(g, d)
+		}
+		if d.rewatch && g.Known.Started == d.Generation {
+			m.beginWatch(m.View(), d.Group, d.Generation, false)
 		}
 		for _, net := range d.stuck {
 			if !m.needs.NetworkLost(net) && g.Known.Started == d.Generation && g.SwapSince == 0 {
@@ -168,8 +194,8 @@ func (m *Groups) finishWork(d Finished) {
 
 func (m *Groups) finishStart(g *Group, d resources.Done) {
 	if d.Outcome == state.OutcomeOnline {
-		g.Known.Started, g.Known.StopFailed, g.Known.Leaving = d.Generation, false, false
-		g.Apps, g.restarted = nil, nil
+		g.Known.Started, g.Known.StopFailed, g.Known.Leaving, g.Known.Releases = d.Generation, false, false, scheduler.ReleaseTries{}
+		g.Apps, g.restarted, g.memories, g.change = nil, nil, nil, changeState{}
 		m.AnnounceSoon()
 		m.beginWatch(m.View(), d.Group, d.Generation, false)
 		return
@@ -186,7 +212,9 @@ func (m *Groups) finishStop(g *Group, d resources.Done) {
 		g.Known = scheduler.LocalGroup{StartFailed: g.Known.StartFailed, StartWhy: g.Known.StartWhy, Foreign: g.Known.Foreign}
 		return
 	}
-	m.needs.TellSystem("group " + d.Group + " could not be released on node " + m.Name() + ": " + d.Sentence)
+	if g.Known.Releases = g.Known.Releases.Failed(m.Now()); g.Known.Releases.Count == 1 {
+		m.needs.TellSystem("group " + d.Group + " could not be released on node " + m.Name() + ": " + d.Sentence)
+	}
 	first := g.Known.StopFor
 	if g.Known.StartFailed == d.Generation {
 		first = g.Known.StartWhy

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -31,8 +32,8 @@ type Group struct {
 	restarted  *restartEnd            // the last restart of applications that was asked for, until the log knows of its end
 	Extending  bool                   // the job makes a file system larger: it gives way to what cannot wait
 	prepared   occasion               // what this node has got ready for
-	// changes are what became of changes of the definition, by the thing's key.
-	changes map[string]changeResult
+	change     changeState
+	memories   map[string]*monitor.Memory // of its applications, by their keys
 	// swapSince is when an interface failed or came back since its addresses were looked at; 0: none did. swapAt: not before then.
 	SwapSince, swapAt lease.Instant
 	announcing        *announcing // of its addresses; nil: none
@@ -133,7 +134,9 @@ func (m *Groups) Adopt(view *state.State, group string, generation uint64) {
 	}
 	m.Log().Info("adopted", "group", group, "generation", generation)
 	g.Known.Started = generation
-	g.inherit(view.Instance(group, m.Name()))
+	i := view.Instance(group, m.Name())
+	g.inherit(i)
+	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}
 	if len(m.needs.FailedInterfaces()) > 0 {
 		g.SwapSince = m.Now() // while nobody looked an interface has failed
 	}

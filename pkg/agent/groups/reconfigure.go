@@ -13,13 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A change of the definition reaches running groups here: what a group no longer has is released, what it has gained is acquired, and
-// nothing else of it is touched. The log keeps what is to be done with each instance (state.Change) until this node has said that it is
-// done, so nothing is lost when the group is busy, when the daemon is started again, or when it does not work at once; and what could not
-// be released stays part of the group for a release and for a look. A group whose change fails runs on, with an event.
+// A change of the definition reaches running groups here: package rework says what stops and starts, a changeJob does it, and nothing else
+// of the group is touched. The log keeps what is to be done with each instance (state.Change) until this node has said that it is done, so
+// nothing is lost when the group is busy or suspended, when the daemon is started again, or when it does not work at once; and what could
+// not be released stays part of the group for a release and for a look. A change that has failed is tried again when the operator clears
+// or restarts the group.
 //
 // While a daemon of before format 5 takes part, the log keeps nothing, and what differs is done once, when the definition arrives.
 
@@ -33,11 +36,27 @@ type Changes struct {
 	groups *Groups
 }
 
+// changeState is what this node knows of the changes of one group. The keys are those of things.
+type changeState struct {
+	results map[string]changeResult
+	down    map[string]bool // what the group keeps and a change has stopped; while a job is under way, all that it works on
+	survey  bool            // the group was adopted in the middle of a change, so down is not known yet
+	wish    uint64          // the operator's restart for which failed changes were tried again
+	started map[string]bool // what the last job has started
+}
+
 // A changeResult is what became of a change of this version, and when.
 type changeResult struct {
+	failure // the zero value: done
 	version uint64
-	failed  string // empty: done
 	at      lease.Instant
+	told    bool // the log has shown the failure
+}
+
+// changeEnd is a job that has ended, and the changes in the log that it was for.
+type changeEnd struct {
+	*changeJob
+	changes []state.Change
 }
 
 // Follow makes what the node has seen of changed groups void, and brings monitors into line.
@@ -50,31 +69,15 @@ func (m *Changes) Follow(view *state.State, old *cluster.Definition) {
 		}
 		if resources.ThingsDiffer(old, fresh, name) {
 			g.SeenAt = 0 // it was about other things
-			if g.Known.Started != 0 && view.KeptVersion != view.DefinitionVersion {
-				m.changeOnce(name, g, old, fresh)
+			if g.Known.Started != 0 && g.Job == "" && view.KeptVersion != view.DefinitionVersion && !suspended(view, name) {
+				m.begin(view, name, rework.Between(old, fresh, name), nil)
 			}
 		}
 		if g.Known.Started != 0 && g.Watch != nil { // monitors may have changed as well
-			gen := g.Watch.Generation
-			m.groups.endWatch(g)
-			m.groups.beginWatch(m.View(), name, gen, true)
+			m.groups.fitWatch(view, name, nothingStarted)
 		}
 	}
 	m.followPersistentIPs(old, fresh)
-}
-
-// changeOnce does what differs, for a change that the log does not keep.
-func (m *Changes) changeOnce(name string, g *Group, old, fresh *cluster.Definition) {
-	before, err1 := resources.Of(old, old.Group(name), m.Name())
-	after, err2 := resources.Of(fresh, fresh.Group(name), m.Name())
-	if err1 != nil || err2 != nil || g.Job != "" {
-		return
-	}
-	c := changeWork{group: name, generation: g.Known.Started, definition: fresh, gone: resources.Differ(before, after), added: resources.Differ(after, before)}
-	c.done = func(r executor.Resource, what string, res executor.Result) { m.noteChange(name, r, what, res) }
-	if len(c.gone)+len(c.added) > 0 {
-		m.beginChange(g, c)
-	}
 }
 
 // Tend does what the log says that groups here have lost and gained, and reports what became of it.
@@ -82,41 +85,91 @@ func (m *Changes) Tend(view *state.State, now lease.Instant) {
 	for _, name := range m.groups.Names() {
 		g, i := m.groups.Get(name), view.Instance(name, m.Name())
 		if len(i.Changes) == 0 {
-			g.changes = nil
+			g.change.results = nil
 			continue
 		}
 		if !i.Held || g.Known.Started == 0 || g.Known.Started != i.Generation {
 			continue
 		}
-		m.sayChanges(name, g, i)
-		if g.Job != "" || g.Known.Leaving || i.State == state.Unmanaged || m.needs.LeaseOver(now) || m.needs.CutOff() {
+		g.change.follow(i.Changes)
+		m.sayChanges(view, name, g, i)
+		if g.Job != "" || g.Known.Leaving || i.State != state.Online || suspended(view, name) || m.needs.LeaseOver(now) || m.needs.CutOff() {
 			continue
 		}
-		if due := g.dueChanges(i.Changes, now); len(due) > 0 {
-			m.beginKept(view, name, g, due)
+		untried := g.change.untried(i.Changes)
+		if !untried && !g.change.worthRetry(i.Changes, now) || scheduler.ChangeWaits(view, name) {
+			continue
+		}
+		// Only an operator may have a service stopped once more for a release that has failed before.
+		plan := rework.Pending(view, name, m.Name())
+		if untried || !slices.ContainsFunc(plan.Stop, func(p *rework.Part) bool { return p.Fate == rework.Kept && !g.change.down[p.Key] }) {
+			m.begin(view, name, plan, i.Changes)
 		}
 	}
 }
 
-// dueChanges lists those that were not tried yet, and those to be tried again. What could not be acquired is not: the operator who
-// changed it is there to look, and a script that fails is not to be run for ever.
-func (g *Group) dueChanges(list []state.Change, now lease.Instant) []state.Change {
-	var out []state.Change
+// result is what became of this very version of a change.
+func (s *changeState) result(c state.Change) (changeResult, bool) {
+	r, ok := s.results[c.Thing]
+	return r, ok && r.version == c.Version
+}
+
+// follow forgets a failure that the operator has cleared in the log.
+func (s *changeState) follow(list []state.Change) {
 	for _, c := range list {
-		r, tried := g.changes[c.Thing]
-		if !tried || r.version != c.Version || r.failed != "" && c.Gone && now.Sub(r.at) >= changeRetry {
-			out = append(out, c)
+		switch r, ok := s.result(c); {
+		case !ok || r.why == "":
+		case c.Failed == r.why:
+			r.told = true
+			s.results[c.Thing] = r
+		case c.Failed == "" && r.told:
+			delete(s.results, c.Thing)
 		}
 	}
-	return out
 }
 
-// sayChanges reports results until the log shows them.
-func (m *Changes) sayChanges(name string, g *Group, i state.Instance) {
+// untried reports whether a change is to be begun. It waits until the log has taken the successes of the last job, which would else be
+// part of the next plan.
+func (s *changeState) untried(list []state.Change) bool {
+	return !s.reporting(list) && slices.ContainsFunc(list, func(c state.Change) bool { _, ok := s.result(c); return !ok })
+}
+
+func (s *changeState) reporting(list []state.Change) bool {
+	return slices.ContainsFunc(list, func(c state.Change) bool { r, ok := s.result(c); return ok && r.why == "" })
+}
+
+// worthRetry reports whether it is time to try again without an operator: all that has failed may pass.
+func (s *changeState) worthRetry(list []state.Change, now lease.Instant) bool {
+	return !slices.ContainsFunc(list, func(c state.Change) bool { r, _ := s.result(c); return !r.passing || now.Sub(r.at) < changeRetry })
+}
+
+// comeFirst reports whether the operator's restart waits for changes of the group. Those that have failed are tried again for it, unless
+// it is only about applications that they do not keep from running.
+func (m *Changes) comeFirst(view *state.State, group string, wish *state.Restart) bool {
+	g, list := m.groups.Get(group), view.Instance(group, m.Name()).Changes
+	if len(list) == 0 {
+		return false
+	}
+	concerned := len(wish.Applications) == 0 || slices.ContainsFunc(wish.Applications, func(app string) bool { return g.Apps[app] != nil })
+	if concerned && g.change.wish != wish.Number {
+		g.change.wish, g.change.started = wish.Number, nil
+		maps.DeleteFunc(g.change.results, func(_ string, r changeResult) bool { return r.why != "" })
+	}
+	return g.change.untried(list) || g.change.reporting(list)
+}
+
+// sayChanges reports results until the log shows them. What they mean for the applications goes first, so that nobody takes a change for
+// ended while the applications are still shown as before.
+func (m *Changes) sayChanges(view *state.State, name string, g *Group, i state.Instance) {
+	if i.State == state.Online && len(view.BehindFormat(9)) == 0 && slices.ContainsFunc(view.Definition.Group(name).Applications, func(app string) bool {
+		return (g.Apps[app] != nil) != (i.Apps[app] != nil)
+	}) {
+		return
+	}
 	c := &state.Changed{Node: m.Name(), Incarnation: m.needs.Incarnation(), Group: name, Generation: i.Generation}
 	for _, x := range i.Changes {
-		if r, ok := g.changes[x.Thing]; ok && r.version == x.Version && (r.failed == "" || r.failed != x.Failed) {
-			c.Done = append(c.Done, state.ChangeState{Thing: x.Thing, Version: x.Version, Failed: r.failed})
+		if r, ok := g.change.result(x); ok && (r.why == "" || r.why != x.Failed) {
+			c.Done = append(c.Done, state.ChangeState{Thing: x.Thing, Version: x.Version, Failed: r.why})
 		}
 	}
 	if len(c.Done) > 0 {
@@ -124,54 +177,108 @@ func (m *Changes) sayChanges(name string, g *Group, i state.Instance) {
 	}
 }
 
-// changeWork is what a change job does.
-type changeWork struct {
-	group       string
-	generation  uint64
-	definition  *cluster.Definition
-	gone, added []executor.Resource
-	// done hears what became of each; what is "released" or "acquired". It runs in the job's goroutine.
-	done func(r executor.Resource, what string, res executor.Result)
-	// results come back with the job's end; nil: the log does not keep the changes.
-	results map[string]changeResult
+// begin carries a plan out beside the loop. changes are those of the log that it is for; nil: the log keeps none.
+func (m *Changes) begin(view *state.State, name string, plan rework.Plan, changes []state.Change) {
+	g := m.groups.Get(name)
+	resolved, err := resources.Resolve(plan, name, m.Name())
+	if err != nil {
+		m.Log().Error("cannot change a group", "group", name, "error", err)
+		g.change.book(changes, nil, failure{why: err.Error()}, m.Now())
+		return
+	}
+	j := &changeJob{Rework: resolved, needs: m.needs, survey: g.change.survey, down: map[string]bool{},
+		target: resources.Target{Group: name, Generation: g.Known.Started, Definition: view.Definition}}
+	for _, p := range plan.Parts {
+		if p.Fate == rework.Kept && g.change.down[p.Key] {
+			j.down[p.Key] = true
+		}
+	}
+	g.change.down = maps.Clone(j.down)
+	for _, p := range slices.Concat(plan.Stop, plan.Start) {
+		g.change.down[p.Key] = true
+	}
+	watchers, silent := g.Watch.take(func(key string) bool { return g.change.down[key] }), g.hush()
+	ctx, cancel := context.WithCancel(m.Context())
+	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, m.Now()
+	m.Go(func(context.Context) {
+		defer cancel()
+		silent()
+		for _, w := range watchers {
+			w.Stop()
+		}
+		j.run(executor.WithGeneration(ctx, j.target.Generation))
+		m.groups.done(Finished{Done: resources.Done{Group: name, Generation: j.target.Generation, Job: resources.JobChange, Status: executor.Running},
+			change: &changeEnd{j, changes}})
+	})
 }
 
-func (m *Changes) beginKept(view *state.State, name string, g *Group, due []state.Change) {
-	results := map[string]changeResult{}
-	c := changeWork{group: name, generation: g.Known.Started, definition: view.Definition, results: results}
-	for _, x := range due {
-		d := view.Definition
-		if x.Gone {
-			d = view.Formers[x.From]
-		}
-		r, err := m.resourceOf(d, name, x.Thing)
-		switch {
-		case err != nil:
-			results[x.Thing] = changeResult{version: x.Version, failed: text.ForLog(err.Error()), at: m.Now()}
-		case x.Gone:
-			c.gone = append(c.gone, r)
-		default:
-			c.added = append(c.added, r)
-		}
-		if err == nil {
-			results[x.Thing] = changeResult{version: x.Version, failed: "it was interrupted"}
-		}
+// book notes what became of changes; other is for those of which nothing is said.
+func (s *changeState) book(changes []state.Change, results map[string]failure, other failure, now lease.Instant) {
+	if s.results == nil {
+		s.results = map[string]changeResult{}
 	}
-	c.gone, c.added = resources.InOrder(view.Definition, name, c.gone), resources.InOrder(view.Definition, name, c.added)
-	c.added = resources.AsOrdered(view.Definition, view.Definition.Group(name), c.added)
-	c.done = func(r executor.Resource, what string, res executor.Result) {
-		x := results[resources.Key(r)]
-		x.at, x.failed = m.Now(), ""
-		want := executor.Running
-		if what == "released" {
-			want = executor.Stopped
+	for _, c := range changes {
+		f, ok := results[c.Thing]
+		if !ok {
+			f = other
 		}
-		if res.Err != nil || res.Status != want {
-			x.failed = text.ForLog(resources.SentenceOf(res))
-		}
-		results[resources.Key(r)] = x
+		f.why = asLogged(f.why)
+		s.results[c.Thing] = changeResult{failure: f, version: c.Version, at: now}
 	}
-	m.beginChange(g, c)
+}
+
+// finish takes in what became of a change, and lets the monitors of what runs now begin. A job that was broken off has no result: the
+// group leaves, or the change is begun again.
+func (m *Changes) finish(g *Group, d Finished) {
+	if g.Known.Started != d.Generation {
+		return
+	}
+	j := d.change
+	g.change.down, g.change.started = j.down, map[string]bool{}
+	if !j.interrupted {
+		g.change.survey = false
+		g.change.book(j.changes, j.results(), failure{why: "node " + m.Name() + " does not know the definition that has it"}, m.Now())
+	}
+	for _, p := range j.Parts {
+		g.change.started[p.Key] = p.Fate != rework.Gone && j.done[p]
+		m.notePart(g, j, p)
+	}
+	if g.Watch != nil {
+		m.groups.fitWatch(m.View(), d.Group, func(r executor.Resource) bool { return g.change.started[resources.Key(r)] })
+	}
+	m.needs.Changed()
+}
+
+// notePart makes known what a job has done with a part, as far as the log's own changes do not say it.
+func (m *Changes) notePart(g *Group, j *changeEnd, p *rework.Part) {
+	r := j.Resource[p]
+	f, failed := j.faults[p]
+	note := func(event, sentence string) {
+		m.Submit(&state.Command{Note: &state.Note{Event: event, Node: m.Name(), Group: r.Group, Sentence: text.ForLog(sentence)}})
+	}
+	switch {
+	case p.Fate == rework.Kept && j.done[p]:
+		note(state.EventResourceModify, p.Name+" was stopped and started again for a change of the definition")
+	case j.changes == nil && failed:
+		note(state.EventError, p.Name+" could not be changed with the definition: "+f.why)
+	case j.changes == nil && j.done[p]:
+		note(state.EventResourceModify, p.Name+" was changed with the definition")
+	}
+	if r.App == nil {
+		return
+	}
+	oldRuns := slices.ContainsFunc(j.Stop, func(o *rework.Part) bool { return o.Fate == rework.Gone && o.Name == p.Name && !j.done[o] })
+	switch {
+	case j.done[p]:
+		delete(g.Apps, r.Name)
+		if p.Fate != rework.Kept {
+			delete(g.memories, p.Key)
+		}
+	case failed && p.Fate == rework.Added && oldRuns:
+		g.trouble(r.Name, appTrouble{Is: state.TroubleUnwatched, why: "it runs as it was defined before a change that failed: " + f.why})
+	case failed && (p.Fate == rework.Added || j.down[p.Key]):
+		g.trouble(r.Name, appTrouble{Is: state.TroubleFailed, why: "it does not run after a change that failed: " + f.why})
+	}
 }
 
 // resourceOf finds one thing of a group in a definition.
@@ -206,62 +313,13 @@ func (m *Changes) leftovers(view *state.State, group string) []executor.Resource
 	return out
 }
 
-// beginChange releases what is gone, then acquires what is added.
-func (m *Changes) beginChange(g *Group, c changeWork) {
-	ctx, cancel := context.WithCancel(m.Context())
-	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, m.Now()
-	var watchers []watcher
-	if g.Watch != nil && slices.ContainsFunc(c.gone, func(r executor.Resource) bool { return r.App != nil || r.VolumeGroup != nil }) {
-		watchers, g.Watch = g.Watch.watchers, nil // a restart by a monitor and a release must not meet; what is given away is not lost
-	}
-	t, silent := resources.Target{Group: c.group, Generation: c.generation, Definition: c.definition}, g.hush()
-	m.Go(func(context.Context) {
-		defer cancel()
-		silent()
-		for _, w := range watchers {
-			w.Stop()
-		}
-		ctx := executor.WithGeneration(ctx, c.generation)
-		for _, r := range slices.Backward(c.gone) {
-			c.done(r, "released", m.needs.Worker.Step(ctx, r, resources.JobStop))
-		}
-		for _, r := range c.added {
-			c.done(r, "acquired", m.needs.Worker.StartResource(ctx, t, r))
-		}
-		m.groups.done(Finished{Done: resources.Done{Group: c.group, Generation: c.generation, Job: resources.JobChange, Status: executor.Running}, changed: true, changes: c.results})
-	})
-}
-
-// finish takes in what became of changes, and lets the monitors of what is there now begin.
-func (m *Changes) finish(g *Group, d Finished) {
-	if g.Known.Started != d.Generation {
-		return
-	}
-	if g.changes == nil {
-		g.changes = map[string]changeResult{}
-	}
-	maps.Copy(g.changes, d.changes)
-	m.groups.endWatch(g)
-	m.groups.beginWatch(m.View(), d.Group, d.Generation, true)
-}
-
-// awaited reports whether the application was given to a group that runs here and is not known to have started yet: no monitor is to take
-// it for failed.
+// awaited reports whether a resource of a group that runs here is a change's to start: nobody is to take it for failed, or start it.
 func (m *Changes) awaited(view *state.State, group string, r executor.Resource) bool {
-	g, key := m.groups.Get(group), resources.Key(r)
-	return slices.ContainsFunc(view.Instance(group, m.Name()).Changes, func(c state.Change) bool {
-		x := g.changes[c.Thing]
-		return !c.Gone && c.Thing == key && (x.version != c.Version || x.failed != "")
+	s, key := &m.groups.Get(group).change, resources.Key(r)
+	return s.survey || s.down[key] || slices.ContainsFunc(view.Instance(group, m.Name()).Changes, func(c state.Change) bool {
+		x, ok := s.result(c)
+		return !c.Gone && c.Thing == key && (!ok || x.why != "" && !s.started[key])
 	})
-}
-
-func (m *Changes) noteChange(group string, r executor.Resource, what string, res executor.Result) {
-	text := string(r.Kind) + " " + r.Name + " was " + what + " by a change of the definition"
-	event := state.EventResourceModify
-	if res.Err != nil {
-		event, text = state.EventError, string(r.Kind)+" "+r.Name+" could not be "+what+" after a change of the definition: "+res.Err.Error()
-	}
-	m.Submit(&state.Command{Note: &state.Note{Event: event, Node: m.Name(), Group: group, Sentence: text}})
 }
 
 // followPersistentIPs takes the persistent addresses that this node has gained, and drops those that it has lost.

@@ -24,13 +24,14 @@ type restartEnd struct {
 	number   uint64
 	failed   map[string]string // application -> why it does not run
 	done     []string          // applications that were started again
+	held     []string          // those of failed that a failed change keeps from starting
 	sentence string
 }
 
 // BeginRestart stops the applications and starts them again, beside the loop.
 func (m *Groups) BeginRestart(view *state.State, group string) {
 	g, wish := m.Get(group), view.Instance(group, m.Name()).Restart
-	if g.Job != "" || wish == nil {
+	if g.Job != "" || wish == nil || m.Changes.comeFirst(view, group, wish) {
 		return
 	}
 	t, err := m.needs.Worker.Target(view.Definition, group, g.Known.Started)
@@ -40,18 +41,26 @@ func (m *Groups) BeginRestart(view *state.State, group string) {
 	}
 	var apps []executor.Resource // in the order in which they start
 	gone := map[string]bool{}
+	end := &restartEnd{number: wish.Number, failed: map[string]string{}}
 	for _, r := range slices.Concat(t.Stages()...) {
-		if r.App != nil && (len(wish.Applications) == 0 || slices.Contains(wish.Applications, r.Name)) {
+		switch {
+		case r.App == nil || len(wish.Applications) > 0 && !slices.Contains(wish.Applications, r.Name):
+		case m.Changes.awaited(view, group, r): // it is the change's to start, with what it needs
+			end.failed[r.Name] = "a change of the group has failed"
+			if trouble := g.Apps[r.Name]; trouble != nil {
+				end.failed[r.Name] = trouble.why
+			}
+		case g.change.wish == wish.Number && g.change.started[resources.Key(r)]:
+			end.done = append(end.done, r.Name)
+		default:
 			apps = append(apps, r)
 		}
 	}
-	var watchers []watcher
+	end.held = slices.Collect(maps.Keys(end.failed))
 	for name, t := range g.Apps {
 		gone[name] = t.Deserted
 	}
-	if g.Watch != nil { // a restart by a monitor and this one must not meet
-		watchers, g.Watch = g.Watch.watchers, nil
-	}
+	watchers := g.takeWatchers()
 	ctx, cancel := context.WithCancel(m.Context())
 	g.Job, g.Cancel, g.jobBegan, g.Known.Restarted = resources.JobChange, cancel, m.Now(), wish.Number
 	m.Log().Info("starting the applications of a group again", "group", group, "by", wish.By)
@@ -61,7 +70,6 @@ func (m *Groups) BeginRestart(view *state.State, group string) {
 			w.Stop()
 		}
 		ctx := executor.WithGeneration(ctx, t.Generation)
-		end := &restartEnd{number: wish.Number, failed: map[string]string{}}
 		var runs []string
 		if wish.IfFailed {
 			apps = slices.DeleteFunc(apps, func(r executor.Resource) bool {
@@ -138,7 +146,9 @@ func (m *Groups) finishRestart(g *Group, d Finished) {
 		delete(g.Apps, name)
 	}
 	for name, why := range d.restarted.failed {
-		g.trouble(name, appTrouble{Is: state.TroubleFailed, why: "it could not be started again: " + why})
+		if !slices.Contains(d.restarted.held, name) {
+			g.trouble(name, appTrouble{Is: state.TroubleFailed, why: "it could not be started again: " + why})
+		}
 	}
 	m.endWatch(g)
 	m.beginWatch(m.View(), d.Group, d.Generation, len(d.restarted.failed) > 0)

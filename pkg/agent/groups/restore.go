@@ -191,7 +191,9 @@ func (m *Losses) tendLosses(view *state.State, name string, list []Finding, now 
 		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || m.needs.LeaseOver(now) || m.needs.CutOff() {
 		return
 	}
-	if g.Job != "" || g.SwapSince != 0 {
+	// What a change has stopped is not lost.
+	list = slices.DeleteFunc(list, func(f Finding) bool { return m.groups.Changes.awaited(view, name, f.R) })
+	if len(list) == 0 || g.Job != "" || g.SwapSince != 0 {
 		return // the watcher looks again
 	}
 	if slices.ContainsFunc(list, func(f Finding) bool { return f.seen <= g.SeenAt || f.seen <= g.jobBegan }) {
@@ -227,6 +229,7 @@ func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 	} else {
 		t.Resources = slices.DeleteFunc(t.Resources, func(r executor.Resource) bool { return !lost(r) })
 	}
+	t.Resources = slices.DeleteFunc(t.Resources, func(r executor.Resource) bool { return m.groups.Changes.awaited(view, name, r) })
 	if len(t.Resources) == 0 {
 		return // of an older definition
 	}
@@ -236,8 +239,8 @@ func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 	g.Events = m.needs.Scripts.Group(m.Context(), t.Definition, name)
 	t.Events = g.Events
 	var watchers []watcher
-	if anew && g.Watch != nil {
-		watchers, g.Watch = g.Watch.watchers, nil // what is stopped has not failed
+	if anew {
+		watchers = g.takeWatchers() // what is stopped has not failed
 	}
 	silent := g.hush()
 	m.Go(func(context.Context) {
@@ -254,7 +257,7 @@ func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 		if ctx.Err() == nil {
 			m.found.finish(restored{book: name, generation: t.Generation, anew: anew, err: err})
 		}
-		m.groups.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, changed: anew})
+		m.groups.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, rewatch: anew})
 		m.found.Wake(kindsOf(list)...)
 	})
 }

@@ -25,9 +25,12 @@ func (g *Group) trouble(app string, t appTrouble) {
 	if g.Apps == nil {
 		g.Apps = map[string]*appTrouble{}
 	}
-	t.why = strings.ToValidUTF8(text.ForLog(t.why), "\uFFFD") // as it comes back from the log: else it would be said again for ever
+	t.why = asLogged(t.why)
 	g.Apps[app] = &t
 }
+
+// asLogged is a text as it comes back from the log. What is repeated until the log shows it would else be repeated for ever.
+func asLogged(s string) string { return strings.ToValidUTF8(text.ForLog(s), "\uFFFD") }
 
 // inherit takes over what the daemon before this one has said of applications that run on.
 func (g *Group) inherit(i state.Instance) {

@@ -4,9 +4,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -17,7 +21,19 @@ type watch struct {
 	suspended  bool   // by the operator: nothing is watched, so that nothing is touched
 	Failed     string // beyond its restarts, action fallover; the sentence
 	apps       map[string]AppStatus
-	watchers   []watcher
+	posts      map[string]*post // by the key of the resource
+	ending     []watcher        // told to stop, and perhaps still at work
+}
+
+// A post is the watcher of one resource, with the part of the definition that it goes by.
+type post struct {
+	watcher
+	resource executor.Resource
+	monitors []cluster.ApplicationMonitor
+}
+
+func (p *post) goesBy(r executor.Resource, monitors []cluster.ApplicationMonitor) bool {
+	return reflect.DeepEqual(p.resource, r) && reflect.DeepEqual(p.monitors, monitors)
 }
 
 // A watcher looks at something of the group until it is stopped.
@@ -37,40 +53,114 @@ func (m *Groups) beginWatch(view *state.State, group string, generation uint64, 
 		return
 	}
 	m.endWatch(g)
-	w := &watch{Generation: generation, suspended: suspended(view, group), apps: map[string]AppStatus{}}
-	g.Watch = w
-	t, err := m.needs.Worker.Target(view.Definition, group, generation)
+	g.Watch = &watch{Generation: generation, suspended: suspended(view, group), apps: map[string]AppStatus{}, posts: map[string]*post{}}
+	m.fitWatch(view, group, func(executor.Resource) bool { return !running })
+}
+
+// fitWatch brings the watchers of a group into line with the definition. One whose resource and monitors are unchanged goes on undisturbed,
+// with its count of restarts and with a restart that is under way. started says which resources have just been started.
+func (m *Groups) fitWatch(view *state.State, group string, started func(executor.Resource) bool) {
+	g := m.Get(group)
+	w := g.Watch
+	t, err := m.needs.Worker.Target(view.Definition, group, w.Generation)
 	if err != nil {
 		m.Log().Error("cannot start the monitors of a group", "group", group, "error", err)
 		return
 	}
+	old, before := w.posts, w.apps
+	w.posts, w.apps = map[string]*post{}, map[string]AppStatus{}
 	for _, r := range t.Resources {
-		if r.VolumeGroup != nil && !w.suspended && !m.Changes.awaited(view, group, r) {
-			if x := m.watchVolumeGroup(r, generation); x != nil {
-				w.watchers = append(w.watchers, x)
+		if r.App == nil && r.VolumeGroup == nil || m.Changes.awaited(view, group, r) {
+			continue
+		}
+		key, p := resources.Key(r), &post{resource: r}
+		if r.App != nil {
+			p.monitors = view.Definition.MonitorsOf(r.App)
+			trouble := g.Apps[r.Name]
+			g.memoryOf(key).Expect(p.monitors, !started(r) && (trouble == nil || trouble.Deserted))
+		}
+		switch {
+		case r.App != nil && len(p.monitors) == 0:
+		case w.suspended && r.App != nil:
+			w.apps[r.Name] = AppStatus{Group: group, State: api.AppSuspended}
+		case w.suspended:
+		case old[key] != nil && old[key].goesBy(r, p.monitors):
+			w.posts[key] = old[key]
+			delete(old, key)
+			if r.App != nil {
+				w.apps[r.Name] = before[r.Name]
+			}
+		case r.App != nil:
+			w.apps[r.Name] = AppStatus{Group: group, State: api.AppMonitored}
+			p.watcher, w.posts[key] = m.watchApplication(view, g, p, !started(r)), p
+		default:
+			if x := m.watchVolumeGroup(r, w.Generation); x != nil {
+				p.watcher, w.posts[key] = x, p
 			}
 		}
-		if r.App == nil || len(view.Definition.MonitorsOf(r.App)) == 0 || m.Changes.awaited(view, group, r) {
-			continue
-		}
-		if w.suspended {
-			w.apps[r.App.Name] = AppStatus{Group: group, State: api.AppSuspended}
-			continue
-		}
-		w.apps[r.App.Name] = AppStatus{Group: group, State: api.AppMonitored}
-		c := g.suspicious(m.needs.Worker.MonitorConfig(view.Definition, r, generation, running))
-		c.Report = func(e monitor.Event) {
-			m.OnLoop(func() { m.gotAppEvent(appEvent{group: r.Group, generation: generation, event: e}) })
-		}
-		w.watchers = append(w.watchers, monitor.Watch(m.Context(), c))
+	}
+	for _, p := range old {
+		w.ending = append(w.ending, p.watcher)
+		m.Go(func(context.Context) { p.Stop() })
 	}
 }
 
-// TendWatches ends the monitors of groups that the operator has suspended, and begins them again when they are resumed.
+func nothingStarted(executor.Resource) bool { return false }
+
+func (m *Groups) watchApplication(view *state.State, g *Group, p *post, running bool) watcher {
+	w, r, key := g.Watch, p.resource, resources.Key(p.resource)
+	c := g.suspicious(m.needs.Worker.MonitorConfig(view.Definition, r, w.Generation, running))
+	c.Memory = g.memoryOf(key)
+	c.Report = func(e monitor.Event) {
+		m.OnLoop(func() {
+			if g.Watch == w && w.posts[key] == p { // else it has been replaced since
+				m.gotAppEvent(appEvent{group: r.Group, generation: w.Generation, event: e})
+			}
+		})
+	}
+	return monitor.Watch(m.Context(), c)
+}
+
+func (g *Group) memoryOf(key string) *monitor.Memory {
+	if g.memories == nil {
+		g.memories = map[string]*monitor.Memory{}
+	}
+	if g.memories[key] == nil {
+		g.memories[key] = &monitor.Memory{}
+	}
+	return g.memories[key]
+}
+
+// takeWatchers ends the group's watch, and returns its watchers. Work that stops things stops these first: a restart by a monitor must not
+// meet it.
+func (g *Group) takeWatchers() []watcher {
+	w := g.Watch
+	g.Watch = nil
+	return w.take(func(string) bool { return true })
+}
+
+// take returns the watchers of some resources, by their keys, and those that may still be ending. A nil watch has none.
+func (w *watch) take(wanted func(key string) bool) []watcher {
+	if w == nil {
+		return nil
+	}
+	out := w.ending
+	w.ending = nil
+	for key, p := range w.posts {
+		if wanted(key) {
+			out = append(out, p.watcher)
+			delete(w.posts, key)
+		}
+	}
+	return out
+}
+
+// TendWatches ends the monitors of groups that the operator has suspended, and begins them again when they are resumed and the node has
+// looked at what the operator has started meanwhile (TendHandovers).
 func (m *Groups) TendWatches(view *state.State) {
 	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
 		g := m.groups[name]
-		if g.Watch == nil || g.Watch.suspended == suspended(view, name) {
+		if g.Watch == nil || g.Watch.suspended == suspended(view, name) || g.Watch.suspended && (g.Known.Suspended || g.Known.Resumed) {
 			continue
 		}
 		generation := g.Watch.Generation
@@ -121,12 +211,7 @@ func (m *Groups) gotAppEvent(e appEvent) {
 
 // endWatch stops the monitors, beside the loop: a restart that is at work is ended first.
 func (m *Groups) endWatch(g *Group) {
-	w := g.Watch
-	g.Watch = nil
-	if w == nil {
-		return
-	}
-	for _, watcher := range w.watchers {
+	for _, watcher := range g.takeWatchers() {
 		m.Go(func(context.Context) { watcher.Stop() })
 	}
 }

@@ -11,16 +11,22 @@ import (
 
 // RestartGoal is reached when no restart of the groups is under way, and the applications run; none named: all.
 func RestartGoal(groups, apps []string) Goal {
+	unchanged := func(st *api.Status) []string { // the restart of a whole group also finishes a change that has failed
+		if len(apps) > 0 {
+			return nil
+		}
+		return changesOfGroups(st, groups, nil)
+	}
 	return Goal{
 		Calm: true,
 		Missing: func(st *api.Status) []string {
 			if now := restarting(st, groups); len(now) > 0 {
 				return now
 			}
-			return notRunning(st, groups, apps)
+			return append(unchanged(st), notRunning(st, groups, apps)...)
 		},
 		Failed: func(st *api.Status) string {
-			return strings.Join(notRunning(st, groups, apps), "; ") + repairThen(groups)
+			return strings.Join(append(unchanged(st), notRunning(st, groups, apps)...), "; ") + repairThen(groups)
 		},
 		Done: func(st *api.Status) string {
 			var out []string
@@ -83,7 +89,7 @@ func withAdvice(text string, groups []string) string {
 
 // ClearGoal is reached when nothing of the groups is in error, and what had failed runs again.
 func ClearGoal(before *api.Status, groups []string) Goal {
-	failed := len(notRunning(before, groups, nil)) > 0
+	failed, changing := len(notRunning(before, groups, nil)) > 0, len(changesOfGroups(before, groups, nil)) > 0
 	return Goal{
 		Calm: true,
 		Missing: func(st *api.Status) []string {
@@ -96,10 +102,13 @@ func ClearGoal(before *api.Status, groups []string) Goal {
 					out = append(append(out, ErrorsOf(st, g)...), notRunning(st, []string{name}, nil)...)
 				}
 			}
-			return out
+			return append(out, changesOfGroups(st, groups, nil)...)
 		},
 		Failed: func(st *api.Status) string {
-			var out []string
+			if len(changesOfGroups(st, groups, Untried)) > 0 {
+				return "" // it is being done
+			}
+			out := changesOfGroups(st, groups, nil)
 			for _, name := range groups {
 				if g := st.Group(name); g != nil {
 					out = append(append(out, ErrorsOf(st, g)...), notRunning(st, []string{name}, nil)...)
@@ -112,6 +121,8 @@ func ClearGoal(before *api.Status, groups []string) Goal {
 			switch left := notRunning(st, groups, nil); {
 			case len(left) > 0: // suspended
 				return out + "; the group is suspended, so this was not restarted: " + strings.Join(left, "; ")
+			case changing:
+				return out + ", and its change is finished"
 			case failed:
 				return out + ", and its application runs again"
 			}

@@ -26,6 +26,27 @@ func ChangesOf(g *api.Group, want func(*api.Instance, *api.InstanceChange) bool)
 	return out
 }
 
+// ChangesNow lists what the nodes are to do with the group now, or have failed to do, of what is wanted; nil: all.
+func ChangesNow(g *api.Group, want func(*api.InstanceChange) bool) []string {
+	return ChangesOf(g, func(i *api.Instance, c *api.InstanceChange) bool {
+		return !g.Suspended && Acts(i) && (want == nil || want(c))
+	})
+}
+
+// Untried reports whether a change has not failed, so that its end is still to come.
+func Untried(c *api.InstanceChange) bool { return c.Failed == "" }
+
+// changesOfGroups is ChangesNow of several groups.
+func changesOfGroups(st *api.Status, groups []string, want func(*api.InstanceChange) bool) []string {
+	var out []string
+	for _, name := range groups {
+		if g := st.Group(name); g != nil {
+			out = append(out, ChangesNow(g, want)...)
+		}
+	}
+	return out
+}
+
 // GroupNames lists the groups.
 func GroupNames(st *api.Status) []string {
 	out := make([]string, 0, len(st.Groups))

@@ -187,6 +187,11 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 	if s.Staged {
 		return s.isStaged(what, reply)
 	}
+	if groups := s.failedBefore(ctx, what, reply); len(groups) > 0 {
+		g := goal.ClearGoal(s.Before, groups)
+		g.Done = func(*api.Status) string { return sentence + "; the change had failed before, and is finished now" }
+		return s.Do(ctx, what, api.Request{Op: api.OpClear, Groups: groups}, g)
+	}
 	version := reply.DefinitionVersion
 	inError := map[string]bool{}
 	if s.Before != nil {
@@ -209,29 +214,33 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			for i := range st.Groups {
 				if g := &st.Groups[i]; !inError[g.Name] && !reply.Already {
 					out = append(out, goal.ErrorsOf(st, g)...)
-					out = append(out, goal.ChangesOf(g, func(i *api.Instance, c *api.InstanceChange) bool { return ours(c) && goal.Acts(i) })...)
+					out = append(out, goal.ChangesNow(g, ours)...)
 				}
 			}
 			return out
 		},
 		Done: func(st *api.Status) string {
-			var later []string
+			out := sentence
 			for i := range st.Groups {
-				later = append(later, goal.ChangesOf(&st.Groups[i], func(_ *api.Instance, c *api.InstanceChange) bool { return ours(c) })...)
+				g := &st.Groups[i]
+				switch later := goal.ChangesOf(g, func(_ *api.Instance, c *api.InstanceChange) bool { return ours(c) }); {
+				case len(later) == 0 || reply.Already:
+				case g.Suspended:
+					out += "; group " + g.Name + " is suspended and was not touched. It is changed when you run: clmgr resume resource_group " + g.Name
+				default:
+					out += "; still to be done, when the node can be reached or manages the group again: " + strings.Join(later, "; ")
+				}
 			}
-			if len(later) == 0 || reply.Already {
-				return sentence
-			}
-			return sentence + "; still to be done, when the node can be reached or manages the group again: " + strings.Join(later, "; ")
+			return out
 		},
 		Failed: func(st *api.Status) string {
 			var out []string
 			for i := range st.Groups {
 				g := &st.Groups[i]
-				if len(goal.ChangesOf(g, func(i *api.Instance, c *api.InstanceChange) bool { return ours(c) && goal.Acts(i) && c.Failed == "" })) > 0 {
+				if len(goal.ChangesNow(g, func(c *api.InstanceChange) bool { return ours(c) && goal.Untried(c) })) > 0 {
 					return "" // it is being done
 				}
-				out = append(out, goal.ChangesOf(g, func(i *api.Instance, c *api.InstanceChange) bool { return ours(c) && goal.Acts(i) })...)
+				out = append(out, goal.ChangesNow(g, ours)...)
 			}
 			for i := range st.Groups {
 				if g := &st.Groups[i]; !inError[g.Name] {
@@ -241,9 +250,41 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			if len(out) == 0 {
 				return fmt.Sprintf("the cluster is %s, but this node has not received version %d of the definition", st.Cluster.State, version)
 			}
+			if slices.ContainsFunc(st.Groups, func(g api.Group) bool { return len(goal.ChangesNow(&g, ours)) > 0 }) {
+				out[len(out)-1] += ". Repair the cause and repeat the command, or change the definition back"
+			}
 			return "the definition was changed, but then " + strings.Join(out, "; ")
 		},
 	})
+}
+
+// failedBefore lists the groups in which a command that changes nothing has failed when it was first given: the command names the group or
+// the resource, or gives the whole definition.
+func (s *Session) failedBefore(ctx context.Context, what string, reply api.Reply) []string {
+	if !reply.Already {
+		return nil
+	}
+	ctx, cancel := s.Limited(ctx)
+	defer cancel()
+	st, err := s.Client.Status(ctx)
+	if err != nil {
+		return nil // the wait that follows says so
+	}
+	s.Before = &st
+	words := strings.Fields(what)
+	whole := slices.Contains(words, "apply") || slices.Contains(words, "snapshot")
+	var out []string
+	for i := range st.Groups {
+		g := &st.Groups[i]
+		meant := func(c *api.InstanceChange) bool {
+			_, resource, _ := strings.Cut(c.Resource, " ")
+			return c.Failed != "" && (whole || slices.Contains(words, g.Name) || slices.Contains(words, resource))
+		}
+		if len(goal.ChangesNow(g, meant)) > 0 {
+			out = append(out, g.Name)
+		}
+	}
+	return out
 }
 
 // ReadFile reads a cluster file, of bounded size.

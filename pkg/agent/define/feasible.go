@@ -1,0 +1,108 @@
+package define
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// Before a definition is taken that stops something of a running group, the group's node looks at what would start in its place. A node
+// that does not answer refuses nothing: it looks again before it stops anything.
+
+// feasibleRequest asks a node whether it could change a group that it runs to this definition.
+type feasibleRequest struct {
+	Group      string              `json:"group"`
+	Definition *cluster.Definition `json:"definition"`
+}
+
+type feasibleAnswer struct {
+	Faults []string `json:"faults,omitempty"`
+}
+
+func (m *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleRequest) (feasibleAnswer, error) {
+	old := m.View().Definition
+	if old == nil || q.Definition == nil || old.Group(q.Group) == nil || q.Definition.Group(q.Group) == nil {
+		return feasibleAnswer{}, nil
+	}
+	w, err := resources.Resolve(rework.Between(old, q.Definition, q.Group), q.Group, m.Name())
+	if err == nil {
+		err = w.Check(ctx, m.needs.Executors)
+	}
+	if err == nil || ctx.Err() != nil {
+		return feasibleAnswer{}, nil
+	}
+	return feasibleAnswer{Faults: strings.Split(err.Error(), "\n")}, nil
+}
+
+// feasible refuses a definition that would stop something of a running group for a replacement that cannot start. A suspended group is
+// not asked about: what it needs may be there by the time it is resumed.
+func (m *Definitions) feasible(ctx context.Context, view *state.State, d *cluster.Definition) error {
+	ctx, cancel := context.WithTimeout(ctx, fitLimit)
+	defer cancel()
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	var faults []string
+	for _, name := range view.GroupNames() {
+		if g := view.Group(name); g == nil || g.Suspended || d.Group(name) == nil || !resources.ThingsDiffer(view.Definition, d, name) ||
+			len(rework.Between(view.Definition, d, name).Stop) == 0 {
+			continue
+		}
+		for _, node := range view.Definition.Group(name).Nodes {
+			if view.Shown(name, node).State != state.Online {
+				continue
+			}
+			wg.Go(func() {
+				answer, err := member.Ask[feasibleAnswer](ctx, m.Member, node, rpcFeasible, feasibleRequest{Group: name, Definition: d})
+				if err != nil {
+					m.Log().Info("a node did not say whether it could change a group", "node", node, "group", name, "error", err)
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				for _, f := range answer.Faults {
+					faults = append(faults, "group "+name+" on node "+node+": "+f)
+				}
+			})
+		}
+	}
+	wg.Wait()
+	if len(faults) == 0 {
+		return nil
+	}
+	slices.Sort(faults)
+	return api.Errorf(api.CodeRefused, "nothing was changed or stopped, because the change cannot work: %s", strings.Join(faults, "; "))
+}
+
+// renamed is the name that a new definition has for a group of the old one, if it differs in nothing else; empty: there is none.
+func renamed(old, d *cluster.Definition, group string) string {
+	for _, g := range d.ResourceGroups {
+		name := g.Name
+		if g.Name = group; d.Group(group) == nil && old.Group(name) == nil && reflect.DeepEqual(&g, old.Group(group)) {
+			return name
+		}
+	}
+	return ""
+}
+
+// explainRefusal puts the log's refusal to remove a group into other words if the operator has only renamed it.
+func explainRefusal(old, d *cluster.Definition, refused string) string {
+	for i := range old.ResourceGroups {
+		name := old.ResourceGroups[i].Name
+		if !strings.HasPrefix(refused, "group "+name+" cannot be removed") {
+			continue
+		}
+		if to := renamed(old, d, name); to != "" {
+			return "group " + name + " cannot be renamed to " + to + " while it runs, because its node knows its resources by the group's name. " +
+				"Stop it first: clmgr offline resource_group " + name
+		}
+	}
+	return refused
+}

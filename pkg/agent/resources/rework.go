@@ -1,0 +1,69 @@
+package resources
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
+)
+
+// A Rework is the plan for a change of a running group, with its parts resolved for one node.
+type Rework struct {
+	rework.Plan
+	Resource map[*rework.Part]executor.Resource
+}
+
+// Resolve finds the resources that the parts of a plan are on the node.
+func Resolve(plan rework.Plan, group, node string) (Rework, error) {
+	out := Rework{Plan: plan, Resource: map[*rework.Part]executor.Resource{}}
+	byKey := map[*cluster.Definition]map[string]executor.Resource{}
+	for _, p := range plan.Parts {
+		if byKey[p.From] == nil {
+			list, err := Of(p.From, p.From.Group(group), node)
+			if err != nil {
+				return out, err
+			}
+			byKey[p.From] = map[string]executor.Resource{}
+			for _, r := range list {
+				byKey[p.From][Key(r)] = r
+			}
+		}
+		out.Resource[p] = byKey[p.From][p.Key]
+	}
+	return out, nil
+}
+
+// Check says what this node can see to be wrong with the things that the plan starts, while the group still runs. It changes nothing.
+// A plan that stops nothing puts nothing at risk, and is not checked.
+func (w Rework) Check(ctx context.Context, executors executor.Registry) error {
+	if len(w.Stop) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	var errs []error
+	for _, p := range w.Start {
+		if p.Checkable() {
+			errs = append(errs, checkOne(ctx, executors, w.Resource[p], p.Fate == rework.Added))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// checkOne leaves out the validations that also object to things with which a start succeeds.
+func checkOne(ctx context.Context, executors executor.Registry, r executor.Resource, added bool) error {
+	x := executors[r.Kind]
+	if x == nil {
+		return fmt.Errorf("this system cannot manage %s %s", r.Kind, r.Name)
+	}
+	if f, ok := x.(executor.Fitter); ok && r.App != nil && r.App.Agent != "" {
+		return f.Fit(ctx, r)
+	}
+	if r.All != nil || r.App == nil && !added {
+		return nil
+	}
+	return x.Validate(ctx, r)
+}

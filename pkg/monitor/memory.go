@@ -1,0 +1,80 @@
+package monitor
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+// A Memory is what watches have learnt of one application. A watch is replaced when the definition changes or a suspension ends, and
+// the next one goes on from there. The zero value knows nothing. Any goroutine may use it.
+type Memory struct {
+	mu         sync.Mutex
+	started    time.Time       // when the application was last started; zero: not known
+	hadProcess bool            // it has had a process of its own since
+	well       map[string]bool // monitors that have seen it well since
+	monitors   []cluster.ApplicationMonitor
+	expected   bool            // monitors has been set
+	untried    map[string]bool // monitors that were added or changed while it ran, and have not seen it well yet
+}
+
+// Expect says which monitors watch the application from now on. If it is thought to be well, one that is new or changed restarts nothing
+// until it has seen it well once: until then a mistake in the monitor is likelier than a failure of the application.
+func (m *Memory) Expect(monitors []cluster.ApplicationMonitor, thoughtWell bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	untried := map[string]bool{}
+	for _, x := range monitors {
+		known := slices.ContainsFunc(m.monitors, func(o cluster.ApplicationMonitor) bool { return reflect.DeepEqual(x, o) })
+		untried[x.Name] = m.untried[x.Name] || m.expected && thoughtWell && !known
+	}
+	m.monitors, m.expected, m.untried = monitors, true, untried
+}
+
+// noteStart forgets what was true of the application's last run.
+func (m *Memory) noteStart() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.started, m.hadProcess, m.well = time.Now(), false, nil
+}
+
+func (m *Memory) noteWell(monitor string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.well == nil {
+		m.well = map[string]bool{}
+	}
+	m.well[monitor] = true
+	delete(m.untried, monitor)
+}
+
+func (m *Memory) isUntried(monitor string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.untried[monitor]
+}
+
+// patience is until when the monitor waits for the application to come up.
+func (m *Memory) patience(monitor *cluster.ApplicationMonitor) time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.started.IsZero() || m.well[monitor.Name] {
+		return time.Time{}
+	}
+	return m.started.Add(Stabilization(monitor))
+}
+
+func (m *Memory) noteProcess() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.hadProcess = true
+}
+
+func (m *Memory) sawProcess() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.hadProcess
+}

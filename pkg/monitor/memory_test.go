@@ -1,0 +1,101 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+// A patient is an application whose custom monitor finds it ill until it is told otherwise.
+type patient struct {
+	Config
+	well  atomic.Bool
+	mu    sync.Mutex
+	kinds []Kind
+}
+
+func newPatient() *patient {
+	p := &patient{}
+	p.Config = Config{Memory: &Memory{}, Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeCustom, MonitorMethod: "/check", MonitorInterval: time.Second}},
+		Run: func(context.Context, Method) Outcome {
+			if p.well.Load() {
+				return Outcome{}
+			}
+			return Outcome{Exit: 1, Err: errors.New("ill")}
+		},
+		Cleanup: func(context.Context, string) error { return nil }, Restart: func(context.Context, string) error { return nil },
+		Report: func(e Event) {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.kinds = append(p.kinds, e.Kind)
+		}}
+	return p
+}
+
+// after waits, and expects all events so far.
+func (p *patient) after(t *testing.T, d time.Duration, want ...Kind) {
+	t.Helper()
+	time.Sleep(d)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !slices.Equal(p.kinds, want) {
+		t.Errorf("events: %v, want %v", p.kinds, want)
+	}
+}
+
+func TestANewWatchLeavesAStartingApplicationItsTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPatient()
+		first := Watch(t.Context(), p.Config)
+		time.Sleep(DefaultMethodStabilization / 2)
+		first.Stop()
+		p.Running = true
+		defer Watch(t.Context(), p.Config).Stop()
+		p.after(t, DefaultMethodStabilization/2-5*time.Second)
+		p.after(t, 10*time.Second, Unhealthy, Restarting)
+	})
+}
+
+func TestAChangedMonitorRestartsNothingUntilItHasSeenTheApplicationWell(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPatient()
+		p.Running = true
+		p.Memory.Expect(nil, true)
+		p.Memory.Expect(p.Monitors, true)
+		defer Watch(t.Context(), p.Config).Stop()
+		p.after(t, 10*time.Minute, Failed)
+		p.well.Store(true)
+		p.after(t, 5*time.Second, Failed, Recovered)
+		p.well.Store(false)
+		p.after(t, 5*time.Second, Failed, Recovered, Unhealthy, Restarting)
+	})
+}
+
+func TestANewWatchRemembersThatThereWasAProcess(t *testing.T) {
+	var gone atomic.Bool
+	events := make(chan Event, 16)
+	c := Config{Running: true, Suspect: true, Memory: &Memory{}, Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeProcess}},
+		Report: func(e Event) { events <- e },
+		Own: func(context.Context) []int {
+			if gone.Load() {
+				return nil
+			}
+			return []int{os.Getpid()}
+		}}
+	for _, want := range []Kind{Recovered, Died} {
+		w := Watch(t.Context(), c)
+		if e := <-events; e.Kind != want {
+			t.Errorf("%+v, want %s", e, want)
+		}
+		w.Stop()
+		gone.Store(true)
+	}
+}

@@ -1,0 +1,68 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// A change that interrupts the service of a group is an outage of the parent for its children: they stop before the node begins, and start
+// when it has reported the end. Both sides read that from the changes that the log keeps with the instance.
+
+// childrenFormat is the format of daemons that stop children for a change. A node must not wait for a leader that would not.
+const childrenFormat = 10
+
+// interrupted reports whether a change that is still to be tried interrupts the service of a group that has children.
+func interrupted(v *state.State, g *group) bool {
+	return changing(v, g, func(node string, i *state.Instance) bool {
+		untried := slices.ContainsFunc(i.Changes, func(c state.Change) bool { return c.Failed == "" })
+		return untried && rework.Pending(v, g.def.Name, node).Interrupts()
+	})
+}
+
+// downByChange reports whether the children of a group must not start yet because of a change.
+func downByChange(v *state.State, g *group) bool {
+	return interrupted(v, g) || changing(v, g, func(_ string, i *state.Instance) bool { return len(i.FailedApps()) > 0 })
+}
+
+// changing reports whether a parent has an instance with changes that its node can act on, and of which is holds.
+func changing(v *state.State, g *group, is func(node string, i *state.Instance) bool) bool {
+	if len(g.children) == 0 || g.st.Suspended {
+		return false
+	}
+	return slices.ContainsFunc(g.def.Nodes, func(node string) bool {
+		i := g.st.Instances[node]
+		return i != nil && len(i.Changes) > 0 && i.Held && i.State == state.Online && v.Nodes[node].Alive() &&
+			len(v.BehindFormat(childrenFormat)) == 0 && is(node, i)
+	})
+}
+
+// ChangeWaits reports whether the node must wait with the changes of a group until its children have stopped.
+func ChangeWaits(v *state.State, name string) bool {
+	m := newModel(v, time.Time{})
+	g := &m.groups[m.grpIdx[name]]
+	return interrupted(v, g) && slices.ContainsFunc(g.children, func(c int) bool {
+		return m.isActive(&m.groups[c]) && !m.groups[c].st.Suspended
+	})
+}
+
+// Releases lists all releases that the planner intends, also those that wait for others and so are not in a plan yet.
+func Releases(v *state.State, now time.Time) []Decision {
+	m := newModel(v, now)
+	m.decide()
+	m.res.Decisions = nil
+	for i := range m.groups {
+		g := &m.groups[i]
+		if g.leave.cause != "" && (g.status == online || g.status == acquiring) {
+			m.decideRelease(g, g.holder, g.inst, &g.leave)
+		}
+		for r := range g.leaves {
+			if g.leaves[r].cause != "" {
+				m.decideRelease(g, g.list[r], g.insts[r], &g.leaves[r])
+			}
+		}
+	}
+	return m.res.Decisions
+}
