@@ -16,6 +16,12 @@ LINKS   := clRGinfo clRGmove cltopinfo cllsif clshowres clshowsrv cldump cldisp 
   clfindres cllsclstr cllsnode cllscf cllsserv cllsfs cllsvg cllsgrp cllsres halevel
 NFPM_VERSION := v2.45.0
 NFPM    := $(CACHE)/nfpm-$(NFPM_VERSION)
+# The Go that builds packages: one with the standard library's newest security fixes. The go command downloads and verifies it.
+# RELEASE_GO=local takes the installed Go, as all other targets do.
+RELEASE_GO ?= go1.26.12
+GOVULNCHECK_VERSION := v1.11.0
+GOVULNCHECK := $(CACHE)/govulncheck-$(GOVULNCHECK_VERSION)
+VULNDB  ?= https://vuln.go.dev
 DIST    ?= $(CURDIR)/dist
 FORMATS ?= deb rpm
 LINUX_FORMATS := $(filter-out aix,$(FORMATS))
@@ -36,9 +42,12 @@ build: ## build all binaries into bin/
 	@ln -sf cllab $(BIN)/fence_cllab_disks
 	@for n in $(LINKS); do ln -sf clmgr $(BIN)/$$n; done
 
+have_release_go = GOTOOLCHAIN=$(RELEASE_GO) $(GO) version >/dev/null || \
+  { echo "Could not get $(RELEASE_GO). RELEASE_GO=local takes the installed Go, which may have known vulnerabilities." >&2; exit 1; }
+
 # package_programs OS,ARCH,DIRECTORY,PROGRAMS
-package_programs = mkdir -p $(3); [ -e $(3)/clmgr ] || echo "Building the programs for $(1)/$(2): 2 to 7 minutes the first time."; \
-  (umask 022; cd $(PACKAGE_SOURCE); GOOS=$(1) GOARCH=$(2) CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(3)/ $(addprefix ./cmd/,$(4)))
+package_programs = $(have_release_go); mkdir -p $(3); [ -e $(3)/clmgr ] || echo "Building the programs for $(1)/$(2): 2 to 7 minutes the first time."; \
+  (umask 022; cd $(PACKAGE_SOURCE); GOTOOLCHAIN=$(RELEASE_GO) GOOS=$(1) GOARCH=$(2) CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(3)/ $(addprefix ./cmd/,$(4)))
 
 packages: $(if $(LINUX_FORMATS),$(NFPM)) ## packages into dist/: FORMATS="deb rpm" or aix, PACKAGE_PLATFORMS="amd64 ppc64le" (default: this machine's), PACKAGE_VERSION
 ifneq ($(LINUX_FORMATS),)
@@ -51,6 +60,11 @@ ifneq ($(filter aix,$(FORMATS)),)
 	  LINKS='$(LINKS)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION)
 endif
 	@ls $(DIST)
+
+vuln: $(GOVULNCHECK) ## known vulnerabilities in what the packages link, with RELEASE_GO; asks VULNDB (https:// or file://)
+	@$(have_release_go)
+	@for t in linux/amd64 aix/ppc64; do echo "govulncheck for $$t with RELEASE_GO=$(RELEASE_GO)"; \
+	  GOTOOLCHAIN=$(RELEASE_GO) GOOS=$${t%/*} GOARCH=$${t#*/} $(GOVULNCHECK) -db $(VULNDB) ./cmd/... || exit 1; done
 
 nfpm: $(NFPM) ## the program that makes packages
 
@@ -134,6 +148,12 @@ $(GOLANGCI):
 	GOFLAGS= GOBIN=$(CACHE) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
 	@mv $(CACHE)/golangci-lint $@
 
+$(GOVULNCHECK):
+	@mkdir -p $(CACHE)
+	@echo "installing govulncheck $(GOVULNCHECK_VERSION)"
+	GOFLAGS= GOBIN=$(CACHE) $(GO) install golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION)
+	@mv $(CACHE)/govulncheck $@
+
 $(NFPM):
 	@mkdir -p $(CACHE)
 	@echo "Installing nfpm $(NFPM_VERSION), which makes the packages: some minutes, once."
@@ -143,4 +163,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: help build packages nfpm package-built docs demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
+.PHONY: help build packages vuln nfpm package-built docs demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
