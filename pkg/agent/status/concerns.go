@@ -32,3 +32,22 @@ func problems(list []concern.Raised, self string) []api.Problem {
 	}
 	return out
 }
+
+// notMonitored is the code with which a node reports an application whose monitor cannot notice a failure.
+const notMonitored = "not_monitored"
+
+// unwatched keeps such applications from being shown as monitored.
+func unwatched(s *api.Status) {
+	for _, c := range s.Concerns {
+		if c.Code != notMonitored {
+			continue
+		}
+		for i := range s.Groups {
+			for k := range s.Groups[i].Applications {
+				if a := &s.Groups[i].Applications[k]; a.Name == c.Object && a.Node == c.Node && a.State == api.AppMonitored {
+					a.State, a.Reason = api.AppNotMonitored, c.Why
+				}
+			}
+		}
+	}
+}

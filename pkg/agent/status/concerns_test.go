@@ -30,3 +30,12 @@ func TestAConcernWithoutAGroupBlocksAllGroups(t *testing.T) {
 		t.Errorf("%q, %q, %q", why("db", "n1"), why("web", "n1"), why("web", "n2"))
 	}
 }
+
+func TestAnApplicationThatCannotBeWatchedIsNotShownAsMonitored(t *testing.T) {
+	s := statusOf(0)
+	s.Concerns = []api.Problem{{Code: notMonitored, Object: "app", Node: "node1", Why: "the unit has no process"}}
+	unwatched(&s)
+	if a := s.Groups[0].Applications[0]; a.State != api.AppNotMonitored || a.Reason != "the unit has no process" {
+		t.Errorf("%+v", a)
+	}
+}

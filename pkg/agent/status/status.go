@@ -44,6 +44,7 @@ func (m *Board) Status() api.Status {
 	if !s.Cluster.Stale() {
 		concerns := m.Concerns.All(view)
 		s.Concerns = problems(concerns, m.Name())
+		unwatched(&s)
 		m.takeovers(&s, view, concerns)
 	}
 	s.Cluster.State = clusterState(&s)

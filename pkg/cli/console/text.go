@@ -175,3 +175,19 @@ func FirstLine(s string) string {
 	line, _, _ := strings.Cut(s, "\n")
 	return line
 }
+
+// FirstReason is the first of several reasons that are joined by "; ". A cause in brackets stays whole.
+func FirstReason(s string) string {
+	depth := 0
+	for i := range len(s) {
+		switch {
+		case s[i] == '(':
+			depth++
+		case s[i] == ')':
+			depth = max(depth-1, 0)
+		case depth == 0 && strings.HasPrefix(s[i:], "; "):
+			return s[:i]
+		}
+	}
+	return s
+}

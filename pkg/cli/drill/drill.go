@@ -206,12 +206,6 @@ func objectsOf(d *cluster.Definition, group string) []string {
 	return out
 }
 
-// first is the first of several reasons: clmgr explain has them all.
-func first(why string) string {
-	one, _, _ := strings.Cut(why, "; ")
-	return one
-}
-
 // text is the report as a table, and a last line that says it in one sentence.
 func (r *DrillReport) text(fold console.Folder) string {
 	rows := [][]string{{"Group", "Now on", "If this fails", "Goes to", "Problems"}}
@@ -223,9 +217,9 @@ func (r *DrillReport) text(fold console.Folder) string {
 		case c.Stopped:
 			row[4] = "stopped by an operator"
 		case c.Node == "":
-			row[4] = "it does not run now: " + first(c.Why)
+			row[4] = "it does not run now: " + console.FirstReason(c.Why)
 		case len(c.To) == 0:
-			row[3], row[4] = "NOWHERE", first(c.Why)
+			row[3], row[4] = "NOWHERE", console.FirstReason(c.Why)
 		}
 		if row[2] == "" {
 			row[2] = "-"
