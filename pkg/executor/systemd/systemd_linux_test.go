@@ -18,13 +18,23 @@ import (
 
 // The tests run against a systemd of their own: the machine's own binary, as process 1 of namespaces of its own.
 
-// boot is what that systemd's process does before it becomes systemd.
+// boot is what that systemd's process does before it becomes systemd. It must not see the machine's units or write
+// to its disks: a single dependency on sysinit.target would empty the machine's /tmp.
 const boot = `set -e
 mount --make-rprivate /
-mount -t proc proc /proc
-mount -t cgroup2 cgroup2 /sys/fs/cgroup
-mount -t tmpfs tmpfs /run
-mount -t tmpfs tmpfs /etc/systemd/system
+mount -n -o remount,bind,ro /
+for dir in /tmp /var /etc/init.d /lib/systemd/system /lib/systemd/system-generators; do
+	[ ! -d $dir ] || mount -n -t tmpfs tmpfs $dir
+done
+mount -n -t proc proc /proc
+mount -n -t cgroup2 cgroup2 /sys/fs/cgroup
+mount -n -t tmpfs tmpfs /run
+mount -n -t tmpfs tmpfs /etc/systemd/system
+# This systemd shares the host's root. A unit with default dependencies would boot it, and tmpfiles would empty /tmp.
+for wants in /lib/systemd/system/sysinit.target.wants /lib/systemd/system/local-fs.target.wants; do
+  [ ! -d $wants ] || mount -t tmpfs tmpfs $wants
+done
+ln -s /dev/null /etc/systemd/system/systemd-tmpfiles-setup.service
 mkdir -p /run/systemd/system
 printf '[Unit]\nDefaultDependencies=no\n' >/etc/systemd/system/default.target
 exec env container=holdfast /lib/systemd/systemd --system --unit=default.target --log-target=console --show-status=no
@@ -106,7 +116,7 @@ func (m manager) present(_ *testing.T, r executor.Resource) bool {
 
 func (m manager) executor(t *testing.T) *systemd.Units {
 	return systemd.New(systemd.Options{Runner: executortest.Runner(t, ""), Systemctl: m.systemctl, Runtime: m.root("/run/systemd/system"),
-		Cgroups: m.root("/sys/fs/cgroup")})
+		Cgroups: m.root("/sys/fs/cgroup"), Root: m.root("/")})
 }
 
 func TestConformance(t *testing.T) {
@@ -235,13 +245,6 @@ func TestUnits(t *testing.T) {
 		}
 	})
 	t.Run("refused", func(t *testing.T) {
-		r := m.daemon(t, "enabled", "")
-		f, err := os.OpenFile(m.root("/etc/systemd/system/enabled.service"), os.O_APPEND|os.O_WRONLY, 0)
-		check(t, err)
-		_, err = f.WriteString("[Install]\nWantedBy=multi-user.target\n")
-		check(t, err)
-		check(t, f.Close())
-		check(t, exec.CommandContext(t.Context(), m.systemctl, "enable", "enabled").Run())
 		masked := m.daemon(t, "masked", "")
 		check(t, os.Remove(m.root("/etc/systemd/system/masked.service")))
 		check(t, os.Symlink("/dev/null", m.root("/etc/systemd/system/masked.service")))
@@ -249,7 +252,7 @@ func TestUnits(t *testing.T) {
 		for _, c := range []struct {
 			r    executor.Resource
 			says string
-		}{{r, "systemctl disable enabled.service"}, {masked, "is masked"}, {broken, "cannot load the unit broken.service (bad-setting)"}} {
+		}{{masked, "is masked"}, {broken, "cannot load the unit broken.service (bad-setting)"}} {
 			if err := x.Validate(t.Context(), c.r); err == nil || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%v, wanted %q", err, c.says)
 			}
