@@ -26,6 +26,29 @@ type sighting struct {
 	// stoppedBeside are the applications with the same agent that ran here when it was last seen stopped. The agent
 	// has shown that it does not mistake those for this one.
 	stoppedBeside []neighbour
+	// confused says that it was seen running beside others. It stays set: if the agent does mistake them, it reports
+	// this one as stopped whenever they fail.
+	confused bool
+
+	// An agent that keeps its state on shared storage reports the application of the other node, and its stop may hit
+	// that one. So an agent gets only one stop until it has shown that it looks at this node.
+	local, tried bool
+	stoppedTimes int // in a row that it was seen stopped
+}
+
+// add records one look. Beside are the applications on this node with the same agent.
+func (s *sighting) add(running bool, beside []neighbour) {
+	if running {
+		s.times, s.stoppedTimes = s.times+1, 0
+		s.confused = s.confused || slices.ContainsFunc(beside, func(n neighbour) bool { return !s.toldApart(n) })
+		return
+	}
+	s.times, s.stoppedTimes, s.stoppedBeside = 0, s.stoppedTimes+1, beside
+	s.local = s.local || !s.tried || s.stoppedTimes > 1 // by the second look, the other node would have restarted it
+}
+
+func (s *sighting) toldApart(n neighbour) bool {
+	return n.online && !s.confused && slices.Contains(s.stoppedBeside, n)
 }
 
 // A neighbour is an application of a group that this node holds.
@@ -82,11 +105,12 @@ func (m *Readiness) saw(view *state.State, r executor.Resource, report executor.
 	defer m.mu.Unlock()
 	s := m.sightings[keyOf(r)]
 	s.r, s.report, s.at, s.told = r, report, began, false
-	if s.times++; report.Status != executor.Running { // many agents report a failure when their files are elsewhere
-		s.times, s.stoppedBeside = 0, nil
-		if r.Kind != executor.KindSystemd {
-			s.stoppedBeside = m.neighbours(view, neighbourOf(r.App).agent)
-		}
+	running := report.Status == executor.Running // many agents report a failure when their files are elsewhere
+	if r.Kind == executor.KindSystemd {
+		s.local = true
+		s.add(running, nil)
+	} else {
+		s.add(running, m.neighbours(view, neighbourOf(r.App).agent))
 	}
 	m.sightings[keyOf(r)] = s
 }
@@ -105,7 +129,7 @@ func (m *Readiness) entangled(view *state.State, app *cluster.ApplicationControl
 		if n.params == self.params {
 			return n.name, true
 		}
-		if !n.online || !slices.Contains(s.stoppedBeside, n) {
+		if !s.toldApart(n) {
 			other = n.name
 		}
 	}
@@ -148,13 +172,16 @@ func (m *Readiness) tendStrays(view *state.State) []concern.Concern {
 			What:   fmt.Sprintf("application %s runs on %s, although another node has %s", k.name, m.Name(), k.group),
 			Why:    "the cluster's attempt to stop it there has not ended it, or something starts it again",
 			Advice: "Stop it on " + m.Name() + ", and find out what starts it", Command: "clmgr query events"}
+		if !s.local {
+			c.Why += ", or its agent reports the application of the other node"
+		}
 		if other := m.protected(view, k.group); other != "" {
 			c.Critical = false
 			c.What = fmt.Sprintf("application %s seems to run on %s, although another node has %s", k.name, m.Name(), k.group)
 			c.Why = fmt.Sprintf("the cluster does not stop it, because that might also stop application %s, which belongs there", other)
 			c.Advice = "Stop it by hand if it runs there. Otherwise give the applications parameters that tell them apart"
-		} else if !s.told {
-			s.told = true
+		} else if !s.told && (s.local || !s.tried) {
+			s.told, s.tried = true, true
 			m.sightings[k] = s
 			m.needs.FoundRunning(s.r, s.report.Detail, s.at)
 		}

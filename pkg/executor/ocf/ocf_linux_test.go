@@ -321,6 +321,35 @@ func TestValidate(t *testing.T) {
 	}
 }
 
+// The test agent asks for 7 s, and for 2 min at depth 10.
+func TestMonitorTimeout(t *testing.T) {
+	w := newWorld(t, "")
+	for _, c := range []struct {
+		set, interval time.Duration
+		depth         int
+		want          time.Duration
+	}{
+		{0, time.Second, 0, 7 * time.Second},
+		{0, time.Second, 10, 2 * time.Minute},
+		{0, 5 * time.Minute, 0, 5 * time.Minute},
+		{3 * time.Second, time.Minute, 0, 3 * time.Second},
+		{time.Hour, time.Second, 10, time.Hour},
+	} {
+		r := w.app(t, "app")
+		r.App.MonitorTimeout = c.set
+		ctx := executor.WithMonitorInterval(t.Context(), c.interval)
+		w.write(t, "calls", "")
+		w.x.Monitor(ctx, r, c.depth)
+		calls, err := os.ReadFile(filepath.Join(w.root, "calls"))
+		if err != nil || !strings.Contains(string(calls), fmt.Sprintf("timeout=%d ", c.want.Milliseconds())) {
+			t.Errorf("%+v: the agent was called with %q (%v)", c, calls, err)
+		}
+		if limit := w.x.Limit(ctx, r, executor.OpProbe); limit < c.want {
+			t.Errorf("%+v: the caller gives up after %v", c, limit)
+		}
+	}
+}
+
 func TestAMonitorThatHangsIsUnknown(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=deaf")
