@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
 // saying.go says what a command waits for, as what is being done ("moving rg1 to node1: stopping it on node2") and not as a difference between
@@ -46,10 +47,7 @@ func inError(g *api.Group, i *api.Instance) string {
 		what, reason = "stopped", why
 	}
 	if _, all, everywhere := strings.Cut(reason, ": it could not be started on "); everywhere { // that says more than the one node
-		if cause, _, more := strings.Cut(all, "); "); more {
-			all = cause + ")"
-		}
-		return g.Name + " could not be started on " + all + repairIt + g.Name
+		return g.Name + " could not be started on " + console.FirstReason(all) + repairIt + g.Name
 	}
 	return g.Name + " could not be " + what + " on " + i.Node + InBrackets(reason) + repairIt + g.Name
 }
