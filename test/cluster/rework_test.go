@@ -197,7 +197,7 @@ func TestAFailedChangeIsShownAndCanBeFinished(t *testing.T) {
 	}{
 		{"start", "g1_fs", api.OpClear, "-g1_app -g1_fs", "+g1_fs +g1_app", true},
 		{"start", "g1_fs", api.OpRestart, "-g1_app -g1_fs", "+g1_fs +g1_app", true},
-		{"start", "g1_app", api.OpClear, "-g1_app -g1_fs +g1_fs", "+g1_app", true},
+		{"start", "g1_app", api.OpClear, "-g1_app -g1_fs +g1_fs", "+g1_fs +g1_app", true}, // the start of the file system finds it mounted
 		{"stop", "g1_app", api.OpClear, "", wholeChange, false},
 	} {
 		t.Run(fmt.Sprint(c.op, " ", c.resource, " ", c.then), func(t *testing.T) {
