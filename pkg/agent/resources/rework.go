@@ -53,14 +53,12 @@ func (w Rework) Check(ctx context.Context, executors executor.Registry) error {
 	return errors.Join(errs...)
 }
 
-// checkOne leaves out the validations that also object to things with which a start succeeds.
+// checkOne validates what is new, and applications, whose programs may have gone while they ran. It leaves out all file systems of a volume
+// group, whose validation also objects to things with which a start succeeds.
 func checkOne(ctx context.Context, executors executor.Registry, r executor.Resource, added bool) error {
 	x := executors[r.Kind]
 	if x == nil {
 		return fmt.Errorf("this system cannot manage %s %s", r.Kind, r.Name)
-	}
-	if f, ok := x.(executor.Fitter); ok && r.App != nil && r.App.Agent != "" {
-		return f.Fit(ctx, r)
 	}
 	if r.All != nil || r.App == nil && !added {
 		return nil
