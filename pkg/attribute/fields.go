@@ -316,45 +316,6 @@ func prefix[T any](a Attribute, at func(*T) *int) field[T] {
 	}}
 }
 
-// pairs binds a map, written name:value,name:value. Values that hide returns true for are shown as ***.
-func pairs[T any](a Attribute, at func(*T) *map[string]string, hide func(key string) bool) field[T] {
-	a.Kind = KindPairs
-	return field[T]{a, func(_ *cluster.Definition, o *T) string {
-		var out []string
-		for _, k := range slices.Sorted(maps.Keys(*at(o))) {
-			v := (*at(o))[k]
-			if hide(k) {
-				v = cluster.Hidden
-			}
-			out = append(out, k+":"+v)
-		}
-		return strings.Join(out, ",")
-	}, func(_ *cluster.Definition, o *T, v string) error {
-		if v == "" {
-			*at(o) = nil
-			return nil
-		}
-		m := map[string]string{}
-		for _, p := range cluster.SplitList(v) {
-			k, x, ok := strings.Cut(p, ":")
-			if !ok || k == "" || x == "" {
-				return fmt.Errorf("%q is not of the form name:value", p)
-			}
-			if _, twice := m[k]; twice {
-				return fmt.Errorf("%s is given twice", k)
-			}
-			if x == cluster.Hidden {
-				x = (*at(o))[k] // What a query printed may be given back.
-			}
-			m[k] = x
-		}
-		*at(o) = m
-		return nil
-	}}
-}
-
-func notSecret(string) bool { return false }
-
 // afters binds what a group says of the order of its resources, written later:earlier,later:earlier.
 func afters(a Attribute) field[cluster.ResourceGroup] {
 	a.Kind = KindPairs
@@ -413,7 +374,9 @@ func words[T any](a Attribute, at func(*T) *map[string]string, hide func(key str
 				return fmt.Errorf("%s is given twice", k)
 			}
 			if x == cluster.Hidden {
-				x = (*at(o))[k] // What a query printed may be given back.
+				if x, err = stored(*at(o), k); err != nil {
+					return err
+				}
 			}
 			m[k] = x
 		}

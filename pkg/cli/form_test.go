@@ -16,6 +16,8 @@ func TestMasked(t *testing.T) {
 	for _, tc := range []struct{ operation, value, want string }{
 		{"add fence_device", "login:admin,password:a:b,port:1", "login:admin,password:***,port:1"},
 		{"add fence_device", "password:ab c:d", "password:** c:d"},
+		{"add fence_device", `password:"a,b:c",ip:1`, "password:*******,ip:1"},
+		{"add fence_device", `password:'not ended`, "password:**********"},
 		{"add application_controller", "user:me password:a,b:c port:1", "user:me password:***** port:1"},
 		{"add application_controller", `password:"a b" port:1`, "password:***** port:1"},
 		{"add application_controller", `'password:it'\''s b' port:1`, "'password:********** port:1"},

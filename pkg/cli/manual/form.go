@@ -302,6 +302,8 @@ func (x *Field) Masked(v string) string {
 		if between && x.quoted {
 			_, within := cluster.SplitCommand(v[:i])
 			between = r != ',' && within == nil
+		} else if between {
+			between = !attribute.InQuotes(v[:i])
 		}
 		switch {
 		case between:
