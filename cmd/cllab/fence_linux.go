@@ -176,6 +176,10 @@ const fenceMetadata = `<?xml version="1.0" ?>
 		<content type="string" />
 		<shortdesc lang="en">Name of the node</shortdesc>
 	</parameter>
+	<parameter name="passwd" unique="0" required="0">
+		<content type="string" />
+		<shortdesc lang="en">Ignored; it shows how a secret is hidden</shortdesc>
+	</parameter>
 	<parameter name="power_timeout" unique="0" required="0">
 		<getopt mixed="--power-timeout=[seconds]" />
 		<content type="second" default="20" />

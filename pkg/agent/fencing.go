@@ -1,7 +1,11 @@
 package agent
 
 import (
+	"context"
+
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
 // Fencer switches nodes off; *fence.Fencer is one.
@@ -15,4 +19,17 @@ func (m *member) openFencing() {
 			return fencing.Own{Incarnation: m.loop.node.incarnation, Grant: g, Requested: requested, Soft: soft}
 		},
 		NothingRuns: m.groups.NothingRuns, AskForGrant: func() { m.watchdog.AskForGrant() }, Changed: func() { m.loop.node.version++ }})
+}
+
+// fenceFaults lists for a verification what this node finds wrong with the fence devices.
+func (m *member) fenceFaults(ctx context.Context, d *cluster.Definition) []verify.FenceFault {
+	judge, ok := m.opt.Fencer.(fencing.Judge)
+	if !ok {
+		return nil
+	}
+	var out []verify.FenceFault
+	for _, f := range judge.Faults(ctx, d.FenceDevices, m.Name()) {
+		out = append(out, verify.FenceFault{Device: f.Device, Kind: string(f.Kind), Text: f.Text})
+	}
+	return out
 }

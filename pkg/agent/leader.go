@@ -57,6 +57,7 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 		m.volume.Spares.Pass(led.volume, view, now)
 		m.shown.TendRisk(led.Term, view, now)
 		m.fencing.CheckDevices(led.fencing, view, now)
+		m.fencing.PowerOn(led.fencing, view, now)
 		m.fencing.AskForConfirmation(led.fencing, view, now)
 		m.keys.Lead(led.Term, view, now)
 	}

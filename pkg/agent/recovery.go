@@ -26,8 +26,8 @@ func (m *member) openRecovery() (err error) {
 			return loc == nil || loc.Armed
 		},
 		CanRead: m.volume.CanRead, ForgetVolume: m.volume.Forget,
-		Off: func(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (string, error) {
-			return m.fencing.Off(ctx, d, node, still)
+		Off: func(ctx context.Context, d *cluster.Definition, level []cluster.FenceDevice, node string) (string, error) {
+			return m.fencing.OffByLevel(ctx, d, level, node)
 		}})
 	return err
 }

@@ -211,7 +211,7 @@ func fenceClass() Class {
 		func(d *cluster.Definition) *[]F { return &d.FenceDevices }, func(f *F) *string { return &f.Name },
 		text(Attribute{Name: "AGENT", Kind: KindPath, Required: true, Doc: "absolute path of a fence agent"}, func(f *F) *string { return &f.Agent }),
 		names(Attribute{Name: "NODES", Refers: "node", Required: true, Doc: "the nodes that it can switch off"}, func(f *F) *[]string { return &f.Nodes }),
-		pairs(Attribute{Name: "PARAMS", Doc: "parameters of the agent: name:value,...; use password_script for a password"},
+		pairs(Attribute{Name: "PARAMS", Doc: "parameters of the agent: name:value,...; put a value with a comma or a blank in double quotes; use password_script for a password"},
 			func(f *F) *map[string]string { return &f.Params }, cluster.Secret),
 		pairs(Attribute{Name: "PLUGS", Doc: "the plug (port) of each node: node:plug,...; default: the node's name"},
 			func(f *F) *map[string]string { return &f.Plugs }, notSecret),
@@ -258,5 +258,7 @@ func fenceClass() Class {
 		boolean(Attribute{Name: "STORAGE", Default: "false",
 			Doc: "it takes the node's disks away (fence_scsi, fence_mpath) instead of switching the node off; this alone does not start its groups elsewhere"},
 			func(f *F) bool { return f.Storage }, func(f *F, v bool) { f.Storage = v }),
+		boolean(Attribute{Name: "POWER_ON", Default: "false", Doc: "switch a node on again after fencing it; at most 3 times in 24 hours"},
+			func(f *F) bool { return f.PowerOn }, func(f *F, v bool) { f.PowerOn = v }),
 	)
 }

@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // A Definition is the whole cluster as the administrator wrote it: what exists and by which policies it is governed. It is
 // replicated as one value; a change replaces it as one log entry. Slices keep the order of the file, which is the order of
@@ -220,6 +223,15 @@ type FenceDevice struct {
 	// Storage: its "off" takes the disks from a node, which runs on without them, and its "on" gives them back (SCSI-3 persistent
 	// reservations). That proves nobody's death: see docs/design/0012-reservations.md.
 	Storage bool `json:"storage,omitempty"`
+	// PowerOn lets the device switch a node on again that it has switched off, once the node's death is in the log.
+	PowerOn bool `json:"power_on,omitempty"`
+}
+
+// Switches reports whether the device can act on a node that hangs, as far as its agent's name tells. fence_kdump only
+// hears of a crash, and a heuristic only decides whether other devices are used.
+func (f *FenceDevice) Switches() bool {
+	agent := f.Agent[strings.LastIndex(f.Agent, "/")+1:]
+	return agent != "fence_kdump" && !strings.HasPrefix(agent, "fence_heuristics_")
 }
 
 // CheckEvery is how often the device is asked whether it answers; 0: never.

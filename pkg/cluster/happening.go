@@ -50,6 +50,8 @@ var happenings = []Happening{
 	{"node_down", SeverityWarning, "If nobody has stopped NODE, find out why it went down and start it again. Its daemon joins the cluster by itself."},
 	{"node_fence", SeverityWarning, ""},
 	{"node_fence_failed", SeverityError, "Check the fence device (clmgr verify cluster). If you are sure that NODE is off: clmgr confirm node_down NODE"},
+	{"node_power_on", SeverityInfo, ""},
+	{"node_power_on_failed", SeverityError, "NODE stays off. Find out why it was fenced, and switch it on by hand."},
 	{"fence_device_down", SeverityError, "Repair the fence device or the connection to it before the next node fails. clmgr query fence_device shows its answer."},
 	{"fence_device_up", SeverityInfo, ""},
 	{"node_dead", SeverityError, "Find out why NODE failed, and start it again. clRGinfo shows where its groups run now."},

@@ -78,7 +78,9 @@ func (d *Definition) FenceDevice(name string) *FenceDevice {
 }
 
 // FenceDevicesOf lists the devices that can switch the node off, in the order of the file.
-func (d *Definition) FenceDevicesOf(node string) []*FenceDevice { return d.fences(node, false) }
+func (d *Definition) FenceDevicesOf(node string) []*FenceDevice {
+	return slices.DeleteFunc(d.fences(node, false), func(f *FenceDevice) bool { return !f.Switches() })
+}
 
 // StorageFencesOf lists the devices that can take the node's disks from it, in the order of the file.
 func (d *Definition) StorageFencesOf(node string) []*FenceDevice { return d.fences(node, true) }
@@ -96,7 +98,7 @@ func (d *Definition) fences(node string, storage bool) []*FenceDevice {
 // FenceLevelsOf lists what is tried to switch the node off, in order. All devices of one level must say that it is off.
 func (d *Definition) FenceLevelsOf(node string) [][]*FenceDevice {
 	var out [][]*FenceDevice
-	devices := d.FenceDevicesOf(node)
+	devices := d.fences(node, false)
 	for level := 1; level <= MaxFenceLevel; level++ {
 		var together []*FenceDevice
 		for _, f := range devices {

@@ -316,6 +316,9 @@ func (v topologyRules) storageFence(p string, f *FenceDevice) {
 	if len(f.Levels) > 0 {
 		v.add(p+".levels", "leave it out", "%s only takes disks away and does not switch nodes off, so it cannot have levels", f.Name)
 	}
+	if f.PowerOn {
+		v.add(p+".power_on", "leave it out", "%s only takes disks away and cannot switch a node on", f.Name)
+	}
 	for _, disk := range strings.FieldsFunc(f.Params["devices"], func(r rune) bool { return r == ',' || r == ' ' }) {
 		for _, r := range v.d.Repositories {
 			if r.Device == disk {

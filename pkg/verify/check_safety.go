@@ -56,6 +56,12 @@ var safetyChecks = []Check{
 		Why: "the device did not answer when the cluster last checked it, so it could not switch the node off when it fails", Fix: "clmgr query fence_device shows its answer; check its address and credentials"},
 	{ID: "V2016", Severity: api.SeverityError, Title: "every node can register with its disks", run: checkStorageFences,
 		Why: "when one node is registered with the disks, a node that is not registered cannot write to them and cannot take them from another node", Fix: "define a fence device with STORAGE=yes for every node, or for none"},
+	{ID: "V2017", Severity: api.SeverityError, Title: "fence devices fit their agents", run: checkFenceFaults("agent", "definition"), Needs: []string{"fence devices"},
+		Why: "the agent could fail, or do something else than you meant, when a node must be switched off", Fix: "correct the device with clmgr modify fence_device; AGENT -o metadata lists the agent's parameters"},
+	{ID: "V2018", Severity: api.SeverityError, Title: "every node has its own port on a fence device", run: checkFenceFaults("shared"), Needs: []string{"fence devices"},
+		Why: "the cluster does not use the device for these nodes, because it could switch off the wrong one", Fix: "correct NODES=, PLUGS= or the address in PARAMS= with clmgr modify fence_device"},
+	{ID: "V2019", Severity: api.SeverityWarning, Title: "every heuristic guards a fence device", run: checkFenceFaults("idle"), Needs: []string{"fence devices"},
+		Why: "a heuristic only decides whether the other devices of its level are used; alone it has no effect", Fix: "set the same LEVELS= for the heuristic and for the device that it guards"},
 	{ID: "V2010", Severity: api.SeverityError, Title: "fence devices control the right node", run: checkFencePlug, Needs: []string{"fence devices"},
 		Why: "the device reports a running node as switched off, so it controls another machine", Fix: "correct PLUGS= of the fence device"},
 	{ID: "V2011", Severity: api.SeverityWarning, Title: "virtual nodes with disks can be fenced", run: checkVirtual,
@@ -257,6 +263,32 @@ func checkFenceAnswers(in *Input, h *hits) {
 			h.add(node, "fence_device "+device, "it could not report whether node %s is switched on: %s", of, p.Error)
 		}
 	})
+}
+
+// checkFenceFaults reports the faults of some kinds, each once however many nodes have found it.
+func checkFenceFaults(kinds ...string) func(*Input, *hits) {
+	return func(in *Input, h *hits) {
+		var faults []FenceFault
+		by := map[FenceFault][]string{}
+		for _, node := range in.nodeNames() {
+			for _, f := range in.Nodes[node].FenceFaults {
+				if !slices.Contains(kinds, f.Kind) {
+					continue
+				}
+				if by[f] == nil {
+					faults = append(faults, f)
+				}
+				by[f] = append(by[f], node)
+			}
+		}
+		for _, f := range faults {
+			if nodes := by[f]; len(nodes) == 1 {
+				h.add(nodes[0], "fence_device "+f.Device, "%s", f.Text)
+			} else {
+				h.add("", "fence_device "+f.Device, "%s (reported by %s)", f.Text, strings.Join(nodes, ", "))
+			}
+		}
+	}
 }
 
 // checkFenceState judges what the cluster has found by itself; a look that asks the devices anew has V2009.

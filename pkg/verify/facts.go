@@ -34,6 +34,8 @@ type Facts struct {
 	Methods    map[string]MethodRun `json:"methods,omitempty"` // by the method's name
 	// Agents is what the node has found wrong with the agents and units of its groups.
 	Agents []AgentFinding `json:"agents,omitempty"`
+	// FenceFaults is what is wrong with the definition of fence devices.
+	FenceFaults []FenceFault `json:"fence_faults,omitempty"`
 	// Secrets says of each file with a secret that a method of type notify names why it cannot be used; "": it can. What is in it,
 	// and its digest, stay where it is.
 	Secrets map[string]string `json:"secrets,omitempty"`
@@ -174,6 +176,13 @@ type Daemon struct {
 	ListensAnywhere  bool            // on all addresses of the machine; older daemons do not report it
 	Files            map[string]File // its own directories and keys, by purpose
 	Running          []string        // groups that it holds, as far as it knows
+}
+
+// A FenceFault is something wrong with a fence device.
+type FenceFault struct {
+	Device string
+	Kind   string // agent, definition, shared, idle
+	Text   string
 }
 
 // A Power is what a fence device said.

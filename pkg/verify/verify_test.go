@@ -351,6 +351,15 @@ var plants = map[string]plant{
 	"V2010": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Power["power/n3"] = verify.Power{State: "off"}
 	}},
+	"V2017": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.FenceFaults = []verify.FenceFault{{Device: "power", Kind: "definition", Text: "it lacks the parameter ip"}}
+	}},
+	"V2018": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.FenceFaults = []verify.FenceFault{{Device: "power", Kind: "shared", Text: "n1 and n3 lead to the same switch"}}
+	}},
+	"V2019": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.FenceFaults = []verify.FenceFault{{Device: "power", Kind: "idle", Text: "it is a heuristic"}}
+	}},
 	"V2015": {"", func(in *verify.Input, _ *cluster.Definition, _ *verify.Facts) {
 		in.Status.Fences = []api.FenceDevice{{Name: "power", State: api.FenceDown, Sentence: "no route"}}
 	}},

@@ -290,3 +290,35 @@ func TestAFenceDeviceStopsAnswering(t *testing.T) {
 		}
 	})
 }
+
+// A node that hangs again and again is switched on three times, and then stays off. The rig's ledger checks all the
+// while that no group is held twice.
+func TestPowerOnIsBounded(t *testing.T) {
+	const device = "fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [n1, n2, n3], power_on: true}"
+	for _, took := range []time.Duration{100 * time.Millisecond, 15 * time.Second} { // the lease runs out before the second
+		t.Run(fmt.Sprintf("the switch takes %v", took), func(t *testing.T) {
+			inBubbleWith(t, options{seed: 311, more: device}, func(r *rig) { r.fenceTime = took }, func(r *rig) {
+				v := r.others(r.leader())[0]
+				for round := 1; round <= 4; round++ {
+					if r.holder("g1") != v { // a node that holds nothing is not fenced
+						r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: v})
+						r.await(time.Minute, "it holds g1", func() bool { return r.holder("g1") == v })
+					}
+					shots := r.shots.Load()
+					r.lan.Isolate(v)
+					r.await(time.Minute, "the node is fenced", func() bool { return r.shots.Load() > shots })
+					r.lan.Heal(v)
+					time.Sleep(30 * time.Second)
+					if on := r.machines[v].isOn(); on != (round <= 3) {
+						t.Fatalf("after fencing %d the node is on: %v", round, on)
+					}
+				}
+				if on, failed := r.told("node_power_on"), r.told("node_power_on_failed"); on != 3 || failed != 1 {
+					t.Errorf("%d events say that it was switched on, %d that it was not", on, failed)
+				}
+				r.machines[v].boot()
+				r.recover(60 * time.Second)
+			})
+		})
+	}
+}

@@ -253,15 +253,19 @@ func (f *fencer) Check(_ context.Context, d *cluster.FenceDevice, node string) (
 	return fence.On, nil
 }
 
-// On registers the node with the disks.
-func (f *fencer) On(ctx context.Context, _ *cluster.FenceDevice, node string) error {
+// On registers the node with the disks, or switches it on.
+func (f *fencer) On(ctx context.Context, d *cluster.FenceDevice, node string) error {
 	if err := f.p.sleep(ctx, 300*time.Millisecond); err != nil {
 		return err
 	}
 	if f.p.ended.Load() || f.p.m.r.fenceBroken.Load() {
 		return errNoPower
 	}
-	f.p.m.r.keys.register(node)
+	if d.Storage {
+		f.p.m.r.keys.register(node)
+	} else if m := f.p.m.r.machines[node]; !m.isOn() {
+		m.boot()
+	}
 	return nil
 }
 

@@ -103,29 +103,6 @@ func (m *Fencing) Off(ctx context.Context, d *cluster.FenceDevice, node string, 
 	return m.needs.Fencer.Off(ctx, d, node, still)
 }
 
-// keepAgentsKnown has the agents of fence devices say what they are (fence.Fencer.Fits) before a fencing has to wait
-// for it. Every node does that: who leads after a crash may never have run them. It talks to no device.
-func (m *Fencing) keepAgentsKnown(ctx context.Context) {
-	f, ok := m.needs.Fencer.(interface {
-		Fits(ctx context.Context, d *cluster.FenceDevice) error
-	})
-	for pause := firstAgents; ok; pause = time.Minute {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-		if d := m.View().Definition; d != nil {
-			for i := range d.FenceDevices {
-				_ = f.Fits(ctx, &d.FenceDevices[i]) // a check tells what is wrong
-			}
-		}
-	}
-}
-
-// firstAgents is the time after the daemon's start, which has other worries.
-const firstAgents = 5 * time.Second
-
 // fenceQuestion asks for a look; fenceAnswer is what came of it.
 type fenceQuestion struct {
 	Device string   `json:"device"`
@@ -244,6 +221,8 @@ func Status(view *state.State) []api.FenceDevice {
 			f.Sentence = "it has not been checked yet"
 		case c.Failed != "":
 			f.State, f.Since, f.Sentence = api.FenceDown, c.Since, c.Failed
+		case !d.Switches():
+			f.State, f.Since, f.Sentence = api.FenceAnswers, c.Since, "its agent can be run; it has no power state to report"
 		default:
 			f.State, f.Since, f.Sentence = api.FenceAnswers, c.Since, "answers for all its nodes"
 		}

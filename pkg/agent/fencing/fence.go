@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
+	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -43,6 +44,7 @@ type attempt struct {
 	key     string // bootKey of the incarnation that is meant
 	cancel  context.CancelCauseFunc
 	called  lease.Instant // when it was called off; 0: it was not
+	powerOn bool          // a device is to switch the node on again
 }
 
 // A newBoot is the hello of a boot or life that the log does not know yet.
@@ -72,7 +74,8 @@ func (m *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease
 		led.duties.Of(aim).Held(s, now)
 		return
 	}
-	led.attempts[key] = &attempt{subject: s, key: member.BootKey(n.BootID, n.Life), cancel: cancel}
+	led.attempts[key] = &attempt{subject: s, key: member.BootKey(n.BootID, n.Life), cancel: cancel,
+		powerOn: slices.ContainsFunc(aim.Devices, func(d cluster.FenceDevice) bool { return d.PowerOn })}
 	led.duties.Of(aim).Fired(s)
 	m.Go(func(context.Context) {
 		proof, err := m.switchOff(ctx, led, aim)
@@ -109,14 +112,12 @@ func nameDevices(aim leader.Shot) string {
 	return strings.Join(names, " and ")
 }
 
-// switchOff switches the node off by the devices of one level. It is off when each of them has said so after the last
-// of them was switched: a node with two power supplies runs on while one of them feeds it, and what one device said
-// before the other's order went out says nothing of that moment. So all but the last are asked once more.
+// switchOff commits the intent, and then uses the devices of one level.
 //
-// Its disks are taken from it by all devices that can, and by a node that is registered with its own: the agent needs
+// A node's disks are taken by all devices that can, and by a node that is registered with its own: the agent needs
 // that, and where nobody is registered the disks take writes from anybody.
 func (m *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (string, error) {
-	s, devices := aim.Subject, aim.Devices
+	s := aim.Subject
 	r, err := m.Commit(ctx, &state.Command{Term: led.Number, Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: nameDevices(aim)}})
 	if err != nil {
 		return "", err
@@ -124,30 +125,12 @@ func (m *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (st
 	if r.Refused != "" {
 		return "", errors.New(r.Refused)
 	}
-	again := devices[:len(devices)-1]
 	if aim.Disks {
-		if again, err = nil, m.mayFenceDisks(ctx); err != nil {
+		if err := m.mayFenceDisks(ctx); err != nil {
 			return "", err
 		}
 	}
-	var proofs []string
-	for _, device := range slices.Concat(devices, again) {
-		proof, err := m.useDevice(ctx, led, device, s)
-		if err != nil {
-			if len(devices) > 1 {
-				err = fmt.Errorf("fence device %s: %w", device.Name, err)
-			}
-			return "", err
-		}
-		proofs = append(proofs, proof)
-	}
-	return strings.Join(proofs[len(again):], "; "), nil // the newest word of each
-}
-
-// useDevice lets one device switch the node off.
-func (m *Fencing) useDevice(ctx context.Context, led *Lead, device cluster.FenceDevice, s lease.Subject) (string, error) {
-	m.needs.Metrics.ExecutorRun("fence")
-	proof, err := m.Off(ctx, &device, s.Node, func() error {
+	still := func() error {
 		if err := led.Confirm(ctx); err != nil {
 			return err
 		}
@@ -160,11 +143,18 @@ func (m *Fencing) useDevice(ctx context.Context, led *Lead, device cluster.Fence
 			return calledOff(why)
 		}
 		return nil
-	})
-	if _, off := errors.AsType[calledOff](err); err != nil && !off && ctx.Err() == nil {
-		m.needs.Metrics.ExecutorFailed("fence")
 	}
-	return proof, err
+	return m.useLevel(ctx, m.View().Definition, aim.Devices, s.Node, func(d *cluster.FenceDevice) (string, error) {
+		m.needs.Metrics.ExecutorRun("fence")
+		proof, err := m.Off(ctx, d, s.Node, still)
+		if _, off := errors.AsType[calledOff](err); err != nil && !off && ctx.Err() == nil {
+			m.needs.Metrics.ExecutorFailed("fence")
+		}
+		if err == nil && d.PowerOn && !fence.FoundOff(proof) {
+			led.noteSwitchedOff(s, d.Name, m.Now())
+		}
+		return proof, err
+	})
 }
 
 // calledOff is why a fencing was not fired, or was taken back: no failure of the device.
@@ -256,6 +246,9 @@ func (m *Fencing) CallOff(led *Lead, view *state.State) {
 		t := led.attempts[name]
 		if t.called != 0 {
 			continue
+		}
+		if t.powerOn && provenDead(view, t.subject) {
+			continue // the lease ran out first; only the agent's answer tells whether there is something to switch on
 		}
 		if why := m.whyNot(led, view, t.subject); why != "" {
 			m.cancelAttempt(t, why)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -21,6 +22,7 @@ type Fencing struct {
 	needs      Needs
 	looks      precedence
 	registered registrationState
+	poweredOn  map[string][]time.Time // by node: when this daemon switched it on; of the loop alone
 }
 
 // Fencer switches nodes off; *fence.Fencer is one.
@@ -56,8 +58,9 @@ type Own struct {
 type Lead struct {
 	*member.Term
 	duties   *leader.Duties
-	attempts map[string]*attempt // under way, by node, and by attemptKey those at its disks
-	newBoots map[string]*newBoot // newest hello of a boot that the log did not know then, by node
+	attempts map[string]*attempt            // under way, by node, and by attemptKey those at its disks
+	newBoots map[string]*newBoot            // newest hello of a boot that the log did not know then, by node
+	switched map[lease.Subject]*switchedOff // who is to be switched on again
 
 	// Of the loop alone:
 	checks      leader.Checks
@@ -66,19 +69,23 @@ type Lead struct {
 
 // New makes this node's part in fencing.
 func New(own *member.Member, needs Needs) *Fencing {
-	m := &Fencing{Member: own, needs: needs}
+	m := &Fencing{Member: own, needs: needs, poweredOn: map[string][]time.Time{}}
 	member.Serve(own, rpcFenceCheck, func(ctx context.Context, _ string, q fenceQuestion) (fenceAnswer, error) {
 		return m.lookAtFence(ctx, q), nil
+	})
+	member.Serve(own, rpcFenceFit, func(ctx context.Context, _ string, q fitQuestion) ([]fence.Fault, error) {
+		return newFaults(ctx, needs.Fencer, m.Name(), q), nil
 	})
 	return m
 }
 
-// Start begins to learn what the agents of fence devices are.
-func (m *Fencing) Start() { m.Go(m.keepAgentsKnown) }
+// Start begins to watch the fence devices for faults.
+func (m *Fencing) Start() { m.Go(m.watchFaults) }
 
 // NewLead is the fencing of a term that begins. The duties are under the term's Mu.
 func NewLead(t *member.Term, duties *leader.Duties) *Lead {
-	return &Lead{Term: t, duties: duties, attempts: map[string]*attempt{}, newBoots: map[string]*newBoot{}, unconfirmed: unconfirmed{}}
+	return &Lead{Term: t, duties: duties, attempts: map[string]*attempt{}, newBoots: map[string]*newBoot{}, unconfirmed: unconfirmed{},
+		switched: map[lease.Subject]*switchedOff{}}
 }
 
 // Trouble says why this node is not registered with its disks; empty: nothing failed. Called by the loop.

@@ -49,7 +49,7 @@ type registrationEnd struct {
 	err   error
 }
 
-// registrar is a fencer that can register this node with its disks.
+// registrar is a fencer that can register this node with its disks, or switch another node on.
 type registrar interface {
 	Asker
 	On(ctx context.Context, d *cluster.FenceDevice, node string) error

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
@@ -104,33 +103,4 @@ func TestAFencingEndsTheLooksOfAVerification(t *testing.T) {
 	if err := <-looked; !errors.Is(err, errFencingFirst) {
 		t.Errorf("the verification says %v", err)
 	}
-}
-
-// A knower is a fencer that counts how often each agent was asked what it is.
-type knower map[string]int
-
-func (k knower) Fits(_ context.Context, d *cluster.FenceDevice) error {
-	k[d.Agent]++
-	return nil
-}
-
-func (knower) Off(context.Context, *cluster.FenceDevice, string, func() error) (string, error) {
-	return "", errors.New("it cannot")
-}
-
-// The first fencing of a new leader does not wait until its agent has said what it is: every node knows it.
-func TestEveryNodeKnowsTheAgents(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		k := knower{}
-		c := membertest.New(t, "n1")
-		d := membertest.Definition("n1")
-		d.FenceDevices = []cluster.FenceDevice{{Name: "ilo", Agent: "/ilo"}, {Name: "pdu", Agent: "/pdu"}}
-		c.Found(d)
-		New(c.Member("n1"), Needs{Fencer: k}).Start()
-		time.Sleep(10 * time.Second)
-		synctest.Wait()
-		if k["/ilo"] != 1 || k["/pdu"] != 1 {
-			t.Errorf("asked: %v", k)
-		}
-	})
 }

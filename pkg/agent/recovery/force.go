@@ -378,24 +378,19 @@ func (f *Forcing) fence(ctx context.Context) error {
 	return nil
 }
 
-// off switches the node off by the first level whose devices all say so, each of them after the last was switched.
+// off switches the node off by the first level that succeeds.
 func (f *Forcing) off(ctx context.Context, node string, levels [][]*cluster.FenceDevice) (string, error) {
 	var errs []error
 	for _, level := range levels {
-		var words []string
-		var failed error
-		for _, d := range slices.Concat(level, level[:len(level)-1]) {
-			proof, err := f.m.needs.Off(ctx, d, node, nil)
-			if err != nil {
-				failed = fmt.Errorf("fence device %s: %w", d.Name, err)
-				break
-			}
-			words = append(words, proof)
+		var devices []cluster.FenceDevice
+		for _, d := range level {
+			devices = append(devices, *d)
 		}
-		if failed == nil {
-			return node + ": " + strings.Join(words[len(level)-1:], "; "), nil
+		proof, err := f.m.needs.Off(ctx, f.view.Definition, devices, node)
+		if err == nil {
+			return node + ": " + proof, nil
 		}
-		errs = append(errs, failed)
+		errs = append(errs, err)
 	}
 	return "", errors.Join(errs...)
 }

@@ -61,8 +61,8 @@ type Needs struct {
 	Armed func() bool
 	// CanRead reports whether this node can use the repository volume of that id.
 	CanRead func(uuid string) bool
-	// Off lets a fence device switch a node off.
-	Off func(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (string, error)
+	// Off lets the fence devices of one level switch a node off.
+	Off func(ctx context.Context, d *cluster.Definition, level []cluster.FenceDevice, node string) (string, error)
 	// ForgetVolume notes that no repository volume is in use from a version of the definition on.
 	ForgetVolume func(version uint64) error
 }

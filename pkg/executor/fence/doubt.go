@@ -1,9 +1,7 @@
 package fence
 
 import (
-	"context"
 	"fmt"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -16,12 +14,8 @@ import (
 // "Migrating - Running" runs, and one that is "Not Available" is on a server that the HMC has lost contact with. If that
 // answer were a proof, two nodes could hold one group. Where the agent has switched the partition off itself, the HMC has
 // taken the order, and that is a proof.
-func (f *Fencer) doubtful(ctx context.Context, d *cluster.FenceDevice, node string, out *executor.Outcome) error {
-	k, err := f.kindOf(ctx, d)
-	if err != nil {
-		return err
-	}
-	if k.name != "fence_lpar" || !strings.Contains(strings.ToLower(out.Output), "already off") {
+func doubtful(m *Metadata, d *cluster.FenceDevice, node string, out *executor.Outcome) error {
+	if m.Name != "fence_lpar" || !alreadyOff(out) {
 		return nil
 	}
 	return fmt.Errorf("device %s reports that node %s was already off: %w. fence_lpar reports the same for a partition that is migrating, that is in the "+

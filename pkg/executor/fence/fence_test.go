@@ -181,22 +181,22 @@ func TestSecretsAreNotLogged(t *testing.T) {
 	}
 }
 
-func TestMetadataAndValidate(t *testing.T) {
+func TestMetadataAndFaults(t *testing.T) {
 	b := newBench(t)
 	m, err := b.f.Metadata(t.Context(), b.d)
 	if err != nil || m.Name != "fence_test" || len(m.Parameters) != 3 || !m.Parameters[1].Required || len(m.Actions) != 4 {
 		t.Errorf("%+v, %v", m, err)
 	}
-	if err := b.f.Validate(t.Context(), b.d); err != nil {
-		t.Error(err)
+	if got := faultsOf(t, b.f, *b.d); got != "" {
+		t.Error(got)
 	}
 	delete(b.d.Params, "ip")
 	b.d.Params["usernme"] = "x"
 	b.write(t, "metadata", strings.Replace(metadata, `<action name="off" />`, "", 1))
-	err = b.f.Validate(t.Context(), b.d)
+	got := faultsOf(t, b.f, *b.d)
 	for _, want := range []string{"lacks the parameter ip", "does not know the parameter usernme", "does not know the action off"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, wanted %q", err, want)
+		if !strings.Contains(got, want) {
+			t.Errorf("%s, wanted %q", got, want)
 		}
 	}
 	for _, bad := range []string{"", "<resource-agent", "<resource-agent><a></resource-agent>", strings.Repeat("x", 300<<10)} {
@@ -242,8 +242,8 @@ func TestTheAgentSaysWhatItIs(t *testing.T) {
 // Who has asked the agent beforehand does not lose the time in a shot.
 func TestWhatAnAgentIsIsAskedOnce(t *testing.T) {
 	b := newBench(t)
-	if err := b.f.Fits(t.Context(), b.d); err != nil {
-		t.Fatal(err)
+	if got := faultsOf(t, b.f, *b.d); got != "" {
+		t.Fatal(got)
 	}
 	if _, err := b.f.Off(t.Context(), b.d, "n2", nil); err != nil {
 		t.Fatal(err)

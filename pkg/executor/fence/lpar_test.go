@@ -87,8 +87,8 @@ func TestPartitionIsSwitchedOff(t *testing.T) {
 	t.Parallel()
 	for name, agent := range agents(t) {
 		c, f, d, log := console(t, agent)
-		if err := f.Validate(t.Context(), d); err != nil {
-			t.Errorf("%s: %v", name, err)
+		if got := faultsOf(t, f, *d); got != "" {
+			t.Errorf("%s: %s", name, got)
 		}
 		if p, err := f.Check(t.Context(), d, "node1"); p != fence.On || err != nil {
 			t.Fatalf("%s: %s, %v\n%s\n%q", name, p, err, log, c.Commands())
@@ -158,11 +158,11 @@ func TestOldNamesOfParameters(t *testing.T) {
 	d.Params["ipaddr"], d.Params["login"] = d.Params["ip"], d.Params["username"]
 	delete(d.Params, "ip")
 	delete(d.Params, "username")
-	if err := f.Validate(t.Context(), d); err != nil {
-		t.Error(err)
+	if got := faultsOf(t, f, *d); got != "" {
+		t.Error(got)
 	}
 	delete(d.Params, "login")
-	if err := f.Validate(t.Context(), d); err == nil || !strings.Contains(err.Error(), "lacks the parameter username") || strings.Contains(err.Error(), "parameter login") {
-		t.Errorf("without a user: %v", err)
+	if got := faultsOf(t, f, *d); !strings.Contains(got, "lacks the parameter username") || strings.Contains(got, "parameter login") {
+		t.Errorf("without a user: %s", got)
 	}
 }

@@ -1,0 +1,193 @@
+package fencing
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// Faults in the definition of a fence device are looked for when it is defined, and then regularly on every node. This
+// talks to no device; check.go does that.
+
+// A Judge is a fencer that can find faults; *fence.Fencer is one.
+type Judge interface {
+	Faults(ctx context.Context, devices []cluster.FenceDevice, self string) []fence.Fault
+}
+
+// rpcFenceFit asks a node which faults a change of the fence devices would bring.
+const rpcFenceFit = "fence-fit"
+
+// fitLimit is how long the nodes may take for that.
+const fitLimit = 10 * time.Second
+
+type fitQuestion struct {
+	Before []cluster.FenceDevice `json:"before,omitempty"`
+	After  []cluster.FenceDevice `json:"after"`
+}
+
+// newFaults lists the faults that refuse a change. Those that are there already do not: they must not stand in the way
+// of other changes, or of a repair in several steps.
+func newFaults(ctx context.Context, fencer Fencer, self string, q fitQuestion) []fence.Fault {
+	judge, ok := fencer.(Judge)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, fitLimit-time.Second)
+	defer cancel()
+	found := slices.DeleteFunc(judge.Faults(ctx, q.After, self), func(f fence.Fault) bool { return f.Kind == fence.FaultIdle })
+	if len(found) == 0 {
+		return nil
+	}
+	old := judge.Faults(ctx, q.Before, self)
+	return slices.DeleteFunc(found, func(f fence.Fault) bool {
+		// A clash with an unchanged device is reported for the changed one.
+		return slices.Contains(old, f) || q.unchanged(f.Device)
+	})
+}
+
+func (q fitQuestion) unchanged(device string) bool {
+	before, after := cluster.Definition{FenceDevices: q.Before}, cluster.Definition{FenceDevices: q.After}
+	return reflect.DeepEqual(before.FenceDevice(device), after.FenceDevice(device))
+}
+
+// Fits says why the nodes cannot use the fence devices of a new definition. A node that does not answer refuses nothing,
+// because a cluster can be changed while a node is down; it reports its faults when it is back.
+func (m *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string) error {
+	view := m.View()
+	q := fitQuestion{After: d.FenceDevices}
+	if view.Definition != nil {
+		q.Before = view.Definition.FenceDevices
+	}
+	if !slices.ContainsFunc(q.After, func(f cluster.FenceDevice) bool { return !q.unchanged(f.Name) }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, fitLimit)
+	defer cancel()
+	answers, _ := member.AskAll[[]fence.Fault](ctx, m.Member, view.NodeNames(), rpcFenceFit, q)
+	return refusal(d, file, view.NodeNames(), answers)
+}
+
+// FitsAlone is Fits of a node that founds a cluster.
+func FitsAlone(ctx context.Context, fencer Fencer, node string, d *cluster.Definition, file string) error {
+	found := newFaults(ctx, fencer, node, fitQuestion{After: d.FenceDevices})
+	return refusal(d, file, []string{node}, map[string][]fence.Fault{node: found})
+}
+
+// refusal names each fault once, with all nodes that found it; nil if there is none.
+func refusal(d *cluster.Definition, file string, nodes []string, found map[string][]fence.Fault) error {
+	var faults []fence.Fault
+	by := map[fence.Fault][]string{}
+	for _, node := range nodes {
+		for _, f := range found[node] {
+			if by[f] == nil {
+				faults = append(faults, f)
+			}
+			by[f] = append(by[f], node)
+		}
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	e := api.Errorf(api.CodeInvalid, "the definition cannot be used; nothing was changed")
+	for _, f := range faults {
+		at := slices.IndexFunc(d.FenceDevices, func(x cluster.FenceDevice) bool { return x.Name == f.Device })
+		e.Faults = append(e.Faults, api.Fault{File: file, Key: fmt.Sprintf("fence_devices[%d]", at),
+			Message: fmt.Sprintf("%s (reported by %s)", f.Text, strings.Join(by[f], ", "))})
+	}
+	return e
+}
+
+const (
+	concernSource = "fencing"
+	glanceEvery   = 5 * time.Second // at the definition and the agents' files; also the wait after the daemon's start
+	judgeEvery    = 5 * time.Minute // if neither has changed
+	rejudgeEvery  = time.Minute     // while there is a fault, so that a repair shows soon
+)
+
+// watchFaults keeps this node's concerns about fence devices up to date. It also makes the fencer learn the agents and
+// the devices' addresses before a fencing has to wait for them: the node that leads after a crash may never have run one.
+func (m *Fencing) watchFaults(ctx context.Context) {
+	judge, ok := m.needs.Fencer.(Judge)
+	if !ok {
+		return
+	}
+	var (
+		devices []cluster.FenceDevice
+		files   string
+		faults  []fence.Fault
+		due     time.Time
+	)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(glanceEvery):
+		}
+		d := m.View().Definition
+		if d == nil {
+			continue
+		}
+		if now := agentFiles(d); now != files || !reflect.DeepEqual(devices, d.FenceDevices) || time.Now().After(due) {
+			devices, files, faults = d.FenceDevices, now, judge.Faults(ctx, d.FenceDevices, m.Name())
+			if due = time.Now().Add(judgeEvery); len(faults) > 0 {
+				due = time.Now().Add(rejudgeEvery)
+			}
+		}
+		own, common := concernsOf(m.View(), m.Name(), faults)
+		m.Concerns.Raise(concernSource, own)
+		m.Concerns.RaiseForCluster(concernSource, common)
+	}
+}
+
+// agentFiles changes when an agent is installed, removed or changed.
+func agentFiles(d *cluster.Definition) string {
+	var b strings.Builder
+	for i := range d.FenceDevices {
+		if info, err := os.Stat(d.FenceDevices[i].Agent); err == nil {
+			fmt.Fprintln(&b, i, info.Size(), info.Mode(), info.ModTime().UnixNano())
+		}
+	}
+	return b.String()
+}
+
+// concernsOf makes one concern for each device and kind of fault: the node's own, and those that all nodes would find.
+func concernsOf(view *state.State, self string, faults []fence.Fault) (own, common []concern.Concern) {
+	for _, f := range faults {
+		d := view.Definition.FenceDevice(f.Device)
+		c := concern.Concern{Class: "fence_device", Object: f.Device, Why: f.Text, Command: "clmgr -v query fence_device " + f.Device}
+		list := &common
+		switch {
+		case d == nil:
+			continue
+		case f.Kind == fence.FaultShared:
+			c.Code, c.What = "fence_shared", "the fence device "+f.Device+" cannot tell two nodes apart"
+			c.Advice = "Correct it soon, because the cluster does not use it for these nodes"
+		case f.Kind == fence.FaultIdle:
+			c.Code, c.What = "fence_idle", "the fence device "+f.Device+" has no effect"
+			c.Advice = "Correct its levels, or delete it"
+		case !fence.UsedBy(d, self), f.Kind == fence.FaultAgent && view.FenceChecks[f.Device].Failed != "":
+			continue // the node never runs it, or the device is already shown as not answering
+		default:
+			list = &own
+			c.Code, c.What = "fence_unfit", "the fence device "+f.Device+" is not set up correctly on "+self
+			c.Advice = "Correct it soon, because " + self + " may be unable to switch off a failed node"
+		}
+		if at := slices.IndexFunc(*list, c.Is); at >= 0 {
+			(*list)[at].Why += ". Also, " + f.Text
+		} else {
+			*list = append(*list, c)
+		}
+	}
+	return own, common
+}

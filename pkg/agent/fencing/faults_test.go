@@ -1,0 +1,117 @@
+package fencing
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
+)
+
+// A picky fencer is a stand-in. It finds a fault in each device that has the parameter "fault", whose value is the
+// kind. It takes a device of the name "ping" for a heuristic.
+type picky struct {
+	refusal, veto error
+	switched      []string
+}
+
+func (*picky) Faults(_ context.Context, devices []cluster.FenceDevice, _ string) (out []fence.Fault) {
+	for _, d := range devices {
+		if kind := d.Params["fault"]; kind != "" {
+			out = append(out, fence.Fault{Device: d.Name, Kind: fence.FaultKind(kind), Text: "it is " + kind})
+		}
+	}
+	return out
+}
+
+func (p *picky) Arrange(_ context.Context, _, devices []cluster.FenceDevice, _ string) (level fence.Level, err error) {
+	for _, d := range devices {
+		if d.Name == "ping" {
+			level.Heuristics = append(level.Heuristics, &d)
+		} else {
+			level.Switches = append(level.Switches, &d)
+		}
+	}
+	return level, p.refusal
+}
+
+func (p *picky) Allows(context.Context, *cluster.FenceDevice, string) error { return p.veto }
+
+func (p *picky) Off(_ context.Context, d *cluster.FenceDevice, _ string, _ func() error) (string, error) {
+	p.switched = append(p.switched, d.Name)
+	return d.Name + " is off", nil
+}
+
+func withFault(kind fence.FaultKind, timeout time.Duration) *cluster.Definition {
+	d := membertest.Definition("n1", "n2")
+	d.FenceDevices = []cluster.FenceDevice{{Name: "bmc", Agent: "/f", Nodes: []string{"n2"}, Timeout: timeout,
+		Params: map[string]string{"fault": string(kind)}}}
+	return d
+}
+
+func TestOnlyNewFaultsRefuseAChange(t *testing.T) {
+	c := membertest.New(t, "n1", "n2")
+	c.Found(withFault(fence.FaultShared, time.Second))
+	m := New(c.Member("n1"), Needs{Fencer: &picky{}})
+	New(c.Member("n2"), Needs{Fencer: &picky{}})
+	for _, kind := range []fence.FaultKind{fence.FaultShared, fence.FaultIdle, ""} {
+		if err := m.Fits(t.Context(), withFault(kind, time.Minute), ""); err != nil {
+			t.Errorf("%q: %v", kind, err)
+		}
+	}
+	e, _ := errors.AsType[*api.Error](m.Fits(t.Context(), withFault(fence.FaultDefinition, time.Second), ""))
+	if e == nil || len(e.Faults) != 1 || e.Faults[0].Message != "it is definition (reported by n1, n2)" {
+		t.Errorf("a new fault: %+v", e)
+	}
+}
+
+func TestStoredFaultsBecomeConcerns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := membertest.New(t, "n1", "n2")
+		c.Found(withFault(fence.FaultDefinition, time.Second))
+		codes := func(node string) (out []string) {
+			for _, x := range c.Member(node).Concerns.All(c.Member(node).View()) {
+				out = append(out, x.Node+" "+x.Code)
+			}
+			return out
+		}
+		New(c.Member("n1"), Needs{Fencer: &picky{}}).Start()
+		New(c.Member("n2"), Needs{Fencer: &picky{}}).Start()
+		time.Sleep(2 * glanceEvery)
+		if got := codes("n1"); !slices.Equal(got, []string{"n1 fence_unfit"}) {
+			t.Errorf("n1 has %v", got)
+		}
+		if got := codes("n2"); got != nil {
+			t.Errorf("n2 never uses the device, but has %v", got)
+		}
+		repaired := *c.Member("n1").View()
+		repaired.Definition = withFault("", time.Second)
+		c.Show(&repaired)
+		time.Sleep(2 * glanceEvery)
+		if got := codes("n1"); got != nil {
+			t.Errorf("after the repair n1 has %v", got)
+		}
+	})
+}
+
+func TestNothingIsSwitchedUnlessTheLevelIsAdmitted(t *testing.T) {
+	no := errors.New("no")
+	level := []cluster.FenceDevice{{Name: "pdu1"}, {Name: "ping"}, {Name: "pdu2"}}
+	for _, c := range []struct {
+		fencer picky
+		want   string
+	}{{picky{}, "pdu1 pdu2 pdu1"}, {picky{veto: no}, ""}, {picky{refusal: no}, ""}} {
+		m := New(membertest.New(t, "n1").Member("n1"), Needs{Fencer: &c.fencer})
+		proof, err := m.OffByLevel(t.Context(), &cluster.Definition{}, level, "n2")
+		if got := strings.Join(c.fencer.switched, " "); got != c.want || (err == nil) != (c.want != "") {
+			t.Errorf("%+v: switched %q, with the proof %q, %v", c.fencer, got, proof, err)
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package fencing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
+)
+
+// An arranger is a fencer that knows the roles of its agents; *fence.Fencer is one.
+type arranger interface {
+	Arrange(ctx context.Context, all, devices []cluster.FenceDevice, node string) (fence.Level, error)
+	Allows(ctx context.Context, d *cluster.FenceDevice, node string) error
+}
+
+var _ arranger = (*fence.Fencer)(nil)
+
+// OffByLevel switches the node off by the devices of one level, without the checks of a leader.
+func (m *Fencing) OffByLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (string, error) {
+	return m.useLevel(ctx, def, devices, node, func(d *cluster.FenceDevice) (string, error) { return m.Off(ctx, d, node, nil) })
+}
+
+// useLevel calls off for the devices of one level, if its heuristics agree and none of its ports is another node's.
+//
+// The node is off when each switch has said so after the last of them was switched: a node with two power supplies runs
+// on while one of them feeds it, and what one device said before the other's order went out says nothing of that moment.
+// So all but the last are asked once more.
+func (m *Fencing) useLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string,
+	off func(*cluster.FenceDevice) (proof string, err error)) (string, error) {
+	level, err := m.admit(ctx, def, devices, node)
+	if err != nil {
+		return "", err
+	}
+	var again []*cluster.FenceDevice
+	if n := len(level.Switches); n > 1 && !level.Switches[0].Storage {
+		again = level.Switches[:n-1]
+	}
+	var proofs []string
+	for _, d := range slices.Concat(level.Listeners, level.Switches, again) {
+		proof, err := off(d)
+		if err != nil {
+			if len(devices) > 1 {
+				err = fmt.Errorf("fence device %s: %w", d.Name, err)
+			}
+			return "", err
+		}
+		proofs = append(proofs, proof)
+	}
+	return strings.Join(proofs[:len(proofs)-len(again)], "; "), nil // the first answer of each says what it did
+}
+
+// admit arranges a level and runs its heuristics.
+func (m *Fencing) admit(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (fence.Level, error) {
+	f, ok := m.needs.Fencer.(arranger)
+	if !ok {
+		var level fence.Level
+		for i := range devices {
+			level.Switches = append(level.Switches, &devices[i])
+		}
+		return level, nil
+	}
+	level, err := f.Arrange(ctx, def.FenceDevices, devices, node)
+	for i := 0; err == nil && i < len(level.Heuristics); i++ {
+		err = f.Allows(ctx, level.Heuristics[i], node)
+	}
+	return level, err
+}
