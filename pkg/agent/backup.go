@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/backup"
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
+	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -24,6 +25,9 @@ func (a *Agent) fitsAlone(ctx context.Context, node string, d *cluster.Definitio
 	if err := define.FitsAlone(ctx, a.opt.Executors, node, d, file); err != nil {
 		return err
 	}
+	if err := fencing.FitsAlone(ctx, a.opt.Fencer, node, d, file); err != nil {
+		return err
+	}
 	return backup.FitsAlone(ctx, backup.Needs{StateDir: a.opt.Node.StateDir, RunDir: a.opt.Node.RunDir, Run: a.opt.Runner.Run, CheckScript: executor.CheckScript}, node, d, file)
 }
 
@@ -34,6 +38,9 @@ func (m *member) fits(ctx context.Context, c api.DefinitionChange) error {
 	}
 	d, err := define.Decode(c.File, c.YAML)
 	if err != nil || m.definitions.Applied(c.ID) {
+		return err
+	}
+	if err := m.fencing.Fits(ctx, d, c.File); err != nil {
 		return err
 	}
 	return m.backups.Fits(ctx, d, c.File)

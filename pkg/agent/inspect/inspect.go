@@ -68,6 +68,8 @@ type Needs struct {
 	Power       func(ctx context.Context, d *cluster.FenceDevice, node string) (fence.Power, error)
 	LookAtPower func(context.Context) (look context.Context, end func())
 	OpenVolume  func(repository.Options) (*repository.Volume, error)
+	// FenceFaults lists what is wrong with the definition of fence devices; it may be nil.
+	FenceFaults func(context.Context, *cluster.Definition) []verify.FenceFault
 	// Deadman is what the loop knows of this node's deadman; not ok: it is not connected.
 	Deadman func() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
 	// Decode reads the text of a definition, Timings are those of a definition.

@@ -241,6 +241,9 @@ func (m *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Fa
 	m.inspectResources(ctx, d, f)
 	addAgents(f)
 	if !ask.Quick {
+		if m.needs.FenceFaults != nil {
+			f.FenceFaults = m.needs.FenceFaults(ctx, d)
+		}
 		m.inspectPower(ctx, d, f)
 		if ask.YAML == "" {
 			m.runMethods(ctx, d, ask.Methods, f)

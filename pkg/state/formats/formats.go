@@ -18,6 +18,9 @@ func OfDefinition(d *cluster.Definition) int {
 			return 10 // an older daemon would restart an application whose monitor is slow
 		}
 	}
+	if slices.ContainsFunc(d.FenceDevices, func(f cluster.FenceDevice) bool { return f.PowerOn }) {
+		return 10 // an older leader would leave the node off
+	}
 	if len(d.Stores)+len(d.Backups) > 0 {
 		return 9
 	}
