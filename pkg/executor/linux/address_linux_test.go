@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/frames"
 )
 
 func service(w *network, host string) executor.Resource {
@@ -182,16 +183,16 @@ func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
 		addr  string
 		proto uint16
 		per   int // frames each time
-	}{{w.ip("101"), etherARP, 2}, {fmt.Sprintf("fd09:%d::101", w.n), etherIPv6, 1}} {
+	}{{w.ip("101"), frames.EtherARP, 2}, {fmt.Sprintf("fd09:%d::101", w.n), frames.EtherIPv6, 1}} {
 		r := service(w, "101")
 		r.IP.Address, r.IP.Interface = c.addr, w.names[0]
 		addr := netip.MustParseAddr(c.addr)
-		claim := arpSender
+		claim := frames.ARPSender
 		if addr.Is6() {
-			claim = neighbourClaim
+			claim = frames.NeighbourClaim
 		}
 		listener := p.listen(t, c.proto)
-		check(t, listener.joinMulticast(allNodesMAC))
+		check(t, listener.joinMulticast(frames.AllNodesMAC))
 		x := newIP(t)
 		x.wait = -1 // the IPv6 probe is a frame with the address too
 		if res := x.Start(t.Context(), r); res.Err != nil {
@@ -208,7 +209,7 @@ func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
 				t.Errorf("%s is announced at %s, it is at %s", addr, who, mac)
 			}
 		}
-		if c.per == 2 && (got[0][21] != arpRequest || got[1][21] != arpReply) {
+		if c.per == 2 && (got[0][21] != frames.ARPRequest || got[1][21] != frames.ARPReply) {
 			t.Errorf("announced by operations %d and %d, wanted request and reply", got[0][21], got[1][21])
 		}
 		check(t, x.Announce(t.Context(), r))

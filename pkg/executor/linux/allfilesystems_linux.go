@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // AllFileSystems is the executor of all file systems of a volume group (FILESYSTEM=ALL).
@@ -62,7 +63,7 @@ func (x *AllFileSystems) Validate(_ context.Context, r executor.Resource) error 
 	for _, l := range lines {
 		_, named := l.volume(r.All.VolumeGroup)
 		found = found || named || l.absent()
-		if named && !hasOption(l.options, "noauto") {
+		if named && !mtab.HasOption(l.options, "noauto") {
 			errs = append(errs, fmt.Errorf("%s mounts %s on %s at boot, when another node may have it mounted; add the option noauto", x.table, l.device, l.point))
 		}
 	}
@@ -99,11 +100,11 @@ func readTable(path string) ([]tableLine, error) {
 		if len(f) < 3 || strings.HasPrefix(f[0], "#") || f[2] == "swap" {
 			continue
 		}
-		l := tableLine{device: strings.ReplaceAll(unescape(f[0]), `"`, ""), point: unescape(f[1]), fsType: f[2]}
+		l := tableLine{device: strings.ReplaceAll(mtab.Unescape(f[0]), `"`, ""), point: mtab.Unescape(f[1]), fsType: f[2]}
 		if len(f) > 3 {
 			l.options = f[3]
 		}
-		if l.point = filepath.Clean(l.point); filepath.IsAbs(l.point) && !hasOption(l.options, "bind") {
+		if l.point = filepath.Clean(l.point); filepath.IsAbs(l.point) && !mtab.HasOption(l.options, "bind") {
 			out = append(out, l)
 		}
 	}
@@ -149,7 +150,7 @@ func (d dmDevice) number() uint64 { return unix.Mkdev(d.major, d.minor) }
 // known lists the file systems of the volume group that the table knows, the outer before the inner.
 func (x *AllFileSystems) known(lines []tableLine, r executor.Resource, devices []dmDevice) []*cluster.FileSystem {
 	var out []*cluster.FileSystem
-	mounts, _ := readMounts("self") // without it paths stay as they are written
+	mounts, _ := mtab.Read("self") // without it paths stay as they are written
 	for _, l := range lines {
 		name, named := l.volume(r.All.VolumeGroup)
 		number, seen := numberOf(l.device)
@@ -178,23 +179,23 @@ func one(r executor.Resource, f *cluster.FileSystem) executor.Resource {
 
 // A volumeMount is a mount of one of the volume group's devices.
 type volumeMount struct {
-	mount
+	mtab.Mount
 	device dmDevice
 }
 
 // mountsOf lists what is mounted from the devices, in the order in which it was, and all mounts.
-func mountsOf(devices []dmDevice) ([]volumeMount, []mount, error) {
-	all, err := readMounts("self")
+func mountsOf(devices []dmDevice) ([]volumeMount, []mtab.Mount, error) {
+	all, err := mtab.Read("self")
 	if err != nil {
 		return nil, nil, err
 	}
 	var out []volumeMount
 	for _, m := range all {
-		k := slices.IndexFunc(devices, func(d dmDevice) bool { return d.is(m) || sameDevice(m.source, d.number()) })
+		k := slices.IndexFunc(devices, func(d dmDevice) bool { return d.is(m) || sameDevice(m.Source, d.number()) })
 		if k < 0 {
 			continue
 		}
-		out = append(out, volumeMount{mount: m, device: devices[k]})
+		out = append(out, volumeMount{Mount: m, device: devices[k]})
 	}
 	return out, all, nil
 }
@@ -227,7 +228,7 @@ func (x *AllFileSystems) Probe(ctx context.Context, r executor.Resource) executo
 	}
 	var points, missing []string
 	for _, m := range here {
-		points = append(points, m.point)
+		points = append(points, m.Point)
 	}
 	known := x.known(lines, r, devices)
 	for _, f := range known {
@@ -302,14 +303,14 @@ func (x *AllFileSystems) mountOne(ctx context.Context, r executor.Resource) erro
 	if res.Status == executor.Running {
 		return nil
 	}
-	all, err := readMounts("self")
+	all, err := mtab.Read("self")
 	if err != nil {
 		return err
 	}
 	for _, m := range all {
-		if m.point != f.MountPoint && below(m.point, f.MountPoint) {
+		if m.Point != f.MountPoint && mtab.Below(m.Point, f.MountPoint) {
 			return fmt.Errorf("file system %s would hide what is mounted on %s; if that belongs to another volume group of the resource group, list that volume group later",
-				f.MountPoint, m.point)
+				f.MountPoint, m.Point)
 		}
 	}
 	if res = x.fs.Start(ctx, r); res.Err == nil && res.Status != executor.Running {
@@ -369,13 +370,13 @@ func (x *AllFileSystems) unmountAll(ctx context.Context, r executor.Resource) er
 		if len(here) == 0 {
 			return x.heldElsewhere(devices, unmounted)
 		}
-		newest := here[len(here)-1].mount
-		leaf := leafOf(newest, all)
-		if slices.ContainsFunc(here, func(m volumeMount) bool { return m.id == leaf.id }) {
+		newest := here[len(here)-1].Mount
+		leaf := mtab.LeafOf(newest, all)
+		if slices.ContainsFunc(here, func(m volumeMount) bool { return m.ID == leaf.ID }) {
 			err = x.unmountOne(ctx, r, leaf)
 			unmounted = true
 		} else {
-			err = x.fs.unmountInside(ctx, one(r, &cluster.FileSystem{Name: newest.point, MountPoint: newest.point}), leaf, all, DefaultUnmountTimeout)
+			err = x.fs.unmountInside(ctx, one(r, &cluster.FileSystem{Name: newest.Point, MountPoint: newest.Point}), leaf, all, DefaultUnmountTimeout)
 		}
 		if err != nil {
 			return err
@@ -386,8 +387,8 @@ func (x *AllFileSystems) unmountAll(ctx context.Context, r executor.Resource) er
 // flushTimeout is how long writing out the data of one of them may take: nobody can say it for each, as with those that are listed.
 const flushTimeout = time.Minute
 
-func (x *AllFileSystems) unmountOne(ctx context.Context, r executor.Resource, m mount) error {
-	f := &cluster.FileSystem{Name: m.point, MountPoint: m.point}
+func (x *AllFileSystems) unmountOne(ctx context.Context, r executor.Resource, m mtab.Mount) error {
+	f := &cluster.FileSystem{Name: m.Point, MountPoint: m.Point}
 	flushing, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	if err := x.fs.flush(flushing, f); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // A volumeBox has volume groups without LVM: loop devices that a made-up sysfs shows as logical volumes.
@@ -85,11 +86,11 @@ func (b *volumeBox) group(n int) executor.Resource {
 // points lists what is mounted below the box, in the order in which it was.
 func (b *volumeBox) points(below string) []string {
 	b.t.Helper()
-	all, err := readMounts("self")
+	all, err := mtab.Read("self")
 	check(b.t, err)
 	var out []string
 	for _, m := range all {
-		if rest, ok := strings.CutPrefix(m.point, filepath.Join(b.dir, below)); ok {
+		if rest, ok := strings.CutPrefix(m.Point, filepath.Join(b.dir, below)); ok {
 			out = append(out, rest)
 		}
 	}

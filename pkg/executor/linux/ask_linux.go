@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/netip"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/frames"
 )
 
 // Ask asks on one interface who has the targets, by ARP and neighbour solicitation, and reports whether any of them answered in
@@ -71,9 +73,9 @@ func (i *netInterface) ask(ctx context.Context, own []net.HardwareAddr, targets 
 }
 
 func (i *netInterface) askFamily(ctx context.Context, own []net.HardwareAddr, targets []netip.Addr, six bool, wait time.Duration) (bool, error) {
-	question, protocol, claim := arpProbe, uint16(etherARP), arpSender
+	question, protocol, claim := frames.ARPProbe, uint16(frames.EtherARP), frames.ARPSender
 	if six {
-		question, protocol, claim = neighbourProbe, etherIPv6, neighbourClaim
+		question, protocol, claim = frames.NeighbourProbe, frames.EtherIPv6, frames.NeighbourClaim
 	}
 	w, err := openWire(i, protocol)
 	if err != nil {
@@ -81,7 +83,7 @@ func (i *netInterface) askFamily(ctx context.Context, own []net.HardwareAddr, ta
 	}
 	defer w.close()
 	if six {
-		if err := w.joinMulticast(allNodesMAC); err != nil {
+		if err := w.joinMulticast(frames.AllNodesMAC); err != nil {
 			return false, fmt.Errorf("listen for neighbour advertisements on %s: %w", i.name, err)
 		}
 	}

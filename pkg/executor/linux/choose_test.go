@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/frames"
 )
 
 func ifc(name string, usable bool, addrs ...string) *netInterface {
@@ -76,28 +77,28 @@ func TestChoose(t *testing.T) {
 func TestFrames(t *testing.T) {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
 	v4, v6 := netip.MustParseAddr("10.0.0.9"), netip.MustParseAddr("fd00::9")
-	for _, f := range gratuitousARP(mac, v4) {
-		if who, addr, ok := arpSender(f); !ok || who.String() != mac.String() || addr != v4 {
+	for _, f := range frames.GratuitousARP(mac, v4) {
+		if who, addr, ok := frames.ARPSender(f); !ok || who.String() != mac.String() || addr != v4 {
 			t.Errorf("gratuitous ARP reads as %v %v %v", who, addr, ok)
 		}
 	}
-	if _, addr, ok := arpSender(arpProbe(mac, v4)); !ok || !addr.IsUnspecified() {
+	if _, addr, ok := frames.ARPSender(frames.ARPProbe(mac, v4)); !ok || !addr.IsUnspecified() {
 		t.Errorf("a probe claims %v", addr)
 	}
-	for _, f := range [][]byte{unsolicitedAdvertisement(mac, v6), neighbourProbe(mac, v6)} {
-		if who, addr, ok := neighbourClaim(f); !ok || who.String() != mac.String() || addr != v6 {
+	for _, f := range [][]byte{frames.UnsolicitedAdvertisement(mac, v6), frames.NeighbourProbe(mac, v6)} {
+		if who, addr, ok := frames.NeighbourClaim(f); !ok || who.String() != mac.String() || addr != v6 {
 			t.Errorf("neighbour message reads as %v %v %v", who, addr, ok)
 		}
 		body := f[54:]
 		src, dst := netip.AddrFrom16([16]byte(f[22:38])), netip.AddrFrom16([16]byte(f[38:54]))
-		if sum := icmpChecksum(src, dst, body); sum != 0 {
+		if sum := frames.ICMPChecksum(src, dst, body); sum != 0 {
 			t.Errorf("checksum over the whole message is %#x, wanted 0", sum)
 		}
 	}
 	for n := range 80 { // frames that are cut anywhere are no claims, and no panic
-		arpSender(make([]byte, n))
-		f := unsolicitedAdvertisement(mac, v6)
-		if _, _, ok := neighbourClaim(f[:min(n, 77)]); ok {
+		frames.ARPSender(make([]byte, n))
+		f := frames.UnsolicitedAdvertisement(mac, v6)
+		if _, _, ok := frames.NeighbourClaim(f[:min(n, 77)]); ok {
 			t.Errorf("a frame of %d bytes is taken for a claim", n)
 		}
 	}
@@ -105,10 +106,10 @@ func TestFrames(t *testing.T) {
 
 func FuzzFrames(f *testing.F) {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
-	f.Add(arpProbe(mac, netip.MustParseAddr("10.0.0.9")))
-	f.Add(unsolicitedAdvertisement(mac, netip.MustParseAddr("fd00::9")))
+	f.Add(frames.ARPProbe(mac, netip.MustParseAddr("10.0.0.9")))
+	f.Add(frames.UnsolicitedAdvertisement(mac, netip.MustParseAddr("fd00::9")))
 	f.Fuzz(func(_ *testing.T, frame []byte) {
-		arpSender(frame)
-		neighbourClaim(frame)
+		frames.ARPSender(frame)
+		frames.NeighbourClaim(frame)
 	})
 }

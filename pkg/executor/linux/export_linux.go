@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/exportfs"
 )
 
 // exportQuery is how long a question to exportfs may take: it may have to ask for the names of hosts.
@@ -77,7 +78,7 @@ func (x *Exports) server() error {
 }
 
 // shown lists what is exported of the directory.
-func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exported, error) {
+func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.Entry, error) {
 	tool, err := findTool("exportfs")
 	if err != nil {
 		return nil, err
@@ -99,10 +100,10 @@ func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exported, e
 			return nil, fmt.Errorf("list the exported directories: %s cannot be read", exportTable)
 		}
 	}
-	all, err := parseExports(o.Output)
-	var out []exported
+	all, err := exportfs.Parse(o.Output)
+	var out []exportfs.Entry
 	for _, e := range all {
-		if e.directory == r.Export.Directory {
+		if e.Directory == r.Export.Directory {
 			out = append(out, e)
 		}
 	}
@@ -125,12 +126,12 @@ func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Resul
 	if len(have) == 0 {
 		return say(executor.Stopped, "directory %s is not exported", e.Directory)
 	}
-	if missing := missingClients(clientsOf(e), have); len(missing) > 0 {
+	if missing := exportfs.MissingClients(exportfs.ClientsOf(e), have); len(missing) > 0 {
 		return say(executor.Degraded, "directory %s is not exported to %s", e.Directory, strings.Join(missing, ", "))
 	}
 	for _, h := range have {
-		if lacks := h.lacks(exportOptions(e)); len(lacks) > 0 {
-			return say(executor.Degraded, "directory %s is exported to %s without %s", e.Directory, h.client, strings.Join(lacks, ", "))
+		if lacks := h.Lacks(exportfs.Options(e)); len(lacks) > 0 {
+			return say(executor.Degraded, "directory %s is exported to %s without %s", e.Directory, h.Client, strings.Join(lacks, ", "))
 		}
 	}
 	if err := x.server(); err != nil {
@@ -178,8 +179,8 @@ func (x *Exports) export(ctx context.Context, r executor.Resource) error {
 		return fmt.Errorf("export %s: %s is not a directory on this node; check that its file system belongs to the group and is mounted", e.Name, e.Directory)
 	}
 	var errs []error
-	for _, c := range clientsOf(e) {
-		if o := x.exportfs(ctx, r, "export", "-o", strings.Join(exportOptions(e), ","), clientArg(c)+":"+e.Directory); o.Err != nil {
+	for _, c := range exportfs.ClientsOf(e) {
+		if o := x.exportfs(ctx, r, "export", "-o", strings.Join(exportfs.Options(e), ","), exportfs.ClientArg(c)+":"+e.Directory); o.Err != nil {
 			errs = append(errs, fmt.Errorf("export %s to %s: %w", e.Directory, c, lastSaid(o)))
 		}
 	}
@@ -220,7 +221,7 @@ func (x *Exports) unexport(ctx context.Context, r executor.Resource) error {
 		return err
 	}
 	for _, h := range have {
-		if o := x.exportfs(ctx, r, "unexport", "-u", clientArg(h.client)+":"+r.Export.Directory); o.Err != nil {
+		if o := x.exportfs(ctx, r, "unexport", "-u", exportfs.ClientArg(h.Client)+":"+r.Export.Directory); o.Err != nil {
 			return lastSaid(o)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 var _ executor.Extender = (*FileSystems)(nil)
@@ -35,7 +36,7 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 	if err != nil {
 		return e, err
 	}
-	mounts, err := readMounts("self")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return e, err
 	}
@@ -48,7 +49,7 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 	if err != nil {
 		return e, err
 	}
-	if e.Before, err = sizeOf(m.point); err != nil {
+	if e.Before, err = sizeOf(m.Point); err != nil {
 		return e, err
 	}
 	e.After = e.Before
@@ -58,7 +59,7 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 		}
 	}
 	o := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "extend", Path: grow, Args: args, Trusted: true})
-	if after, err := sizeOf(m.point); err == nil {
+	if after, err := sizeOf(m.Point); err == nil {
 		e.After = after
 	}
 	if o.Err != nil {
@@ -68,20 +69,20 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 }
 
 // growTool finds the program that makes a mounted file system as large as its device.
-func growTool(m mount, d device) (string, []string, error) {
+func growTool(m mtab.Mount, d device) (string, []string, error) {
 	var name string
 	var args []string
 	switch {
 	case d.bind || !d.block && !d.loop:
-		return "", nil, fmt.Errorf("%s on %s cannot be extended because it has no device of its own", m.source, m.point)
-	case m.fsType == "ext2" || m.fsType == "ext3" || m.fsType == "ext4":
-		name, args = "resize2fs", []string{m.source}
-	case m.fsType == "xfs":
-		name, args = "xfs_growfs", []string{m.point}
-	case m.fsType == "btrfs":
-		name, args = "btrfs", []string{"filesystem", "resize", "max", m.point}
+		return "", nil, fmt.Errorf("%s on %s cannot be extended because it has no device of its own", m.Source, m.Point)
+	case m.Type == "ext2" || m.Type == "ext3" || m.Type == "ext4":
+		name, args = "resize2fs", []string{m.Source}
+	case m.Type == "xfs":
+		name, args = "xfs_growfs", []string{m.Point}
+	case m.Type == "btrfs":
+		name, args = "btrfs", []string{"filesystem", "resize", "max", m.Point}
 	default:
-		return "", nil, fmt.Errorf("a file system of type %s cannot be extended while it is mounted", m.fsType)
+		return "", nil, fmt.Errorf("a file system of type %s cannot be extended while it is mounted", m.Type)
 	}
 	path, err := findTool(name)
 	return path, args, err
@@ -96,7 +97,7 @@ func sizeOf(point string) (int64, error) {
 }
 
 // extendDevice makes the device as large as is asked for.
-func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d device, m mount, g executor.Growth) error {
+func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d device, m mtab.Mount, g executor.Growth) error {
 	volume, now, err := x.deviceSize(d)
 	if err != nil {
 		return err
@@ -111,7 +112,7 @@ func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d d
 	case wanted == now:
 		return nil
 	case volume == "":
-		return extendImage(d.path, m.source, wanted)
+		return extendImage(d.path, m.Source, wanted)
 	}
 	tool, err := filepath.Join(x.commands, "lvm"), error(nil)
 	if x.commands == "" {

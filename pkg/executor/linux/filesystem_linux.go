@@ -17,6 +17,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // FileSystems is the executor of file systems.
@@ -79,7 +81,7 @@ func (x *FileSystems) deviceOf(ctx context.Context, r executor.Resource) (device
 	if ofNetwork(f.Type) { // "//server/share" is no path, and "user@cluster.name=/" of Ceph no tag
 		return device{path: f.Device}, nil
 	}
-	d := device{path: f.Device, bind: f.Type == "bind" || hasOption(f.Options, "bind"), loop: hasOption(f.Options, "loop")}
+	d := device{path: f.Device, bind: f.Type == "bind" || mtab.HasOption(f.Options, "bind"), loop: mtab.HasOption(f.Options, "loop")}
 	if tag, value, ok := strings.Cut(f.Device, "="); ok && !filepath.IsAbs(f.Device) {
 		path, err := x.deviceByTag(ctx, r, tag, value)
 		if err != nil {
@@ -141,23 +143,23 @@ func (x *FileSystems) deviceByTag(ctx context.Context, r executor.Resource, tag,
 }
 
 // is reports whether the mount is one of the device.
-func (d device) is(m mount, f *cluster.FileSystem) bool {
+func (d device) is(m mtab.Mount, f *cluster.FileSystem) bool {
 	switch {
 	case d.bind:
 		var st unix.Stat_t // of the directory that is mounted; it is local, or the bind mount's own file system hangs anyway
-		if err := unix.Stat(m.point, &st); err != nil {
+		if err := unix.Stat(m.Point, &st); err != nil {
 			return false
 		}
 		return st.Dev == d.dev && st.Ino == d.ino
 	case d.block:
-		if unix.Mkdev(m.major, m.minor) == d.rdev {
+		if unix.Mkdev(m.Major, m.Minor) == d.rdev {
 			return true
 		}
-		return m.major == 0 && sameDevice(m.source, d.rdev) // btrfs and its like show a number of their own
+		return m.Major == 0 && sameDevice(m.Source, d.rdev) // btrfs and its like show a number of their own
 	case d.loop:
 		return loopOf(m, d)
 	}
-	return m.source == f.Device && sameType(f.Type, m.fsType)
+	return m.Source == f.Device && sameType(f.Type, m.Type)
 }
 
 // sameType reports whether the kernel's word for a type is that of the definition: NFS shows its version, and a file system of a process FUSE.
@@ -180,12 +182,12 @@ func sameDevice(source string, rdev uint64) bool {
 }
 
 // loopOf reports whether the mount is of a loop device over the image file.
-func loopOf(m mount, d device) bool {
+func loopOf(m mtab.Mount, d device) bool {
 	const loopMajor = 7
-	if m.major != loopMajor {
+	if m.Major != loopMajor {
 		return false
 	}
-	name := fmt.Sprintf("/sys/dev/block/%d:%d/loop/backing_file", m.major, m.minor)
+	name := fmt.Sprintf("/sys/dev/block/%d:%d/loop/backing_file", m.Major, m.Minor)
 	if text, err := os.ReadFile(name); err == nil {
 		backing := strings.TrimSuffix(string(text), "\n")
 		var st unix.Stat_t
@@ -194,7 +196,7 @@ func loopOf(m mount, d device) bool {
 		}
 		return strings.TrimSuffix(backing, " (deleted)") == d.path
 	}
-	fd, err := unix.Open(m.source, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	fd, err := unix.Open(m.Source, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return false
 	}
@@ -205,25 +207,25 @@ func loopOf(m mount, d device) bool {
 
 // A finding is what the mount table says of a file system.
 type finding struct {
-	here      []mount // mounts of the device on its point
-	covered   bool    // something else lies over it
-	other     *mount  // something else on the point
-	elsewhere []mount // mounts of the device on other points
+	here      []mtab.Mount // mounts of the device on its point
+	covered   bool         // something else lies over it
+	other     *mtab.Mount  // something else on the point
+	elsewhere []mtab.Mount // mounts of the device on other points
 	// sharers are other file systems of the definition that are mounted from the same device, each on its own point.
-	sharers map[owner]mount
+	sharers map[owner]mtab.Mount
 }
 
-func find(mounts []mount, d device, r executor.Resource) finding {
-	f, fd := r.FileSystem, finding{sharers: map[owner]mount{}}
+func find(mounts []mtab.Mount, d device, r executor.Resource) finding {
+	f, fd := r.FileSystem, finding{sharers: map[owner]mtab.Mount{}}
 	for i := range mounts {
 		m := mounts[i]
 		switch {
-		case m.point == f.MountPoint && d.is(m, f):
+		case m.Point == f.MountPoint && d.is(m, f):
 			fd.here, fd.covered, fd.other = append(fd.here, m), false, nil
-		case m.point == f.MountPoint:
+		case m.Point == f.MountPoint:
 			fd.covered, fd.other = len(fd.here) > 0, &mounts[i]
 		case (d.block || d.loop) && d.is(m, f):
-			if o, is := ownerAt(r, m.point, mounts); is {
+			if o, is := ownerAt(r, m.Point, mounts); is {
 				fd.sharers[o] = m
 			} else {
 				fd.elsewhere = append(fd.elsewhere, m)
@@ -246,7 +248,7 @@ func (x *FileSystems) probe(ctx context.Context, r executor.Resource) executor.R
 	if err := x.atWork(r); err != nil {
 		return unknown(err)
 	}
-	mounts, err := readMounts("self")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return unknown(err)
 	}
@@ -272,11 +274,11 @@ func (x *FileSystems) atWork(r executor.Resource) error {
 
 // probeWithoutDevice: the device cannot be found (a disk that this node does not see). If nothing is mounted on the point and
 // nothing that could be the device is mounted, it is stopped; else who knows.
-func (x *FileSystems) probeWithoutDevice(f *cluster.FileSystem, mounts []mount, cause error) executor.Result {
+func (x *FileSystems) probeWithoutDevice(f *cluster.FileSystem, mounts []mtab.Mount, cause error) executor.Result {
 	for _, m := range mounts {
-		if m.point == f.MountPoint || m.source == f.Device {
+		if m.Point == f.MountPoint || m.Source == f.Device {
 			return unknown(fmt.Errorf("%s is mounted on %s, but it may not be file system %s: %w",
-				m.source, m.point, f.Name, cause))
+				m.Source, m.Point, f.Name, cause))
 		}
 	}
 	return executor.Result{Status: executor.Stopped,
@@ -289,20 +291,20 @@ func judge(f *cluster.FileSystem, d device, fd finding) executor.Result {
 	}
 	switch {
 	case len(fd.here) > 0 && fd.covered:
-		return say(executor.Degraded, "%s is mounted on %s, but %s is mounted over it", d.path, f.MountPoint, fd.other.source)
+		return say(executor.Degraded, "%s is mounted on %s, but %s is mounted over it", d.path, f.MountPoint, fd.other.Source)
 	case len(fd.here) > 1:
 		return say(executor.Degraded, "%s is mounted %d times on %s", d.path, len(fd.here), f.MountPoint)
-	case len(fd.here) == 1 && (hasOption(fd.here[0].superOptions, "ro") || hasOption(fd.here[0].options, "ro")) && !hasOption(f.Options, "ro"):
+	case len(fd.here) == 1 && (mtab.HasOption(fd.here[0].SuperOptions, "ro") || mtab.HasOption(fd.here[0].Options, "ro")) && !mtab.HasOption(f.Options, "ro"):
 		return say(executor.Degraded, "%s is mounted on %s, but read-only: the kernel may have found an error", d.path, f.MountPoint)
 	case len(fd.here) == 1:
 		return say(executor.Running, "%s is mounted on %s", d.path, f.MountPoint)
 	case len(fd.elsewhere) > 0:
-		return say(executor.Degraded, "%s is mounted on %s instead of %s", d.path, fd.elsewhere[0].point, f.MountPoint)
+		return say(executor.Degraded, "%s is mounted on %s instead of %s", d.path, fd.elsewhere[0].Point, f.MountPoint)
 	case fd.other != nil:
-		return say(executor.Stopped, "%s is not mounted; %s is mounted on %s", d.path, fd.other.source, f.MountPoint)
+		return say(executor.Stopped, "%s is not mounted; %s is mounted on %s", d.path, fd.other.Source, f.MountPoint)
 	}
 	for o, m := range fd.sharers {
-		return say(executor.Stopped, "%s is not mounted on %s because file system %s of group %s has mounted it on %s", d.path, f.MountPoint, o.name, o.group, m.point)
+		return say(executor.Stopped, "%s is not mounted on %s because file system %s of group %s has mounted it on %s", d.path, f.MountPoint, o.name, o.group, m.Point)
 	}
 	return say(executor.Stopped, "%s is not mounted on %s", d.path, f.MountPoint)
 }
@@ -357,19 +359,19 @@ func (x *FileSystems) prepare(r executor.Resource, d device) (shared bool, err e
 	if err := executor.CheckMountPoint(f); err != nil {
 		return false, err
 	}
-	mounts, err := readMounts("self")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return false, err
 	}
 	for _, m := range mounts {
-		if m.point == f.MountPoint {
-			return false, fmt.Errorf("file system %s cannot be mounted because %s is mounted on %s", f.Name, m.source, f.MountPoint)
+		if m.Point == f.MountPoint {
+			return false, fmt.Errorf("file system %s cannot be mounted because %s is mounted on %s", f.Name, m.Source, f.MountPoint)
 		}
 	}
 	sharers := find(mounts, d, r).sharers
 	for o, m := range sharers {
 		if o.group != r.Group {
-			return false, fmt.Errorf("file system %s cannot be mounted because file system %s of group %s has mounted its device, %s, on %s", f.Name, o.name, o.group, d.path, m.point)
+			return false, fmt.Errorf("file system %s cannot be mounted because file system %s of group %s has mounted its device, %s, on %s", f.Name, o.name, o.group, d.path, m.Point)
 		}
 	}
 	if err := hides(f); err != nil {
@@ -515,8 +517,8 @@ func (x *FileSystems) leave(ctx context.Context, r executor.Resource, timeout ti
 		return err
 	}
 	// What is mounted inside goes with it: a local file system would be seen as stopped while processes write to it.
-	mounts, unread := readMounts("self")
-	if unread != nil || slices.ContainsFunc(mounts, func(m mount) bool { return below(m.point, r.FileSystem.MountPoint) && !ofNetwork(m.fsType) }) {
+	mounts, unread := mtab.Read("self")
+	if unread != nil || slices.ContainsFunc(mounts, func(m mtab.Mount) bool { return mtab.Below(m.Point, r.FileSystem.MountPoint) && !ofNetwork(m.Type) }) {
 		return err
 	}
 	return x.detach(ctx, r, r.FileSystem.MountPoint, err)
@@ -548,7 +550,7 @@ func (x *FileSystems) flush(ctx context.Context, f *cluster.FileSystem) error {
 func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeout time.Duration) error {
 	f, unmounted := r.FileSystem, false
 	for range 4096 { // each round removes one mount; a container engine may have left hundreds
-		mounts, err := readMounts("self")
+		mounts, err := mtab.Read("self")
 		if err != nil {
 			return err
 		}
@@ -557,7 +559,7 @@ func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeo
 			return err
 		}
 		fd := find(mounts, d, r)
-		var next mount
+		var next mtab.Mount
 		switch {
 		case len(fd.here) > 0:
 			next = fd.here[len(fd.here)-1]
@@ -569,7 +571,7 @@ func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeo
 			}
 			return stillUsed(ctx, d)
 		}
-		if leaf := leafOf(next, mounts); leaf.id != next.id {
+		if leaf := mtab.LeafOf(next, mounts); leaf.ID != next.ID {
 			err = x.unmountInside(ctx, r, leaf, mounts, timeout)
 		} else {
 			err = x.unmount(ctx, r, next, timeout)
@@ -583,7 +585,7 @@ func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeo
 }
 
 // unmount unmounts one mount, and ends its users when it is busy.
-func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mount, timeout time.Duration) error {
+func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.Mount, timeout time.Duration) error {
 	tool, err := findTool("umount")
 	if err != nil {
 		return err
@@ -592,19 +594,19 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mount,
 	asked, killed := map[int]bool{}, map[int]bool{}
 	for {
 		out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "umount", Path: tool, Trusted: true,
-			Args: []string{"--", m.point}})
+			Args: []string{"--", m.Point}})
 		if out.Err == nil {
 			return nil
 		}
-		users, err := stayingUsersOf(m)
+		users, err := busy.Users(m)
 		if err != nil {
 			return err
 		}
 		if ctx.Err() != nil || out.Exit < 0 {
-			return fmt.Errorf("unmount %s: %w%s", m.point, out.Err, nameUsers(users))
+			return fmt.Errorf("unmount %s: %w%s", m.Point, out.Err, busy.NameUsers(users))
 		}
 		if len(users) == 0 && !strings.Contains(out.Output, "busy") {
-			return fmt.Errorf("unmount %s: %w", m.point, out.Err)
+			return fmt.Errorf("unmount %s: %w", m.Point, out.Err)
 		}
 		x.expireNFSClients(m)
 		sig, done := syscall.SIGTERM, asked
@@ -614,22 +616,22 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mount,
 		x.signal(users, sig, done, m)
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("unmount %s: still busy after %s%s", m.point, timeout, nameUsers(users))
+			return fmt.Errorf("unmount %s: still busy after %s%s", m.Point, timeout, busy.NameUsers(users))
 		case <-time.After(min(50*time.Millisecond, timeout/20)):
 		}
 	}
 }
 
 // signal sends each user the signal once.
-func (x *FileSystems) signal(users []user, sig syscall.Signal, done map[int]bool, m mount) {
+func (x *FileSystems) signal(users []busy.User, sig syscall.Signal, done map[int]bool, m mtab.Mount) {
 	for _, u := range users {
-		if done[u.pid] || u.pid == os.Getpid() || u.pid == 1 {
+		if done[u.PID] || u.PID == os.Getpid() || u.PID == 1 {
 			continue
 		}
-		done[u.pid] = true
-		x.log.Warn("ending a process that keeps a file system busy", "mount_point", m.point, "process", u.String(),
+		done[u.PID] = true
+		x.log.Warn("ending a process that keeps a file system busy", "mount_point", m.Point, "process", u.String(),
 			"signal", unix.SignalName(sig))
-		_ = syscall.Kill(u.pid, sig)
+		_ = syscall.Kill(u.PID, sig)
 	}
 }
 
@@ -639,18 +641,18 @@ func (x *FileSystems) heldElsewhere(d device, r executor.Resource) error {
 	if !d.block && !d.loop {
 		return nil
 	}
-	for _, pid := range otherNamespaces() {
-		mounts, err := readMounts(pid)
+	for _, pid := range busy.OtherNamespaces() {
+		mounts, err := mtab.Read(pid)
 		if err != nil {
 			continue // the process ended
 		}
 		for _, m := range mounts {
-			if d.block && unix.Mkdev(m.major, m.minor) == d.rdev || d.loop && loopOf(m, d) {
-				if _, is := ownerAt(r, m.point, mounts); is { // another file system from the same device
+			if d.block && unix.Mkdev(m.Major, m.Minor) == d.rdev || d.loop && loopOf(m, d) {
+				if _, is := ownerAt(r, m.Point, mounts); is { // another file system from the same device
 					continue
 				}
 				return fmt.Errorf("file system %s is unmounted here but still mounted in the mount namespace of process %s (%s), so it is "+
-					"still in use: %w", r.Name, pid, commandOf(pid), executor.ErrStuck)
+					"still in use: %w", r.Name, pid, busy.CommandOf(pid), executor.ErrStuck)
 			}
 		}
 	}

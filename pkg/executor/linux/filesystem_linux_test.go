@@ -20,6 +20,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 func fileSystem(name, device, point, fsType, options string) executor.Resource {
@@ -213,10 +215,10 @@ func TestAForkIsNoUserOfAMount(t *testing.T) {
 	}()
 	own := 0
 	for range 60 {
-		users, err := stayingUsersOf(mount{point: r.FileSystem.MountPoint})
+		users, err := busy.Users(mtab.Mount{Point: r.FileSystem.MountPoint})
 		check(t, err)
 		for _, u := range users {
-			if u.pid == os.Getpid() {
+			if u.PID == os.Getpid() {
 				own++
 			} else {
 				t.Errorf("a process that was forked just now is a user of the mount: %s", u)
@@ -240,13 +242,13 @@ func TestNFSClientsAreForgottenBeforeAnUnmount(t *testing.T) {
 	r, server := tmpfs(t), t.TempDir()
 	x := started(t, r)
 	x.nfs = server
-	mounts, err := readMounts("self")
+	mounts, err := mtab.Read("self")
 	check(t, err)
-	m := mounts[slices.IndexFunc(mounts, func(m mount) bool { return m.point == r.FileSystem.MountPoint })]
-	for name, major := range map[string]uint32{"3": m.major, "4": m.major + 1} {
+	m := mounts[slices.IndexFunc(mounts, func(m mtab.Mount) bool { return m.Point == r.FileSystem.MountPoint })]
+	for name, major := range map[string]uint32{"3": m.Major, "4": m.Major + 1} {
 		check(t, os.MkdirAll(filepath.Join(server, "clients", name), 0o755))
 		for file, text := range map[string]string{"ctl": "", "info": "clientid: 0x1\naddress: \"10.1.1.9:901\"\n",
-			"states": fmt.Sprintf("- 0x01: { type: open, access: rw, deny: --, superblock: \"%02x:%02x:12\", filename: \"f\" }\n", major, m.minor)} {
+			"states": fmt.Sprintf("- 0x01: { type: open, access: rw, deny: --, superblock: \"%02x:%02x:12\", filename: \"f\" }\n", major, m.Minor)} {
 			check(t, os.WriteFile(filepath.Join(server, "clients", name, file), []byte(text), 0o600))
 		}
 	}
@@ -280,7 +282,7 @@ func TestABusyMountIsNeverReportedAsStopped(t *testing.T) {
 	if res.Err == nil || res.Status != executor.Running || !mounted(t, r) {
 		t.Fatalf("stop of a busy mount: %+v", res)
 	}
-	if want := fmt.Sprintf("%d (%s, has open %s)", os.Getpid(), commandOf("self"), f.Name()); !strings.Contains(res.Detail, want) {
+	if want := fmt.Sprintf("%d (%s, has open %s)", os.Getpid(), busy.CommandOf("self"), f.Name()); !strings.Contains(res.Detail, want) {
 		t.Errorf("the holder %q is not named: %s", want, res.Detail)
 	}
 	check(t, f.Close())
@@ -410,18 +412,18 @@ func TestMountTable(t *testing.T) {
 36 35 98:0 /mnt1 /mnt\040two rw,noatime master:1 - ext3 /dev/root rw,errors=continue
 40 35 0:44 / /empty rw - tmpfs  rw,size=4k
 `
-	got, err := parseMounts(text)
+	got, err := mtab.Parse(text)
 	if err != nil || len(got) != 3 {
 		t.Fatal(got, err)
 	}
-	if m := got[1]; m.point != "/mnt two" || m.root != "/mnt1" || m.major != 98 || m.source != "/dev/root" || m.superOptions != "rw,errors=continue" {
+	if m := got[1]; m.Point != "/mnt two" || m.Root != "/mnt1" || m.Major != 98 || m.Source != "/dev/root" || m.SuperOptions != "rw,errors=continue" {
 		t.Errorf("%+v", m)
 	}
-	if m := got[2]; m.source != "" || m.superOptions != "rw,size=4k" {
+	if m := got[2]; m.Source != "" || m.SuperOptions != "rw,size=4k" {
 		t.Errorf("%+v", m)
 	}
 	for _, bad := range []string{"x\n", "1 2 3 4 5 6 - a b\n", "1 2 a:b / / rw - t s o\n", "\n"} {
-		if _, err := parseMounts(bad); err == nil {
+		if _, err := mtab.Parse(bad); err == nil {
 			t.Errorf("%q is taken", bad)
 		}
 	}

@@ -13,13 +13,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // realPath is the path behind all symbolic links, as the mount table shows it.
-func realPath(path string, mounts []mount) string {
+func realPath(path string, mounts []mtab.Mount) string {
 	points := map[string]bool{}
 	for _, m := range mounts {
-		points[m.point] = true
+		points[m.Point] = true
 	}
 	return executor.RealPath(path, func(p string) bool { return points[p] })
 }
@@ -29,7 +30,7 @@ func inPlace(r executor.Resource) executor.Resource {
 	if r.FileSystem == nil || !filepath.IsAbs(r.FileSystem.MountPoint) || filepath.Clean(r.FileSystem.MountPoint) != r.FileSystem.MountPoint {
 		return r
 	}
-	mounts, err := readMounts("self")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return r // who looks at the table next says so
 	}
@@ -46,7 +47,7 @@ type owner struct{ name, group string }
 
 // ownerAt finds the other file system of the definition whose mount point this is. Two subvolumes of btrfs have one device in one group; between
 // groups it is a mistake, which must not end the application that uses the device.
-func ownerAt(r executor.Resource, point string, mounts []mount) (owner, bool) {
+func ownerAt(r executor.Resource, point string, mounts []mtab.Mount) (owner, bool) {
 	name, group, ok := executor.OwnerAt(r, point, func(p string) string { return realPath(p, mounts) })
 	return owner{name, group}, ok
 }
@@ -88,47 +89,23 @@ func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) 
 	return nil
 }
 
-// leafOf is the mount that has to go before the given one can: one that lies in it or over it, and has none itself. It is the given one when
-// there is none. What lies over it comes first: the others cannot be reached by their paths before.
-func leafOf(m mount, mounts []mount) mount {
-	for range mounts { // each round goes one level down
-		var over, in *mount
-		for i := range mounts {
-			if c := &mounts[i]; c.parent == m.id && c.id != m.id {
-				if in = c; c.point == m.point {
-					over = c
-				}
-			}
-		}
-		switch {
-		case over != nil:
-			m = *over
-		case in != nil:
-			m = *in
-		default:
-			return m
-		}
-	}
-	return m
-}
-
 // unmountInside unmounts what somebody has mounted inside the file system or over it: /proc of a chroot, an image, what a container engine
 // has left. Its users are ended as those of the file system are. A server that is gone does not hold it up.
-func (x *FileSystems) unmountInside(ctx context.Context, r executor.Resource, m mount, mounts []mount, timeout time.Duration) error {
+func (x *FileSystems) unmountInside(ctx context.Context, r executor.Resource, m mtab.Mount, mounts []mtab.Mount, timeout time.Duration) error {
 	f := r.FileSystem
-	inside := fmt.Sprintf("file system %s cannot be unmounted because %s is mounted inside it on %s", f.Name, m.source, m.point)
-	if o, is := ownerAt(r, m.point, mounts); is {
+	inside := fmt.Sprintf("file system %s cannot be unmounted because %s is mounted inside it on %s", f.Name, m.Source, m.Point)
+	if o, is := ownerAt(r, m.Point, mounts); is {
 		return fmt.Errorf("%s, which is file system %s of group %s", inside, o.name, o.group)
 	}
-	x.log.Warn("unmounting a file system that is mounted inside another one", "file_system", f.Name, "mount_point", m.point, "source", m.source, "type", m.fsType)
+	x.log.Warn("unmounting a file system that is mounted inside another one", "file_system", f.Name, "mount_point", m.Point, "source", m.Source, "type", m.Type)
 	limited, cancel := ctx, context.CancelFunc(func() {})
-	if ofNetwork(m.fsType) {
+	if ofNetwork(m.Type) {
 		limited, cancel = context.WithTimeout(ctx, timeout/4)
 	}
 	defer cancel()
 	err := x.unmount(limited, r, m, timeout/2)
-	if err != nil && ofNetwork(m.fsType) && !errors.Is(err, executor.ErrStuck) {
-		err = x.detach(ctx, r, m.point, err)
+	if err != nil && ofNetwork(m.Type) && !errors.Is(err, executor.ErrStuck) {
+		err = x.detach(ctx, r, m.Point, err)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", inside, err)
@@ -179,7 +156,7 @@ func stillUsed(ctx context.Context, d device) error {
 func hides(f *cluster.FileSystem) error {
 	links, _ := filepath.Glob("/proc/self/fd/*")
 	for _, l := range append(links, "/proc/self/exe") {
-		if target, err := os.Readlink(l); err == nil && below(target, f.MountPoint) {
+		if target, err := os.Readlink(l); err == nil && mtab.Below(target, f.MountPoint) {
 			return fmt.Errorf("file system %s cannot be mounted on %s because it would hide %s, which Holdfast uses", f.Name, f.MountPoint, target)
 		}
 	}

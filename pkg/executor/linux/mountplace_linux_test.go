@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // The way to a mount point leads over a link, as /var/run leads to /run: the file system is seen and unmounted where the kernel has it.
@@ -59,7 +60,7 @@ func TestRealPath(t *testing.T) {
 		check(t, os.Symlink(to, filepath.Join(dir, link)))
 	}
 	for path, want := range map[string]string{"a": "a", "rel": "a/b", "abs/b/none/x": "a/b/none/x", "up/new": "a/b/new", "loop": "loop", "hidden": "hidden"} {
-		if got := realPath(filepath.Join(dir, path), []mount{{point: filepath.Join(dir, "hidden")}}); got != filepath.Join(dir, want) {
+		if got := realPath(filepath.Join(dir, path), []mtab.Mount{{Point: filepath.Join(dir, "hidden")}}); got != filepath.Join(dir, want) {
 			t.Errorf("%s is %s, wanted %s", path, got, want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 var (
@@ -98,7 +99,7 @@ func (x *AllFileSystems) Monitor(ctx context.Context, r executor.Resource, _ int
 // kernels (6.18) stays "rw" after an error with errors=remount-ro, and shows emergency_ro or shutdown among its options; XFS that has shut
 // down answers each question about a file with an input/output error.
 func checkWritable(res executor.Result, f *cluster.FileSystem) executor.Result {
-	if hasOption(f.Options, "ro") || ofNetwork(f.Type) { // a server that is gone would hold up whoever asks
+	if mtab.HasOption(f.Options, "ro") || ofNetwork(f.Type) { // a server that is gone would hold up whoever asks
 		return res
 	}
 	unusable := func(why string) executor.Result {
@@ -119,12 +120,12 @@ func checkWritable(res executor.Result, f *cluster.FileSystem) executor.Result {
 	case fs.Flags&unix.ST_RDONLY != 0:
 		return unusable("is read-only; either the kernel made it so after a disk error (see its log), or someone has remounted it")
 	}
-	mounts, err := readMounts("self")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return res
 	}
 	for _, m := range mounts {
-		if unix.Mkdev(m.major, m.minor) == st.Dev && (hasOption(m.superOptions, "emergency_ro") || hasOption(m.superOptions, "shutdown")) {
+		if unix.Mkdev(m.Major, m.Minor) == st.Dev && (mtab.HasOption(m.SuperOptions, "emergency_ro") || mtab.HasOption(m.SuperOptions, "shutdown")) {
 			return unusable("accepts no more writes after an error (see the kernel's log)")
 		}
 	}

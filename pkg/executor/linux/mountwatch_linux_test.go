@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // The kernel tells of each mount, remount and unmount, and of nothing else.
@@ -50,11 +51,11 @@ func TestFileSystemTakesNoMoreWrites(t *testing.T) {
 			tool(t, "mount", "-o", "remount,errors=remount-ro", r.FileSystem.MountPoint)
 			var st unix.Stat_t
 			check(t, unix.Stat(r.FileSystem.MountPoint, &st))
-			mounts, err := readMounts("self")
+			mounts, err := mtab.Read("self")
 			check(t, err)
 			for _, m := range mounts {
-				if unix.Mkdev(m.major, m.minor) == st.Dev {
-					trigger := filepath.Join("/sys/fs/ext4", filepath.Base(m.source), "trigger_fs_error")
+				if unix.Mkdev(m.Major, m.Minor) == st.Dev {
+					trigger := filepath.Join("/sys/fs/ext4", filepath.Base(m.Source), "trigger_fs_error")
 					if err := os.WriteFile(trigger, []byte("a test"), 0o200); errors.Is(err, os.ErrPermission) || errors.Is(err, os.ErrNotExist) {
 						t.Skipf("no error can be made here: %v", err)
 					} else {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/frames"
 )
 
 // networkOrder gives a protocol number as the kernel wants it in a link-layer address.
@@ -95,9 +97,9 @@ func inUse(ctx context.Context, i *netInterface, own []net.HardwareAddr, addr ne
 	if !i.broadcast || wait < 0 {
 		return nil, nil
 	}
-	probe, protocol, claim := arpProbe(i.mac, addr), uint16(etherARP), arpSender
+	probe, protocol, claim := frames.ARPProbe(i.mac, addr), uint16(frames.EtherARP), frames.ARPSender
 	if addr.Is6() {
-		probe, protocol, claim = neighbourProbe(i.mac, addr), etherIPv6, neighbourClaim
+		probe, protocol, claim = frames.NeighbourProbe(i.mac, addr), frames.EtherIPv6, frames.NeighbourClaim
 	}
 	w, err := openWire(i, protocol)
 	if err != nil {
@@ -105,7 +107,7 @@ func inUse(ctx context.Context, i *netInterface, own []net.HardwareAddr, addr ne
 	}
 	defer w.close()
 	if addr.Is6() {
-		if err := w.joinMulticast(allNodesMAC); err != nil {
+		if err := w.joinMulticast(frames.AllNodesMAC); err != nil {
 			return nil, fmt.Errorf("listen for neighbour advertisements on %s: %w", i.name, err)
 		}
 	}
@@ -143,11 +145,13 @@ func announceOnce(i *netInterface, addr netip.Addr) error {
 		return err
 	}
 	defer w.close()
-	frames := gratuitousARP
+	list := frames.GratuitousARP
 	if addr.Is6() {
-		frames = func(mac net.HardwareAddr, a netip.Addr) [][]byte { return [][]byte{unsolicitedAdvertisement(mac, a)} }
+		list = func(mac net.HardwareAddr, a netip.Addr) [][]byte {
+			return [][]byte{frames.UnsolicitedAdvertisement(mac, a)}
+		}
 	}
-	for _, f := range frames(i.mac, addr) {
+	for _, f := range list(i.mac, addr) {
 		if err := w.send(f); err != nil {
 			return fmt.Errorf("announce %s on %s: %w", addr, i.name, err)
 		}

@@ -19,6 +19,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // RawDisks is the executor of disks that applications use as they are.
@@ -272,10 +274,10 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 			}
 		}
 		for _, u := range use.writers {
-			if !done[u.pid] && u.pid != os.Getpid() && u.pid != 1 {
-				done[u.pid] = true
+			if !done[u.PID] && u.PID != os.Getpid() && u.PID != 1 {
+				done[u.PID] = true
 				x.log.Warn("ending a process that writes to a raw disk, to release it", "disk", r.Disk.Name, "process", u.String(), "signal", unix.SignalName(sig))
-				_ = syscall.Kill(u.pid, sig)
+				_ = syscall.Kill(u.PID, sig)
 			}
 		}
 		select {
@@ -288,7 +290,7 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 // uses are those who may write to a disk.
 type uses struct {
 	kernel  []string // "it is mounted on /data"
-	writers []user
+	writers []busy.User
 }
 
 func (u uses) any() bool { return len(u.kernel)+len(u.writers) > 0 }
@@ -333,7 +335,9 @@ func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (us
 		if err != nil {
 			return u, err
 		}
-		u.writers = slices.DeleteFunc(again, func(w user) bool { return !slices.ContainsFunc(first, func(f user) bool { return f.pid == w.pid }) })
+		u.writers = slices.DeleteFunc(again, func(w busy.User) bool {
+			return !slices.ContainsFunc(first, func(f busy.User) bool { return f.PID == w.PID })
+		})
 	}
 	switch err := claim(ctx, path); {
 	case err == nil:
@@ -361,26 +365,26 @@ func readNumber(dir string) (uint64, bool) {
 }
 
 func mountsEverywhere(numbers map[uint64]bool) ([]string, error) {
-	own, err := readMounts("self")
+	own, err := mtab.Read("self")
 	if err != nil {
 		return nil, err
 	}
 	var out []string
-	look := func(mounts []mount, where string) {
+	look := func(mounts []mtab.Mount, where string) {
 		for _, m := range mounts {
 			var st unix.Stat_t
-			if numbers[unix.Mkdev(m.major, m.minor)] ||
-				strings.HasPrefix(m.source, "/dev/") && unix.Stat(m.source, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK && numbers[st.Rdev] {
-				out = append(out, "it is mounted on "+m.point+where)
+			if numbers[unix.Mkdev(m.Major, m.Minor)] ||
+				strings.HasPrefix(m.Source, "/dev/") && unix.Stat(m.Source, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK && numbers[st.Rdev] {
+				out = append(out, "it is mounted on "+m.Point+where)
 			}
 		}
 	}
 	look(own, "")
-	for _, pid := range otherNamespaces() {
+	for _, pid := range busy.OtherNamespaces() {
 		if len(out) > 0 {
 			break
 		}
-		mounts, _ := readMounts(pid) // the process may have ended
+		mounts, _ := mtab.Read(pid) // the process may have ended
 		look(mounts, " in the mount namespace of process "+pid)
 	}
 	return out, nil
@@ -394,7 +398,7 @@ func swapsOn(numbers map[uint64]bool) []string {
 		if len(f) == 0 {
 			continue
 		}
-		if n, ok := numberOf(unescape(f[0])); ok && numbers[n] {
+		if n, ok := numberOf(mtab.Unescape(f[0])); ok && numbers[n] {
 			out = append(out, "it is used as swap space")
 		}
 	}
@@ -402,16 +406,16 @@ func swapsOn(numbers map[uint64]bool) []string {
 }
 
 // writersTo lists the processes that have one of the devices open for writing, by whatever name, or mapped so.
-func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]user, error) {
+func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]busy.User, error) {
 	pids, err := executor.Processes()
 	if err != nil {
 		return nil, err
 	}
-	var out []user
+	var out []busy.User
 	for _, pid := range pids {
 		if how, what := x.writes("/proc/"+pid, numbers); how != "" {
 			n, _ := strconv.Atoi(pid)
-			out = append(out, user{pid: n, command: commandOf(pid), how: how, what: what})
+			out = append(out, busy.User{PID: n, Command: busy.CommandOf(pid), How: how, What: what})
 		}
 	}
 	return out, nil
@@ -420,7 +424,7 @@ func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]user, error) {
 func (x *RawDisks) writes(dir string, numbers map[uint64]bool) (how, what string) {
 	is := func(link string) (string, bool) {
 		target, err := os.Readlink(link)
-		if err != nil || !strings.HasPrefix(target, "/dev/") && !below(target, x.dir) { // to ask a file on a network that is gone would hang
+		if err != nil || !strings.HasPrefix(target, "/dev/") && !mtab.Below(target, x.dir) { // to ask a file on a network that is gone would hang
 			return "", false
 		}
 		var st unix.Stat_t

@@ -47,8 +47,8 @@ func (n snapshotNode) Mounted(group, volume string) (point, fsType string, err e
 	}
 	mounts, _, err := mountsOf(devices)
 	for _, m := range mounts {
-		if m.root == "/" && m.device.name == mapperName(group, volume) {
-			return m.point, m.fsType, err
+		if m.Root == "/" && m.device.name == mapperName(group, volume) {
+			return m.Point, m.Type, err
 		}
 	}
 	return "", "", err

@@ -16,6 +16,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/executor/lvmsnapshot"
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
@@ -461,7 +463,7 @@ func (x *VolumeGroups) removeDevices(ctx context.Context, r executor.Resource, o
 // holders says what keeps devices from being deactivated.
 func (x *VolumeGroups) holders(ctx context.Context, r executor.Resource, devices []dmDevice) string {
 	var out []string
-	mounts, _ := readMounts("self")
+	mounts, _ := mtab.Read("self")
 	for _, d := range devices {
 		for _, h := range d.holders {
 			if !slices.ContainsFunc(devices, func(o dmDevice) bool { return o.kernel == h }) {
@@ -470,7 +472,7 @@ func (x *VolumeGroups) holders(ctx context.Context, r executor.Resource, devices
 		}
 		for _, m := range mounts {
 			if d.is(m) {
-				out = append(out, fmt.Sprintf("%s is mounted on %s", d.name, m.point))
+				out = append(out, fmt.Sprintf("%s is mounted on %s", d.name, m.Point))
 			}
 		}
 		out = append(out, d.elsewhere()...)
@@ -550,15 +552,15 @@ func readDevice(block, kernel string) (dmDevice, string, error) {
 	return d, id, nil
 }
 
-func (d dmDevice) is(m mount) bool { return m.major == d.major && m.minor == d.minor }
+func (d dmDevice) is(m mtab.Mount) bool { return m.Major == d.major && m.Minor == d.minor }
 
 // elsewhere finds the device in the mount namespaces of other processes.
 func (d dmDevice) elsewhere() []string {
-	for _, pid := range otherNamespaces() {
-		mounts, _ := readMounts(pid)
+	for _, pid := range busy.OtherNamespaces() {
+		mounts, _ := mtab.Read(pid)
 		for _, m := range mounts {
 			if d.is(m) {
-				return []string{fmt.Sprintf("%s is mounted on %s in the mount namespace of process %s (%s)", d.name, m.point, pid, commandOf(pid))}
+				return []string{fmt.Sprintf("%s is mounted on %s in the mount namespace of process %s (%s)", d.name, m.Point, pid, busy.CommandOf(pid))}
 			}
 		}
 	}
@@ -579,7 +581,7 @@ func (d dmDevice) processes() []string {
 			}
 			var st unix.Stat_t
 			if unix.Stat(path, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK && st.Rdev == unix.Mkdev(d.major, d.minor) {
-				out = append(out, fmt.Sprintf("%s is open in process %s (%s)", d.name, pid, commandOf(pid)))
+				out = append(out, fmt.Sprintf("%s is open in process %s (%s)", d.name, pid, busy.CommandOf(pid)))
 				break
 			}
 		}

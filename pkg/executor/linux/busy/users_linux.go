@@ -1,4 +1,5 @@
-package linux
+// Package busy finds what keeps a mount busy on Linux: processes, loop devices and swap files.
+package busy
 
 import (
 	"bufio"
@@ -11,26 +12,27 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// A user is a process that holds a mount.
-type user struct {
-	pid     int
-	command string
-	how     string // "works in it", "runs from it", ...
-	what    string
+// A User is a process that holds a mount.
+type User struct {
+	PID     int
+	Command string
+	How     string // "works in it", "runs from it", ...
+	What    string
 }
 
-func (u user) String() string { return fmt.Sprintf("%d (%s, %s %s)", u.pid, u.command, u.how, u.what) }
+func (u User) String() string { return fmt.Sprintf("%d (%s, %s %s)", u.PID, u.Command, u.How, u.What) }
 
 // usersOf lists the processes that hold the mount by their working directory, root, program, an open file or a mapped one:
 // what fuser(1) does, without asking the file system, which may hang.
-func usersOf(m mount) ([]user, error) {
+func usersOf(m mtab.Mount) ([]User, error) {
 	pids, err := executor.Processes()
 	if err != nil {
 		return nil, err
 	}
-	var out []user
+	var out []User
 	own := self()
 	for _, pid := range pids {
 		if own.forked(pid) {
@@ -38,22 +40,22 @@ func usersOf(m mount) ([]user, error) {
 		}
 		if how, what := holds(pid, m); how != "" {
 			n, _ := strconv.Atoi(pid)
-			out = append(out, user{pid: n, command: commandOf(pid), how: how, what: what})
+			out = append(out, User{PID: n, Command: CommandOf(pid), How: how, What: what})
 		}
 	}
 	return out, nil
 }
 
-// stayingUsersOf lists those users that hold the mount at two looks. A program that the kernel has just executed holds for some
+// Users lists those users that hold the mount at two looks. A program that the kernel has just executed holds for some
 // microseconds what is closed by its execution.
-func stayingUsersOf(m mount) ([]user, error) {
+func Users(m mtab.Mount) ([]User, error) {
 	first, err := usersOf(m)
 	if err != nil || len(first) == 0 {
 		return first, err
 	}
 	again, err := usersOf(m)
-	return slices.DeleteFunc(again, func(u user) bool {
-		return !slices.ContainsFunc(first, func(f user) bool { return f.pid == u.pid })
+	return slices.DeleteFunc(again, func(u User) bool {
+		return !slices.ContainsFunc(first, func(f User) bool { return f.PID == u.PID })
 	}), err
 }
 
@@ -85,16 +87,16 @@ func (p process) forked(pid string) bool {
 	return len(f) > 1 && f[1] == p.pid // after the state, the parent
 }
 
-func holds(pid string, m mount) (how, what string) {
+func holds(pid string, m mtab.Mount) (how, what string) {
 	dir := "/proc/" + pid
 	for _, l := range []struct{ name, how string }{{"cwd", "works in"}, {"root", "has its root in"}, {"exe", "runs"}} {
-		if target, err := os.Readlink(filepath.Join(dir, l.name)); err == nil && below(target, m.point) {
+		if target, err := os.Readlink(filepath.Join(dir, l.name)); err == nil && mtab.Below(target, m.Point) {
 			return l.how, target
 		}
 	}
 	fds, _ := os.ReadDir(filepath.Join(dir, "fd"))
 	for _, e := range fds {
-		if target, err := os.Readlink(filepath.Join(dir, "fd", e.Name())); err == nil && below(target, m.point) {
+		if target, err := os.Readlink(filepath.Join(dir, "fd", e.Name())); err == nil && mtab.Below(target, m.Point) {
 			return "has open", target
 		}
 	}
@@ -104,21 +106,22 @@ func holds(pid string, m mount) (how, what string) {
 	return "", ""
 }
 
-func mapped(dir string, m mount) string {
+func mapped(dir string, m mtab.Mount) string {
 	f, err := os.Open(filepath.Join(dir, "maps"))
 	if err != nil {
 		return ""
 	}
 	defer f.Close()
 	for s := bufio.NewScanner(f); s.Scan(); {
-		if i := strings.IndexByte(s.Text(), '/'); i >= 0 && below(s.Text()[i:], m.point) {
+		if i := strings.IndexByte(s.Text(), '/'); i >= 0 && mtab.Below(s.Text()[i:], m.Point) {
 			return s.Text()[i:]
 		}
 	}
 	return ""
 }
 
-func nameUsers(users []user) string {
+// NameUsers is a clause for the message about a mount that stays busy.
+func NameUsers(users []User) string {
 	if len(users) == 0 {
 		return "; its user cannot be found (check for an NFS export, a loop device or swap on it)"
 	}
@@ -133,8 +136,8 @@ func nameUsers(users []user) string {
 	return "; used by " + strings.Join(out, ", ")
 }
 
-// otherNamespaces names one process of each mount namespace that is visible and not our own.
-func otherNamespaces() []string {
+// OtherNamespaces names one process of each mount namespace that is visible and not our own.
+func OtherNamespaces() []string {
 	own, _ := os.Readlink("/proc/self/ns/mnt")
 	seen := map[string]bool{own: true, "": true}
 	pids, _ := executor.Processes()
@@ -149,7 +152,8 @@ func otherNamespaces() []string {
 	return out
 }
 
-func commandOf(pid string) string {
+// CommandOf is the name of a process.
+func CommandOf(pid string) string {
 	text, err := os.ReadFile("/proc/" + pid + "/comm")
 	if err != nil {
 		return "?"

@@ -1,4 +1,5 @@
-package linux
+// Package frames builds and reads the Ethernet frames of ARP (RFC 826, 5227) and neighbour discovery (RFC 4861).
+package frames
 
 import (
 	"encoding/binary"
@@ -6,14 +7,13 @@ import (
 	"net/netip"
 )
 
-// Frames of ARP (RFC 826, 5227) and neighbour discovery (RFC 4861), as they go over the wire.
-
+// Numbers in the frames.
 const (
-	etherARP  = 0x0806
-	etherIPv6 = 0x86dd
+	EtherARP  = 0x0806
+	EtherIPv6 = 0x86dd
 
-	arpRequest = 1
-	arpReply   = 2
+	ARPRequest = 1
+	ARPReply   = 2
 
 	icmpSolicitation  = 135
 	icmpAdvertisement = 136
@@ -22,9 +22,10 @@ const (
 	flagOverride      = 0x20
 )
 
+// Destinations of the frames.
 var (
 	broadcastMAC = net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
-	allNodesMAC  = net.HardwareAddr{0x33, 0x33, 0, 0, 0, 1}
+	AllNodesMAC  = net.HardwareAddr{0x33, 0x33, 0, 0, 0, 1}
 	allNodes     = netip.MustParseAddr("ff02::1")
 )
 
@@ -36,7 +37,7 @@ func ethernet(dst, src net.HardwareAddr, kind uint16) []byte {
 }
 
 func arpFrame(op uint16, src net.HardwareAddr, sender netip.Addr, targetMAC net.HardwareAddr, target netip.Addr) []byte {
-	b := ethernet(broadcastMAC, src, etherARP)
+	b := ethernet(broadcastMAC, src, EtherARP)
 	b = append(b, 0, 1, 8, 0, 6, 4) // Ethernet, IPv4, and the lengths of their addresses
 	b = binary.BigEndian.AppendUint16(b, op)
 	b = append(b, src...)
@@ -45,22 +46,22 @@ func arpFrame(op uint16, src net.HardwareAddr, sender netip.Addr, targetMAC net.
 	return append(b, target.AsSlice()...)
 }
 
-// arpProbe asks who has the address without saying that we want it.
-func arpProbe(src net.HardwareAddr, addr netip.Addr) []byte {
-	return arpFrame(arpRequest, src, netip.IPv4Unspecified(), make(net.HardwareAddr, 6), addr)
+// ARPProbe asks who has the address without saying that we want it.
+func ARPProbe(src net.HardwareAddr, addr netip.Addr) []byte {
+	return arpFrame(ARPRequest, src, netip.IPv4Unspecified(), make(net.HardwareAddr, 6), addr)
 }
 
-// gratuitousARP says that the address is ours, in both forms: some systems listen to the request, some to the reply.
-func gratuitousARP(src net.HardwareAddr, addr netip.Addr) [][]byte {
+// GratuitousARP says that the address is ours, in both forms: some systems listen to the request, some to the reply.
+func GratuitousARP(src net.HardwareAddr, addr netip.Addr) [][]byte {
 	return [][]byte{
-		arpFrame(arpRequest, src, addr, make(net.HardwareAddr, 6), addr),
-		arpFrame(arpReply, src, addr, broadcastMAC, addr),
+		arpFrame(ARPRequest, src, addr, make(net.HardwareAddr, 6), addr),
+		arpFrame(ARPReply, src, addr, broadcastMAC, addr),
 	}
 }
 
-// arpSender reads who says in an ARP frame that he has which address.
-func arpSender(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
-	if len(frame) < 14+28 || binary.BigEndian.Uint16(frame[12:]) != etherARP {
+// ARPSender reads who says in an ARP frame that he has which address.
+func ARPSender(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
+	if len(frame) < 14+28 || binary.BigEndian.Uint16(frame[12:]) != EtherARP {
 		return nil, netip.Addr{}, false
 	}
 	p := frame[14:]
@@ -72,17 +73,18 @@ func arpSender(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 
 // icmpFrame is one ICMPv6 message in one Ethernet frame.
 func icmpFrame(dstMAC, srcMAC net.HardwareAddr, src, dst netip.Addr, body []byte) []byte {
-	b := ethernet(dstMAC, srcMAC, etherIPv6)
+	b := ethernet(dstMAC, srcMAC, EtherIPv6)
 	b = append(b, 0x60, 0, 0, 0)
 	b = binary.BigEndian.AppendUint16(b, uint16(len(body)))
 	b = append(b, 58, 255) // ICMPv6; the hop limit proves that no router was passed
 	b = append(b, src.AsSlice()...)
 	b = append(b, dst.AsSlice()...)
-	binary.BigEndian.PutUint16(body[2:], icmpChecksum(src, dst, body))
+	binary.BigEndian.PutUint16(body[2:], ICMPChecksum(src, dst, body))
 	return append(b, body...)
 }
 
-func icmpChecksum(src, dst netip.Addr, body []byte) uint16 {
+// ICMPChecksum is the checksum of an ICMPv6 message.
+func ICMPChecksum(src, dst netip.Addr, body []byte) uint16 {
 	pseudo := append(src.AsSlice(), dst.AsSlice()...)
 	pseudo = binary.BigEndian.AppendUint32(pseudo, uint32(len(body)))
 	pseudo = append(pseudo, 0, 0, 0, 58)
@@ -101,26 +103,26 @@ func icmpChecksum(src, dst netip.Addr, body []byte) uint16 {
 	return ^uint16(sum)
 }
 
-// neighbourProbe is the solicitation of duplicate address detection: from nobody, so that the answer goes to all nodes.
-func neighbourProbe(src net.HardwareAddr, addr netip.Addr) []byte {
+// NeighbourProbe is the solicitation of duplicate address detection: from nobody, so that the answer goes to all nodes.
+func NeighbourProbe(src net.HardwareAddr, addr netip.Addr) []byte {
 	a := addr.As16()
 	group := netip.AddrFrom16([16]byte{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, a[13], a[14], a[15]})
 	body := append([]byte{icmpSolicitation, 0, 0, 0, 0, 0, 0, 0}, a[:]...)
 	return icmpFrame(net.HardwareAddr{0x33, 0x33, 0xff, a[13], a[14], a[15]}, src, netip.IPv6Unspecified(), group, body)
 }
 
-// unsolicitedAdvertisement says to all nodes that the address is ours now, whatever they have noted.
-func unsolicitedAdvertisement(src net.HardwareAddr, addr netip.Addr) []byte {
+// UnsolicitedAdvertisement says to all nodes that the address is ours now, whatever they have noted.
+func UnsolicitedAdvertisement(src net.HardwareAddr, addr netip.Addr) []byte {
 	body := append([]byte{icmpAdvertisement, 0, 0, 0, flagOverride, 0, 0, 0}, addr.AsSlice()...)
 	body = append(body, optionTarget, 1)
 	body = append(body, src...)
-	return icmpFrame(allNodesMAC, src, addr, allNodes, body)
+	return icmpFrame(AllNodesMAC, src, addr, allNodes, body)
 }
 
-// neighbourClaim reads who says in a frame that he has, or is about to take, which IPv6 address.
-func neighbourClaim(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
+// NeighbourClaim reads who says in a frame that he has, or is about to take, which IPv6 address.
+func NeighbourClaim(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 	const ip, icmp = 14, 14 + 40
-	if len(frame) < icmp+24 || binary.BigEndian.Uint16(frame[12:]) != etherIPv6 || frame[ip+6] != 58 || frame[ip+7] != 255 {
+	if len(frame) < icmp+24 || binary.BigEndian.Uint16(frame[12:]) != EtherIPv6 || frame[ip+6] != 58 || frame[ip+7] != 255 {
 		return nil, netip.Addr{}, false
 	}
 	src := netip.AddrFrom16([16]byte(frame[ip+8 : ip+24]))

@@ -1,0 +1,130 @@
+// Package mtab reads the mount table of Linux and says how its mounts lie in and over each other.
+package mtab
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// A Mount is one line of /proc/PID/mountinfo.
+type Mount struct {
+	ID, Parent   int
+	Major, Minor uint32
+	Root         string // the directory of the file system that is mounted
+	Point        string
+	Options      string // of this mount
+	Type         string
+	Source       string
+	SuperOptions string // of the file system
+}
+
+// Read lists the mounts that a process sees, in the order in which they were made; a later one on the same point covers
+// the earlier.
+func Read(pid string) ([]Mount, error) {
+	data, err := os.ReadFile("/proc/" + pid + "/mountinfo")
+	if err != nil {
+		return nil, fmt.Errorf("read the mount table: %w", err)
+	}
+	return Parse(string(data))
+}
+
+// Parse reads the text of a mountinfo file.
+func Parse(text string) ([]Mount, error) {
+	var out []Mount
+	for line := range strings.Lines(text) {
+		m, err := parseMount(strings.TrimSuffix(line, "\n"))
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, m)
+	}
+	return out, nil
+}
+
+func parseMount(line string) (Mount, error) {
+	bad := func() (Mount, error) {
+		return Mount{}, fmt.Errorf("the mount table has a line that Holdfast cannot read: %q", line)
+	}
+	left, right, ok := strings.Cut(line, " - ")
+	f, g := strings.Fields(left), strings.Fields(right)
+	if !ok || len(f) < 6 || len(g) < 2 {
+		return bad()
+	}
+	majorText, minorText, ok := strings.Cut(f[2], ":")
+	id, err1 := strconv.Atoi(f[0])
+	parent, err2 := strconv.Atoi(f[1])
+	major, err3 := strconv.ParseUint(majorText, 10, 32)
+	minor, err4 := strconv.ParseUint(minorText, 10, 32)
+	if !ok || err1 != nil || err2 != nil || err3 != nil || err4 != nil {
+		return bad()
+	}
+	m := Mount{ID: id, Parent: parent, Major: uint32(major), Minor: uint32(minor), Root: Unescape(f[3]), Point: Unescape(f[4]),
+		Options: f[5], Type: Unescape(g[0])}
+	// An empty source shows as two blanks, so the fields are told apart from the right.
+	rest := strings.SplitN(right, " ", 3)
+	m.Source = Unescape(rest[1])
+	if len(rest) > 2 {
+		m.SuperOptions = rest[2]
+	}
+	return m, nil
+}
+
+// Unescape reads the octal escapes of blanks, tabs, newlines and backslashes.
+func Unescape(s string) string {
+	if !strings.Contains(s, `\`) {
+		return s
+	}
+	var b strings.Builder
+	for i := 0; i < len(s); i++ {
+		if s[i] == '\\' && i+3 < len(s) {
+			if v, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
+				b.WriteByte(byte(v))
+				i += 3
+				continue
+			}
+		}
+		b.WriteByte(s[i])
+	}
+	return b.String()
+}
+
+// HasOption finds an option in a comma-separated list.
+func HasOption(list, name string) bool {
+	for o := range strings.SplitSeq(list, ",") {
+		if strings.TrimSpace(o) == name {
+			return true
+		}
+	}
+	return false
+}
+
+// Below reports whether path is dir or lies in it.
+func Below(path, dir string) bool {
+	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
+}
+
+// LeafOf is the mount that has to go before the given one can: one that lies in it or over it, and has none itself. It is the given one when
+// there is none. What lies over it comes first: the others cannot be reached by their paths before.
+func LeafOf(m Mount, mounts []Mount) Mount {
+	for range mounts { // each round goes one level down
+		var over, in *Mount
+		for i := range mounts {
+			if c := &mounts[i]; c.Parent == m.ID && c.ID != m.ID {
+				if in = c; c.Point == m.Point {
+					over = c
+				}
+			}
+		}
+		switch {
+		case over != nil:
+			m = *over
+		case in != nil:
+			m = *in
+		default:
+			return m
+		}
+	}
+	return m
+}
