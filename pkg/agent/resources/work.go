@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -23,7 +24,8 @@ import (
 // A Worker starts, stops and probes resources of this node. Its methods wait for what they do.
 type Worker struct {
 	*member.Member
-	needs Needs
+	needs   Needs
+	started sync.Map // the names of the groups that this daemon has begun to start
 }
 
 // Needs are what a worker needs of the rest of the daemon.
@@ -141,6 +143,7 @@ func (m *Worker) Target(d *cluster.Definition, group string, generation uint64) 
 // stopped and the tombstone is written.
 func (m *Worker) StartGroup(ctx context.Context, t Target) Done {
 	began := m.Now()
+	m.started.Store(t.Group, true)
 	ctx = executor.WithGeneration(ctx, t.Generation)
 	if t.Proof != "" {
 		ctx = executor.WithProof(ctx, t.Proof)
@@ -341,6 +344,9 @@ func (m *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor.
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.limitOf(ctx, r, j))
 	defer cancel()
+	if j != JobStart {
+		ctx = executor.WithTenure(ctx, m.tenure(r))
+	}
 	began := m.Now()
 	var res executor.Result
 	switch j {

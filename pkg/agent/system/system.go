@@ -111,7 +111,7 @@ func linuxExecutors(run *executor.Runner, look script.Look, worker func() (Worke
 		linux.NewVolumeGroup(linux.VolumeGroupOptions{Runner: run, Owner: mayTake, Self: ownID, Logger: log}),
 		linux.NewFileSystem(linux.FileSystemOptions{Runner: run, Logger: log}),
 		linux.NewAllFileSystems(linux.AllFileSystemsOptions{Runner: run, Logger: log}),
-		linux.NewRawDisk(linux.RawDiskOptions{Logger: log}),
+		linux.NewRawDisk(linux.RawDiskOptions{Runner: run, Logger: log}),
 		linux.NewExport(linux.ExportOptions{Runner: run, Logger: log}),
 		script.New(script.Options{Runner: run, Look: look, Logger: log}),
 		ocf.NewAgents(ocf.AgentOptions{Runner: run, Logger: log}),

@@ -58,7 +58,13 @@ func (x *Addresses) interfaces(ctx context.Context, r executor.Resource) ([]*net
 	if o.Err != nil {
 		return nil, fmt.Errorf("list the network interfaces: %w", failed(o))
 	}
-	return parseIfconfig(o.Output)
+	all, err := parseIfconfig(o.Output)
+	if w, bad := r.IP.Wanted(); bad == nil {
+		// The servers behind a load balancer have the service address on lo0 of every node. That one is the administrator's.
+		own, _ := candidates(all, r.IP, w)
+		all = slices.DeleteFunc(all, func(i *netif) bool { return i.name == "lo0" && !slices.Contains(own, i) })
+	}
+	return all, err
 }
 
 // look fills in the interface's link. What entstat cannot say is unknown, and counts as up.

@@ -61,7 +61,12 @@ func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Resul
 	if o.Err != nil {
 		return unknown(fmt.Errorf("list the exported directories: %w", failed(o)))
 	}
-	have, ok := parseExports(o.Output)[e.Directory]
+	all := parseExports(o.Output)
+	dir, err := executor.ExportedAs(x.sys.exports, e.Directory, func(dir string) bool { _, ok := all[dir]; return ok }, behind)
+	if err != nil {
+		return unknown(err)
+	}
+	have, ok := all[dir]
 	if !ok {
 		return say(executor.Stopped, "directory %s is not exported", e.Directory)
 	}
@@ -87,7 +92,7 @@ func (x *Exports) Start(ctx context.Context, r executor.Resource) executor.Resul
 	}
 	e := r.Export
 	if before.Status == executor.Degraded {
-		if o := x.sys.do(ctx, r, "exportfs", "exportfs", "-u", e.Directory); o.Err != nil {
+		if o := x.sys.do(ctx, r, "exportfs", "exportfs", "-u", x.directory(r)); o.Err != nil {
 			return because(x.Probe(ctx, r), fmt.Errorf("unexport %s before exporting it with other options: %w", e.Directory, failed(o)))
 		}
 	}
@@ -107,7 +112,7 @@ func (x *Exports) Stop(ctx context.Context, r executor.Resource) executor.Result
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
 		return before
 	}
-	o := x.sys.do(ctx, r, "exportfs", "exportfs", "-u", r.Export.Directory)
+	o := x.sys.do(ctx, r, "exportfs", "exportfs", "-u", x.directory(r))
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	if res.Status == executor.Stopped {
 		return res

@@ -54,10 +54,12 @@ type finding struct {
 	other     *mounted  // something else on the point
 	elsewhere *mounted  // the device on another point
 	below     []mounted // mounts inside it
+	held      heldMount
 }
 
 func (x *FileSystems) find(ctx context.Context, r executor.Resource) (finding, error) {
 	f := r.FileSystem
+	defer x.sys.mounts.Lock(mountKey(f))()
 	o := x.sys.ask(ctx, r, "mount")
 	if o.Err != nil {
 		return finding{}, fmt.Errorf("list the mounted file systems: %w", failed(o))
@@ -67,11 +69,14 @@ func (x *FileSystems) find(ctx context.Context, r executor.Resource) (finding, e
 		return finding{}, err
 	}
 	var d finding
-	point, device := behind(f.MountPoint), behind(f.Device)
+	if d.held, err = x.identify(ctx, f, all); err != nil {
+		return d, err
+	}
+	point, device := d.held.Point, d.held.Device
 	for i := range all {
 		m := &all[i]
 		on := m.point == point || m.point == f.MountPoint // whether the table shows the links on the way is not known
-		same := m.node == "" && (m.device == f.Device || behind(m.device) == device)
+		same := m.node == "" && (m.device == f.Device || m.device == device || behind(m.device) == device)
 		switch {
 		case on && same:
 			d.here, d.times = m, d.times+1
@@ -149,9 +154,13 @@ func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.R
 	case executor.Degraded:
 		return because(before, fmt.Errorf("file system %s was not mounted: %s", f.Name, before.Detail))
 	}
+	x.record(f, heldMount{}) // from here on, what is on the point cannot be taken for an older daemon's mount
 	how, err := "", x.prepare(ctx, r)
 	if err == nil {
+		h := named(f)
+		x.record(f, h) // for the next daemon, should this one die meanwhile
 		how, err = x.mount(ctx, r)
+		x.record(f, h) // a watcher that looked too early has dropped it
 	}
 	if err != nil {
 		return because(x.Probe(context.WithoutCancel(ctx), r), err)
@@ -290,7 +299,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 		return err
 	}
 	for {
-		at, inner, err := x.next(ctx, r)
+		at, more, err := x.next(ctx, r)
 		switch {
 		case err != nil && ctx.Err() != nil:
 			return busy(r.FileSystem.MountPoint)
@@ -315,7 +324,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 		}
 		o := x.sys.do(ctx, r, "umount", "umount", at.point)
 		switch {
-		case o.Err == nil && inner:
+		case o.Err == nil && more:
 			last = nil
 		case o.Err == nil:
 			return nil
@@ -330,7 +339,8 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 }
 
 // next chooses what is to be unmounted next: the innermost of what is mounted inside the file system, or itself, or nothing.
-func (x *FileSystems) next(ctx context.Context, r executor.Resource) (at *mounted, inner bool, err error) {
+// more says that this unmount will not be the last.
+func (x *FileSystems) next(ctx context.Context, r executor.Resource) (at *mounted, more bool, err error) {
 	d, err := x.find(ctx, r)
 	if err != nil {
 		return nil, false, err
@@ -338,8 +348,8 @@ func (x *FileSystems) next(ctx context.Context, r executor.Resource) (at *mounte
 	if at = d.here; at == nil {
 		at = d.elsewhere
 	}
-	if at == nil || len(d.below) == 0 {
-		return at, false, nil
+	if at == nil || len(d.below) == 0 { // umount takes the uppermost off the point, and the device may be on another one too
+		return at, d.here != nil && (d.other != nil || d.times > 1 || d.elsewhere != nil), nil
 	}
 	at, err = x.inside(r, d.below)
 	return at, true, err

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -58,18 +57,13 @@ func inGroup(r executor.Resource, p *pvInfo) error {
 	return nil
 }
 
-// find looks the disk up by its PVID; nil: it is not on this node.
+// find looks the disk up; nil: it is not on this node.
 func (x *RawDisks) find(ctx context.Context, r executor.Resource) (*pvInfo, error) {
 	o := x.sys.ask(ctx, r, "lspv")
 	if o.Err != nil {
 		return nil, fmt.Errorf("list the disks: %w", failed(o))
 	}
-	all := parseLspv(o.Output)
-	k := slices.IndexFunc(all, func(p pvInfo) bool { return p.pvid == r.Disk.Device })
-	if k < 0 {
-		return nil, nil
-	}
-	return &all[k], nil
+	return x.identify(ctx, r, parseLspv(o.Output))
 }
 
 func (x *RawDisks) link(r executor.Resource) string {
@@ -174,6 +168,9 @@ func (x *RawDisks) give(ctx context.Context, r executor.Resource, given bool) er
 // Stop takes the disk from its owner and ends those who still have it open. Its name goes last: as long as it is there the disk is not stopped.
 func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
+	if before.Status == executor.Stopped {
+		x.forget(r)
+	}
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
 		return before
 	}
@@ -232,5 +229,6 @@ func (x *RawDisks) take(ctx context.Context, r executor.Resource) error {
 	if err := os.Remove(x.link(r)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the link to raw disk %s: %w", r.Name, err)
 	}
+	x.forget(r)
 	return nil
 }

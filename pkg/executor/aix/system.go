@@ -53,6 +53,10 @@ type Options struct {
 type System struct {
 	o   Options
 	log *slog.Logger
+
+	mounts  *executor.Holdings[heldMount]
+	disks   *executor.Holdings[heldDisk]
+	exports *executor.Holdings[string]
 }
 
 // New makes a System.
@@ -69,7 +73,10 @@ func New(o Options) *System {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &System{o: o, log: o.Logger.With("component", "aix")}
+	return &System{o: o, log: o.Logger.With("component", "aix"),
+		mounts:  executor.NewHoldings[heldMount](o.Runner, executor.KindFileSystem, o.Logger),
+		disks:   executor.NewHoldings[heldDisk](o.Runner, executor.KindRawDisk, o.Logger),
+		exports: executor.NewHoldings[string](o.Runner, executor.KindNFSExport, o.Logger)}
 }
 
 func def[T comparable](p *T, v T) {

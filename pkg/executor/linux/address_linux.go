@@ -99,7 +99,7 @@ func (x *Addresses) Close() {
 
 // Validate checks that this node has an interface for the address. A link that is down now is no fault of the definition.
 func (x *Addresses) Validate(_ context.Context, r executor.Resource) error {
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (x *Addresses) Probe(_ context.Context, r executor.Resource) executor.Resul
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
@@ -142,7 +142,7 @@ func describe(addr netip.Addr, on []*netInterface) executor.Result {
 // Start puts the address on the right interface and announces it. An address that somebody else on the network answers for is
 // not taken; one that sits on a wrong interface of this node is moved.
 func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Result {
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
@@ -181,7 +181,7 @@ func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Res
 // interface first, also one without a carrier, on which it would else stay configured: for a moment it is nowhere, and never on
 // two interfaces. If it cannot be taken off the old one, it is not put on another.
 func (x *Addresses) Relocate(ctx context.Context, r executor.Resource) (executor.Relocation, error) {
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return executor.Relocation{}, err
 	}
@@ -255,7 +255,7 @@ func (x *Addresses) failed(ctx context.Context, r executor.Resource, err error) 
 // It is for IPv4 only, whose probe names no sender. Two nodes that solicit the same IPv6 address at once each take the other for
 // one that is about to use it: a node that only gets ready must not keep another from its start.
 func (x *Addresses) Prepare(ctx context.Context, r executor.Resource) {
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return
 	}
@@ -304,7 +304,7 @@ func (x *Addresses) Others(ctx context.Context, r executor.Resource) (string, er
 	if err != nil || w.Addr.Is6() {
 		return "", err
 	}
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return "", err
 	}
@@ -345,7 +345,7 @@ func (x *Addresses) checkFree(ctx context.Context, on *netInterface, all []*netI
 func (x *Addresses) place(c choice, wanted *executor.Address, addr netip.Addr) error {
 	changes.Lock()
 	defer changes.Unlock()
-	all, err := interfaces()
+	all, err := interfacesFor(wanted)
 	if err != nil {
 		return err
 	}
@@ -398,7 +398,7 @@ func (x *Addresses) Stop(ctx context.Context, r executor.Resource) executor.Resu
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
 	x.quiet(w.Addr)
-	err = removeEverywhere(w.Addr)
+	err = removeEverywhere(r.IP, w.Addr)
 	x.settleSource(r.IP, w)
 	res := x.Probe(ctx, r)
 	if res.Status != executor.Stopped {
@@ -411,10 +411,10 @@ func (x *Addresses) Stop(ctx context.Context, r executor.Resource) executor.Resu
 	return res
 }
 
-func removeEverywhere(addr netip.Addr) error {
+func removeEverywhere(a *executor.Address, addr netip.Addr) error {
 	changes.Lock()
 	defer changes.Unlock()
-	all, err := interfaces()
+	all, err := interfacesFor(a)
 	if err != nil {
 		return err
 	}
@@ -463,7 +463,7 @@ func (x *Addresses) Announce(ctx context.Context, r executor.Resource) error {
 	if err != nil {
 		return err
 	}
-	all, err := interfaces()
+	all, err := interfacesFor(r.IP)
 	if err != nil {
 		return err
 	}
@@ -542,6 +542,7 @@ func interfaces() ([]*netInterface, error) {
 		i := &netInterface{index: at.Index, name: at.Name, mac: at.HardwareAddr,
 			up:        at.RawFlags&unix.IFF_UP != 0,
 			carrier:   at.RawFlags&unix.IFF_LOWER_UP != 0,
+			inward:    at.RawFlags&unix.IFF_LOOPBACK != 0 || l.Type() == "dummy" || l.Type() == "ipip",
 			broadcast: at.RawFlags&unix.IFF_BROADCAST != 0 && at.RawFlags&unix.IFF_NOARP == 0 && len(at.HardwareAddr) == 6}
 		byIndex[at.Index] = i
 		out = append(out, i)
@@ -558,6 +559,18 @@ func interfaces() ([]*netInterface, error) {
 	return out, nil
 }
 
+// interfacesFor is a snapshot in which the interfaces that the definition gives to the address count, whatever their type.
+func interfacesFor(a *executor.Address) ([]*netInterface, error) {
+	all, err := interfaces()
+	if w, bad := a.Wanted(); bad == nil {
+		own, _, _ := candidatesFor(all, a, w) // whoever needs one tells why there is none
+		for _, i := range own {
+			i.inward = false
+		}
+	}
+	return all, err
+}
+
 // retryDump repeats a listing that the kernel says was changed under it.
 func retryDump[T any](list func() ([]T, error)) ([]T, error) {
 	for try := 0; ; try++ {
@@ -569,10 +582,11 @@ func retryDump[T any](list func() ([]T, error)) ([]T, error) {
 	}
 }
 
+// holders lists the interfaces that offer the address to the network.
 func holders(all []*netInterface, addr netip.Addr) []*netInterface {
 	var out []*netInterface
 	for _, i := range all {
-		if _, ok := i.carries(addr); ok {
+		if _, ok := i.carries(addr); ok && !i.inward {
 			out = append(out, i)
 		}
 	}

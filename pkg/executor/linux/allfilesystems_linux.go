@@ -154,13 +154,17 @@ func (x *AllFileSystems) known(lines []tableLine, r executor.Resource, devices [
 	for _, l := range lines {
 		name, named := l.volume(r.All.VolumeGroup)
 		number, seen := numberOf(l.device)
-		if !slices.ContainsFunc(devices, func(d dmDevice) bool { return named && d.name == name || seen && d.number() == number }) {
-			continue
+		f := &cluster.FileSystem{Name: l.point, Device: l.device, MountPoint: l.point, Type: l.fsType, Options: l.options, StopTimeout: DefaultUnmountTimeout}
+		h, _, _ := x.fs.held.Load(mountKey(f)) // the look at the file system tells of an error
+		if slices.ContainsFunc(devices, func(d dmDevice) bool {
+			return named && d.name == name || seen && d.number() == number || d.number() == h.Disk.Number && !h.Disk.Replaced()
+		}) {
+			out = append(out, f)
 		}
-		out = append(out, &cluster.FileSystem{Name: l.point, Device: l.device, MountPoint: realPath(l.point, mounts), Type: l.fsType, Options: l.options,
-			StopTimeout: DefaultUnmountTimeout})
 	}
-	slices.SortStableFunc(out, func(a, b *cluster.FileSystem) int { return strings.Compare(a.MountPoint, b.MountPoint) })
+	slices.SortStableFunc(out, func(a, b *cluster.FileSystem) int {
+		return strings.Compare(pointOf(a, mounts), pointOf(b, mounts))
+	})
 	return out
 }
 
@@ -250,6 +254,17 @@ func (x *AllFileSystems) Probe(ctx context.Context, r executor.Resource) executo
 	return executor.Result{Status: executor.Running, Detail: text}
 }
 
+// Strayed says which names of the mounted file systems do not lead to them any more.
+func (x *AllFileSystems) Strayed(ctx context.Context, r executor.Resource) []string {
+	lines, _ := readTable(x.table) // the probe tells of errors
+	devices, _ := x.devices(r.All.VolumeGroup)
+	var out []string
+	for _, f := range x.known(lines, r, devices) {
+		out = append(out, x.fs.Strayed(ctx, one(r, f))...)
+	}
+	return out
+}
+
 // Start mounts all file systems of the volume group that the table knows, one after another in the order of their paths.
 func (x *AllFileSystems) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
@@ -307,8 +322,9 @@ func (x *AllFileSystems) mountOne(ctx context.Context, r executor.Resource) erro
 	if err != nil {
 		return err
 	}
+	point := pointOf(f, all)
 	for _, m := range all {
-		if m.Point != f.MountPoint && mtab.Below(m.Point, f.MountPoint) {
+		if m.Point != point && mtab.Below(m.Point, point) {
 			return fmt.Errorf("file system %s would hide what is mounted on %s; if that belongs to another volume group of the resource group, list that volume group later",
 				f.MountPoint, m.Point)
 		}
@@ -372,11 +388,18 @@ func (x *AllFileSystems) unmountAll(ctx context.Context, r executor.Resource) er
 		}
 		newest := here[len(here)-1].Mount
 		leaf := mtab.LeafOf(newest, all)
+		outer := one(r, &cluster.FileSystem{Name: newest.Point, MountPoint: newest.Point})
+		if cover := mtab.Hider(newest, all); cover != nil {
+			if !slices.ContainsFunc(here, func(m volumeMount) bool { return m.ID == cover.Parent }) {
+				return hidden(outer, *cover)
+			}
+			leaf = mtab.LeafOf(*cover, all)
+		}
 		if slices.ContainsFunc(here, func(m volumeMount) bool { return m.ID == leaf.ID }) {
 			err = x.unmountOne(ctx, r, leaf)
 			unmounted = true
 		} else {
-			err = x.fs.unmountInside(ctx, one(r, &cluster.FileSystem{Name: newest.Point, MountPoint: newest.Point}), leaf, all, DefaultUnmountTimeout)
+			err = x.fs.unmountInside(ctx, outer, leaf, all, DefaultUnmountTimeout)
 		}
 		if err != nil {
 			return err

@@ -19,6 +19,9 @@ type netInterface struct {
 	up        bool // administratively
 	carrier   bool
 	broadcast bool // an Ethernet-like interface on which neighbours are found by broadcast
+	// inward: loopback, dummy or tunl0. The real servers behind a load balancer with direct routing have the service address
+	// there, on every node. That one is the administrator's, and not the resource.
+	inward    bool
 	addresses []ifAddress
 }
 

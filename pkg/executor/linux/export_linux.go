@@ -7,12 +7,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/exportfs"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // exportQuery is how long a question to exportfs may take: it may have to ask for the names of hosts.
@@ -29,10 +31,11 @@ const exportTable = "/var/lib/nfs/etab"
 // The state of NFSv4 clients stays the server's, who forgets it when it hinders the unmount (expireNFSClients): they cannot take their locks again
 // elsewhere unless the server's memory goes with the group. docs/nfs.md says what clients see.
 type Exports struct {
-	run *executor.Runner
-	dir string
-	ask time.Duration // how long a question to exportfs may take
-	log *slog.Logger
+	run  *executor.Runner
+	dir  string
+	ask  time.Duration              // how long a question to exportfs may take
+	held *executor.Holdings[string] // the directory, as exportfs lists it
+	log  *slog.Logger
 }
 
 var _ executor.Executor = (*Exports)(nil)
@@ -45,7 +48,8 @@ func NewExport(o ExportOptions) *Exports {
 	if o.ServerDir == "" {
 		o.ServerDir = nfsServerDir
 	}
-	return &Exports{run: o.Runner, dir: o.ServerDir, ask: exportQuery, log: o.Logger.With("component", "export")}
+	return &Exports{run: o.Runner, dir: o.ServerDir, ask: exportQuery,
+		held: executor.NewHoldings[string](o.Runner, executor.KindNFSExport, o.Logger), log: o.Logger.With("component", "export")}
 }
 
 // Kind is that of NFS exports.
@@ -101,13 +105,35 @@ func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.En
 		}
 	}
 	all, err := exportfs.Parse(o.Output)
-	var out []exportfs.Entry
-	for _, e := range all {
-		if e.Directory == r.Export.Directory {
-			out = append(out, e)
-		}
+	if err != nil {
+		return nil, err
 	}
-	return out, err
+	dir, err := executor.ExportedAs(x.held, r.Export.Directory, func(dir string) bool {
+		return slices.ContainsFunc(all, func(e exportfs.Entry) bool { return e.Directory == dir })
+	}, resolved)
+	return slices.DeleteFunc(all, func(e exportfs.Entry) bool { return e.Directory != dir }), err
+}
+
+// resolved is the path behind all symbolic links, which is what exportfs exports.
+func resolved(path string) string {
+	mounts, _ := mtab.Read("self") // without it, mount points are asked whether they are links
+	return realPath(path, mounts)
+}
+
+// directory is what is exported for the resource, or would be.
+func (x *Exports) directory(r executor.Resource) string {
+	if dir, held, _ := x.held.Load(r.Export.Directory); held {
+		return dir
+	}
+	return resolved(r.Export.Directory)
+}
+
+// Strayed says that the path of the export does not lead to the exported directory.
+func (x *Exports) Strayed(_ context.Context, r executor.Resource) []string {
+	if dir, now := x.directory(r), resolved(r.Export.Directory); dir != now {
+		return []string{fmt.Sprintf("%s is exported, but the path %s now leads to %s", dir, r.Export.Directory, now)}
+	}
+	return nil
 }
 
 // Probe looks for the directory among the exports.
@@ -175,12 +201,15 @@ func (x *Exports) export(ctx context.Context, r executor.Resource) error {
 	if err := x.server(); err != nil {
 		return err
 	}
-	if info, err := os.Stat(e.Directory); err != nil || !info.IsDir() {
+	dir := x.directory(r)
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return fmt.Errorf("export %s: %s is not a directory on this node; check that its file system belongs to the group and is mounted", e.Name, e.Directory)
 	}
+	defer x.held.Save(e.Directory, dir) // a watcher that looked too early has dropped it
+	x.held.Save(e.Directory, dir)
 	var errs []error
 	for _, c := range exportfs.ClientsOf(e) {
-		if o := x.exportfs(ctx, r, "export", "-o", strings.Join(exportfs.Options(e), ","), exportfs.ClientArg(c)+":"+e.Directory); o.Err != nil {
+		if o := x.exportfs(ctx, r, "export", "-o", strings.Join(exportfs.Options(e), ","), exportfs.ClientArg(c)+":"+dir); o.Err != nil {
 			errs = append(errs, fmt.Errorf("export %s to %s: %w", e.Directory, c, lastSaid(o)))
 		}
 	}
@@ -201,12 +230,13 @@ func (x *Exports) Stop(ctx context.Context, r executor.Resource) executor.Result
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
 		return before
 	}
+	dir := x.directory(r)
 	err := x.unexport(ctx, r)
 	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), x.ask)
 	defer cancel()
 	res := x.Probe(after, r)
 	if res.Status == executor.Stopped {
-		x.unlock(r.Export.Directory)
+		x.unlock(dir)
 		return res
 	}
 	if err == nil {
@@ -221,7 +251,7 @@ func (x *Exports) unexport(ctx context.Context, r executor.Resource) error {
 		return err
 	}
 	for _, h := range have {
-		if o := x.exportfs(ctx, r, "unexport", "-u", exportfs.ClientArg(h.Client)+":"+r.Export.Directory); o.Err != nil {
+		if o := x.exportfs(ctx, r, "unexport", "-u", exportfs.ClientArg(h.Client)+":"+h.Directory); o.Err != nil {
 			return lastSaid(o)
 		}
 	}

@@ -2,7 +2,6 @@ package linux
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -24,27 +23,18 @@ var _ executor.Extender = (*FileSystems)(nil)
 // were asked by mistake would be refused by LVM as well.
 func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executor.Growth) (executor.Extension, error) {
 	var e executor.Extension
-	r = inPlace(r)
-	f := r.FileSystem
-	if f == nil {
-		return e, errors.New("internal error: the resource has no file system")
-	}
-	if err := x.atWork(r); err != nil {
-		return e, err
-	}
-	d, err := x.deviceOf(ctx, r)
+	s, err := x.look(ctx, r)
 	if err != nil {
 		return e, err
 	}
-	mounts, err := mtab.Read("self")
-	if err != nil {
-		return e, err
-	}
-	fd := find(mounts, d, r)
-	if seen := judge(f, d, fd); seen.Status != executor.Running {
+	f, d := r.FileSystem, s.held.Device
+	if seen := s.judge(); seen.Status != executor.Running {
 		return e, fmt.Errorf("file system %s cannot be extended: %s", f.Name, seen.Detail)
 	}
-	m := fd.here[0]
+	if strayed := x.Strayed(ctx, r); len(strayed) > 0 { // the tools go by names
+		return e, fmt.Errorf("file system %s cannot be extended: %s", f.Name, strayed[0])
+	}
+	m := s.here[0]
 	grow, args, err := growTool(m, d) // before the device is touched
 	if err != nil {
 		return e, err
@@ -73,7 +63,7 @@ func growTool(m mtab.Mount, d device) (string, []string, error) {
 	var name string
 	var args []string
 	switch {
-	case d.bind || !d.block && !d.loop:
+	case d.Bind || !d.Block && !d.Loop:
 		return "", nil, fmt.Errorf("%s on %s cannot be extended because it has no device of its own", m.Source, m.Point)
 	case m.Type == "ext2" || m.Type == "ext3" || m.Type == "ext4":
 		name, args = "resize2fs", []string{m.Source}
@@ -108,11 +98,11 @@ func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d d
 	}
 	switch {
 	case wanted < now:
-		return fmt.Errorf("%s has %d MiB already, which is more than %d; Holdfast does not shrink file systems", d.path, now>>20, wanted>>20)
+		return fmt.Errorf("%s has %d MiB already, which is more than %d; Holdfast does not shrink file systems", d.Path, now>>20, wanted>>20)
 	case wanted == now:
 		return nil
 	case volume == "":
-		return extendImage(d.path, m.Source, wanted)
+		return extendImage(d.Path, m.Source, wanted)
 	}
 	tool, err := filepath.Join(x.commands, "lvm"), error(nil)
 	if x.commands == "" {
@@ -132,17 +122,17 @@ func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d d
 // deviceSize is how many bytes a device has that can be made larger from here: a logical volume, by the name that LVM takes, or an image file, which
 // has none.
 func (x *FileSystems) deviceSize(d device) (volume string, bytes int64, err error) {
-	if !d.block {
-		info, err := os.Stat(d.path)
+	if !d.Block {
+		info, err := os.Stat(d.Path)
 		if err != nil {
 			return "", 0, err
 		}
 		return "", info.Size(), nil
 	}
-	dir := filepath.Join(x.sys, "dev", "block", fmt.Sprintf("%d:%d", unix.Major(d.rdev), unix.Minor(d.rdev)))
+	dir := filepath.Join(x.sys, "dev", "block", fmt.Sprintf("%d:%d", unix.Major(d.Rdev), unix.Minor(d.Rdev)))
 	if id, err := os.ReadFile(filepath.Join(dir, "dm", "uuid")); err != nil || !strings.HasPrefix(string(id), "LVM-") {
 		return "", 0, fmt.Errorf("%s is not a logical volume. Extend the disk at its source, rescan it on this node, and then extend the file "+
-			"system without SIZE", d.path)
+			"system without SIZE", d.Path)
 	}
 	name, err := os.ReadFile(filepath.Join(dir, "dm", "name"))
 	if err != nil {
@@ -154,7 +144,7 @@ func (x *FileSystems) deviceSize(d device) (volume string, bytes int64, err erro
 	}
 	sectors, err := strconv.ParseInt(strings.TrimSpace(string(size)), 10, 64)
 	if err != nil {
-		return "", 0, fmt.Errorf("read the size of %s: %w", d.path, err)
+		return "", 0, fmt.Errorf("read the size of %s: %w", d.Path, err)
 	}
 	return "/dev/mapper/" + strings.TrimSpace(string(name)), sectors * 512, nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/blockdev"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
@@ -27,6 +28,7 @@ type FileSystems struct {
 	sys      string // where sysfs is
 	commands string // where lvm is; empty: where systems have it
 	nfs      string // where the kernel's NFS server shows itself
+	held     *executor.Holdings[heldMount]
 	log      *slog.Logger
 }
 
@@ -37,7 +39,8 @@ func NewFileSystem(o FileSystemOptions) *FileSystems {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &FileSystems{run: o.Runner, sys: cmp.Or(o.SysDir, "/sys"), commands: o.CommandDir, nfs: cmp.Or(o.ServerDir, nfsServerDir), log: o.Logger.With("component", "file system")}
+	return &FileSystems{run: o.Runner, sys: cmp.Or(o.SysDir, "/sys"), commands: o.CommandDir, nfs: cmp.Or(o.ServerDir, nfsServerDir),
+		held: executor.NewHoldings[heldMount](o.Runner, executor.KindFileSystem, o.Logger), log: o.Logger.With("component", "file system")}
 }
 
 // Kind is that of file systems.
@@ -66,36 +69,37 @@ func (x *FileSystems) Validate(ctx context.Context, r executor.Resource) error {
 
 // A device is what a file system is mounted from, resolved on this node.
 type device struct {
-	path  string // what mount is given
-	block bool
-	rdev  uint64 // of a block device
-	bind  bool
-	loop  bool
-	dev   uint64 // file system and inode of an image file or a directory
-	ino   uint64
+	Path  string      `json:"path"` // what mount is given
+	Block bool        `json:"block,omitempty"`
+	Rdev  uint64      `json:"rdev,omitempty"` // of a block device
+	Bind  bool        `json:"bind,omitempty"`
+	Loop  bool        `json:"loop,omitempty"`
+	Dev   uint64      `json:"dev,omitempty"` // file system and inode of an image file or a directory
+	Ino   uint64      `json:"ino,omitempty"`
+	Mount *mtab.Mount `json:"mount,omitempty"` // how the mount table showed it, once it was seen there
 }
 
 // deviceOf finds the device. Types without one (tmpfs, NFS, ...) keep their text.
 func (x *FileSystems) deviceOf(ctx context.Context, r executor.Resource) (device, error) {
 	f := r.FileSystem
 	if ofNetwork(f.Type) { // "//server/share" is no path, and "user@cluster.name=/" of Ceph no tag
-		return device{path: f.Device}, nil
+		return device{Path: f.Device}, nil
 	}
-	d := device{path: f.Device, bind: f.Type == "bind" || mtab.HasOption(f.Options, "bind"), loop: mtab.HasOption(f.Options, "loop")}
+	d := device{Path: f.Device, Bind: f.Type == "bind" || mtab.HasOption(f.Options, "bind"), Loop: mtab.HasOption(f.Options, "loop")}
 	if tag, value, ok := strings.Cut(f.Device, "="); ok && !filepath.IsAbs(f.Device) {
 		path, err := x.deviceByTag(ctx, r, tag, value)
 		if err != nil {
 			return d, err
 		}
-		d.path = path
+		d.Path = path
 	}
-	if !filepath.IsAbs(d.path) {
-		if d.bind || d.loop {
+	if !filepath.IsAbs(d.Path) {
+		if d.Bind || d.Loop {
 			return d, fmt.Errorf("device %q of file system %s must be an absolute path", f.Device, f.Name)
 		}
 		return d, nil
 	}
-	path, err := filepath.EvalSymlinks(d.path)
+	path, err := filepath.EvalSymlinks(d.Path)
 	if err != nil {
 		return d, fmt.Errorf("device of file system %s: %w", f.Name, err)
 	}
@@ -104,14 +108,14 @@ func (x *FileSystems) deviceOf(ctx context.Context, r executor.Resource) (device
 		return d, fmt.Errorf("device of file system %s: %w", f.Name, err)
 	}
 	st := info.Sys().(*syscall.Stat_t)
-	d.path, d.dev, d.ino, d.rdev = path, st.Dev, st.Ino, st.Rdev
-	d.block = info.Mode()&os.ModeDevice != 0 && info.Mode()&os.ModeCharDevice == 0
+	d.Path, d.Dev, d.Ino, d.Rdev = path, st.Dev, st.Ino, st.Rdev
+	d.Block = info.Mode()&os.ModeDevice != 0 && info.Mode()&os.ModeCharDevice == 0
 	switch {
-	case d.bind && !info.IsDir():
+	case d.Bind && !info.IsDir():
 		return d, fmt.Errorf("%s of file system %s is not a directory, but a bind mount needs one", path, f.Name)
-	case d.loop && !d.block && !info.Mode().IsRegular():
+	case d.Loop && !d.Block && !info.Mode().IsRegular():
 		return d, fmt.Errorf("%s of file system %s is not an image file", path, f.Name)
-	case !d.bind && !d.block && !d.loop && info.Mode().IsRegular():
+	case !d.Bind && !d.Block && !d.Loop && info.Mode().IsRegular():
 		return d, fmt.Errorf("%s of file system %s is a file; to mount an image, add the option loop", path, f.Name)
 	}
 	return d, nil
@@ -145,18 +149,22 @@ func (x *FileSystems) deviceByTag(ctx context.Context, r executor.Resource, tag,
 // is reports whether the mount is one of the device.
 func (d device) is(m mtab.Mount, f *cluster.FileSystem) bool {
 	switch {
-	case d.bind:
+	case d.Mount != nil && d.wasMountedAs(m):
+		return true
+	case d.Mount != nil && !d.Block && !d.Loop:
+		return false
+	case d.Bind:
 		var st unix.Stat_t // of the directory that is mounted; it is local, or the bind mount's own file system hangs anyway
 		if err := unix.Stat(m.Point, &st); err != nil {
 			return false
 		}
-		return st.Dev == d.dev && st.Ino == d.ino
-	case d.block:
-		if unix.Mkdev(m.Major, m.Minor) == d.rdev {
+		return st.Dev == d.Dev && st.Ino == d.Ino
+	case d.Block:
+		if unix.Mkdev(m.Major, m.Minor) == d.Rdev {
 			return true
 		}
-		return m.Major == 0 && sameDevice(m.Source, d.rdev) // btrfs and its like show a number of their own
-	case d.loop:
+		return m.Major == 0 && sameDevice(m.Source, d.Rdev) // btrfs and its like show a number of their own
+	case d.Loop:
 		return loopOf(m, d)
 	}
 	return m.Source == f.Device && sameType(f.Type, m.Type)
@@ -183,8 +191,7 @@ func sameDevice(source string, rdev uint64) bool {
 
 // loopOf reports whether the mount is of a loop device over the image file.
 func loopOf(m mtab.Mount, d device) bool {
-	const loopMajor = 7
-	if m.Major != loopMajor {
+	if m.Major != blockdev.LoopMajor {
 		return false
 	}
 	name := fmt.Sprintf("/sys/dev/block/%d:%d/loop/backing_file", m.Major, m.Minor)
@@ -192,9 +199,9 @@ func loopOf(m mtab.Mount, d device) bool {
 		backing := strings.TrimSuffix(string(text), "\n")
 		var st unix.Stat_t
 		if unix.Stat(backing, &st) == nil {
-			return st.Dev == d.dev && st.Ino == d.ino
+			return st.Dev == d.Dev && st.Ino == d.Ino
 		}
-		return strings.TrimSuffix(backing, " (deleted)") == d.path
+		return strings.TrimSuffix(backing, " (deleted)") == d.Path
 	}
 	fd, err := unix.Open(m.Source, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -202,7 +209,7 @@ func loopOf(m mtab.Mount, d device) bool {
 	}
 	defer unix.Close(fd)
 	info, err := unix.IoctlLoopGetStatus64(fd)
-	return err == nil && info.Device == d.dev && info.Inode == d.ino
+	return err == nil && info.Device == d.Dev && info.Inode == d.Ino
 }
 
 // A finding is what the mount table says of a file system.
@@ -224,7 +231,7 @@ func find(mounts []mtab.Mount, d device, r executor.Resource) finding {
 			fd.here, fd.covered, fd.other = append(fd.here, m), false, nil
 		case m.Point == f.MountPoint:
 			fd.covered, fd.other = len(fd.here) > 0, &mounts[i]
-		case (d.block || d.loop) && d.is(m, f):
+		case (d.Block || d.Loop) && d.is(m, f):
 			if o, is := ownerAt(r, m.Point, mounts); is {
 				fd.sharers[o] = m
 			} else {
@@ -235,28 +242,14 @@ func find(mounts []mtab.Mount, d device, r executor.Resource) finding {
 	return fd
 }
 
-// Probe looks for the file system in the mount table, by device and not by name.
+// Probe looks for the file system in the mount table, by what was mounted and not by its names. It runs also when
+// something has been mounted over it: to stop the group would not help.
 func (x *FileSystems) Probe(ctx context.Context, r executor.Resource) executor.Result {
-	return x.probe(ctx, inPlace(r))
-}
-
-func (x *FileSystems) probe(ctx context.Context, r executor.Resource) executor.Result {
-	f := r.FileSystem
-	if f == nil {
-		return unknown(errors.New("internal error: the resource has no file system"))
-	}
-	if err := x.atWork(r); err != nil {
-		return unknown(err)
-	}
-	mounts, err := mtab.Read("self")
+	s, err := x.look(ctx, r)
 	if err != nil {
 		return unknown(err)
 	}
-	d, err := x.deviceOf(ctx, r)
-	if err != nil {
-		return x.probeWithoutDevice(f, mounts, err)
-	}
-	return judge(f, d, find(mounts, d, r))
+	return s.judge()
 }
 
 // atWork reports a mount or unmount, of this daemon or an earlier one, that has not ended: the mount table may change at any
@@ -274,7 +267,7 @@ func (x *FileSystems) atWork(r executor.Resource) error {
 
 // probeWithoutDevice: the device cannot be found (a disk that this node does not see). If nothing is mounted on the point and
 // nothing that could be the device is mounted, it is stopped; else who knows.
-func (x *FileSystems) probeWithoutDevice(f *cluster.FileSystem, mounts []mtab.Mount, cause error) executor.Result {
+func probeWithoutDevice(f *cluster.FileSystem, mounts []mtab.Mount, cause error) executor.Result {
 	for _, m := range mounts {
 		if m.Point == f.MountPoint || m.Source == f.Device {
 			return unknown(fmt.Errorf("%s is mounted on %s, but it may not be file system %s: %w",
@@ -285,35 +278,42 @@ func (x *FileSystems) probeWithoutDevice(f *cluster.FileSystem, mounts []mtab.Mo
 		Detail: fmt.Sprintf("nothing is mounted on %s, and this node does not have its device (%v)", f.MountPoint, cause)}
 }
 
-func judge(f *cluster.FileSystem, d device, fd finding) executor.Result {
-	say := func(s executor.Status, format string, args ...any) executor.Result {
-		return executor.Result{Status: s, Detail: fmt.Sprintf(format, args...)}
-	}
+func (s *sight) judge() executor.Result {
+	f, d, fd := s.r.FileSystem, s.held.Device, s.finding
 	switch {
-	case len(fd.here) > 0 && fd.covered:
-		return say(executor.Degraded, "%s is mounted on %s, but %s is mounted over it", d.path, f.MountPoint, fd.other.Source)
+	case s.noDevice != nil:
+		return probeWithoutDevice(f, s.mounts, s.noDevice)
+	case s.lingers != nil:
+		return say(executor.Degraded, "%v", s.lingers)
 	case len(fd.here) > 1:
-		return say(executor.Degraded, "%s is mounted %d times on %s", d.path, len(fd.here), f.MountPoint)
+		return say(executor.Degraded, "%s is mounted %d times on %s", d.Path, len(fd.here), f.MountPoint)
 	case len(fd.here) == 1 && (mtab.HasOption(fd.here[0].SuperOptions, "ro") || mtab.HasOption(fd.here[0].Options, "ro")) && !mtab.HasOption(f.Options, "ro"):
-		return say(executor.Degraded, "%s is mounted on %s, but read-only: the kernel may have found an error", d.path, f.MountPoint)
+		return say(executor.Degraded, "%s is mounted on %s, but read-only: the kernel may have found an error", d.Path, f.MountPoint)
+	case s.cover() != nil:
+		return say(executor.Running, "%s is mounted on %s, but %s is mounted over it", d.Path, f.MountPoint, s.cover().Source)
 	case len(fd.here) == 1:
-		return say(executor.Running, "%s is mounted on %s", d.path, f.MountPoint)
+		return say(executor.Running, "%s is mounted on %s", d.Path, f.MountPoint)
 	case len(fd.elsewhere) > 0:
-		return say(executor.Degraded, "%s is mounted on %s instead of %s", d.path, fd.elsewhere[0].Point, f.MountPoint)
+		return say(executor.Degraded, "%s is mounted on %s instead of %s", d.Path, fd.elsewhere[0].Point, f.MountPoint)
 	case fd.other != nil:
-		return say(executor.Stopped, "%s is not mounted; %s is mounted on %s", d.path, fd.other.Source, f.MountPoint)
+		return say(executor.Stopped, "%s is not mounted; %s is mounted on %s", d.Path, fd.other.Source, f.MountPoint)
 	}
 	for o, m := range fd.sharers {
-		return say(executor.Stopped, "%s is not mounted on %s because file system %s of group %s has mounted it on %s", d.path, f.MountPoint, o.name, o.group, m.Point)
+		return say(executor.Stopped, "%s is not mounted on %s because file system %s of group %s has mounted it on %s", d.Path, f.MountPoint, o.name, o.group, m.Point)
 	}
-	return say(executor.Stopped, "%s is not mounted on %s", d.path, f.MountPoint)
+	return say(executor.Stopped, "%s is not mounted on %s", d.Path, f.MountPoint)
 }
 
 // Start checks the file system and mounts it.
 func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.Result {
-	r = inPlace(r)
-	f := r.FileSystem
-	before := x.probe(ctx, r)
+	s, err := x.look(ctx, r)
+	if err != nil {
+		return unknown(err)
+	}
+	before, f := s.judge(), r.FileSystem
+	if before.Status == executor.Running && s.cover() != nil { // an application would get the wrong files
+		before.Status = executor.Degraded
+	}
 	if before.Status == executor.Running || before.Status == executor.Unknown {
 		return before
 	}
@@ -321,35 +321,45 @@ func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.R
 		before.Err = fmt.Errorf("file system %s was not mounted: %s", f.Name, before.Detail)
 		return before
 	}
-	fail := func(err error) executor.Result {
-		res := x.probe(ctx, r)
-		return executor.Result{Status: res.Status, Detail: err.Error(), Err: err}
-	}
-	d, err := x.deviceOf(ctx, r)
+	checked, err := x.checkAndMount(ctx, mountKey(f), &s)
+	res := x.Probe(ctx, r)
 	if err != nil {
-		return fail(err)
+		return because(res, err)
 	}
-	if err := x.taken(ctx, r, d); err != nil {
-		return fail(err)
-	}
-	shared, err := x.prepare(r, d)
-	if err != nil {
-		return fail(err)
-	}
-	checked, err := x.check(ctx, r, d, shared)
-	if err != nil {
-		return fail(err)
-	}
-	if err := x.mount(ctx, r, d); err != nil {
-		return fail(err)
-	}
-	res := x.probe(ctx, r)
 	if res.Status != executor.Running {
 		res.Err = fmt.Errorf("file system %s was mounted but cannot be used: %s", f.Name, res.Detail)
 		return res
 	}
 	res.Detail += checked
 	return res
+}
+
+// checkAndMount resolves no name again, so what is checked is what is mounted, and what the release unmounts.
+func (x *FileSystems) checkAndMount(ctx context.Context, key string, s *sight) (string, error) {
+	r, h := s.r, s.held
+	record := func(h heldMount) {
+		defer x.held.Lock(key)()
+		x.held.Save(key, h)
+	}
+	record(heldMount{}) // from here on, what is on the point cannot be taken for an older daemon's mount
+	if s.noDevice != nil {
+		return "", s.noDevice
+	}
+	if err := x.taken(ctx, r, h.Device); err != nil {
+		return "", err
+	}
+	shared, err := x.prepare(r, h.Device)
+	if err != nil {
+		return "", err
+	}
+	checked, err := x.check(ctx, r, h.Device, shared)
+	if err != nil {
+		return "", err
+	}
+	h.Started = true
+	record(h)       // for the next daemon, should this one die meanwhile
+	defer record(h) // a watcher that looked too early has dropped it
+	return checked, x.mount(ctx, r, h.Device)
 }
 
 // prepare makes the mount point if it is missing, and refuses one that something else is mounted on. shared says that another file system of the
@@ -371,7 +381,7 @@ func (x *FileSystems) prepare(r executor.Resource, d device) (shared bool, err e
 	sharers := find(mounts, d, r).sharers
 	for o, m := range sharers {
 		if o.group != r.Group {
-			return false, fmt.Errorf("file system %s cannot be mounted because file system %s of group %s has mounted its device, %s, on %s", f.Name, o.name, o.group, d.path, m.Point)
+			return false, fmt.Errorf("file system %s cannot be mounted because file system %s of group %s has mounted its device, %s, on %s", f.Name, o.name, o.group, d.Path, m.Point)
 		}
 	}
 	if err := hides(f); err != nil {
@@ -394,7 +404,7 @@ func (x *FileSystems) prepare(r executor.Resource, d device) (shared bool, err e
 // check runs fsck in preen mode where the type has one, and returns a clause for the operator.
 func (x *FileSystems) check(ctx context.Context, r executor.Resource, d device, shared bool) (string, error) {
 	f := r.FileSystem
-	if f.Check == "none" || d.bind || !d.block && !d.loop {
+	if f.Check == "none" || d.Bind || !d.Block && !d.Loop {
 		return "", nil
 	}
 	if shared {
@@ -415,7 +425,7 @@ func (x *FileSystems) check(ctx context.Context, r executor.Resource, d device, 
 		return " (not checked because this node has no fsck." + fsType + ")", nil
 	}
 	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "fsck", Path: tool, Trusted: true,
-		Args: fsckArgs(fsType, d.path)})
+		Args: fsckArgs(fsType, d.Path)})
 	switch {
 	case out.Err == nil:
 		return "", nil
@@ -423,7 +433,7 @@ func (x *FileSystems) check(ctx context.Context, r executor.Resource, d device, 
 		x.log.Warn("fsck corrected the file system", "file_system", f.Name, "output", out.Output)
 		return " (fsck corrected errors)", nil
 	case out.Exit == 4:
-		return "", fmt.Errorf("fsck found errors in %s that it does not correct by itself; run fsck by hand: %q", d.path, out.LastLine())
+		return "", fmt.Errorf("fsck found errors in %s that it does not correct by itself; run fsck by hand: %q", d.Path, out.LastLine())
 	}
 	return "", fmt.Errorf("check file system %s: %w", f.Name, out.Err)
 }
@@ -442,7 +452,7 @@ func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d devi
 		return ""
 	}
 	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "blkid", Path: tool, Trusted: true, Unrecorded: true,
-		Args: []string{"-p", "-o", "value", "-s", "TYPE", d.path}, Timeout: 30 * time.Second})
+		Args: []string{"-p", "-o", "value", "-s", "TYPE", d.Path}, Timeout: 30 * time.Second})
 	if out.Err != nil {
 		return ""
 	}
@@ -457,7 +467,7 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) 
 		return err
 	}
 	var args []string
-	if d.bind {
+	if d.Bind {
 		args = append(args, "--bind")
 	} else if f.Type != "" {
 		args = append(args, "-t", f.Type)
@@ -465,7 +475,7 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) 
 	if f.Options != "" {
 		args = append(args, "-o", f.Options)
 	}
-	args = append(args, "--", d.path, f.MountPoint)
+	args = append(args, "--", d.Path, f.MountPoint)
 	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "mount", Path: tool, Args: args, Trusted: true})
 	if out.Err != nil {
 		return fmt.Errorf("mount file system %s: %w", f.Name, out.Err)
@@ -476,9 +486,11 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) 
 // Stop writes the file system's data out and unmounts it. Processes that hold it are named, asked to end, and killed after
 // half of the time. It is never unmounted lazily: what is reported as stopped is unmounted.
 func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Result {
-	r = inPlace(r)
-	f := r.FileSystem
-	before := x.probe(ctx, r)
+	s, err := x.look(ctx, r)
+	if err != nil {
+		return unknown(err)
+	}
+	before, f := s.judge(), r.FileSystem
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
 		return before
 	}
@@ -488,15 +500,19 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var err error
 	if ofNetwork(f.Type) {
-		err = x.leave(ctx, r, timeout)
-	} else if err = x.flush(ctx, f); err == nil {
-		err = x.unmountAll(ctx, r, timeout)
+		err = x.leave(ctx, r, s.held.Point, timeout)
+	} else {
+		if len(s.here) > 0 && s.cover() == nil {
+			err = x.flush(ctx, s.r.FileSystem)
+		}
+		if err == nil {
+			err = x.unmountAll(ctx, r, timeout)
+		}
 	}
-	res := x.probe(context.WithoutCancel(ctx), r)
+	res := x.Probe(context.WithoutCancel(ctx), r)
 	switch {
-	case res.Status == executor.Stopped && errors.Is(err, executor.ErrStuck):
+	case res.Status != executor.Running && errors.Is(err, executor.ErrStuck):
 		return unknown(err)
 	case res.Status == executor.Stopped:
 		return res
@@ -509,7 +525,7 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 // leave unmounts a file system of the network. Half of the time is for doing so in order; then it is taken away although its server does not answer
 // or somebody holds it: what waits for the server fails, and no new access finds it. Nothing else depends on its being unmounted, since other nodes
 // may have it at the same time, so here that is no lie.
-func (x *FileSystems) leave(ctx context.Context, r executor.Resource, timeout time.Duration) error {
+func (x *FileSystems) leave(ctx context.Context, r executor.Resource, point string, timeout time.Duration) error {
 	orderly, cancel := context.WithTimeout(ctx, timeout/2)
 	defer cancel()
 	err := x.unmountAll(orderly, r, timeout/2)
@@ -518,10 +534,10 @@ func (x *FileSystems) leave(ctx context.Context, r executor.Resource, timeout ti
 	}
 	// What is mounted inside goes with it: a local file system would be seen as stopped while processes write to it.
 	mounts, unread := mtab.Read("self")
-	if unread != nil || slices.ContainsFunc(mounts, func(m mtab.Mount) bool { return mtab.Below(m.Point, r.FileSystem.MountPoint) && !ofNetwork(m.Type) }) {
+	if unread != nil || slices.ContainsFunc(mounts, func(m mtab.Mount) bool { return mtab.Below(m.Point, point) && !ofNetwork(m.Type) }) {
 		return err
 	}
-	return x.detach(ctx, r, r.FileSystem.MountPoint, err)
+	return x.detach(ctx, r, point, err)
 }
 
 // flush writes the data out. A device that does not answer holds the call in the kernel, so it is waited for with a bound.
@@ -546,48 +562,50 @@ func (x *FileSystems) flush(ctx context.Context, f *cluster.FileSystem) error {
 	}
 }
 
+// maxMounts bounds the loops that remove one mount in each round; a container engine may have left hundreds.
+const maxMounts = 4096
+
 // unmountAll unmounts the device from its point, and from others where it was found, each time with what is mounted inside.
 func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeout time.Duration) error {
-	f, unmounted := r.FileSystem, false
-	for range 4096 { // each round removes one mount; a container engine may have left hundreds
-		mounts, err := mtab.Read("self")
+	for range maxMounts {
+		s, err := x.look(ctx, r)
 		if err != nil {
 			return err
 		}
-		d, err := x.deviceOf(ctx, r)
-		if err != nil {
-			return err
-		}
-		fd := find(mounts, d, r)
 		var next mtab.Mount
 		switch {
-		case len(fd.here) > 0:
-			next = fd.here[len(fd.here)-1]
-		case len(fd.elsewhere) > 0:
-			next = fd.elsewhere[0]
+		case s.noDevice != nil:
+			return nil
+		case len(s.here) > 0:
+			next = s.here[len(s.here)-1]
+		case len(s.elsewhere) > 0:
+			next = s.elsewhere[0]
 		default:
-			if err := x.heldElsewhere(d, r); err != nil || !unmounted || len(fd.sharers) > 0 {
-				return err
-			}
-			return stillUsed(ctx, d)
+			return x.awaitGone(ctx, r, s, timeout)
 		}
-		if leaf := mtab.LeafOf(next, mounts); leaf.ID != next.ID {
-			err = x.unmountInside(ctx, r, leaf, mounts, timeout)
+		if cover := mtab.Hider(next, s.mounts); cover != nil {
+			err = x.uncover(ctx, s.r, *cover, s.mounts, timeout)
+		} else if leaf := mtab.LeafOf(next, s.mounts); leaf.ID != next.ID {
+			err = x.unmountInside(ctx, s.r, leaf, s.mounts, timeout)
 		} else {
-			err = x.unmount(ctx, r, next, timeout)
-			unmounted = true
+			err = x.unmount(ctx, s.r, next, timeout)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return fmt.Errorf("file system %s is mounted too many times", f.Name)
+	return fmt.Errorf("file system %s is mounted too many times", r.FileSystem.Name)
 }
 
 // unmount unmounts one mount, and ends its users when it is busy.
 func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.Mount, timeout time.Duration) error {
 	tool, err := findTool("umount")
 	if err != nil {
+		return err
+	}
+	// An overlay does not make the unmount fail, but it keeps the file system alive.
+	overlay := func(o mtab.Mount) bool { return o.HasLayerIn(m.Point) && !mtab.Below(o.Point, m.Point) }
+	if err := x.unmountDependents(ctx, r, timeout, overlay); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -609,6 +627,11 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.M
 			return fmt.Errorf("unmount %s: %w", m.Point, out.Err)
 		}
 		x.expireNFSClients(m)
+		more, err := x.freeFromKernel(ctx, r, m, timeout)
+		if err != nil {
+			return fmt.Errorf("unmount %s: %w", m.Point, err)
+		}
+		users = append(users, more...)
 		sig, done := syscall.SIGTERM, asked
 		if time.Since(began) >= timeout/2 {
 			sig, done = syscall.SIGKILL, killed
@@ -633,30 +656,6 @@ func (x *FileSystems) signal(users []busy.User, sig syscall.Signal, done map[int
 			"signal", unix.SignalName(sig))
 		_ = syscall.Kill(u.PID, sig)
 	}
-}
-
-// heldElsewhere looks for the device in the mount namespaces of other processes: as long as it is mounted there the kernel
-// still writes to it, although it is gone here.
-func (x *FileSystems) heldElsewhere(d device, r executor.Resource) error {
-	if !d.block && !d.loop {
-		return nil
-	}
-	for _, pid := range busy.OtherNamespaces() {
-		mounts, err := mtab.Read(pid)
-		if err != nil {
-			continue // the process ended
-		}
-		for _, m := range mounts {
-			if d.block && unix.Mkdev(m.Major, m.Minor) == d.rdev || d.loop && loopOf(m, d) {
-				if _, is := ownerAt(r, m.Point, mounts); is { // another file system from the same device
-					continue
-				}
-				return fmt.Errorf("file system %s is unmounted here but still mounted in the mount namespace of process %s (%s), so it is "+
-					"still in use: %w", r.Name, pid, busy.CommandOf(pid), executor.ErrStuck)
-			}
-		}
-	}
-	return nil
 }
 
 // findTool finds a program of the operating system in its usual places; PATH is not asked.

@@ -361,7 +361,10 @@ func TestProbeSeesMoreThanTheMountPoint(t *testing.T) {
 	check(t, unix.Mount("none", r.FileSystem.MountPoint, "", unix.MS_REMOUNT, ""))
 	expect(executor.Running, "")
 	check(t, unix.Mount("cover", r.FileSystem.MountPoint, "tmpfs", 0, ""))
-	expect(executor.Degraded, "cover is mounted over it")
+	expect(executor.Running, "cover is mounted over it")
+	if res := x.Monitor(t.Context(), r, 0); res.Status != executor.Degraded || x.Start(t.Context(), r).Err == nil {
+		t.Errorf("a covered mount is not shown, or given to an application: %+v", res)
+	}
 	if res := x.Stop(t.Context(), r); res.Err != nil || res.Status != executor.Stopped || mounted(t, r) {
 		t.Errorf("stop of a covered mount: %+v", res)
 	}

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
@@ -25,21 +23,12 @@ func realPath(path string, mounts []mtab.Mount) string {
 	return executor.RealPath(path, func(p string) bool { return points[p] })
 }
 
-// inPlace gives the file system the mount point that the kernel shows. A path as /var/run/app leads over a link on one node and not on another.
-func inPlace(r executor.Resource) executor.Resource {
-	if r.FileSystem == nil || !filepath.IsAbs(r.FileSystem.MountPoint) || filepath.Clean(r.FileSystem.MountPoint) != r.FileSystem.MountPoint {
-		return r
+// pointOf is the mount point as the kernel would show it. A path such as /var/run/app has a link on one node and not on another.
+func pointOf(f *cluster.FileSystem, mounts []mtab.Mount) string {
+	if !filepath.IsAbs(f.MountPoint) || filepath.Clean(f.MountPoint) != f.MountPoint {
+		return f.MountPoint // a start refuses it
 	}
-	mounts, err := mtab.Read("self")
-	if err != nil {
-		return r // who looks at the table next says so
-	}
-	if point := realPath(r.FileSystem.MountPoint, mounts); point != r.FileSystem.MountPoint {
-		f := *r.FileSystem
-		f.MountPoint = point
-		r.FileSystem = &f
-	}
-	return r
+	return realPath(f.MountPoint, mounts)
 }
 
 // An owner is another file system of the definition, and its group.
@@ -55,7 +44,7 @@ func ownerAt(r executor.Resource, point string, mounts []mtab.Mount) (owner, boo
 // taken refuses the device of another group's file system or raw disk. Two names of one device look like two to the definition. Which of the two
 // groups may have it is the same on all nodes: that whose file system is defined first; so a mistake in a new one stops no old one.
 func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) error {
-	if r.Definition == nil || !d.block && !d.loop {
+	if r.Definition == nil || !d.Block && !d.Loop {
 		return nil
 	}
 	refuse := func(what, name, device, group string) error {
@@ -72,7 +61,7 @@ func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) 
 			continue
 		}
 		o, err := x.deviceOf(ctx, executor.Resource{Kind: r.Kind, Name: r.Name, Group: r.Group, FileSystem: f})
-		if err == nil && (d.block && o.block && d.rdev == o.rdev || !d.block && o.loop && d.dev == o.dev && d.ino == o.ino) {
+		if err == nil && (d.Block && o.Block && d.Rdev == o.Rdev || !d.Block && o.Loop && d.Dev == o.Dev && d.Ino == o.Ino) {
 			return refuse("file system", f.Name, f.Device, g)
 		}
 	}
@@ -80,7 +69,7 @@ func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) 
 		disk := &r.Definition.RawDisks[i]
 		for k := range r.Definition.ResourceGroups {
 			if g := &r.Definition.ResourceGroups[k]; slices.Contains(g.RawDisks, disk.Name) {
-				if number, err := diskNumber(disk); err == nil && d.block && number == d.rdev {
+				if number, err := diskNumber(disk); err == nil && d.Block && number == d.Rdev {
 					return refuse("raw disk", disk.Name, disk.Device, g.Name)
 				}
 			}
@@ -93,11 +82,15 @@ func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) 
 // has left. Its users are ended as those of the file system are. A server that is gone does not hold it up.
 func (x *FileSystems) unmountInside(ctx context.Context, r executor.Resource, m mtab.Mount, mounts []mtab.Mount, timeout time.Duration) error {
 	f := r.FileSystem
-	inside := fmt.Sprintf("file system %s cannot be unmounted because %s is mounted inside it on %s", f.Name, m.Source, m.Point)
+	where := "inside it"
+	if !mtab.Below(m.Point, f.MountPoint) {
+		where = "from its files"
+	}
+	inside := fmt.Sprintf("file system %s cannot be unmounted because %s is mounted %s on %s", f.Name, m.Source, where, m.Point)
 	if o, is := ownerAt(r, m.Point, mounts); is {
 		return fmt.Errorf("%s, which is file system %s of group %s", inside, o.name, o.group)
 	}
-	x.log.Warn("unmounting a file system that is mounted inside another one", "file_system", f.Name, "mount_point", m.Point, "source", m.Source, "type", m.Type)
+	x.log.Warn("unmounting a file system that keeps another one busy", "file_system", f.Name, "mount_point", m.Point, "source", m.Source, "type", m.Type)
 	limited, cancel := ctx, context.CancelFunc(func() {})
 	if ofNetwork(m.Type) {
 		limited, cancel = context.WithTimeout(ctx, timeout/4)
@@ -126,30 +119,6 @@ func (x *FileSystems) detach(ctx context.Context, r executor.Resource, point str
 		return fmt.Errorf("force the unmount of %s: %w (after: %w)", point, o.Err, cause)
 	}
 	return nil
-}
-
-// stillUsed looks, after the last unmount, whether the kernel has let the device go: it does not while a container has it below an overlay, or
-// somebody has unmounted it lazily and processes go on writing. Programs that look at a disk have it for a moment.
-func stillUsed(ctx context.Context, d device) error {
-	if !d.block {
-		return nil
-	}
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for began := time.Now(); ; {
-		if err := claim(ctx, d.path); !errors.Is(err, unix.EBUSY) && !errors.Is(err, executor.ErrStuck) {
-			return nil
-		}
-		if time.Since(began) > 2*time.Second {
-			return fmt.Errorf("the file system on %s is unmounted here, but the kernel still uses the device (for a container, or for processes that have files "+
-				"open since it was unmounted lazily): %w", d.path, executor.ErrStuck)
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("the kernel still uses %s: %w", d.path, executor.ErrStuck)
-		case <-tick.C:
-		}
-	}
 }
 
 // hides refuses a mount point below which this daemon has its own files: it would go on without its log.

@@ -67,10 +67,20 @@ func (x *FileSystems) Changes(ctx context.Context) (<-chan struct{}, error) {
 }
 
 // Monitor is Probe, and tells a file system that cannot be written although the definition wants that.
+// One that was unmounted lazily counts as stopped here, so that it is mounted again: new files would land below it.
 func (x *FileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
-	res := x.Probe(ctx, r)
-	if res.Status == executor.Running || res.Status == executor.Degraded {
-		return checkWritable(res, r.FileSystem)
+	s, err := x.look(ctx, r)
+	if err != nil {
+		return unknown(err)
+	}
+	res := s.judge()
+	switch {
+	case s.lingers != nil:
+		return say(executor.Stopped, "%s is not mounted on %s", s.held.Device.Path, s.held.Point)
+	case s.cover() != nil: // whether the cover can be written says nothing
+		res.Status = executor.Degraded
+	case len(s.here) > 0:
+		return checkWritable(res, s.r.FileSystem)
 	}
 	return res
 }
@@ -87,7 +97,7 @@ func (x *AllFileSystems) Monitor(ctx context.Context, r executor.Resource, _ int
 		return res
 	}
 	for _, f := range x.known(lines, r, devices) {
-		if now := checkWritable(res, f); now.Err != nil {
+		if now := x.fs.Monitor(ctx, one(r, f), 0); errors.Is(now.Err, executor.ErrUnusable) {
 			return now
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/blockdev"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
@@ -37,17 +38,22 @@ import (
 type RawDisks struct {
 	dir  string
 	wait time.Duration
+	held *executor.Holdings[blockdev.Device]
 	log  *slog.Logger
 }
 
-var _ executor.Executor = (*RawDisks)(nil)
+var (
+	_ executor.Executor = (*RawDisks)(nil)
+	_ executor.Tracker  = (*RawDisks)(nil)
+)
 
 // NewRawDisk makes the executor of raw disks.
 func NewRawDisk(o RawDiskOptions) *RawDisks {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &RawDisks{dir: cmp.Or(o.Dir, cluster.RawDiskDir), wait: cmp.Or(o.StopTimeout, DefaultUnmountTimeout/2), log: o.Logger.With("component", "raw disk")}
+	return &RawDisks{dir: cmp.Or(o.Dir, cluster.RawDiskDir), wait: cmp.Or(o.StopTimeout, DefaultUnmountTimeout/2),
+		held: executor.NewHoldings[blockdev.Device](o.Runner, executor.KindRawDisk, o.Logger), log: o.Logger.With("component", "raw disk")}
 }
 
 // Kind is that of raw disks.
@@ -96,16 +102,43 @@ func (x *RawDisks) given(r executor.Resource) (uint64, bool, error) {
 	return st.Rdev, true, nil
 }
 
+func diskKey(r executor.Resource) string { return r.Disk.Name + " from " + r.Disk.Device }
+
+// acquired is the disk that this node gave to the application and has not released, whatever its name leads to now.
+func (x *RawDisks) acquired(r executor.Resource) (blockdev.Device, bool, error) {
+	d, found, err := x.held.Load(diskKey(r))
+	return d, found && !d.Removed(), err
+}
+
+// disk is the acquired disk, or else the one that the name leads to; path is a name of it.
+func (x *RawDisks) disk(r executor.Resource) (number uint64, path string, err error) {
+	d, held, err := x.acquired(r)
+	if err != nil || held {
+		return d.Number, cmp.Or(d.Path(r.Disk.Device), x.path(r)), err
+	}
+	number, err = diskNumber(r.Disk)
+	return number, r.Disk.Device, err
+}
+
 // Probe looks for the application's device, and without it for anybody else who writes to the disk.
 func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if r.Disk == nil {
 		return unknown(errNoDisk)
 	}
+	defer x.held.Lock(diskKey(r))()
 	have, given, err := x.given(r)
 	if err != nil {
 		return unknown(err)
 	}
-	disk, err := diskNumber(r.Disk)
+	_, recorded, err := x.held.Load(diskKey(r))
+	if err != nil {
+		return unknown(err)
+	}
+	disk, path, err := x.disk(r)
+	if given && !recorded && (err == nil && have == disk || executor.TenureOf(ctx) == executor.Inherited) {
+		x.held.Save(diskKey(r), blockdev.Of(have))
+		disk, path, err = x.disk(r)
+	}
 	switch {
 	case given && err != nil:
 		return say(executor.Degraded, "%s exists, but %v", x.path(r), err)
@@ -116,7 +149,7 @@ func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Resu
 	case err != nil:
 		return say(executor.Stopped, "raw disk %s is not on this node (%s)", r.Disk.Name, r.Disk.Device)
 	}
-	use, err := x.usesOf(ctx, r.Disk.Device, disk)
+	use, err := x.usesOf(ctx, path, disk)
 	switch {
 	case err != nil:
 		return unknown(err)
@@ -124,6 +157,18 @@ func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Resu
 		return say(executor.Degraded, "raw disk %s is not given to its application on this node, but it is in use: %s", r.Disk.Name, use)
 	}
 	return say(executor.Stopped, "no process writes to raw disk %s on this node", r.Disk.Name)
+}
+
+// Strayed says that the disk's name does not lead to the disk that the application has.
+func (x *RawDisks) Strayed(_ context.Context, r executor.Resource) []string {
+	d, held, _ := x.acquired(r)
+	switch now, err := diskNumber(r.Disk); {
+	case held && err != nil:
+		return []string{fmt.Sprintf("%s cannot be found any more, while the application has device %s", r.Disk.Device, d)}
+	case held && now != d.Number:
+		return []string{fmt.Sprintf("%s now leads to device %s, but the application has device %s", r.Disk.Device, numberText(now), d)}
+	}
+	return nil
 }
 
 // Start makes the device for the application. A disk that is in use is refused, with who uses it.
@@ -144,7 +189,7 @@ func (x *RawDisks) Start(ctx context.Context, r executor.Resource) executor.Resu
 }
 
 func (x *RawDisks) make(ctx context.Context, r executor.Resource, there bool) error {
-	disk, err := diskNumber(r.Disk)
+	disk, name, err := x.disk(r)
 	if err != nil {
 		return err
 	}
@@ -156,12 +201,13 @@ func (x *RawDisks) make(ctx context.Context, r executor.Resource, there bool) er
 	if there {
 		return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, mode))
 	}
-	if err := claim(ctx, r.Disk.Device); err != nil { // a disk that does not work is found out here, and not by the application
+	if err := blockdev.Claim(ctx, name); err != nil { // a disk that does not work is found out here, and not by the application
 		return fmt.Errorf("open raw disk %s (%s): %w", r.Disk.Name, r.Disk.Device, err)
 	}
 	if err := os.MkdirAll(x.dir, 0o755); err != nil {
 		return fmt.Errorf("create the directory of raw disks: %w", err)
 	}
+	x.held.Save(diskKey(r), blockdev.Of(disk))
 	next := filepath.Join(x.dir, "."+r.Disk.Name) // it appears with its owner and its mode
 	_ = os.Remove(next)
 	err = unix.Mknod(next, unix.S_IFBLK, int(disk)) //nolint:gosec // a device number fits
@@ -178,36 +224,6 @@ func (x *RawDisks) make(ctx context.Context, r executor.Resource, there bool) er
 	return nil
 }
 
-// claim opens the disk as one who wants it alone, for a moment. The kernel refuses that (EBUSY) while anything of its own has the disk or a part
-// of it, in whatever namespace, also what sysfs does not show. The call may hang with the disk, so it is waited for with a bound.
-func claim(ctx context.Context, path string) error {
-	done := make(chan error, 1)
-	go func() {
-		fd, err := unix.Open(path, unix.O_RDONLY|unix.O_EXCL|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-		if err == nil {
-			err = unix.Close(fd)
-		}
-		done <- err
-	}()
-	limit := time.NewTimer(claimTimeout)
-	defer limit.Stop()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-	case <-limit.C:
-	}
-	select {
-	case err := <-done:
-		return err
-	default:
-		return fmt.Errorf("open %s: the disk does not answer, and the open call %w", path, executor.ErrStuck)
-	}
-}
-
-// claimTimeout is how long a disk that answers may take to be opened.
-const claimTimeout = 5 * time.Second
-
 // Stop takes the device away and ends those who still write to the disk. What the kernel itself does with it is for an administrator to
 // end: it is named.
 func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Result {
@@ -222,10 +238,21 @@ func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Resul
 	if given {
 		numbers = append(numbers, have)
 	}
-	if disk, err := diskNumber(r.Disk); err == nil && !slices.Contains(numbers, disk) {
+	held, found, err := x.acquired(r)
+	if err != nil {
+		return unknown(err)
+	}
+	if found {
+		numbers = append(numbers, held.Number)
+	}
+	if disk, err := diskNumber(r.Disk); err == nil {
 		numbers = append(numbers, disk)
 	}
-	err = x.end(ctx, r, numbers, given)
+	if err = x.end(ctx, r, slices.Compact(numbers), given); err == nil {
+		unlock := x.held.Lock(diskKey(r))
+		x.held.Forget(diskKey(r))
+		unlock()
+	}
 	res := x.Probe(ctx, r)
 	if err != nil {
 		return because(res, err)
@@ -242,8 +269,9 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 	began, asked, killed := time.Now(), map[int]bool{}, map[int]bool{}
 	var killing time.Time
 	path, removed := x.path(r), false
+	_, name, _ := x.disk(r) // without a disk there is nothing to open
 	if !given {
-		path = r.Disk.Device
+		path = name
 	}
 	for {
 		use, err := x.usesOf(ctx, path, numbers...)
@@ -257,7 +285,7 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 			if err := os.Remove(x.path(r)); err != nil {
 				return fmt.Errorf("remove the device of raw disk %s: %w", r.Disk.Name, err)
 			}
-			path, removed = r.Disk.Device, true
+			path, removed = name, true
 			continue
 		}
 		if len(use.kernel) > 0 || ctx.Err() != nil || !killing.IsZero() && time.Since(killing) > x.wait {
@@ -306,24 +334,19 @@ func (u uses) String() string {
 	return strings.Join(out, "; ")
 }
 
-func numberText(n uint64) string { return fmt.Sprintf("%d:%d", unix.Major(n), unix.Minor(n)) }
+func numberText(n uint64) string { return blockdev.Device{Number: n}.String() }
 
 // usesOf finds who may write to the disks or to their partitions. path is one of theirs.
 func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (uses, error) {
 	var u uses
 	numbers, holders := map[uint64]bool{}, []string{}
 	for _, d := range disks {
-		numbers[d] = true
-		dir := "/sys/dev/block/" + numberText(d)
-		parts, _ := filepath.Glob(dir + "/*/partition")
-		for _, p := range append(parts, dir+"/partition") {
-			if n, ok := readNumber(filepath.Dir(p)); ok {
-				numbers[n] = true
-			}
-			list, _ := os.ReadDir(filepath.Join(filepath.Dir(p), "holders"))
-			for _, h := range list {
-				holders = append(holders, "the device "+h.Name()+" uses it")
-			}
+		all, on := blockdev.Device{Number: d}.WithPartitions()
+		for _, n := range all {
+			numbers[n] = true
+		}
+		for _, name := range on {
+			holders = append(holders, "the device "+name+" uses it")
 		}
 	}
 	first, err := x.writersTo(numbers)
@@ -339,7 +362,7 @@ func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (us
 			return !slices.ContainsFunc(first, func(f busy.User) bool { return f.PID == w.PID })
 		})
 	}
-	switch err := claim(ctx, path); {
+	switch err := blockdev.Claim(ctx, path); {
 	case err == nil:
 		return u, nil
 	case errors.Is(err, executor.ErrStuck):
@@ -347,21 +370,10 @@ func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (us
 	}
 	mounts, err := mountsEverywhere(numbers)
 	u.kernel = slices.Concat(holders, mounts, swapsOn(numbers))
-	if err == nil && !u.any() && errors.Is(claim(ctx, path), unix.EBUSY) { // and not for a moment only
+	if err == nil && !u.any() && errors.Is(blockdev.Claim(ctx, path), unix.EBUSY) { // and not for a moment only
 		u.kernel = []string{"the kernel or a process has it open exclusively (lsblk " + path + ")"}
 	}
 	return u, err
-}
-
-// readNumber reads the number of the block device that the directory of sysfs describes.
-func readNumber(dir string) (uint64, bool) {
-	text, err := os.ReadFile(filepath.Join(dir, "dev"))
-	var major, minor uint32
-	if err != nil {
-		return 0, false
-	}
-	_, err = fmt.Sscanf(string(text), "%d:%d", &major, &minor)
-	return unix.Mkdev(major, minor), err == nil
 }
 
 func mountsEverywhere(numbers map[uint64]bool) ([]string, error) {
@@ -391,14 +403,9 @@ func mountsEverywhere(numbers map[uint64]bool) ([]string, error) {
 }
 
 func swapsOn(numbers map[uint64]bool) []string {
-	text, _ := os.ReadFile("/proc/swaps")
 	var out []string
-	for line := range strings.Lines(string(text)) {
-		f := strings.Fields(line)
-		if len(f) == 0 {
-			continue
-		}
-		if n, ok := numberOf(mtab.Unescape(f[0])); ok && numbers[n] {
+	for _, path := range busy.Swaps() {
+		if n, ok := numberOf(path); ok && numbers[n] {
 			out = append(out, "it is used as swap space")
 		}
 	}

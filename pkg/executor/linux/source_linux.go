@@ -1,6 +1,7 @@
 package linux
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -17,17 +18,22 @@ import (
 // sourceProtocol marks the routes by which an address is made the source, in the field where `ip route` shows "proto".
 const sourceProtocol = 73
 
-// sourceMetric is the metric of the first such IPv6 route of a destination; maxSources of them are better than a Steerer's.
+// Metrics of the twins: of the first halves of a destination, which is worse than that of any route in practice; and of the
+// first twin of an IPv6 host route, of which maxSources are better than a Steerer's.
 const (
+	halfMetric   = 1_000_000
 	sourceMetric = 32
 	maxSources   = sixMetric - sourceMetric
 )
 
 // How an address is made the source. Each route of the main table that leads out through one of the network's interfaces, and belongs to
-// the network, gets a twin that is preferred to it and says "src": for IPv4 of the same metric and before it, for IPv6 of a better
-// metric. Nothing that somebody else made is changed or deleted. When an IPv4 address leaves, the kernel deletes every route that has it
-// as its source, so that nothing is left behind whoever takes it away; of an IPv6 route it takes away the source only, and the
-// twin, which then says no more than the route that it stands before, goes with the next look.
+// the network, gets a twin that is preferred to it and says "src". The twin is two routes, one for each half of the destination
+// (0.0.0.0/1 and 128.0.0.0/1 for the default route). So it wins by its length, and `ip route del`, `add` and `replace`, or a DHCP client,
+// find the original where they expect it. A route to one host has no halves: its twin stands before it (IPv4), or has a better metric.
+//
+// Nothing that somebody else made is changed or deleted. When an IPv4 address leaves, the kernel deletes every route that has it as its
+// source, so that nothing is left behind whoever takes it away. It does that only in the main table, which is why the twins have no table
+// of their own. Of an IPv6 route it takes away the source only, and the twin goes with the next look.
 //
 // It holds for what is routed by the main table, not for policy routing, and not for routes with several next hops.
 
@@ -79,7 +85,7 @@ func wantedSources(list []*netInterface, networks []SourceNetwork) []wantedSourc
 		links := map[int]*netInterface{}
 		for _, i := range list {
 			if slices.Contains(n.Interfaces, i.name) {
-				links[i.index] = i
+				links[i.index], i.inward = i, false
 			}
 		}
 		for _, six := range []bool{false, true} {
@@ -116,7 +122,7 @@ func subnetOf(list []*netInterface, links map[int]*netInterface, addr netip.Addr
 
 // concerns reports whether a route leads out on the network.
 func (w *wantedSource) concerns(r *netlink.Route) bool {
-	if w.links[r.LinkIndex] == nil || (r.Family == netlink.FAMILY_V6) != w.addr.Is6() {
+	if w.links[r.LinkIndex] == nil || !steerable(*r) || (r.Family == netlink.FAMILY_V6) != w.addr.Is6() {
 		return false
 	}
 	if src, ok := netip.AddrFromSlice(r.Src); ok && !w.subnet.Contains(src.Unmap()) && !slices.Contains(w.avoid, src.Unmap()) {
@@ -173,7 +179,7 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 	ways, order := map[string]*way{}, []string{}
 	late := map[string]bool{} // ways on which a twin stands behind what it should stand before
 	for _, r := range routes {
-		if r.Protocol != sourceProtocol && !steerable(r) {
+		if dst := destinationOf(&r); r.Protocol != sourceProtocol && (dst.Addr().IsLinkLocalUnicast() || dst.Addr().IsMulticast()) {
 			continue
 		}
 		key := wayKey(&r)
@@ -184,7 +190,7 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 		}
 		if r.Protocol == sourceProtocol {
 			w.have = append(w.have, r)
-			late[key] = late[key] || len(w.others) > 0 && r.Family == netlink.FAMILY_V4
+			late[key] = late[key] || len(w.others) > 0 && r.Family == netlink.FAMILY_V4 && !isHalf(&r)
 		} else {
 			w.others = append(w.others, r)
 		}
@@ -201,6 +207,9 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 			}
 		}
 		want := twinsOf(w.others, theirs, wanted)
+		slices.SortStableFunc(w.have, func(a, b netlink.Route) int {
+			return cmp.Or(a.Priority-b.Priority, destinationOf(&a).Addr().Compare(destinationOf(&b).Addr()))
+		})
 		same := func(a, b netlink.Route) bool { return routeKey(a) == routeKey(b) }
 		if slices.EqualFunc(w.have, want, same) && !late[key] {
 			continue
@@ -212,18 +221,41 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 	return drop, add
 }
 
-// wayKey is the same for routes among which the kernel takes the first.
+// wayKey is the same for routes among which the kernel takes the best, and for their twins.
 func wayKey(r *netlink.Route) string {
-	dst := "default"
+	dst := destinationOf(r)
+	if isHalf(r) {
+		dst = netip.PrefixFrom(dst.Addr(), dst.Bits()-1).Masked()
+	}
+	if dst.IsSingleIP() && dst.Addr().Is4() {
+		return fmt.Sprintf("%s tos %d metric %d", dst, r.Tos, r.Priority)
+	}
+	return fmt.Sprintf("%s tos %d", dst, r.Tos)
+}
+
+func isHalf(r *netlink.Route) bool {
+	return r.Protocol == sourceProtocol && r.Priority >= halfMetric && r.Priority < halfMetric+maxSources
+}
+
+func destinationOf(r *netlink.Route) netip.Prefix {
+	addr, bits := netip.IPv6Unspecified(), 0
 	if r.Dst != nil {
-		if ones, _ := r.Dst.Mask.Size(); ones > 0 {
-			dst = r.Dst.String()
+		addr, _ = netip.AddrFromSlice(r.Dst.IP)
+		bits, _ = r.Dst.Mask.Size()
+	}
+	if r.Family == netlink.FAMILY_V4 {
+		if addr = addr.Unmap(); !addr.Is4() {
+			addr = netip.IPv4Unspecified()
 		}
 	}
-	if r.Family == netlink.FAMILY_V6 {
-		return "6 " + dst
-	}
-	return fmt.Sprintf("4 %s tos %d metric %d", dst, r.Tos, r.Priority)
+	return netip.PrefixFrom(addr, bits)
+}
+
+func halvesOf(p netip.Prefix) [2]netip.Prefix {
+	b := p.Addr().AsSlice()
+	b[p.Bits()/8] |= 0x80 >> (p.Bits() % 8)
+	upper, _ := netip.AddrFromSlice(b)
+	return [2]netip.Prefix{netip.PrefixFrom(p.Addr(), p.Bits()+1), netip.PrefixFrom(upper, p.Bits()+1)}
 }
 
 // twinsOf makes the twins of the routes of one way, best first. Those of theirs are kept.
@@ -249,10 +281,19 @@ func twinsOf(others, theirs []netlink.Route, wanted []wantedSource) []netlink.Ro
 		}
 		t := r
 		t.Protocol, t.Src, t.Flags = sourceProtocol, src, r.Flags&int(netlink.FLAG_ONLINK)
-		if r.Family == netlink.FAMILY_V6 {
-			t.Priority = sourceMetric + len(out)
+		dst := destinationOf(&r)
+		if dst.IsSingleIP() {
+			if r.Family == netlink.FAMILY_V6 {
+				t.Priority = sourceMetric + len(out)
+			}
+			out = append(out, t)
+			continue
 		}
-		out = append(out, t)
+		t.Priority = halfMetric + len(out)/2
+		for _, half := range halvesOf(dst) {
+			t.Dst = ipNet(half)
+			out = append(out, t)
+		}
 	}
 	return out
 }
@@ -297,7 +338,7 @@ func (x *Addresses) settleSource(a *executor.Address, w executor.WantedAddress) 
 	if len(a.Sources) == 0 {
 		return ""
 	}
-	all, err := interfaces()
+	all, err := interfacesFor(a)
 	if err != nil {
 		return ""
 	}

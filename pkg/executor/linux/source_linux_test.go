@@ -305,6 +305,13 @@ func TestSourcesStayOnTheirNetwork(t *testing.T) {
 		}
 		return r
 	}
+	const (
+		ours    = " src 10.1.0.100 proto 73"
+		gateway = "default dev 1 via 10.1.0.254"
+		host    = "192.0.2.7/32 dev 1 via 10.1.0.254"
+		lower   = "0.0.0.0/1 dev 1 via 10.1.0.254 metric 1000000" + ours
+		upper   = "128.0.0.0/1 dev 1 via 10.1.0.254 metric 1000000" + ours
+	)
 	for _, c := range []struct {
 		what   string
 		routes []string
@@ -312,21 +319,22 @@ func TestSourcesStayOnTheirNetwork(t *testing.T) {
 		add    []string
 	}{
 		{"connected", []string{"10.1.0.0/24 dev 1 src 10.1.0.1 proto 2", "10.1.0.0/24 dev 2 src 10.1.0.2 proto 2"}, 0,
-			[]string{"10.1.0.0/24 dev 2 src 10.1.0.100 proto 73", "10.1.0.0/24 dev 1 src 10.1.0.100 proto 73"}},
+			[]string{"10.1.0.128/25 dev 2 metric 1000001" + ours, "10.1.0.0/25 dev 2 metric 1000001" + ours,
+				"10.1.0.128/25 dev 1 metric 1000000" + ours, "10.1.0.0/25 dev 1 metric 1000000" + ours}},
 		{"another network on the interface", []string{"10.2.0.0/24 dev 1 src 10.2.0.1 proto 2", "default dev 1 via 10.2.0.254"}, 0, nil},
 		{"another interface", []string{"10.3.0.0/24 dev 3 src 10.3.0.1 proto 2", "default dev 3 via 10.3.0.254"}, 0, nil},
-		{"the default route", []string{"default dev 1 via 10.1.0.254"}, 0, []string{"default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73"}},
-		{"another default route before it", []string{"default dev 3 via 10.3.0.254", "default dev 1 via 10.1.0.254"}, 0, nil},
-		{"one of a worse metric", []string{"default dev 3 via 10.3.0.254", "default dev 1 via 10.1.0.254 metric 9"}, 0,
-			[]string{"default dev 1 via 10.1.0.254 metric 9 src 10.1.0.100 proto 73"}},
-		{"a source of the administrator's", []string{"default dev 1 via 10.1.0.254 src 192.0.2.1"}, 0, nil},
-		{"it is done", []string{"default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73", "default dev 1 via 10.1.0.254"}, 0, nil},
-		{"it stands behind", []string{"default dev 1 via 10.1.0.254", "default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73"}, 1,
-			[]string{"default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73"}},
-		{"its route has gone", []string{"default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73"}, 1, nil},
-		{"of another address", []string{"default dev 1 via 10.1.0.254 src 10.1.0.101 proto 73", "default dev 1 via 10.1.0.254"}, 1,
-			[]string{"default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73"}},
+		{"the default route", []string{gateway}, 0, []string{upper, lower}},
+		{"another default route before it", []string{"default dev 3 via 10.3.0.254", gateway}, 0, nil},
+		{"one of a worse metric", []string{"default dev 3 via 10.3.0.254", gateway + " metric 9"}, 0, nil},
+		{"a better route with several next hops", []string{"default", gateway + " metric 9"}, 0, nil},
+		{"a source of the administrator's", []string{gateway + " src 192.0.2.1"}, 0, nil},
+		{"it is done", []string{upper, lower, gateway}, 0, nil},
+		{"the twin of an older daemon", []string{gateway + ours, gateway}, 1, []string{upper, lower}},
+		{"a host route's twin stands behind", []string{host, host + ours}, 1, []string{host + ours}},
+		{"a host route is done", []string{host + ours, host}, 0, nil},
+		{"its route has gone", []string{lower, upper}, 2, nil},
 		{"somebody else's network", []string{"10.9.0.0/24 dev 3 src 10.3.0.9 proto 73"}, 1, nil},
+		{"of another address", []string{lower + " src 10.1.0.101", upper + " src 10.1.0.101", gateway}, 2, []string{upper, lower}},
 	} {
 		var routes []netlink.Route
 		for _, s := range c.routes {
@@ -346,7 +354,8 @@ func TestSourcesStayOnTheirNetwork(t *testing.T) {
 		}
 	}
 	// One network's look leaves what was made for another one alone.
-	routes := []netlink.Route{route("default dev 3 via 10.3.0.254 src 10.3.0.9 proto 73"), route("default dev 1 via 10.1.0.254 src 10.1.0.100 proto 73"),
+	routes := []netlink.Route{route("0.0.0.0/1 dev 3 via 10.3.0.254 metric 1000000 src 10.3.0.9 proto 73"),
+		route("128.0.0.0/1 dev 3 via 10.3.0.254 metric 1000000 src 10.3.0.9 proto 73"), route(lower + " metric 1000001"), route(upper + " metric 1000001"),
 		route("default dev 3 via 10.3.0.254"), route("default dev 1 via 10.1.0.254")}
 	if drop, add := planSources([]*netInterface{a, b, c}, routes, nets, false); len(drop)+len(add) != 0 {
 		t.Errorf("another network's: %v go, %v come", drop, add)
@@ -371,4 +380,58 @@ func TestSourceWithItsAddress(t *testing.T) {
 		t.Errorf("%s, wanted %s", got, want)
 	}
 	ok(t, x.Stop(t.Context(), r))
+}
+
+// The administrator changes the default route with the usual commands while a service address is the source.
+func TestDefaultRouteCanBeChangedWhileTheSourceIsChosen(t *testing.T) {
+	_, w := newPeer(t)
+	x := newIP(t)
+	rs := sourced(w, "ACS", "150", "::150")
+	for i, c := range []struct{ family, gateway, far string }{{"-4", w.ip(""), "203.0.113.1"}, {"-6", fmt.Sprintf("fd09:%d::", w.n), "2001:db8::1"}} {
+		r := rs[i]
+		route := func(args ...string) {
+			t.Helper()
+			tool(t, "ip", append([]string{c.family, "route"}, args...)...)
+		}
+		leavesBy := func(gateway string) { // asks the kernel; nothing is sent
+			t.Helper()
+			check(t, KeepSources([]SourceNetwork{{Network: "net1", Interfaces: w.names, Sources: parseAll(r.IP.Sources)}}))
+			got, err := netlink.RouteGet(net.ParseIP(c.far))
+			if gateway == "" && err == nil || gateway != "" && (err != nil || !got[0].Gw.Equal(net.ParseIP(gateway)) || !got[0].Src.Equal(net.ParseIP(r.IP.Address))) {
+				t.Errorf("wanted the gateway %q: %v, %v", gateway, got, err)
+			}
+		}
+		route("add", "default", "via", c.gateway+"21", "dev", w.names[0])
+		ok(t, x.Start(t.Context(), r))
+		leavesBy(c.gateway + "21")
+		route("del", "default")
+		route("add", "default", "via", c.gateway+"22", "dev", w.names[0])
+		leavesBy(c.gateway + "22")
+		route("replace", "default", "via", c.gateway+"23", "dev", w.names[0])
+		leavesBy(c.gateway + "23")
+		route("del", "default")
+		leavesBy("")
+		ok(t, x.Stop(t.Context(), r))
+	}
+}
+
+// LVS with direct routing needs the service address on lo of every node.
+func TestServiceAddressOnLoopbackIsLeftAlone(t *testing.T) {
+	p, w := newPeer(t)
+	x := newIP(t)
+	r := sourced(w, "ACS", "150")[0]
+	addAddress(t, nil, "lo", r.IP.Address+"/32")
+	t.Cleanup(func() { tool(t, "ip", "address", "del", r.IP.Address+"/32", "dev", "lo") })
+	expect(t, "probe on the standby", x.Probe(t.Context(), r), executor.Stopped)
+	check(t, KeepSources([]SourceNetwork{{Network: "net1", Interfaces: w.names, Sources: parseAll(r.IP.Sources)}}))
+	if got := p.sourceSeen(t, w.ip("9")); got != w.ip("1") {
+		t.Errorf("the standby sends from %s", got)
+	}
+	expect(t, "start", x.Start(t.Context(), r), executor.Running)
+	expect(t, "stop", x.Stop(t.Context(), r), executor.Stopped)
+	for name, want := range map[string]bool{"lo": true, w.names[0]: false, w.names[1]: false} {
+		if _, has := snapshot(t, name).carries(netip.MustParseAddr(r.IP.Address)); has != want {
+			t.Errorf("%s has the address: %v", name, has)
+		}
+	}
 }

@@ -36,6 +36,8 @@ type VolumeGroups struct {
 	log *slog.Logger
 	old atomic.Bool // LVM here has no vg_autoactivation: it is older than 2.03.12
 
+	held *executor.Holdings[string] // the UUID of a volume group that is active here
+
 	snapshots lvmsnapshot.Snapshots // for backups
 }
 
@@ -56,6 +58,7 @@ func NewVolumeGroup(o VolumeGroupOptions) *VolumeGroups {
 		o.QueryTimeout = DefaultLVMQuery
 	}
 	x := &VolumeGroups{o: o, log: o.Logger.With("component", "volume group")}
+	x.held = executor.NewHoldings[string](o.Runner, executor.KindVolumeGroup, x.log)
 	x.snapshots.Node, x.snapshots.Runner, x.snapshots.Log = snapshotNode{x}, o.Runner, x.log
 	return x
 }
@@ -144,12 +147,13 @@ func (x *VolumeGroups) look(ctx context.Context, r executor.Resource) (executor.
 	if len(devices) == 0 {
 		return say(executor.Stopped, "no logical volume of volume group %s is active", g.Name), nil
 	}
+	r = renamed(r, devices)
 	v, err := x.report(ctx, r)
 	if err != nil {
 		return unknown(fmt.Errorf("volume group %s has %s here, but LVM does not report its state: %w", g.Name,
 			plural(len(devices), "device", "devices"), err)), nil
 	}
-	return judgeGroup(g, devices, v), v
+	return judgeGroup(r.VolumeGroup, devices, v), v
 }
 
 func judgeGroup(g *executor.VolumeGroup, devices []dmDevice, v *vgReport) executor.Result {
@@ -392,7 +396,7 @@ func (x *VolumeGroups) Stop(ctx context.Context, r executor.Resource) executor.R
 		return say(executor.Stopped, "no logical volume of volume group %s is active", g.Name)
 	}
 	removeSnapshots := x.letGo(ctx, r, devices)
-	o := x.deactivate(ctx, r)
+	o := x.deactivate(ctx, renamed(r, devices))
 	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), x.o.QueryTimeout)
 	defer cancel()
 	if err := x.atWork(r); err != nil {
@@ -496,12 +500,19 @@ func (x *VolumeGroups) holders(ctx context.Context, r executor.Resource, devices
 type dmDevice struct {
 	kernel       string // dm-3
 	name         string // vg-lv
+	group        string // the UUID of its volume group
 	major, minor uint32
 	holders      []string // kernel names of the devices that lie on it
 }
 
-// devices lists what the kernel has of the volume group.
+// devices lists what the kernel has of the volume group. Once some were seen, they are known by the volume group's UUID
+// until the last has gone: vgrename changes the names of active devices.
 func (x *VolumeGroups) devices(group string) ([]dmDevice, error) {
+	defer x.held.Lock(group)()
+	held, found, err := x.held.Load(group)
+	if err != nil {
+		return nil, err
+	}
 	block := filepath.Join(x.o.SysDir, "block")
 	all, err := os.ReadDir(block)
 	if err != nil {
@@ -517,11 +528,39 @@ func (x *VolumeGroups) devices(group string) ([]dmDevice, error) {
 		case errors.Is(err, os.ErrNotExist): // it went away meanwhile
 		case err != nil:
 			return nil, fmt.Errorf("list the active logical volumes: %w", err)
-		case strings.HasPrefix(id, "LVM-") && ofGroup(d.name, group):
+		case strings.HasPrefix(id, "LVM-") && (ofGroup(d.name, group) || found && d.group == held):
 			out = append(out, d)
 		}
 	}
+	switch {
+	case slices.ContainsFunc(out, func(d dmDevice) bool { return found && d.group == held }):
+	case len(out) > 0 && out[0].group != "":
+		x.held.Save(group, out[0].group)
+	case found:
+		x.held.Forget(group)
+	}
 	return out, nil
+}
+
+// renamed gives the volume group the name that its devices have now.
+func renamed(r executor.Resource, devices []dmDevice) executor.Resource {
+	g := *r.VolumeGroup
+	if len(devices) == 0 || slices.ContainsFunc(devices, func(d dmDevice) bool { return ofGroup(d.name, g.Name) }) {
+		return r
+	}
+	name, _, _ := strings.Cut(strings.ReplaceAll(devices[0].name, "--", "/"), "-")
+	g.Name, r.VolumeGroup = strings.ReplaceAll(name, "/", "-"), &g
+	return r
+}
+
+// Strayed says that the volume group was renamed while it is active.
+func (x *VolumeGroups) Strayed(_ context.Context, r executor.Resource) []string {
+	was := r.VolumeGroup.Name
+	devices, _ := x.devices(was) // the probe tells of errors
+	if now := renamed(r, devices).VolumeGroup.Name; now != was {
+		return []string{fmt.Sprintf("the volume group was renamed to %s, so no node can activate it as %s", now, was)}
+	}
+	return nil
 }
 
 func readDevice(block, kernel string) (dmDevice, string, error) {
@@ -537,6 +576,9 @@ func readDevice(block, kernel string) (dmDevice, string, error) {
 	id, err := read("dm/uuid")
 	if err != nil {
 		return d, "", err
+	}
+	if len(id) >= len("LVM-")+32 { // followed by the UUID of the logical volume
+		d.group = id[len("LVM-"):][:32]
 	}
 	number, err := read("dev")
 	if err != nil {

@@ -1,4 +1,3 @@
-// Package busy finds what keeps a mount busy on Linux: processes, loop devices and swap files.
 package busy
 
 import (
@@ -10,6 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
@@ -33,12 +35,12 @@ func usersOf(m mtab.Mount) ([]User, error) {
 		return nil, err
 	}
 	var out []User
-	own := self()
+	own, sockets := self(), socketsIn(m.Point)
 	for _, pid := range pids {
 		if own.forked(pid) {
 			continue
 		}
-		if how, what := holds(pid, m); how != "" {
+		if how, what := holds(pid, m, sockets); how != "" {
 			n, _ := strconv.Atoi(pid)
 			out = append(out, User{PID: n, Command: CommandOf(pid), How: how, What: what})
 		}
@@ -87,7 +89,7 @@ func (p process) forked(pid string) bool {
 	return len(f) > 1 && f[1] == p.pid // after the state, the parent
 }
 
-func holds(pid string, m mtab.Mount) (how, what string) {
+func holds(pid string, m mtab.Mount, sockets map[string]string) (how, what string) {
 	dir := "/proc/" + pid
 	for _, l := range []struct{ name, how string }{{"cwd", "works in"}, {"root", "has its root in"}, {"exe", "runs"}} {
 		if target, err := os.Readlink(filepath.Join(dir, l.name)); err == nil && mtab.Below(target, m.Point) {
@@ -98,12 +100,71 @@ func holds(pid string, m mtab.Mount) (how, what string) {
 	for _, e := range fds {
 		if target, err := os.Readlink(filepath.Join(dir, "fd", e.Name())); err == nil && mtab.Below(target, m.Point) {
 			return "has open", target
+		} else if path := sockets[target]; path != "" {
+			return "listens on", path
 		}
 	}
 	if target := mapped(dir, m); target != "" {
 		return "has mapped", target
 	}
 	return "", ""
+}
+
+// socketsIn maps what /proc shows for the descriptor of a socket to its path, for the sockets in a directory.
+func socketsIn(dir string) map[string]string {
+	out := map[string]string{}
+	text, _ := os.ReadFile("/proc/thread-self/net/unix")
+	for line := range strings.Lines(string(text)) {
+		before, path, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " /")
+		if f := strings.Fields(before); len(f) == 7 && mtab.Below("/"+path, dir) {
+			out["socket:["+f[6]+"]"] = "/" + path
+		}
+	}
+	return out
+}
+
+// UsersOfUnmounted lists the processes that hold files of the file system on a disk after a lazy unmount, when these
+// have no paths any more. Processes of other mount namespaces have mounts of their own and are left out.
+func UsersOfUnmounted(disk uint64) []User {
+	own, _ := os.Readlink("/proc/self/ns/mnt")
+	return slices.DeleteFunc(usersBy(func(st *unix.Statx_t) bool { return unix.Mkdev(st.Dev_major, st.Dev_minor) == disk }), func(u User) bool {
+		ns, _ := os.Readlink(fmt.Sprintf("/proc/%d/ns/mnt", u.PID))
+		return ns != own
+	})
+}
+
+// UsersOfDevice lists the processes that have one of the block devices open at two looks: udev has each for a moment.
+func UsersOfDevice(numbers ...uint64) []User {
+	is := func(st *unix.Statx_t) bool {
+		return st.Mode&unix.S_IFMT == unix.S_IFBLK && slices.Contains(numbers, unix.Mkdev(st.Rdev_major, st.Rdev_minor))
+	}
+	first := usersBy(is)
+	if len(first) == 0 {
+		return nil
+	}
+	time.Sleep(200 * time.Millisecond)
+	return slices.DeleteFunc(usersBy(is), func(u User) bool { return !slices.Contains(first, u) })
+}
+
+// usersBy asks only for what the kernel has cached of each file, because a server that is gone would not answer.
+func usersBy(is func(*unix.Statx_t) bool) []User {
+	pids, _ := executor.Processes()
+	var out []User
+	own := self()
+	for _, pid := range pids {
+		dir := "/proc/" + pid
+		fds, _ := filepath.Glob(dir + "/fd/*")
+		for _, link := range append(fds, dir+"/cwd", dir+"/root", dir+"/exe") {
+			var st unix.Statx_t
+			if unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st) == nil && is(&st) && !own.forked(pid) {
+				n, _ := strconv.Atoi(pid)
+				target, _ := os.Readlink(link)
+				out = append(out, User{PID: n, Command: CommandOf(pid), How: "has open", What: target})
+				break
+			}
+		}
+	}
+	return out
 }
 
 func mapped(dir string, m mtab.Mount) string {
@@ -123,7 +184,7 @@ func mapped(dir string, m mtab.Mount) string {
 // NameUsers is a clause for the message about a mount that stays busy.
 func NameUsers(users []User) string {
 	if len(users) == 0 {
-		return "; its user cannot be found (check for an NFS export, a loop device or swap on it)"
+		return "; its user cannot be found (check for an NFS export, or a container that uses it)"
 	}
 	var out []string
 	for i, u := range users {

@@ -128,3 +128,50 @@ func LeafOf(m Mount, mounts []Mount) Mount {
 	}
 	return m
 }
+
+// On is the lowest mount on a point, or nil.
+func On(point string, mounts []Mount) *Mount {
+	var out *Mount
+	for i := range mounts {
+		if m := &mounts[i]; m.Point == point && (out == nil || out.Parent == m.ID) {
+			out = m
+		}
+	}
+	return out
+}
+
+// Hider is what has been mounted on a directory above a mount, so that the mount's path no longer leads to it; or nil.
+func Hider(m Mount, mounts []Mount) *Mount {
+	for range mounts { // each round goes one level up
+		var parent *Mount
+		for i := range mounts {
+			c := &mounts[i]
+			if c.ID == m.Parent && c.ID != m.ID {
+				parent = c
+			} else if c.Parent == m.Parent && c.Point != m.Point && c.Point != "/" && Below(m.Point, c.Point) {
+				return c
+			}
+		}
+		if parent == nil {
+			break
+		}
+		m = *parent
+	}
+	return nil
+}
+
+// HasLayerIn reports whether the mount is an overlay with a layer in the directory.
+func (m Mount) HasLayerIn(dir string) bool {
+	if m.Type != "overlay" {
+		return false
+	}
+	for option := range strings.SplitSeq(m.SuperOptions, ",") {
+		_, layers, _ := strings.Cut(option, "=")
+		for layer := range strings.SplitSeq(layers, ":") {
+			if Below(Unescape(layer), dir) {
+				return true
+			}
+		}
+	}
+	return false
+}

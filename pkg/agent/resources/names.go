@@ -1,0 +1,92 @@
+package resources
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// Executors know what this node holds by the thing itself, so a name that moves or vanishes disturbs nothing. But the next
+// start goes by the name, and would get another disk or none. That is why it is reported.
+
+const (
+	namesSource = "names"
+	namesEvery  = 5 * time.Second
+	namesShare  = 200 // the pause is at least so many times as long as the look, up to namesRarest
+	namesRarest = time.Minute
+)
+
+// WatchNames reports the resources of this node whose names have strayed, until the context ends.
+func (m *Worker) WatchNames(ctx context.Context) {
+	for pause := namesEvery; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		began := m.Now()
+		m.Concerns.Raise(namesSource, m.strayedNames(ctx, m.View()))
+		pause = min(max(namesEvery, namesShare*m.Now().Sub(began)), namesRarest)
+	}
+}
+
+func (m *Worker) strayedNames(ctx context.Context, view *state.State) []concern.Concern {
+	d := view.Definition
+	if d == nil {
+		return nil
+	}
+	var out []concern.Concern
+	for i := range d.ResourceGroups {
+		g := &d.ResourceGroups[i]
+		if !view.Instance(g.Name, m.Name()).Held {
+			continue
+		}
+		all, _ := Of(d, g, m.Name()) // verify tells of a definition that does not fit this node
+		for _, r := range all {
+			x, ok := m.needs.Executors[r.Kind].(executor.Tracker)
+			if !ok {
+				continue
+			}
+			look, cancel := context.WithTimeout(ctx, ProbeLimit)
+			if why := x.Strayed(look, r); len(why) > 0 {
+				out = append(out, strayConcern(r, m.Name(), why))
+			}
+			cancel()
+		}
+	}
+	return out
+}
+
+func strayConcern(r executor.Resource, node string, why []string) concern.Concern {
+	class := string(r.Kind)
+	if r.All != nil {
+		class = string(executor.KindVolumeGroup)
+	}
+	return concern.Concern{Code: "name_moved", Class: class, Object: r.Name, Group: r.Group,
+		What: fmt.Sprintf("a name of %s %s no longer leads to what node %s holds", strings.ReplaceAll(class, "_", " "), r.Name, node),
+		Why:  strings.Join(why, "; "),
+		Advice: "The group keeps what it has, but its next start goes by the name. " +
+			"Make the name lead to the right thing again, or change the definition.",
+		Command: fmt.Sprintf("clmgr query %s %s", class, r.Name)}
+}
+
+// tenure is what the log says about a resource on this node.
+func (m *Worker) tenure(r executor.Resource) executor.Tenure {
+	view := m.View()
+	i := view.Instance(r.Group, m.Name())
+	if !i.Held {
+		return executor.Foreign
+	}
+	_, started := m.started.Load(r.Group)
+	changing := slices.ContainsFunc(i.Changes, func(c state.Change) bool { return c.Thing == Key(r) })
+	if started || changing || i.State == state.Acquiring || i.Incarnation != m.Incarnation(view) {
+		return executor.Acquired
+	}
+	return executor.Inherited
+}

@@ -1,0 +1,242 @@
+package linux
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/blockdev"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+)
+
+var _ executor.Tracker = (*FileSystems)(nil)
+
+// A heldMount is the record of a file system that this node has. The zero value says that it had one, and that it is gone.
+type heldMount struct {
+	Device  device          `json:"device"` // to which the names led
+	Point   string          `json:"point"`
+	Disk    blockdev.Device `json:"disk"`              // what the kernel writes to; none for tmpfs, NFS or a bind mount
+	Started bool            `json:"started,omitempty"` // a start made it, so whatever appears on the point is its mount
+}
+
+func mountKey(f *cluster.FileSystem) string { return f.Device + " on " + f.MountPoint }
+
+// attach notes a mount of the device.
+func (h *heldMount) attach(m mtab.Mount) {
+	h.Device.Mount = &m
+	if !h.Device.Block && !h.Device.Loop {
+		return
+	}
+	if m.Major != 0 {
+		h.Disk = blockdev.Of(unix.Mkdev(m.Major, m.Minor))
+	} else if n, ok := blockdev.NumberAt(m.Source); ok { // btrfs shows a number of its own
+		h.Disk = blockdev.Of(n)
+	}
+}
+
+// follow updates the record from the mount table. It reports false if the device's number is another device's by now.
+func (h *heldMount) follow(mounts []mtab.Mount) bool {
+	was := h.Device.Mount
+	if was == nil {
+		if m := mtab.On(h.Point, mounts); m != nil && h.Started {
+			h.attach(*m)
+		}
+		return !h.Disk.Replaced()
+	}
+	for _, m := range mounts {
+		if m.ID == was.ID && h.Device.wasMountedAs(m) && (m.Point == h.Point || h.renamedTo(m)) {
+			h.Point = m.Point
+			return m.Major != blockdev.LoopMajor || !h.Disk.Replaced() // a real disk may get a new serial while it is mounted
+		}
+	}
+	return !h.Disk.Replaced()
+}
+
+// renamedTo reports whether the mount is elsewhere because a directory above it was renamed. Its id does not prove that:
+// the kernel gives it to the next mount at once.
+func (h *heldMount) renamedTo(m mtab.Mount) bool {
+	if m.Parent != h.Device.Mount.Parent || filepath.Base(m.Point) != filepath.Base(h.Point) {
+		return false
+	}
+	if h.Disk.Number == 0 {
+		return true // it would not be found in any other way
+	}
+	now, err := filepath.EvalSymlinks(h.Point)
+	return err != nil || now == m.Point
+}
+
+// wasMountedAs compares a mount with the recorded one.
+func (d device) wasMountedAs(m mtab.Mount) bool {
+	was := d.Mount
+	if m.Major != was.Major || m.Minor != was.Minor || m.Type != was.Type {
+		return false
+	}
+	if d.Block || d.Loop {
+		return m.Major != 0 || m.ID == was.ID || m.Source == was.Source
+	}
+	return m.Source == was.Source && (m.Root == was.Root || m.ID == was.ID) // the source of a bind mount can be renamed
+}
+
+// A sight is what one look at a file system found.
+type sight struct {
+	finding
+	r      executor.Resource // with the mount point that the kernel shows
+	held   heldMount
+	mounts []mtab.Mount
+	// lingers says that it is in no mount table of this node, but not gone.
+	lingers error
+	// noDevice says that this node has no record of it, and that the device's name leads nowhere.
+	noDevice error
+}
+
+func (s *sight) see(r executor.Resource, h heldMount) (mounted bool) {
+	f := *r.FileSystem
+	f.MountPoint, r.FileSystem = h.Point, &f
+	s.r, s.held, s.finding = r, h, find(s.mounts, h.Device, r)
+	return len(s.here)+len(s.elsewhere) > 0
+}
+
+// look finds the file system by its record. Only when that thing is gone, or there is no record, are its names resolved.
+func (x *FileSystems) look(ctx context.Context, r executor.Resource) (s sight, err error) {
+	if r.FileSystem == nil {
+		return s, errors.New("internal error: the resource has no file system")
+	}
+	if err := x.atWork(r); err != nil {
+		return s, err
+	}
+	key := mountKey(r.FileSystem)
+	defer x.held.Lock(key)()
+	old, recorded, err := x.held.Load(key)
+	if err != nil {
+		return s, err
+	}
+	if s.mounts, err = mtab.Read("self"); err != nil {
+		return s, err
+	}
+	if h := old; h.Point != "" {
+		if h.follow(s.mounts) {
+			if !s.see(r, h) {
+				s.lingers = lingering(ctx, &s)
+			}
+			if len(s.here) > 0 && s.here[0].ID != h.mountID() { // mounted again by hand
+				h.attach(s.here[0])
+			}
+			if len(s.here)+len(s.elsewhere) > 0 || s.lingers != nil {
+				if h != old {
+					x.held.Save(key, h)
+				}
+				return s, nil
+			}
+		}
+		x.held.Save(key, heldMount{})
+	}
+	h := heldMount{Point: pointOf(r.FileSystem, s.mounts)}
+	h.Device, s.noDevice = x.deviceOf(ctx, r)
+	switch mounted := s.see(r, h) && s.noDevice == nil; {
+	case mounted && len(s.here) > 0:
+		h.attach(s.here[0])
+	case !recorded && executor.TenureOf(ctx) == executor.Inherited && h.inherit(&s, r.FileSystem):
+		s.noDevice = nil
+	case mounted:
+		h.attach(s.elsewhere[0])
+		h.Device.Mount = nil // only the disk is known
+	default:
+		return s, nil
+	}
+	x.held.Save(key, h)
+	s.see(r, h)
+	return s, nil
+}
+
+func (h *heldMount) mountID() int {
+	if h.Device.Mount == nil {
+		return -1
+	}
+	return h.Device.Mount.ID
+}
+
+// inherit finds the mount of a daemon that kept no records, when a name has moved since. The log says that this node has
+// the file system, so it is what is mounted on its point, or else the only mount of its device.
+func (h *heldMount) inherit(s *sight, f *cluster.FileSystem) bool {
+	d, m := &h.Device, mtab.On(h.Point, s.mounts)
+	if s.noDevice == nil && len(s.elsewhere) == 1 && m == nil && h.Point != f.MountPoint {
+		m = &s.elsewhere[0]
+		h.Point = m.Point
+	} else if m == nil || !d.Bind && f.Type != "auto" && !sameType(f.Type, m.Type) {
+		return false
+	} else {
+		_, fromDisk := blockdev.NumberAt(m.Source)
+		*d = device{Path: m.Source, Bind: d.Bind, Loop: d.Loop, Block: d.Block || s.noDevice != nil && !d.Bind && (fromDisk || m.Major != 0)}
+	}
+	h.attach(*m)
+	d.Rdev = h.Disk.Number
+	return true
+}
+
+// lingering says why a file system that this node does not have mounted any more is not gone: the kernel writes to the
+// disk as long as anything refers to the file system.
+func lingering(ctx context.Context, s *sight) error {
+	h, name := &s.held, s.r.FileSystem.Name
+	if h.Disk.Number == 0 {
+		return nil
+	}
+	for _, pid := range busy.OtherNamespaces() {
+		mounts, _ := mtab.Read(pid) // the process may have ended
+		for _, m := range mounts {
+			if !h.Device.is(m, s.r.FileSystem) {
+				continue
+			}
+			if _, shared := ownerAt(s.r, m.Point, mounts); !shared {
+				return fmt.Errorf("file system %s is unmounted here but still mounted in the mount namespace of process %s (%s), so it is "+
+					"still in use: %w", name, pid, busy.CommandOf(pid), executor.ErrStuck)
+			}
+		}
+	}
+	// Nodes that are containers share a kernel. There a disk that this node never acquired is in use by its holder.
+	foreign := !h.Started && executor.TenureOf(ctx) == executor.Foreign
+	if len(s.sharers) > 0 || foreign || !h.Disk.HasFileSystem(ctx, h.Device.Path) {
+		return nil
+	}
+	return fmt.Errorf("file system %s is unmounted here, but the kernel still uses its device %s (for a container, or for processes that "+
+		"have files open since it was unmounted lazily): %w", name, h.Device.Path, executor.ErrStuck)
+}
+
+// cover is what is mounted over the file system or over a directory above it, or nil.
+func (s *sight) cover() *mtab.Mount {
+	switch {
+	case len(s.here) == 0:
+		return nil
+	case s.covered:
+		return s.other
+	}
+	return mtab.Hider(s.here[0], s.mounts)
+}
+
+// Strayed says which names of a mounted file system do not lead to it any more.
+func (x *FileSystems) Strayed(ctx context.Context, r executor.Resource) []string {
+	s, err := x.look(ctx, r)
+	if err != nil || len(s.here) == 0 {
+		return nil
+	}
+	var out []string
+	f, d, point := r.FileSystem, s.held.Device, s.held.Point
+	switch now, err := x.deviceOf(ctx, r); {
+	case err != nil:
+		out = append(out, fmt.Sprintf("%s cannot be found any more, while %s is mounted on %s", f.Device, d.Path, point))
+	case now.Block && now.Rdev != d.Rdev, !now.Block && (now.Dev != d.Dev || now.Ino != d.Ino):
+		out = append(out, fmt.Sprintf("%s now leads to %s, which is not what was mounted on %s (%s)", f.Device, now.Path, point, s.here[0].Source))
+	}
+	if now := pointOf(f, s.mounts); now != point {
+		out = append(out, fmt.Sprintf("the file system is mounted on %s, but the path %s now leads to %s", point, f.MountPoint, now))
+	}
+	if c := s.cover(); c != nil {
+		out = append(out, fmt.Sprintf("%s is mounted on %s and hides the file system", c.Source, c.Point))
+	}
+	return out
+}
