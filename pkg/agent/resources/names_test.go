@@ -23,7 +23,7 @@ func workerWithDisk(t *testing.T, i state.Instance) (*Worker, executor.Resource)
 	view.Definition = &cluster.Definition{Name: "c1", Nodes: []cluster.Node{{Name: "n1"}},
 		FileSystems:    []cluster.FileSystem{{Name: "data", Device: "/dev/link", MountPoint: "/data"}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1"}, FileSystems: []string{"data"}}}}
-	view.Groups["db"] = &state.Group{Instances: map[string]*state.Instance{"n1": &i}}
+	view.Groups = map[string]*state.Group{"db": {Instances: map[string]*state.Instance{"n1": &i}}}
 	c := membertest.New(t, "n1")
 	c.Show(view)
 	m := New(c.Member("n1"), Needs{Executors: executor.Registry{executor.KindFileSystem: strayedDisks{}}})

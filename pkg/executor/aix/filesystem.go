@@ -132,7 +132,7 @@ func (x *FileSystems) Probe(ctx context.Context, r executor.Resource) executor.R
 		return say(executor.Degraded, "%s is mounted on %s, but so is %s", f.Device, f.MountPoint, d.other.device)
 	case d.times > 1:
 		return say(executor.Degraded, "%s is mounted %d times on %s", f.Device, d.times, f.MountPoint)
-	case d.here != nil && contains(d.here.options, "ro") && !contains(strings.Split(f.Options, ","), "ro"):
+	case d.here != nil && contains(d.here.options, "ro") && !d.held.ReadOnly && !contains(strings.Split(f.Options, ","), "ro"):
 		return say(executor.Degraded, "%s is mounted on %s, but read-only", f.Device, f.MountPoint)
 	case d.here != nil:
 		return say(executor.Running, "%s is mounted on %s", f.Device, f.MountPoint)

@@ -25,12 +25,14 @@ var (
 type heldMount struct {
 	Device string `json:"device"`
 	Point  string `json:"point"`
+	// ReadOnly: the definition asked for that then. Other options count from the next start.
+	ReadOnly bool `json:"read_only,omitempty"`
 }
 
 func mountKey(f *cluster.FileSystem) string { return f.Device + " on " + f.MountPoint }
 
 func named(f *cluster.FileSystem) heldMount {
-	return heldMount{Device: behind(f.Device), Point: behind(f.MountPoint)}
+	return heldMount{Device: behind(f.Device), Point: behind(f.MountPoint), ReadOnly: contains(optionsOf(f.Options), "ro")}
 }
 
 func (x *FileSystems) record(f *cluster.FileSystem, h heldMount) {
@@ -69,7 +71,7 @@ func (x *FileSystems) identify(ctx context.Context, f *cluster.FileSystem, all [
 func (x *FileSystems) Strayed(_ context.Context, r executor.Resource) []string {
 	f := r.FileSystem
 	h, _, _ := x.sys.mounts.Load(mountKey(f)) // the probe tells of an error
-	if now := named(f); h.Device != "" && h != now {
+	if now := named(f); h.Device != "" && (h.Device != now.Device || h.Point != now.Point) {
 		return []string{fmt.Sprintf("%s is mounted on %s, but the definition now leads to %s on %s", h.Device, h.Point, now.Device, now.Point)}
 	}
 	return nil

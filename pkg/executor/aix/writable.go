@@ -16,7 +16,7 @@ func (x *FileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) e
 	if res.Status != executor.Degraded || contains(strings.Split(r.FileSystem.Options, ","), "ro") {
 		return res
 	}
-	if d, err := x.find(ctx, r); err == nil && d.here != nil && contains(d.here.options, "ro") {
+	if d, err := x.find(ctx, r); err == nil && d.here != nil && !d.held.ReadOnly && contains(d.here.options, "ro") {
 		res.Err = fmt.Errorf("%s: %w", res.Detail, executor.ErrUnusable)
 	}
 	return res

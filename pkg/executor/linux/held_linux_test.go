@@ -336,3 +336,14 @@ func TestVolumeGroupIsReleasedAfterItWasRenamed(t *testing.T) {
 		t.Errorf("still active: %v", left)
 	}
 }
+
+func TestMountIsJudgedByTheOptionsOfItsStart(t *testing.T) {
+	r := tmpfs(t)
+	r.FileSystem.Options = "ro"
+	x := started(t, r)
+	r.FileSystem.Options = "rw"
+	expect(t, "monitor", x.Monitor(t.Context(), r, 0), executor.Running)
+	expect(t, "stop", x.Stop(t.Context(), r), executor.Stopped)
+	expect(t, "start", x.Start(t.Context(), r), executor.Running)
+	check(t, os.WriteFile(r.FileSystem.MountPoint+"/f", nil, 0o600))
+}

@@ -19,10 +19,11 @@ var _ executor.Tracker = (*FileSystems)(nil)
 
 // A heldMount is the record of a file system that this node has. The zero value says that it had one, and that it is gone.
 type heldMount struct {
-	Device  device          `json:"device"` // to which the names led
-	Point   string          `json:"point"`
-	Disk    blockdev.Device `json:"disk"`              // what the kernel writes to; none for tmpfs, NFS or a bind mount
-	Started bool            `json:"started,omitempty"` // a start made it, so whatever appears on the point is its mount
+	Device   device          `json:"device"` // to which the names led
+	Point    string          `json:"point"`
+	Disk     blockdev.Device `json:"disk"`                // what the kernel writes to; none for tmpfs, NFS or a bind mount
+	Started  bool            `json:"started,omitempty"`   // a start made it, so whatever appears on the point is its mount
+	ReadOnly bool            `json:"read_only,omitempty"` // the definition asked for that then; other options count from the next start
 }
 
 func mountKey(f *cluster.FileSystem) string { return f.Device + " on " + f.MountPoint }
@@ -98,6 +99,9 @@ type sight struct {
 func (s *sight) see(r executor.Resource, h heldMount) (mounted bool) {
 	f := *r.FileSystem
 	f.MountPoint, r.FileSystem = h.Point, &f
+	if h.ReadOnly {
+		f.Options += ",ro"
+	}
 	s.r, s.held, s.finding = r, h, find(s.mounts, h.Device, r)
 	return len(s.here)+len(s.elsewhere) > 0
 }
@@ -136,7 +140,7 @@ func (x *FileSystems) look(ctx context.Context, r executor.Resource) (s sight, e
 		}
 		x.held.Save(key, heldMount{})
 	}
-	h := heldMount{Point: pointOf(r.FileSystem, s.mounts)}
+	h := heldMount{Point: pointOf(r.FileSystem, s.mounts), ReadOnly: mtab.HasOption(r.FileSystem.Options, "ro")}
 	h.Device, s.noDevice = x.deviceOf(ctx, r)
 	switch mounted := s.see(r, h) && s.noDevice == nil; {
 	case mounted && len(s.here) > 0:
