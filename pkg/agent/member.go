@@ -268,6 +268,7 @@ func (m *member) start(ctx context.Context) {
 	m.backups.Start()
 	m.updates.Start()
 	m.groups.Start()
+	m.Go(m.worker.WatchNames)
 	m.startReadiness()
 	m.scripts.Start()
 	m.fencing.Start()
