@@ -18,19 +18,28 @@ func (r *round) move() {
 	r.operate("move resource_group " + r.target.name + " NODE=" + r.standby(r.target).Name)
 }
 
-// suspend takes a group out of the cluster's care, often to change it.
+// suspend takes a group out of the cluster's care, often to change it. It is resumed at once, or with the repairs.
 func (r *round) suspend() {
 	name := r.target.name
 	r.hindered.Store(true)
 	if r.operate("suspend resource_group " + name) {
 		r.suspended = append(r.suspended, name)
 	}
-	r.judge.Disturbed(r.now(), judge.Notice)
-	r.atRisk = append(r.atRisk, r.target)
 	r.undo(r.anyNode(), "clmgr --no-wait resume resource_group "+name)
+	r.plans = ""
 	if r.dice.IntN(3) > 0 {
 		r.changes()
 	}
+	if r.dice.IntN(2) == 0 {
+		r.judge.Disturbed(r.now(), judge.Notice)
+		r.atRisk = append(r.atRisk, r.target)
+		return
+	}
+	r.suspended = nil
+	r.judged("clmgr resume resource_group "+name, nil, afterOperation, func() string {
+		r.clmgr("resume resource_group " + name)
+		return r.plans // also those of the changes that have waited for it
+	})
 }
 
 func (r *round) maintenance() {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/test/machines"
-	"github.com/holdfast-ha/holdfast/test/soak/judge"
 )
 
 // A setting is an attribute with values that all leave the service working. The first is the one that it has at the start.
@@ -105,7 +104,7 @@ func (r *round) changes() {
 		t := pick(r.dice, byObject[pick(r.dice, objects...)]...)
 		next := (r.settings[t.key()] + 1 + r.dice.IntN(len(t.values)-1)) % len(t.values)
 		command := fmt.Sprintf("modify %s=%s", t.key(), t.values[next])
-		if r.operate(command, r.suspended...) || r.isDefined(t, next) {
+		if r.operate(command, r.suspended...) || r.isDefined(t.object, t.attribute, t.values[next]) {
 			r.settings[t.key()] = next
 		}
 	}
@@ -113,9 +112,9 @@ func (r *round) changes() {
 
 // isDefined reports whether a change has reached the definition although its command has failed. It is exact for the attributes
 // that other steps depend on.
-func (r *round) isDefined(t setting, value int) bool {
-	out := r.query(r.anyNode(), append([]string{"clmgr", "-a", t.attribute, "query"}, strings.Fields(t.object)...)...)
-	return strings.Contains(out, `="`+t.values[value]+`"`)
+func (r *round) isDefined(object, attribute, value string) bool {
+	out := r.query(r.anyNode(), append([]string{"clmgr", "--confirmed", "-a", attribute, "query"}, strings.Fields(object)...)...)
+	return strings.Contains(out, `="`+value+`"`)
 }
 
 var badChanges = []struct {
@@ -132,15 +131,20 @@ var badChanges = []struct {
 // badChange gives a running group a value that cannot work. The repair is the old value, and a clear of the failed change.
 func (r *round) badChange() {
 	bad := pick(r.dice, badChanges...)
-	r.target = bad.service
-	n := r.anyNode()
 	modify := fmt.Sprintf("modify %s %s=", bad.object, bad.attribute)
-	r.fault(judge.Readiness)
-	r.operate(modify + bad.value)
-	if bad.attribute == "STARTSCRIPT" || bad.attribute == "OPTIONS" {
-		r.fault(never) // where the change waits for the next start, no check can know that it is bad
+	accepted := false
+	r.judged("clmgr "+modify+bad.value, nil, afterOperation, func() string {
+		output, ok := r.clmgr(modify + bad.value)
+		if accepted = ok || r.isDefined(bad.object, bad.attribute, bad.value); accepted {
+			r.fault(never) // where the change waits for the next start, no check can know that it is bad
+		}
+		return output
+	})
+	if !accepted {
+		return
 	}
 	r.linger()
+	n := r.anyNode()
 	r.undo(n, "clmgr --timeout 60 clear resource_group "+bad.service.name+" || true")
 	r.undo(n, "clmgr --no-wait "+modify+r.value(bad.service, bad.attribute))
 }

@@ -21,6 +21,7 @@ type round struct {
 	faulty    bool      // something has failed, so a process may change without an operation
 	atRisk    []service // a step has done something to these that shows only at a takeover
 	suspended []string
+	plans     string  // what clmgr has printed since a group was suspended
 	away      []*node // crashed, cut off, hanging or rebooting
 	hardware  []func()
 	repairs   []func()
@@ -49,7 +50,7 @@ func (r *round) play(kinds []step) {
 		r.pause(pick[time.Duration](r.dice, 0, 0, 1, 3, 8) * time.Second)
 	}
 	r.roll(100)
-	if crashBefore || len(r.atRisk) > 0 {
+	if (crashBefore || len(r.atRisk) > 0) && r.judge.Binding(r.now()+judge.Readiness) {
 		r.tryCrash()
 	}
 	r.repair()
@@ -199,16 +200,26 @@ func (r *round) judged(what string, untouchable []string, watch time.Duration, d
 	}
 }
 
-// operate runs clmgr on a terminal, where it shows its plan. Its input is not the terminal, so it does not ask.
+// afterOperation is how long the processes are watched after a command has ended.
+const afterOperation = 4 * time.Second
+
+// operate runs clmgr, and has the judge check what it does.
 func (r *round) operate(arguments string, untouchable ...string) (ok bool) {
-	n := r.anyNode()
-	r.note("  %s# clmgr %s", n.Name, arguments)
-	r.judged("clmgr "+arguments, untouchable, 4*time.Second, func() string {
-		out, err := r.shell(n, `TERM=dumb script -qec "stty cols 500 rows 50; clmgr --timeout 60 `+arguments+` </dev/null" /dev/null`)
-		if ok = err == nil; !ok {
-			r.note("    (it has failed or was refused)")
-		}
-		return out
+	r.judged("clmgr "+arguments, untouchable, afterOperation, func() (output string) {
+		output, ok = r.clmgr(arguments)
+		return output
 	})
 	return ok
+}
+
+// clmgr runs on a terminal, where it shows its plan. Its input is not the terminal, so it does not ask.
+func (r *round) clmgr(arguments string) (output string, ok bool) {
+	n := r.anyNode()
+	r.note("  %s# clmgr %s", n.Name, arguments)
+	output, err := r.shell(n, `TERM=dumb script -qec "stty cols 500 rows 50; clmgr --timeout 60 `+arguments+` </dev/null" /dev/null`)
+	r.plans += output
+	if err != nil {
+		r.note("    (it has failed or was refused)")
+	}
+	return output, err == nil
 }

@@ -23,7 +23,7 @@ const (
 // The times that the cluster is allowed. They are generous, because the soak is not about speed. An overlap is allowed no time.
 const (
 	Notice    = 30 * time.Second  // to stop saying "All is well" after a service or a node has failed
-	Readiness = 90 * time.Second  // to find what only a periodic check finds: a broken standby, a copy that was started by hand
+	Readiness = 120 * time.Second // to find what only a periodic check finds: a broken standby, a copy that was started by hand
 	Reach     = 10 * time.Second  // for the client to get through to a service that has just returned
 	Lease     = 20 * time.Second  // how long services may still answer after a crash that has cost the cluster its quorum
 	Takeover  = 120 * time.Second // from a crash until all services answer
