@@ -194,6 +194,12 @@ type Fitter interface {
 	Fit(ctx context.Context, r Resource) error
 }
 
+// A ContentChecker is an Executor that can read a disk to see whether a start could work. That is not part of Validate,
+// because it is for the node that holds the group: the others may be locked out of the disk. Nil: it could, or nobody knows.
+type ContentChecker interface {
+	CheckContent(ctx context.Context, r Resource) error
+}
+
 // Operations, as Timed is asked about them.
 const (
 	OpProbe = "probe"

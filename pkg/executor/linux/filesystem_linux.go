@@ -412,7 +412,7 @@ func (x *FileSystems) check(ctx context.Context, r executor.Resource, d device, 
 	}
 	fsType := f.Type
 	if fsType == "" || fsType == "auto" {
-		if fsType = x.probeType(ctx, r, d); fsType == "" {
+		if fsType, _ = x.probeType(ctx, r, d); fsType == "" {
 			return " (not checked because its type is unknown)", nil
 		}
 	}
@@ -444,19 +444,6 @@ func fsckArgs(fsType, path string) []string {
 		return []string{"-a", path}
 	}
 	return []string{"-p", path}
-}
-
-func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d device) string {
-	tool, err := findTool("blkid")
-	if err != nil {
-		return ""
-	}
-	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "blkid", Path: tool, Trusted: true, Unrecorded: true,
-		Args: []string{"-p", "-o", "value", "-s", "TYPE", d.Path}, Timeout: 30 * time.Second})
-	if out.Err != nil {
-		return ""
-	}
-	return strings.TrimSpace(out.Output)
 }
 
 // mount uses mount(8), which knows every type's helper, and in a process of its own, which can hang without us.

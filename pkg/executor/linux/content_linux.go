@@ -1,0 +1,49 @@
+package linux
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+var _ executor.ContentChecker = (*FileSystems)(nil)
+
+// typeFamilies are the types that blkid certainly knows. The driver of ext4 also mounts its predecessors.
+var typeFamilies = map[string]string{"ext2": "ext", "ext3": "ext", "ext4": "ext", "xfs": "xfs", "btrfs": "btrfs"}
+
+// CheckContent refuses a device or image that has no file system, or one of another type.
+func (x *FileSystems) CheckContent(ctx context.Context, r executor.Resource) error {
+	f := r.FileSystem
+	d, err := x.deviceOf(ctx, r)
+	anyType := f.Type == "" || f.Type == "auto"
+	if err != nil || !d.Block && !d.Loop || strings.Contains(f.Options, "offset=") || !anyType && typeFamilies[f.Type] == "" {
+		return nil // Validate tells of a device that is missing
+	}
+	switch have, sure := x.probeType(ctx, r, d); {
+	case !sure:
+	case have == "":
+		return fmt.Errorf("no file system was found on %s, the device of file system %s; check it with: blkid -p %s", f.Device, f.Name, d.Path)
+	case anyType && (have == "swap" || have == "crypto_LUKS" || strings.HasSuffix(have, "_member")):
+		return fmt.Errorf("%s, the device of file system %s, contains %s and no file system", f.Device, f.Name, have)
+	case !anyType && typeFamilies[have] != typeFamilies[f.Type]:
+		return fmt.Errorf("%s, the device of file system %s, contains %s and not %s; correct DEVICE or TYPE", f.Device, f.Name, have, f.Type)
+	}
+	return nil
+}
+
+// probeType reads from the device what it contains; empty: nothing that blkid knows.
+func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d device) (fsType string, sure bool) {
+	tool, err := findTool("blkid")
+	if err != nil {
+		return "", false
+	}
+	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "blkid", Path: tool, Trusted: true, Unrecorded: true,
+		Args: []string{"-p", "-o", "value", "-s", "TYPE", d.Path}, Timeout: 30 * time.Second})
+	if out.Err != nil {
+		return "", out.Exit == 2 && strings.TrimSpace(out.Output) == "" // it has found nothing, and has no complaint
+	}
+	return strings.TrimSpace(out.Output), true
+}

@@ -1,0 +1,25 @@
+package linux
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestDeviceWithoutTheFileSystemIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	ext4, empty, swap := image(t, dir, "ext4"), dir+"/empty", dir+"/swap"
+	check(t, errors.Join(os.WriteFile(empty, make([]byte, 4<<20), 0o600), os.WriteFile(swap, make([]byte, 4<<20), 0o600)))
+	tool(t, "mkswap", swap)
+	x := newFS(t)
+	for _, c := range []struct{ device, fsType, refusal string }{
+		{ext4, "ext4", ""}, {ext4, "", ""}, {empty, "gpfs", ""}, {dir + "/missing", "ext4", ""},
+		{ext4, "xfs", "contains ext4 and not xfs"}, {empty, "ext4", "no file system was found"}, {swap, "", "contains swap"},
+	} {
+		err := x.CheckContent(t.Context(), fileSystem("fs", c.device, dir+"/mnt", c.fsType, "loop"))
+		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("%s as %q: %v, wanted %q", c.device, c.fsType, err, c.refusal)
+		}
+	}
+}
