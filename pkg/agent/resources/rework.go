@@ -63,5 +63,9 @@ func checkOne(ctx context.Context, executors executor.Registry, r executor.Resou
 	if r.All != nil || r.App == nil && !added {
 		return nil
 	}
-	return x.Validate(ctx, r)
+	err := x.Validate(ctx, r)
+	if c, ok := x.(executor.ContentChecker); ok && err == nil {
+		return c.CheckContent(ctx, r)
+	}
+	return err
 }
