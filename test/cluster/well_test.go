@@ -117,3 +117,22 @@ func TestALeaseThroughTheDiskIsNoKnowledge(t *testing.T) {
 		r.awaitAllWell()
 	})
 }
+
+func TestAStandbyWithoutItsDeadmanIsShownEverywhere(t *testing.T) {
+	inBubble(t, options{groups: []string{"g1 n1 n2"}}, func(r *rig) {
+		r.awaitAllWell()
+		began := time.Now()
+		replaced := make(chan struct{})
+		go func() {
+			defer close(replaced)
+			r.machines["n2"].replaceDeadman(20 * time.Second)
+		}()
+		r.awaitProblem("n3", "no_takeover")
+		if took := time.Since(began); took > 3*time.Second {
+			t.Errorf("another node knew it only after %v", took)
+		}
+		<-replaced
+		r.recover(time.Minute)
+		r.awaitAllWell()
+	})
+}
