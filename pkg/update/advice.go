@@ -11,7 +11,7 @@ const goOn = "Repair the cause, then run clmgr start update to go on"
 // Advice is how to go on and how to go back after a failure, given how the cluster is now; empty: there is none.
 func (r *Run) Advice(s *Seen) string {
 	if p := r.FailedPart(); p != nil {
-		sentences := []string{r.done(p), standing(p, s), down(p, s), r.wayOn(p), r.wayBack(p, s)}
+		sentences := []string{r.done(p), standing(p, s), down(p, s), r.wayOn(p, s), r.wayBack(p, s)}
 		return strings.Join(slices.DeleteFunc(sentences, func(text string) bool { return text == "" }), ". ")
 	}
 	if r.State() == Stopped {
@@ -102,7 +102,12 @@ func groupsAre(names []string) string {
 	return "groups " + strings.Join(names, ", ") + " are"
 }
 
-func (r *Run) wayOn(p *Part) string {
+func (r *Run) wayOn(p *Part, s *Seen) string {
+	if g := s.group(p.Victim); g != nil && slices.Contains(g.On, p.Suspect) { // it could not move, so nothing has restarted it
+		return "Repair the cause. If group " + g.Name + " still does not work on node " + p.Suspect +
+			", run clmgr stop node " + p.Suspect + " MANAGE=move and clmgr start node " + p.Suspect +
+			". Then run clmgr start update to go on"
+	}
 	if p.Over && !r.updated(p.Node) {
 		return goOn + ": the " + r.work() + " then runs again"
 	}

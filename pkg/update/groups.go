@@ -157,7 +157,7 @@ func (r *Run) firstFault(p *Part, s *Seen) *fault {
 func (r *Run) blame(p *Part, f *fault) string {
 	where := "node " + f.Node
 	if r.updated(f.Node) {
-		p.Suspect, where = f.Node, "the updated node "+f.Node
+		p.Suspect, p.Victim, where = f.Node, f.group.Name, "the updated node "+f.Node
 	}
 	return "group " + f.group.Name + " failed on " + where + ": " + f.Why
 }
@@ -168,7 +168,7 @@ func (r *Run) Marked(s *Seen) []string {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		marked := func(node string) bool { _, failed := g.Marks[node]; return failed && r.updated(node) }
-		if slices.ContainsFunc(g.Nodes, marked) {
+		if !g.Exempt && (slices.ContainsFunc(g.Nodes, marked) || r.updated(g.Failure.Node)) {
 			out = append(out, g.Name)
 		}
 	}

@@ -60,10 +60,12 @@ type Part struct {
 	// Event is the newest one of the history when the step began. Well is since when all groups are healthy.
 	Event uint64    `json:"event,omitempty"`
 	Well  time.Time `json:"well,omitzero"`
-	// Retreat is why the update will fail, once the Moves are done. Suspect is the updated node on which a group failed.
+	// Retreat is why the update will fail, once the Moves are done.
 	Retreat string `json:"retreat,omitempty"`
 	Moves   []Move `json:"moves,omitempty"`
+	// Suspect is the updated node on which the group Victim has failed.
 	Suspect string `json:"suspect,omitempty"`
+	Victim  string `json:"victim,omitempty"`
 }
 
 // Reached is how far the installation of an lpp_source has come on a node. The way back depends on it.
@@ -192,7 +194,7 @@ func (r *Run) Resume(nodes []string, event uint64, now time.Time) {
 			continue
 		}
 		p.Failed, p.Untouched, p.Since, p.Joined, p.Trouble = "", false, now, now, time.Time{}
-		p.Event, p.Well, p.Moves, p.Restarted, p.Suspect = event, time.Time{}, nil, nil, ""
+		p.Event, p.Well, p.Moves, p.Restarted, p.Suspect, p.Victim = event, time.Time{}, nil, nil, "", ""
 		switch p.Step {
 		case Waiting:
 			p.Ran = nil

@@ -56,3 +56,31 @@ func TestUpdate(t *testing.T) {
 		}
 	}
 }
+
+// The program breaks the application's start. The node that runs the group last is not updated, and gets the group back.
+func TestUpdateSparesTheLastGoodNode(t *testing.T) {
+	w := begin(t, setup{nodes: 2, start: []string{"/bin/sh", "-c", "test ! -e /run/broken && exec " + program("cllab") +
+		" app start --data /app/data --listen " + target}})
+	w.online(group)
+	last := w.leader()
+	first := w.other(last)
+	w.place(last)
+	for _, n := range w.nodes {
+		w.must(n, "sh", "-ec", `printf '#!/bin/sh\ntouch /run/broken\n' >/run/patch; chmod 755 /run/patch`)
+	}
+	w.refused(last, 1, []string{"failed on the updated node " + first, "did not run on node " + last},
+		"update", "cluster", "COMMAND=/run/patch", "SOAK=1")
+	w.onlineOn(group, last)
+	w.must(last, "test", "!", "-e", "/run/broken")
+	warns := func(want bool) func() string {
+		return func() string {
+			if out := w.run(first, "clmgr", "check", "-v").Stdout; strings.Contains(out, "update has failed") != want {
+				return out
+			}
+			return ""
+		}
+	}
+	w.await("the other node warns of the update", warns(true))
+	w.clmgr(first, "stop", "update")
+	w.await("the warning ends", warns(false))
+}

@@ -27,7 +27,7 @@ func (b *Backups) raise(d *cluster.Definition, now time.Time) {
 		runs := b.book.of(j.Name)
 		for _, of := range subjects(d, j) {
 			c := concern.Concern{Class: "backup", Object: j.Name, Quiet: true, Command: "clmgr start backup " + j.Name,
-				Advice: "Repair the cause. The warning ends with the next good backup"}
+				Advice: "Repair the cause, then run the backup again"}
 			good := b.book.Good[j.Name+"/"+of]
 			failure := lastFailure(runs, of, good)
 			switch _, overdue := b.overdue(j, of, now); {
@@ -138,7 +138,7 @@ func (b *Backups) probeStore(ctx context.Context, d *cluster.Definition, s *clus
 	default:
 		c.Code, c.What = "store_unreachable", "store "+s.Name+" cannot be used from node "+b.Name()
 		c.Why = short(err.Error())
-		c.Advice, c.Command = "Repair it. The warning ends within a minute after that", "clmgr -v query store "+s.Name
+		c.Advice, c.Command = "Repair it; the cluster checks it every 30 seconds", "clmgr -v query store "+s.Name
 	}
 	return []concern.Concern{c}
 }

@@ -34,7 +34,7 @@ func expiring(view *state.State, now time.Time) []concern.Concern {
 		}
 		out = append(out, concern.Concern{Code: code, Class: "client", Object: name,
 			What:    "the access file of client " + name + verb + clients.Day(c.Expires),
-			Advice:  "Delete the client. If it is still needed, then run " + add + " and give it the new file",
+			Advice:  "Make a new file with " + add + " if it is still needed. First delete the client",
 			Command: "clmgr delete client " + name})
 	}
 	return out

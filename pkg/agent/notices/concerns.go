@@ -11,13 +11,13 @@ func concernsOf(failures []notify.Failure) []concern.Concern {
 	for _, f := range failures {
 		c := concern.Concern{Code: "notification_failing", Class: "method", Object: f.Method, Quiet: true,
 			What: "notifications of method " + f.Method + " are not delivered", Why: f.Why,
-			Advice:  "Repair the receiver or the method. The warning ends when a message is delivered",
+			Advice:  "Repair the receiver or the method, then end this warning with a test",
 			Command: "clmgr test method " + f.Method}
 		if f.Contact != "" {
 			c.What += " to " + f.Contact
 		}
 		if f.Retried {
-			c.Advice = "Repair the receiver or the method. The messages wait, and are sent again"
+			c.Advice = "The messages are sent again. Repair the receiver or the method, then test it"
 		}
 		out = append(out, c)
 	}

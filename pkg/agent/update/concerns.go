@@ -22,7 +22,7 @@ func concernsOf(r *rules.Run, now time.Time) []concern.Concern {
 	if p := r.FailedPart(); p != nil && !r.Dismissed {
 		return []concern.Concern{{Code: "update_failed", Class: "update", Quiet: true,
 			What: "the rolling update has failed", Why: p.Failed, Command: "clmgr query update",
-			Advice: "Repair the cause and run clmgr start update. To give it up and end this warning, run clmgr stop update"}}
+			Advice: "Repair the cause and run clmgr start update, or give it up with clmgr stop update"}}
 	}
 	if why, advice := r.Stuck(now); why != "" {
 		return []concern.Concern{{Code: "update_stuck", Class: "update", What: "the rolling update seems stuck", Why: why,
