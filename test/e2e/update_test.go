@@ -59,8 +59,8 @@ func TestUpdate(t *testing.T) {
 
 // The program breaks the application's start. The node that runs the group last is not updated, and gets the group back.
 func TestUpdateSparesTheLastGoodNode(t *testing.T) {
-	w := begin(t, setup{nodes: 2, start: []string{"/bin/sh", "-c", "test ! -e /run/broken && exec " + program("cllab") +
-		" app start --data /app/data --listen " + target}})
+	start := "test ! -e /run/broken && exec " + program("cllab") + " app start --data /app/data --listen " + target
+	w := begin(t, setup{nodes: 2, start: []string{"/bin/sh", "/shared/start.sh"}, share: map[string]string{"start.sh": start}})
 	w.online(group)
 	last := w.leader()
 	first := w.other(last)

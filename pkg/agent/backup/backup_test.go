@@ -114,7 +114,7 @@ func (r *rig) run(ctx context.Context, node string, c executor.Command) executor
 		r.mu.Unlock()
 	}
 	r.with(func() {
-		if o.Do == "room" && r.full {
+		if o.Do == "room" && r.full && len(o.Subjects) > 0 {
 			out.Full, fail = true, archive.ErrFull.Error()
 		}
 	})

@@ -115,7 +115,7 @@ func (b *Backups) watchStores(ctx context.Context, term, version uint64, d *clus
 func (b *Backups) probeStore(ctx context.Context, d *cluster.Definition, s *cluster.Store) []concern.Concern {
 	o := order{Do: "room", State: b.needs.StateDir, Address: b.Address(s)}
 	for i := range d.Backups {
-		if j := &d.Backups[i]; j.Store == s.Name {
+		if j := &d.Backups[i]; j.Command == "" && d.Store(j.Store) == s {
 			for _, of := range subjects(d, j) {
 				o.Subjects = append(o.Subjects, archive.Subject{Job: j.Name, Of: of})
 			}
@@ -138,7 +138,7 @@ func (b *Backups) probeStore(ctx context.Context, d *cluster.Definition, s *clus
 	default:
 		c.Code, c.What = "store_unreachable", "store "+s.Name+" cannot be used from node "+b.Name()
 		c.Why = short(err.Error())
-		c.Advice, c.Command = "Repair it; the cluster checks it every 30 seconds", "clmgr -v query store "+s.Name
+		c.Advice, c.Command = "Repair it; the cluster checks it every 30 seconds", "clmgr query image"
 	}
 	return []concern.Concern{c}
 }
