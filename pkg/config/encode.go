@@ -98,7 +98,8 @@ func (e *encoder) item(v reflect.Value, indent int) {
 		e.WriteString(pad + "- " + scalar(name) + "\n")
 		return
 	}
-	if s, ok := flow(v); ok && oneLine(v) && len(pad)+2+len(s) <= widest {
+	// Only a struct can be spread over several lines.
+	if s, ok := flow(v); ok && (v.Kind() != reflect.Struct || oneLine(v) && len(pad)+2+len(s) <= widest) {
 		e.WriteString(pad + "- " + s + "\n")
 		return
 	}

@@ -248,3 +248,14 @@ func TestDiffSeesEveryField(t *testing.T) {
 		t.Errorf("only %d fields were tried", changed)
 	}
 }
+
+func TestAListItemLongerThanALineIsWritten(t *testing.T) {
+	long := strings.Repeat("x", 2*widest)
+	d := &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}}, ApplicationControllers: []cluster.ApplicationController{
+		{Name: "app", StartScript: "/start", StartArgs: []string{long, "short"}, StopScript: "/stop"}}}
+	var e encoder
+	e.fields(reflect.ValueOf(d).Elem(), 0)
+	if want := "- " + long + "\n      - short\n"; !strings.Contains(e.String(), want) {
+		t.Errorf("got\n%s", e.String())
+	}
+}
