@@ -509,6 +509,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 // A group with all file systems of its volume group moves with them; what was mounted by hand is released too, and what had them crashes without a
 // second mount. The storage notes each mount of what somebody else has.
 func TestAllFileSystemsOnTheEmulator(t *testing.T) {
+	t.Parallel()
 	long(t)
 	w := beginAIX(t, setup{networks: 1, fence: true, allFileSystems: true})
 	w.complete("node1")

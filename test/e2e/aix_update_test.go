@@ -11,6 +11,7 @@ import (
 // Real daemons check an lpp_source, start the installer, and tell why it has failed. Scripts play the commands that
 // install; the tests of pkg/agent/update have the emulated ones, and the disks.
 func TestAIXUpdateFromADirectory(t *testing.T) {
+	t.Parallel()
 	long(t)
 	w := beginAIX(t, setup{networks: 2, fence: true})
 	script := func(name, text string) {

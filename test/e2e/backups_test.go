@@ -64,6 +64,7 @@ func (w *world) startBackup(node, job string) <-chan lab.Result {
 
 // Three nodes back up files into one store. One of them goes down: the backup says so, and another node gives its files back.
 func TestBackups(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("mounting file systems needs root")
 	}
@@ -111,6 +112,7 @@ func TestBackups(t *testing.T) {
 // The group moves, the leader's daemon is killed, a store is full and one hangs: each time the backup says what has become of it, and neither the
 // group nor a lease waits for it.
 func TestBackupsAndFaults(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("mounting file systems needs root")
 	}
@@ -188,6 +190,7 @@ func TestBackupsAndFaults(t *testing.T) {
 
 // A database is paused for its backup, and its server starts from the restored files.
 func TestBackupOfADatabase(t *testing.T) {
+	t.Parallel()
 	bins, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if len(bins) == 0 || os.Geteuid() != 0 {
 		t.Skip("needs root and postgresql")

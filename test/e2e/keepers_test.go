@@ -11,6 +11,7 @@ import (
 // Three nodes keep each other's images, each on a disk of its own. A keeper's daemon is killed, its disk is full, and it
 // crashes: each backup says where its image is, and the files of the crashed node come back.
 func TestNodesKeepEachOthersImages(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("mounting file systems needs root")
 	}

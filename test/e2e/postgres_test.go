@@ -55,6 +55,7 @@ done`
 
 // A database is moved and its nodes crash under a client that writes all the time: what was acknowledged is there.
 func TestPostgres(t *testing.T) {
+	t.Parallel()
 	long(t)
 	bins, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if len(bins) == 0 {

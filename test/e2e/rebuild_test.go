@@ -19,6 +19,7 @@ import (
 // A node has lost everything. Its rescue system, here without ReaR, finds the disk, is admitted by its code, gets the image from a member, and the node
 // joins by itself. The leader is killed at each step.
 func TestRebuild(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("loop devices need root")
 	}

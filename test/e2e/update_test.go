@@ -13,6 +13,7 @@ import (
 
 // Three nodes are updated and reboot, one after another and the leader last. The client of a group notices no more than planned moves.
 func TestUpdate(t *testing.T) {
+	t.Parallel()
 	w := begin(t, setup{})
 	home := w.online(group)
 	w.ask()
