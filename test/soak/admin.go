@@ -157,14 +157,17 @@ func (r *round) setPatch(text string) {
 // awaitUpdate returns the state in which the update has ended. The services must come back again and again meanwhile.
 func (r *round) awaitUpdate() string {
 	var update struct{ State, Waits string }
-	turn := 0
+	// All nodes must agree, because one may still show the end of the previous update.
+	goesOn := func(n *node) bool {
+		update.State = ""
+		err := json.NewDecoder(strings.NewReader(r.query(n, "clmgr", "-o", "json", "query", "update"))).Decode(&update)
+		return err != nil || !slices.Contains([]string{"success", "failed", "stopped"}, update.State)
+	}
 	ended := r.within(3*patience, func() bool {
 		r.judge.Expect(r.now(), "a step of the update")
 		r.awaitService()
 		r.pause(2 * time.Second)
-		turn++
-		out := r.query(r.nodes[turn%len(r.nodes)], "clmgr", "--confirmed", "-o", "json", "query", "update")
-		return json.Unmarshal([]byte(out), &update) == nil && slices.Contains([]string{"success", "failed", "stopped"}, update.State)
+		return !slices.ContainsFunc(r.nodes, goesOn)
 	})
 	if !ended {
 		r.fail(fmt.Errorf("the update does not end: it is %s, and waits for: %s", update.State, update.Waits))
