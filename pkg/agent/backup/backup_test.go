@@ -37,6 +37,7 @@ type rig struct {
 	images []archive.Image
 	rotten string // the image that has changed on its disk
 	hangs  bool   // processes report an end and cannot be killed
+	broken string // a program that fails
 	full   bool   // the store has no room
 }
 
@@ -79,7 +80,13 @@ func (r *rig) run(ctx context.Context, node string, c executor.Command) executor
 		r.mu.Unlock()
 		time.Sleep(slow)
 		r.note(node + " " + c.Path)
-		return executor.Outcome{Executed: true}
+		out := executor.Outcome{Executed: true}
+		r.with(func() {
+			if c.Path == r.broken {
+				out.Err = errors.New("exit status 3")
+			}
+		})
+		return out
 	}
 	var o order
 	if err := json.Unmarshal(c.Stdin, &o); err != nil {

@@ -15,10 +15,12 @@ import (
 const (
 	sourceBackups = "backups"
 	sourceStores  = "stores"
+	sourceAfter   = "backup programs" // of each node
 )
 
 // raise shows the subjects whose last backup has failed, or that have no recent one. Both have events of their own.
 func (b *Backups) raise(d *cluster.Definition, now time.Time) {
+	b.raiseAfter(d)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var list []concern.Concern
@@ -49,6 +51,33 @@ func (b *Backups) raise(d *cluster.Definition, now time.Time) {
 		}
 	}
 	b.Concerns.RaiseForCluster(sourceBackups, list)
+}
+
+// raiseAfter shows the jobs whose program after the backup has failed on this node. The image may be good, but that program
+// is what resumes the application.
+func (b *Backups) raiseAfter(d *cluster.Definition) {
+	newest := map[string]try{} // by JOB/OF
+	b.tries.mu.Lock()
+	for _, x := range b.tries.list {
+		if x.After == "" {
+			newest[x.Job+"/"+x.Of] = *x
+		}
+	}
+	b.tries.mu.Unlock()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var list []concern.Concern
+	for key, x := range newest {
+		j := d.Backup(x.Job)
+		if x.AfterFailed == "" || j == nil || j.After == "" || b.book.Good[key].Planned.After(x.Planned) {
+			continue
+		}
+		list = append(list, concern.Concern{Code: "backup_after_failed", Class: "backup", Object: x.Job,
+			What: "the program after backup " + x.Job + " has failed on node " + b.Name(), Why: x.AfterFailed,
+			Advice:  "The application may still be paused. Resume it, repair the program, then run the backup again",
+			Command: "clmgr start backup " + x.Job})
+	}
+	b.Concerns.Raise(sourceAfter, list)
 }
 
 // lastFailure says why the newest finished backup of a subject has failed; empty if it has not. One that an operator has

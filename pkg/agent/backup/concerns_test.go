@@ -65,3 +65,19 @@ func TestAStoreIsAConcernWhileItCannotBeUsed(t *testing.T) {
 		r.shows("n2")
 	})
 }
+
+func TestAFailedProgramAfterABackupIsAConcern(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "n1")
+		r.with(func() { r.broken = "/ha/after" })
+		r.Found(definition("n1"))
+		time.Sleep(time.Minute)
+		r.startRun("n1")
+		time.Sleep(time.Minute)
+		r.shows("n1", "backup_after_failed")
+		r.with(func() { r.broken = "" })
+		r.startRun("n1")
+		time.Sleep(time.Minute)
+		r.shows("n1")
+	})
+}

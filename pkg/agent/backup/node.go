@@ -48,6 +48,8 @@ type try struct {
 	Planned time.Time `json:"planned,omitzero"`        // of the run
 	After   string    `json:"after_program,omitempty"` // still to run
 	Volume  string    `json:"volume_group,omitempty"`  // may have a snapshot of this try
+	// AfterFailed is why the program after the backup has failed.
+	AfterFailed string `json:"after_failed,omitempty"`
 
 	report string
 	stop   context.CancelCauseFunc
@@ -295,6 +297,7 @@ func (b *Backups) runAfter(ctx context.Context, x *try, env []string) {
 	}
 	if out.Err != nil {
 		b.Log().Error("the program after a backup has failed", "backup", x.Job, "program", x.After, "error", out.Err)
+		x.AfterFailed = short(out.Err.Error())
 	}
 	x.After = ""
 }
