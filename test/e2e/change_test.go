@@ -72,3 +72,52 @@ func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 	}
 	w.clmgr("node1", "modify", "resource_group", "first", "FILESYSTEM=data")
 }
+
+// The application is stopped for a new device and started on it. If its start fails, the same command finishes the change later, and the
+// monitor watches again.
+func TestAFailedChangeIsFinishedByRepeatingIt(t *testing.T) {
+	t.Parallel()
+	need(t, "mkfs.ext4")
+	w := begin(t, setup{share: map[string]string{
+		"start.sh": "[ -e /shared/broken ] && exit 1\ncd /data; setsid sleep 50000 </dev/null >log 2>&1 &\necho $! >/run/app.pid; echo start >>/shared/calls\n",
+		"stop.sh":  "kill $(cat /run/app.pid) && echo stop >>/shared/calls; : >/run/app.pid\n",
+	}, body: `
+file_systems:
+  - {name: data, device: /shared/app.img, mount_point: /data, type: ext4, options: loop}
+application_monitors:
+  - {name: mon, type: process, pid_file: /run/app.pid}
+application_controllers:
+  - {name: app, start_script: /bin/sh, start_args: [/shared/start.sh], stop_script: /bin/sh, stop_args: [/shared/stop.sh], monitors: [mon]}
+resource_groups:
+  - {name: g, nodes: [node1, node2], startup: OHN, failover: FNPN, fallback: NFB, file_systems: [data], applications: [app]}
+`})
+	w.onlineOn("g", "node1")
+	calls := func(want string) {
+		t.Helper()
+		w.await("the scripts have run: "+want, func() string {
+			if got := strings.Join(strings.Fields(w.must("node1", "cat", "/shared/calls")), " "); got != want {
+				return got
+			}
+			return ""
+		})
+	}
+	change := []string{"modify", "file_system", "data", "DEVICE=/shared/new.img"}
+	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)
+	calls("start")
+
+	w.must("node1", "sh", "-c", "truncate -s 32M /shared/new.img && mkfs.ext4 -qF /shared/new.img && touch /shared/broken")
+	w.refused("node2", 1, []string{"application app did not start again", "repeat the command"}, change...)
+	calls("start stop")
+	w.expect("the check", w.run("node2", "clmgr", "check"), 2, "CRITICAL")
+
+	w.must("node1", "rm", "/shared/broken")
+	w.clmgr("node2", change...)
+	calls("start stop start")
+	w.must("node1", "sh", "-c", "kill -9 $(cat /run/app.pid) && : >/shared/calls")
+	w.await("the monitor has started it again", func() string {
+		if !strings.Contains(w.must("node1", "cat", "/shared/calls"), "start") {
+			return "not yet"
+		}
+		return ""
+	})
+}

@@ -100,10 +100,11 @@ func TestApplyShowsItsPlan(t *testing.T) {
 	w := begin(t, setup{more: ""})
 	at := w.online(group)
 	yaml := w.clmgr("node1", "export")
-	check(t, os.WriteFile(w.SharedPath("new.yaml"), []byte(strings.Replace(yaml, "address: "+service, "address: 10.77.1.111", 1)), 0o644))
+	check(t, os.WriteFile(w.SharedPath("new.yaml"), []byte(strings.ReplaceAll(yaml, service, "10.77.1.111")), 0o644))
 	version := w.seen().Cluster.DefinitionVersion
 	plan := w.clmgr("node2", "apply", "-f", "/shared/new.yaml", "--plan")
-	for _, word := range []string{"0 to add, 1 to change, 0 to delete; 1 service stops", "!! service_ip app_svc of group app_rg is released on node " + at,
+	for _, word := range []string{"0 to add, 2 to change, 0 to delete; 2 services stop",
+		"!! application app of group app_rg is stopped and started again on node " + at, "!! service_ip app_svc of group app_rg is released on node " + at,
 		"=> service_ip app_svc of group app_rg is acquired on node " + at} {
 		if !strings.Contains(plan, word) {
 			t.Errorf("the plan does not say %q:\n%s", word, plan)

@@ -81,7 +81,7 @@ func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when st
 	}
 	for _, p := range plan.Stop {
 		if r := w.Resource[p]; p.For != nil {
-			stops("%s %s of group %s is stopped and started again on node %s for the change of %s%s", r.Kind, r.Name, name, node, cause(p).Name, when)
+			stops("%s %s of group %s is stopped and started again on node %s for the change of %s%s", r.Kind, r.Name, name, node, p.Cause().Name, when)
 		} else {
 			stops("%s %s of group %s is released on node %s%s", r.Kind, r.Name, name, node, when)
 		}
@@ -96,14 +96,6 @@ func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when st
 			tells("%s %s of group %s keeps running unchanged on node %s; the change takes effect at its next start", r.Kind, r.Name, name, node)
 		}
 	}
-}
-
-// cause is the part that comes or goes for which another one stops.
-func cause(p *rework.Part) *rework.Part {
-	for p.For != nil {
-		p = p.For
-	}
-	return p
 }
 
 // resourceText is all of a resource that a change can touch.

@@ -3,6 +3,7 @@ package groups
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -79,7 +80,7 @@ func (j *changeJob) stop(ctx context.Context, p *rework.Part) {
 			return
 		}
 	}
-	switch res := j.needs.Worker.Step(ctx, j.Resource[p], resources.JobStop); {
+	switch res := j.stopResource(ctx, p); {
 	case res.Status != executor.Stopped:
 		j.faults[p], j.doubtful[p] = failure{why: resources.SentenceOf(res), passing: true}, res.Status != executor.Running
 	case p.Fate == rework.Gone:
@@ -87,6 +88,22 @@ func (j *changeJob) stop(ctx context.Context, p *rework.Part) {
 	default:
 		j.down[p.Key] = true
 	}
+}
+
+// stopResource stops an application as it was defined before the change: a new stop script may lie on the file system that is to come, or
+// name the new address. If that fails the new definition gets its turn, in which the operator may have repaired the script.
+func (j *changeJob) stopResource(ctx context.Context, p *rework.Part) executor.Result {
+	r := j.Resource[p]
+	if r.App != nil {
+		before := r
+		before.App = p.Cause().From.ApplicationController(r.Name)
+		if before.App != nil && resources.Key(before) == p.Key && !reflect.DeepEqual(before.App, r.App) {
+			if res := j.needs.Worker.Step(ctx, before, resources.JobStop); res.Status == executor.Stopped {
+				return res
+			}
+		}
+	}
+	return j.needs.Worker.Step(ctx, r, resources.JobStop)
 }
 
 func (j *changeJob) start(ctx context.Context, p *rework.Part) {

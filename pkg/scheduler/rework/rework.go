@@ -87,6 +87,14 @@ func (p Plan) Interrupts() bool {
 		stops(func(x *Part) bool { return x.Fate == Kept && x.export != nil })
 }
 
+// Cause is the part that comes or goes for whose sake this one stops, or the part itself.
+func (p *Part) Cause() *Part {
+	for p.For != nil {
+		p = p.For
+	}
+	return p
+}
+
 // Checkable reports whether the node can look at the part before the plan begins: it does not lie on storage that is still to come.
 func (p *Part) Checkable() bool {
 	return !slices.ContainsFunc(p.Uses, func(u *Part) bool {
