@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
@@ -95,13 +96,14 @@ type machine struct {
 
 // A process is one run of an agent.
 type process struct {
-	m      *machine
-	agent  *agent.Agent
-	ctx    context.Context
-	cancel context.CancelFunc
-	done   chan struct{}
-	ended  atomic.Bool
-	buried chan struct{} // closed when what it still does can reach nothing any more
+	m       *machine
+	agent   *agent.Agent
+	metrics *metrics.Metrics // nil, unless the options ask for them
+	ctx     context.Context
+	cancel  context.CancelFunc
+	done    chan struct{}
+	ended   atomic.Bool
+	buried  chan struct{} // closed when what it still does can reach nothing any more
 
 	mu     sync.Mutex
 	conns  []net.Conn // to the deadman
@@ -146,6 +148,9 @@ func (m *machine) startAgent() {
 	m.r.ledger.unpromised(m.name, promised.Highest())
 	p := &process{m: m, done: make(chan struct{}), buried: make(chan struct{})}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
+	if m.r.options.metrics {
+		p.metrics = metrics.New("test")
+	}
 	a, err := agent.New(p.options())
 	if err != nil {
 		m.r.t.Errorf("start the agent of %s: %v", m.name, err)
@@ -184,6 +189,7 @@ func (p *process) options() agent.Options {
 		Runner: runner, Network: &peer.Config{Dial: p.dial, Listen: p.listen},
 		Gossip:     gossip.Config{Dial: p.dial, Listen: p.listen, ListenPacket: p.listenPacket},
 		Fencer:     &fencer{p: p},
+		Metrics:    p.metrics,
 		StartVoter: p.startVoter, FormatVolume: m.r.formatVolume, OpenVolume: p.openVolume,
 		ListenLocal: func() (net.Listener, error) { return p.listen(":1") },
 		Inspect: func(_ context.Context, o collect.Options) *verify.Facts {

@@ -94,6 +94,7 @@ type options struct {
 	// snapshots are taken after a few entries and not after 2048: a daemon that is started again begins with a state of some time ago, and not
 	// with none.
 	snapshots bool
+	metrics   bool // the daemons keep metrics
 }
 
 // inBubble runs a test of a cluster in fake time. A cluster that is made by newRig is closed, and its checkers asked, at the end.
