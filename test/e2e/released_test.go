@@ -4,68 +4,185 @@ package e2e
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// What the first release had stored when the power of all nodes went at once: state directories with the log and a snapshot of it,
-// tombstones, snapshots of the definition, a client's access file, and for two nodes the repository volume. Today's programs open it and
-// go on: nothing of the definition is lost, and the service comes back without an operator. The keys in it belong to clusters that
-// exist nowhere else.
+// testdata/released has what each release had stored when all nodes lost power at once: state directories with the log
+// and a snapshot of it, tombstones, snapshots of the definition, a client's access file, and for two nodes the
+// repository volume. Beside them is what that release printed about it. The keys belong to clusters that exist nowhere
+// else.
+
+// A storedCluster is one cluster of testdata/released.
+type storedCluster struct {
+	name  string
+	nodes int
+}
+
+var storedClusters = []storedCluster{{"three", 3}, {"two", 2}}
+
 func TestTheFirstReleasesDataOpens(t *testing.T) {
+	for _, s := range storedClusters {
+		t.Run(s.name, func(t *testing.T) {
+			w, dir := bootSample(t, compat.First, s, setup{profile: "fast"})
+			w.definitionIsThere(dir)
+		})
+	}
+}
+
+// The samples of this release also have backups with their images, a finished update, the members' keys, and encrypted
+// records on the volume.
+func TestTheSecondReleasesDataOpens(t *testing.T) {
+	for _, s := range storedClusters {
+		t.Run(s.name, func(t *testing.T) {
+			// Each node mounts a file system of its own for the store vault.
+			w, dir := bootSample(t, compat.Second, s, setup{profile: "default", subnet: "10.65", notExclusive: "/run/vault"})
+			w.backupsAreThere(dir)
+			w.stillSays(dir, "update.json", "update", "node")
+			w.definitionIsThere(dir)
+		})
+	}
+}
+
+// bootSample boots today's programs on a sample, and waits until the service is back without an operator. It returns
+// the directory of the unpacked sample too.
+func bootSample(t *testing.T, r compat.Release, s storedCluster, lab setup) (*world, string) {
 	if os.Getuid() != 0 {
 		t.Skip("file systems on loop devices need root")
 	}
-	for _, c := range []struct {
-		name  string
-		nodes int
-	}{{"three", 3}, {"two", 2}} {
-		t.Run(c.name, func(t *testing.T) {
-			dir := t.TempDir()
-			must(t, "tar", "-xzf", filepath.Join("testdata", "released", c.name+".tar.gz"), "-C", dir, "--strip-components=1")
-			w := begin(t, setup{nodes: c.nodes, profile: "fast", bare: true})
-			for _, n := range w.nodes {
-				check(t, w.Crash(w.ctx(), n))
-			}
-			image := makeImage(t, t.TempDir())
-			must(t, "cp", image, w.SharedPath("app.img"))
-			for name, text := range map[string]string{
-				"start.sh": "sleep 1000000 </dev/null >/dev/null 2>&1 &\necho $! >/run/beat.pid\n",
-				"stop.sh":  "kill $(cat /run/beat.pid)\n",
-			} {
-				check(t, os.WriteFile(w.SharedPath(name), []byte(text), 0o644))
-			}
-			if c.nodes == 2 {
-				must(t, "cp", "--sparse=never", filepath.Join(dir, "repository.vol"), w.SharedPath("repository.vol"))
-			}
-			for _, n := range w.nodes {
-				lib := w.NodePath(n, "lib", "")
-				must(t, "find", lib, "-mindepth", "1", "-delete")
-				must(t, "cp", "-a", filepath.Join(dir, "nodes", n, "lib")+"/.", lib)
-				moveStore(t, filepath.Join(lib, "raft"))
-			}
-			for _, n := range w.nodes {
-				check(t, w.Boot(w.ctx(), n))
-			}
-			w.onlineAnywhere("rg")
-			want, err := os.ReadFile(filepath.Join(dir, "export.yaml"))
-			check(t, err)
-			if got := w.clmgr("node1", "export"); strings.TrimSpace(got) != strings.TrimSpace(string(want)) {
-				t.Errorf("the definition was\n%s\nand is\n%s", want, got)
-			}
-			w.snapshotsAreThere(dir)
-			// Changes were staged. Their effect is not awaited: a group of the sample has scripts that exist no more.
-			w.clmgr("node1", "--no-wait", "sync", "cluster", "FORCE=yes")
-			w.clmgr("node1", "manage", "snapshot", "restore", "before", "CONFIGURE=no")
-			must(t, "install", "-m", "600", filepath.Join(dir, "alice.access.json"), w.SharedPath("alice.json"))
-			if out := w.must("client", filepath.Join(*binDir, "clmgr"), "--access", w.SharedPath("alice.json"), "query", "cluster"); !strings.Contains(out, "faults") {
-				t.Errorf("by the access file: %s", out)
-			}
-		})
+	dir := t.TempDir()
+	must(t, "tar", "-xzf", filepath.Join("testdata", "released", r.String(), s.name+".tar.gz"), "-C", dir, "--strip-components=1")
+	lab.nodes, lab.bare = s.nodes, true
+	w := begin(t, lab)
+	for _, n := range w.nodes {
+		check(t, w.Crash(w.ctx(), n))
 	}
+	must(t, "cp", makeImage(t, t.TempDir()), w.SharedPath("app.img"))
+	for name, text := range map[string]string{
+		"start.sh": "sleep 1000000 </dev/null >/dev/null 2>&1 &\necho $! >/run/beat.pid\n",
+		"stop.sh":  "kill $(cat /run/beat.pid)\n",
+	} {
+		check(t, os.WriteFile(w.SharedPath(name), []byte(text), 0o644))
+	}
+	if s.nodes == 2 {
+		must(t, "cp", "--sparse=never", filepath.Join(dir, "repository.vol"), w.SharedPath("repository.vol"))
+	}
+	for _, n := range w.nodes {
+		lib := w.NodePath(n, "lib", "")
+		must(t, "find", lib, "-mindepth", "1", "-delete")
+		must(t, "cp", "-a", filepath.Join(dir, "nodes", n, "lib")+"/.", lib)
+		moveStore(t, filepath.Join(lib, "raft"))
+	}
+	for _, n := range w.nodes {
+		check(t, w.Boot(w.ctx(), n))
+	}
+	w.onlineAnywhere("rg")
+	return w, dir
+}
+
+// definitionIsThere checks the definition, its snapshots, the staged changes and the client's access.
+func (w *world) definitionIsThere(dir string) {
+	t := w.t
+	want, err := os.ReadFile(filepath.Join(dir, "export.yaml"))
+	check(t, err)
+	if got := w.clmgr("node1", "export"); strings.TrimSpace(got) != strings.TrimSpace(string(want)) {
+		t.Errorf("the definition was\n%s\nand is\n%s", want, got)
+	}
+	w.snapshotsAreThere(dir)
+	// Changes were staged. Their effect is not awaited: a group of the sample has scripts that exist no more.
+	w.clmgr("node1", "--no-wait", "sync", "cluster", "FORCE=yes")
+	w.clmgr("node1", "manage", "snapshot", "restore", "before", "CONFIGURE=no")
+	text, err := os.ReadFile(filepath.Join(dir, "alice.access.json"))
+	check(t, err)
+	check(t, os.WriteFile(w.SharedPath("alice.json"), text, 0o600))
+	if out := w.must("client", filepath.Join(*binDir, "clmgr"), "--access", w.SharedPath("alice.json"), "query", "cluster"); !strings.Contains(out, "faults") {
+		t.Errorf("by the access file: %s", out)
+	}
+}
+
+// backedUpFiles makes again what the sample's images were made of.
+const backedUpFiles = `mkdir -p /run/conf/sub && cd /run/conf && echo this is $(hostname) >name && echo secret >sub/'grüße 1' &&
+	chmod 600 sub/* && chown 4401:4400 sub/* && ln -sf name link && ln -f name hard && truncate -s 1M sparse`
+
+// backupsAreThere gives the nodes their stores back, and uses the old images: one in a directory (zstd), and one that
+// another node keeps (gzip).
+func (w *world) backupsAreThere(dir string) {
+	for _, n := range w.nodes {
+		text, err := os.ReadFile(filepath.Join(dir, "nodes", n, "stores.tar"))
+		check(w.t, err)
+		check(w.t, os.WriteFile(w.SharedPath("stores.tar"), text, 0o600))
+		w.must(n, "sh", "-c", "mkdir -p /run/vault && mount -t tmpfs vault /run/vault && tar -C /run -xpf /shared/stores.tar && "+backedUpFiles)
+	}
+	w.stillSays(dir, "images.json", "image")
+	// The job own has a schedule, so it may have run since.
+	w.stillSays(dir, "backups.json", "backup", "node", `subjects[job=own]`)
+	w.clmgr("node1", "restore", "image", "conf/node1/1", "TO=/run/old")
+	describe := `cd "$1" && find . ! -type d -printf '%p %y %m %U:%G %n %s %l\n' | sort && cat name sub/*`
+	if got, want := w.must("node1", "sh", "-c", describe, "sh", "/run/old/run/conf"), w.must("node1", "sh", "-c", describe, "sh", "/run/conf"); got != want {
+		w.t.Errorf("restored were\n%s\nwant\n%s", got, want)
+	}
+	w.clmgr("node1", "test", "image", "kept/node2/2", "TO=/run")
+	w.clmgr("node1", "start", "backup", "conf")
+	if out := w.clmgr("node1", "query", "image", "conf"); !strings.Contains(out, "conf/node1/3") {
+		w.t.Errorf("the next image does not have the next number: %s", out)
+	}
+}
+
+// stillSays waits until a query has all that the release printed into file, except for the given paths.
+func (w *world) stillSays(dir, file, class string, except ...string) {
+	w.t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, file))
+	check(w.t, err)
+	var was any
+	check(w.t, json.Unmarshal(text, &was))
+	w.await("query "+class+" says what it said", func() string {
+		r := w.run("node1", filepath.Join(*binDir, "clmgr"), "-o", "json/1", "query", class)
+		var now any
+		if err := json.Unmarshal([]byte(r.Stdout), &now); err != nil {
+			return r.Stderr
+		}
+		if path := lacking("", was, now, except); path != "" {
+			return path + " differs: " + r.Stdout
+		}
+		return ""
+	})
+}
+
+// lacking names the first value of was that now does not have. Lists may have grown and changed their order.
+func lacking(path string, was, now any, except []string) string {
+	if slices.Contains(except, path) {
+		return ""
+	}
+	switch was := was.(type) {
+	case map[string]any:
+		object, _ := now.(map[string]any)
+		for key, v := range was {
+			if found := lacking(strings.TrimPrefix(path+"."+key, "."), v, object[key], except); found != "" {
+				return found
+			}
+		}
+	case []any:
+		list, _ := now.([]any)
+		for _, v := range was {
+			object, _ := v.(map[string]any)
+			at := fmt.Sprintf("%s[job=%v]", path, object["job"])
+			if !slices.ContainsFunc(list, func(n any) bool { return lacking(at, v, n, except) == "" }) {
+				return fmt.Sprintf("%s: %v", path, v)
+			}
+		}
+	default:
+		if was != now {
+			return path
+		}
+	}
+	return ""
 }
 
 // moveStore lets a copied store take part, which only a test may do: the note of where it lives becomes true again.
