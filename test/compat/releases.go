@@ -25,12 +25,21 @@ var Releases = []Release{First, Second}
 // String is the name by which the documentation knows the release.
 func (r Release) String() string { return r.Commit[:7] }
 
-// Archive is a tar archive of the release's sources: all of them, or those below the given paths. The test must run two
-// directories below the root of the checkout. It is skipped if the checkout lacks the commit.
+// Missing is empty if the checkout has the release's commit, and otherwise the line that says what is left out. The test
+// must run two directories below the root of the checkout.
+func (r Release) Missing(t *testing.T) string {
+	if _, err := git(t, "cat-file", "-e", r.Commit+"^{commit}"); err != nil {
+		return fmt.Sprintf("left out: the comparison with release %s: this checkout lacks its commit (a shallow clone? git fetch --unshallow)", r)
+	}
+	return ""
+}
+
+// Archive is a tar archive of the release's sources: all of them, or those below the given paths. It skips the test if
+// the release is Missing.
 func (r Release) Archive(t *testing.T, paths ...string) []byte {
 	t.Helper()
-	if _, err := git(t, "cat-file", "-e", r.Commit+"^{commit}"); err != nil {
-		t.Skipf("left out: the comparison with release %s: this checkout lacks its commit (a shallow clone? git fetch --unshallow)", r)
+	if why := r.Missing(t); why != "" {
+		t.Skip(why)
 	}
 	out, err := git(t, append([]string{"archive", r.Commit}, paths...)...)
 	if err != nil {

@@ -4,18 +4,15 @@ package e2e
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// The packages that machines install: those of the programs under test, and those of the release from which people upgrade.
-
-// released is the commit whose packages are in use.
-const released = "38ff65ebe524cc075b8731ecbca4759c726d9408"
+// The packages that machines install: those of the programs under test, and those of the releases from which people upgrade.
 
 // The versions that the packages are given here, and the directories below /mnt/outside in which the machines find them.
 const (
@@ -47,35 +44,36 @@ func handOver(t *testing.T, dir, version string, all []*machine) {
 	}
 }
 
-// oldPackages hands the packages of the release to the machines. They are built once for a checkout. Where it does not have the
-// release's commit, the new packages under an older number are taken, and the test says what it leaves out.
-func oldPackages(t *testing.T, all ...*machine) {
+// oldPackages hands the packages of a release to the machines. They are built once for a checkout, with the installed
+// Go. It reports false, and hands the new packages over under the old number, if the checkout lacks the release.
+func oldPackages(t *testing.T, r compat.Release, all ...*machine) (genuine bool) {
 	t.Helper()
 	haveNFPM(t)
 	cache, err := filepath.Abs("../../.cache")
 	check(t, err)
-	dist := filepath.Join(cache, "released-"+released[:8]+"-"+runtime.GOARCH)
+	dist := filepath.Join(cache, "released-"+r.String()+"-"+runtime.GOARCH)
 	if _, err := os.Stat(dist); err == nil {
 		handOver(t, dist, oldVersion, all)
-		return
+		return true
 	}
 	work := t.TempDir()
-	archive := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "-C", "../..", "archive", "-o", filepath.Join(work, "source.tar"), released)
-	if out, err := archive.CombinedOutput(); err != nil {
-		t.Logf("left out: the upgrade from the released version: this checkout lacks its commit %s (%s); the old version is the same code under another number",
-			released[:8], strings.TrimSpace(string(out)))
-		must(t, "make", "-s", "-C", "../..", "package-built", "BIN="+*binDir, "DIST="+work+"/dist", "PACKAGE_VERSION="+oldVersion, "PACKAGE_PLATFORMS="+runtime.GOARCH, "FORMATS=deb")
+	packages := []string{"DIST=" + work + "/dist", "PACKAGE_VERSION=" + oldVersion, "PACKAGE_PLATFORMS=" + runtime.GOARCH, "FORMATS=deb"}
+	if why := r.Missing(t); why != "" {
+		t.Logf("%s; the old version is today's code under another number", why)
+		must(t, "make", append([]string{"-s", "-C", "../..", "package-built", "BIN=" + *binDir}, packages...)...)
 		handOver(t, work+"/dist", oldVersion, all)
-		return
+		return false
 	}
 	nfpms, err := filepath.Glob(filepath.Join(cache, "nfpm-*"))
 	if err != nil || len(nfpms) == 0 {
 		t.Fatalf("there is no nfpm in %s: %v", cache, err)
 	}
+	check(t, os.WriteFile(filepath.Join(work, "source.tar"), r.Archive(t), 0o600))
 	must(t, "tar", "-x", "-f", filepath.Join(work, "source.tar"), "-C", work)
-	must(t, "make", "-s", "-C", work, "packages", "CACHE="+work+"/.cache", "NFPM="+nfpms[0], "DIST="+work+"/dist", "VERSION="+released[:8],
-		"PACKAGE_VERSION="+oldVersion, "PACKAGE_PLATFORMS="+runtime.GOARCH, "FORMATS=deb")
+	must(t, "make", append([]string{"-s", "-C", work, "packages", "CACHE=" + work + "/.cache", "NFPM=" + nfpms[0], "VERSION=" + r.String(),
+		"RELEASE_GO=local"}, packages...)...)
 	ready := dist + ".new" // another test binary may do the same: only whole directories get the name
 	must(t, "sh", "-c", `rm -rf "$1.$$" && cp -a "$2" "$1.$$" && { mv -T "$1.$$" "$3" 2>/dev/null || rm -rf "$1.$$"; }`, "sh", ready, work+"/dist", dist)
 	handOver(t, dist, oldVersion, all)
+	return true
 }

@@ -8,13 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
 // What a program inherits from whoever starts it, as far as applications care: umask, limits, the scheduler's priority, the OOM killer's score.
 const inherited = `umask; ulimit -c; ulimit -n; ulimit -l; cut -d' ' -f18,19 /proc/self/stat; cat /proc/self/oom_score_adj; grep Seccomp: /proc/self/status`
 
 // What administrators do to a cluster in its life, on three machines, with the packages and the units that docs/getting-started.md
-// recommends: install the released version, found, upgrade, reboot, power off, reload the network, lose a machine, remove. A client asks
+// recommends: install the first release, found, upgrade, reboot, power off, reload the network, lose a machine, remove. A client asks
 // the service all the time.
 func TestPackages(t *testing.T) {
 	long(t)
@@ -22,12 +24,12 @@ func TestPackages(t *testing.T) {
 	began := time.Now()
 	all := machines(t, 3)
 	n1, n2, n3 := all[0], all[1], all[2]
-	oldPackages(t, all...)
+	genuine := oldPackages(t, compat.First, all...)
 	newPackages(t, all...)
 	prepare(all...)
 	for _, m := range all {
 		m.write("/opt/shop/start", "#!/bin/sh\n("+inherited+") >/run/shop.start\nexec "+sharedDir+"/cllab app start --app shop --data "+sharedDir+"/shop\n")
-		m.write("/usr/lib/systemd/system/demo.service", "[Service]\nExecStart=/bin/sleep infinity\nTimeoutStopSec=10s\n")
+		m.write("/usr/lib/systemd/system/demo.service", demoUnit)
 	}
 	phase := func(what string) {
 		t.Logf("%v: %s", time.Since(began).Round(100*time.Millisecond), what)
@@ -45,11 +47,16 @@ func TestPackages(t *testing.T) {
 	}
 	phase("the released version runs")
 
-	upgrade(t, all)
+	u := beginUpgrade(t, all, compat.First, genuine)
+	u.install(n2)
+	u.install(n3)
+	u.install(n1)
+	u.end()
 	phase("all have the new packages")
 	readGuide(t, "docs/getting-started.md").printed("node1", "clRGinfo", "", n1.terminal("clRGinfo", ""))
 	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
 	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "APPLICATIONS=demo")
+	u.useNewestFormat()
 	shutdowns(t, all)
 	phase("each was rebooted, then all were off together")
 	reloadNetwork(t, n1)
@@ -119,44 +126,6 @@ func typePage(t *testing.T, all []*machine) {
 		m.must("systemctl", "enable", "--now", "holdfast-services") // optional, and the hardest case of an upgrade
 	}
 	t.Logf("%d commands and %d lines of configuration for three nodes", commands, strings.Count(clusterFile, "\n"))
-}
-
-// upgrade gives one node after another the new packages, old ones beside new ones, and nothing of the group is touched.
-func upgrade(t *testing.T, all []*machine) {
-	t.Helper()
-	n1 := all[0]
-	client := ask(n1, shopTarget)
-	last := n1.changes()
-	for _, m := range []*machine{all[1], all[2], n1} {
-		m.install(newVersion)
-		m.await("the new daemon takes part", func() string {
-			if out, err := m.try("clmgr", "-c", "-S", "-a", "VERSION", "query", "cluster"); err != nil || strings.Contains(out, released[:8]) {
-				return "its version is " + out
-			}
-			return m.takesPart()
-		})
-		for _, other := range all {
-			other.must("clmgr", "query", "cluster") // old and new answer
-			if missing := other.takesPart(); missing != "" {
-				t.Errorf("after the upgrade of %s: %s", m.name, missing)
-			}
-		}
-	}
-	for _, m := range all {
-		n1.await("the log knows the new version of "+m.name, func() string { // what all understand is used without a boot
-			if out := n1.must("clmgr", "-c", "-S", "-a", "VERSION", "query", "node", m.name); strings.Contains(out, released[:8]) {
-				return out
-			}
-			return ""
-		})
-	}
-	n1.await("the group is online where it was", n1.runs)
-	if moved := strings.TrimPrefix(n1.changes(), last); strings.TrimSpace(moved) != "" {
-		t.Errorf("the upgrade touched groups: %s", moved)
-	}
-	if r := client.report(); r.First != r.Last && r.First.PID != r.Last.PID {
-		t.Errorf("the upgrade cost a restart of the application: %+v answered first, %+v last", r.First, r.Last)
-	}
 }
 
 // shutdowns reboots each machine, then switches all off together and on again: the groups move in order, no machine is reset on its way

@@ -1,0 +1,187 @@
+//go:build linux
+
+package e2e
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/test/compat"
+)
+
+const demoUnit = "[Service]\nExecStart=/bin/sleep infinity\nTimeoutStopSec=10s\n"
+
+// needsNewestFormat is a change that only today's format can store.
+var needsNewestFormat = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
+
+// oldClmgr is the release's clmgr, as on a workstation that is upgraded later.
+const oldClmgr = "/root/old/clmgr"
+
+// The packages of the newest release are upgraded node by node under running groups. In between, old and new daemons
+// hand a group to each other and survive a crash. TestPackages upgrades from the first release.
+func TestUpgradeFromTheNewestRelease(t *testing.T) {
+	long(t)
+	t.Parallel()
+	from := compat.Releases[len(compat.Releases)-1]
+	if why := from.Missing(t); why != "" {
+		t.Skip(why)
+	}
+	all := machines(t, 3)
+	n1, n2, n3 := all[0], all[1], all[2]
+	oldPackages(t, from, all...)
+	newPackages(t, all...)
+	prepare(all...)
+	for _, m := range all {
+		m.write("/usr/lib/systemd/system/demo.service", demoUnit)
+	}
+	typePage(t, all)
+	n1.await("the group is online", n1.runs)
+	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
+	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "FALLBACK=NFB", "APPLICATIONS=demo")
+	n2.await("the unit runs", n2.runsDemo)
+
+	u := beginUpgrade(t, all, from, true)
+	u.install(n2)
+	// The new daemon stops what the old one has started, and then takes it over from an old one that crashes.
+	n1.must("clmgr", "move", "resource_group", "demo_rg", "NODE=node3")
+	if n3.runsDemo() != "" || n2.runsDemo() == "" {
+		t.Fatalf("after the move the unit is %q on node2 and %q on node3 (empty: active)", n2.runsDemo(), n3.runsDemo())
+	}
+	n3.off()
+	n2.await("the unit is taken over", n2.runsDemo)
+	n3.boot()
+	n3.await("the old node is back", n3.takesPart)
+
+	u.install(n3)
+	if out, err := n2.try(needsNewestFormat...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
+		t.Errorf("a change that the daemon of node1 would not understand: %v: %s", err, out)
+	}
+	u.install(n1)
+	u.end()
+	u.useNewestFormat()
+
+	// The service IP and the scripts' application were acquired by the old daemon too.
+	n1.must("clmgr", "move", "resource_group", "shop_rg", "NODE=node2")
+	n2.await("the group has moved", n2.runs)
+	if out := n1.must("ip", "-o", "address"); strings.Contains(out, "10.78.1.100") {
+		t.Errorf("node1 still has the service IP: %s", out)
+	}
+	if twice := n1.twice(); twice != "" {
+		t.Errorf("the application ran twice: %s", twice)
+	}
+}
+
+// runsDemo is empty if the unit demo is active, and otherwise its state.
+func (m *machine) runsDemo() string {
+	out, _ := m.try("systemctl", "is-active", "demo.service")
+	return strings.TrimPrefix(strings.TrimSpace(out), "active")
+}
+
+// An upgrade gives the machines today's packages one by one, while shop_rg serves a client from the first machine.
+type upgrade struct {
+	t       *testing.T
+	all     []*machine
+	from    compat.Release
+	genuine bool // false: today's code stands in for the release
+	client  *shopper
+	events  string // of shop_rg, before
+}
+
+func beginUpgrade(t *testing.T, all []*machine, from compat.Release, genuine bool) *upgrade {
+	all[0].must("install", "-D", "/usr/bin/clmgr", oldClmgr)
+	u := &upgrade{t: t, all: all, from: from, genuine: genuine, client: ask(all[0], shopTarget)}
+	u.events = u.shopEvents()
+	return u
+}
+
+func (u *upgrade) shopEvents() string {
+	lines := strings.Split(u.all[0].changes(), "\n")
+	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return !strings.Contains(l, "shop_rg") }), "\n")
+}
+
+// install upgrades a machine that still has the release. So far the log must have had nothing that it cannot read.
+func (u *upgrade) install(m *machine) {
+	u.t.Helper()
+	for _, other := range u.all {
+		if f := other.newestStoredFormat(); u.genuine && f > u.from.Format {
+			u.t.Errorf("the log of %s has format %d, although %s reads only format %d", other.name, f, m.name, u.from.Format)
+		}
+	}
+	m.install(newVersion)
+	m.await("the new daemon takes part", func() string {
+		if out, err := m.try("clmgr", "-c", "-S", "-a", "VERSION", "query", "cluster"); err != nil || u.isOld(out) {
+			return "its version is " + out
+		}
+		return m.takesPart()
+	})
+	for _, other := range u.all {
+		other.must("clmgr", "query", "cluster") // old and new answer
+		if missing := other.takesPart(); missing != "" {
+			u.t.Errorf("after the upgrade of %s: %s", m.name, missing)
+		}
+	}
+}
+
+func (u *upgrade) isOld(version string) bool { return strings.TrimSpace(version) == u.from.String() }
+
+// end waits until the log knows all new versions, and checks that nothing has touched shop_rg.
+func (u *upgrade) end() {
+	u.t.Helper()
+	n1 := u.all[0]
+	for _, m := range u.all {
+		n1.await("the log knows the new version of "+m.name, func() string { // what all understand is used without a boot
+			if out := n1.must("clmgr", "-c", "-S", "-a", "VERSION", "query", "node", m.name); u.isOld(out) {
+				return out
+			}
+			return ""
+		})
+	}
+	n1.await("the group is online where it was", n1.runs)
+	if moved := strings.TrimPrefix(u.shopEvents(), u.events); strings.TrimSpace(moved) != "" {
+		u.t.Errorf("the upgrade touched the group: %s", moved)
+	}
+	if r := u.client.report(); r.First != r.Last && r.First.PID != r.Last.PID {
+		u.t.Errorf("the upgrade cost a restart of the application: %+v answered first, %+v last", r.First, r.Last)
+	}
+}
+
+// useNewestFormat makes a change that needs today's format, and tries the release's clmgr before and after it. The
+// cluster must have the application demo.
+func (u *upgrade) useNewestFormat() {
+	u.t.Helper()
+	n1 := u.all[0]
+	n1.must(oldClmgr, "test", "cluster")
+	n1.must(oldClmgr, "query", "resource_group", "shop_rg")
+	n1.must(needsNewestFormat...)
+	if f := n1.newestStoredFormat(); f != state.Format {
+		u.t.Errorf("the newest format in the log is %d, want %d", f, state.Format)
+	}
+	for _, clmgr := range []string{oldClmgr, "clmgr"} {
+		if out := n1.must(clmgr, "simulate", "--live", "crash node1"); !strings.Contains(out, "shop_rg") {
+			u.t.Errorf("%s simulates: %s", clmgr, out)
+		}
+	}
+	// It would write the definition back without the attribute that it does not know.
+	if out, err := n1.try(oldClmgr, "modify", "resource_group", "shop_rg", "PRIORITY=3"); u.genuine && (err == nil || !strings.Contains(out, "older than the daemon")) {
+		u.t.Errorf("the old clmgr changes a definition that it cannot read: %v: %s", err, out)
+	}
+}
+
+var storedFormat = regexp.MustCompile(`\d+`)
+
+// newestStoredFormat looks at the entries in the machine's log on its disk.
+func (m *machine) newestStoredFormat() int {
+	m.t.Helper()
+	newest := 0
+	out := m.must("grep", "-aoE", `"format":[0-9]+,"command"`, "/var/lib/holdfast/raft/raft.db")
+	for _, number := range storedFormat.FindAllString(out, -1) {
+		n, err := strconv.Atoi(number)
+		check(m.t, err)
+		newest = max(newest, n)
+	}
+	return newest
+}
