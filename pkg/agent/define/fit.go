@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Before a definition is taken, the nodes that may run the agents and units that it adds or changes check them, so that
@@ -138,6 +139,12 @@ func (m *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error {
 	d, err := Decode(c.File, c.YAML)
 	if err != nil || m.Applied(c.ID) {
 		return err
+	}
+	// The leader reads the text again. If it is the older daemon, it would call a new attribute a typing mistake.
+	change := state.Command{SetDefinition: &state.SetDefinition{Definition: d}}
+	if behind := m.View().BehindFormat(change.Needs()); len(behind) > 0 {
+		return api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this definition: upgrade it first",
+			strings.Join(behind, ", "))
 	}
 	return m.fits(ctx, m.View().Definition, d, c.File)
 }
