@@ -34,9 +34,15 @@ missing_tools() {
   tool ssh openssh-client "fencing of partitions of Power servers"
   tool fence_lpar fence-agents "fencing of partitions of Power servers by the agent of fence-agents"
   [ -e /usr/lib/ocf/resource.d/heartbeat/Dummy ] || left_out "OCF agents: they are not installed here (Debian: resource-agents)"
-  git -c safe.directory='*' cat-file -e 38ff65ebe524cc075b8731ecbca4759c726d9408 2>/dev/null || left_out "the upgrade from the released version: this checkout lacks its commit (a shallow clone)"
   [ -e /usr/share/pam-configs/systemd ] || left_out "applications in login sessions, on machines with a systemd each: there is no pam_systemd here (Debian: libpam-systemd)"
   [ -e /lib/systemd/systemd ] || left_out "units under a systemd of the tests' own: it is not installed here"
+}
+
+missing_releases() {
+  for commit in 38ff65e c3489eb; do
+    git -c safe.directory='*' cat-file -e "$commit" 2>/dev/null ||
+      left_out "the comparison with release $commit, and the upgrade from it: this checkout lacks its commit (a shallow clone)"
+  done
 }
 
 # can_namespace: may this user make the namespaces that the lab and the executors' tests need?
@@ -86,6 +92,7 @@ race() {
 
 case "${1:-}" in
 quick)
+  missing_releases
   tests quick -short -timeout 20m -skip "$slow" $(packages | grep -Ev "$machine|/test/(cluster|sim)$")
   tests quick-cluster -short ./test/cluster -run "$(chosen test/cluster/quick.txt)"
   lab quick-lab -run '^TestFailoverWithFence$'
@@ -93,6 +100,7 @@ quick)
   ;;
 ci)
   missing_tools
+  missing_releases
   # In one run, so that the packages that wait share the cores with those that compute.
   tests ci -short -timeout 30m ./test/cluster ./test/sim $(packages | grep -E "$machine")
   tests ci-slow -run "$slow" ./pkg/cli ./pkg/config ./pkg/server
@@ -100,6 +108,7 @@ ci)
   ;;
 all)
   missing_tools
+  missing_releases
   tests all -count=1 -timeout 40m $(packages)
   if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null; then
     tests all-firmware ./pkg/netboot -count=1 -run '^TestRealFirmwareBoots$/slow' -firmware
