@@ -135,7 +135,8 @@ func TestASharedPortIsAFaultOfBothDevices(t *testing.T) {
 // The stand-in succeeds in off, and would even report "off" afterwards.
 func TestAHeuristicProvesNothing(t *testing.T) {
 	b := newBench(t)
-	b.write(t, "metadata", strings.NewReplacer(`<action name="status" />`, "", "fence_test", "fence_heuristics_test").Replace(metadata))
+	b.write(t, "metadata", strings.NewReplacer(`<action name="status" />`, "", "fence_test", "fence_heuristics_test",
+		`"passwd"`, `"ping_targets"`).Replace(metadata))
 	if err := b.f.Allows(t.Context(), b.d, "n2"); err != nil {
 		t.Error(err)
 	}
@@ -149,6 +150,9 @@ func TestAHeuristicProvesNothing(t *testing.T) {
 	b.write(t, "broken", "")
 	if err := b.f.Allows(t.Context(), b.d, "n2"); err == nil {
 		t.Error("it allows the fencing although it has failed")
+	}
+	if _, err := b.f.Check(t.Context(), b.d, "n2"); err == nil {
+		t.Error("the regular check does not see that it fails")
 	}
 }
 

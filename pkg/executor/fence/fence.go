@@ -151,10 +151,17 @@ func (f *Fencer) Status(ctx context.Context, d *cluster.FenceDevice, node string
 // Check finds out whether the device could do its work for the node, and changes nothing: its agent is of the kind that the definition says,
 // and answers for the node. The power is empty if the agent is not a switch and so has none to report.
 func (f *Fencer) Check(ctx context.Context, d *cluster.FenceDevice, node string) (Power, error) {
-	if m, err := f.fitting(ctx, d); err != nil || m.Role() != Switch {
+	m, err := f.fitting(ctx, d)
+	switch {
+	case err != nil:
 		return "", err
+	case m.Role() == Switch:
+		return f.Status(ctx, d, node)
+	case m.Role() == Heuristic && m.parameter("ping_targets") != nil:
+		// A test that always fails would block its level. Only of this heuristic do we know that its off is harmless.
+		return "", f.Allows(ctx, d, node)
 	}
-	return f.Status(ctx, d, node)
+	return "", nil
 }
 
 // fitting returns the metadata of the device's agent, if the agent is of the kind that the definition says.

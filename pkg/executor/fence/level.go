@@ -92,7 +92,7 @@ func (f *Fencer) Arrange(ctx context.Context, all, devices []cluster.FenceDevice
 func (f *Fencer) Allows(ctx context.Context, d *cluster.FenceDevice, node string) error {
 	out, err := f.callAs(ctx, Heuristic, d, node, "off")
 	if err == nil && out.Err != nil {
-		err = fmt.Errorf("the heuristic %s failed, so the rest of its level was not used: %w", d.Name, out.Err)
+		err = fmt.Errorf("the test of the heuristic %s failed, which blocks the other devices of its level: %w", d.Name, out.Err)
 	}
 	return err
 }
