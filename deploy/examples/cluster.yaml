@@ -97,6 +97,7 @@ fence_devices:                      # what switches nodes off, and says whether 
     levels: [1]                     # levels are tried in order; all devices of a level must say off (both power supplies, say)
     check_interval: 5m              # how often it is asked whether it answers; 0: never
     storage: false                  # true: it takes a node's disks from it and switches no power (fence_scsi); docs/design/0012-reservations.md
+    power_on: false                 # true: switch a node on again after fencing it, at most 3 times in 24 hours
 
 resource_groups:
   - name: db_rg

@@ -58,3 +58,23 @@ func TestStorageFence(t *testing.T) {
 	w.timeline(since)
 	w.served(99)
 }
+
+// A device that does not fit its agent, or gives two nodes one plug, is refused. A fenced node is switched on again.
+func TestFenceDeviceIsCheckedAndSwitchesOn(t *testing.T) {
+	t.Parallel()
+	w := begin(t, setup{fence: true})
+	modify := func(attribute string) []string { return []string{"modify", "fence_device", "power", attribute} }
+	w.refused("node2", 2, []string{`did you mean "power_timeout"`}, modify("PARAMS=power_timeuot:4")...)
+	w.refused("node2", 2, []string{"same plug node1"}, modify("PLUGS=node2:node1")...)
+	w.clmgr("node2", modify("POWER_ON=yes")...)
+	w.ask()
+	since := w.lastEvent()
+	check(t, w.Crash(w.ctx(), "node1"))
+	w.answersFrom("node2")
+	dead, on := w.happened(since, "node_dead", "node1"), w.happened(since, "node_power_on", "node1")
+	if on.ID < dead.ID {
+		t.Errorf("it was switched on before its death was in the log: %+v, %+v", on, dead)
+	}
+	w.nodesAre(api.NodeNormal)
+	w.served(2)
+}
