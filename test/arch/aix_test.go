@@ -27,7 +27,6 @@ var speaksOfBoth = map[string]string{
 	"pkg/config/node.go":                "the defaults of both systems",
 	"pkg/deadman/watchdog/watchdog.go":  "the default of the backend watchdog, which AIX does not have",
 	"cmd/cldeadman/rest.go":             "a process that only a watchdog device needs",
-	"pkg/executor/linux/mountinfo.go":   "the executors of Linux, which AIX does not choose",
 	"pkg/executor/ocf/agents.go":        "agents that AIX does not have",
 	"pkg/executor/systemd/systemd.go":   "units: refused where no systemd runs",
 	"pkg/verify/collect/repair.go":      "the table of Linux; of AIX no repair is proposed",
