@@ -20,8 +20,10 @@ import (
 func (m *member) openUpdates() {
 	m.updates = update.New(m.Member, update.Needs{ClusterID: m.id.ClusterUUID, StateDir: m.opt.Node.StateDir, BootID: m.opt.BootID, OutputDir: m.opt.Runner.OutputDir(),
 		Status: m.shown.Status, Image: m.backups.Fresh, CheckScript: executor.CheckScript, Run: m.opt.Runner.Run, Reboot: m.reboot,
-		Probe: m.probeApplication,
-		NIM:   nim.Options{Runner: m.opt.Runner, CommandDir: m.opt.Node.CommandDir},
+		Probe: func(ctx context.Context, view *state.State, group, name string) (executor.Status, string) {
+			return probeApplication(ctx, m.worker, view, group, name)
+		},
+		NIM: nim.Options{Runner: m.opt.Runner, CommandDir: m.opt.Node.CommandDir},
 		Do: func(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 			return m.operations.Do(ctx, who, r)
 		},
@@ -31,14 +33,15 @@ func (m *member) openUpdates() {
 }
 
 // probeApplication says how an application of a group that is online on this node is.
-func (m *member) probeApplication(ctx context.Context, view *state.State, group, name string) (executor.Status, string) {
-	t, err := m.worker.Target(view.Definition, group, view.Instance(group, m.Name()).Generation)
+func probeApplication(ctx context.Context, w *resources.Worker, view *state.State,
+	group, name string) (executor.Status, string) {
+	t, err := w.Target(view.Definition, group, view.Instance(group, w.Name()).Generation)
 	if err != nil {
 		return executor.Unknown, err.Error()
 	}
 	for _, r := range t.Resources {
 		if r.App != nil && r.Name == name {
-			result := m.worker.Step(executor.WithGeneration(ctx, t.Generation), r, resources.JobProbe)
+			result := w.Step(executor.WithGeneration(ctx, t.Generation), r, resources.JobProbe)
 			return result.Status, resources.SentenceOf(result)
 		}
 	}

@@ -94,6 +94,7 @@ func New(own *member.Member, needs Needs) (*Backups, error) {
 	b := &Backups{Member: own, needs: needs, path: filepath.Join(needs.StateDir, "backups.json"), reports: filepath.Join(needs.RunDir, "backup"),
 		wake: make(chan struct{}, 1), storeTried: map[string]time.Time{}, unprepared: map[string]error{},
 		stuck: map[string]stuckProcess{}, limits: map[limitKey]time.Time{}, book: newBook(needs.ClusterID), tries: tries{path: filepath.Join(needs.StateDir, "backup-tries.json")}}
+	b.watch.b = b
 	if err := cleanReports(b.reports); err != nil {
 		return nil, err
 	}
@@ -202,7 +203,7 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 	}
 	b.measure(b.ages(view.Definition))
 	b.raise(view.Definition, now)
-	b.watchStores(term.Context, term.Number, view.DefinitionVersion, view.Definition, now)
+	b.watch.tend(term.Context, term.Number, view.DefinitionVersion, view.Definition, now)
 	b.checkImages(term.Context, view.Definition, now)
 	if len(asked) > 0 || b.busy() {
 		return busyPace

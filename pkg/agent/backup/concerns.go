@@ -105,20 +105,22 @@ const (
 	probeLimit   = 3 * time.Minute
 )
 
-// storeWatch is when the leader has looked at the stores last, and under which circumstances. It is under Backups.mu.
+// A storeWatch looks at the stores, on the leader. Its fields are under Backups.mu.
 type storeWatch struct {
+	b             *Backups
 	busy          bool
 	failing       bool
 	at            time.Time // zero: look at once
 	term, version uint64
 }
 
-// watchStores begins to look at all stores if that is due. Without it, a store that is full or gone would be noticed only
+// tend begins to look at all stores if that is due. Without it, a store that is full or gone would be noticed only
 // by the next backup, and would seem broken until the one after that.
-func (b *Backups) watchStores(ctx context.Context, term, version uint64, d *cluster.Definition, now time.Time) {
+func (w *storeWatch) tend(ctx context.Context, term, version uint64, d *cluster.Definition, now time.Time) {
+	b := w.b
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w, pause := &b.watch, probeEvery
+	pause := probeEvery
 	if w.failing {
 		pause = probeFailing
 	}
@@ -129,7 +131,7 @@ func (b *Backups) watchStores(ctx context.Context, term, version uint64, d *clus
 	b.Go(func(context.Context) {
 		var list []concern.Concern
 		for i := range d.Stores {
-			list = append(list, b.probeStore(ctx, d, &d.Stores[i])...)
+			list = append(list, w.probe(ctx, d, &d.Stores[i])...)
 		}
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -140,8 +142,9 @@ func (b *Backups) watchStores(ctx context.Context, term, version uint64, d *clus
 	})
 }
 
-// probeStore finds out whether the store answers, and has room for the next image of each subject.
-func (b *Backups) probeStore(ctx context.Context, d *cluster.Definition, s *cluster.Store) []concern.Concern {
+// probe finds out whether the store answers, and has room for the next image of each subject.
+func (w *storeWatch) probe(ctx context.Context, d *cluster.Definition, s *cluster.Store) []concern.Concern {
+	b := w.b
 	o := order{Do: "room", State: b.needs.StateDir, Address: b.Address(s)}
 	for i := range d.Backups {
 		if j := &d.Backups[i]; j.Command == "" && d.Store(j.Store) == s {
