@@ -103,9 +103,11 @@ resource_groups:
 	}
 	change := []string{"modify", "file_system", "data", "DEVICE=/shared/new.img"}
 	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)
+	w.must("node1", "truncate", "-s", "32M", "/shared/new.img") // it is there, but has no file system
+	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)
 	calls("start")
 
-	w.must("node1", "sh", "-c", "truncate -s 32M /shared/new.img && mkfs.ext4 -qF /shared/new.img && touch /shared/broken")
+	w.must("node1", "sh", "-c", "mkfs.ext4 -qF /shared/new.img && touch /shared/broken")
 	w.refused("node2", 1, []string{"application app did not start again", "repeat the command"}, change...)
 	calls("start stop")
 	w.expect("the check", w.run("node2", "clmgr", "check"), 2, "CRITICAL")
