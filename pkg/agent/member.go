@@ -269,7 +269,7 @@ func (m *member) start(ctx context.Context) {
 	m.updates.Start()
 	m.groups.Start()
 	m.Go(m.worker.WatchNames)
-	m.startReadiness()
+	startReadiness(m)
 	m.scripts.Start()
 	m.fencing.Start()
 	m.locks.Start(ctx)

@@ -43,7 +43,7 @@ func (m *member) publish(view *state.State, now lease.Instant) {
 	n := &m.loop.node
 	m.shown.WriteHistory(view)
 	m.volume.Publish(view)
-	contact := m.lastNews(now)
+	contact := lastNews(m, now)
 	loc, troubles := m.localNow(now, contact)
 	m.Concerns.Raise(status.OwnTroubles, troubles)
 	m.shown.Publish(view, loc, n.version, now.Sub(contact) > m.Params().Soft)
@@ -51,7 +51,7 @@ func (m *member) publish(view *state.State, now lease.Instant) {
 
 // lastNews is when this node last knew its view to be the newest; 0: never. That takes a grant, which only a leader with
 // a majority gives, and the log, which may be stuck while grants arrive.
-func (m *member) lastNews(now lease.Instant) lease.Instant {
+func lastNews(m *member, now lease.Instant) lease.Instant {
 	ago, heard := m.LastContact()
 	if !heard {
 		return 0
@@ -74,7 +74,7 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 		loc.Class, loc.Backend = string(info.Class), m.opt.Node.Deadman.Backend
 	} else {
 		loc.Warnings = append(loc.Warnings, "this node cannot run groups, because the daemon cannot reach the deadman. Check that it runs and that the machine has a watchdog: "+machine.DeadmanHint())
-		troubles = append(troubles, m.unfit("deadman_gone", "its daemon cannot reach the deadman"))
+		troubles = append(troubles, unfit(m.Name(), "deadman_gone", "its daemon cannot reach the deadman"))
 	}
 	if m.watchdog.CutOff() {
 		loc.Warnings = append(loc.Warnings,
@@ -83,7 +83,7 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 	loc.Warnings = append(loc.Warnings, m.space.Warnings(m.View())...)
 	if why := m.fencing.Trouble(); why != "" {
 		loc.Warnings = append(loc.Warnings, "this node starts no groups, because it is not registered with its disks: "+why)
-		troubles = append(troubles, m.unfit("not_registered", "it is not registered with its disks"))
+		troubles = append(troubles, unfit(m.Name(), "not_registered", "it is not registered with its disks"))
 	}
 	wrong := m.groups.Losses.Found()
 	for _, f := range wrong {
@@ -107,9 +107,9 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 }
 
 // unfit is the concern that this node could take over no group.
-func (m *member) unfit(code, why string) concern.Concern {
-	return concern.Concern{Code: code, Class: "node", Object: m.Name(), Blocks: true, Quiet: true, What: m.Name() + " cannot start groups", Why: why,
-		Advice: "To see the cause, run on " + m.Name(), Command: "clmgr check -v"}
+func unfit(node, code, why string) concern.Concern {
+	return concern.Concern{Code: code, Class: "node", Object: node, Blocks: true, Quiet: true, What: node + " cannot start groups", Why: why,
+		Advice: "To see the cause, run on " + node, Command: "clmgr check -v"}
 }
 
 // machineID is the machine's own, empty if it has none.

@@ -29,6 +29,10 @@ var speaksOfBoth = map[string]string{
 	"cmd/cldeadman/rest.go":             "a process that only a watchdog device needs",
 	"pkg/executor/ocf/agents.go":        "agents that AIX does not have",
 	"pkg/executor/systemd/systemd.go":   "units: refused where no systemd runs",
+	"pkg/executor/systemd/survey.go":    "the same",
+	"pkg/executor/locale.go":            "the files of both systems that name the locale; a missing one is skipped",
+	"pkg/scheduler/rework/uses.go":      "the names of logical volumes on both systems",
+	"pkg/agent/readiness/absent.go":     "a list of volatile directories; it opens none of them",
 	"pkg/verify/collect/repair.go":      "the table of Linux; of AIX no repair is proposed",
 	"pkg/agent/inspect/collectlogs.go":  "the archive of logs says which of these a node does not have",
 }

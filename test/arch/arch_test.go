@@ -94,7 +94,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a process of its own, and its start
 	{"pkg/agent/backup", parts + " pkg/archive/... pkg/backup pkg/executor pkg/host pkg/peer"},
 	{"pkg/agent/rebuild", parts + " pkg/archive/... pkg/executor pkg/host pkg/identity pkg/netboot pkg/peer pkg/rebuild pkg/repository"},
-	{"pkg/agent/update", parts + " pkg/update pkg/executor pkg/host pkg/nim"},
+	{"pkg/agent/update", parts + " pkg/update pkg/executor pkg/host pkg/nim pkg/peer"},
 	{"pkg/agent/notices", parts + " pkg/notify pkg/executor"},
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
 	{"pkg/agent/inspect", parts + " pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
