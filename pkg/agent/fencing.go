@@ -21,15 +21,16 @@ func (m *member) openFencing() {
 		NothingRuns: m.groups.NothingRuns, AskForGrant: func() { m.watchdog.AskForGrant() }, Changed: func() { m.loop.node.version++ }})
 }
 
-// fenceFaults lists for a verification what this node finds wrong with the fence devices.
-func (m *member) fenceFaults(ctx context.Context, d *cluster.Definition) []verify.FenceFault {
-	judge, ok := m.opt.Fencer.(fencing.Judge)
+// fenceFaults makes the function that lists for a verification what a node finds wrong with the fence devices.
+func fenceFaults(fencer Fencer, node string) func(context.Context, *cluster.Definition) []verify.FenceFault {
+	judge, ok := fencer.(fencing.Judge)
 	if !ok {
 		return nil
 	}
-	var out []verify.FenceFault
-	for _, f := range judge.Faults(ctx, d.FenceDevices, m.Name()) {
-		out = append(out, verify.FenceFault{Device: f.Device, Kind: string(f.Kind), Text: f.Text})
+	return func(ctx context.Context, d *cluster.Definition) (out []verify.FenceFault) {
+		for _, f := range judge.Faults(ctx, d.FenceDevices, node) {
+			out = append(out, verify.FenceFault{Device: f.Device, Kind: string(f.Kind), Text: f.Text})
+		}
+		return out
 	}
-	return out
 }

@@ -37,7 +37,7 @@ func (m *member) openInspection() {
 		needs.Dial = n.Dial
 	}
 	if f, ok := m.opt.Fencer.(fencing.Asker); ok {
-		needs.Power, needs.FenceFaults = f.Check, m.fenceFaults
+		needs.Power, needs.FenceFaults = f.Check, fenceFaults(m.opt.Fencer, m.Name())
 	}
 	m.inspection = inspect.New(m.Member, needs)
 }
