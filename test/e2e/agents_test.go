@@ -92,7 +92,7 @@ func TestOCFAgents(t *testing.T) {
 	if out := w.clmgr(next, "query", "application_controller", "web"); !strings.Contains(out, `AGENT="ocf:heartbeat:nginx"`) || !strings.Contains(out, "configfile:/app/nginx.conf") {
 		t.Errorf("the query says\n%s", out)
 	}
-	w.served(99)
+	w.served(3) // the move, the kill and the crash
 	w.clmgr(next, "offline", "resource_group", group)
 	for _, n := range w.nodes {
 		if out := w.must(n, "sh", "-c", "cat /proc/self/mounts; ip -4 addr"); strings.Contains(out, " /app ") || strings.Contains(out, "10.77.1.100") {

@@ -89,7 +89,9 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 			state := w.NodePath("node1", "lib", c.save)
 			saved := filepath.Join(t.TempDir(), "saved")
 			w.copyServing("node1", state, saved)
+			changes := 1
 			if c.boot {
+				changes += 2
 				check(t, w.Crash(w.ctx(), "node1"))
 				w.elsewhere("node1")
 				check(t, w.PowerOn(w.ctx(), "node1"))
@@ -134,7 +136,7 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 			t.Logf("node1 is %s (%s), the cluster says: %s", st.Node("node1").State, st.Node("node1").Reason, st.Cluster.Quorum.Sentence)
 			w.timeline(since)
 			w.loserFirst()
-			w.served(99)
+			w.served(changes)
 		})
 	}
 }
@@ -221,7 +223,7 @@ func TestA4UnmanagedAndSilent(t *testing.T) {
 	w.whole()
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(1)
 }
 
 // slowStart is a start script that takes its time and notes each step beside the application's data.
@@ -327,7 +329,7 @@ func TestA6ResourceUpAtBoot(t *testing.T) {
 	}
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(1)
 }
 
 const slowStop = `sleep 1
@@ -466,7 +468,7 @@ func TestA9LateFence(t *testing.T) {
 	}
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(6) // in each round a move, the crash, and at worst a start that the late order hits
 }
 
 // B6: a leader whose store hangs does not go on leading.
@@ -490,12 +492,14 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 	check(t, w.Boot(w.ctx(), leader))
 	w.join(leader, w.other(leader)) // its disk is new
 	w.whole()
+	moves := 2 // the crash, and the move to the holder below
 	for i := 0; w.leader() != leader; i++ { // the others are silent by turns, until it leads
 		if i > 12 {
 			t.Fatalf("%s does not get to lead", leader)
 		}
 		now := w.leader()
 		w.place(w.other(now, leader))
+		moves++
 		check(t, w.Pause(w.ctx(), now, "agent")) // it holds nothing and is not reset
 		w.await("another node leads", func() string {
 			for _, n := range w.nodes {
@@ -536,7 +540,7 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 		t.Errorf("the group of a survivor was touched: on %s, process %s; it was on %s, process %s", on, w.appPID(on), holder, pid)
 	}
 	w.timeline(since)
-	w.served(99)
+	w.served(moves)
 }
 
 // ownStateFileSystem puts the state directory of a node that is down onto an empty file system of its own, and returns how to

@@ -326,7 +326,7 @@ func TestBadMachine(t *testing.T) {
 		restart(w)
 	}, func(w *world) { w.must(node, "umount", "/var/lib/holdfast") }, "/var/lib/holdfast", "cannot write to")
 	w.loserFirst()
-	w.served(99)
+	w.served(0)
 }
 
 // writeInPlace puts a file's old content back without making another file of it, which the daemon would take for a copy. The

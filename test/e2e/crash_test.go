@@ -106,7 +106,7 @@ func TestAgentKilledFiftyTimes(t *testing.T) {
 		}
 	}
 	t.Logf("%d kills, process %s all along, daemon started %d times", *kills, pid, w.lookAt("node1").Agent.Starts)
-	w.served(99)
+	w.served(0)
 }
 
 // All nodes lose power at once and come back.
@@ -136,7 +136,7 @@ func TestAllNodesCrashAtOnce(t *testing.T) {
 				t.Errorf("OHN: the group came up on %s", on)
 			}
 			w.timeline(since)
-			w.served(99)
+			w.served(1)
 		})
 	}
 }
@@ -242,7 +242,7 @@ func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 			if h := w.holders(); len(h) != seen {
 				t.Errorf("the address moved: %+v", h[seen:])
 			}
-			w.served(99)
+			w.served(1) // the move to the survivor
 		})
 	}
 }
@@ -263,7 +263,7 @@ func TestPowerSwitchOutOfReach(t *testing.T) {
 	w.whole()
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(1)
 }
 
 // A node that was switched off by the operator while it held a group it cannot prove: the operator's word frees it.
@@ -289,7 +289,7 @@ func TestConfirmNodeDown(t *testing.T) {
 	w.refused("node2", 1, []string{"node node1 is not down"}, "-f", "confirm", "node_down", "node1")
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(1)
 }
 
 // Without a daemon to restart it, an application that dies moves when its restarts are used up.
@@ -316,5 +316,5 @@ func TestApplicationFailsTooOften(t *testing.T) {
 	w.answersFrom(w.elsewhere("node1"))
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(2) // one restart, then the move
 }

@@ -96,7 +96,7 @@ func TestFlappingCut(t *testing.T) {
 	} else {
 		t.Logf("%d cuts, %d moves", cuts, moves)
 	}
-	w.served(99)
+	w.served(cuts)
 }
 
 // grantedAgain waits until the node has a grant that it asked for after this call.
@@ -135,7 +135,7 @@ func TestShortCuts(t *testing.T) {
 		t.Errorf("short cuts cost a restart: process %s, then %s", pid, now)
 	}
 	w.loserFirst()
-	w.served(99)
+	w.served(0)
 }
 
 // A3: stopped daemons. Whatever is stopped, in whatever order, the node dies before another starts.

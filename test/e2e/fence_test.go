@@ -56,7 +56,7 @@ func TestStorageFence(t *testing.T) {
 	w.happened(broken, "fence_device_up", "")
 	w.refused("node2", 1, []string{"bring all groups offline first"}, "delete", "fence_device", "pr1")
 	w.timeline(since)
-	w.served(99)
+	w.served(1)
 }
 
 // A device that does not fit its agent, or gives two nodes one plug, is refused. A fenced node is switched on again.

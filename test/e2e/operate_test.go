@@ -142,7 +142,7 @@ func TestOperatorCommands(t *testing.T) {
 	})
 	w.whole()
 	w.loserFirst()
-	w.served(99)
+	w.served(8) // one for each command that stops the group
 }
 
 // A start script that fails on one node sends the group on; one that fails everywhere ends in ERROR, until the operator clears it.
@@ -180,7 +180,7 @@ exec /holdfast/bin/cllab app start --data /app/data --listen ` + target + "\n"
 	w.answersFrom(w.online(group))
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(2)
 }
 
 // A stop script that fails: with error, nothing starts elsewhere and the operator must look; with reset, the node gives up its
@@ -212,7 +212,7 @@ exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 		w.answersFrom(w.online(group))
 		w.timeline(since)
 		w.loserFirst()
-		w.served(99)
+		w.served(1)
 	})
 	t.Run("reset", func(t *testing.T) {
 		common.rg = "on_release_failure: reset"
@@ -229,6 +229,6 @@ exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 		w.whole()
 		w.timeline(since)
 		w.loserFirst()
-		w.served(99)
+		w.served(1)
 	})
 }

@@ -65,7 +65,7 @@ func TestPolicies(t *testing.T) {
 	w.whole()
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(4)
 }
 
 // explains waits until explain, asked on the node, says all these words of the group, and shows what it says.

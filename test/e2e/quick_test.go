@@ -62,7 +62,7 @@ func TestFailoverByLease(t *testing.T) {
 	}
 	w.timeline(since)
 	w.loserFirst()
-	w.served(99)
+	w.served(2) // perhaps a move to the leader, then the crash
 }
 
 // The operator's day: move, a killed application, a killed daemon, and the four lines every administrator knows by heart.
@@ -137,7 +137,7 @@ func TestOperatorsDay(t *testing.T) {
 		w.t.Log("see above")
 	}
 	w.loserFirst()
-	w.served(99)
+	w.served(5) // three moves, the kill, and the restart of the cluster
 }
 
 // otherNames uses the commands of PowerHA and CAA, and reads their output as scripts do. It leaves the group on node2.
@@ -221,5 +221,5 @@ func TestSilentCut(t *testing.T) {
 	if moves := w.loserFirst(); moves != 1 {
 		t.Errorf("one cut, %d moves", moves)
 	}
-	w.served(99)
+	w.served(1)
 }

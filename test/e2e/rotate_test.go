@@ -71,7 +71,7 @@ func TestRotation(t *testing.T) {
 		t.Errorf("the removed %s is a member by its old certificate: %s", gone, n.State)
 	}
 	w.undisturbed(calm)
-	w.served(99)
+	w.served(0)
 }
 
 func lacks(ok bool, what string) string {

@@ -525,7 +525,7 @@ func TestTwoNodesPartitionInTime(t *testing.T) {
 func TestTwoNodesPlannedHandOver(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2})
+	w := begin(t, setup{nodes: 2, profile: "fast"}) // in slower profiles the old host may take the vote back first
 	w.ask()
 	for range 6 {
 		w.whole()
