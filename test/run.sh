@@ -117,6 +117,7 @@ all)
   fi
   make -s sim STEPS=3000000
   lab all-lab
+  if command -v gcc >/dev/null; then race all; else left_out "the race detector: it needs a C compiler (Debian: gcc)"; fi
   ;;
 race) race "${2:-}" ;;
 fuzz)
