@@ -19,7 +19,10 @@ func (e *MissingError) Unwrap() error { return e.Err }
 // group brings along, and its output is the only hint.
 type RejectedError struct {
 	Output string
-	Err    error
+	// MayStart says that the agent only objects to its arguments. Some do so for settings that a start does not use:
+	// nginx has no valid default for its status URL.
+	MayStart bool
+	Err      error
 }
 
 func (e *RejectedError) Error() string { return e.Err.Error() }

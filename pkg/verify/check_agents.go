@@ -19,6 +19,7 @@ type AgentFinding struct {
 	Application string `json:"application"`
 	Saw         string `json:"saw"`
 	Fix         string `json:"fix,omitempty"`
+	Doubtful    bool   `json:"doubtful,omitempty"` // the application may start all the same
 }
 
 var agentChecks = []Check{
@@ -33,8 +34,12 @@ var agentChecks = []Check{
 func checkAgents(in *Input, h *hits) {
 	in.each(nil, func(n *cluster.Node, f *Facts) {
 		for _, a := range f.Agents {
-			if a.Check == h.check.ID {
-				h.add(n.Name, "application_controller "+a.Application, "%s", a.Saw).fixed(a.Fix)
+			if a.Check != h.check.ID {
+				continue
+			}
+			hit := h.add(n.Name, "application_controller "+a.Application, "%s", a.Saw).fixed(a.Fix)
+			if a.Doubtful {
+				hit.as(api.SeverityWarning).Why = "the start may fail"
 			}
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
+	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
@@ -46,10 +47,11 @@ func addAgentFindings(f *verify.Facts, found []readiness.Finding) {
 			missed = append(missed, x.Resource.Name+" can only be validated where its group runs")
 		default:
 			fix := x.Advice
-			if x.Command != "" {
-				fix = strings.ToLower(fix[:1]) + fix[1:] + ": " + x.Command
+			if fix != "" {
+				fix = strings.ToLower(fix[:1]) + fix[1:] + text.Colon(x.Command)
 			}
-			f.Agents = append(f.Agents, verify.AgentFinding{Check: x.Check(), Application: x.Resource.Name, Saw: x.Why, Fix: fix})
+			f.Agents = append(f.Agents, verify.AgentFinding{Check: x.Check(), Application: x.Resource.Name, Saw: x.Why, Fix: fix,
+				Doubtful: x.Kind == readiness.Doubtful})
 		}
 	}
 	if len(missed) > 0 {

@@ -107,11 +107,13 @@ func (a absent) mentioned(text string) bool {
 // do not say so, and a false alarm is worse than none: a failure counts only if the application needs nothing else
 // first, or if the agent names a program or a configured file that is missing from the node's own disks.
 func (a absent) explains(it item, output string) bool {
+	for line := range strings.Lines(output) {
+		if strings.Contains(line, "couldn't find command") { // check_binary of resource-agents
+			return a.mentioned(line) || it.afterScript
+		}
+	}
 	if a.mentioned(output) {
 		return true
-	}
-	if strings.Contains(output, "couldn't find command") { // check_binary of resource-agents
-		return it.afterScript
 	}
 	named, needsAbsent := wordsOf(output), it.afterOthers
 	for _, value := range it.App.Params {

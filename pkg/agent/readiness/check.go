@@ -207,6 +207,8 @@ func (c *Checker) ofError(it item, err error) []Finding {
 		f.Kind = Unanswered
 	case isMissing && c.absent.has(missing.Path), isRejected && c.absent.explains(it, rejected.Output):
 		f.Kind = Undecidable
+	case isRejected && rejected.MayStart:
+		f.Kind, f.Advice = Doubtful, "Correct the parameters; if the application works as it is, add a waiver"
 	}
 	return []Finding{f}
 }

@@ -37,9 +37,11 @@ func TestWhatTheGroupBringsIsNoFault(t *testing.T) {
 		"the service address":            {err: rejected("bind() to 192.0.2.100:80 failed"), noDisk: true, want: Undecidable},
 		"the address as a parameter":     {err: rejected(""), param: "http://192.0.2.100/", noDisk: true, want: Undecidable},
 		"a command of the node":          {err: rejected("Setup problem: couldn't find command: db"), param: "/shop/x", want: NotReady},
+		"a command, after other noise":   {err: rejected("cat: /shop/VERSION: No such file\nSetup problem: couldn't find command: db"), want: NotReady},
 		"a command on the disk":          {err: rejected("Setup problem: couldn't find command: /shop/db"), want: Undecidable},
 		"a configured file of the node":  {err: rejected("/opt/none/db does not exist."), param: "/opt/none/db", want: NotReady},
 		"a device that others may bring": {err: rejected("no /dev/vg/lv"), param: "/dev/vg/lv", want: Undecidable},
+		"only its arguments":             {err: &executor.RejectedError{MayStart: true, Err: errors.New("no")}, noDisk: true, want: Doubtful},
 		"a timeout":                      {err: &executor.RejectedError{Err: executor.ErrTimeout}, want: Unanswered},
 	} {
 		d := shop()

@@ -19,6 +19,7 @@ const (
 	NotReady        Kind = "not_ready"         // a start on this node would fail
 	Unanswered      Kind = "readiness_unknown" // the check did not end in time
 	Undecidable     Kind = "undecidable"       // the check failed, but may pass once the group is here
+	Doubtful        Kind = "doubtful"          // the agent objects to something that need not prevent a start
 	StartsAtBoot    Kind = "starts_at_boot"
 	StartsWithOther Kind = "starts_with_other"
 	NotMonitored    Kind = "not_monitored"
@@ -80,13 +81,13 @@ func (f Finding) concern(node string, held bool) (c concern.Concern, shown bool)
 		Why: strings.ReplaceAll(f.Why, "\n", "; "), Advice: f.Advice, Command: f.Command}
 	switch f.Kind {
 	case NotReady:
-		c.What, c.Blocks = fmt.Sprintf("%s could not start %s", node, r.Group), !held
+		c.What, c.Blocks = fmt.Sprintf("%s would not start on %s", r.Group, node), !held
 		if held {
-			c.What = fmt.Sprintf("%s could not stop or restart application %s of %s", node, r.Name, r.Group)
+			c.What = fmt.Sprintf("%s may fail to stop or restart application %s of %s", node, r.Name, r.Group)
 		}
 		c.Advice, c.Command = "Repair this on "+node+", then check the cluster", "clmgr verify cluster"
 	case Unanswered:
-		c.What = fmt.Sprintf("it is unknown whether %s could start %s", node, r.Group)
+		c.What = fmt.Sprintf("it is unknown whether %s would start on %s", r.Group, node)
 		c.Advice, c.Command = "Find out what hangs on "+node, "clmgr verify cluster"
 	case StartsAtBoot:
 		c.What = fmt.Sprintf("%s starts application %s at boot", node, r.Name)

@@ -82,7 +82,7 @@ func (s *slowChecks) check(ctx context.Context, c *Checker, it item, last slowRe
 	}
 
 	every := validateEvery
-	if slices.ContainsFunc(last.findings, func(f Finding) bool { return f.Kind != Undecidable }) {
+	if slices.ContainsFunc(last.findings, func(f Finding) bool { return f.Kind == NotReady || f.Kind == Unanswered }) {
 		every = probeEvery
 	}
 	inputs, _ := bounded(ctx, m, name, quickLimit, func(ctx context.Context) string { return c.inputs(ctx, it) })

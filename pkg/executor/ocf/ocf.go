@@ -101,7 +101,8 @@ func (x *Applications) Validate(ctx context.Context, r executor.Resource) error 
 		return nil
 	}
 	if err := explain("validate-all", o); err != nil {
-		return &executor.RejectedError{Output: o.Output, Err: fmt.Errorf("application %s (%s): %w", r.Name, a.name, err)}
+		return &executor.RejectedError{Output: o.Output, MayStart: o.Exit == exitArguments,
+			Err: fmt.Errorf("application %s (%s): %w", r.Name, a.name, err)}
 	}
 	return nil
 }

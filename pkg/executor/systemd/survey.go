@@ -19,14 +19,10 @@ var surveyScope = executor.Scope{Kind: "survey", Name: "units"}
 
 // Validate checks that systemd could start the unit. A unit that is enabled at boot is valid: Survey warns of it.
 func (x *Units) Validate(ctx context.Context, r executor.Resource) error {
-	u, err := x.show(ctx, r)
-	if err != nil {
-		return fmt.Errorf("application %s: %w", r.Name, err)
-	}
-	return x.validate(r, u)
+	return x.Survey(ctx, []executor.Resource{r})[0].Err
 }
 
-func (x *Units) validate(r executor.Resource, u unit) error {
+func (x *Units) validate(r executor.Resource, u unit, related map[string]unit) error {
 	if err := x.loaded(r, u); err != nil {
 		return err
 	}
@@ -37,6 +33,19 @@ func (x *Units) validate(r executor.Resource, u unit) error {
 		if !u.ownRoot && x.missing(path) {
 			return &executor.MissingError{Path: path,
 				Err: fmt.Errorf("application %s: the unit %s runs %s, which does not exist; install it on this node", r.Name, u.name, path)}
+		}
+	}
+	for _, path := range x.neededFiles(u) {
+		if x.missing(path) {
+			return &executor.MissingError{Path: path,
+				Err: fmt.Errorf("application %s: the unit %s starts only if %s exists; check the unit's name, or create the file on this node", r.Name, u.name, path)}
+		}
+	}
+	for _, name := range u.requires {
+		if other, known := related[name]; known && other.active != "active" {
+			if err := x.loaded(r, other); err != nil {
+				return fmt.Errorf("%w (%s requires it)", err, u.name)
+			}
 		}
 	}
 	return nil
@@ -69,7 +78,7 @@ func (x *Units) missing(path string) bool {
 	return errors.Is(err, os.ErrNotExist)
 }
 
-// Survey checks all units with one call of systemctl, and one more if other units start some of them.
+// Survey checks all units with one call of systemctl, and one more for the units that they require or that start them.
 func (x *Units) Survey(ctx context.Context, list []executor.Resource) []executor.Report {
 	reports := make([]executor.Report, len(list))
 	units, err := x.showResources(ctx, list)
@@ -83,15 +92,15 @@ func (x *Units) Survey(ctx context.Context, list []executor.Resource) []executor
 		}
 		return reports
 	}
-	starters := x.starters(ctx, units)
+	related := x.related(ctx, units)
 	for i, u := range units {
 		res := x.judge(list[i], u)
 		if u.active == "activating" { // it would soon run, or is being restarted again and again
 			res.Status = executor.Running
 		}
-		reports[i] = executor.Report{Err: x.validate(list[i], u), Status: res.Status, Detail: res.Detail,
+		reports[i] = executor.Report{Err: x.validate(list[i], u, related), Status: res.Status, Detail: res.Detail,
 			Names: asAgents(u.names), StopsToo: asAgents(slices.Concat(u.requiredBy, u.boundBy, u.parts)),
-			Warnings: slices.Concat(x.startWarnings(u, starters), processWarnings(list[i], u))}
+			Warnings: slices.Concat(x.startWarnings(u, related), processWarnings(list[i], u))}
 	}
 	return reports
 }
@@ -138,10 +147,11 @@ func (x *Units) generatedLinks(name string) []string {
 	return out
 }
 
-// starters asks for the units that start any of these. It returns nil if systemd does not answer.
-func (x *Units) starters(ctx context.Context, units []unit) map[string]unit {
+// related asks for the units that start any of these, or that they require. It returns nil if systemd does not answer.
+func (x *Units) related(ctx context.Context, units []unit) map[string]unit {
 	var names []string
 	for _, u := range units {
+		names = append(names, u.requires...)
 		if u.file != "enabled" {
 			names = append(names, x.startersOf(u)...)
 		}
@@ -166,14 +176,14 @@ func (u unit) startsAtBoot() bool {
 var debianPostgreSQL = regexp.MustCompile(`^postgresql@([0-9.]+)-([\w.-]+)\.service$`)
 
 // startWarnings says who, besides the cluster, starts the unit.
-func (x *Units) startWarnings(u unit, starters map[string]unit) []executor.Warning {
+func (x *Units) startWarnings(u unit, related map[string]unit) []executor.Warning {
 	w := executor.Warning{Kind: executor.StartsAtBoot, Advice: "Disable the unit on this node", Command: "systemctl disable " + u.name}
 	if u.file == "enabled" {
 		w.Why = fmt.Sprintf("the unit %s is enabled, so systemd starts it at boot even while another node runs the group", u.name)
 		return []executor.Warning{w}
 	}
 	all := x.startersOf(u)
-	early := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !starters[name].startsAtBoot() })
+	early := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !related[name].startsAtBoot() })
 	generated := u.file == "enabled-runtime" && len(x.generatedLinks(u.name)) > 0
 	switch {
 	case u.file == "enabled-runtime" && !generated && len(all) == 0:

@@ -52,6 +52,21 @@ func TestSurvey(t *testing.T) {
 			}
 		}
 	})
+	t.Run("a mistyped instance of a template", func(t *testing.T) {
+		m.unit(t, "db@", sleeps, "AssertPathExists=/etc/systemd/%I\nConditionPathExists=!/etc/none\nConditionPathExists=/etc/dropped\nConditionPathExists=\n")
+		if err := x.Validate(t.Context(), named("db@system-default.target.service")); err != nil {
+			t.Error(err)
+		}
+		if err := x.Validate(t.Context(), named("db@15-nope")); err == nil || !strings.Contains(err.Error(), "only if /etc/systemd/15/nope exists") {
+			t.Error(err)
+		}
+	})
+	t.Run("a required unit that is missing", func(t *testing.T) {
+		err := x.Validate(t.Context(), m.unit(t, "requires", sleeps, "Requires=none.service\n"))
+		if err == nil || !strings.Contains(err.Error(), "does not know unit none.service") {
+			t.Error(err)
+		}
+	})
 	t.Run("an enabled unit is a warning, and starts", func(t *testing.T) {
 		r := m.unit(t, "enabled", sleeps+atBoot, "")
 		m.do(t, "enable", "enabled")

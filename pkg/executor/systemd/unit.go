@@ -22,6 +22,7 @@ type unit struct {
 	active, sub string
 	file        string // UnitFileState
 	fragment    string // its file
+	dropIns     []string
 	result      string
 	cgroup      string
 	outdated    bool          // its files are not what systemd has loaded
@@ -29,6 +30,7 @@ type unit struct {
 
 	refusesStart bool
 	programs     []string // without which its start fails
+	requires     []string // the services without which it does not start
 	ownRoot      bool     // it sees other files than the machine's
 
 	wantedBy, requiredBy, triggeredBy, boundBy, parts []string
@@ -36,7 +38,7 @@ type unit struct {
 
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
-	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf"
+	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo"
 
 var errMissing = errors.New("internal error: the resource has no application")
 
@@ -113,6 +115,14 @@ func (u *unit) set(key, value string) {
 		u.file = value
 	case "FragmentPath":
 		u.fragment = value
+	case "DropInPaths":
+		u.dropIns = strings.Fields(value)
+	case "Requires", "BindsTo":
+		for _, name := range parseNames(value) {
+			if strings.HasSuffix(name, ".service") {
+				u.requires = append(u.requires, name)
+			}
+		}
 	case "Result":
 		u.result = value
 	case "ControlGroup":
@@ -127,7 +137,7 @@ func (u *unit) set(key, value string) {
 		u.refusesStart = value == "yes"
 	case "ExecStartPre", "ExecStart": // one line each: { path=/bin/x ; argv[]=/bin/x -a ; ignore_errors=no ; ... }
 		path, _, _ := strings.Cut(strings.TrimPrefix(value, "{ path="), " ; ")
-		if filepath.IsAbs(path) && strings.Contains(value, " ; ignore_errors=no ; ") {
+		if filepath.IsAbs(path) && !strings.HasPrefix(path, "/run/") && strings.Contains(value, " ; ignore_errors=no ; ") {
 			u.programs = append(u.programs, path)
 		}
 	case "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths":
