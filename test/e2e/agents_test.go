@@ -101,3 +101,33 @@ func TestOCFAgents(t *testing.T) {
 	}
 	w.loserFirst()
 }
+
+// A standby reports that it has lost the program of an application, and stops an application that was started by hand.
+func TestAStandbyChecksItsAgents(t *testing.T) {
+	long(t)
+	t.Parallel()
+	need(t, agentDir+"anything")
+	w := begin(t, setup{body: `resource_groups:
+  - {name: app_rg, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB}
+`})
+	const program = "/etc/holdfast/sleep"
+	w.online(group)
+	w.refused("node1", 2, []string{"nothing", "not installed"}, "add", "application_controller", "app", "AGENT=ocf:heartbeat:nothing")
+	w.must("node1", "cp", "/bin/sleep", program)
+	w.clmgr("node1", "add", "application_controller", "app", "AGENT=ocf:heartbeat:anything",
+		"PARAMS=binfile:"+program+" cmdline_options:5000 pidfile:/run/sleep.pid")
+	w.refused("node1", 2, []string{program, "node2"}, "modify", "resource_group", group, "APPLICATIONS=app")
+	w.must("node2", "cp", "/bin/sleep", program)
+	w.clmgr("node1", "modify", "resource_group", group, "APPLICATIONS=app")
+
+	since := w.lastEvent()
+	w.must("node2", "sh", "-c", "setsid "+program+" 5000 </dev/null >/dev/null 2>&1 & echo $! >/run/sleep.pid")
+	w.happened(since, "foreign_resource", "node2")
+	w.await("the application is stopped on node2", func() string { return w.run("node2", "cat", "/run/sleep.pid").Stdout })
+
+	w.must("node2", "rm", program)
+	w.happened(since, "problem_found", "node2")
+	if out := w.run("node1", "clmgr", "verify", "cluster").Stdout; !strings.Contains(out, "V1210") {
+		t.Errorf("the verification says\n%s", out)
+	}
+}
