@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
@@ -194,12 +195,15 @@ func (c *Checker) program(what, path string) error {
 	return collect.CheckInterpreter(path)
 }
 
+// logTime is the time that agents put before their messages. With it, each check would change the text of a concern.
+var logTime = regexp.MustCompile(`[A-Z][a-z]{2} +\d+ \d\d:\d\d:\d\d `)
+
 // ofError says what the error of a check means for a takeover.
 func (c *Checker) ofError(it item, err error) []Finding {
 	if err == nil {
 		return nil
 	}
-	f := Finding{Kind: NotReady, Resource: it.Resource, Why: err.Error()}
+	f := Finding{Kind: NotReady, Resource: it.Resource, Why: logTime.ReplaceAllString(err.Error(), "")}
 	missing, isMissing := errors.AsType[*executor.MissingError](err)
 	rejected, isRejected := errors.AsType[*executor.RejectedError](err)
 	switch {

@@ -59,6 +59,13 @@ func TestWhatTheGroupBringsIsNoFault(t *testing.T) {
 	}
 }
 
+func TestAFindingHasNoTime(t *testing.T) {
+	found := (&Checker{}).ofError(item{}, errors.New(`ended with 5: "Mar 03 08:19:39 ERROR: no binfile"`))
+	if want := `ended with 5: "ERROR: no binfile"`; found[0].Why != want {
+		t.Errorf("got %q, want %q", found[0].Why, want)
+	}
+}
+
 func TestProgramsOfAnApplication(t *testing.T) {
 	dir := executortest.ScriptDir(t)
 	good, ksh := executortest.Script(t, dir, "good", "exit 0"), filepath.Join(dir, "ksh")
