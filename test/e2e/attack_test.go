@@ -492,7 +492,7 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 	check(t, w.Boot(w.ctx(), leader))
 	w.join(leader, w.other(leader)) // its disk is new
 	w.whole()
-	moves := 2 // the crash, and the move to the holder below
+	moves := 2                              // the crash, and the move to the holder below
 	for i := 0; w.leader() != leader; i++ { // the others are silent by turns, until it leads
 		if i > 12 {
 			t.Fatalf("%s does not get to lead", leader)
