@@ -3,6 +3,7 @@ package compat
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/build"
@@ -221,7 +222,7 @@ func unpack(t *testing.T, archive []byte) string {
 	dir := t.TempDir()
 	for r := tar.NewReader(bytes.NewReader(archive)); ; {
 		h, err := r.Next()
-		if err == io.EOF {
+		if errors.Is(err, io.EOF) {
 			return dir
 		}
 		if err != nil {
