@@ -67,8 +67,7 @@ func (r *round) reboot() {
 		return n.Booted(r.ctx)
 	}
 	r.within(pick(r.dice, 0, 20*time.Second), func() bool { return n.boots.Load() > boots })
-	// Another fault may hold the shutdown up, so this wait comes after all other repairs.
-	r.repairs = slices.Insert(r.repairs, 0, func() { r.insist(rebooted) })
+	r.repairs = append(r.repairs, rebooted)
 }
 
 func (r *round) unit() string { return strings.TrimPrefix(r.value(web, "AGENT"), "systemd:") }
@@ -137,7 +136,7 @@ func (r *round) update(patch string) {
 	if state == "success" {
 		return
 	}
-	r.repairs = append(r.repairs, func() {
+	r.chores = append(r.chores, func() {
 		r.note("  %s# clmgr start update, with a good patch", n.Name)
 		r.setPatch("true")
 		r.insist(func() error {

@@ -144,7 +144,6 @@ func (r *round) badChange() {
 		return
 	}
 	r.linger()
-	n := r.anyNode()
-	r.undo(n, "clmgr --timeout 60 clear resource_group "+bad.service.name+" || true")
-	r.undo(n, "clmgr --no-wait "+modify+r.value(bad.service, bad.attribute))
+	r.undo(r.anyNode(), fmt.Sprintf("clmgr --no-wait %s%s && { clmgr --timeout 60 clear resource_group %s || true; }",
+		modify, r.value(bad.service, bad.attribute), bad.service.name))
 }

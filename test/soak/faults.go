@@ -24,7 +24,7 @@ func (r *round) crash(n *node) {
 	n.keptOff.Store(true)
 	n.Off()
 	r.hardware = append(r.hardware, func() { n.keptOff.Store(false) })
-	r.repairs = append(r.repairs, func() { r.insist(func() error { return n.Booted(r.ctx) }) })
+	r.repairs = append(r.repairs, func() error { return n.Booted(r.ctx) })
 }
 
 func (r *round) cut() {
@@ -109,7 +109,17 @@ func (r *round) moveName() {
 	})
 	r.undo(n, link(n, disk, disk))
 	r.move()
-	r.fault(judge.Readiness) // the node cannot take the group back
+	r.fault(judge.Readiness) // without the name the node cannot take the group back
+	// If the group has come back, it has mounted the copy, and the repair has moved the name once more.
+	v := r.target
+	r.chores = append(r.chores, func() {
+		if defined, _ := r.diskOf(v); defined == disk && n.hasMounted(other) {
+			r.insist(func() error {
+				_, err := r.shell(n, "clmgr --timeout 60 move resource_group "+v.name+" NODE="+r.present(n).Name)
+				return err
+			})
+		}
+	})
 }
 
 // busy keeps a file system in use, and then asks for a move.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -24,7 +25,8 @@ type round struct {
 	plans     string  // what clmgr has printed since a group was suspended
 	away      []*node // crashed, cut off, hanging or rebooting
 	hardware  []func()
-	repairs   []func()
+	repairs   []func() error // each is repeated until it works
+	chores    []func()       // what an administrator tidies up when the services are back
 }
 
 func (s *soak) newRound(number int) *round { return &round{soak: s, number: number} }
@@ -65,11 +67,14 @@ func (r *round) tryCrash() bool {
 	if len(r.atRisk) > 0 {
 		victim = r.holder(pick(r.dice, r.atRisk...))
 	}
-	well := false
+	// One other answer does not end the trial: it may be about a move that is under way, and not about the fault.
+	well, doubts := false, 0
 	r.within(patience, func() bool {
 		binding := r.judge.Binding(r.now())
-		well = r.saysWell(asked)
-		return !well || binding || !r.pause(2*time.Second)
+		if well = r.saysWell(asked); !well {
+			doubts++
+		}
+		return well && binding || doubts == 4 || !r.pause(2*time.Second)
 	})
 	if !well {
 		return false
@@ -91,11 +96,23 @@ func (r *round) repair() {
 		repair()
 	}
 	r.away = nil
-	for _, repair := range slices.Backward(r.repairs) {
-		repair()
-	}
-	r.hardware, r.repairs, r.suspended, r.atRisk = nil, nil, nil, nil
+	// The latest comes first. One that fails may need another, so it does not hold the others up.
+	slices.Reverse(r.repairs)
+	r.insist(func() (failed error) {
+		r.repairs = slices.DeleteFunc(r.repairs, func(repair func() error) bool {
+			err := repair()
+			failed = errors.Join(failed, err)
+			return err == nil
+		})
+		return failed
+	})
 	r.hindered.Store(false)
+	r.judge.Repaired(r.now())
+	r.awaitService()
+	for _, chore := range r.chores {
+		chore()
+	}
+	r.hardware, r.chores, r.suspended, r.atRisk = nil, nil, nil, nil
 	r.settle()
 }
 
@@ -142,13 +159,11 @@ func (r *round) lose(n *node) {
 	r.fault(judge.Notice)
 }
 
-// undo adds a repair: a command that is repeated until it works.
+// undo adds a repair that is a command.
 func (r *round) undo(n *node, command string) {
-	r.repairs = append(r.repairs, func() {
-		r.insist(func() error {
-			_, err := r.shell(n, command)
-			return err
-		})
+	r.repairs = append(r.repairs, func() error {
+		_, err := r.shell(n, command)
+		return err
 	})
 }
 

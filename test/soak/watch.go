@@ -53,9 +53,8 @@ func (s *soak) holdings(adopted map[string]bool) []judge.Holding {
 				all = append(all, judge.Holding{Thing: "the address " + a, Node: n.Name})
 			}
 		}
-		// This directory exists as long as the file system is in use: also after a lazy unmount, and in any mount namespace.
 		for disk := range disks() {
-			if _, err := os.Stat("/sys/fs/ext4/" + filepath.Base(n.Device(disk))); err == nil {
+			if n.hasMounted(disk) {
 				all = append(all, judge.Holding{Thing: "the file system on the disk " + disk, Node: n.Name})
 			}
 		}
@@ -70,6 +69,11 @@ func (s *soak) holdings(adopted map[string]bool) []judge.Holding {
 		}
 	}
 	return all
+}
+
+// hasMounted is true as long as the file system is in use: also after a lazy unmount, and in any mount namespace.
+func (n *node) hasMounted(disk string) bool {
+	return exists("/sys/fs/ext4/" + filepath.Base(n.Device(disk)))
 }
 
 // client asks a service again and again. A change may give the service its other address, so the client tries both.
