@@ -19,6 +19,7 @@ if [ -n "$isolated" ]; then
     mount --rbind $root/proc/sys $root/proc/sys
     mount -o remount,ro,bind $root/proc/sys
     [ ! -e $root/proc/sysrq-trigger ] || mount --bind /dev/null $root/proc/sysrq-trigger
+    mount -t tmpfs -o mode=700 tmpfs $root/root # the host's login scripts can make "su -" slow, or hang on a lock
     mount -t tmpfs -o mode=755 tmpfs $root/dev
     cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty $state $root/dev
     mkdir -p $root/dev/pts $root/dev/shm $root/dev/disk/by-id

@@ -26,7 +26,7 @@ const SharedDir = "/mnt/shared"
 type Options struct {
 	Machines int
 	Subnet   string // the first three numbers of the addresses. Machine N has .N, the client .254
-	// Isolated machines have a /dev of their own, cannot change the host's kernel settings, and start none of its services.
+	// Isolated machines have their own /dev and /root, cannot change the host's kernel settings, and start none of its services.
 	Isolated bool
 	// Disks are the shared disks of isolated machines, with their sizes in bytes. See DiskPath.
 	Disks map[string]int64
