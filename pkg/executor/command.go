@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -103,9 +104,15 @@ type Outcome struct {
 	Err error
 }
 
-// LastLine is the last line of the output that is not empty, shortened: the best guess at a cause that there is.
+// pointer matches a line that only says where to read more, as mount, systemctl and many others end their errors.
+var pointer = regexp.MustCompile(`^\s*(dmesg\(1\) may have more|See "?(systemctl|journalctl|system logs)|Try '.*' for more information)`)
+
+// LastLine is the last line of the output that says something, shortened: the best guess at a cause that there is.
 func (o Outcome) LastLine() string {
 	lines := strings.Split(strings.TrimSpace(o.Output), "\n")
+	for len(lines) > 1 && (pointer.MatchString(lines[len(lines)-1]) || strings.TrimSpace(lines[len(lines)-1]) == "") {
+		lines = lines[:len(lines)-1]
+	}
 	last := strings.TrimSpace(lines[len(lines)-1])
 	// Everybody can read the message that it becomes part of, and it is sent by mail.
 	last = shorten.Middle(scrub.Line(last), 250) // in this order: a cut could part a secret from the word that marks it

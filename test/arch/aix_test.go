@@ -30,6 +30,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/executor/ocf/agents.go":        "agents that AIX does not have",
 	"pkg/executor/systemd/systemd.go":   "units: refused where no systemd runs",
 	"pkg/executor/systemd/survey.go":    "the same",
+	"pkg/executor/systemd/unit.go":      "the same",
 	"pkg/executor/locale.go":            "the files of both systems that name the locale; a missing one is skipped",
 	"pkg/scheduler/rework/uses.go":      "the names of logical volumes on both systems",
 	"pkg/agent/readiness/absent.go":     "a list of volatile directories; it opens none of them",

@@ -35,7 +35,7 @@ func (x *Units) validate(r executor.Resource, u unit, related map[string]unit) e
 				Err: fmt.Errorf("application %s: the unit %s runs %s, which does not exist; install it on this node", r.Name, u.name, path)}
 		}
 	}
-	for _, path := range x.neededFiles(u) {
+	for _, path := range append(x.neededFiles(u), u.settings...) {
 		if x.missing(path) {
 			return &executor.MissingError{Path: path,
 				Err: fmt.Errorf("application %s: the unit %s starts only if %s exists; check the unit's name, or create the file on this node", r.Name, u.name, path)}

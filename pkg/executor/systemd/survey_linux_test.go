@@ -61,6 +61,15 @@ func TestSurvey(t *testing.T) {
 			t.Error(err)
 		}
 	})
+	t.Run("an environment file that is missing", func(t *testing.T) {
+		if err := x.Validate(t.Context(), m.unit(t, "spares", "EnvironmentFile=-/etc/default/none\n"+sleeps, "")); err != nil {
+			t.Error(err)
+		}
+		err := x.Validate(t.Context(), m.unit(t, "needs", "EnvironmentFile=/etc/default/none\n"+sleeps, ""))
+		if err == nil || !strings.Contains(err.Error(), "only if /etc/default/none exists") {
+			t.Error(err)
+		}
+	})
 	t.Run("a required unit that is missing", func(t *testing.T) {
 		err := x.Validate(t.Context(), m.unit(t, "requires", sleeps, "Requires=none.service\n"))
 		if err == nil || !strings.Contains(err.Error(), "does not know unit none.service") {

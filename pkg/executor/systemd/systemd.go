@@ -190,12 +190,13 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 	if u.active == "failed" { // or it may have been started too often lately
 		x.systemctl(ctx, r, "reset-failed", askTimeout, u.name)
 	}
+	began := time.Now()
 	o := x.systemctl(ctx, r, "start", start, u.name)
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	switch {
 	case o.Err != nil:
 		// Whatever it is now, systemd may still have a job for it: only a stop makes it certain.
-		err := fmt.Errorf("start application %s: %w", r.Name, o.Err)
+		err := fmt.Errorf("start application %s: %w%s", r.Name, o.Err, x.journalCause(ctx, r, u.name, began))
 		if o.Executed && res.Status == executor.Stopped && o.Exit < 0 {
 			res.Status = executor.Unknown
 		}

@@ -30,6 +30,7 @@ type unit struct {
 
 	refusesStart bool
 	programs     []string // without which its start fails
+	settings     []string // the environment files without which its start fails
 	requires     []string // the services without which it does not start
 	ownRoot      bool     // it sees other files than the machine's
 
@@ -38,7 +39,8 @@ type unit struct {
 
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
-	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo"
+	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
+	"EnvironmentFiles"
 
 var errMissing = errors.New("internal error: the resource has no application")
 
@@ -139,6 +141,11 @@ func (u *unit) set(key, value string) {
 		path, _, _ := strings.Cut(strings.TrimPrefix(value, "{ path="), " ; ")
 		if filepath.IsAbs(path) && !strings.HasPrefix(path, "/run/") && strings.Contains(value, " ; ignore_errors=no ; ") {
 			u.programs = append(u.programs, path)
+		}
+	case "EnvironmentFiles": // one line each: /etc/default/x (ignore_errors=no). An earlier command may write one in /run.
+		path, needed := strings.CutSuffix(value, " (ignore_errors=no)")
+		if needed && strings.HasPrefix(path, "/etc/") && !strings.ContainsAny(path, "*?[") {
+			u.settings = append(u.settings, path)
 		}
 	case "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths":
 		u.ownRoot = u.ownRoot || value != ""

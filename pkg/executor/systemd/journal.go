@@ -1,0 +1,42 @@
+package systemd
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// boilerplate marks the lines that systemd writes for every failed start.
+var boilerplate = []string{"Starting ", "Failed to start ", "Failed with result", "process exited, code=", "Consumed "}
+
+// journalCause is what the journal says of a start that has failed, as the end of a sentence; empty if it says nothing.
+// systemctl itself only reports that the job has failed.
+func (x *Units) journalCause(ctx context.Context, r executor.Resource, name string, since time.Time) string {
+	o := x.o.Runner.Run(context.WithoutCancel(ctx), executor.Command{Scope: executor.ScopeOf(r), Op: "journal",
+		Path: filepath.Join(filepath.Dir(x.o.Systemctl), "journalctl"), Timeout: time.Second, Trusted: true, Unrecorded: true,
+		Args: []string{"--no-pager", "--quiet", "--output=cat", "--lines=20", "--unit=" + name,
+			fmt.Sprintf("--since=@%d.%06d", since.Unix(), since.Nanosecond()/1000)}})
+	if o.Err != nil {
+		return ""
+	}
+	return causeIn(o.Output)
+}
+
+func causeIn(journal string) string {
+	var lines []string
+	for line := range strings.Lines(journal) {
+		line = executor.Outcome{Output: line}.LastLine() // which masks secrets
+		if line != "" && !slices.ContainsFunc(boilerplate, func(words string) bool { return strings.Contains(line, words) }) {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	return "; its journal says: " + strings.Join(lines[max(0, len(lines)-2):], "; ")
+}
