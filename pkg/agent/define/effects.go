@@ -35,11 +35,7 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 			} else if !fresh.Has(node) {
 				tells("group %s is on node %s, which this change removes from the list of the group; this is refused until the group has moved", name, node)
 			} else {
-				plan := rework.Between(old, d, name)
-				if after != nil && Keeps(view) && len(plan.Stop)+len(plan.Start) > 0 { // with what earlier changes have left to be done
-					plan = rework.Pending(after, name, node)
-				}
-				groupEffects(old, plan, name, node, waitsFor(g, node), stops, tells)
+				groupEffects(old, planOf(view, after, d, name, node), name, node, waitsFor(g, node), stops, tells)
 			}
 		}
 	}
@@ -59,6 +55,16 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 		tells("each node uses the new timings when its deadman is armed the next time; groups keep running")
 	}
 	return effects, disruptive
+}
+
+// planOf is what the node would do for the definition, including what earlier changes have left to be done. after is the
+// state with that definition, nil if the log would refuse it.
+func planOf(view, after *state.State, d *cluster.Definition, group, node string) rework.Plan {
+	plan := rework.Between(view.Definition, d, group)
+	if after != nil && Keeps(view) && len(plan.Stop)+len(plan.Start) > 0 {
+		return rework.Pending(after, group, node)
+	}
+	return plan
 }
 
 // waitsFor says until when a group is not touched, as the end of a sentence; empty if it is changed at once.

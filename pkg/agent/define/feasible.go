@@ -2,16 +2,17 @@ package define
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -29,13 +30,16 @@ type feasibleAnswer struct {
 }
 
 func (m *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleRequest) (feasibleAnswer, error) {
-	old := m.View().Definition
+	view := m.View()
+	old := view.Definition
 	if old == nil || q.Definition == nil || old.Group(q.Group) == nil || q.Definition.Group(q.Group) == nil {
 		return feasibleAnswer{}, nil
 	}
-	w, err := resources.Resolve(rework.Between(old, q.Definition, q.Group), q.Group, m.Name())
+	plan := planOf(view, withDefinition(view, q.Definition, time.Time{}), q.Definition, q.Group, m.Name())
+	w, err := resources.Resolve(plan, q.Group, m.Name())
 	if err == nil {
-		err = w.Check(ctx, m.needs.Executors)
+		err = errors.Join(w.Check(ctx, m.needs.Executors),
+			resources.CheckNextMounts(ctx, m.needs.Executors, resources.Remounted(old, q.Definition, q.Group)))
 	}
 	if err == nil || ctx.Err() != nil {
 		return feasibleAnswer{}, nil
@@ -43,8 +47,8 @@ func (m *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleReq
 	return feasibleAnswer{Faults: strings.Split(err.Error(), "\n")}, nil
 }
 
-// feasible refuses a definition that would stop something of a running group for a replacement that cannot start. A suspended group is
-// not asked about: what it needs may be there by the time it is resumed.
+// feasible refuses a definition that would stop something of a running group for a replacement that cannot start, or by which
+// its file systems could not be mounted again. A suspended group is not asked about: what it needs may be there by the time it is resumed.
 func (m *Definitions) feasible(ctx context.Context, view *state.State, d *cluster.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
@@ -52,8 +56,10 @@ func (m *Definitions) feasible(ctx context.Context, view *state.State, d *cluste
 	var wg sync.WaitGroup
 	var faults []string
 	for _, name := range view.GroupNames() {
-		if g := view.Group(name); g == nil || g.Suspended || d.Group(name) == nil || !resources.ThingsDiffer(view.Definition, d, name) ||
-			len(rework.Between(view.Definition, d, name).Stop) == 0 {
+		if g := view.Group(name); g == nil || g.Suspended || d.Group(name) == nil {
+			continue
+		}
+		if !resources.ThingsDiffer(view.Definition, d, name) && len(resources.Remounted(view.Definition, d, name)) == 0 {
 			continue
 		}
 		for _, node := range view.Definition.Group(name).Nodes {

@@ -69,3 +69,27 @@ func checkOne(ctx context.Context, executors executor.Registry, r executor.Resou
 	}
 	return err
 }
+
+// Remounted lists the file systems of a group that stay mounted although their type or options change.
+func Remounted(old, d *cluster.Definition, group string) []executor.Resource {
+	var out []executor.Resource
+	for _, name := range d.Group(group).FileSystems {
+		was, is := old.FileSystem(name), d.FileSystem(name)
+		if was != nil && is != nil && cluster.FileSystemKey(was) == cluster.FileSystemKey(is) && (was.Type != is.Type || was.Options != is.Options) {
+			out = append(out, executor.Resource{Kind: executor.KindFileSystem, Name: name, Group: group, FileSystem: is, Definition: d})
+		}
+	}
+	return out
+}
+
+// CheckNextMounts says why those file systems could not be mounted again. Otherwise the next takeover would be the first
+// to find the mistake.
+func CheckNextMounts(ctx context.Context, executors executor.Registry, list []executor.Resource) error {
+	var errs []error
+	for _, r := range list {
+		if c, ok := executors[r.Kind].(executor.ContentChecker); ok {
+			errs = append(errs, c.CheckContent(ctx, r))
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mountopts"
 )
 
 var _ executor.ContentChecker = (*FileSystems)(nil)
@@ -14,7 +15,8 @@ var _ executor.ContentChecker = (*FileSystems)(nil)
 // typeFamilies are the types that blkid certainly knows. The driver of ext4 also mounts its predecessors.
 var typeFamilies = map[string]string{"ext2": "ext", "ext3": "ext", "ext4": "ext", "xfs": "xfs", "btrfs": "btrfs"}
 
-// CheckContent refuses a device or image that has no file system, or one of another type.
+// CheckContent refuses a device or image that has no file system or one of another type, and options that its driver
+// does not take.
 func (x *FileSystems) CheckContent(ctx context.Context, r executor.Resource) error {
 	f := r.FileSystem
 	d, err := x.deviceOf(ctx, r)
@@ -30,6 +32,10 @@ func (x *FileSystems) CheckContent(ctx context.Context, r executor.Resource) err
 		return fmt.Errorf("%s, the device of file system %s, contains %s and no file system", f.Device, f.Name, have)
 	case !anyType && typeFamilies[have] != typeFamilies[f.Type]:
 		return fmt.Errorf("%s, the device of file system %s, contains %s and not %s; correct DEVICE or TYPE", f.Device, f.Name, have, f.Type)
+	case typeFamilies[have] != "":
+		if err := mountopts.Check(have, f.Options); err != nil {
+			return fmt.Errorf("file system %s could not be mounted: %w; correct OPTIONS", f.Name, err)
+		}
 	}
 	return nil
 }

@@ -198,7 +198,7 @@ func lingering(ctx context.Context, s *sight) error {
 			}
 			if _, shared := ownerAt(s.r, m.Point, mounts); !shared {
 				return fmt.Errorf("file system %s is unmounted here but still mounted in the mount namespace of process %s (%s), so it is "+
-					"still in use: %w", name, pid, busy.CommandOf(pid), executor.ErrStuck)
+					"still in use. End that process; for the cluster it %w", name, pid, busy.CommandOf(pid), executor.ErrStuck)
 			}
 		}
 	}
