@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
 	"github.com/holdfast-ha/holdfast/pkg/agent/notices"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
@@ -95,6 +96,7 @@ type member struct {
 	// about what runs here,
 	groups      *groups.Groups
 	worker      *resources.Worker
+	readiness   *readiness.Readiness
 	scripts     *scripts.Scripts
 	nics        *nics.NICs
 	networks    *nics.Networks
@@ -158,6 +160,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 	}
 	m.networks = nics.NewNetworks(m.Member, func() { m.groups.AnnounceSoon() }, func(lost int) { m.volume.NetworksLost(lost) })
 	m.openGroups()
+	m.readiness = newReadiness(m)
 	m.load = load.New(m.Member, m.opt.Runner.Run)
 	if err = m.openNotices(); err != nil {
 		return nil, err
@@ -269,7 +272,7 @@ func (m *member) start(ctx context.Context) {
 	m.updates.Start()
 	m.groups.Start()
 	m.Go(m.worker.WatchNames)
-	startReadiness(m)
+	m.readiness.Start()
 	m.scripts.Start()
 	m.fencing.Start()
 	m.locks.Start(ctx)

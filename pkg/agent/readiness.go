@@ -2,8 +2,11 @@ package agent
 
 import "github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 
-// startReadiness wires the package readiness, and begins its checks.
-func startReadiness(m *member) {
-	readiness.New(m.Member, readiness.Needs{Executors: m.opt.Executors, AIX: m.opt.Node.OnAIX(),
-		FoundRunning: m.groups.Losses.FoundRunning}).Start()
+// newReadiness wires the package readiness.
+func newReadiness(m *member) *readiness.Readiness {
+	needs := readiness.Needs{Executors: m.opt.Executors, AIX: m.opt.Node.OnAIX(), FoundRunning: m.groups.Losses.FoundRunning}
+	if !needs.AIX {
+		needs.Disks = readiness.SystemDisks()
+	}
+	return readiness.New(m.Member, needs)
 }

@@ -20,6 +20,7 @@ const (
 	Unanswered      Kind = "readiness_unknown" // the check did not end in time
 	Undecidable     Kind = "undecidable"       // the check failed, but may pass once the group is here
 	Doubtful        Kind = "doubtful"          // the agent objects to something that need not prevent a start
+	OtherDisk       Kind = "other_disk"        // the name of a device leads to another disk than on the node that has it mounted
 	StartsAtBoot    Kind = "starts_at_boot"
 	StartsWithOther Kind = "starts_with_other"
 	NotMonitored    Kind = "not_monitored"
@@ -42,6 +43,8 @@ func (f Finding) checks() []string {
 	switch r := f.Resource; {
 	case f.Kind == StartsAtBoot, f.Kind == StartsWithOther:
 		return []string{verify.CheckUnitDisabled}
+	case f.Kind == OtherDisk:
+		return []string{checkSameDisk}
 	case f.Kind == NotMonitored:
 		return []string{verify.CheckUnitWatched}
 	case r.App != nil && r.App.Agent != "":
@@ -86,6 +89,9 @@ func (f Finding) concern(node string, held bool) (c concern.Concern, shown bool)
 			c.What = fmt.Sprintf("%s may fail to stop or restart application %s of %s", node, r.Name, r.Group)
 		}
 		c.Advice, c.Command = "Repair this on "+node+", then check the cluster", "clmgr verify cluster"
+	case OtherDisk:
+		c.What, c.Blocks = fmt.Sprintf("%s would mount the wrong disk for %s", node, r.Group), true
+		c.Advice, c.Command = "Correct the device names on "+node+", or name the device by its id. Then check the cluster", "clmgr verify cluster"
 	case Unanswered:
 		c.What = fmt.Sprintf("it is unknown whether %s would start on %s", r.Group, node)
 		c.Advice, c.Command = "Find out what hangs on "+node, "clmgr verify cluster"

@@ -19,6 +19,9 @@ func (m *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Stat
 	var found []Finding
 	var units []item
 	networks := map[string]bool{} // those on which an address can be placed
+	if m.needs.Disks.Number != nil {
+		m.learnMounted(ctx, view)
+	}
 	for _, it := range c.items {
 		if c.surveyed(it) {
 			units = append(units, it)
@@ -37,6 +40,9 @@ func (m *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Stat
 		err = cmp.Or(err, stuck)
 		networks[network] = it.IP != nil && err == nil
 		found = append(found, c.ofError(it, err)...)
+		if err == nil && it.FileSystem != nil {
+			found = append(found, m.otherDisk(ctx, view, it)...)
+		}
 	}
 	began := m.Now()
 	reports, stuck := bounded(ctx, m, "the units", quickLimit, func(ctx context.Context) []executor.Report { return c.survey(ctx, units) })

@@ -33,6 +33,8 @@ const (
 // Needs are what the checks need of the rest of the daemon.
 type Needs struct {
 	Executors executor.Registry
+	// Disks reads devices. With the zero value, no disks are compared.
+	Disks Disks
 	// AIX says that checking an address or a disk takes a command, so that it is done less often.
 	AIX bool
 	// FoundRunning has an application stopped that runs here although another node has its group. It must not block.
@@ -44,6 +46,7 @@ type Needs struct {
 type Readiness struct {
 	*member.Member
 	needs Needs
+	disks identities
 	stuck sync.Map // the checks that have not returned, by name
 
 	mu        sync.Mutex
@@ -62,7 +65,12 @@ func keyOf(r executor.Resource) key { return key{r.Group, r.Kind, r.Name} }
 
 // New makes the part. It checks nothing before Start.
 func New(own *member.Member, needs Needs) *Readiness {
-	return &Readiness{Member: own, needs: needs, findings: map[string][]Finding{}, sightings: map[key]sighting{}}
+	m := &Readiness{Member: own, needs: needs, findings: map[string][]Finding{}, sightings: map[key]sighting{},
+		disks: identities{mounted: map[string]mountedAs{}, here: map[string]reading{}}}
+	if needs.Disks.Number != nil {
+		member.Serve(own, rpcMounted, m.serveMounted)
+	}
+	return m
 }
 
 // Start begins the checks.

@@ -72,7 +72,7 @@ func strayConcern(r executor.Resource, node string, why []string) concern.Concer
 		What: fmt.Sprintf("a name of %s %s no longer leads to what node %s holds", strings.ReplaceAll(class, "_", " "), r.Name, node),
 		Why:  strings.Join(why, "; "),
 		Advice: "The group keeps what it has, but its next start goes by the name. " +
-			"Make the name lead to the right thing again, or change the definition.",
+			"Make the name lead to the right thing again, or change the definition. To see it",
 		Command: fmt.Sprintf("clmgr query %s %s", class, r.Name)}
 }
 

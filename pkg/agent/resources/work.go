@@ -36,8 +36,8 @@ type Needs struct {
 	Metrics    *metrics.Metrics
 	// FailedInterfaces are those of this node on which no address is to be.
 	FailedInterfaces func() []string
-	// HeldElsewhere says why a group is not started although the log wants it; "" if nothing speaks against it. It gives up with done.
-	HeldElsewhere func(done <-chan struct{}, group string) string
+	// HeldElsewhere says why a group is not started although the log wants it; "" if nothing speaks against it. It gives up with ctx.
+	HeldElsewhere func(ctx context.Context, group string) string
 	// CommandsEnded waits a moment for the administrator's commands around events of the group. An error: one may still be at work.
 	CommandsEnded func(group string) error
 	// Acquired is told of each resource that runs here after its start, Releasing of each that is about to be stopped. They must return soon; nil: nobody
@@ -148,7 +148,7 @@ func (m *Worker) StartGroup(ctx context.Context, t Target) Done {
 	if t.Proof != "" {
 		ctx = executor.WithProof(ctx, t.Proof)
 	}
-	if why := m.needs.HeldElsewhere(ctx.Done(), t.Group); why != "" {
+	if why := m.needs.HeldElsewhere(ctx, t.Group); why != "" {
 		return m.undoStart(ctx, t, began, why)
 	}
 	if err := t.around(ctx, "rg_move_acquire", "", false, func() error { return m.AcquireStages(ctx, t) }); err != nil {

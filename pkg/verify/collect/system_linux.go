@@ -152,14 +152,19 @@ func lookDevices(_ context.Context, l *looker) error {
 	return nil
 }
 
-// deviceAt looks at a file system's device, in all the ways in which it can be named.
-func deviceAt(name string) verify.Device {
-	p := name
+// devicePath is the file of a device, in all the ways in which it can be named.
+func devicePath(name string) string {
 	for prefix, dir := range map[string]string{"UUID=": "by-uuid", "LABEL=": "by-label", "PARTUUID=": "by-partuuid", "PARTLABEL=": "by-partlabel"} {
 		if v, ok := strings.CutPrefix(name, prefix); ok {
-			p = filepath.Join("/dev/disk", dir, strings.Trim(v, `"`))
+			return filepath.Join("/dev/disk", dir, strings.Trim(v, `"`))
 		}
 	}
+	return name
+}
+
+// deviceAt looks at a file system's device.
+func deviceAt(name string) verify.Device {
+	p := devicePath(name)
 	if !filepath.IsAbs(p) {
 		return verify.Device{Exists: true, Kind: "other"} // not a path: the mount program knows what it means
 	}

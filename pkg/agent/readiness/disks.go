@@ -1,0 +1,170 @@
+package readiness
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
+)
+
+// A device name can lead to different disks on different nodes, for example when /dev/sdb and /dev/sdc change places at
+// a boot. So a standby asks the node that has mounted a file system for its UUID, and compares that with its own disk.
+
+const (
+	rpcMounted    = "mounted-uuids"
+	checkSameDisk = "V0402"
+	askLimit      = 3 * time.Second
+	// readLimit is how long a start waits for the superblock. A disk that is slower refuses nothing.
+	readLimit = 2 * time.Second
+	// rereadAfter keeps a standby from reading shared disks in every round. A name that has moved is read at once.
+	rereadAfter = 5 * time.Minute
+)
+
+// Disks read devices; tests replace them.
+type Disks struct {
+	Number, FileSystemOn, FileSystemMountedAt func(string) string
+}
+
+// SystemDisks reads the devices of this machine.
+func SystemDisks() Disks {
+	return Disks{collect.DeviceNumber, collect.FileSystemOn, func(point string) string {
+		return collect.FileSystemMountedAt(executor.RealPath(point, func(path string) bool { return path == filepath.Clean(point) }))
+	}}
+}
+
+// identities are the UUIDs that this node knows, by cluster.FileSystemKey.
+type identities struct {
+	mu      sync.Mutex
+	mounted map[string]mountedAs // as the node that had it online said
+	here    map[string]reading
+}
+
+type mountedAs struct {
+	uuid, node, group string
+	generation        uint64
+}
+
+type reading struct {
+	number, uuid string
+	at           lease.Instant
+}
+
+// serveMounted tells the UUIDs of a group's file systems, as they are mounted on this node.
+func (m *Readiness) serveMounted(_ context.Context, _ string, group string) (map[string]string, error) {
+	view, out := m.View(), map[string]string{}
+	if i := view.Instance(group, m.Name()); !i.Held || i.State != state.Online || len(i.Changes) > 0 {
+		return nil, fmt.Errorf("group %s is not at rest on node %s", group, m.Name())
+	}
+	for _, name := range view.Definition.Group(group).FileSystems {
+		if f := view.Definition.FileSystem(name); f != nil {
+			out[cluster.FileSystemKey(f)] = m.needs.Disks.FileSystemMountedAt(f.MountPoint)
+		}
+	}
+	return out, nil
+}
+
+// learnMounted asks once for each start of a group. What was learned outlasts the node, for a takeover after its crash.
+func (m *Readiness) learnMounted(ctx context.Context, view *state.State) {
+	defined := map[string]bool{}
+	for i := range view.Definition.ResourceGroups {
+		g := &view.Definition.ResourceGroups[i]
+		node, inst := view.Group(g.Name).Holder()
+		ask := false
+		m.disks.mu.Lock()
+		for _, name := range g.FileSystems {
+			key := cluster.FileSystemKey(view.Definition.FileSystem(name))
+			defined[key] = true
+			ask = ask || inst != nil && inst.State == state.Online && m.disks.mounted[key].generation != inst.Generation
+		}
+		m.disks.mu.Unlock()
+		if !ask || g.Concurrent() || view.Node(node).Lost != nil {
+			continue
+		}
+		call, cancel := context.WithTimeout(ctx, askLimit)
+		uuids, _ := member.Ask[map[string]string](call, m.Member, node, rpcMounted, g.Name) // the next round asks again
+		cancel()
+		m.disks.mu.Lock()
+		for key, uuid := range uuids {
+			m.disks.mounted[key] = mountedAs{uuid, node, g.Name, inst.Generation}
+		}
+		m.disks.mu.Unlock()
+	}
+	m.disks.mu.Lock()
+	defer m.disks.mu.Unlock()
+	maps.DeleteFunc(m.disks.mounted, func(key string, _ mountedAs) bool { return !defined[key] })
+	maps.DeleteFunc(m.disks.here, func(key string, _ reading) bool { return !defined[key] })
+}
+
+// stillHeld reports whether the start that the UUID belongs to has not ended.
+func (a mountedAs) stillHeld(view *state.State) bool {
+	i := view.Instance(a.group, a.node)
+	return a.uuid != "" && i.Held && i.Generation == a.generation
+}
+
+// otherDisk returns a finding if this node's device does not have the file system that another node has mounted.
+func (m *Readiness) otherDisk(ctx context.Context, view *state.State, it item) []Finding {
+	f, key := it.FileSystem, cluster.FileSystemKey(it.FileSystem)
+	m.disks.mu.Lock()
+	want, last := m.disks.mounted[key], m.disks.here[key]
+	m.disks.mu.Unlock()
+	if it.afterDisks || !want.stillHeld(view) {
+		return nil
+	}
+	now, _ := bounded(ctx, m, "the disk of "+nameOf(it), quickLimit, func(context.Context) reading {
+		number := m.needs.Disks.Number(f.Device)
+		if number == last.number && (last.uuid == want.uuid || last.uuid == "") && m.Now().Sub(last.at) < rereadAfter {
+			return last
+		}
+		return reading{number, m.needs.Disks.FileSystemOn(f.Device), m.Now()}
+	})
+	m.disks.mu.Lock()
+	m.disks.here[key] = now
+	m.disks.mu.Unlock()
+	if now.uuid == "" || now.uuid == want.uuid {
+		return nil
+	}
+	return []Finding{{Kind: OtherDisk, Resource: it.Resource, Why: fmt.Sprintf(
+		"%s has the file system %s there, but %s has mounted %s", f.Device, now.uuid, want.node, want.uuid)}}
+}
+
+// MountedElsewhere says why a group must not start: one of its device names leads to the file system of another group,
+// which some node has mounted. Empty: nothing is known against the start. A clone with the same UUID is not refused,
+// because it has had that UUID all along.
+func (m *Readiness) MountedElsewhere(ctx context.Context, group string) string {
+	view := m.View()
+	if view.Definition == nil || view.Definition.Group(group) == nil {
+		return ""
+	}
+	inUse := map[string]mountedAs{}
+	m.disks.mu.Lock()
+	known := maps.Clone(m.disks.mounted)
+	m.disks.mu.Unlock()
+	for _, a := range known {
+		if a.group != group && a.stillHeld(view) {
+			inUse[a.uuid] = a
+		}
+	}
+	for _, name := range view.Definition.Group(group).FileSystems {
+		f := view.Definition.FileSystem(name)
+		own := known[cluster.FileSystemKey(f)].uuid
+		finding := Finding{Kind: OtherDisk, Resource: executor.Resource{Kind: executor.KindFileSystem, Name: name}}
+		if len(inUse) == 0 || own == "" || finding.Waived(view.Definition, m.Name(), m.Wall()) {
+			continue
+		}
+		uuid, _ := bounded(ctx, m, "the start of "+name, readLimit, func(context.Context) string { return m.needs.Disks.FileSystemOn(f.Device) })
+		if other, mounted := inUse[uuid]; mounted && uuid != own {
+			return fmt.Sprintf("on node %s, %s leads to a file system that group %s has mounted on %s; correct the device names, and check them with: clmgr verify cluster",
+				m.Name(), f.Device, other.group, other.node)
+		}
+	}
+	return ""
+}
