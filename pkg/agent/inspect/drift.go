@@ -30,6 +30,7 @@ func (m *Inspection) KeepVerifying(ctx context.Context) {
 	defer tick.Stop()
 	var last time.Time
 	var lastDay string
+	var term *member.Term
 	for {
 		select {
 		case <-ctx.Done():
@@ -39,6 +40,11 @@ func (m *Inspection) KeepVerifying(ctx context.Context) {
 		view, led, now := m.View(), m.Term(), m.Wall()
 		if view.Definition == nil || led == nil || !led.Ready() {
 			continue
+		}
+		if led != term { // what an earlier leader or term has found is checked again soon
+			if term = led; len(m.standing.errors) > 0 || len(view.Concerns.From("", concernSource)) > 0 {
+				m.inherit()
+			}
 		}
 		if last.IsZero() {
 			last = now // the first look waits: a cluster that has just elected is not at rest
@@ -50,7 +56,7 @@ func (m *Inspection) KeepVerifying(ctx context.Context) {
 			lastDay, last = day, now
 			m.verifyByItself(led.Context, "daily", api.VerifyRequest{Active: true})
 			m.shareVerification(led.Context)
-		case now.Sub(last) >= set.LooksEvery():
+		case m.standing.due(last, now) || now.Sub(last) >= set.LooksEvery():
 			last = now
 			m.verifyByItself(led.Context, "drift", api.VerifyRequest{Active: true, Quick: true})
 			m.shareVerification(led.Context)
@@ -77,6 +83,7 @@ func (m *Inspection) verifyByItself(ctx context.Context, why string, r api.Verif
 	}
 	first := before.Time.IsZero()
 	m.verified = report
+	m.Concerns.RaiseForCluster(concernSource, m.standing.take(&report, m.Wall()))
 	fresh, gone := verify.Compare(&before, &report)
 	if why == "daily" {
 		m.logVerification("log/autoverify.log", "the daily verification", &report)
@@ -88,6 +95,14 @@ func (m *Inspection) verifyByItself(ctx context.Context, why string, r api.Verif
 	}
 	m.noteFindings("new", fresh)
 	m.noteFindings("gone", gone)
+}
+
+// inherit takes the errors of the last shared report as seen once, and asks for the look that confirms or ends them.
+func (m *Inspection) inherit() {
+	m.verifying.Lock()
+	defer m.verifying.Unlock()
+	m.standing.errors = errorsOf(&m.verified)
+	m.standing.asked.Store(true)
 }
 
 // shareLimit is how long the other nodes may take to accept the report of a look.

@@ -96,6 +96,7 @@ type Inspection struct {
 
 	verifying sync.Mutex       // one verification at a time is asked for by this node
 	verified  api.VerifyReport // the last one of drift, of this leader or the one before; under verifying
+	standing  standing
 }
 
 // New makes the part of a node that answers the others' questions about it.
@@ -106,6 +107,10 @@ func New(own *member.Member, needs Needs) *Inspection {
 	})
 	member.Serve(own, rpcRepair, m.serveRepair)
 	member.Serve(own, rpcVerified, m.takeVerified)
+	member.Serve(own, rpcLookAgain, func(context.Context, string, struct{}) (struct{}, error) {
+		m.standing.asked.Store(true)
+		return struct{}{}, nil
+	})
 	member.Serve(own, rpcAudit, func(_ context.Context, _ string, limit int) ([]api.AuditRecord, error) {
 		return m.auditHere(min(max(limit, 1), api.MaxAudit)), nil
 	})

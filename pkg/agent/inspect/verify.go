@@ -50,6 +50,7 @@ func (m *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyReq
 	report, err := m.verify(ctx, r)
 	if err == nil {
 		m.logVerification("clverify/clverify.log", who.String(), &report)
+		m.askForLook(&report)
 	}
 	return report, err
 }
