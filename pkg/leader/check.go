@@ -38,9 +38,11 @@ type checkPlan struct {
 type Check struct {
 	Device cluster.FenceDevice
 	Nodes  []string
-	// By is who asks: the leader, who would shoot. A device that is for the leader alone is asked by another node, because many a machine
+	// By is who asks: the leader, who would shoot. About the leader itself another node asks, because many a machine
 	// cannot reach its own power controller, and need not.
 	By string
+	// Then is that question, if the device is for the leader and for other nodes.
+	Then *Check
 }
 
 // Due is the device to be asked now; nil for none. The caller tells the outcome by Answered, before another is due.
@@ -74,23 +76,16 @@ func (c *Checks) Due(view *state.State, self string, now lease.Instant) *Check {
 
 // whoAsks says who asks the device about whom; nil: nobody can.
 func whoAsks(view *state.State, f *cluster.FenceDevice, self string) *Check {
-	c := &Check{Device: *f, By: self}
-	for _, n := range f.Nodes {
-		if n != self {
-			c.Nodes = append(c.Nodes, n)
-		}
-	}
-	if len(c.Nodes) > 0 {
-		return c
-	}
-	c.Nodes = []string{self}
+	var aboutSelf *Check
 	names := view.NodeNames()
-	at := slices.IndexFunc(names, func(n string) bool { return n != self && view.Node(n).Alive() })
-	if at < 0 {
-		return nil
+	if at := slices.IndexFunc(names, func(n string) bool { return n != self && view.Node(n).Alive() }); at >= 0 && slices.Contains(f.Nodes, self) {
+		aboutSelf = &Check{Device: *f, Nodes: []string{self}, By: names[at]}
 	}
-	c.By = names[at]
-	return c
+	others := slices.DeleteFunc(slices.Clone(f.Nodes), func(n string) bool { return n == self })
+	if len(others) == 0 {
+		return aboutSelf
+	}
+	return &Check{Device: *f, Nodes: others, By: self, Then: aboutSelf}
 }
 
 // anySilent reports whether a node is silent and its end not proven: it may be fenced at any moment.

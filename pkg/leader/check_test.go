@@ -193,3 +193,12 @@ func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
 		t.Error("it may be granted, and be dead a moment later")
 	}
 }
+
+// A wrong plug of the leader would otherwise be found only when the leader has to be fenced.
+func TestAnotherNodeChecksThePortOfTheLeader(t *testing.T) {
+	w := newWorld(t, 1)
+	got := whoAsks(w.s, &cluster.FenceDevice{Name: "f", Nodes: []string{"n1", "n2"}}, "n1")
+	if got.Then == nil || got.Then.By == "n1" || !slices.Equal(got.Then.Nodes, []string{"n1"}) {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -73,6 +74,9 @@ func provenBy(v *state.State, n *state.Node, inst *state.Instance, now time.Time
 	devices := len(v.Definition.FenceLevelsOf(n.Name)) > 0
 	switch {
 	case inst.Outside || n.Forced || n.Armed == nil || !n.Armed.TimeProves():
+		if failure := fenceFailure(v, n); failure != "" {
+			return failure + "; " + confirm, false
+		}
 		if devices {
 			return "a fence device is told to switch it off; " + confirm, false
 		}
@@ -84,6 +88,17 @@ func provenBy(v *state.State, n *state.Node, inst *state.Instance, now time.Time
 		return "at once: " + n.Name + "'s lease has run out", true
 	}
 	return fmt.Sprintf("in at most %d s, %s", int(math.Ceil(left.Seconds())), lease), true
+}
+
+// fenceFailure is the newest failure to fence a silent node; empty if there was none since it fell silent.
+func fenceFailure(v *state.State, n *state.Node) string {
+	const recent = 64 // this is asked for each group, and a fencing that fails is repeated
+	for _, e := range slices.Backward(v.Events(max(v.LastEvent(), recent) - recent)) {
+		if e.Name == state.EventNodeFenceFailed && e.Node == n.Name && e.Index > n.Lost.Index {
+			return e.Sentence
+		}
+	}
+	return ""
 }
 
 // after plans as if the node's end were proven, and says where the group would start, or why nowhere.

@@ -50,6 +50,18 @@ func TestForecastWithoutALease(t *testing.T) {
 	}
 }
 
+func TestForecastTellsThatTheFencingFails(t *testing.T) {
+	w, gen := withGroup(t)
+	w.report(gen, state.OutcomeOnline)
+	w.lost("n1")
+	n := w.s.Node("n1")
+	n.Armed = nil // so that time proves nothing
+	w.do(state.Command{Fence: &state.Fence{Node: "n1", Incarnation: n.Incarnation, Device: "pdu", Failed: "no such plug"}})
+	if got := Forecast(w.s, "a", start); !strings.Contains(got, "by pdu failed: no such plug") {
+		t.Errorf("%q", got)
+	}
+}
+
 // A failover that needs more votes than are left is not promised.
 func TestExplainCountsVotes(t *testing.T) {
 	w, gen := withGroup(t)

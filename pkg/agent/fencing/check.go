@@ -135,10 +135,16 @@ func (m *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant) 
 		return
 	}
 	m.Go(func(context.Context) {
-		q := fenceQuestion{Device: look.Device.Name, Nodes: look.Nodes}
-		a, err := member.Ask[fenceAnswer](led.Context, m.Member, look.By, rpcFenceCheck, q)
-		if err != nil {
-			a = fenceAnswer{Void: err.Error()}
+		ask := func(c *leader.Check) fenceAnswer {
+			a, err := member.Ask[fenceAnswer](led.Context, m.Member, c.By, rpcFenceCheck, fenceQuestion{Device: c.Device.Name, Nodes: c.Nodes})
+			if err != nil {
+				return fenceAnswer{Void: err.Error()}
+			}
+			return a
+		}
+		a := ask(look)
+		if a == (fenceAnswer{}) && look.Then != nil {
+			a = ask(look.Then)
 		}
 		m.OnLoop(func() { m.gotFenceCheck(fenceChecked{led, look, a}) })
 	})
