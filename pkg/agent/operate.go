@@ -11,7 +11,7 @@ import (
 func (m *member) openOperations() {
 	m.operations = operate.New(m.Member, operate.Needs{NoLeader: m.shown.NoLeader, Fits: m.fits, Change: m.definitions.Change, Sync: m.definitions.Sync, Undo: m.definitions.Undo,
 		AddClient: m.keys.AddClient, AddLogin: m.keys.AddLogin, OpenLogin: m.keys.OpenLogin, Token: m.admission.Token,
-		GuardStart: m.updates.GuardStart,
+		GuardStart: m.updates.GuardStart, GuardStop: m.updates.GuardStop,
 		Requests: map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error){
 			api.OpFormat: m.volume.Format, api.OpReplace: m.volume.Replace, api.OpTriggerEvent: m.scripts.Trigger,
 			api.OpStartBackup: m.backups.StartRun, api.OpStopBackup: m.backups.StopRun,

@@ -56,6 +56,8 @@ type Needs struct {
 	Requests map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error)
 	// GuardStart calls start unless cluster services must stay stopped on one of the nodes (none: all).
 	GuardStart func(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error)
+	// GuardStop says why a rolling update needs these nodes to keep their groups; it may be nil.
+	GuardStop func(nodes []string) string
 	// Fits says why the nodes cannot use a new definition, before it goes to the leader.
 	Fits       func(context.Context, api.DefinitionChange) error
 	Change     func(context.Context, api.Caller, api.DefinitionChange) (api.Reply, error)

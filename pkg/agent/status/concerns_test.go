@@ -25,7 +25,7 @@ func TestConcernsBecomeProblems(t *testing.T) {
 }
 
 func TestAConcernWithoutAGroupBlocksAllGroups(t *testing.T) {
-	why := unfit([]concern.Raised{{Concern: concern.Concern{Group: "db", What: "no unit"}, Node: "n1"}, {Concern: concern.Concern{What: "no deadman"}, Node: "n2"}})
+	why := concern.Board([]concern.Raised{{Concern: concern.Concern{Group: "db", Blocks: true, What: "no unit"}, Node: "n1"}, {Concern: concern.Concern{Blocks: true, What: "no deadman"}, Node: "n2"}}).Unready()
 	if why("db", "n1") == "" || why("web", "n1") != "" || why("web", "n2") != "n2 is not ready: no deadman" {
 		t.Errorf("%q, %q, %q", why("db", "n1"), why("web", "n1"), why("web", "n2"))
 	}

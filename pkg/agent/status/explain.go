@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // What this node says of a group's future rests on the votes as it counts them: without a majority nothing moves,
@@ -15,7 +16,7 @@ import (
 
 // explained answers for one group.
 func (m *Board) explained(view *state.State, group string) scheduler.Explanation {
-	return scheduler.ExplainKnowing(view, group, m.Wall(), m.countVotes(view), unfit(blocking(m.Concerns.All(view))))
+	return scheduler.ExplainKnowing(view, group, m.Wall(), m.countVotes(view), concern.Board(blocking(m.Concerns.All(view))).Unready())
 }
 
 // countVotes is the quorum of the status, as the planner's explanations need it.

@@ -48,26 +48,11 @@ func (c *gapCache) of(view *state.State, concerns []concern.Raised, now time.Tim
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.view != view || now.Sub(c.at).Abs() > gapsKept || !slices.Equal(c.blocks, blocks) {
-		c.view, c.blocks, c.at, c.gaps = view, blocks, now, scheduler.Gaps(view, now, unfit(blocks))
+		c.view, c.blocks, c.at, c.gaps = view, blocks, now, scheduler.Gaps(view, now, concern.Board(blocks).Unready())
 	}
 	return c.gaps
 }
 
 func blocking(concerns []concern.Raised) []concern.Raised {
 	return slices.DeleteFunc(slices.Clone(concerns), func(r concern.Raised) bool { return !r.Blocks })
-}
-
-// unfit answers from the concerns that block. One without a group blocks all groups on its node.
-func unfit(blocks []concern.Raised) scheduler.Unfit {
-	type place struct{ group, node string }
-	why := map[place]string{}
-	for _, r := range slices.Backward(blocks) { // the worst comes first, and wins
-		why[place{r.Group, r.Node}] = r.Node + " is not ready: " + r.Sentence()
-	}
-	return func(group, node string) string {
-		if s := why[place{"", node}]; s != "" {
-			return s
-		}
-		return why[place{group, node}]
-	}
 }

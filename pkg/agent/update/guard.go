@@ -77,3 +77,28 @@ func (u *Updates) stillStopped(node string) error {
 	}
 	return nil
 }
+
+// GuardStop says why cluster services must not be stopped with a move on these nodes: the only other node that could
+// take their groups is being updated. Empty: they may.
+func (u *Updates) GuardStop(nodes []string) string {
+	u.mu.Lock()
+	r := u.book.Run.Clone()
+	u.mu.Unlock()
+	if r == nil || r.Current() == nil || len(nodes) == 0 {
+		return ""
+	}
+	p, view := r.Current(), u.View()
+	if p.Failed != "" || p.Step != rules.Running && p.Step != rules.Rebooting {
+		return ""
+	}
+	for i := range view.Definition.ResourceGroups {
+		g := &view.Definition.ResourceGroups[i]
+		holder, _ := view.Group(g.Name).Holder()
+		left := slices.ContainsFunc(g.Nodes, func(n string) bool { return !slices.Contains(nodes, n) && view.Node(n).Up() })
+		if slices.Contains(nodes, holder) && g.Has(p.Node) && !left {
+			return "cluster services of " + holder + " keep running, because group " + g.Name + " could not move while " + p.Node +
+				" is being updated. Wait for clmgr query update to show its end, or use clmgr -f to go on anyway"
+		}
+	}
+	return ""
+}

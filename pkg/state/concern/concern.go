@@ -1,6 +1,6 @@
 // Package concern holds the known failures that nodes report through the log, so that every node can show them: a
-// standby that could not take over, an overdue backup, a certificate near its end. Concerns are for people. No decision
-// about a group, a lease or a vote reads them. The package is pure.
+// standby that could not take over, an overdue backup, a certificate near its end. Concerns are for people. The planner,
+// the leases and the votes never read them; they can only make the leader refuse an operator's request. The package is pure.
 package concern
 
 import (
@@ -146,4 +146,17 @@ func (b Board) OfNodes(keep func(node string) bool) Board {
 		}
 	}
 	return out
+}
+
+// Unready returns a function that says why a node could not take a group over; empty if no concern says so. A concern
+// without a group blocks all groups on its node.
+func (b Board) Unready() func(group, node string) string {
+	type place struct{ group, node string }
+	why := map[place]string{}
+	for _, r := range slices.Backward(b) { // the worst comes first, and wins
+		if r.Blocks {
+			why[place{r.Group, r.Node}] = r.Node + " is not ready: " + r.Sentence()
+		}
+	}
+	return func(group, node string) string { return cmp.Or(why[place{"", node}], why[place{group, node}]) }
 }
