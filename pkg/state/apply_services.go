@@ -66,10 +66,21 @@ func (s *State) servicesRefused(name string, c *NodeServices) string {
 		return cannot + "there is no start mode " + string(c.Start)
 	case c.Stop != "" && c.Stop != StopOffline && c.Stop != StopMove && c.Stop != StopUnmanage:
 		return cannot + "there is no stop mode " + string(c.Stop)
-	case n.Services == ServicesStopping && c.Start != "":
+	case n.Services == ServicesStopping && c.Start != "" && (!c.Cancel || !n.stopIsStuck(s.Groups)):
 		return cannot + "they are being stopped" + s.stopWaits(name)
 	}
 	return ""
+}
+
+// stopIsStuck reports whether the node's services are being stopped, and all that it still holds has failed to stop.
+// Starting them again frees nothing: those groups stay held until their release is seen to have worked.
+func (n *Node) stopIsStuck(groups map[string]*Group) bool {
+	for _, g := range groups {
+		if i := g.Instances[n.Name]; i != nil && i.Held && i.State != Error {
+			return false
+		}
+	}
+	return n.Services == ServicesStopping
 }
 
 // stopWaits says for which suspended groups a stop of the node's services waits, as a clause.

@@ -197,6 +197,8 @@ type NodeServices struct {
 	Nodes []string  `json:"nodes,omitempty"`
 	Start StartMode `json:"start,omitempty"`
 	Stop  StopMode  `json:"stop,omitempty"`
+	// Cancel lets a start take back a stop that only waits for failed releases. Older daemons do not know this.
+	Cancel bool `json:"cancel,omitempty"`
 }
 
 // StartMode is how cluster services start.

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/pkg/state/clients"
 	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 )
@@ -9,7 +11,7 @@ import (
 // understands that format (BehindFormat): a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
-	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes:
+	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes, c.NodeServices != nil && c.NodeServices.Cancel:
 		return 10
 	case c.GiveUp != nil && c.GiveUp.Retry != nil, c.Report != nil && c.Report.Former != 0,
 		c.AppReport != nil, c.RestartGroup != nil, c.Restarted != nil, c.ClearGroup != nil && c.ClearGroup.Restart,
@@ -137,6 +139,9 @@ func (s *State) SetAnew(c *Command) {
 		anew = &c.UnmanageGroup.Anew
 	case c.Release != nil && c.Release.Cause == CauseOffline:
 		anew = &c.Release.Anew
+	case c.NodeServices != nil && c.NodeServices.Start != "" &&
+		slices.ContainsFunc(s.NodeNames(), func(node string) bool { return s.Nodes[node].stopIsStuck(s.Groups) }):
+		anew = &c.NodeServices.Cancel
 	case c.ClearGroup != nil:
 		c.ClearGroup.Changes = len(s.BehindFormat(10)) == 0
 		anew = &c.ClearGroup.Restart

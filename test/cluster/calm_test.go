@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -49,5 +50,21 @@ func TestVerificationWaitsEightSecondsForASilentNode(t *testing.T) {
 		}
 		r.lan.Heal()
 		r.recover(40 * time.Second)
+	})
+}
+
+// A maintenance that hangs on a failed release can be taken back. The group that could not stop starts nowhere else.
+func TestAStuckStopOfClusterServicesCanBeTakenBack(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		repair := r.snag(&snag{node: "n1", op: "stop", resource: "g1_fs", err: errors.New("target is busy")}, 0)
+		r.do(api.Request{Op: api.OpStop, Nodes: []string{"n1"}, Manage: api.ManageMove})
+		r.await(10*time.Second, "g1 is in error", func() bool { s := r.status(); return s.Group("g1").On("n1").State == api.GroupError })
+		r.do(api.Request{Op: api.OpStart, Nodes: []string{"n1"}})
+		time.Sleep(time.Minute)
+		if s := r.status(); s.Node("n1").State != api.NodeNormal || s.Group("g1").On("n1").State != api.GroupError || len(s.Group("g1").OnlineOn()) > 0 {
+			t.Errorf("n1 is %s, and g1 is %+v", s.Node("n1").State, s.Group("g1").Instances)
+		}
+		repair()
+		r.recover(3 * time.Minute)
 	})
 }
