@@ -353,6 +353,8 @@ func (l *localPlan) promised(name string, g LocalGroup, inst state.Instance) {
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "to report what runs here"})
 	case g.StartFailed == inst.Generation:
 		l.report(name, inst, state.OutcomeAcquireFailed, g.StartWhy)
+	case inst.Cause == state.CauseFailure && l.v.Definition.Group(name).Concurrent(): // it stays in ERROR with these words
+		l.report(name, inst, state.OutcomeReleased, "stopped: "+inst.Sentence)
 	default:
 		l.report(name, inst, state.OutcomeReleased, "stopped")
 	}
