@@ -85,7 +85,7 @@ func (r *report) endTest(t *result) {
 	r.tests = append(r.tests, t)
 	switch {
 	case t.action == "fail":
-		fmt.Fprint(r.out, t.output.String())
+		fmt.Fprint(r.out, progress.ReplaceAllString(t.output.String(), ""))
 		return
 	case r.each && t.action == "skip":
 		fmt.Fprintf(r.out, "--- SKIP: %s: %s\n", t.name, strings.Join(lastWords(t.output.String()), " "))
@@ -183,6 +183,8 @@ func (r *report) summarise() bool {
 var (
 	// message is what a test logs, with its second line, which often is the cause: what a command printed.
 	message = regexp.MustCompile(`(?m)^ +(\w+\.go:\d+): (.*)(?:\n {8,}([^ \n-].*))?|^(panic): (.*)`)
+	// progress is what go test says of subtests that begin or pass.
+	progress = regexp.MustCompile(`(?m)^ *(=== (RUN|PAUSE|CONT)|--- PASS:) .*\n`)
 	// routine is what every lab prints when it ends.
 	routine = regexp.MustCompile(`^dump_test\.go:|: (watcher: \d+ looks|timeline:|client: )`)
 )
