@@ -72,7 +72,7 @@ func newNode(t *testing.T, view *state.State, app executor.Executor) *node {
 	}
 	registry, met := executor.Registry{executor.KindApplication: app}, metrics.New("test")
 	worker := resources.New(own, resources.Needs{Executors: registry, Runner: runner, Tombstones: n.tombstones, Metrics: met,
-		FailedInterfaces: func() []string { return nil }, HeldElsewhere: func(<-chan struct{}, string) string { return "" },
+		FailedInterfaces: func() []string { return nil }, HeldElsewhere: func(context.Context, string) string { return "" },
 		CommandsEnded: desk.Ended, CommandsBlocked: func(string) error { return nil }})
 	n.Groups = New(own, Needs{Worker: worker, Scripts: desk, Executors: registry, Metrics: met, Tombstones: n.tombstones, Incarnation: func() uint64 { return 0 },
 		LeaseOver: func(lease.Instant) bool { return n.leaseOver.Load() }, Poisoned: func() bool { return false }, CutOff: func() bool { return false },
