@@ -221,6 +221,9 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 		v.Reason = m.sentence(of, n, o)
 		return v
 	}
+	if v.Reason = missingFirst(m, g); v.Reason != "" {
+		return v
+	}
 	v.Can, v.Reason = true, "it is up and has everything that the group needs"
 	switch {
 	case g.status == online && m.votes.Without(m.nodes[g.holder].name) != "":
@@ -235,6 +238,16 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 		v.Reason = "only in a failover, because cluster services were started manually there"
 	}
 	return v
+}
+
+// missingFirst names a group that must run before this one can start, and that is neither running nor on its way.
+func missingFirst(m *model, g *group) string {
+	for _, i := range slices.Concat(g.parents, g.targets) {
+		if first := &m.groups[i]; first.status == free && first.target < 0 && !first.def.Concurrent() {
+			return "it starts only after " + first.def.Name + ", which is not online"
+		}
+	}
+	return ""
 }
 
 // then adds a sentence.
@@ -258,6 +271,8 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 	m.book(g, g.holder)
 	if lack := m.votes.Without(here); lack != "" {
 		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+then(m.votes.Remedy))
+	} else if lack := missingFirst(m, g); lack != "" {
+		out = append(out, "if "+here+" fails, no other node takes it over, because "+lack)
 	} else if c.node >= 0 && unfit.doomed(g, m.nodes[c.node].name) != "" {
 		out = append(out, "if "+here+" fails, the cluster tries "+m.nodes[c.node].name+" first, but "+unfit.doomed(g, m.nodes[c.node].name))
 	} else if c.node >= 0 {
