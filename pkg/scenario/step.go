@@ -24,18 +24,20 @@ var verbs = map[string]func(p *parser, args []string) action{
 	"join":           nodeVerb((*world).join),
 	"move":           (*parser).move,
 	"unset-priority": groupVerb(func(g string) state.Command { return state.Command{UnsetPriority: &state.UnsetPriority{Group: g}} }),
-	"clear":          groupVerb(func(g string) state.Command { return state.Command{ClearGroup: &state.ClearGroup{Group: g}} }),
-	"suspend":        groupVerb(func(g string) state.Command { return state.Command{SuspendGroup: &state.SuspendGroup{Group: g}} }),
-	"resume":         groupVerb(func(g string) state.Command { return state.Command{ResumeGroup: &state.ResumeGroup{Group: g}} }),
-	"fail":           pairVerb((*world).fail),
-	"acquire-fails":  pairVerb(func(w *world, g, n string) { w.acquireFails[pair{g, n}] = true }),
-	"acquire-works":  pairVerb(func(w *world, g, n string) { delete(w.acquireFails, pair{g, n}) }),
-	"release-fails":  pairVerb(func(w *world, g, n string) { w.releaseFails[pair{g, n}] = true }),
-	"release-works":  pairVerb(func(w *world, g, n string) { delete(w.releaseFails, pair{g, n}) }),
-	"network-down":   networkVerb(false),
-	"network-up":     networkVerb(true),
-	"measure":        (*parser).measure,
-	"wait":           (*parser).wait,
+	"clear": groupVerb(func(g string) state.Command {
+		return state.Command{ClearGroup: &state.ClearGroup{Group: g, Changes: true}}
+	}),
+	"suspend":       groupVerb(func(g string) state.Command { return state.Command{SuspendGroup: &state.SuspendGroup{Group: g}} }),
+	"resume":        groupVerb(func(g string) state.Command { return state.Command{ResumeGroup: &state.ResumeGroup{Group: g}} }),
+	"fail":          pairVerb((*world).fail),
+	"acquire-fails": pairVerb(func(w *world, g, n string) { w.acquireFails[pair{g, n}] = true }),
+	"acquire-works": pairVerb(func(w *world, g, n string) { delete(w.acquireFails, pair{g, n}) }),
+	"release-fails": pairVerb(func(w *world, g, n string) { w.releaseFails[pair{g, n}] = true }),
+	"release-works": pairVerb(func(w *world, g, n string) { delete(w.releaseFails, pair{g, n}) }),
+	"network-down":  networkVerb(false),
+	"network-up":    networkVerb(true),
+	"measure":       (*parser).measure,
+	"wait":          (*parser).wait,
 }
 
 // pair is a group and a node.

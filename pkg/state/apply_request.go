@@ -216,6 +216,9 @@ func (t *tx) clearGroup(c *ClearGroup) {
 	t.event(EventExternalStateChange, "", c.Group, "the errors of group %s are cleared by %s", c.Group, t.by())
 	w := t.group(c.Group)
 	w.Dynamic, w.Retry = 0, nil
+	if holder, i := g.Holder(); c.Changes && g.Override != nil && g.Marks[g.Override.Node] != nil && i != nil && i.State == Online && holder != g.Override.Node {
+		w.Override = nil // the move has failed; only its mark kept the planner from stopping the group to try it again
+	}
 	if c.Restart && !g.Suspended {
 		t.restartFailed(d)
 	}

@@ -407,7 +407,8 @@ type (
 		Group string `json:"group"`
 		// Restart: applications that have failed and were left alone are started again. Older daemons do not know this.
 		Restart bool `json:"restart,omitempty"`
-		// Changes: changes of the definition that have failed are tried again. Older daemons do not know this.
+		// Changes: changes of the definition that have failed are tried again, and a move that has failed is
+		// forgotten. Older daemons do not know this.
 		Changes bool `json:"changes,omitempty"`
 	}
 	// UnmanageGroup leaves the group running, outside the cluster's care, where it runs.
