@@ -38,7 +38,7 @@ func (m *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleReq
 	plan := planOf(view, withDefinition(view, q.Definition, time.Time{}), q.Definition, q.Group, m.Name())
 	w, err := resources.Resolve(plan, q.Group, m.Name())
 	if err == nil {
-		err = errors.Join(w.Check(ctx, m.needs.Executors),
+		err = errors.Join(w.Check(ctx, m.needs.Executors), w.CheckNewDisks(ctx, m.needs.Executors),
 			resources.CheckNextMounts(ctx, m.needs.Executors, resources.Remounted(old, q.Definition, q.Group)))
 	}
 	if err == nil || ctx.Err() != nil {

@@ -70,6 +70,18 @@ func checkOne(ctx context.Context, executors executor.Registry, r executor.Resou
 	return err
 }
 
+// CheckNewDisks says why a file system that the plan adds could not be mounted. Such a change stops nothing, but taking it
+// back would restart the applications, which by then count as its users.
+func (w Rework) CheckNewDisks(ctx context.Context, executors executor.Registry) error {
+	var errs []error
+	for _, p := range w.Start {
+		if r := w.Resource[p]; len(w.Stop) == 0 && p.Fate == rework.Added && r.FileSystem != nil && p.Checkable() {
+			errs = append(errs, checkOne(ctx, executors, r, true))
+		}
+	}
+	return errors.Join(errs...)
+}
+
 // Remounted lists the file systems of a group that stay mounted although their type or options change.
 func Remounted(old, d *cluster.Definition, group string) []executor.Resource {
 	var out []executor.Resource
