@@ -419,6 +419,8 @@ type Instance struct {
 	Since  *time.Time `json:"since,omitempty"`
 	Tried  bool       `json:"tried,omitempty"` // a start failed here, or a failure marked it
 	Was    string     `json:"was,omitempty"`   // with UNKNOWN for lack of news: the state that was known last
+	// Failure is why the last start or the application failed on this node, while that still counts against the node.
+	Failure string `json:"failure,omitempty"`
 	// Changes are resources that a new definition added to or removed from the running group, and that its node has not
 	// changed yet.
 	Changes []InstanceChange `json:"changes,omitempty"`

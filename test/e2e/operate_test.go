@@ -155,7 +155,7 @@ exec /holdfast/bin/cllab app start --data /app/data --listen ` + target + "\n"
 	w.ask()
 	since := w.lastEvent()
 	r := w.run("node1", "clmgr", "move", "resource_group", group, "NODE=node2")
-	w.expect("a move to where it cannot start", r, 1, "node2")
+	w.expect("a move to where it cannot start", r, 1, "refused on node2")
 	if on := w.online(group); on == "node2" {
 		t.Error("it is online where its start script fails")
 	}

@@ -347,7 +347,9 @@ func (m *Board) instanceStatus(view *state.State, g *state.Group, group, node st
 	for _, t := range g.Tried {
 		i.Tried = i.Tried || t == node
 	}
-	i.Tried = i.Tried || g.Marks[node] != nil
+	if mark := g.Marks[node]; mark != nil {
+		i.Tried, i.Failure = true, mark.Sentence
+	}
 	return i
 }
 

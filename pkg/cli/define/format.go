@@ -88,6 +88,9 @@ func FormatVolume(ctx context.Context, s *session.Session, t *grammar.Target) er
 			why := "the volume was formatted, but does not vote: " + strings.Join(goal.VoteMissing(st), "; ")
 			if r := st.Cluster.Repository; r != nil {
 				why += "; " + r.Sentence
+				if r.Name != volume.Name && !r.Alive {
+					why = "the volume was formatted, but the lost volume " + r.Name + " is still in use. To switch now: clmgr replace repository " + volume.Name
+				}
 			}
 			return why
 		},

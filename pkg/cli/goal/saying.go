@@ -76,6 +76,9 @@ func coming(st *api.Status, g *api.Group, node string) string {
 		return "moving " + g.Name + to + ": stopping it on " + i.Node + because(reasonFor(g, i))
 	}
 	if i := find(api.GroupOnline, false); i != nil {
+		if target := g.On(node); target != nil && target.Failure != "" {
+			return g.Name + " runs on " + i.Node + ", because it failed on " + node + ": " + target.Failure
+		}
 		return "moving " + g.Name + to + ": it still runs on " + i.Node
 	}
 	if i := find(api.GroupError, false); i != nil {
