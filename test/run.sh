@@ -106,19 +106,27 @@ ci)
   tests ci-slow -run "$slow" ./pkg/cli ./pkg/config ./pkg/server
   lab ci-lab -run "$(chosen test/e2e/ci.txt)"
   ;;
-all)
+all) # It is long, so it goes on after a failure.
   missing_tools
   missing_releases
-  tests all -count=1 -timeout 40m $(packages)
+  failed=
+  for part in all-packages all-firmware all-simulation all-lab all-race; do
+    test/run.sh $part || failed="$failed $part"
+    echo "=== $part has ended, $SECONDS s after the start"
+  done
+  [ -z "$failed" ] || { echo "FAILED:$failed. To repeat one: test/run.sh PART"; exit 1; }
+  ;;
+all-packages) tests all -count=1 -timeout 40m $(packages) ;;
+all-firmware)
   if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null; then
     tests all-firmware ./pkg/netboot -count=1 -run '^TestRealFirmwareBoots$/slow' -firmware
   else
     left_out "real firmware boots over the network: it needs root and QEMU (Debian: qemu-system-x86 ovmf ipxe ipxe-qemu)"
   fi
-  make -s sim STEPS=3000000
-  lab all-lab
-  if command -v gcc >/dev/null; then race all; else left_out "the race detector: it needs a C compiler (Debian: gcc)"; fi
   ;;
+all-simulation) make -s sim STEPS=3000000 ;;
+all-lab) lab all-lab ;;
+all-race) if command -v gcc >/dev/null; then race all; else left_out "the race detector: it needs a C compiler (Debian: gcc)"; fi ;;
 race) race "${2:-}" ;;
 fuzz)
   time=${2:-20s}
