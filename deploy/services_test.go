@@ -22,7 +22,7 @@ esac
 `
 
 func TestServicesFollowTheMachine(t *testing.T) {
-	const online, offline = "clmgr online node node1 WHEN=now MANAGE=auto TIMEOUT=240", "clmgr offline node node1 WHEN=now MANAGE=move"
+	const online, offline = "clmgr online node node1 WHEN=now MANAGE=auto TIMEOUT=240", "clmgr offline node node1 WHEN=now MANAGE=move -f"
 	for _, w := range []struct {
 		name, action string
 		env          string // on top of a node that takes part

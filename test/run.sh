@@ -51,7 +51,7 @@ can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true
 # These packages work on the real machine: they start processes, mount, wait in real time, or need other programs.
 machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|script|systemd)(/.*)?)?|pkg/netboot|test/runner)$'
 # These tests take several seconds each, in packages that are quick otherwise.
-slow='^Test(Hostile(Values|Arguments|CommandLines|Files)|MonitoringScripts|RefusalsDoNotWashTheRecordAway)$'
+slow='^Test(Hostile(Values|Arguments|CommandLines|Files)|AnUnknownOutcomeIsSaid|MonitoringScripts|RefusalsDoNotWashTheRecordAway)$'
 # These have no goroutines that could race.
 sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|scenario|scheduler|state|update|verdict)(/.*)?$'
 

@@ -65,7 +65,7 @@ func understood(t *testing.T, line string) (string, error) {
 		return "", err
 	}
 	c, err := session.Parse(words[1:])
-	if err != nil || c.Help || grammar.IsHelp(c.Words[0]) {
+	if err != nil || c.Help || len(c.Words) == 0 || grammar.IsHelp(c.Words[0]) {
 		return "", err
 	}
 	var notices strings.Builder

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -280,7 +279,7 @@ func TestUnfitApplicationIsRefusedByTheNodeThatHasItsAgent(t *testing.T) {
 			a := r.machines[on].agent()
 			d, err := ask(context.Background(), a, api.CallDefinition, operator, api.DefinitionQuery{})
 			must(t, err)
-			text := strings.ReplaceAll(r.definition(), "/opt/start", fmt.Sprintf("/opt/start%d", r.random(1<<30)))
+			text := strings.Replace(r.definition(), "application_controllers:\n", "application_controllers:\n  - {name: web, agent: \"ocf:test:web\"}\n", 1)
 			_, err = ask(context.Background(), a, api.CallSetDefinition, operator, api.DefinitionChange{YAML: text, BaseVersion: d.Version})
 			return err
 		}

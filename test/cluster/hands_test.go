@@ -22,7 +22,9 @@ type hand struct {
 
 func (p *process) hands() executor.Registry {
 	var all []executor.Executor
-	for _, e := range p.m.r.world.Registry(p.m.name) {
+	simulated := p.m.r.world.Registry(p.m.name)
+	simulated[executor.KindOCF] = p.m.r.world.Executor(executor.KindOCF, p.m.name)
+	for _, e := range simulated {
 		all = append(all, &hand{inner: e, p: p})
 	}
 	return executor.NewRegistry(all...)

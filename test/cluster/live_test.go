@@ -13,6 +13,9 @@ import (
 // stays open.
 func TestLiveChangeOnEveryNode(t *testing.T) {
 	inBubble(t, options{seed: 981}, func(r *rig) {
+		r.ledger.mu.Lock()
+		r.ledger.edited = true // the application is restarted for the file system that it loses
+		r.ledger.mu.Unlock()
 		for _, g := range []string{"g1", "g2", "g3"} { // one of them on the leader
 			at := r.holder(g)
 			change := func(what string, edit func(*cluster.Definition), done func() bool) {

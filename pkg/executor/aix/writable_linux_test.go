@@ -18,6 +18,10 @@ func TestReadOnlyFileSystemIsOfNoUse(t *testing.T) {
 		t.Errorf("it is to be read-only: %+v", res)
 	}
 	r.FileSystem.Options = options
+	if res := x.Monitor(t.Context(), r, 0); res.Status != executor.Running || res.Err != nil {
+		t.Errorf("new options count from the next start: %+v", res)
+	}
+	x.record(r.FileSystem, named(r.FileSystem)) // as if it had been mounted for writing, and had become read-only
 	if res := x.Monitor(t.Context(), r, 0); !errors.Is(res.Err, executor.ErrUnusable) {
 		t.Errorf("%+v", res)
 	}
