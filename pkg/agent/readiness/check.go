@@ -25,9 +25,10 @@ type Checker struct {
 // An item is a resource with what must start before it.
 type item struct {
 	executor.Resource
-	afterOthers bool // storage, an application or a group that is not on this node now
-	afterScript bool // an application with scripts, which may mount anything
-	afterDisks  bool // something that may create devices
+	afterOthers  bool // storage, an application or a group that is not on this node now
+	afterScript  bool // an application with scripts, which may mount anything
+	afterService bool // an application or a group, which may start the NFS server or attach disks
+	afterDisks   bool // something that may create devices
 }
 
 // Running lists the resources of the groups that are online on a node, for NewChecker.
@@ -62,12 +63,15 @@ func NewChecker(ctx context.Context, d *cluster.Definition, node string, executo
 			continue // a fault of the definition itself, which its validation reports
 		}
 		child := slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool { return x.Child == g.Name || x.Start == g.Name })
-		next := item{afterOthers: child, afterDisks: child && len(d.VolumeGroups) > 0}
+		next := item{afterOthers: child, afterService: child, afterDisks: child && len(d.VolumeGroups) > 0}
 		for _, r := range list {
 			next.Resource = r
-			c.items = append(c.items, next)
+			if r.All == nil { // a volume group's file systems may be unknown until the start has imported it
+				c.items = append(c.items, next)
+			}
 			if r.IP == nil && !running[resources.Key(r)] {
 				next.afterOthers = true
+				next.afterService = next.afterService || r.App != nil
 				next.afterScript = next.afterScript || r.Kind == executor.KindApplication
 				next.afterDisks = next.afterDisks || r.VolumeGroup != nil || r.Disk != nil || r.App != nil
 			}
@@ -209,6 +213,8 @@ func (c *Checker) ofError(it item, err error) []Finding {
 	switch {
 	case errors.Is(err, executor.ErrTimeout), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		f.Kind = Unanswered
+	case it.afterService && (it.Export != nil || it.VolumeGroup != nil || it.Disk != nil):
+		f.Kind = Undecidable
 	case isMissing && c.absent.has(missing.Path), isRejected && c.absent.explains(it, rejected.Output):
 		f.Kind = Undecidable
 	case isRejected && rejected.MayStart:

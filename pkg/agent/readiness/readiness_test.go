@@ -334,3 +334,19 @@ func TestAnAgentWithSharedStateIsStoppedOnlyOnce(t *testing.T) {
 		}
 	})
 }
+
+// A false alarm would also refuse moves to this node.
+func TestWhatTheStartBringsAlongIsNoFault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := shop()
+		d.VolumeGroups = []cluster.VolumeGroup{{Name: "datavg"}}
+		d.ResourceGroups[0].VolumeGroups, d.ResourceGroups[0].AllFileSystems = []string{"datavg"}, true
+		s := newStandby(t, viewOf(d, "n1"), nil) // it has no executor for all file systems, so a check of them would fail
+		s.after(time.Minute)
+
+		d = d.Clone()
+		d.Dependencies = []cluster.Dependency{{Parent: "other", Child: "shop"}}
+		s = newStandby(t, viewOf(d, "n1"), func(x *machine) { x.faults["datavg"] = errors.New("its disks are missing") })
+		s.after(time.Minute)
+	})
+}
