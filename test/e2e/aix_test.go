@@ -498,7 +498,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 
 	t.Run("new volume group", w.newVolumeGroup)
 
-	w.served(99)
+	w.served(16) // the steps above stop the group 14 times; a start on a node that then fails may add to that
 	if moves := w.loserFirst(); moves < 8 {
 		t.Errorf("the watcher saw only %d moves", moves)
 	}

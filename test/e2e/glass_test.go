@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
@@ -119,6 +120,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 
 	// The cluster takes over.
+	w.nodesAre(api.NodeDead, "node1") // so that its daemon comes back as a new incarnation
 	since := w.lastEvent()
 	w.resume("node1")
 	w.happened(since, "node_boot", "node1")
