@@ -68,11 +68,8 @@ func (f Finding) Waived(d *cluster.Definition, node string, now time.Time) bool 
 
 // classOf is the class of a resource in clmgr.
 func classOf(r executor.Resource) string {
-	switch {
-	case r.App != nil:
+	if r.App != nil {
 		return "application_controller"
-	case r.All != nil:
-		return "volume_group"
 	}
 	return string(r.Kind)
 }
