@@ -137,7 +137,7 @@ cross: ## build the programs for every platform that is promised; for AIX, vet e
 	@for t in $(PLATFORMS); do echo "build $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} CGO_ENABLED=0 $(GO) build ./cmd/... || exit 1; done
 	GOOS=aix GOARCH=ppc64 CGO_ENABLED=0 $(GO) vet ./...
 
-verify: lint cross test ## all that must hold before a commit
+verify: lint cross test ## the linter, the cross-builds and the quick tests
 
 clean: ## remove what was built
 	rm -rf $(BIN) $(CACHE) $(DIST)

@@ -165,6 +165,9 @@ func (r *report) summarise() bool {
 	for _, t := range r.slowestFirst()[:min(10, len(r.tests))] {
 		fmt.Fprintf(r.out, "%8.1f s  %s\n", t.seconds, t)
 	}
+	if n := r.count("skip"); n > 0 && !r.each {
+		fmt.Fprintf(r.out, "left out: %d tests that need root or other programs, or that -short omits; the log in .cache/tests says why\n", n)
+	}
 	for _, line := range r.repeated {
 		fmt.Fprintln(r.out, line)
 	}

@@ -34,7 +34,7 @@ func ScriptDir(t testing.TB) string {
 		}
 		_ = os.Remove(dir)
 	}
-	t.Fatal("no directory on this machine is safe for scripts: /run, /var/lib, the home and the working directory were tried")
+	t.Skip("no directory is safe for scripts: set HOME to a directory of yours that lies below none that others can write")
 	return ""
 }
 
