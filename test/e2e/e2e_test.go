@@ -169,6 +169,10 @@ func begin(t testing.TB, s setup) *world {
 		if image != "" {
 			opt.Share = append(opt.Share, image)
 			fillImage(t, image, s.content)
+		} else {
+			bound := filepath.Join(dir, "app")
+			check(t, os.Mkdir(bound, 0o755))
+			opt.Share = append(opt.Share, bound)
 		}
 		for name, text := range s.share {
 			path := filepath.Join(dir, name)
