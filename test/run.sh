@@ -52,6 +52,8 @@ can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true
 machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|script|systemd)(/.*)?)?|pkg/netboot|test/runner)$'
 # These tests take several seconds each, in packages that are quick otherwise.
 slow='^Test(Hostile(Values|Arguments|CommandLines|Files)|AnUnknownOutcomeIsSaid|MonitoringScripts|RefusalsDoNotWashTheRecordAway)$'
+# These skip themselves under -short.
+full='^Test(MemoryIsBounded|Browser|BrowserOperates)$'
 # These have no goroutines that could race.
 sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|scenario|scheduler|state|update|verdict)(/.*)?$'
 
@@ -103,7 +105,7 @@ ci)
   missing_releases
   # In one run, so that the packages that wait share the cores with those that compute.
   tests ci -short -timeout 30m ./test/cluster ./test/sim $(packages | grep -E "$machine")
-  tests ci-slow -run "$slow" ./pkg/cli ./pkg/config ./pkg/server
+  tests ci-slow -run "$slow|$full" ./pkg/archive ./pkg/cli ./pkg/config ./pkg/server ./pkg/webconsole
   lab ci-lab -run "$(chosen test/e2e/ci.txt)"
   ;;
 all) # It is long, so it goes on after a failure.
