@@ -78,7 +78,7 @@ type State struct {
 	// FenceChecks are the newest news of each fence device, by name; a device that is missing was not asked yet.
 	FenceChecks map[string]FenceState `json:"fence_checks,omitempty"`
 
-	// Concerns are the known failures that nodes have reported. No decision reads them.
+	// Concerns are the known failures that nodes have reported. The planner never reads them.
 	Concerns concern.Board `json:"concerns,omitempty"`
 
 	// Formers are the definitions by which nodes still let go of what groups have lost, by version; see Change.
