@@ -78,8 +78,8 @@ func TestHalfAServiceIsRefused(t *testing.T) {
 		text   string
 	}{
 		"ADDRESS=10.1.1.100 START=/ha/s":                         {exit.Missing, "STOP is missing"},
-		"START=/ha/s":                                            {exit.Missing, "ADDRESS and STOP are missing"},
-		"MONITOR=nginx NODES=node1":                              {exit.Missing, "ADDRESS, START and STOP are missing"},
+		"START=/ha/s":                                            {exit.Missing, "STOP is missing"},
+		"MONITOR=nginx NODES=node1":                              {exit.Missing, "MONITOR needs an application"},
 		"ADDRESS=10.1.1.300 START=/ha/s STOP=/ha/t":              {exit.Incorrect, "ADDRESS=10.1.1.300: "},
 		"ADDRESS=10.9.9.9 START=/ha/s STOP=/ha/t":                {exit.NotFound, "10.9.9.9 does not belong to a subnet of the cluster's networks (net1 10.1.1.0/24)"},
 		"ADDRESS=10.1.1.100 START=start STOP=/ha/t":              {exit.Incorrect, "START=start: use an absolute path"},

@@ -1,0 +1,240 @@
+package define
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/attribute"
+	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+const (
+	nfsStateAgent = "user:nfs_state"
+	nfsStateDir   = ".nfs_state"
+)
+
+// add defines the group and its resources. set holds the group's own attributes.
+func (v *service) add(d *cluster.Definition, set []attribute.Assignment) error {
+	class := grammar.ClassNamed("resource_group")
+	if err := class.Add(d, v.group, withDefaults(d, class, set)); err != nil {
+		return err
+	}
+	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication} {
+		if err := step(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withDefaults adds what people expect of a service: it starts on any node that is up, and never falls back.
+func withDefaults(d *cluster.Definition, class *attribute.Class, set []attribute.Assignment) []attribute.Assignment {
+	nodes := strings.Join(grammar.ClassNamed("node").Names(d), ",")
+	out := slices.Clone(set)
+	for _, a := range assignments("NODES", nodes, "STARTUP", string(cluster.OnlineOnFirstAvailable), "FALLBACK", string(cluster.NeverFallback)) {
+		if !isSet(class, set, a.Attribute) {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+func isSet(class *attribute.Class, set []attribute.Assignment, name string) bool {
+	return slices.ContainsFunc(set, func(a attribute.Assignment) bool { return class.Attribute(a.Attribute) == class.Attribute(name) })
+}
+
+// assignments pairs up names and values, and leaves out the empty ones.
+func assignments(pairs ...string) []attribute.Assignment {
+	var out []attribute.Assignment
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[1] != "" {
+			out = append(out, attribute.Assignment{Attribute: pair[0], Value: pair[1]})
+		}
+	}
+	return out
+}
+
+// create defines one object. It replaces the contents of d, so pointers into d do not survive it.
+func create(d *cluster.Definition, class, name string, pairs ...string) error {
+	return grammar.ClassNamed(class).Add(d, name, assignments(pairs...))
+}
+
+// name is that of the group's i-th resource of a kind: db_ip, db_ip2, ...
+func (v *service) name(kind string, i int) string {
+	if i == 0 {
+		return v.base + "_" + kind
+	}
+	return v.base + "_" + kind + strconv.Itoa(i+1)
+}
+
+func (v *service) addAddresses(d *cluster.Definition) error {
+	for i, a := range v.addresses {
+		network := v.words["NETWORK"]
+		if network == "" {
+			var err error
+			if network, err = attribute.NetworkFor(d, a.addr, d.Group(v.group).Nodes); err != nil {
+				return fmt.Errorf("ADDRESS=%s: %w", a.addr, err)
+			}
+		}
+		name := v.name("ip", i)
+		if err := create(d, "service_ip", name, "ADDRESS", a.addr.String(), "NETWORK", network, "PREFIX", a.prefix); err != nil {
+			return err
+		}
+		g := d.Group(v.group)
+		g.ServiceIPs = append(g.ServiceIPs, name)
+	}
+	return nil
+}
+
+// addStorage defines the file system, and the volume groups of the group that are not defined yet.
+func (v *service) addStorage(d *cluster.Definition) error {
+	w, name := v.words, v.name("fs", 0)
+	if w["DEVICE"] == "" {
+		return nil
+	}
+	for _, vg := range d.Group(v.group).VolumeGroups {
+		if d.VolumeGroup(vg) != nil {
+			continue
+		}
+		if err := create(d, "volume_group", vg); err != nil {
+			return err
+		}
+	}
+	err := create(d, "file_system", name, "DEVICE", w["DEVICE"], "MOUNT_POINT", cleanPath(w["MOUNT_POINT"]), "TYPE", w["TYPE"], "OPTIONS", w["OPTIONS"])
+	if err != nil {
+		return err
+	}
+	g := d.Group(v.group)
+	g.FileSystems = append(g.FileSystems, name)
+	return nil
+}
+
+// cleanPath drops the slash that a shell's completion leaves at the end of a directory.
+func cleanPath(p string) string {
+	return cmp.Or(strings.TrimRight(p, "/"), p)
+}
+
+func (v *service) addExports(d *cluster.Definition) error {
+	for i, dir := range cluster.SplitList(v.words["EXPORT"]) {
+		name := v.name("nfs", i)
+		err := create(d, "nfs_export", name, "DIRECTORY", cleanPath(dir), "CLIENTS", v.words["CLIENTS"], "OPTIONS", cmp.Or(v.words["EXPORT_OPTIONS"], "rw"))
+		if err != nil {
+			return err
+		}
+		g := d.Group(v.group)
+		g.NFSExports = append(g.NFSExports, name)
+	}
+	dir := v.nfsState(d)
+	if dir == "" {
+		return nil
+	}
+	name := v.name("nfs_state", 0)
+	if err := create(d, "application_controller", name, "AGENT", nfsStateAgent, "PARAMS", cluster.JoinCommand([]string{"directory:" + dir})); err != nil {
+		return err
+	}
+	g := d.Group(v.group)
+	g.Applications = append(g.Applications, name)
+	for _, ip := range g.ServiceIPs { // clients must not reach the server before it knows them
+		if g.After == nil {
+			g.After = map[string][]string{}
+		}
+		g.After[ip] = append(g.After[ip], name)
+	}
+	return nil
+}
+
+// nfsState returns the directory for the NFS server's record of its clients, or "" for none. A server has only one
+// record, so only the first group gets it by default.
+func (v *service) nfsState(d *cluster.Definition) string {
+	w := v.words
+	taken := slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.Agent == nfsStateAgent })
+	switch {
+	case strings.EqualFold(w["NFS_STATE"], "none"):
+		return ""
+	case w["NFS_STATE"] != "":
+		return cleanPath(w["NFS_STATE"])
+	case w["EXPORT"] == "", w["DEVICE"] == "", taken, runtime.GOOS != "linux", d.Group(v.group).Concurrent():
+		return ""
+	}
+	return path.Join(w["MOUNT_POINT"], nfsStateDir)
+}
+
+func (v *service) addApplication(d *cluster.Definition) error {
+	w, name := v.words, v.name("app", 0)
+	if w["AGENT"]+w["START"] == "" {
+		return nil
+	}
+	if err := create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"]); err != nil {
+		return err
+	}
+	g := d.Group(v.group)
+	g.Applications = append(g.Applications, name)
+	if w["AGENT"] != "" && w["MONITOR"] == "" {
+		return nil
+	}
+	monitor := []string{"TYPE", "Process", "PROCESSES", w["MONITOR"]}
+	if strings.HasPrefix(w["MONITOR"], "/") {
+		monitor = []string{"TYPE", "Custom", "MONITORMETHOD", w["MONITOR"]}
+	}
+	err := create(d, "application_monitor", v.name("mon", 0), append(monitor, "APPLICATIONS", name, "FAILUREACTION", "fallover")...)
+	if err != nil || !d.ApplicationController(name).OwnTimes() {
+		return err
+	}
+	// An application with monitors is watched only by those, and MONITOR is meant in addition to the agent.
+	return create(d, "application_monitor", v.name("mon", 1), "TYPE", "Agent", "APPLICATIONS", name, "FAILUREACTION", "fallover",
+		"MONITORINTERVAL", cluster.FormatSeconds(cluster.DefaultAgentMonitorInterval))
+}
+
+// summary lists what was created, with the names that later commands need.
+func (v *service) summary(d *cluster.Definition) string {
+	g := d.Group(v.group)
+	out := "resource_group " + v.group + " is defined and active on all nodes"
+	line := func(class, format string, args ...any) {
+		out += fmt.Sprintf("\n  %-24s", class) + fmt.Sprintf(format, args...)
+	}
+	line("nodes", "%s (%s, %s)", strings.Join(g.Nodes, ", "),
+		strings.ToLower(attribute.PolicyWords(string(g.Startup))), strings.ToLower(attribute.PolicyWords(string(g.Fallback))))
+	for _, name := range g.ServiceIPs {
+		if ip := d.ServiceIP(name); ip != nil {
+			line("service_ip", "%s: %s on network %s", name, ip.Address, ip.Network)
+		}
+	}
+	for _, name := range g.VolumeGroups {
+		line("volume_group", "%s", name)
+	}
+	for _, name := range g.FileSystems {
+		if f := d.FileSystem(name); f != nil {
+			line("file_system", "%s: %s on %s", name, f.Device, f.MountPoint)
+		}
+	}
+	for _, name := range g.NFSExports {
+		if e := d.NFSExport(name); e != nil {
+			line("nfs_export", "%s: %s (%s) for %s", name, e.Directory, e.Options, cmp.Or(strings.Join(e.Clients, ", "), "all clients"))
+		}
+	}
+	w := v.words
+	if a := d.ApplicationController(v.name("nfs_state", 0)); a != nil && slices.Contains(g.Applications, a.Name) {
+		line("application_controller", "%s: keeps NFSv4 locks, in %s", a.Name, a.Params["directory"])
+	} else if w["EXPORT"] != "" {
+		line("NFSv4 locks", "are lost when the group moves, because it has no NFS_STATE")
+	}
+	switch {
+	case w["AGENT"] != "":
+		line("application_controller", "%s: %s", v.name("app", 0), w["AGENT"])
+	case w["START"] != "":
+		line("application_controller", "%s: %s, %s", v.name("app", 0), w["START"], w["STOP"])
+	}
+	if w["MONITOR"]+w["START"] != "" {
+		line("application_monitor", "%s: watches %s", v.name("mon", 0), cmp.Or(w["MONITOR"], "the processes that "+w["START"]+" leaves running"))
+	}
+	if w["MONITOR"] != "" && d.ApplicationController(v.name("app", 0)).OwnTimes() {
+		line("application_monitor", "%s: asks the agent", v.name("mon", 1))
+	}
+	return out
+}
