@@ -20,7 +20,7 @@ import (
 // GroupAddition is clmgr add resource_group.
 func GroupAddition() grammar.Operation {
 	return grammar.Operation{Class: "resource_group", Names: grammar.NamesOne, Run: addGroup, Sets: true, Attrs: serviceAttrs,
-		Usage: "NAME [ADDRESS=address] [DEVICE=disk MOUNT_POINT=path] [AGENT=agent] ... | NAME NODES=node,... ATTR=VALUE ...",
+		Usage: "NAME ADDRESS=address DEVICE=disk MOUNT_POINT=path AGENT=agent | NAME NODES=node,... ATTR=VALUE ...",
 		Doc: "define a group. The short form also creates its resources: the address NAME_ip, the file system NAME_fs, the " +
 			"application NAME_app, the monitor NAME_mon and the export NAME_nfs (without an _rg at the end of NAME). It checks " +
 			"all nodes first. Its defaults are all nodes, STARTUP=OFAN and FALLBACK=NFB. The long form uses existing objects"}
