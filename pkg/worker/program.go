@@ -1,0 +1,93 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/host"
+)
+
+// Name is the name of the program's file.
+const Name = "clworker"
+
+// remedy ends each error about the program itself.
+const remedy = "Install the package holdfast again, or put the clworker of this version beside clstrmgrd"
+
+// Path finds clworker beside this program. It looks each time, because the file may come and go while the daemon runs.
+func Path() (string, error) {
+	self, err := host.Program() // still the old name after an upgrade has replaced the file
+	if err != nil {
+		return "", fmt.Errorf("%s cannot be found: %w", Name, err)
+	}
+	return beside(self)
+}
+
+func beside(program string) (string, error) {
+	path := filepath.Join(filepath.Dir(program), Name)
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		// On AIX, program is the name that was typed, which may be a link.
+		if target, unresolved := filepath.EvalSymlinks(program); unresolved == nil {
+			path = filepath.Join(filepath.Dir(target), Name)
+			info, err = os.Stat(path)
+		}
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return "", fmt.Errorf("%s is missing. %s", path, remedy)
+	case err != nil:
+		return "", Unusable(path, err)
+	case !info.Mode().IsRegular() || info.Mode().Perm()&0o111 == 0:
+		return "", Unusable(path, errors.New("it is not an executable file"))
+	}
+	return path, nil
+}
+
+// Unusable is the error for a clworker that exists and does not run.
+func Unusable(path string, cause error) error {
+	return fmt.Errorf("%s cannot be run: %w. %s", path, cause, remedy)
+}
+
+// Exec replaces this process with clworker, and returns only if that fails. The process keeps its id and its standard
+// input, which the daemons of older versions rely on.
+func Exec(args []string) error {
+	path, err := Path()
+	if err != nil {
+		return err
+	}
+	return Unusable(path, syscall.Exec(path, append([]string{path}, args...), os.Environ()))
+}
+
+// Check runs clworker to find out whether it takes this program's orders, and returns its path.
+func Check(ctx context.Context) (string, error) {
+	path, err := Path()
+	if err != nil {
+		return "", err
+	}
+	return path, check(ctx, path)
+}
+
+func check(ctx context.Context, path string) error {
+	cmd := exec.CommandContext(ctx, path, "--order-version")
+	cmd.WaitDelay = time.Second
+	out, err := cmd.Output()
+	if err != nil {
+		return Unusable(path, err)
+	}
+	switch known, err := strconv.Atoi(strings.TrimSpace(string(out))); {
+	case err != nil:
+		return Unusable(path, errors.New("it is some other program"))
+	case known < Version:
+		return Unusable(path, errors.New("it is older than clstrmgrd"))
+	}
+	return nil
+}
