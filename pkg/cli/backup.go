@@ -17,15 +17,22 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// bringBackups adds what clmgr can do with backups beside their definition.
-func bringBackups() {
-	grammar.BringOperation("online", grammar.Operation{Class: "backup", Usage: "NAME", Names: grammar.NamesOne, Run: startBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-		Doc: "run a backup now, and wait for its end. If you interrupt clmgr, the backup goes on"})
-	grammar.BringOperation("offline", grammar.Operation{Class: "backup", Usage: "NAME", Names: grammar.NamesOne, Run: stopBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-		Doc: "stop a backup that runs now. Images that are complete are kept"})
-	grammar.BringOperation("query", grammar.Operation{Class: "backup", Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryBackups, Sets: true,
-		Doc: "the newest good backup of each node, the next one, and the result of the last. With -v, -a or a condition, show the attributes of the jobs instead"})
-	bringImages()
+// backupCommands are the commands that run backups and show their results.
+func backupCommands() commands {
+	return commands{
+		"online": {
+			{Class: "backup", Since: grammar.Release2, Usage: "NAME", Names: grammar.NamesOne, Run: startBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+				Doc: "run a backup now, and wait for its end. If you interrupt clmgr, the backup goes on"},
+		},
+		"offline": {
+			{Class: "backup", Since: grammar.Release2, Usage: "NAME", Names: grammar.NamesOne, Run: stopBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+				Doc: "stop a backup that runs now. Images that are complete are kept"},
+		},
+		"query": {
+			{Class: "backup", Since: grammar.Release2, Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryBackups, Sets: true,
+				Doc: "the newest good backup of each node, the next one, and the result of the last. With -v, -a or a condition, show the attributes of the jobs instead"},
+		},
+	}
 }
 
 // patient gives the command the time that the caller has set, or else all that it needs.

@@ -16,20 +16,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim/outpost"
 )
 
-func bringNIMOutpost() {
-	bring := grammar.BringOperation
-	bring("online", grammar.Operation{Class: "nim_outpost", Usage: "[ADDRESS=[host]:port]", Run: serveOutpost,
-		Verbatim: true,
-		Doc:      "on a NIM master: answer its peers, and print a log, until clmgr is ended. See docs/nim.md",
-		Attrs: []grammar.Argument{{"ADDRESS", "[host]:port",
-			"where to listen (default :" + outpost.DefaultPort + ")"}}})
-	bring("join", grammar.Operation{Class: "nim_outpost", Usage: "[TOKEN=token]", Run: joinOutpost,
-		Doc: "send the NIM commands of this node to the outpost on a NIM master from now on. clmgr reads the token " +
-			"that add nim_peer printed from standard input",
-		Attrs: []grammar.Argument{{"TOKEN", "token",
-			"the token itself. Other users can then see it in the process list"}}})
-	bring("leave", grammar.Operation{Class: "nim_outpost", Run: leaveOutpost,
-		Doc: "delete this node's key for the outpost on a NIM master (asks, or needs -f)"})
+// nimOutpostCommands are the commands that serve, join and leave the outpost on a NIM master.
+func nimOutpostCommands() commands {
+	return commands{
+		"online": {
+			{Class: "nim_outpost", Since: grammar.Release2, Usage: "[ADDRESS=[host]:port]", Run: serveOutpost,
+				Verbatim: true,
+				Doc:      "on a NIM master: answer its peers, and print a log, until clmgr is ended. See docs/nim.md",
+				Attrs: []grammar.Argument{{"ADDRESS", "[host]:port",
+					"where to listen (default :" + outpost.DefaultPort + ")"}}},
+		},
+		"join": {
+			{Class: "nim_outpost", Since: grammar.Release2, Usage: "[TOKEN=token]", Run: joinOutpost,
+				Doc: "send the NIM commands of this node to the outpost on a NIM master from now on. clmgr reads the token " +
+					"that add nim_peer printed from standard input",
+				Attrs: []grammar.Argument{{"TOKEN", "token",
+					"the token itself. Other users can then see it in the process list"}}},
+		},
+		"leave": {
+			{Class: "nim_outpost", Since: grammar.Release2, Run: leaveOutpost,
+				Doc: "delete this node's key for the outpost on a NIM master (asks, or needs -f)"},
+		},
+	}
 }
 
 func outpostDir() outpost.Dir { return outpost.Dir(filepath.Join(nimOptions.Root, outpost.DefaultDir)) }

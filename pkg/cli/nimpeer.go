@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim/outpost"
 )
 
-func bringNIMPeers() {
+// nimPeerCommands are the commands that manage who may use the outpost.
+func nimPeerCommands() commands {
 	const class, usage = "nim_peer", "NAME [CLIENTS=name,...] [DIRECTORIES=path,...] [RESOURCES=yes]"
 	rights := []grammar.Argument{
 		{"CLIENTS", "name,...", "the NIM clients that it may add, install, update, clear and delete (at first none)"},
@@ -24,16 +25,26 @@ func bringNIMPeers() {
 		{"RESOURCES", "yes|no", "whether it may add, modify and delete resources there (at first no)"}}
 	address := grammar.Argument{"ADDRESS", "host:port",
 		"where it reaches the outpost (default: the master's host name in NIM, and port " + outpost.DefaultPort + ")"}
-	bring, one := grammar.BringOperation, grammar.NamesOne
-	bring("add", grammar.Operation{Class: class, Usage: usage, Names: one, Run: addNIMPeer, Verbatim: true,
-		Attrs: append(rights, address),
-		Doc:   "on a NIM master: let a node use the outpost, and print its token. Each peer may verify and query"})
-	bring("modify", grammar.Operation{Class: class, Usage: usage, Names: one, Run: modifyNIMPeer, Attrs: rights,
-		Doc: "on a NIM master: change what a node may do through the outpost"})
-	bring("delete", grammar.Operation{Class: class, Usage: "NAME", Names: one, Run: deleteNIMPeer,
-		Doc: "on a NIM master: shut a node out of the outpost. An operation that it has begun goes on"})
-	bring("query", grammar.Operation{Class: class, Run: queryNIMPeers,
-		Doc: "on a NIM master: the nodes that may use the outpost, and what they may do"})
+	one := grammar.NamesOne
+	return commands{
+		"add": {
+			{Class: class, Since: grammar.Release2, Usage: usage, Names: one, Run: addNIMPeer, Verbatim: true,
+				Attrs: append(rights, address),
+				Doc:   "on a NIM master: let a node use the outpost, and print its token. Each peer may verify and query"},
+		},
+		"modify": {
+			{Class: class, Since: grammar.Release2, Usage: usage, Names: one, Run: modifyNIMPeer, Attrs: rights,
+				Doc: "on a NIM master: change what a node may do through the outpost"},
+		},
+		"delete": {
+			{Class: class, Since: grammar.Release2, Usage: "NAME", Names: one, Run: deleteNIMPeer,
+				Doc: "on a NIM master: shut a node out of the outpost. An operation that it has begun goes on"},
+		},
+		"query": {
+			{Class: class, Since: grammar.Release2, Run: queryNIMPeers,
+				Doc: "on a NIM master: the nodes that may use the outpost, and what they may do"},
+		},
+	}
 }
 
 func takeRights(s *session.Session, p *outpost.Peer) (err error) {

@@ -14,18 +14,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 )
 
-func bringNIMSetup() {
-	grammar.BringOperation("add", grammar.Operation{Class: "nim_master", Names: grammar.NamesNone, Run: addNIMMaster,
-		Usage: "FROM=AIX.iso [INTERFACE=enN] [DRY_RUN=yes]",
-		Doc: "make this AIX machine a NIM master with a first lpp_source and SPOT. It shows the steps first (asks, " +
-			"or needs -f). After a failure, the same command goes on with the step that has failed",
-		Attrs: []grammar.Argument{
-			{"FROM", "path[,path]", "ISO files of AIX, the first volume first"},
-			{"INTERFACE", "enN", "the interface through which the master reaches its clients (default en0)"},
-			{"NIM_NETWORK", "name", "NIM's name for the network of that interface (default master_net)"},
-			{"LPP_SOURCE", "name", "the name of the lpp_source (default base); that of the SPOT ends with _spot"},
-			{"LOCATION", "path", "the directory below which both are made (default " + nim.DefaultDir + ")"},
-			{"DRY_RUN", "yes|no", "only check, and show the steps (default no)"}, endAttr}})
+// nimSetupCommands are the commands that set up a NIM master.
+func nimSetupCommands() commands {
+	return commands{
+		"add": {
+			{Class: "nim_master", Since: grammar.Release2, Names: grammar.NamesNone, Run: addNIMMaster,
+				Usage: "FROM=AIX.iso [INTERFACE=enN] [DRY_RUN=yes]",
+				Doc: "make this AIX machine a NIM master with a first lpp_source and SPOT. It shows the steps first (asks, " +
+					"or needs -f). After a failure, the same command goes on with the step that has failed",
+				Attrs: []grammar.Argument{
+					{"FROM", "path[,path]", "ISO files of AIX, the first volume first"},
+					{"INTERFACE", "enN", "the interface through which the master reaches its clients (default en0)"},
+					{"NIM_NETWORK", "name", "NIM's name for the network of that interface (default master_net)"},
+					{"LPP_SOURCE", "name", "the name of the lpp_source (default base); that of the SPOT ends with _spot"},
+					{"LOCATION", "path", "the directory below which both are made (default " + nim.DefaultDir + ")"},
+					{"DRY_RUN", "yes|no", "only check, and show the steps (default no)"}, endAttr}},
+		},
+	}
 }
 
 func addNIMMaster(ctx context.Context, s *session.Session, t *grammar.Target) error {

@@ -15,26 +15,35 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// bringRebuilds adds how a dead node comes back from its image.
-func bringRebuilds() {
-	grammar.BringOperation("add", grammar.Operation{Class: "rescue_iso", Usage: "NODE[,NODE] [STORE=name]", Names: grammar.NamesList, Run: addRescueISO,
-		Doc: "make the rescue ISO of nodes, and put it into the store with their images. It restores a node after its system disk was lost. Make it while the node is well, " +
-			"and again when its disks or network interfaces have changed. Needs the package rear on the node (Linux)",
-		Attrs: []grammar.Argument{{"STORE", "name", "another store (default: the one with the node's images)"}, grammar.TimeoutAttr}})
-	grammar.BringAction(grammar.Action{Name: "rebuild", Doc: "restore a dead node from its image", Operations: []grammar.Operation{
-		{Class: "node", Usage: "NODE CODE=code [DISK=serial] [IMAGE=image] [UNSIGNED=yes]", Names: grammar.NamesOne, Run: rebuildNode,
-			Doc: "restore the system of a node that is down, and wait until the node is a member again. Boot the node from its rescue ISO first: it shows the code. If you interrupt clmgr, the rebuild goes on",
-			Attrs: []grammar.Argument{{"CODE", "code", "what the rescue system shows on the node's console"},
-				{"DISK", "serial", "the serial number or WWN of a new disk, if the old system disk was replaced"},
-				{"IMAGE", "image", "another image than the newest good one; clmgr query image shows them"},
-				{"UNSIGNED", "yes|no", "use an image of a version that did not sign; whoever can write to the store could have made it (default no)"},
-				grammar.TimeoutAttr}}}})
-	grammar.BringOperation("online", grammar.Operation{Class: "network_boot", Usage: "NODE [STORE=name]", Names: grammar.NamesOne, Run: networkBoot,
-		Doc: "let a dead node boot its rescue system over the network instead of from the ISO. This node answers only that machine, until you run clmgr rebuild node or interrupt clmgr, " +
-			"and for 30 minutes at most",
-		Attrs: []grammar.Argument{{"STORE", "name", "the store with the node's rescue ISO (default: the one with its images)"}, grammar.TimeoutAttr}})
-	grammar.BringOperation("query", grammar.Operation{Class: "rebuild", Usage: "[NODE[,NODE]]", Names: grammar.NamesListOpt, Run: queryRebuilds,
-		Doc: "how far the newest rebuild of each node is"})
+// rebuildCommands are the commands that restore a dead node from its image.
+func rebuildCommands() commands {
+	return commands{
+		"add": {
+			{Class: "rescue_iso", Since: grammar.Release2, Usage: "NODE[,NODE] [STORE=name]", Names: grammar.NamesList, Run: addRescueISO,
+				Doc: "make the rescue ISO of nodes, and put it into the store with their images. It restores a node after its system disk was lost. Make it while the node is well, " +
+					"and again when its disks or network interfaces have changed. Needs the package rear on the node (Linux)",
+				Attrs: []grammar.Argument{{"STORE", "name", "another store (default: the one with the node's images)"}, grammar.TimeoutAttr}},
+		},
+		"rebuild": {
+			{Class: "node", Since: grammar.Release2, Usage: "NODE CODE=code [DISK=serial] [IMAGE=image] [UNSIGNED=yes]", Names: grammar.NamesOne, Run: rebuildNode,
+				Doc: "restore the system of a node that is down, and wait until the node is a member again. Boot the node from its rescue ISO first: it shows the code. If you interrupt clmgr, the rebuild goes on",
+				Attrs: []grammar.Argument{{"CODE", "code", "what the rescue system shows on the node's console"},
+					{"DISK", "serial", "the serial number or WWN of a new disk, if the old system disk was replaced"},
+					{"IMAGE", "image", "another image than the newest good one; clmgr query image shows them"},
+					{"UNSIGNED", "yes|no", "use an image of a version that did not sign; whoever can write to the store could have made it (default no)"},
+					grammar.TimeoutAttr}},
+		},
+		"online": {
+			{Class: "network_boot", Since: grammar.Release2, Usage: "NODE [STORE=name]", Names: grammar.NamesOne, Run: networkBoot,
+				Doc: "let a dead node boot its rescue system over the network instead of from the ISO. This node answers only that machine, until you run clmgr rebuild node or interrupt clmgr, " +
+					"and for 30 minutes at most",
+				Attrs: []grammar.Argument{{"STORE", "name", "the store with the node's rescue ISO (default: the one with its images)"}, grammar.TimeoutAttr}},
+		},
+		"query": {
+			{Class: "rebuild", Since: grammar.Release2, Usage: "[NODE[,NODE]]", Names: grammar.NamesListOpt, Run: queryRebuilds,
+				Doc: "how far the newest rebuild of each node is"},
+		},
+	}
 }
 
 func addRescueISO(ctx context.Context, s *session.Session, t *grammar.Target) error {

@@ -16,27 +16,36 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// bringUpdates adds rolling updates.
-func bringUpdates() {
-	grammar.BringAction(grammar.Action{Name: "update", Doc: "update the nodes one after another", Operations: []grammar.Operation{
-		{Class: "cluster", Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [SOAK=seconds] [DRY_RUN=yes]",
-			Names: grammar.NamesNone, Run: updateCluster,
-			Doc: "run a program of yours on each node, one node after another and the leader last. Before that, the groups of the node move away and its cluster services stop; " +
-				"if a group does not stay healthy elsewhere, it comes back and the node is not touched. " +
-				"Afterwards the services start again, and the cluster is verified. The first failure stops the update. If you interrupt clmgr, the update goes on",
-			Attrs: []grammar.Argument{
-				{"COMMAND", "path", "the program. It must be on all nodes, and only root may be able to change it. Exit status 0: done; 100: done, and the node must reboot; all others: failed"},
-				{"SOAK", "SECONDS", "how long the cluster must stay quiet before the next node (default 60)"},
-				{"DRY_RUN", "yes|no", "only check whether the update could begin, and show the order of the nodes (default no)"},
-				{"LPP_SOURCE", "name", "on AIX, in place of COMMAND: install all updates of this lpp_source or " +
-					"directory, and reboot. If a disk is free, rootvg is copied to it first, as the way back"},
-				grammar.TimeoutAttr}}}})
-	grammar.BringOperation("query", grammar.Operation{Class: "update", Names: grammar.NamesNone, Run: queryUpdate,
-		Doc: "how far the newest update of the cluster is, and after a failure how to go on and how to go back"})
-	grammar.BringOperation("online", grammar.Operation{Class: "update", Names: grammar.NamesNone, Run: resumeUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-		Doc: "go on with an update that was stopped or has failed, and wait for its end"})
-	grammar.BringOperation("offline", grammar.Operation{Class: "update", Names: grammar.NamesNone, Run: stopUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-		Doc: "stop the update as soon as the node that is being updated is done. After a failure: give the update up, which ends the warning about it"})
+// updateCommands are the commands for rolling updates.
+func updateCommands() commands {
+	return commands{
+		"update": {
+			{Class: "cluster", Since: grammar.Release2, Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [SOAK=seconds] [DRY_RUN=yes]",
+				Names: grammar.NamesNone, Run: updateCluster,
+				Doc: "run a program of yours on each node, one node after another and the leader last. Before that, the groups of the node move away and its cluster services stop; " +
+					"if a group does not stay healthy elsewhere, it comes back and the node is not touched. " +
+					"Afterwards the services start again, and the cluster is verified. The first failure stops the update. If you interrupt clmgr, the update goes on",
+				Attrs: []grammar.Argument{
+					{"COMMAND", "path", "the program. It must be on all nodes, and only root may be able to change it. Exit status 0: done; 100: done, and the node must reboot; all others: failed"},
+					{"SOAK", "SECONDS", "how long the cluster must stay quiet before the next node (default 60)"},
+					{"DRY_RUN", "yes|no", "only check whether the update could begin, and show the order of the nodes (default no)"},
+					{"LPP_SOURCE", "name", "on AIX, in place of COMMAND: install all updates of this lpp_source or " +
+						"directory, and reboot. If a disk is free, rootvg is copied to it first, as the way back"},
+					grammar.TimeoutAttr}},
+		},
+		"query": {
+			{Class: "update", Since: grammar.Release2, Names: grammar.NamesNone, Run: queryUpdate,
+				Doc: "how far the newest update of the cluster is, and after a failure how to go on and how to go back"},
+		},
+		"online": {
+			{Class: "update", Since: grammar.Release2, Names: grammar.NamesNone, Run: resumeUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+				Doc: "go on with an update that was stopped or has failed, and wait for its end"},
+		},
+		"offline": {
+			{Class: "update", Since: grammar.Release2, Names: grammar.NamesNone, Run: stopUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+				Doc: "stop the update as soon as the node that is being updated is done. After a failure: give the update up, which ends the warning about it"},
+		},
+	}
 }
 
 // soakDefault is how long the cluster must stay quiet after each node.

@@ -17,6 +17,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
+// Actions is the table from which the parser, help and completion are made.
+var Actions []Action
+
 // An Action is the first word of a command line. Its operations say which classes it takes.
 type Action struct {
 	Name    string
@@ -27,8 +30,8 @@ type Action struct {
 	AnyClass   *Operation
 	// bare handles an action without a class (export, explain GROUP). All words that follow are its names.
 	Bare *Operation
-	// newer says that the first release did not have it: see older.
-	Newer bool
+	// Since is the release that added the action.
+	Since Release
 }
 
 // An Operation is what an action does with a class.
@@ -43,7 +46,7 @@ type Operation struct {
 	Sets    bool // ATTR=VALUE words are the class's own attributes too, as with anyClass
 	// verbatim says that the output is a file's text or another program's, and is never changed for a terminal.
 	Verbatim bool
-	newer    bool // the first release did not have the class with this action: see older
+	Since    Release // the release that added the class to this action
 	Run      func(ctx context.Context, s *session.Session, t *Target) error
 }
 
@@ -112,7 +115,7 @@ func FindAction(word string) (*Action, error) {
 			starts = append(starts, a)
 		}
 	}
-	starts = older(starts, func(a *Action) bool { return a.Newer })
+	starts = oldest(starts, func(a *Action) Release { return a.Since })
 	switch len(starts) {
 	case 1:
 		return starts[0], nil
@@ -204,7 +207,9 @@ func (a *Action) Target(words []string) (*Target, error) {
 		return nil, exit.Fail(exit.Missing, "%s needs a class, for example clmgr %s resource_group; clmgr help %s lists the classes", a.Name, a.Name, a.Name)
 	}
 	if err := t.Find(a, words[0]); err != nil {
-		if class, _ := ownClass(words[0]); a.Name != "move" || len(words) != 2 || class != "" || findForeign(ForeignClasses, words[0]) != nil {
+		// Classes that came after this short form do not count, because a group may have such a name.
+		class, _ := classUpTo(Release2, words[0])
+		if a.Name != "move" || len(words) != 2 || class != "" || findForeign(ForeignClasses, words[0]) != nil {
 			return nil, err
 		}
 		// clmgr move rg1 node2 has one meaning: nothing but groups is moved.
@@ -239,7 +244,7 @@ func (t *Target) Find(a *Action, word string) error {
 			could = append(could, n)
 		}
 	}
-	could = older(could, a.newerClass)
+	could = oldest(could, a.classSince)
 	switch len(could) {
 	case 1:
 		return t.bind(a, could[0], word)

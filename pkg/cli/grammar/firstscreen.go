@@ -98,8 +98,17 @@ func withAliases(name string, aliases []string) string {
 	return name + " (" + strings.Join(aliases, ", ") + ")"
 }
 
-// ownClass finds a class by its name, an alias, or a beginning of its name that only one has. Nil and no error: there is none.
+// ownClass finds a class of any action by its name, an alias or a unique prefix. Otherwise it returns the candidates.
 func ownClass(word string) (name string, could []string) {
+	// Help for a class exists since Release2, so the classes up to then have the same rank.
+	for r := Release2; r <= NewestRelease && name == "" && len(could) == 0; r++ {
+		name, could = classUpTo(r, word)
+	}
+	return name, could
+}
+
+// classUpTo is ownClass among the classes that the release had.
+func classUpTo(r Release, word string) (name string, could []string) {
 	w := strings.ToLower(word)
 	var begin []string
 	consider := func(class string, aliases []string) bool {
@@ -113,13 +122,13 @@ func ownClass(word string) (name string, could []string) {
 		return false
 	}
 	for _, c := range attribute.Classes() {
-		if consider(c.Name, c.Aliases) {
+		if laterClasses[c.Name] <= r && consider(c.Name, c.Aliases) {
 			return name, nil
 		}
 	}
 	for i := range Actions {
 		for _, o := range Actions[i].Operations {
-			if consider(o.Class, o.Aliases) {
+			if max(Actions[i].Since, o.Since) <= r && consider(o.Class, o.Aliases) {
 				return name, nil
 			}
 		}

@@ -185,20 +185,17 @@ func (c *Completion) candidates(cmd *session.Command, open, cur string) []string
 	return append(out, c.attributes(t, true)...)
 }
 
-// actionWords are the actions for a beginning. One that had a single continuation in the first release keeps it: fingers know "qu" and Tab.
+// actionWords returns the actions to offer. A prefix that completed to one action in an earlier release still does.
 func actionWords(cur string) []string {
-	var old, all []string
-	for i := range grammar.Actions {
-		a := &grammar.Actions[i]
-		all = append(all, a.Name)
-		if !a.Newer {
-			old = append(old, a.Name)
+	var words []string
+	for r := grammar.Release1; r <= grammar.NewestRelease && len(beginning(words, cur)) != 1; r++ {
+		for _, a := range grammar.Actions {
+			if a.Since == r {
+				words = append(words, a.Name)
+			}
 		}
 	}
-	if len(beginning(old, cur)) == 1 {
-		return old
-	}
-	return all
+	return words
 }
 
 func takesMore(a grammar.Arity, have int) bool {
