@@ -6,7 +6,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell $(or $(GO),go) env GOFLAGS)) -t
 GO      ?= go
 BIN     := $(CURDIR)/bin
 CACHE   := $(CURDIR)/.cache
-CMDS    := clstrmgrd cldeadman clmgr clstat clsnmp fence_powervs cllab
+CMDS    := clstrmgrd clworker cldeadman clmgr clstat clsnmp fence_powervs cllab
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X main.version=$(VERSION)
 GOLANGCI_VERSION := v2.15.0

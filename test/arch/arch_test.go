@@ -169,6 +169,19 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // looks at a node by the rules of those who run its programs
 	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 
+	// clworker: what the daemon must not do in its own process.
+	{"pkg/worker", "pkg/executor pkg/host"},
+	{"pkg/worker/orders", "pkg/archive/catalog pkg/archive/listing pkg/archive/seal pkg/backup pkg/durable pkg/executor pkg/rebuild pkg/update"},
+	{"pkg/worker/backups", "pkg/worker pkg/worker/orders pkg/api pkg/archive/... pkg/backup pkg/cluster pkg/executor"},
+	{"pkg/worker/rescue", "pkg/worker pkg/worker/orders pkg/agent/rebuild/protocol pkg/api pkg/archive/... pkg/durable pkg/host pkg/identity pkg/netboot pkg/peer pkg/rebuild pkg/repository pkg/state"},
+	{"pkg/worker/install", "pkg/worker pkg/worker/orders pkg/durable pkg/executor pkg/host pkg/nim pkg/update"},
+	{"pkg/worker/deliver", "pkg/worker pkg/cluster pkg/notify"},
+	{"pkg/agent/rebuild/protocol", "pkg/identity pkg/state"},
+	{"pkg/archive/catalog", "pkg/archive/listing pkg/archive/seal pkg/backup"},
+	{"pkg/archive/crypt", ""},
+	{"pkg/archive/wire", ""},
+
+	{"cmd/clworker", "pkg/worker/... pkg/host"},
 	{"cmd/clstrmgrd", "pkg/agent pkg/agent/backup pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
 	{"cmd/clmgr", "pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
