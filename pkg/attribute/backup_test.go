@@ -15,7 +15,7 @@ func TestBackupAttributes(t *testing.T) {
 	}
 	// A path makes a store, once.
 	for _, name := range []string{"system", "second"} {
-		if err := c.Add(d, name, []Assignment{{"STORE", "/mnt/backup"}, {"RETRY", "0"}}); err != nil {
+		if err := c.Add(d, name, []Assignment{{Attribute: "STORE", Value: "/mnt/backup"}, {Attribute: "RETRY", Value: "0"}}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -95,6 +95,15 @@ type Attribute struct {
 	// Quoted pairs are separated by blanks alone, and quoted as in the shell (SplitCommand).
 	Quoted bool
 
+	// syntax is that of a list whose elements are not simply separated by commas.
+	syntax *listSyntax
+	// isMap says that a list of pairs has each name once.
+	isMap bool
+	// emptyMeansAll says that a list without elements stands for all that it could have.
+	emptyMeansAll bool
+	// normalize writes a typed element as the list shows it.
+	normalize func(d *cluster.Definition, element string) string
+
 	// noDefault says of which objects Default is not true.
 	noDefault func(d *cluster.Definition, name string) bool
 
@@ -105,8 +114,11 @@ type Attribute struct {
 	set func(d *cluster.Definition, name, value string) error
 }
 
-// An Assignment is one ATTR=VALUE as it was typed.
-type Assignment struct{ Attribute, Value string }
+// An Assignment is one ATTR=VALUE, ATTR+=VALUE or ATTR-=VALUE as it was typed. Only Modify takes the last two.
+type Assignment struct {
+	Attribute, Value string
+	Op               Op
+}
 
 // Classes lists all classes, in the order in which a cluster is usually defined. The result is the caller's to keep; what it
 // points to is shared and must not be changed.
@@ -207,7 +219,7 @@ func (a *Attribute) shown(d *cluster.Definition, name, value string) string {
 
 // Set sets one attribute of an object: Modify with one assignment.
 func (c *Class) Set(d *cluster.Definition, name, attribute, value string) error {
-	return c.Modify(d, name, []Assignment{{attribute, value}})
+	return c.Modify(d, name, []Assignment{{Attribute: attribute, Value: value}})
 }
 
 // Add makes a new object. Nothing is changed unless everything can be done; all that is wrong with the assignments is
@@ -259,37 +271,50 @@ func (c *Class) Add(d *cluster.Definition, name string, set []Assignment) error 
 // Modify sets attributes of an object. NAME=new renames it, and every reference to it follows. Nothing is changed unless
 // everything can be done.
 func (c *Class) Modify(d *cluster.Definition, name string, set []Assignment) error {
-	name, err := c.object(d, name)
+	_, err := c.ModifyWithNotes(d, name, set)
+	return err
+}
+
+// ModifyWithNotes is Modify. It also returns sentences about changes of lists that may not be what was meant.
+func (c *Class) ModifyWithNotes(d *cluster.Definition, name string, set []Assignment) (notes []string, err error) {
+	if name, err = c.object(d, name); err != nil {
+		return nil, err
+	}
+	if c.Derived && slices.ContainsFunc(set, func(s Assignment) bool { return s.Op == "" }) {
+		return nil, because(ErrIncorrect, "modify %s %s: it cannot be modified; delete it and add a new one. To change the groups of a set, use += or -=", c.Name, name)
+	}
+	whole, notes, err := c.resolveLists(d, name, set)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if c.Derived {
-		return because(ErrIncorrect, "modify %s %s: it cannot be modified; delete it and add a new one", c.Name, name)
+		return notes, changeMembers(c, d, name, whole)
 	}
 	work := d.Clone()
 	var rest []Assignment
 	to := ""
-	for _, s := range set {
-		if strings.EqualFold(s.Attribute, "NAME") && c.rename != nil {
+	for _, s := range whole {
+		if strings.EqualFold(s.Attribute, "NAME") && s.Op == "" && c.rename != nil {
 			to = strings.TrimSpace(s.Value)
 			continue
 		}
 		rest = append(rest, s)
 	}
 	if err := c.assign(work, name, rest); err != nil {
-		return err
+		return nil, err
 	}
+	notes = append(notes, c.dropped(d, work, name, set)...)
 	if to != "" && to != name {
 		if err := cluster.CheckName(to); err != nil {
-			return because(ErrIncorrect, "rename %s %s: NAME=%s: %v", c.Name, name, cluster.Shortened(to), err)
+			return nil, because(ErrIncorrect, "rename %s %s: NAME=%s: %v", c.Name, name, cluster.Shortened(to), err)
 		}
 		if !c.Singleton && c.Has(work, to) {
-			return because(ErrExists, "rename %s %s: the %s %s already exists", c.Name, name, c.Name, to)
+			return nil, because(ErrExists, "rename %s %s: the %s %s already exists", c.Name, name, c.Name, to)
 		}
 		c.rename(work, name, to)
 	}
 	*d = *work
-	return nil
+	return notes, nil
 }
 
 // Delete removes an object. While others refer to it, it is refused with their names, unless force is set: then the

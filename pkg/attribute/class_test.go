@@ -26,7 +26,7 @@ func do(t *testing.T, d *cluster.Definition, line string) error {
 	var set []Assignment
 	for _, w := range rest {
 		k, v, _ := strings.Cut(w, "=")
-		set = append(set, Assignment{k, v})
+		set = append(set, Assignment{Attribute: k, Value: v})
 	}
 	switch words[0] {
 	case "add":

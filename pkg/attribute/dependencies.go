@@ -167,3 +167,33 @@ func appendDependencies(d *cluster.Definition, made []cluster.Dependency) error 
 	}
 	return errors.Join(bad...)
 }
+
+// changeMembers gives a set of groups other members. The set keeps its place, and its name follows the members.
+func changeMembers(class *Class, d *cluster.Definition, name string, set []Assignment) error {
+	at := slices.Index(class.names(d), name)
+	form, lists := "SAME", []string{"GROUPS"}
+	if d.Dependencies[at].DifferentNodes != nil {
+		form, lists = "SEPARATE", []string{"HIGH", "INTERMEDIATE", "LOW"}
+	} else if len(d.Dependencies[at].SameNode) == 0 {
+		return because(ErrIncorrect, "modify dependency %s: it is between two groups; for another group, add another dependency", name)
+	}
+	for _, s := range set {
+		if !slices.Contains(lists, s.Attribute) {
+			return because(ErrIncorrect, "modify dependency %s: it has no list %s; use %s", name, s.Attribute, strings.Join(lists, ", "))
+		}
+	}
+	for _, list := range lists {
+		if !slices.ContainsFunc(set, func(s Assignment) bool { return s.Attribute == list }) {
+			set = append(set, Assignment{Attribute: list, Value: class.Attribute(list).get(d, name)})
+		}
+	}
+	work := d.Clone()
+	class.remove(work, name)
+	if err := class.Add(work, "", append(set, Assignment{Attribute: form, Value: "NODE"})); err != nil {
+		return err
+	}
+	last := len(work.Dependencies) - 1
+	work.Dependencies = slices.Insert(work.Dependencies[:last:last], at, work.Dependencies[last])
+	*d = *work
+	return nil
+}

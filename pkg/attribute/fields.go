@@ -272,7 +272,7 @@ func names[T any](a Attribute, at func(*T) *[]string) field[T] {
 
 // paths binds a list of paths, which may have blanks and commas in them. check, if given, judges each new one.
 func paths[T any](a Attribute, check func(string) error, at func(*T) *[]string) field[T] {
-	a.Kind = KindList
+	a.Kind, a.syntax = KindList, &pathList
 	return field[T]{a, func(_ *cluster.Definition, o *T) string { return backup.JoinPaths(*at(o)) }, func(_ *cluster.Definition, o *T, v string) error {
 		list, err := backup.SplitPaths(v)
 		if err != nil {
@@ -389,7 +389,7 @@ func afters(a Attribute) field[cluster.ResourceGroup] {
 
 // words binds a map whose values may hold anything: name:value words, quoted as in the shell where they have blanks.
 func words[T any](a Attribute, at func(*T) *map[string]string, hide func(key string) bool) field[T] {
-	a.Kind, a.Quoted = KindPairs, true
+	a.Kind, a.Quoted, a.isMap, a.syntax = KindPairs, true, true, &wordList
 	return field[T]{a, func(_ *cluster.Definition, o *T) string {
 		var out []string
 		for _, k := range slices.Sorted(maps.Keys(*at(o))) {

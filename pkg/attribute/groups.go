@@ -1,7 +1,9 @@
 package attribute
 
 import (
+	"errors"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -93,6 +95,9 @@ func fileSystemsOfGroup() field[cluster.ResourceGroup] {
 		return read(d, g)
 	}
 	f.write = func(d *cluster.Definition, g *cluster.ResourceGroup, v string) error {
+		if list := cluster.SplitList(v); len(list) > 1 && slices.Contains(list, all) && d.FileSystem(all) == nil {
+			return errors.New("ALL cannot be combined with names of file systems; give the whole list")
+		}
 		g.AllFileSystems = strings.EqualFold(v, all) && d.FileSystem(v) == nil // one that is called so is meant
 		if g.AllFileSystems {
 			v = ""

@@ -20,7 +20,7 @@ func TestAgentAttributes(t *testing.T) {
 		var list []Assignment
 		for _, p := range pairs {
 			k, v, _ := strings.Cut(p, "=")
-			list = append(list, Assignment{k, v})
+			list = append(list, Assignment{Attribute: k, Value: v})
 		}
 		if c.Has(d, name) {
 			return c.Modify(d, name, list)

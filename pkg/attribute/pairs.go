@@ -11,7 +11,7 @@ import (
 
 // pairs binds a map, written name:value,name:value. Values that hide returns true for are shown as ***.
 func pairs[T any](a Attribute, at func(*T) *map[string]string, hide func(key string) bool) field[T] {
-	a.Kind = KindPairs
+	a.Kind, a.isMap, a.syntax = KindPairs, true, &pairList
 	return field[T]{a, func(_ *cluster.Definition, o *T) string {
 		var out []string
 		for _, k := range slices.Sorted(maps.Keys(*at(o))) {
@@ -88,6 +88,18 @@ func splitPairs(s string) []pair {
 		return plain
 	}
 	return list
+}
+
+// quotedPairs splits a list into pairs, each written as a query shows it.
+func quotedPairs(s string) ([]string, error) {
+	var out []string
+	for _, p := range splitPairs(s) {
+		if k, v, ok := strings.Cut(p.text, ":"); ok && (p.quoted || v != "" && v != cluster.Hidden) {
+			p.text = k + ":" + quoteValue(v)
+		}
+		out = append(out, p.text)
+	}
+	return out, nil
 }
 
 func splitQuoted(s, quotes string) []pair {

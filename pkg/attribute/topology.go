@@ -35,7 +35,7 @@ func nodeClass() Class {
 				}
 				return setAddress(n, network, v)
 			}},
-		field[cluster.Node]{Attribute{Name: "ADDRESSES", Aliases: []string{"ADDRESS"}, Kind: KindPairs, Refers: "network",
+		field[cluster.Node]{Attribute{Name: "ADDRESSES", Aliases: []string{"ADDRESS"}, Kind: KindPairs, Refers: "network", isMap: true, normalize: withNetwork,
 			Doc: "the node's own address on each network, for example net1:10.1.1.1/24,net2:10.2.2.1/24"},
 			func(_ *cluster.Definition, n *cluster.Node) string {
 				var out []string
@@ -47,10 +47,7 @@ func nodeClass() Class {
 			func(d *cluster.Definition, n *cluster.Node, v string) error {
 				n.Addresses = nil
 				for _, p := range cluster.SplitList(v) {
-					net, a, ok := strings.Cut(p, ":")
-					if _, _, err := cluster.ParseNodeAddress(p); err == nil && len(d.Networks) == 1 {
-						net, a, ok = d.Networks[0].Name, p, true
-					}
+					net, a, ok := strings.Cut(withNetwork(d, p), ":")
 					if !ok {
 						return fmt.Errorf("%q is not of the form network:address", p)
 					}
@@ -83,6 +80,14 @@ func nodeClass() Class {
 			Doc: "the platform can start a second copy of the node, for example the HA restart of a virtual machine"},
 			func(n *cluster.Node) bool { return n.PlatformRestart }, func(n *cluster.Node, v bool) { n.PlatformRestart = v }),
 	)
+}
+
+// withNetwork puts the name of the cluster's only network before an address that has none.
+func withNetwork(d *cluster.Definition, address string) string {
+	if _, _, err := cluster.ParseNodeAddress(address); err == nil && len(d.Networks) == 1 {
+		return d.Networks[0].Name + ":" + address
+	}
+	return address
 }
 
 func setInterfaces(_ *cluster.Definition, n *cluster.Node, v string) error {

@@ -126,3 +126,33 @@ func TestConfirmedQueries(t *testing.T) {
 		t.Errorf("%d %q %q", got.status, got.out, got.errors)
 	}
 }
+
+func TestConcurrentAdditionsToOneListAreBothKept(t *testing.T) {
+	l := newLab(t)
+	if got := l.run("modify", "rg", "rg1", "NODES=node1"); got.status != 0 || !strings.Contains(got.errors, "drops node2") {
+		t.Fatalf("%d %q", got.status, got.errors)
+	}
+	l.between(func(d *cluster.Definition) { d.Group("rg1").Nodes = []string{"node1", "node2"} }, late)
+	got := l.run("modify", "rg", "rg1", "NODES+=node3")
+	if nodes := strings.Join(l.def().Group("rg1").Nodes, ","); got.status != 0 || nodes != "node1,node2,node3" {
+		t.Errorf("%d %q, nodes %s", got.status, got.errors, nodes)
+	}
+}
+
+func TestListChangesAreNeverTakenForAssignments(t *testing.T) {
+	l := newLab(t)
+	_, before := l.backend.YAML()
+	for line, want := range map[string]string{
+		"add rg x NODES-=node1":       "works only when you modify",
+		"modify user anna GROUPS+=db": "works only when you modify",
+		"modify rg rg1 NAME+=x":       "NAME is not a list",
+		"modify rg rg1 NODEZ+=node1":  "has no attribute NODEZ",
+	} {
+		if got := l.run(strings.Fields(line)...); got.status == 0 || !strings.Contains(got.errors, want) {
+			t.Errorf("%s: %d %q, want %q", line, got.status, got.errors, want)
+		}
+	}
+	if _, after := l.backend.YAML(); after != before {
+		t.Error("the definition has changed")
+	}
+}

@@ -19,7 +19,7 @@ func TestNoWordIsBrokenAt80Columns(t *testing.T) {
 	// Help of everything, queries, and what people get wrong.
 	lines := []string{"", "help", "help actions", "help classes", "help options", "help status", "help checks", "help checks V1102", "query cluster", "query rg rg1", "explain rg1",
 		"view report", "view log", "check", "check -v", "query clusterr", "mvoe rg rg1", "move rg rg1", "move rg rg9 NODE=node1", "move rg rg1 node1 node2", "offline node node1 MANAGE=stop",
-		"start cluster -o never", "add cluster", "add node x", "add rg web ADDRESS=10.1.1.9", "modify rg rg1 FALLBACCK=NFB", "discover cluster", "query site", "lpm start node node1",
+		"start cluster -o never", "add cluster", "add node x", "add rg web ADDRESS=10.1.1.9 START=/ha/s", "modify rg rg1 FALLBACCK=NFB", "discover cluster", "query site", "lpm start node node1",
 		"simulate", "apply", "apply -f /nonexistent", "confirm quorum_lost", "test cluster LIMIT=5", "test deadman RESET=yes", "add user bob PASSWORD=secret", "--nosuch", "-M x",
 		"join cluster TOKEN=a TOKEN_FILE=b", "release lock x", "rotate ca WITHOUT=node3"}
 	for i := range grammar.Actions {

@@ -28,7 +28,11 @@ func AddObject(ctx context.Context, s *session.Session, t *grammar.Target) error
 	}
 	what := strings.TrimSpace(t.What() + " " + t.Name())
 	nameless := addressByName(ctx, s, t)
-	reply, patience, err := edit(ctx, s, what, func(d *cluster.Definition) error { return t.Class.Add(d, t.Name(), s.Set) })
+	var made *cluster.Definition
+	reply, patience, err := edit(ctx, s, what, func(d *cluster.Definition) error {
+		made = d
+		return t.Class.Add(d, t.Name(), s.Set)
+	})
 	if err != nil {
 		if nameless != "" && errors.Is(err, attribute.ErrMissing) {
 			return exit.Fail(exit.Missing, "%w%s", err, nameless)
@@ -36,6 +40,9 @@ func AddObject(ctx context.Context, s *session.Session, t *grammar.Target) error
 		return err
 	}
 	warnOfSplitNames(s)
+	if t.Class.Name == "resource_group" && reply.Refused == "" && s.Form != session.FormJSON {
+		tellDefaultPolicies(s, t.Class, made.Group(t.Name()))
+	}
 	return s.Changed(ctx, what, reply, strings.TrimSpace(t.Class.Name+" "+t.Name())+" is defined and active on all nodes"+patience)
 }
 
@@ -44,7 +51,7 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if t.Name() == "" && !t.Class.Singleton {
 		return exit.Fail(exit.Missing, "%s needs a name; usage: %s", t.What(), t.Usage())
 	}
-	if len(s.Set) == 0 && s.Foreign > 0 { // all that was asked for is so, as the notices say
+	if len(s.Set) == 0 && s.Foreign > 0 { // only attributes without effect were given, as the notices say
 		return s.Changed(ctx, strings.TrimSpace(t.What()+" "+t.Name()), api.Reply{Already: true, Sentence: "nothing changes"}, "nothing changes")
 	}
 	if len(s.Set) == 0 {
@@ -54,9 +61,18 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 		return err
 	}
 	what := strings.TrimSpace(t.What() + " " + t.Name())
-	reply, patience, err := edit(ctx, s, what, func(d *cluster.Definition) error { return t.Class.Modify(d, t.Name(), s.Set) })
+	var notes []string
+	reply, patience, err := edit(ctx, s, what, func(d *cluster.Definition) (err error) {
+		notes, err = t.Class.ModifyWithNotes(d, t.Name(), s.Set)
+		return err
+	})
 	if err != nil {
 		return err
+	}
+	if reply.Refused == "" {
+		for _, note := range notes {
+			s.Notice("%s", note)
+		}
 	}
 	warnOfSplitNames(s)
 	sentence := " is changed and active on all nodes"
@@ -66,7 +82,7 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 	return s.Changed(ctx, what, reply, strings.TrimSpace(t.Class.Name+" "+t.Name())+sentence+patience)
 }
 
-// warnOfSplitNames tells a person who typed EXCLUDE="My Music" that two names are left out.
+// warnOfSplitNames points out that EXCLUDE="My Music" excludes two names.
 func warnOfSplitNames(s *session.Session) {
 	for _, a := range s.Set {
 		if a.Attribute != "" && strings.HasPrefix("EXCLUDE", strings.ToUpper(a.Attribute)) && backup.SplitName(a.Value) {
@@ -231,8 +247,8 @@ func Diff(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return nil
 }
 
-// applyText replaces the definition by one that says all of it. What it was looked at against is what it replaces: a change that came in between
-// is not in the plan that was shown, and would be undone without a word.
+// applyText replaces the whole definition, but only the version that the plan was made from. A change that came in
+// between is not in that plan, and would be undone silently.
 func applyText(ctx context.Context, s *session.Session, what string, text api.DefinitionText, seen api.Definition) (api.Reply, error) {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()

@@ -1,6 +1,7 @@
 package grammar
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -162,6 +163,9 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 		}
 		s.Set = append(s.Set, attribute.Assignment{Attribute: "NODE", Value: t.node})
 	}
+	if err := checkListChanges(s, t); err != nil {
+		return err
+	}
 	FileSpelling(s, t)
 	if err := ForeignAttributes(s, t); err != nil {
 		return err
@@ -180,6 +184,27 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 		}
 	}
 	return t.Operation.Run(ctx, s, t)
+}
+
+// checkListChanges refuses += and -= where they would be taken for a plain =.
+func checkListChanges(s *session.Session, t *Target) error {
+	for _, a := range s.Set {
+		if a.Op == "" {
+			continue
+		}
+		name := strings.ToUpper(a.Attribute)
+		if t.Action.Name != "modify" || !t.SetsAttributes() {
+			return exit.Fail(exit.Incorrect, "%s: %s%s= works only when you modify an object of the cluster's definition; give the whole list with %s=",
+				t.What(), name, a.Op, name)
+		}
+		if t.Class.Spelled(name) == nil {
+			return cmp.Or(t.KnownAttributes([]attribute.Assignment{a}), exit.Fail(exit.Incorrect, "%s: %s is not a list", t.What(), name))
+		}
+		if !t.Class.Spelled(name).IsList() {
+			return exit.Fail(exit.Incorrect, "%s: %s is not a list, so %s= does not work with it; use %s=VALUE", t.What(), name, a.Op, name)
+		}
+	}
+	return nil
 }
 
 // waitingTime takes TIMEOUT=, which says how long to wait for the effect.

@@ -38,6 +38,9 @@ func Run(ctx context.Context, s *session.Session) error {
 		}
 		s.Client = s.Client.Confirmed()
 	}
+	if act.Name == "modify" || act.Name == "add" {
+		s.TakeListChanges()
+	}
 	stop := s.Record()
 	err = act.Dispatch(ctx, s, s.Words[1:])
 	stop(err)

@@ -60,6 +60,21 @@ var fileActions = []string{"diff", "apply"}
 
 var assignment = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9_]*)=((?s).*)$`)
 
+// ListChange matches ATTR+=VALUE and ATTR-=VALUE.
+var ListChange = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9_]*)([+-])=((?s).*)$`)
+
+// TakeListChanges moves the words of the form ATTR+=VALUE and ATTR-=VALUE to the assignments. Parse does not, because
+// for some actions such a word is a file name or part of a command.
+func (c *Command) TakeListChanges() {
+	c.Words = slices.DeleteFunc(c.Words, func(word string) bool {
+		m := ListChange.FindStringSubmatch(word)
+		if m != nil {
+			c.Set = append(c.Set, attribute.Assignment{Attribute: m[1], Op: attribute.Op(m[2]), Value: m[3]})
+		}
+		return m != nil
+	})
+}
+
 // Parse reads a command line. It knows the options, and not which classes and attributes exist.
 func Parse(args []string) (*Command, error) {
 	c := &Command{Delim: ":", Options: map[string]string{}}

@@ -20,7 +20,7 @@ import (
 )
 
 // editAttempts bounds how often an edit is made again because another one came in between.
-const editAttempts = 10
+const editAttempts = 20
 
 // Definition reads the active definition.
 func (s *Session) Definition(ctx context.Context) (*cluster.Definition, uint64, error) {
@@ -141,7 +141,7 @@ func (s *Session) tellOfOthers(what string, last *edited, now *cluster.Definitio
 	for _, mine := range config.Diff(last.from, last.to) {
 		same = same || slices.ContainsFunc(theirs, func(o config.Change) bool {
 			whole := mine.Op != "modify" || o.Op != "modify" // an object that comes, goes or moves, with all of its attributes
-			return o.Class == mine.Class && o.Name == mine.Name && (whole || o.Attribute == mine.Attribute)
+			return o.Class == mine.Class && o.Name == mine.Name && (whole || o.Attribute == mine.Attribute && !s.changesElements(mine))
 		})
 	}
 	if same && !s.Force {
@@ -151,6 +151,21 @@ func (s *Session) tellOfOthers(what string, last *edited, now *cluster.Definitio
 	}
 	s.Warn("someone else has just changed the definition, too. Both changes are kept. The other change: %s", strings.ReplaceAll(ChangeLines(theirs), "\n", "; "))
 	return nil
+}
+
+// changesElements reports whether a change comes from += or -=, which keep whatever else the list has by now.
+func (s *Session) changesElements(c config.Change) bool {
+	class, err := attribute.FindClass(c.Class)
+	if err != nil {
+		return false
+	}
+	// A list can be another object's attribute too: APPLICATIONS of a monitor are MONITORS of the applications.
+	byElement := func(a attribute.Assignment) bool { return a.Op != "" }
+	replaces := func(a attribute.Assignment) bool {
+		return a.Op == "" && class.Attribute(a.Attribute) == class.Attribute(c.Attribute)
+	}
+	list := class.Attribute(c.Attribute)
+	return list != nil && list.IsList() && slices.ContainsFunc(s.Set, byElement) && !slices.ContainsFunc(s.Set, replaces)
 }
 
 // ChangeLines shows changes, one on a line.

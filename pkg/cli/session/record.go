@@ -58,10 +58,10 @@ func (s *Session) masked() string {
 	parts := append([]string(nil), s.Words...)
 	for _, a := range s.Set {
 		v := a.Value
-		if cluster.Secret(a.Attribute) || strings.EqualFold(a.Attribute, "PARAMS") {
+		if cluster.Secret(a.Attribute) || slices.Contains([]string{"PARAMS", "PARAM"}, strings.ToUpper(a.Attribute)) {
 			v = "***"
 		}
-		parts = append(parts, a.Attribute+"="+v)
+		parts = append(parts, a.Attribute+string(a.Op)+"="+v)
 	}
 	for _, k := range slices.Sorted(maps.Keys(s.Options)) {
 		parts = append(parts, "-"+k+" "+s.Options[k])
