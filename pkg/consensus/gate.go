@@ -36,7 +36,7 @@ type VoterStore interface {
 //
 // Whatever the answer says was read or made durable before the re-read of the slots begins; if that finds no higher ballot,
 // then no other host's claim had read this host's records before, so any later one inherits what the answer promises
-// (attacks A13, F1). A gate that does not open ends the process: the answer is never sent.
+// (attack A13). A gate that does not open ends the process: the answer is never sent.
 type gate struct {
 	store  VoterStore
 	guard  *guard

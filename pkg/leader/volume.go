@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// When a backup takes the place of the repository volume by itself. The rule is about usefulness only: what makes a replacement safe is
-// that each of its steps is a committed entry (docs/design/0004, "Backups of the volume"), so one that was not due costs a volume that
+// When a spare takes the place of the repository volume by itself. The rule is about usefulness only: what makes a replacement safe is
+// that each of its steps is a committed entry (docs/design/0004, "Spare volumes"), so one that was not due costs a volume that
 // still worked, never a second owner. It is careful all the same, because the volume may be the only way to a node.
 
 // A VolumeAnswer is what one node says of the repository volumes.
