@@ -16,7 +16,7 @@ type Alarm interface {
 }
 
 // A Witness is an Executor of resources that a stranger may take without asking the cluster. Others says who else has a resource that
-// this node holds; empty: nobody who answers.
+// this node holds or could take; empty: nobody who answers.
 type Witness interface {
 	Others(ctx context.Context, r Resource) (string, error)
 }

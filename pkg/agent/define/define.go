@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/preflight"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
@@ -20,8 +21,9 @@ const (
 // Definitions is this node's part in changes of the definition.
 type Definitions struct {
 	*member.Member
-	needs Needs
-	heads snapshotHeads
+	needs     Needs
+	heads     snapshotHeads
+	preflight *preflight.Preflight
 }
 
 // Needs are what changes of the definition need of the rest of the daemon.
@@ -36,7 +38,7 @@ type Needs struct {
 
 // New answers the other nodes' questions about snapshots and applications.
 func New(own *member.Member, needs Needs) *Definitions {
-	m := &Definitions{Member: own, needs: needs}
+	m := &Definitions{Member: own, needs: needs, preflight: preflight.New(own, needs.Executors)}
 	member.Serve(own, rpcKept, func(_ context.Context, _ string, r keptRequest) (keptReply, error) { return m.kept(r), nil })
 	member.Serve(own, rpcFit, func(ctx context.Context, _ string, q fitRequest) (fitAnswer, error) {
 		return lookAtFit(ctx, needs.Executors, q), nil

@@ -109,6 +109,21 @@ func (c *Checker) Agents(ctx context.Context, validate bool, wanted func(applica
 	return out
 }
 
+// Group makes all checks of one group's resources.
+func (c *Checker) Group(ctx context.Context, group string) []Finding {
+	out := c.Agents(ctx, true, func(name string) bool { return slices.Contains(c.d.Group(group).Applications, name) })
+	for _, it := range c.items {
+		switch {
+		case it.Group != group:
+		case it.App != nil && it.App.Agent != "":
+			out = append(out, c.ofError(it, c.helpers(it.App))...)
+		default:
+			out = append(out, c.ofError(it, c.quick(ctx, it))...)
+		}
+	}
+	return out
+}
+
 func resourcesOf(items []item) []executor.Resource {
 	out := make([]executor.Resource, len(items))
 	for i, it := range items {
@@ -210,6 +225,9 @@ func (c *Checker) ofError(it item, err error) []Finding {
 	f := Finding{Kind: NotReady, Resource: it.Resource, Why: logTime.ReplaceAllString(err.Error(), "")}
 	missing, isMissing := errors.AsType[*executor.MissingError](err)
 	rejected, isRejected := errors.AsType[*executor.RejectedError](err)
+	if isMissing {
+		f.Missing = missing.Path
+	}
 	switch {
 	case errors.Is(err, executor.ErrTimeout), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		f.Kind = Unanswered

@@ -31,6 +31,8 @@ type Finding struct {
 	Kind                 Kind
 	Resource             executor.Resource
 	Why, Advice, Command string
+	// Missing is the file that the node lacks, if that is the fault.
+	Missing string
 }
 
 // Check is the number of the verification's check that reports the finding.

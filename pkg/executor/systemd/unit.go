@@ -17,6 +17,7 @@ import (
 // A unit is what systemd says of one.
 type unit struct {
 	name        string
+	id          string   // the name of which the others are aliases
 	names       []string // with its aliases
 	load, error string   // LoadState, LoadError
 	active, sub string
@@ -28,6 +29,8 @@ type unit struct {
 	outdated    bool          // its files are not what systemd has loaded
 	start, stop time.Duration // its own timeouts; 0: none, or for ever
 
+	oneshot      bool
+	user         string
 	refusesStart bool
 	programs     []string // without which its start fails
 	settings     []string // the environment files without which its start fails
@@ -40,7 +43,7 @@ type unit struct {
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
 	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
-	"EnvironmentFiles"
+	"EnvironmentFiles,Id,Type,User"
 
 var errMissing = errors.New("internal error: the resource has no application")
 
@@ -103,6 +106,12 @@ func (x *Units) showAll(ctx context.Context, scope executor.Scope, limit time.Du
 
 func (u *unit) set(key, value string) {
 	switch key {
+	case "Id":
+		u.id = strings.Join(parseNames(value), "")
+	case "Type":
+		u.oneshot = value == "oneshot"
+	case "User":
+		u.user = value
 	case "Names":
 		u.names = parseNames(value)
 	case "LoadState":

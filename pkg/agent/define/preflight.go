@@ -1,0 +1,16 @@
+package define
+
+import (
+	"context"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+)
+
+// Preflight answers api.CallPreflight.
+func (m *Definitions) Preflight(ctx context.Context, _ api.Caller, q api.PreflightRequest) (api.Preflight, error) {
+	d, err := Decode("", q.YAML)
+	if err != nil {
+		return api.Preflight{}, err
+	}
+	return m.preflight.Run(ctx, d, q.Group, q.Stage)
+}

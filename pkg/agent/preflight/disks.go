@@ -1,0 +1,173 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
+)
+
+// A disk is what a node reads from a device.
+type disk struct {
+	UUID string `json:"uuid,omitempty"`
+	// Blank says that nothing was ever written to its beginning.
+	Blank   bool `json:"blank,omitempty"`
+	Mounted bool `json:"mounted,omitempty"`
+}
+
+func (c *nodeCheck) fileSystem(ctx context.Context, r executor.Resource) {
+	f, device := r.FileSystem, ""
+	if isLocalDisk(f) {
+		device = f.Device
+	}
+	if owner := c.otherOwner(f); owner != "" && device != "" {
+		c.settled[keyOf(r)] = true
+		c.Steps = append(c.Steps, api.PreflightStep{Node: c.Node, Blocks: true, Unsafe: true,
+			Problem: fmt.Sprintf("%s is the device of %s under another name; use another DEVICE", device, owner), Command: listDisks()})
+		return
+	}
+	mounted := c.mounts(ctx, device, f.MountPoint)
+	info, err := os.Stat(f.MountPoint)
+	if os.IsNotExist(err) {
+		c.advise("the mount point "+f.MountPoint+" does not exist", "mkdir -p "+executor.ShellWord(f.MountPoint))
+	} else if err == nil {
+		if owner, err := user.LookupId(strconv.Itoa(int(info.Sys().(*syscall.Stat_t).Uid))); err == nil {
+			c.addUser(owner.Username)
+		}
+	}
+	if device != "" && len(c.Definition.Group(c.Group).VolumeGroups) == 0 { // a logical volume appears only with its group
+		c.device(ctx, r, mounted)
+	}
+}
+
+// isLocalDisk reports whether the file system is on a disk or an image, as opposed to a directory or a server.
+func isLocalDisk(f *cluster.FileSystem) bool {
+	bind := f.Type == "bind" || slices.Contains(strings.Split(f.Options, ","), "bind")
+	named := filepath.IsAbs(f.Device) && !strings.HasPrefix(f.Device, "//") || strings.Contains(f.Device, "=") && !strings.Contains(f.Device, "/")
+	return named && !bind
+}
+
+// otherOwner names what else in the cluster has the file system's device.
+func (c *nodeCheck) otherOwner(f *cluster.FileSystem) string {
+	d, number := c.Definition, collect.DeviceNumber(f.Device)
+	same := func(device string) bool { return number != "" && collect.DeviceNumber(device) == number }
+	for _, x := range d.Repositories {
+		if same(x.Device) {
+			return "repository " + x.Name
+		}
+	}
+	for _, x := range d.RawDisks {
+		if same(x.Device) {
+			return "raw_disk " + x.Name
+		}
+	}
+	for i := range d.FileSystems {
+		x := &d.FileSystems[i]
+		if group := executor.GroupOf(d, x.Name); group != "" && group != c.Group && isLocalDisk(x) && same(x.Device) {
+			return "file_system " + x.Name
+		}
+	}
+	return ""
+}
+
+// mounts adds the steps that take a device and its mount point away from the system. It reports whether the device is
+// mounted.
+func (c *nodeCheck) mounts(ctx context.Context, device, point string) (mounted bool) {
+	now, atBoot := collect.UsesOf(ctx, device, point)
+	number := collect.DeviceNumber(device)
+	for _, m := range slices.Backward(now) {
+		own := number != "" && (m.Point != point || collect.DeviceNumber(m.Source) == number)
+		step := api.PreflightStep{Node: c.Node, Blocks: true, Unsafe: own, Command: "umount " + executor.ShellWord(m.Point),
+			Problem: fmt.Sprintf("%s is mounted on %s; the cluster will mount the group's file system on one node", m.Source, m.Point)}
+		if m.Point == "/" || cluster.NeededBySystem(m.Point) {
+			step.Problem, step.Command = fmt.Sprintf("%s holds %s of the node itself; use another DEVICE", device, m.Point), listDisks()
+			c.Steps = append(c.Steps, step)
+			return true
+		}
+		c.Steps, mounted = append(c.Steps, step), mounted || own
+	}
+	for _, m := range atBoot {
+		if runtime.GOOS == "aix" {
+			c.block("the system mounts "+m.Point+" at boot, even while another node runs the group", "chfs -A no "+executor.ShellWord(m.Point))
+			continue
+		}
+		c.block(fmt.Sprintf("line %d of /etc/fstab mounts %s on %s at boot, even while another node runs the group", m.Line, m.Source, m.Point),
+			fmt.Sprintf("sed -i '%ds/^/#/' /etc/fstab; systemctl daemon-reload", m.Line))
+	}
+	return mounted
+}
+
+// device checks that the device is here and has a file system.
+func (c *nodeCheck) device(ctx context.Context, r executor.Resource, mounted bool) {
+	f := r.FileSystem
+	_, err := os.Stat(f.Device)
+	missing := filepath.IsAbs(f.Device) && os.IsNotExist(err)
+	if vg := volumeGroupOf(f.Device); vg != "" {
+		c.Steps = append(c.Steps, api.PreflightStep{Blocks: missing, Command: "VOLUME_GROUP=" + executor.ShellWord(vg),
+			Problem: f.Device + " has the name of a logical volume. If it is one, the group must bring its volume group"})
+	}
+	if missing {
+		c.settled[keyOf(r)] = true
+		siblings, _ := filepath.Glob(filepath.Join(filepath.Dir(f.Device), "*")) // a bad pattern has no siblings
+		c.block("the device "+f.Device+" does not exist"+didYouMean(f.Device, siblings)+". Attach the disk, or find its name", listDisks())
+		return
+	}
+	found := disk{UUID: collect.FileSystemOn(f.Device), Blank: collect.IsBlank(f.Device), Mounted: mounted}
+	c.Disks[f.Device] = found
+	if x, ok := c.executors[r.Kind].(executor.ContentChecker); ok && !found.Blank {
+		if err := x.CheckContent(ctx, r); err != nil {
+			c.block(err.Error(), "")
+		}
+	}
+}
+
+// didYouMean compares only the last parts of paths, because those in one directory are all alike.
+func didYouMean(path string, siblings []string) string {
+	for i := range siblings {
+		siblings[i] = filepath.Base(siblings[i])
+	}
+	return cluster.DidYouMean(filepath.Base(path), siblings)
+}
+
+// logicalVolume matches /dev/VG/LV and /dev/mapper/VG-LV, in which a hyphen of a name is doubled.
+var logicalVolume = regexp.MustCompile(`^/dev/(?:mapper/((?:[^-/]|--)+)-[^-/][^/]*|([^/]+)/[^/]+)$`)
+
+// volumeGroupOf is the volume group that a device's name points to, or "".
+func volumeGroupOf(device string) string {
+	m := logicalVolume.FindStringSubmatch(device)
+	if m == nil || strings.Contains(device, "-part") || slices.Contains([]string{"mapper", "md", "disk", "drbd", "block", "shm"}, m[2]) {
+		return ""
+	}
+	return strings.ReplaceAll(m[1], "--", "-") + m[2]
+}
+
+// addUser notes the id of an account that may own the data.
+func (c *nodeCheck) addUser(name string) {
+	if u, err := user.Lookup(name); err == nil && u.Uid != "0" {
+		c.Users[name] = u.Uid
+	}
+}
+
+// localAccounts maps the ids in /etc/passwd to their names.
+func localAccounts() map[string]string {
+	accounts := map[string]string{}
+	text, _ := os.ReadFile("/etc/passwd") // without it, no id is known to be taken
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Split(line, ":"); len(fields) > 2 {
+			accounts[fields[2]] = fields[0]
+		}
+	}
+	return accounts
+}
