@@ -1,0 +1,58 @@
+package exportfs
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+)
+
+// mountDaemons are the programs that tell the kernel's server what is exported. Without one, a client hangs as soon as
+// the kernel has to ask: at a mount, after a takeover, and when its cache expires.
+var mountDaemons = []string{"rpc.mountd", "nfsv4.exportd"}
+
+// A Server is the NFS server of this node.
+type Server struct {
+	Dir  string // the kernel's /proc/fs/nfsd
+	Proc string // /proc
+
+	daemon atomic.Int64 // the process ID at which the mount daemon was last seen, which saves a search
+}
+
+// Check returns an error if the server could not serve an export.
+func (s *Server) Check() error {
+	text, err := os.ReadFile(filepath.Join(s.Dir, "threads"))
+	if n, _ := strconv.Atoi(strings.TrimSpace(string(text))); err != nil || n <= 0 {
+		return errors.New("the NFS server does not run on this node; install and start it on all nodes of the group " +
+			"(systemctl enable --now nfs-server)")
+	}
+	if !s.hasMountDaemon() {
+		return errors.New("the NFS server's rpc.mountd does not run on this node; start it (systemctl start nfs-mountd)")
+	}
+	return nil
+}
+
+func (s *Server) hasMountDaemon() bool {
+	if s.isMountDaemon(s.daemon.Load()) {
+		return true
+	}
+	entries, err := os.ReadDir(s.Proc)
+	if err != nil {
+		return true // unknown, which is no reason to move a group
+	}
+	for _, e := range entries {
+		if pid, err := strconv.ParseInt(e.Name(), 10, 64); err == nil && s.isMountDaemon(pid) {
+			s.daemon.Store(pid)
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Server) isMountDaemon(pid int64) bool {
+	name, err := os.ReadFile(filepath.Join(s.Proc, strconv.FormatInt(pid, 10), "comm"))
+	return err == nil && slices.Contains(mountDaemons, strings.TrimSpace(string(name)))
+}
