@@ -136,7 +136,7 @@ func (m *machine) twice() string {
 
 // A shopper is a client on the machines' network that asks the service without a pause.
 type shopper struct {
-	t   *testing.T
+	t   testing.TB
 	cmd *exec.Cmd
 	out *strings.Builder
 	err *strings.Builder

@@ -23,13 +23,13 @@ const (
 var nfpm sync.Once
 
 // haveNFPM installs what makes packages, once for all tests.
-func haveNFPM(t *testing.T) {
+func haveNFPM(t testing.TB) {
 	t.Helper()
 	nfpm.Do(func() { must(t, "make", "-s", "-C", "../..", "nfpm") })
 }
 
 // newPackages makes the packages of the programs under test, and hands them to the machines.
-func newPackages(t *testing.T, all ...*machine) {
+func newPackages(t testing.TB, all ...*machine) {
 	t.Helper()
 	haveNFPM(t)
 	dir := t.TempDir()
@@ -37,7 +37,7 @@ func newPackages(t *testing.T, all ...*machine) {
 	handOver(t, dir, newVersion, all)
 }
 
-func handOver(t *testing.T, dir, version string, all []*machine) {
+func handOver(t testing.TB, dir, version string, all []*machine) {
 	t.Helper()
 	for _, m := range all {
 		must(t, "cp", "-a", dir, filepath.Join(m.dir, "outside", version))

@@ -21,7 +21,7 @@ import (
 // A machine is one of package machines, with methods that fail the test. Nothing of Holdfast is on it.
 type machine struct {
 	hw    *hardware.Machine
-	t     *testing.T
+	t     testing.TB
 	name  string
 	index int
 	dir   string          // outside: the machine's root is below it
@@ -34,10 +34,18 @@ const sharedDir = hardware.SharedDir
 // machines makes n of them and boots them.
 func machines(t *testing.T, n int) []*machine {
 	t.Helper()
+	_, all := bootRoom(t, hardware.Options{Machines: n})
+	return all
+}
+
+// bootRoom makes machines in the subnet of the documentation, and boots them.
+func bootRoom(t testing.TB, o hardware.Options) (*hardware.Room, []*machine) {
+	t.Helper()
 	if err := hardware.Unavailable(); err != nil {
 		t.Skip(err)
 	}
-	room, err := hardware.New(hardware.Options{Machines: n, Subnet: "10.78.1"})
+	o.Subnet = "10.78.1"
+	room, err := hardware.New(o)
 	check(t, err)
 	t.Cleanup(func() {
 		if err := room.Close(); err != nil {
@@ -53,7 +61,7 @@ func machines(t *testing.T, n int) []*machine {
 		all = append(all, &machine{hw: hw, t: t, name: hw.Name, index: hw.Index, dir: hw.Dir, hub: room.Hub()})
 	}
 	together(all, (*machine).boot)
-	return all
+	return room, all
 }
 
 // together does the same on several machines at once.
@@ -64,11 +72,11 @@ func together(all []*machine, do func(*machine)) {
 	}
 	wg.Wait()
 	if len(all) > 0 && all[0].t.Failed() {
-		all[0].t.FailNow() // what failed beside the test's own goroutine
+		all[0].t.FailNow() // FailNow in another goroutine ends only that one
 	}
 }
 
-// inMemory is a directory that lives in memory.
+// inMemory returns a temporary directory on tmpfs.
 func inMemory(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -81,7 +89,7 @@ func inMemory(t *testing.T) string {
 	return dir
 }
 
-func must(t *testing.T, name string, args ...string) string {
+func must(t testing.TB, name string, args ...string) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 	if err != nil && t.Context().Err() == nil {
@@ -163,7 +171,7 @@ func (m *machine) must(args ...string) string {
 	return out
 }
 
-// journal is the end of what the machine's units of Holdfast said, whether it is on or off.
+// journal returns the last log lines of Holdfast's units, whether the machine is on or off.
 func (m *machine) journal() string { return m.hw.Journal("-n", "60", "-u", "holdfast*") }
 
 func (m *machine) await(what string, missing func() string) {

@@ -181,7 +181,7 @@ func (c *writing) read(r io.Reader) {
 }
 
 // await waits for so many more acknowledged rows, and returns how many there are.
-func (c *writing) await(t *testing.T, more int) int {
+func (c *writing) await(t testing.TB, more int) int {
 	t.Helper()
 	count := func() int {
 		c.mu.Lock()

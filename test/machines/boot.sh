@@ -47,7 +47,10 @@ if [ ! -e $dir/installed ]; then
     masked="console-getty.service getty@.service exim4.service proc-sys-fs-binfmt_misc.automount systemd-udevd.service
         systemd-timesyncd.service apt-daily.timer"
     if [ -n "$isolated" ]; then
-        rm -rf $root/etc/systemd/system/* $root/etc/rc[2-5S].d/S* $root/etc/resolv.conf
+        rm -rf $root/etc/systemd/system/* $root/etc/resolv.conf
+        for link in $root/etc/rc[2-5S].d/S*; do # disabled, not removed: "systemctl enable" fails without them
+            [ ! -L "$link" ] || mv "$link" "${link%/*}/K${link##*/S}"
+        done
         : >$root/etc/fstab
         masked="$masked systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service"
     fi
