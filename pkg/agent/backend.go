@@ -281,7 +281,7 @@ func (a *Agent) Health() api.Health {
 	if m == nil {
 		return h
 	}
-	if !m.loopAlive() {
+	if !m.progress.Alive() {
 		problem("the daemon's loop does not run")
 	}
 	s := m.shown.Status()

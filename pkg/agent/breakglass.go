@@ -66,7 +66,8 @@ func glassNeeds(o Options) (breakglass.Needs, error) {
 			m.fsm.Show(view)
 			m.openBase(node, a.log)
 			m.timings.Follow(view, node)
-			m.openWorker()
+			m.worker = resources.New(m.Member, resources.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner,
+				Tombstones: m.tombstones, Metrics: m.opt.Metrics})
 			a.mu.Lock()
 			a.member = m // whom the executors ask for the applications' monitors
 			a.mu.Unlock()

@@ -230,10 +230,8 @@ func TestGroupHeldByGlassIsNotStarted(t *testing.T) {
 	c.Show(&state.State{Definition: d})
 	own := c.Member("n1")
 	vol := volume.New(own, volume.Needs{Node: &config.Node{StateDir: b.dir}})
-	worker := resources.New(own, resources.Needs{Executors: b.world.Registry("n1"), Runner: runner, Tombstones: tombstones, Metrics: metrics.New("0"),
-		HeldElsewhere:    func(ctx context.Context, group string) string { return vol.HeldByGlass(ctx.Done(), group) },
-		FailedInterfaces: func() []string { return nil }, CommandsEnded: func(string) error { return nil },
-		CommandsBlocked: func(string) error { return nil }})
+	worker := resources.New(own, resources.Needs{Executors: b.world.Registry("n1"), Runner: runner, Tombstones: tombstones,
+		Metrics: metrics.New("0"), Volume: vol})
 	vol.WasRead()
 	for _, c := range []struct {
 		held    []string

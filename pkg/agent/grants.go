@@ -2,29 +2,40 @@ package agent
 
 import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
+	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // openGrants wires the package grants.
 func (m *member) openGrants() {
-	m.grants = grants.New(m.Member, grants.Needs{BootID: m.opt.BootID, LoopAlive: m.loopAlive, Heard: m.heartbeats.Heard,
-		ForMail: func(view *state.State, g *lease.Grant) bool { return m.volume.ForMail(view, g) }})
-	m.requests = grants.NewRequests(m.Member, grants.RequestNeeds{Own: m.grants.Grant, LoopAlive: m.loopAlive,
-		Members: m.addresses.Members,
-		ByMail:  func(req lease.Request, take func(*lease.Grant)) bool { return m.volume.AskByMail(req, take) },
-		Taken:   m.grantTaken,
-		Refused: m.opt.Metrics.LeaseRefused,
-		Dead: func(incarnation uint64, sentence string) {
-			m.OnLoop(func() { m.watchdog.CalledDead(incarnation, sentence) })
-		},
-		Unknown: func() { m.OnLoop(func() { m.loop.node.unknown = true }) }})
+	m.grants = grants.New(m.Member, grants.Needs{BootID: m.opt.BootID, Loop: &m.progress, Volume: &m.volume})
+	m.requests = grants.NewRequests(m.Member, grants.RequestNeeds{Granter: m.grants, Loop: &m.progress,
+		Addresses: m.addresses, Volume: &m.volume, Outcomes: leaseOutcomes{m}})
 }
 
-// grantTaken is called when the deadman has taken a grant.
-func (m *member) grantTaken(g *lease.Grant, requested, received lease.Instant) {
+// leaseOutcomes implements grants.Outcomes.
+type leaseOutcomes struct{ m *member }
+
+func (o leaseOutcomes) Taken(g *lease.Grant, requested, received lease.Instant) {
+	m := o.m
 	m.volume.Granted(g, received)
 	m.watchdog.TookGrant(requested)
 	m.opt.Metrics.LeaseGranted(received.Sub(requested))
-	m.OnLoop(func() { m.gotGrant(g, requested) })
+	m.OnLoop(func() {
+		m.loop.node.unknown = false
+		if m.watchdog.Granted(g, requested) {
+			m.groups.AnnounceSoon()
+		}
+		if _, newest, soft := m.watchdog.Lease(); newest == requested {
+			m.Shared.Lease.Store(&base.Lease{Requested: requested, Soft: soft})
+		}
+	})
 }
+
+func (o leaseOutcomes) Refused() { o.m.opt.Metrics.LeaseRefused() }
+
+func (o leaseOutcomes) Dead(incarnation uint64, sentence string) {
+	o.m.OnLoop(func() { o.m.watchdog.CalledDead(incarnation, sentence) })
+}
+
+func (o leaseOutcomes) Unknown() { o.m.OnLoop(func() { o.m.loop.node.unknown = true }) }

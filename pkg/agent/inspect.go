@@ -5,14 +5,10 @@ import (
 	"log/slog"
 	"net"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/define"
-	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
-	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/gossip"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
+	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
 )
 
 // openHost makes what this node shows of itself without a cluster as well.
@@ -25,22 +21,26 @@ func (a *Agent) auditLog() *slog.Logger { return a.host.AuditLog() }
 // openInspection wires the package inspect.
 func (m *member) openInspection() {
 	m.Concerns.Raise("node_file", inspect.NodeFileConcerns(m.opt.Node, m.Name()))
-	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Run: m.opt.Runner.Run, Look: lookWithTargets(m),
-		Dial: func(ctx context.Context, a string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", a)
-		},
-		LookAtPower: func(ctx context.Context) (context.Context, func()) { return m.fencing.Look(ctx) },
-		OpenVolume:  m.opt.OpenVolume, Decode: define.Decode, Timings: timings.Of,
-		Deadman: m.watchdog.Seen,
-		Status:  m.shown.Status, Shown: m.a.Status, Health: m.a.Health, Events: m.a.Events,
-		Gossip: func() *gossip.Gossip { return m.rings.Gossip() }, Raft: func() *consensus.Node { return m.raft }, Refused: func() peer.Refused { return m.links.Refused() }, Epoch: m.recovery.Epoch()}
+	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Epoch: m.recovery.Epoch(),
+		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: dialTCP, OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
+		Fencing: m.fencing, Watchdog: m.watchdog, Board: m.shown, Daemon: m.a, Rings: &m.rings, Log: &m.raft, Links: &m.links}
 	if n := m.opt.Network; n != nil && n.Dial != nil {
 		needs.Dial = n.Dial
 	}
-	if f, ok := m.opt.Fencer.(fencing.Asker); ok {
-		needs.Power, needs.FenceFaults = f.Check, fenceFaults(m.opt.Fencer, m.Name())
-	}
 	m.inspection = inspect.New(m.Member, needs)
+}
+
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+}
+
+// lookWithTargets collects this node's facts for a verification, and adds whether its probe targets answer.
+func (m *member) lookWithTargets(ctx context.Context, o collect.Options) *verify.Facts {
+	f := m.opt.Inspect(ctx, o)
+	if d := m.View().Definition; d != nil && len(d.Nodes) == 2 {
+		f.Targets = m.nics.CheckTargets(ctx)
+	}
+	return f
 }
 
 // audit answers api.CallAudit.

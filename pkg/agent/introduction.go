@@ -15,31 +15,43 @@ const deadmanPatience = 2 * time.Second
 
 // openIntroduction wires the package introduction.
 func (m *member) openIntroduction() {
-	n := &m.loop.node
-	m.introduction = introduction.New(m.Member, introduction.Needs{Version: m.opt.Version, Life: m.life, Heard: m.heartbeats.Heard,
-		FormerEnd: func() (introduction.FormerEnd, bool) {
-			if m.watchdog.Deadman() == nil && m.Now().Sub(n.started) < deadmanPatience {
-				return introduction.FormerEnd{}, false
-			}
-			bootID, why, fired := m.watchdog.FormerEnd()
-			e := introduction.FormerEnd{Fired: fired}
-			if bootID != "" {
-				e.Note = &introduction.ResetNote{BootID: bootID, Why: why}
-			}
-			return e, true
-		},
-		StopAll: func() func(context.Context, *introduction.Cluster) bool {
-			busy := m.groups.Working()
-			return func(ctx context.Context, c *introduction.Cluster) bool {
-				return m.groups.StopEverything(ctx, &groups.Boot{Definition: c.Definition, Generations: c.Generations, Outside: c.Outside}, busy)
-			}
-		},
-		Known: func() {
-			n.unknown = false
-			m.watchdog.Renew()
-		},
-		ComesBack: func(t *base.Term, view *state.State, node, bootID, life string) bool {
-			led := m.lead.Load()
-			return led.Term != t || m.fencing.ComesBack(led.fencing, view, node, bootID, life) // another term has begun: it asks again
-		}})
+	m.introduction = introduction.New(m.Member, introduction.Needs{Version: m.opt.Version, Life: m.life,
+		Newcomer: boots{m}, Leader: boots{m}})
+}
+
+// boots implements introduction.Newcomer and introduction.Leader.
+type boots struct{ m *member }
+
+func (b boots) FormerEnd() (introduction.FormerEnd, bool) {
+	m := b.m
+	if m.watchdog.Deadman() == nil && m.Now().Sub(m.loop.node.started) < deadmanPatience {
+		return introduction.FormerEnd{}, false
+	}
+	bootID, why, fired := m.watchdog.FormerEnd()
+	e := introduction.FormerEnd{Fired: fired}
+	if bootID != "" {
+		e.Note = &introduction.ResetNote{BootID: bootID, Why: why}
+	}
+	return e, true
+}
+
+func (b boots) StopAll() func(context.Context, *introduction.Cluster) bool {
+	busy := b.m.groups.Working()
+	return func(ctx context.Context, c *introduction.Cluster) bool {
+		boot := &groups.Boot{Definition: c.Definition, Generations: c.Generations, Outside: c.Outside}
+		return b.m.groups.StopEverything(ctx, boot, busy)
+	}
+}
+
+func (b boots) Known() {
+	b.m.loop.node.unknown = false
+	b.m.watchdog.Renew()
+}
+
+func (b boots) ComesBack(t *base.Term, view *state.State, node, bootID, life string) bool {
+	led := b.m.lead.Load()
+	if led.Term != t {
+		return true // a new term has begun, so the node must ask again
+	}
+	return b.m.fencing.ComesBack(led.fencing, view, node, bootID, life)
 }

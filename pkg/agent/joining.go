@@ -7,7 +7,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/addresses"
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/joining"
-	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/agent/volume"
@@ -20,59 +19,79 @@ import (
 
 // openMembership wires the package joining for this machine.
 func (a *Agent) openMembership() {
-	dir := a.opt.Node.StateDir
-	needs := joining.Needs{Node: a.opt.Node, Logger: a.log, Stop: a.stopMember,
-		NewToken: by(a, func(m *member) *operate.Operations { return m.operations }, (*operate.Operations).NewToken),
-		Definition: func(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error) {
-			d, err := define.First(c, node, a.opt.NodeFile, volume.KeepIDs)
-			if err == nil {
-				err = a.fitsAlone(ctx, node, d, c.File)
-			}
-			if err != nil {
-				return nil, lease.Params{}, err
-			}
-			p, err := timings.Of(d)
-			return d, p, err
-		},
-		Prepare: func(b joining.Beginning) error {
-			var err error
-			if b.Members != nil {
-				err = addresses.Keep(dir, b.Members)
-			}
-			if err == nil && b.Timings != nil {
-				err = durable.Write(timings.File(dir), b.Timings, 0o600)
-			}
-			if err == nil {
-				err = recovery.BeginEpoch(dir, b.Epoch)
-			}
-			return err
-		},
-		Begin: func(ctx context.Context, id *identity.Identity, log joining.Log) error {
-			var found func(*member) error
-			if log == joining.NewLog {
-				found = func(m *member) error { return m.raft.Bootstrap() }
-			}
-			err := a.begin(ctx, id, log == joining.OwnLog, found)
-			if errors.Is(err, recovery.ErrOutdated) {
-				return joining.ErrLeftBehind
-			}
-			return err
-		},
-		Current: func() (*joining.Admission, error) {
-			m, err := a.configured()
-			if err != nil {
-				return nil, err
-			}
-			return m.admission, nil
-		},
-		SetLogAside: func() (bool, error) { return recovery.SetLogAside(dir, a.log) }}
+	needs := joining.Needs{Node: a.opt.Node, Logger: a.log, Daemon: lifecycle{a}}
 	if n := a.opt.Network; n != nil {
 		needs.Dial = n.Dial
 	}
 	a.Membership = joining.New(needs)
 }
 
+// lifecycle implements joining.Daemon.
+type lifecycle struct{ a *Agent }
+
+func (l lifecycle) Definition(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error) {
+	d, err := define.First(c, node, l.a.opt.NodeFile, volume.KeepIDs)
+	if err == nil {
+		err = l.a.fitsAlone(ctx, node, d, c.File)
+	}
+	if err != nil {
+		return nil, lease.Params{}, err
+	}
+	p, err := timings.Of(d)
+	return d, p, err
+}
+
+func (l lifecycle) Prepare(b joining.Beginning) error {
+	dir := l.a.opt.Node.StateDir
+	if b.Members != nil {
+		if err := addresses.Keep(dir, b.Members); err != nil {
+			return err
+		}
+	}
+	if b.Timings != nil {
+		if err := durable.Write(timings.File(dir), b.Timings, 0o600); err != nil {
+			return err
+		}
+	}
+	return recovery.BeginEpoch(dir, b.Epoch)
+}
+
+func (l lifecycle) Begin(ctx context.Context, id *identity.Identity, log joining.Log) error {
+	var found func(*member) error
+	if log == joining.NewLog {
+		found = func(m *member) error { return m.raft.Bootstrap() }
+	}
+	err := l.a.begin(ctx, id, log == joining.OwnLog, found)
+	if errors.Is(err, recovery.ErrOutdated) {
+		return joining.ErrLeftBehind
+	}
+	return err
+}
+
+func (l lifecycle) Stop() { l.a.stopMember() }
+
+func (l lifecycle) Current() (*joining.Admission, error) {
+	m, err := l.a.configured()
+	if err != nil {
+		return nil, err
+	}
+	return m.admission, nil
+}
+
+func (l lifecycle) NewToken(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error) {
+	m, err := l.a.configured()
+	if err != nil {
+		return api.JoinToken{}, err
+	}
+	return m.operations.NewToken(ctx, who, t)
+}
+
+func (l lifecycle) SetLogAside() (bool, error) {
+	return recovery.SetLogAside(l.a.opt.Node.StateDir, l.a.log)
+}
+
 // openAdmission wires the package joining for a member.
 func (m *member) openAdmission() {
-	m.admission = joining.NewAdmission(m.Member, joining.AdmissionNeeds{Identity: m.id, Port: m.addresses.Port(), Servers: m.voters, Epoch: m.recovery.Epoch})
+	m.admission = joining.NewAdmission(m.Member, joining.AdmissionNeeds{Identity: m.id, Port: m.addresses.Port(),
+		Servers: m.voters, Recovery: m.recovery})
 }

@@ -6,35 +6,25 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/server"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
-
-const keysFormat = 9 // the format with the list of the members' keys
 
 // openKeys wires the package keys.
 func (m *member) openKeys() {
-	m.keys = keys.New(m.Member, keys.Needs{Identity: m.id, StateDir: m.opt.Node.StateDir, Port: m.addresses.Port(), VoterOutlives: voter.OrphanLimit,
-		Links:   func() keys.Links { return m.links },
-		Rings:   func(d *cluster.Definition) { m.rings.Tend(d) },
-		Applied: func() map[string]consensus.Follower { return m.raft.Followers() },
-		SetGossipKeys: func(keys [][]byte) error {
-			if g := m.rings.Gossip(); g != nil {
-				return g.SetKeys(keys)
-			}
-			return nil
-		},
-		Daemons: func(ctx context.Context, nodes []string) map[string]keys.Daemon {
-			out := map[string]keys.Daemon{}
-			for name, f := range m.inspection.Facts(ctx, nodes) {
-				out[name] = keys.Daemon{Version: f.Version, Format: f.Format}
-			}
-			return out
-		},
-		LeftOffVolumes: func(view *state.State) bool { return m.lead.Load().volume.LeftOff(view) }})
+	m.keys = keys.New(m.Member, keys.Needs{Identity: m.id, StateDir: m.opt.Node.StateDir, Port: m.addresses.Port(),
+		VoterOutlives: voter.OrphanLimit, Links: &m.links, Log: &m.raft, Rings: &m.rings, Survey: daemonSurvey{m}})
+}
+
+// daemonSurvey implements keys.Survey.
+type daemonSurvey struct{ m *member }
+
+func (s daemonSurvey) Daemons(ctx context.Context, nodes []string) map[string]keys.Daemon {
+	out := map[string]keys.Daemon{}
+	for name, f := range s.m.inspection.Facts(ctx, nodes) {
+		out[name] = keys.Daemon{Version: f.Version, Format: f.Format}
+	}
+	return out
 }
 
 // serveClients opens the door for clients, on the cluster's own port.

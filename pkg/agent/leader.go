@@ -21,14 +21,14 @@ type leadership struct {
 	fencing   *fencing.Lead
 	volume    *volume.Lead
 
-	// Of the loop alone:
-	since  lease.Instant
+	// Accessed only from the loop goroutine:
 	voters lease.Instant // when the voters were last looked at
 }
 
 func (m *member) newLeadership(l *consensus.Lead) *leadership {
 	t := base.NewTerm(l.Ctx, l.Term, l)
-	led := &leadership{Term: t, since: m.Now(), volume: volume.NewLead(t), decisions: m.decisions.NewLead(t)}
+	t.Began = m.Now()
+	led := &leadership{Term: t, volume: volume.NewLead(t), decisions: m.decisions.NewLead(t)}
 	led.fencing = fencing.NewLead(t, led.decisions.Duties)
 	led.Grants.SetVoters(base.VotersOf(m.raft.Configuration()))
 	led.Grants.Committed(l.FirstCommit)
@@ -59,7 +59,12 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 		m.fencing.CheckDevices(led.fencing, view, now)
 		m.fencing.PowerOn(led.fencing, view, now)
 		m.fencing.AskForConfirmation(led.fencing, view, now)
-		m.keys.Lead(led.Term, view, now)
+		m.keys.Lead(led.Term, led.volume, view, now)
 	}
 	m.decisions.Pass(led.decisions, view, now, func(s leader.Shot) { m.fencing.Fence(led.fencing, view, s, now) })
+}
+
+// openDecisions wires the package decisions.
+func (m *member) openDecisions() {
+	m.decisions = decisions.New(m.Member, decisions.Needs{Metrics: m.opt.Metrics, Heartbeats: m.heartbeats})
 }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
@@ -16,10 +17,22 @@ import (
 // loopState is what only the loop touches.
 type loopState struct {
 	node       ownState // this node's groups, grant and deadman
-	defined    uint64   // the definition version that was put into effect here
 	definition *cluster.Definition
 
 	idle int // ticks since the last event
+}
+
+// progress tells other goroutines whether the loop still runs. It implements grants.Loop.
+type progress struct {
+	clock lease.Clock
+	last  atomic.Int64 // the lease.Instant of the last pass
+}
+
+func (p *progress) passed(now lease.Instant) { p.last.Store(int64(now)) }
+
+// Alive reports whether the loop has made a pass within grants.ProgressLimit.
+func (p *progress) Alive() bool {
+	return p.clock.Now().Sub(lease.Instant(p.last.Load())) < grants.ProgressLimit
 }
 
 // The loop's own pace: how often it looks without being woken. Everything that matters wakes it; this is for what only time
@@ -34,7 +47,7 @@ func (m *member) pace() time.Duration {
 // runLoop is the agent's one loop: collect, decide, act, publish. Nothing in it blocks.
 func (m *member) runLoop(ctx context.Context) {
 	m.loop.node.started = m.Now()
-	m.loopAt.Store(int64(m.Now()))
+	m.progress.passed(m.Now())
 	m.links.SetQuick(append(heartbeat.Calls(), grants.Method, voters.MethodConfirm)...)
 	m.links.SetRelays(m.addresses.Members())
 	m.beginNode(ctx)
@@ -56,7 +69,7 @@ func (m *member) runLoop(ctx context.Context) {
 			m.loop.idle++
 		}
 		now := m.Now()
-		m.loopAt.Store(int64(now))
+		m.progress.passed(now)
 		view := m.View()
 		tick.Reset(m.nextLook(view, now))
 		if news := m.heartbeats.Tick(now); !news && m.loop.idle%idleTicks != 0 && !m.urgent(view, now) {
@@ -67,7 +80,7 @@ func (m *member) runLoop(ctx context.Context) {
 			continue
 		}
 		followTimings(m, view)
-		if view.DefinitionVersion != m.loop.defined {
+		if view.DefinitionVersion != m.Shared.Defined {
 			m.putIntoEffect(view)
 		}
 		m.keys.Pass(view, now)
@@ -113,11 +126,10 @@ func (m *member) nextLook(view *state.State, now lease.Instant) time.Duration {
 
 // urgent reports whether time alone may have something for this pass: an announcement, the end of a lease, a proof.
 func (m *member) urgent(view *state.State, now lease.Instant) bool {
-	n := &m.loop.node
 	if m.groups.Announces() || m.watchdog.LeaseEnds(now, 2*m.pace()) {
 		return true
 	}
-	if n.incarnation == 0 || m.watchdog.Deadman() == nil {
+	if m.Shared.Incarnation == 0 || m.watchdog.Deadman() == nil {
 		return true
 	}
 	if m.leading() != nil {
@@ -141,7 +153,7 @@ func (m *member) watchLeadership(ctx context.Context) {
 			return
 		case l := <-m.raft.Leads():
 			led := m.newLeadership(l)
-			m.heartbeats.Lead(led.since)
+			m.heartbeats.Lead(led.Began)
 			m.Log().Info("this node leads the cluster", "term", l.Term)
 			m.lead.Store(led)
 			m.SetTerm(led.Term)
@@ -179,7 +191,7 @@ func (m *member) putIntoEffect(view *state.State) {
 	if view.Definition == nil {
 		return
 	}
-	m.loop.defined = view.DefinitionVersion
+	m.Shared.Defined = view.DefinitionVersion
 	m.Detector(func(d *detector.Detector) { d.Watch(view.NodeNames(), m.Now()) })
 	m.rings.Tend(view.Definition)
 	m.links.CheckMembers()

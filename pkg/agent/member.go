@@ -51,7 +51,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/server"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -59,6 +58,9 @@ import (
 
 // A member is this node's part in one cluster: everything that exists between joining and leaving it. What all parts of the
 // daemon share of it is the embedded Member.
+//
+// Some parts need each other. Those that are made after a part that uses them sit in a struct of one field, and the
+// earlier part gets that struct's address, which reaches the part once it is made. test/arch checks the order.
 type member struct {
 	*base.Member
 
@@ -69,8 +71,8 @@ type member struct {
 	// What the parts stand on.
 	mail       *mailbox
 	fsm        *base.Machine
-	raft       *consensus.Node
-	links      *peer.Peer
+	raft       struct{ *consensus.Node }
+	links      struct{ *peer.Peer }
 	tombstones *executor.Tombstones
 	life       *introduction.Life
 	timings    *timings.Timings
@@ -79,7 +81,7 @@ type member struct {
 
 	// The parts: about the other nodes,
 	heartbeats   *heartbeat.Heartbeats
-	rings        *heartbeat.Rings
+	rings        struct{ *heartbeat.Rings }
 	voters       *voters.Voters
 	admission    *joining.Admission
 	introduction *introduction.Introduction
@@ -93,12 +95,12 @@ type member struct {
 	requests  *grants.Requests
 	watchdog  *watchdog.Watchdog
 	fencing   *fencing.Fencing
-	volume    *volume.Volume
+	volume    struct{ *volume.Volume }
 
 	// about what runs here,
-	groups      *groups.Groups
+	groups      struct{ *groups.Groups }
 	worker      *resources.Worker
-	readiness   *readiness.Readiness
+	readiness   struct{ *readiness.Readiness }
 	scripts     *scripts.Scripts
 	nics        *nics.NICs
 	networks    *nics.Networks
@@ -119,10 +121,10 @@ type member struct {
 	updates     *update.Updates
 	rebuilds    *rebuild.Rebuilds
 	locks       *locks.Locks
-	drill       *drill.Drill
+	drill       struct{ *drill.Drill }
 	tellSystem  func(text string) // into the system's own error log
 
-	loopAt   atomic.Int64 // last pass of the loop, a lease.Instant
+	progress progress
 	stop     context.CancelCauseFunc
 	loopDone chan struct{}
 	loop     loopState // the loop's own
@@ -137,52 +139,9 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 		return nil, err
 	}
 	m.addresses = addresses.New(m.Member, m.opt.Node, voter.Ports(m.opt.Node))
-	m.openWatchdog()
-	m.openVolume()
-	if err = m.openRecovery(); err != nil {
+	if err = m.openParts(); err != nil {
 		return nil, err
 	}
-	m.openVoters()
-	m.openAdmission()
-	if m.tombstones, err = executor.OpenTombstones(filepath.Join(m.opt.Node.StateDir, "tombstones")); err != nil {
-		return nil, err
-	}
-	if err = m.openBoard(); err != nil {
-		return nil, err
-	}
-	m.tellSystem = system.Teller(m.Member, m.opt.SystemLog)
-	m.openWorker()
-	m.openCSPOC()
-	m.locks = locks.New(m.Member, locks.Needs{NoLeader: m.shown.NoLeader})
-	m.openKeys()
-	m.openDefinitions()
-	m.lastKnown = breakglass.NewKeeper(m.Member, m.opt.Node.StateDir, func() (uint64, uint64, error) { return m.raft.LastEntry() })
-	if err = m.openScripts(); err != nil {
-		return nil, err
-	}
-	m.networks = nics.NewNetworks(m.Member, func() { m.groups.AnnounceSoon() }, func(lost int) { m.volume.NetworksLost(lost) })
-	m.openGroups()
-	m.readiness = newReadiness(m)
-	m.load = load.New(m.Member, m.opt.Runner.Run)
-	if err = m.openNotices(); err != nil {
-		return nil, err
-	}
-	if err = m.openBackups(); err != nil {
-		return nil, err
-	}
-	m.openUpdates()
-	m.openRebuilds()
-	m.openFencing()
-	m.openInspection()
-	m.openOperations()
-	m.openDrill()
-	m.openNICs()
-	m.openConnections()
-	m.openSpace()
-	m.openHeartbeats()
-	m.openIntroduction()
-	m.openGrants()
-	m.decisions = decisions.New(m.Member, decisions.Needs{Metrics: m.opt.Metrics, Why: m.heartbeats.Why, Isolated: m.heartbeats.Isolated})
 	if err := m.openLinks(); err != nil {
 		return nil, err
 	}
@@ -193,19 +152,72 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 		m.links.Close()
 		return nil, err
 	}
-	if err := m.recovery.Begin(m.raft); err != nil {
+	if err := m.recovery.Begin(m.raft.Node); err != nil {
 		_ = m.raft.Close()
 		m.links.Close()
 		return nil, err
 	}
 	m.timings.Follow(m.View(), m.Name())
-	m.Open(m.raft, m.links)
+	m.Open(m.raft.Node, m.links.Peer)
 	return m, nil
+}
+
+// openParts makes all parts. None of them runs or answers calls yet.
+func (m *member) openParts() (err error) {
+	m.tellSystem = system.Teller(m.Member, m.opt.SystemLog)
+	m.openGrants()
+	m.openWatchdog()
+	m.openNICs()
+	m.openVolume()
+	m.openFencing()
+	if err = m.openRecovery(); err != nil {
+		return err
+	}
+	m.openVoters()
+	m.openAdmission()
+	if m.tombstones, err = executor.OpenTombstones(filepath.Join(m.opt.Node.StateDir, "tombstones")); err != nil {
+		return err
+	}
+	if err = m.openScripts(); err != nil {
+		return err
+	}
+	m.openConnections()
+	m.openWorker()
+	m.openGroups()
+	m.openReadiness()
+	m.load = load.New(m.Member, m.opt.Runner.Run)
+	m.openKeys()
+	m.openHeartbeats()
+	m.openIntroduction()
+	m.openDecisions()
+	m.lastKnown = breakglass.NewKeeper(m.Member, m.opt.Node.StateDir, func() (uint64, uint64, error) { return m.raft.LastEntry() })
+
+	if err = m.openBoard(); err != nil {
+		return err
+	}
+	m.openLocks()
+	m.openDefinitions()
+	m.openCSPOC()
+	m.openInspection()
+	m.openMigrations()
+	if err = m.openNotices(); err != nil {
+		return err
+	}
+	if err = m.openBackups(); err != nil {
+		return err
+	}
+	m.openUpdates()
+	m.openRebuilds()
+	m.openOperations()
+	m.openDrill()
+	m.openSpace()
+	return nil
 }
 
 // openBase makes what the parts of the daemon share. Nothing is sent or answered yet.
 func (m *member) openBase(name string, log *slog.Logger) {
 	m.timings = timings.New(m.opt.Node.StateDir, log)
+	m.progress.clock = m.opt.Clock
 	var mu sync.Mutex
 	det := detector.New(detector.ParamsFor(m.timings.Params()), m.opt.Clock.Now())
 	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },
@@ -217,7 +229,7 @@ func (m *member) openBase(name string, log *slog.Logger) {
 
 func (m *member) openLinks() error {
 	cfg := peer.Config{Identity: m.id, ListenAddrs: m.addresses.Listen(), Members: m.addresses.Of, Floor: m.keys.CertFloor, Client: m.keys.GoodClient, Logger: m.Log(),
-		OnHeard: func(node string) { m.heartbeats.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.rebuilds.ServeImage,
+		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.rebuilds.ServeImage,
 		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch,
 		Source:    func(address string) netip.Addr { return nics.OwnSource(m.View().Definition, m.Name(), address) },
 		MoveAfter: m.Params().Silence / 5} // so that a lost network is not taken for a lost node
@@ -225,7 +237,7 @@ func (m *member) openLinks() error {
 		cfg.Dial, cfg.Listen = n.Dial, n.Listen
 	}
 	var err error
-	m.links, err = peer.New(cfg)
+	m.links.Peer, err = peer.New(cfg)
 	if err != nil {
 		return err
 	}
@@ -250,15 +262,15 @@ func (m *member) openLog(again bool) error {
 		m.opt.TuneLog(&cfg)
 	}
 	var err error
-	m.raft, err = consensus.Open(cfg)
+	m.raft.Node, err = consensus.Open(cfg)
 	return err
 }
 
 func (m *member) start(ctx context.Context) {
 	ctx, m.stop = context.WithCancelCause(ctx)
-	m.opt.Metrics.SetSource(m.shown.Sample)
+	m.opt.Metrics.SetSource(m.sample)
 	context.AfterFunc(ctx, func() { m.Member.Stop(context.Cause(ctx)) })
-	m.loopAt.Store(int64(m.Now())) // the carriers begin before the loop's first pass
+	m.progress.passed(m.Now()) // the carriers begin before the loop's first pass
 	m.watchdog.Start()
 	m.Go(m.watchLeadership)
 	m.nics.Start()
@@ -269,7 +281,7 @@ func (m *member) start(ctx context.Context) {
 	m.Go(m.inspection.KeepVerifying)
 	m.Go(m.cspoc.KeepCollections)
 	m.notices.Start()
-	m.backups.Connect(m.links)
+	m.backups.Connect(m.links.Peer)
 	m.backups.Start()
 	m.updates.Start()
 	m.groups.Start()
@@ -297,7 +309,7 @@ func (m *member) close() {
 	if m.front != nil {
 		m.front.Close()
 	}
-	if m.raft != nil {
+	if m.raft.Node != nil {
 		m.raft.Close()
 	}
 	m.links.Close()
@@ -311,17 +323,4 @@ func (m *member) viewChanged() {
 	m.mail.wake()
 	m.notices.Wake()
 	m.locks.LookForNews(m.View())
-}
-
-// loopAlive reports whether the loop has made a pass within grants.ProgressLimit.
-func (m *member) loopAlive() bool {
-	return m.Now().Sub(lease.Instant(m.loopAt.Load())) < grants.ProgressLimit
-}
-
-// deadmanMode is what the deadman does when a lease is over.
-func deadmanMode(view *state.State) lease.Mode {
-	if view.Definition != nil && view.Definition.Settings.DeadmanMode == string(lease.ModeEvent) {
-		return lease.ModeEvent
-	}
-	return lease.ModeReset
 }

@@ -15,14 +15,9 @@ import (
 type ownState struct {
 	unknown bool // the leader does not know this boot
 
-	incarnation uint64 // the number that the log gave to this boot and life; 0: not known
-
-	caughtUp  bool // scheduler.LocalView's
 	recovered bool // the actions of an earlier agent are ended
 	renewing  bool // the next life of this boot is being stored
 	started   lease.Instant
-
-	version uint64 // of what only this node knows; raised when it changes
 }
 
 // beginNode ends what an earlier agent has left under way, before anything is probed or reported (attack A8). It blocks the
@@ -55,22 +50,22 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		return // nothing runs here, and nothing may begin under the life that ends
 	}
 	if inc := m.Incarnation(view); inc != 0 {
-		n.incarnation = inc
+		m.Shared.Incarnation = inc
 		m.introduction.TellVersion()
-	} else if (n.incarnation == 0 || n.unknown) && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
+	} else if (m.Shared.Incarnation == 0 || n.unknown) && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
 		m.introduction.Begin()
 	}
-	m.scripts.Take(m.Context(), view, n.incarnation != 0)
+	m.scripts.Take(m.Context(), view, m.Shared.Incarnation != 0)
 	if m.introduction.UnderWay() {
 		return // it probes and stops by itself; one action per group at a time
 	}
-	m.recovery.Pass(view, n.incarnation != 0)
+	m.recovery.Pass(view, m.Shared.Incarnation != 0)
 	m.groups.TendWatches(view)
 	m.groups.TendHandovers(view)
 	m.groups.Prepare(view)
 	m.fencing.TendRegistration(view, now)
 	grant, _, _ := m.watchdog.Lease()
-	n.caughtUp = n.caughtUp || scheduler.CaughtUp(view, grant)
+	m.Shared.CaughtUp = m.Shared.CaughtUp || scheduler.CaughtUp(view, grant)
 	for _, a := range scheduler.Local(view, m.Name(), grant, m.localView(view, now)) {
 		m.doLocal(view, a)
 	}
@@ -78,15 +73,14 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	m.groups.TendApplications(view)
 	m.groups.TendSwaps(view, now)
 	if m.shown.SeeGroups(m.groups.Standing(view)) {
-		n.version++
+		m.Shared.StatusChanged()
 	}
 	m.networks.Report(view, now)
 	m.groups.Announce(view, now)
 }
 
 func (m *member) localView(view *state.State, now lease.Instant) scheduler.LocalView {
-	n := &m.loop.node
-	v := scheduler.LocalView{BootID: m.opt.BootID, Incarnation: n.incarnation, CaughtUp: n.caughtUp, Now: now}
+	v := scheduler.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp, Now: now}
 	m.watchdog.Show(&v)
 	v.Groups = m.groups.Local(view)
 	return v
@@ -94,7 +88,6 @@ func (m *member) localView(view *state.State, now lease.Instant) scheduler.Local
 
 // doLocal carries one action out, beside the loop.
 func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
-	n := &m.loop.node
 	switch a.Kind {
 	case scheduler.DoProbe:
 		if seen := m.groups.Get(a.Group).SeenAt; seen == 0 || m.Now().Sub(seen) >= probePause {
@@ -119,8 +112,8 @@ func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
 	case scheduler.DoTombstone:
 		m.groups.Forbid(a.Group, a.Generation)
 	case scheduler.DoReport:
-		m.Once("report/"+a.Group+"/"+string(a.Outcome), &state.Command{Report: &state.Report{Node: m.Name(), Incarnation: n.incarnation, Group: a.Group, Generation: a.Generation,
-			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !n.caughtUp, Former: a.Former}})
+		m.Once("report/"+a.Group+"/"+string(a.Outcome), &state.Command{Report: &state.Report{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: a.Group, Generation: a.Generation,
+			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !m.Shared.CaughtUp, Former: a.Former}})
 	case scheduler.DoArm:
 		m.watchdog.SetArmed(true)
 	case scheduler.DoDisarm:
@@ -128,7 +121,7 @@ func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
 	case scheduler.DoProposeArmed:
 		m.watchdog.CommitArmed(view)
 	case scheduler.DoTellDisarmed:
-		m.Once("disarmed/"+a.Arming, &state.Command{Disarmed: &state.Disarmed{Node: m.Name(), Incarnation: n.incarnation, Arming: a.Arming}})
+		m.Once("disarmed/"+a.Arming, &state.Command{Disarmed: &state.Disarmed{Node: m.Name(), Incarnation: m.Shared.Incarnation, Arming: a.Arming}})
 	case scheduler.DoRequestGrant:
 		m.watchdog.AskForGrant()
 	case scheduler.DoNewLife:
@@ -155,7 +148,7 @@ func (m *member) beginNewLife(reason string) {
 		}
 		m.OnLoop(func() {
 			begin()
-			n.incarnation, n.unknown, n.renewing = 0, false, false
+			m.Shared.Incarnation, n.unknown, n.renewing = 0, false, false
 			m.watchdog.NewLife()
 			m.volume.NewLife()
 			m.groups.NewLife()

@@ -9,11 +9,8 @@ import (
 
 // openOperations wires the package operate.
 func (m *member) openOperations() {
-	openMigrations(m)
-	m.operations = operate.New(m.Member, operate.Needs{NoLeader: m.shown.NoLeader, Stalled: m.shown.Stalled,
-		Fits: m.fits, Change: m.definitions.Change, Sync: m.definitions.Sync, Undo: m.definitions.Undo,
-		AddClient: m.keys.AddClient, AddLogin: m.keys.AddLogin, OpenLogin: m.keys.OpenLogin, CloseLogin: m.keys.CloseLogin, Token: m.admission.Token,
-		GuardStart: m.updates.GuardStart, GuardStop: m.updates.GuardStop,
+	m.operations = operate.New(m.Member, operate.Needs{Board: m.shown, Guard: m.updates, Fit: fit{m},
+		Definitions: m.definitions, Clients: m.keys, Admission: m.admission,
 		Requests: map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error){
 			api.OpFormat: m.volume.Format, api.OpReplace: m.volume.Replace, api.OpTriggerEvent: m.scripts.Trigger,
 			api.OpStartBackup: m.backups.StartRun, api.OpStopBackup: m.backups.StopRun,
@@ -24,3 +21,8 @@ func (m *member) openOperations() {
 			},
 		}})
 }
+
+// fit implements operate.Fit.
+type fit struct{ m *member }
+
+func (f fit) Fits(ctx context.Context, c api.DefinitionChange) error { return f.m.fits(ctx, c) }

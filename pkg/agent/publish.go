@@ -4,52 +4,42 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
-	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // openBoard wires the package status.
 func (m *member) openBoard() (err error) {
-	m.shown, err = status.New(m.Member, status.Needs{ClusterUUID: m.id.ClusterUUID, ClusterName: m.id.ClusterName, Instance: m.opt.instance, Version: m.opt.Version,
-		LogDir: m.opt.Node.LogDir, Count: m.opt.Metrics.Event, Raft: func() status.Raft { return m.raft },
-		Stalls:    func() consensus.Stalls { return m.raft.Stalls() },
-		Authority: func(view *state.State) api.Authority { return m.keys.Authority(view) }, DeadmanMode: deadmanMode,
-		Deadman: func() (i deadman.Info, warnings []string, ok bool) {
-			i, _, warnings, ok = m.watchdog.Seen()
-			return i, warnings, ok
-		},
-		Fences: fencing.Status, Repository: m.volume.Status,
-		Spares:   func(d *cluster.Definition) []api.Backup { return m.volume.Spares.Status(d) },
-		Alive:    func(server string) bool { return m.volume.Alive(server) },
-		OnVolume: func(n *state.Node) bool { return m.volume.Sees(n) },
-		Waiting:  func(d *cluster.Definition) []metrics.Waiting { return m.notices.Waiting(d) },
-		Gossip:   func() *gossip.Gossip { return m.rings.Gossip() }, Refused: func() peer.Refused { return m.links.Refused() }, RefusedBy: func() []string { return m.links.RefusedBy() }})
+	m.shown, err = status.New(m.Member, status.Needs{ClusterUUID: m.id.ClusterUUID, ClusterName: m.id.ClusterName,
+		Instance: m.opt.instance, Version: m.opt.Version, LogDir: m.opt.Node.LogDir, Events: m.opt.Metrics,
+		Log: &m.raft, Links: &m.links, Keys: m.keys, Rings: &m.rings, Watchdog: m.watchdog,
+		Volume: &m.volume, Spares: m.volume.Spares})
 	return err
+}
+
+// sample is what a scrape of the metrics shows.
+func (m *member) sample() metrics.Sample {
+	s := m.shown.Sample()
+	s.Waiting = m.notices.Waiting(m.View().Definition)
+	return s
 }
 
 // publish shows the loop's own knowledge to the status, the metrics and the logs.
 func (m *member) publish(view *state.State, now lease.Instant) {
-	n := &m.loop.node
 	m.shown.WriteHistory(view)
 	m.volume.Publish(view)
 	contact := lastNews(m, now)
 	m.shown.NoteSurvived(contact)
 	loc, troubles := m.localNow(now, contact)
 	m.Concerns.Raise(status.OwnTroubles, troubles)
-	m.shown.Publish(view, loc, n.version, now.Sub(contact) > m.Params().Stale())
+	m.Shared.Disarmed.Store(!loc.Armed)
+	m.shown.Publish(view, loc, m.Shared.StatusVersion(), now.Sub(contact) > m.Params().Stale())
 }
 
 // lastNews is when this node last knew its view to be the newest; 0: never. That takes a grant, which only a leader with

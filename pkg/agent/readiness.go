@@ -2,11 +2,11 @@ package agent
 
 import "github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 
-// newReadiness wires the package readiness.
-func newReadiness(m *member) *readiness.Readiness {
+// openReadiness wires the package readiness.
+func (m *member) openReadiness() {
 	needs := readiness.Needs{Executors: m.opt.Executors, AIX: m.opt.Node.OnAIX(), FoundRunning: m.groups.Losses.FoundRunning}
 	if !needs.AIX {
 		needs.Disks = readiness.SystemDisks()
 	}
-	return readiness.New(m.Member, needs)
+	m.readiness.Readiness = readiness.New(m.Member, needs)
 }

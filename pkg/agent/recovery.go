@@ -10,30 +10,24 @@ import (
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
 // openRecovery wires the package recovery.
 func (m *member) openRecovery() (err error) {
-	m.recovery, err = recovery.New(m.Member, recovery.Needs{StateDir: m.opt.Node.StateDir, MachineID: machineID(), ClusterID: m.id.ClusterUUID, RaftID: m.id.RaftID,
-		Clock: m.opt.Clock, Fail: m.a.fail, LeftBehind: m.leftBehind, Others: m.rememberers,
-		Call: func(ctx context.Context, node, method string, body []byte) ([]byte, error) {
-			return m.links.Call(ctx, node, method, body)
-		},
-		Armed: func() bool {
-			loc := m.shown.Local()
-			return loc == nil || loc.Armed
-		},
-		CanRead: m.volume.CanRead, ForgetVolume: m.volume.Forget,
-		Off: func(ctx context.Context, d *cluster.Definition, level []cluster.FenceDevice, node string) (string, error) {
-			return m.fencing.OffByLevel(ctx, d, level, node)
-		}})
+	m.recovery, err = recovery.New(m.Member, recovery.Needs{StateDir: m.opt.Node.StateDir, MachineID: machineID(),
+		ClusterID: m.id.ClusterUUID, RaftID: m.id.RaftID, Clock: m.opt.Clock,
+		Daemon: recovering{m}, Links: &m.links, Volume: &m.volume, Fencing: m.fencing})
 	return err
 }
 
-// rememberers are the members that can tell what the log knows of this node's store.
-func (m *member) rememberers() []string {
+// recovering implements recovery.Daemon.
+type recovering struct{ m *member }
+
+func (r recovering) Fail(err error) { r.m.a.fail(err) }
+
+func (r recovering) Others() []string {
+	m := r.m
 	others := slices.DeleteFunc(m.addresses.Members(), func(n string) bool { return n == m.Name() })
 	if v := m.volume.Known(); v != nil {
 		others = append(others, base.RepositoryPrefix+v.UUID)
@@ -41,14 +35,14 @@ func (m *member) rememberers() []string {
 	return others
 }
 
-// leftBehind ends this member, and the boot: whatever it holds, the new epoch may have given to others, and an
-// incarnation that was declared dead does not come back. In mode e a human does the rest. Of the loop.
-func (m *member) leftBehind(why error) {
-	if dm := m.watchdog.Deadman(); dm != nil && dm.Info().Mode == lease.ModeReset {
-		m.watchdog.Reset(why.Error())
+// LeftBehind ends the boot too: the new epoch may have given this node's groups to others, and an incarnation that was
+// declared dead never comes back. In deadman mode e the operator must reset the node.
+func (r recovering) LeftBehind(why error) {
+	if dm := r.m.watchdog.Deadman(); dm != nil && dm.Info().Mode == lease.ModeReset {
+		r.m.watchdog.Reset(why.Error())
 		return
 	}
-	m.a.fail(why)
+	r.Fail(why)
 }
 
 // Recover implements server.Membership.

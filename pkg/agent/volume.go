@@ -1,58 +1,49 @@
 package agent
 
 import (
-	"context"
-
-	"github.com/holdfast-ha/holdfast/pkg/agent/define"
+	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
 	"github.com/holdfast-ha/holdfast/pkg/agent/volume"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // openVolume wires the package volume.
 func (m *member) openVolume() {
-	m.volume = volume.New(m.Member, volume.Needs{Node: m.opt.Node, Identity: m.id, Logger: m.a.log, Clock: m.opt.Clock, StartVoter: m.opt.StartVoter,
-		Format: m.opt.FormatVolume, Open: m.opt.OpenVolume, Keep: define.Keeps, LoopAlive: m.loopAlive,
-		Conceal: func(view *state.State) bool { return len(view.BehindFormat(keysFormat)) == 0 },
-		LeadsSince: func() lease.Instant {
-			if led := m.leading(); led != nil {
-				return led.since
-			}
-			return m.Now()
-		},
-		LogTerm: func() uint64 {
-			_, term := m.raft.Leader()
-			return term
-		},
-		Followers: func() map[string]consensus.Follower { return m.raft.Followers() },
-		Drop:      func(server string) { m.links.Drop(server) },
-		Grant: func(ctx context.Context, from string, r lease.Request) (*lease.Grant, string) {
-			a := m.grants.GrantByMail(ctx, from, r)
-			return a.Grant, a.Wait + a.Dead + a.Leader
-		},
-		Apart: func(apart bool) { m.nics.Apart(apart) },
-		Reach: func(cut lease.Instant) map[string]repository.Reach { return reachSince(m.nics, cut) },
-		Elect: func() error { return m.raft.Hurry() },
-		Plugged: func() bool {
-			own, _ := m.addresses.Of(m.Name())
-			return m.nics.Plugged(own)
-		},
-		Own: func() volume.Own {
-			own := volume.Own{Incarnation: m.loop.node.incarnation, Down: m.networks.Lost(), Lease: m.watchdog.Timings().Lease}
-			for _, g := range m.groups.Held() {
-				own.Held = append(own.Held, repository.Held{Group: g.Group, Generation: g.Generation})
-			}
-			return own
-		},
-		MayRun: func() bool { return m.groups.MayRun(m.View()) }, Reset: func(reason string) { m.watchdog.Reset(reason) }})
+	m.volume.Volume = volume.New(m.Member, volume.Needs{Node: m.opt.Node, Identity: m.id, Logger: m.a.log, Clock: m.opt.Clock,
+		StartVoter: m.opt.StartVoter, Format: m.opt.FormatVolume, Open: m.opt.OpenVolume,
+		Loop: &m.progress, Log: &m.raft, Links: &m.links, Granter: m.grants, Watchdog: m.watchdog,
+		Probes: probes{m}, Holder: holder{m}})
 }
 
-// heldByGlass says why a group is not started here: another node holds it by a break-glass start.
-func (m *member) heldByGlass(done <-chan struct{}, group string) string {
-	if m.volume == nil { // this is a break-glass start, which has looked at the volume itself
-		return ""
+// probes implements volume.Probes.
+type probes struct{ m *member }
+
+func (p probes) Apart(apart bool) { p.m.nics.Apart(apart) }
+
+func (p probes) Reach(cut lease.Instant) map[string]repository.Reach {
+	words := map[nics.Reach]repository.Reach{nics.Asking: repository.Asking, nics.Reached: repository.Reached,
+		nics.Missed: repository.Missed}
+	out := map[string]repository.Reach{}
+	for network, r := range p.m.nics.ReachSince(cut) {
+		out[network] = words[r]
 	}
-	return m.volume.HeldByGlass(done, group)
+	return out
 }
+
+func (p probes) Plugged() bool {
+	own, _ := p.m.addresses.Of(p.m.Name())
+	return p.m.nics.Plugged(own)
+}
+
+// holder implements volume.Holder.
+type holder struct{ m *member }
+
+func (h holder) Own() volume.Own {
+	own := volume.Own{Down: h.m.networks.Lost(), Lease: h.m.watchdog.Timings().Lease}
+	for _, g := range h.m.groups.Held() {
+		own.Held = append(own.Held, repository.Held{Group: g.Group, Generation: g.Generation})
+	}
+	return own
+}
+
+func (h holder) MayRun() bool { return h.m.groups.MayRun(h.m.View()) }

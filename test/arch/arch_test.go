@@ -91,18 +91,18 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/peer", "pkg/identity"}, // the TLS listener checks the identities that identity makes
 
 	// L3: the daemon. Its parts are packages of their own; each sees the small package member, the core, and the adapters that it
-	// owns, but neither pkg/agent nor another part. pkg/agent wires them, and the tools run the core without a cluster.
+	// owns, but not pkg/agent, and another part only where its line says so. pkg/agent wires them, and the tools run the core without a cluster.
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
 	{"pkg/agent/member/membertest", "pkg/agent/member pkg/cluster pkg/lease pkg/detector pkg/state pkg/consensus pkg/peer"},
 	{"pkg/agent/text", "pkg/scrub"},
-	{"pkg/agent/resources", parts + " pkg/executor pkg/monitor pkg/stall"},
-	{"pkg/agent/groups", parts + " pkg/agent/resources pkg/agent/scripts pkg/agent/cspoc pkg/executor pkg/monitor pkg/stall"},
+	{"pkg/agent/resources", parts + " pkg/agent/scripts pkg/executor pkg/monitor pkg/stall"},
+	{"pkg/agent/groups", parts + " pkg/agent/resources pkg/agent/scripts pkg/agent/watchdog pkg/executor pkg/monitor pkg/stall"},
 	{"pkg/agent/grants", parts + " pkg/deadman"},
 	{"pkg/agent/heartbeat", parts + " pkg/gossip pkg/peer"},
-	{"pkg/agent/watchdog", parts + " pkg/deadman"},
+	{"pkg/agent/watchdog", parts + " pkg/agent/grants pkg/deadman"},
 	{"pkg/agent/decisions", parts},
 	{"pkg/agent/recovery", parts + " pkg/consensus pkg/durable pkg/peer"},
-	{"pkg/agent/volume", parts + " pkg/agent/voter pkg/config pkg/consensus pkg/durable pkg/identity pkg/peer pkg/repository"}, // it starts the voter's process
+	{"pkg/agent/volume", parts + " pkg/agent/grants pkg/agent/voter pkg/config pkg/consensus pkg/durable pkg/identity pkg/peer pkg/repository"}, // it starts the voter's process
 	{"pkg/agent/voters", parts},
 	{"pkg/agent/introduction", parts},
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
@@ -113,7 +113,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/update", parts + " pkg/update pkg/executor pkg/host pkg/nim pkg/peer"},
 	{"pkg/agent/notices", parts + " pkg/notify pkg/executor"},
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
-	{"pkg/agent/inspect", parts + " pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
+	{"pkg/agent/inspect", parts + " pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
 	{"pkg/agent/define", parts + " pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/config pkg/executor"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
@@ -122,7 +122,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
 	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // tries what they do at the start
 	{"pkg/agent/timings", parts},
-	{"pkg/agent/migration", "pkg/agent/member pkg/api pkg/cluster pkg/lease pkg/state pkg/state/concern"},
+	{"pkg/agent/migration", parts + " pkg/agent/watchdog pkg/deadman pkg/executor/fence"},
 	{"pkg/agent/connections", parts + " pkg/peer pkg/tcpconn"},
 	{"pkg/agent/operate", parts + " pkg/scenario"},
 	{"pkg/agent/whatif", parts + " pkg/scenario"},
@@ -130,9 +130,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/system", parts + " pkg/config pkg/executor/... pkg/tcpconn"},
 	{"pkg/agent/addresses", parts + " pkg/config"},
 	{"pkg/agent/nics", parts + " pkg/executor/linux"},
-	{"pkg/agent/cspoc", parts + " pkg/executor pkg/executor/account pkg/peer pkg/repository"},
+	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/executor pkg/executor/account pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/executor pkg/executor/fence"},
-	{"pkg/agent/status", parts + " pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/agent/timings"},
+	{"pkg/agent/status", parts + " pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/agent/timings"},
 	{"pkg/agent/scripts", parts + " pkg/executor"},
 	{"pkg/agent/scripts/scriptstest", "pkg/executor"},
 	{"pkg/agent", "pkg/..."},

@@ -142,9 +142,7 @@ func (b *bench) needs() (Needs, error) {
 		Worker: func(node string, view *state.State) *resources.Worker {
 			c := membertest.New(b.t, node)
 			c.Show(view)
-			return resources.New(c.Member(node), resources.Needs{Executors: b.executors, Runner: runner, Tombstones: tombstones, Metrics: metrics.New("0"),
-				HeldElsewhere: func(context.Context, string) string { return "" }, FailedInterfaces: func() []string { return nil },
-				CommandsEnded: func(string) error { return nil }, CommandsBlocked: func(string) error { return nil }})
+			return resources.New(c.Member(node), resources.Needs{Executors: b.executors, Runner: runner, Tombstones: tombstones, Metrics: metrics.New("0")})
 		},
 		Register: func(_ context.Context, node string, devices []cluster.FenceDevice) error {
 			return b.register(node, devices)

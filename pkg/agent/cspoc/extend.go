@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -180,18 +181,6 @@ func newStorage(own *member.Member, needs *Needs) *storage {
 	return m
 }
 
-// A StorageWork is done with a resource of a group that is online here and its executor, until ctx ends.
-type StorageWork func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult
-
-// A StorageJob asks the loop to let such work begin.
-type StorageJob struct {
-	Group string
-	Is    func(executor.Resource) bool // the resource that it is about
-	Fresh *executor.Resource           // or one that the group is to get
-	Work  StorageWork
-	Until context.Context //nolint:containedctx // bounds the work, which the loop begins
-}
-
 // Refused is the result of a node that does nothing.
 func Refused(format string, args ...any) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: fmt.Sprintf(format, args...)}
@@ -209,9 +198,9 @@ func (m *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 		if err != nil {
 			return Refused("%v", err)
 		}
-		j := StorageJob{Group: g.Name, Until: ctx}
+		j := groups.StorageJob{Group: g.Name, Until: ctx}
 		m.describeWork(def, q, &j)
-		if r := m.needs.OnGroup(j); r.State != api.RemoteWaiting {
+		if r := m.needs.Groups.StorageWork(j); r.State != api.RemoteWaiting {
 			return r
 		}
 		select {
@@ -223,7 +212,7 @@ func (m *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 }
 
 // describeWork says what is to be done, and with which resource.
-func (m *storage) describeWork(def *cluster.Definition, q *storageAsk, j *StorageJob) {
+func (m *storage) describeWork(def *cluster.Definition, q *storageAsk, j *groups.StorageJob) {
 	volumes := func(name string) func(executor.Resource) bool {
 		return func(r executor.Resource) bool { return r.VolumeGroup != nil && r.Name == name }
 	}
@@ -246,7 +235,7 @@ func (m *storage) describeWork(def *cluster.Definition, q *storageAsk, j *Storag
 	}
 }
 
-func (m *storage) extendFileSystem(c *api.StorageChange) StorageWork {
+func (m *storage) extendFileSystem(c *api.StorageChange) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		e, ok := x.(executor.Extender)
 		if !ok {
@@ -271,7 +260,7 @@ func (m *storage) storageDone(err error, what string, about ...any) api.RemoteRe
 
 const noMaker = "volume groups cannot be changed by this daemon"
 
-func (m *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) StorageWork {
+func (m *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
@@ -296,7 +285,7 @@ func (m *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) 
 	}
 }
 
-func (m *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSystem) StorageWork {
+func (m *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSystem) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
@@ -315,7 +304,7 @@ func (m *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSyste
 	}
 }
 
-func (m *storage) addDisks(def *cluster.Definition, c *api.StorageChange) StorageWork {
+func (m *storage) addDisks(def *cluster.Definition, c *api.StorageChange) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {

@@ -109,7 +109,7 @@ func (m *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer 
 			continue
 		}
 		const name = "new-disk" // of no resource: only who uses the disk is asked
-		status, sentence := m.needs.Probe(ctx, executor.Resource{Kind: executor.KindRawDisk, Name: name, Disk: &cluster.RawDisk{Name: name, Device: d}})
+		status, sentence := m.needs.Worker.Probe(ctx, executor.Resource{Kind: executor.KindRawDisk, Name: name, Disk: &cluster.RawDisk{Name: name, Device: d}})
 		if status != executor.Stopped {
 			out[i].Use = sentence
 		}

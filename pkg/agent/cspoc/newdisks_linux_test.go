@@ -60,10 +60,7 @@ func TestUnusedDisks(t *testing.T) {
 		t.Fatal(err)
 	}
 	disks := linux.NewRawDisk(linux.RawDiskOptions{Dir: dir})
-	m := newStorage(membertest.New(t, "n1").Member("n1"), &Needs{Probe: func(ctx context.Context, r executor.Resource) (executor.Status, string) {
-		res := disks.Probe(ctx, r)
-		return res.Status, res.Detail
-	}})
+	m := newStorage(membertest.New(t, "n1").Member("n1"), &Needs{Worker: diskProber{disks}})
 	def := &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}}}
 	g := &cluster.ResourceGroup{Name: "g", Nodes: []string{"n1"}}
 	expect := func(want string) {
@@ -87,4 +84,14 @@ func TestUnusedDisks(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	expect("there is an ext2, ext3 or ext4 file system")
+}
+
+// diskProber is a Worker that probes with one executor.
+type diskProber struct{ disks executor.Executor }
+
+func (diskProber) Blocked(executor.Resource) error { return nil }
+
+func (p diskProber) Probe(ctx context.Context, r executor.Resource) (executor.Status, string) {
+	res := p.disks.Probe(ctx, r)
+	return res.Status, res.Detail
 }

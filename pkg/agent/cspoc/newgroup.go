@@ -59,7 +59,7 @@ func (m *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	case def == nil || def.VolumeGroup(q.VolumeGroup) != nil:
 		return learnAnswer{Error: fmt.Sprintf("the definition has a volume group %s: it is not touched", q.VolumeGroup)}
 	}
-	err := m.needs.Blocked(r)
+	err := m.needs.Worker.Blocked(r)
 	switch {
 	case err != nil:
 	case q.Forget:
@@ -71,7 +71,7 @@ func (m *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), learnWait-learnLimit)
 		defer cancel()
-		status, _ := m.needs.Probe(after, r)
+		status, _ := m.needs.Worker.Probe(after, r)
 		return learnAnswer{Error: err.Error(), On: status != executor.Stopped}
 	}
 	return learnAnswer{}

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -105,27 +106,45 @@ type Needs struct {
 	Own      []string                   // the product's own directories on this node
 	Backups  string                     // where overwritten copies are kept
 
-	// Test does one action of a test on this node. ctx ends with the operations.
-	Test func(ctx context.Context, who api.Caller, t *api.NodeTest) api.RemoteResult
-
 	VolumeGroups executor.Executor // nil: this daemon changes none
-	// Blocked says why nothing may be done with a resource: an earlier action still runs on it.
-	Blocked func(executor.Resource) error
-	// Probe looks at a resource. The sentence says what was seen.
-	Probe func(context.Context, executor.Resource) (status executor.Status, sentence string)
-	// OnGroup lets work begin on a group that is online here, and awaits it. Waiting: not now.
-	OnGroup func(StorageJob) api.RemoteResult
+
+	Drill  Drill
+	Worker Worker
+	Groups Groups
+}
+
+// Drill carries out this node's part in a test of the cluster.
+type Drill interface {
+	// Do performs one action. ctx ends when the operations are closed.
+	Do(ctx context.Context, who api.Caller, t *api.NodeTest) api.RemoteResult
+}
+
+// Worker inspects the resources of this node.
+type Worker interface {
+	// Blocked returns an error while an earlier action still runs on the resource.
+	Blocked(executor.Resource) error
+	// Probe returns the status of a resource, and a sentence about what was seen.
+	Probe(context.Context, executor.Resource) (status executor.Status, sentence string)
+}
+
+// Groups runs work on the disks of a group that is online here.
+type Groups interface {
+	// StorageWork starts the job and waits for it. The state Waiting means that the group is busy.
+	StorageWork(groups.StorageJob) api.RemoteResult
 }
 
 // New connects the operations with the member, and answers for this node's part in those of others.
 func New(own *member.Member, needs Needs) *Operations {
 	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record,
-		backups: needs.Backups, test: needs.Test, check: executor.CheckScript, inside: executor.CheckDirectory,
+		backups: needs.Backups, check: executor.CheckScript, inside: executor.CheckDirectory,
 		own:        func() []string { return needs.Own },
 		definition: func() (*cluster.Definition, uint64) { return own.View().Definition, own.View().DefinitionVersion },
 		tell: func(sentence string) {
 			own.Submit(&state.Command{Note: &state.Note{Event: state.EventRemote, Node: own.Name(), Sentence: sentence}})
 		}}
+	if needs.Drill != nil {
+		d.test = needs.Drill.Do
+	}
 	d.storage = newStorage(own, &needs).change
 	d.init()
 	member.Serve(own, rpcCommand, d.serveCommand)

@@ -23,10 +23,16 @@ type Decisions struct {
 
 // Needs are what decisions need of the rest of the daemon.
 type Needs struct {
-	Metrics *metrics.Metrics
-	// Why has a sentence about each silent node, and Isolated since when a node is isolated. The loop calls them.
-	Why      func() map[string]string
-	Isolated func() map[string]lease.Instant
+	Metrics    *metrics.Metrics
+	Heartbeats Heartbeats
+}
+
+// Heartbeats has the failure detector's verdicts. Its methods are called only from the loop.
+type Heartbeats interface {
+	// Why returns a sentence about each silent node.
+	Why() map[string]string
+	// Isolated returns since when each isolated node has been so.
+	Isolated() map[string]lease.Instant
 }
 
 // A Lead is what one term decides.
@@ -73,7 +79,8 @@ func (m *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence 
 // findings proposes what package leader finds, and names the nodes that must be switched off. The book is locked over the whole of it, so that no
 // grant comes between a look at the book and the doom (attack A9).
 func (m *Decisions) findings(led *Lead, view *state.State, now lease.Instant) (found []leader.Proposal, shots []leader.Shot) {
-	look := leader.Look{Now: now, View: view, Params: m.Params(), Incarnation: m.Incarnation(view), Why: m.needs.Why(), Isolated: m.needs.Isolated()}
+	look := leader.Look{Now: now, View: view, Params: m.Params(), Incarnation: m.Incarnation(view),
+		Why: m.needs.Heartbeats.Why(), Isolated: m.needs.Heartbeats.Isolated()}
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
 	m.Detector(func(d *detector.Detector) {

@@ -22,7 +22,7 @@ func TestTheLeaderDecides(t *testing.T) {
 		c := membertest.New(t, "n1", "n2", "n3")
 		c.Found(membertest.Definition("n1", "n2", "n3"))
 		own := c.Member("n1")
-		m := New(own, Needs{Metrics: metrics.New(""), Why: func() map[string]string { return map[string]string{"n3": "silent"} }, Isolated: func() map[string]lease.Instant { return nil }})
+		m := New(own, Needs{Metrics: metrics.New(""), Heartbeats: silentNodes{"n3": "silent"}})
 		led := m.NewLead(own.Term())
 		own.Detector(func(d *detector.Detector) { d.Lead("", own.Now()) })
 		var fenced []leader.Shot
@@ -75,9 +75,15 @@ func TestA9FindingsHoldTheTermsLock(t *testing.T) {
 			}
 			f(detector.New(detector.ParamsFor(params), c.Clock.Now()))
 		}})
-	m := New(own, Needs{Why: func() map[string]string { return nil }, Isolated: func() map[string]lease.Instant { return nil }})
+	m := New(own, Needs{Heartbeats: silentNodes{}})
 	m.findings(m.NewLead(term), own.View(), own.Now())
 	if looks != 1 {
 		t.Errorf("%d looks at the detector", looks)
 	}
 }
+
+// silentNodes implements Heartbeats.
+type silentNodes map[string]string
+
+func (s silentNodes) Why() map[string]string           { return s }
+func (silentNodes) Isolated() map[string]lease.Instant { return nil }

@@ -44,7 +44,7 @@ func (m *Definitions) Change(ctx context.Context, who api.Caller, c api.Definiti
 	if err := m.feasible(ctx, view, d); err != nil {
 		return api.Reply{}, err
 	}
-	res, err := m.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: Keeps(view)}})
+	res, err := m.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -41,7 +42,7 @@ func withDefinition(view *state.State, d *cluster.Definition, now time.Time) *st
 		view = &unstaged
 	}
 	after, res := state.Apply(view, state.Entry{Index: view.Index + 1, Term: view.Term, Command: &state.Command{At: now,
-		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: Keeps(view)}}})
+		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}}})
 	if res.Refused != "" {
 		return nil
 	}

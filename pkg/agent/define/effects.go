@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -61,7 +62,7 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 // state with that definition, nil if the log would refuse it.
 func planOf(view, after *state.State, d *cluster.Definition, group, node string) rework.Plan {
 	plan := rework.Between(view.Definition, d, group)
-	if after != nil && Keeps(view) && len(plan.Stop)+len(plan.Start) > 0 {
+	if after != nil && member.KeepsChanges(view) && len(plan.Stop)+len(plan.Start) > 0 {
 		return rework.Pending(after, group, node)
 	}
 	return plan

@@ -3,6 +3,7 @@ package define
 import (
 	"context"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -61,19 +62,13 @@ func (m *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequ
 			return api.Reply{}, api.Errorf(api.CodeRefused, "the snapshot before the sync could not be kept, nothing was activated: %v", err)
 		}
 	}
-	command.Activate.Keep = Keeps(view)
+	command.Activate.Keep = member.KeepsChanges(view)
 	res, err := m.Commit(ctx, command)
 	if view.Staged != nil {
 		res.Refused = explainRefusal(view.Definition, view.Staged.Definition, res.Refused)
 	}
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, err
 }
-
-// Keeps reports whether all nodes understand that the log keeps what running groups lose and gain (state.Change).
-func Keeps(view *state.State) bool { return len(view.BehindFormat(keepsFormat)) == 0 }
-
-// keepsFormat is the first format that can say it.
-const keepsFormat = 5
 
 // Undo drops what is staged.
 func (m *Definitions) Undo(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {

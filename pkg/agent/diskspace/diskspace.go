@@ -113,10 +113,17 @@ type Needs struct {
 	Dir     string // the state directory
 	Reserve int64  // bytes to set aside in it
 	Metrics *metrics.Metrics
-	// Wake has the loop make a pass, HandOver hands over the lead.
-	Wake, HandOver func()
-	// Operate has the leader do what a client asks for.
-	Operate func(ctx context.Context, who api.Caller, r *api.Request) (refused string, err error)
+
+	Voters   Voters
+	Operator Operator
+}
+
+// Voters can pass the lead to another node.
+type Voters interface{ HandOver() }
+
+// Operator has the leader carry out a request.
+type Operator interface {
+	Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error)
 }
 
 // A Keeper looks after the room for the state directory. Its methods may be called by any goroutine.
@@ -224,7 +231,7 @@ func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 		k.warning.Store(&text)
 	}
 	k.Log().Warn(text, "event", event)
-	k.needs.Wake()
+	k.OnLoop(func() {}) // so that the status shows it at once
 	return &state.Note{Event: event, Node: k.Name(), Sentence: text}
 }
 
@@ -246,7 +253,7 @@ func caller(node string) api.Caller {
 func (k *Keeper) makeWay(ctx context.Context) {
 	if k.Term() != nil {
 		k.Log().Info("the disk is full; handing over the leadership")
-		k.needs.HandOver()
+		k.needs.Voters.HandOver()
 	}
 	view := k.View()
 	if view.Definition == nil {
@@ -273,9 +280,9 @@ func (k *Keeper) makeWay(ctx context.Context) {
 }
 
 func (k *Keeper) moveFromFullDisk(ctx context.Context, group, node string) bool {
-	refused, err := k.needs.Operate(ctx, caller(k.Name()), &api.Request{ID: member.NewID(), Op: api.OpMove, Groups: []string{group}, Node: node})
-	if err != nil || refused != "" {
-		k.Log().Warn("the disk is full, but a group could not be handed over", "group", group, "node", node, "refused", refused, "error", err)
+	reply, err := k.needs.Operator.Do(ctx, caller(k.Name()), api.Request{ID: member.NewID(), Op: api.OpMove, Groups: []string{group}, Node: node})
+	if err != nil || reply.Refused != "" {
+		k.Log().Warn("the disk is full, but a group could not be handed over", "group", group, "node", node, "refused", reply.Refused, "error", err)
 		return false
 	}
 	k.Log().Info("the disk is full; handing over a group", "group", group, "node", node)
@@ -309,9 +316,9 @@ func (k *Keeper) comeBack(ctx context.Context) {
 		if o == nil || !strings.HasPrefix(o.By, who.User) || ctx.Err() != nil {
 			continue
 		}
-		refused, err := k.needs.Operate(ctx, who, &api.Request{ID: member.NewID(), Op: api.OpUnsetPriority, Groups: []string{name}})
-		if err != nil || refused != "" {
-			k.Log().Info("cannot undo the placement of a group; trying again", "group", name, "refused", refused, "error", err)
+		reply, err := k.needs.Operator.Do(ctx, who, api.Request{ID: member.NewID(), Op: api.OpUnsetPriority, Groups: []string{name}})
+		if err != nil || reply.Refused != "" {
+			k.Log().Info("cannot undo the placement of a group; trying again", "group", name, "refused", reply.Refused, "error", err)
 			return
 		}
 	}

@@ -34,15 +34,41 @@ type Needs struct {
 	Instance        string // names this run of the daemon
 	Backend, Device string // of the deadman, as the node file has them
 	Runner          *executor.Runner
-	// Deadman is what the daemon knows of its deadman; not ok: it cannot reach it.
-	Deadman func() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
-	Quorum  func() api.Quorum
-	Measure func(context.Context) api.NodeMeasures
-	// Guard makes the test's requests if nobody leads the test any more.
-	Guard func(who api.Caller, t *api.NodeTest)
-	// LoseNetwork makes this node say until then that it has lost a network, and Reset has the deadman reset it. Of the loop.
-	LoseNetwork func(network string, until lease.Instant)
-	Reset       func(reason string)
+	// CSPOC undoes a test's requests, through Operator, if the test's client disappears.
+	CSPOC *cspoc.Operations
+
+	Operator   Operator
+	Watchdog   Watchdog
+	Board      Board
+	Inspection Inspection
+	Networks   Networks
+}
+
+// Operator has the leader carry out a request.
+type Operator interface {
+	Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error)
+}
+
+// Watchdog is the daemon's side of the deadman.
+type Watchdog interface {
+	// Seen returns what the deadman reported last; ok is false if it cannot be reached.
+	Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
+	// Reset resets this node. Call it only from the loop.
+	Reset(reason string)
+}
+
+// Board shows the status of the cluster.
+type Board interface{ Status() api.Status }
+
+// Inspection measures this node.
+type Inspection interface {
+	Measure(context.Context) api.NodeMeasures
+}
+
+// Networks reports this node's networks to the cluster.
+type Networks interface {
+	// Pretend reports a network as lost until the given time. Call it only from the loop.
+	Pretend(network string, until lease.Instant)
 }
 
 // New makes this node ready for tests.
@@ -57,7 +83,7 @@ func (m *Drill) Do(ctx context.Context, who api.Caller, t *api.NodeTest) api.Rem
 	case api.TestLook:
 		return answer(m.deadmanReport())
 	case api.TestMeasure:
-		return answer(m.needs.Measure(ctx))
+		return answer(m.needs.Inspection.Measure(ctx))
 	case api.TestKillDaemon:
 		m.Log().Warn("this daemon ends itself with signal 9, for a test", "by", who.String())
 		time.AfterFunc(pause, func() { _ = syscall.Kill(os.Getpid(), syscall.SIGKILL) })
@@ -72,12 +98,12 @@ func (m *Drill) Do(ctx context.Context, who api.Caller, t *api.NodeTest) api.Rem
 		if t.Action == api.TestNetworkDown {
 			until = m.Now().Add(time.Duration(t.Seconds) * time.Second)
 		}
-		m.OnLoop(func() { m.needs.LoseNetwork(t.Object, until) })
+		m.OnLoop(func() { m.needs.Networks.Pretend(t.Object, until) })
 		return cspoc.Done("")
 	case api.TestReset:
 		return m.testReset(who, t.WithGroups)
 	case api.TestGuard:
-		m.needs.Guard(who, t)
+		m.needs.CSPOC.Guard(m.needs.Operator.Do, who, t)
 		return cspoc.Done("")
 	}
 	return cspoc.Refused("this node does not know the test %s", t.Action)
@@ -120,7 +146,7 @@ func (m *Drill) killApplication(ctx context.Context, name string) api.RemoteResu
 // testReset asks the deadman for a reset, unless that would cost more than this node.
 func (m *Drill) testReset(who api.Caller, withGroups bool) api.RemoteResult {
 	r := m.deadmanReport()
-	q := m.needs.Quorum()
+	q := m.needs.Board.Status().Cluster.Quorum
 	switch {
 	case !r.CanReset:
 		return cspoc.Refused("the deadman cannot reset the node: %s", strings.Join(r.Against, "; "))
@@ -139,7 +165,7 @@ func (m *Drill) resetNow(reason string, withGroups bool) {
 		m.Log().Warn("the test does not reset this node, because groups have moved here", "groups", held)
 		return
 	}
-	m.needs.Reset(reason)
+	m.needs.Watchdog.Reset(reason)
 }
 
 // heldHere lists the groups that this node has or may have, UNMANAGED ones too.
@@ -156,7 +182,7 @@ func (m *Drill) heldHere(view *state.State) []string {
 // deadmanReport is what can be known of the deadman without a reset.
 func (m *Drill) deadmanReport() api.DeadmanReport {
 	r := api.DeadmanReport{Node: m.Name(), Daemon: m.needs.Instance, Backend: m.needs.Backend, Device: m.needs.Device}
-	i, s, warnings, ok := m.needs.Deadman()
+	i, s, warnings, ok := m.needs.Watchdog.Seen()
 	if !ok {
 		r.Against = []string{"the daemon cannot reach its deadman, so this node cannot run groups"}
 		return r

@@ -19,7 +19,7 @@ import (
 func TestResetCostsNothingElse(t *testing.T) {
 	for _, c := range []struct {
 		what      string
-		spoil     func(*Needs)
+		spoil     func(*fakeNode)
 		held      bool // a group is here when the test asks
 		comes     bool // a group comes before the reset
 		withGroup bool
@@ -27,16 +27,14 @@ func TestResetCostsNothingElse(t *testing.T) {
 		resets    int
 	}{
 		{what: "all is well", resets: 1},
-		{what: "no deadman", spoil: func(n *Needs) {
-			n.Deadman = func() (i deadman.Info, s deadman.Status, warnings []string, ok bool) { return }
+		{what: "no deadman", spoil: func(n *fakeNode) {
+			n.absent = true
 		}, refused: "cannot reach its deadman"},
-		{what: "mode e", spoil: func(n *Needs) {
-			n.Deadman = func() (deadman.Info, deadman.Status, []string, bool) {
-				return deadman.Info{Mode: lease.ModeEvent}, deadman.Status{}, nil, true
-			}
+		{what: "mode e", spoil: func(n *fakeNode) {
+			n.info = deadman.Info{Mode: lease.ModeEvent}
 		}, refused: "its mode is e"},
-		{what: "the quorum needs it", spoil: func(n *Needs) {
-			n.Quorum = func() api.Quorum { return api.Quorum{Alive: 2, Voters: 3, Needed: 2} }
+		{what: "the quorum needs it", spoil: func(n *fakeNode) {
+			n.alive = 2
 		}, refused: "1 of 3 votes would be left"},
 		{what: "a group is here", held: true, refused: "g1 is on this node"},
 		{what: "a group is here, and may go", held: true, withGroup: true, resets: 1},
@@ -51,23 +49,19 @@ func TestResetCostsNothingElse(t *testing.T) {
 				cl.Show(&state.State{Definition: d, Groups: map[string]*state.Group{"g1": g}})
 			}
 			show(c.held)
-			resets := 0
-			needs := Needs{Quorum: func() api.Quorum { return api.Quorum{Alive: 3, Voters: 3, Needed: 2} }, Reset: func(string) { resets++ },
-				Deadman: func() (deadman.Info, deadman.Status, []string, bool) {
-					return deadman.Info{Mode: lease.ModeReset, Class: lease.Independent}, deadman.Status{}, nil, true
-				}}
+			node := &fakeNode{alive: 3, info: deadman.Info{Mode: lease.ModeReset, Class: lease.Independent}}
 			if c.spoil != nil {
-				c.spoil(&needs)
+				c.spoil(node)
 			}
-			r := New(cl.Member("n1"), needs).Do(t.Context(), api.Caller{User: "root"}, &api.NodeTest{Action: api.TestReset, WithGroups: c.withGroup})
+			r := New(cl.Member("n1"), Needs{Watchdog: node, Board: node}).Do(t.Context(), api.Caller{User: "root"}, &api.NodeTest{Action: api.TestReset, WithGroups: c.withGroup})
 			if (r.State == api.RemoteRefused) != (c.refused != "") || !strings.Contains(r.Detail, c.refused) {
 				t.Errorf("%s: %+v", c.what, r)
 			}
 			show(c.held || c.comes)
 			time.Sleep(2 * pause)
 			synctest.Wait()
-			if resets != c.resets {
-				t.Errorf("%s: %d resets", c.what, resets)
+			if node.resets != c.resets {
+				t.Errorf("%s: %d resets", c.what, node.resets)
 			}
 		})
 	}
@@ -77,9 +71,9 @@ func TestResetCostsNothingElse(t *testing.T) {
 func TestLook(t *testing.T) {
 	cl := membertest.New(t, "n1")
 	cl.Found(membertest.Definition("n1"))
-	m := New(cl.Member("n1"), Needs{Instance: "i1", Device: "/dev/watchdog", Deadman: func() (deadman.Info, deadman.Status, []string, bool) {
-		return deadman.Info{Mode: lease.ModeReset, Class: lease.Process, Armed: true, Device: 5 * time.Second, Warnings: []string{"b", "a"}}, deadman.Status{Pets: 7}, []string{"a"}, true
-	}})
+	m := New(cl.Member("n1"), Needs{Instance: "i1", Device: "/dev/watchdog", Watchdog: &fakeNode{
+		info:   deadman.Info{Mode: lease.ModeReset, Class: lease.Process, Armed: true, Device: 5 * time.Second, Warnings: []string{"b", "a"}},
+		status: deadman.Status{Pets: 7}, warnings: []string{"a"}}})
 	var r api.DeadmanReport
 	out := m.Do(t.Context(), api.Caller{}, &api.NodeTest{Action: api.TestLook})
 	if err := json.Unmarshal(out.Output, &r); err != nil {
@@ -91,4 +85,24 @@ func TestLook(t *testing.T) {
 	if out = m.Do(t.Context(), api.Caller{}, &api.NodeTest{Action: "other"}); out.State != api.RemoteRefused {
 		t.Errorf("an unknown test: %+v", out)
 	}
+}
+
+// fakeNode implements Watchdog and Board for a cluster with three votes.
+type fakeNode struct {
+	info     deadman.Info
+	status   deadman.Status
+	warnings []string
+	absent   bool // the deadman
+	alive    int  // votes
+	resets   int
+}
+
+func (n *fakeNode) Reset(string) { n.resets++ }
+
+func (n *fakeNode) Seen() (deadman.Info, deadman.Status, []string, bool) {
+	return n.info, n.status, n.warnings, !n.absent
+}
+
+func (n *fakeNode) Status() api.Status {
+	return api.Status{Cluster: api.Cluster{Quorum: api.Quorum{Alive: n.alive, Voters: 3, Needed: 2}}}
 }

@@ -36,21 +36,22 @@ type Needs struct {
 	Runner  *executor.Runner
 	Metrics *metrics.Metrics
 
-	// The loop calls the rest.
-
-	Own func() Own
-	// NothingRuns reports whether each group was seen stopped here, and whether that is known.
-	NothingRuns func(view *state.State) (idle, known bool)
-	AskForGrant func() // out of turn
-	Changed     func() // what only this node knows has changed
+	Watchdog Watchdog
+	Groups   Groups
 }
 
-// Own is what this node knows of itself.
-type Own struct {
-	Incarnation uint64        // the number that the log gave to this boot and life; 0: not known
-	Grant       *lease.Grant  // the newest
-	Requested   lease.Instant // when the newest grant that was taken was asked for
-	Soft        time.Duration // the lease ends so long after that
+// Watchdog knows this node's lease. Its methods are called only from the loop.
+type Watchdog interface {
+	// Lease returns the newest grant, when it was requested, and how long after that the lease ends.
+	Lease() (g *lease.Grant, requested lease.Instant, soft time.Duration)
+	// AskForGrant sends a lease request out of turn.
+	AskForGrant()
+}
+
+// Groups knows what runs on this node. Its method is called only from the loop.
+type Groups interface {
+	// NothingRuns reports whether every group was seen stopped here, and whether that is known.
+	NothingRuns(view *state.State) (idle, known bool)
 }
 
 // A Lead is the fencing of one term. The term's Mu is held over attempts and newBoots as over the grants and the

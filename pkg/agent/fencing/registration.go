@@ -65,12 +65,13 @@ func (m *Fencing) registration(view *state.State) string {
 	if err != nil {
 		return "?"
 	}
-	return fmt.Sprintf("%d %s", m.needs.Own().Incarnation, text)
+	return fmt.Sprintf("%d %s", m.Shared.Incarnation, text)
 }
 
 // TendRegistration registers this node with its disks, once in each incarnation, as soon as nothing runs here.
 func (m *Fencing) TendRegistration(view *state.State, now lease.Instant) {
-	n, u := m.needs.Own(), &m.registered
+	u := &m.registered
+	grant, requested, soft := m.needs.Watchdog.Lease()
 	if view.Definition == nil {
 		return
 	}
@@ -79,16 +80,16 @@ func (m *Fencing) TendRegistration(view *state.State, now lease.Instant) {
 		*u = registrationState{busy: u.busy}
 		return
 	}
-	if now.Sub(n.Requested) >= n.Soft {
+	if now.Sub(requested) >= soft {
 		u.done = "" // the disks may have been taken: who has no lease asks again when he has one
 		return
 	}
 	self := view.Node(m.Name())
-	if u.busy || u.done == about || now < u.retryAt || !self.Alive() || self.Incarnation != n.Incarnation ||
-		!scheduler.CaughtUp(view, n.Grant) {
+	if u.busy || u.done == about || now < u.retryAt || !self.Alive() || self.Incarnation != m.Shared.Incarnation ||
+		!scheduler.CaughtUp(view, grant) {
 		return
 	}
-	idle, known := m.needs.NothingRuns(view)
+	idle, known := m.needs.Groups.NothingRuns(view)
 	if !known {
 		return
 	}
@@ -163,7 +164,7 @@ func registeringStill(runner *executor.Runner, d *cluster.FenceDevice) error {
 func (m *Fencing) gotRegistration(e registrationEnd) {
 	u, now := &m.registered, m.Now()
 	u.busy = false
-	m.needs.Changed()
+	m.Shared.StatusChanged()
 	if e.err != nil {
 		u.why, u.retryAt = text.OneLine(e.err.Error()), now.Add(registrationRetry)
 		m.Log().Error("this node starts no groups, because it is not registered with its disks", "error", e.err)
@@ -184,9 +185,15 @@ func (m *Fencing) MayWrite(view *state.State) (ready bool, why string) {
 		return true, ""
 	case m.registered.done != about:
 		return false, m.registered.why
-	case m.needs.Own().Requested <= m.registered.at:
-		m.needs.AskForGrant()
+	case !m.grantedSince(m.registered.at):
+		m.needs.Watchdog.AskForGrant()
 		return false, ""
 	}
 	return true, ""
+}
+
+// grantedSince reports whether this node has a grant that it requested after the given time.
+func (m *Fencing) grantedSince(at lease.Instant) bool {
+	_, requested, _ := m.needs.Watchdog.Lease()
+	return requested > at
 }

@@ -17,8 +17,9 @@ import (
 // registered, and whose disks were taken meanwhile, gets none.
 func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
 	at := lease.Instant(time.Hour)
-	own := Own{Incarnation: 3}
-	m := New(membertest.New(t, "n1").Member("n1"), Needs{Own: func() Own { return own }, AskForGrant: func() {}})
+	own := &fakeLease{}
+	m := New(membertest.New(t, "n1").Member("n1"), Needs{Watchdog: own})
+	m.Shared.Incarnation = 3
 	view := &state.State{Definition: &cluster.Definition{FenceDevices: []cluster.FenceDevice{{Name: "pr", Agent: "/f", Nodes: []string{"n1"}, Storage: true}}}}
 	u := &m.registered
 	for _, c := range []struct {
@@ -30,7 +31,7 @@ func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
 		{"", at + 1, "", false}, {"", at + 1, "the array is gone", false}, {m.registration(view), at, "", false}, {m.registration(view), at + 1, "", true},
 		{"2" + m.registration(view)[1:], at + 1, "", false}, // of the incarnation before
 	} {
-		u.done, u.at, u.why, own.Requested = c.done, at, c.why, c.requested
+		u.done, u.at, u.why, own.requested = c.done, at, c.why, c.requested
 		if ready, why := m.MayWrite(view); ready != c.ready || why != c.why {
 			t.Errorf("%+v: %v %q", c, ready, why)
 		}
@@ -104,3 +105,9 @@ func TestAFencingEndsTheLooksOfAVerification(t *testing.T) {
 		t.Errorf("the verification says %v", err)
 	}
 }
+
+// fakeLease implements Watchdog.
+type fakeLease struct{ requested lease.Instant }
+
+func (l *fakeLease) Lease() (*lease.Grant, lease.Instant, time.Duration) { return nil, l.requested, 0 }
+func (*fakeLease) AskForGrant()                                          {}

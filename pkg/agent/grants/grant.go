@@ -45,11 +45,23 @@ type Granter struct {
 
 // Needs are what the leader's side needs of the rest of the daemon.
 type Needs struct {
-	BootID    string // of this machine: the leader's clock is that of its boot
-	LoopAlive func() bool
-	Heard     func(node string, path detector.Path)
-	// ForMail makes a grant one that may go by the repository volume, and reports false if the node is to have none.
-	ForMail func(view *state.State, g *lease.Grant) bool
+	BootID string // of this machine: the leader's clock is that of its boot
+	Loop   Loop
+	Volume Volume
+}
+
+// Loop is the daemon's loop.
+type Loop interface {
+	// Alive reports whether the loop has made a pass within ProgressLimit.
+	Alive() bool
+}
+
+// Volume carries requests and grants through the repository volume when no network does.
+type Volume interface {
+	// ForMail adapts a grant for delivery by the volume. It returns false if the node must not get one.
+	ForMail(view *state.State, g *lease.Grant) bool
+	// AskByMail also sends the request by the volume, and reports whether it did. take receives the grant.
+	AskByMail(req lease.Request, take func(*lease.Grant)) bool
 }
 
 // New begins to answer requests, as soon as the log is open.
@@ -76,7 +88,7 @@ func (m *Granter) gatherer(t *member.Term) *gatherer {
 // against the incarnation is either not yet proposed, and counts from this grant, or prevents it (attacks A1, A9, A11).
 func (m *Granter) Grant(ctx context.Context, from string, req lease.Request) Answer {
 	if m.Term() != nil && req.Node == from {
-		m.needs.Heard(from, detector.PathLease)
+		m.Heard(from, detector.PathLease)
 	}
 	return m.grant(ctx, from, req, false)
 }
@@ -138,7 +150,7 @@ func (m *Granter) grant(ctx context.Context, from string, req lease.Request, mai
 		Nonce: req.Nonce, Node: req.Node, Incarnation: s.Incarnation, Leader: m.Name(), Term: lead.Number, Applied: view.Index,
 		LeaderBoot: m.needs.BootID, LeaderTime: now, Hold: view.Holds(req.Node, s.Incarnation), Next: nextBeat(m.Params(), now),
 	}
-	if mail && !m.needs.ForMail(view, g) {
+	if mail && !m.needs.Volume.ForMail(view, g) {
 		return Answer{Wait: "node " + from + " is not known to be isolated"}
 	}
 	lead.Grants.Granted(s, now)
@@ -177,7 +189,7 @@ func knowsBoot(view *state.State, req lease.Request) (Answer, bool) {
 // a proof of death that is on its way into the log dooms its subject before it is proposed, however long it then takes.
 func (m *Granter) unfitToGrant(lead *member.Term) string {
 	switch {
-	case !m.needs.LoopAlive():
+	case !m.needs.Loop.Alive():
 		return "the leader's loop does not run"
 	case !lead.Ready():
 		return "the leader has not applied an entry of its own term yet"

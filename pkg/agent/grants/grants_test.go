@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -59,10 +57,9 @@ func leading(t *testing.T, needs Needs) (*membertest.Cluster, *Granter, *aLead) 
 	t.Helper()
 	cluster := membertest.New(t, "n1", "n2", "n3")
 	cluster.Found(membertest.Definition("n1", "n2", "n3"))
-	if needs.LoopAlive == nil {
-		needs.LoopAlive = func() bool { return true }
+	if needs.Loop == nil {
+		needs.Loop = &fakeLoop{}
 	}
-	needs.Heard = func(string, detector.Path) {}
 	m := New(cluster.Member("n1"), needs)
 	lead := &aLead{}
 	m.Term().Lead = lead
@@ -76,8 +73,8 @@ func requestOf(node string) lease.Request {
 // A request is refused before any round is spent on it: by who does not lead, by a leader that makes no progress, for another
 // node's name.
 func TestRefusalsCostNoRound(t *testing.T) {
-	alive := true
-	cluster, m, lead := leading(t, Needs{LoopAlive: func() bool { return alive }})
+	loop := &fakeLoop{}
+	cluster, m, lead := leading(t, Needs{Loop: loop})
 	refused := func(what, from string, want string) {
 		t.Helper()
 		if a := m.Grant(t.Context(), from, requestOf("n2")); a.Grant != nil || !strings.Contains(a.Wait+a.Leader, want) || lead.rounds != 0 {
@@ -85,9 +82,9 @@ func TestRefusalsCostNoRound(t *testing.T) {
 		}
 	}
 	refused("another node's name", "n3", "another node")
-	alive = false
+	loop.stuck = true
 	refused("a loop that makes no progress", "n2", "loop")
-	alive = true
+	loop.stuck = false
 	cluster.Lead("n3")
 	refused("another node leads", "n2", "n3")
 }
@@ -105,15 +102,15 @@ func TestB2AGrantByMailIsAGrant(t *testing.T) {
 		{"a proof is under way", false, func(m *Granter, _ *aLead, _ *lease.Request) {
 			m.Term().Grants.Doom(lease.Subject{Node: "n2", Incarnation: 1})
 		}},
-		{"the leader's loop stands still", false, func(m *Granter, _ *aLead, _ *lease.Request) { m.needs.LoopAlive = func() bool { return false } }},
+		{"the leader's loop stands still", false, func(m *Granter, _ *aLead, _ *lease.Request) { m.needs.Loop = &fakeLoop{stuck: true} }},
 		{"it is of another boot", false, func(_ *Granter, _ *aLead, req *lease.Request) { req.BootID = "b0/l" }},
 		{"it is of another incarnation", false, func(_ *Granter, _ *aLead, req *lease.Request) { req.Incarnation = 7 }},
 		{"it is of another node", false, func(_ *Granter, _ *aLead, req *lease.Request) { req.Node = "n3" }},
 		{"it is not isolated", false, func(m *Granter, _ *aLead, _ *lease.Request) {
-			m.needs.ForMail = func(*state.State, *lease.Grant) bool { return false }
+			m.needs.Volume = fakeVolume{refuses: true}
 		}},
 	} {
-		cluster, m, lead := leading(t, Needs{ForMail: func(_ *state.State, g *lease.Grant) bool { g.Isolated = true; return true }})
+		cluster, m, lead := leading(t, Needs{Volume: fakeVolume{}})
 		s := lease.Subject{Node: "n2", Incarnation: 1}
 		req := requestOf("n2")
 		cluster.Clock.Skip(time.Minute)
@@ -149,18 +146,16 @@ func TestARequestWaitsForALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster, _, _ := leading(t, Needs{})
 		cluster.Lead("")
-		var taken, dead atomic.Int64
+		var got outcomes
 		dm := &aDeadman{requests: make(chan deadman.Request, 1), done: make(chan struct{}), granted: make(chan lease.Nonce, 1)}
 		own := cluster.Member("n2")
-		m := NewRequests(own, RequestNeeds{LoopAlive: func() bool { return true }, Members: func() []string { return []string{"n1", "n2", "n3"} },
-			ByMail: func(lease.Request, func(*lease.Grant)) bool { return false },
-			Taken:  func(*lease.Grant, lease.Instant, lease.Instant) { taken.Add(1) }, Dead: func(uint64, string) { dead.Add(1) },
-			Refused: func() {}})
+		m := NewRequests(own, RequestNeeds{Loop: &fakeLoop{}, Addresses: fakeAddresses{"n1", "n2", "n3"},
+			Volume: fakeVolume{}, Outcomes: &got})
 		own.Go(func(ctx context.Context) { m.Carry(ctx, dm) })
 		dm.requests <- deadman.Request{Nonce: lease.Nonce{7}, At: m.Now()}
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
-		if taken.Load() != 0 {
+		if got.taken.Load() != 0 {
 			t.Fatal("granted without a leader")
 		}
 		cluster.Lead("n1")
@@ -172,8 +167,8 @@ func TestARequestWaitsForALeader(t *testing.T) {
 		dm.requests <- deadman.Request{Nonce: lease.Nonce{8}, At: m.Now()}
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
-		if taken.Load() != 1 || dead.Load() != 1 {
-			t.Errorf("%d grants and %d notices of its death, want 1 and 1", taken.Load(), dead.Load())
+		if got.taken.Load() != 1 || got.dead.Load() != 1 {
+			t.Errorf("%d grants and %d notices of its death, want 1 and 1", got.taken.Load(), got.dead.Load())
 		}
 		close(dm.done)
 	})
@@ -201,16 +196,9 @@ func TestARequestWithoutAGrantCountsOnce(t *testing.T) {
 			if c.tooOld {
 				dm.refusal = errors.New("too old")
 			}
-			var refused atomic.Int64
-			m := NewRequests(cluster.Member("n2"), RequestNeeds{LoopAlive: func() bool { return !c.stuck },
-				Members: func() []string { return []string{"n1", "n2", "n3"} },
-				ByMail: func(req lease.Request, take func(*lease.Grant)) bool {
-					if c.mail {
-						go take(&lease.Grant{Nonce: req.Nonce, Node: req.Node})
-					}
-					return c.mail
-				},
-				Taken: func(*lease.Grant, lease.Instant, lease.Instant) {}, Refused: func() { refused.Add(1) }})
+			var got outcomes
+			m := NewRequests(cluster.Member("n2"), RequestNeeds{Loop: &fakeLoop{stuck: c.stuck},
+				Addresses: fakeAddresses{"n1", "n2", "n3"}, Volume: fakeVolume{delivers: c.mail}, Outcomes: &got})
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			go m.Carry(ctx, dm)
@@ -219,7 +207,7 @@ func TestARequestWithoutAGrantCountsOnce(t *testing.T) {
 				cancel()
 			}
 			time.Sleep(2 * m.Params().MaxAge)
-			if got := refused.Load(); got != c.want {
+			if got := got.refused.Load(); got != c.want {
 				t.Errorf("%s: %d refusals, want %d", c.name, got, c.want)
 			}
 		})

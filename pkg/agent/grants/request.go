@@ -26,20 +26,31 @@ type Requests struct {
 
 // RequestNeeds are what lease requests need of the rest of the daemon.
 type RequestNeeds struct {
-	// Own grants requests of this node while it leads.
-	Own       func(ctx context.Context, from string, req lease.Request) Answer
-	LoopAlive func() bool
-	// Members are the nodes of the cluster as known before the log is open.
-	Members func() []string
-	// ByMail sends the request by the repository volume too, and reports whether it did; take gets the grant.
-	ByMail func(req lease.Request, take func(*lease.Grant)) bool
+	Granter   OwnGranter
+	Loop      Loop
+	Addresses Addresses
+	Volume    Volume
+	Outcomes  Outcomes
+}
+
+// OwnGranter answers this node's requests while it leads.
+type OwnGranter interface {
+	Grant(ctx context.Context, from string, req lease.Request) Answer
+}
+
+// Addresses knows the members even before the log is open.
+type Addresses interface{ Members() []string }
+
+// Outcomes is told how requests end. Its methods are called from any goroutine, and must not block.
+type Outcomes interface {
 	// Taken is called when the deadman has taken a grant.
-	Taken func(g *lease.Grant, requested, received lease.Instant)
-	// Refused is called once for each request that has brought the deadman no grant.
-	Refused func()
-	// Dead is called when the leader calls this incarnation dead, and Unknown when it does not know this boot.
-	Dead    func(incarnation uint64, sentence string)
-	Unknown func()
+	Taken(g *lease.Grant, requested, received lease.Instant)
+	// Refused is called once for each request that brought the deadman no grant.
+	Refused()
+	// Dead is called when the leader says that this incarnation is dead.
+	Dead(incarnation uint64, sentence string)
+	// Unknown is called when the leader does not know this boot.
+	Unknown()
 }
 
 // Deadman is what requests need of the deadman.
@@ -72,9 +83,9 @@ func (m *Requests) Carry(ctx context.Context, dm Deadman) {
 			if !ok {
 				return
 			}
-			if !m.needs.LoopAlive() {
+			if !m.needs.Loop.Alive() {
 				m.Log().Error("the daemon's loop does not run, so it does not send the lease request", "limit", ProgressLimit)
-				m.needs.Refused()
+				m.needs.Outcomes.Refused()
 				continue
 			}
 			m.Go(func(context.Context) {
@@ -85,7 +96,7 @@ func (m *Requests) Carry(ctx context.Context, dm Deadman) {
 					}
 				})
 				if !taken.Load() && ctx.Err() == nil {
-					m.needs.Refused()
+					m.needs.Outcomes.Refused()
 				}
 			})
 		}
@@ -102,7 +113,7 @@ func (m *Requests) carry(ctx context.Context, r deadman.Request, take func(*leas
 		view := m.View()
 		req.Incarnation, req.Applied = m.Incarnation(view), view.Index
 		if !mailed {
-			mailed = m.needs.ByMail(req, take)
+			mailed = m.needs.Volume.AskByMail(req, take)
 		}
 		a, err := m.askLease(ctx, req)
 		switch {
@@ -112,10 +123,10 @@ func (m *Requests) carry(ctx context.Context, r deadman.Request, take func(*leas
 			take(a.Grant)
 			return
 		case a.Dead != "":
-			m.needs.Dead(req.Incarnation, a.Dead)
+			m.needs.Outcomes.Dead(req.Incarnation, a.Dead)
 			return
 		case a.Boot:
-			m.needs.Unknown()
+			m.needs.Outcomes.Unknown()
 			return
 		default:
 			m.Log().Debug("no grant now", "why", a.Wait)
@@ -143,7 +154,7 @@ func (m *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) bool
 		m.Log().Log(context.Background(), level, "the deadman did not accept the grant", "error", err)
 		return false
 	}
-	m.needs.Taken(g, r.At, now)
+	m.needs.Outcomes.Taken(g, r.At, now)
 	return true
 }
 
@@ -182,7 +193,7 @@ func (m *Requests) askLease(ctx context.Context, req lease.Request) (Answer, err
 // ask asks one node.
 func (m *Requests) ask(ctx context.Context, node string, req lease.Request) (Answer, error) {
 	if node == m.Name() {
-		return m.needs.Own(ctx, m.Name(), req), nil
+		return m.needs.Granter.Grant(ctx, m.Name(), req), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.Params().MaxAge/2) // one that is gone must not use the request up
 	defer cancel()
@@ -195,7 +206,7 @@ func (m *Requests) whomToAsk() string {
 	if p := m.leaderHint.Load(); p != nil {
 		return *p
 	}
-	names := m.needs.Members()
+	names := m.needs.Addresses.Members()
 	for range names {
 		n := names[int(m.askNo.Add(1))%len(names)]
 		if n != m.Name() {

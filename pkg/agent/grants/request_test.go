@@ -34,9 +34,8 @@ func TestARequestFindsALeaderThatTheLogDoesNotName(t *testing.T) {
 					return answer(node, req), nil
 				})
 			}
-			m := NewRequests(cluster.Member(asker), RequestNeeds{Members: func() []string { return names },
-				Own:    func(_ context.Context, _ string, req lease.Request) Answer { return answer(asker, req) },
-				ByMail: func(lease.Request, func(*lease.Grant)) bool { return false }})
+			m := NewRequests(cluster.Member(asker), RequestNeeds{Addresses: fakeAddresses(names), Volume: fakeVolume{},
+				Granter: granterFunc(func(req lease.Request) Answer { return answer(asker, req) })})
 			if m.Leader() != "n1" {
 				t.Fatalf("the log names %q", m.Leader())
 			}

@@ -63,7 +63,7 @@ func (m *Groups) BeginJob(view *state.State, group string, generation uint64, j 
 	}
 	ranBefore := m.startedHere(view.Instance(group, m.Name()))
 	silent := g.hush()
-	dm := m.needs.Holder()
+	dm := m.needs.Watchdog.Deadman()
 	if j != resources.JobProbe {
 		g.Events = m.needs.Scripts.Group(m.Context(), t.Definition, group)
 		t.Events = g.Events
@@ -111,7 +111,7 @@ func (m *Groups) noteMissing(ctx context.Context, t resources.Target) {
 
 // HurryEvents lets no work on a group wait for commands once this node must let go.
 func (m *Groups) HurryEvents(now lease.Instant) {
-	if !m.needs.LeaseOver(now) && !m.needs.Poisoned() {
+	if !m.needs.Watchdog.LeaseEnds(now, 0) && m.Shared.Poison == "" {
 		return
 	}
 	for _, g := range m.groups {
@@ -177,7 +177,7 @@ func (m *Groups) finishWork(d Finished) {
 			m.beginWatch(m.View(), d.Group, d.Generation, false)
 		}
 		for _, net := range d.stuck {
-			if !m.needs.NetworkLost(net) && g.Known.Started == d.Generation && g.SwapSince == 0 {
+			if _, lost := m.needs.Networks.Lost()[net]; !lost && g.Known.Started == d.Generation && g.SwapSince == 0 {
 				g.SwapSince = m.Now()
 				g.swapAt = g.SwapSince.Add(swapPause) // with no interface left there would be nothing to try: the group moves
 			}

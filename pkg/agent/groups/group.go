@@ -137,7 +137,7 @@ func (m *Groups) Adopt(view *state.State, group string, generation uint64) {
 	i := view.Instance(group, m.Name())
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}
-	if len(m.needs.FailedInterfaces()) > 0 {
+	if len(m.Shared.Failed()) > 0 {
 		g.SwapSince = m.Now() // while nobody looked an interface has failed
 	}
 	m.beginWatch(view, group, generation, true)

@@ -8,9 +8,12 @@ import (
 	"maps"
 	"slices"
 
+	"time"
+
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
+	"github.com/holdfast-ha/holdfast/pkg/agent/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -39,31 +42,32 @@ type Needs struct {
 	Metrics   *metrics.Metrics
 	// Tombstones has the generations that must never start here again.
 	Tombstones *executor.Tombstones
-
-	// Incarnation is the number that the log gave to this boot; 0: not known.
-	Incarnation func() uint64
-	// LeaseOver reports whether this node must let go of its groups.
-	LeaseOver func(now lease.Instant) bool
-	// Poisoned reports whether this node was told to reset.
-	Poisoned func() bool
-	// CutOff reports whether no network brings this node its lease: it hands over what it holds.
-	CutOff func() bool
-	// NetworkDown reports whether this node has lost a network, and why.
-	NetworkDown func(name string, now lease.Instant) (why string, down bool)
-	// NetworkLost is NetworkDown, except that a test which only says so does not count.
-	NetworkLost func(name string) bool
-	// FailedInterfaces are those on which no address is to be. Any goroutine.
-	FailedInterfaces func() []string
-	// Holder is the deadman's connection; nil: there is none.
-	Holder func() Holder
-	// Reset ends this node.
-	Reset func(why string)
-	// HeldElsewhere says why a group is not started although the log wants it; "" if nothing speaks against it. Any goroutine.
-	HeldElsewhere func(done <-chan struct{}, group string) string
 	// TellSystem writes a line into the system's own error log.
 	TellSystem func(text string)
-	// Changed says that the status has news.
-	Changed func()
+
+	Watchdog Watchdog
+	Networks Networks
+	Volume   resources.Volume
+}
+
+// Watchdog knows this node's lease, and can reset the node. Its methods are called only from the loop.
+type Watchdog interface {
+	// LeaseEnds reports whether this node must release its groups within the given time.
+	LeaseEnds(now lease.Instant, in time.Duration) bool
+	// CutOff reports whether no network brings this node its lease, so that it hands over its groups.
+	CutOff() bool
+	// Deadman returns the connection to the deadman, or nil if there is none.
+	Deadman() watchdog.Deadman
+	// Reset resets this node.
+	Reset(why string)
+}
+
+// Networks knows which networks this node has lost. Its methods are called only from the loop.
+type Networks interface {
+	// Down reports whether a network is lost, in fact or for a test, and why.
+	Down(name string, now lease.Instant) (why string, down bool)
+	// Lost returns the networks that are lost in fact, with the reasons.
+	Lost() map[string]string
 }
 
 // A Holder is told that this node holds something; a deadman is one.
@@ -134,7 +138,7 @@ func (m *Groups) Announces() bool { return len(m.announceAt) > 0 }
 
 // holds tells the deadman that this node holds something, beside the loop.
 func (m *Groups) holds() {
-	dm := m.needs.Holder()
+	dm := m.needs.Watchdog.Deadman()
 	if dm == nil {
 		return
 	}

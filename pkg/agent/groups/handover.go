@@ -18,7 +18,7 @@ func handedOver(i state.Instance) bool { return i.Held && i.Outside }
 // startedHere reports whether the log says that this node has started the instance in this boot. A daemon that was started again believes it
 // where its own record is missing: the released version made none of an application that it found at work.
 func (m *Groups) startedHere(i state.Instance) bool {
-	return i.Held && i.State == state.Online && m.needs.Incarnation() != 0 && i.Incarnation == m.needs.Incarnation()
+	return i.Held && i.State == state.Online && m.Shared.Incarnation != 0 && i.Incarnation == m.Shared.Incarnation
 }
 
 // TendHandovers looks once at each group that runs here and was resumed since the last pass.

@@ -93,7 +93,7 @@ func (m *Changes) Tend(view *state.State, now lease.Instant) {
 		}
 		g.change.follow(i.Changes)
 		m.sayChanges(view, name, g, i)
-		if g.Job != "" || g.Known.Leaving || i.State != state.Online || suspended(view, name) || m.needs.LeaseOver(now) || m.needs.CutOff() {
+		if g.Job != "" || g.Known.Leaving || i.State != state.Online || suspended(view, name) || m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff() {
 			continue
 		}
 		untried := g.change.untried(i.Changes)
@@ -166,7 +166,7 @@ func (m *Changes) sayChanges(view *state.State, name string, g *Group, i state.I
 	}) {
 		return
 	}
-	c := &state.Changed{Node: m.Name(), Incarnation: m.needs.Incarnation(), Group: name, Generation: i.Generation}
+	c := &state.Changed{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: name, Generation: i.Generation}
 	for _, x := range i.Changes {
 		if r, ok := g.change.result(x); ok && (r.why == "" || r.why != x.Failed) {
 			c.Done = append(c.Done, state.ChangeState{Thing: x.Thing, Version: x.Version, Failed: r.why})
@@ -246,7 +246,7 @@ func (m *Changes) finish(g *Group, d Finished) {
 	if g.Watch != nil {
 		m.groups.fitWatch(m.View(), d.Group, func(r executor.Resource) bool { return g.change.started[resources.Key(r)] })
 	}
-	m.needs.Changed()
+	m.Shared.StatusChanged()
 }
 
 // notePart makes known what a job has done with a part, as far as the log's own changes do not say it.

@@ -152,5 +152,5 @@ func (m *Groups) finishRestart(g *Group, d Finished) {
 	}
 	m.endWatch(g)
 	m.beginWatch(m.View(), d.Group, d.Generation, len(d.restarted.failed) > 0)
-	m.needs.Changed()
+	m.Shared.StatusChanged()
 }

@@ -153,7 +153,7 @@ func (m *Losses) Tend(view *state.State, now lease.Instant) {
 	list, turn := b.Newest()
 	if turn != b.taken {
 		b.taken = turn
-		m.needs.Changed()
+		m.Shared.StatusChanged()
 	}
 	groups, taken := map[string][]Finding{}, map[string]bool{}
 	for _, f := range list {
@@ -167,7 +167,7 @@ func (m *Losses) Tend(view *state.State, now lease.Instant) {
 			m.seeForeign(view, f, now)
 		default:
 			if f.R.IP != nil {
-				if _, down := m.needs.NetworkDown(f.R.IP.Network, now); down {
+				if _, down := m.needs.Networks.Down(f.R.IP.Network, now); down {
 					continue // that moves the group, if there is a better place
 				}
 			}
@@ -188,7 +188,7 @@ func (m *Losses) Tend(view *state.State, now lease.Instant) {
 func (m *Losses) tendLosses(view *state.State, name string, list []Finding, now lease.Instant) {
 	g, i := m.groups.Get(name), view.Instance(name, m.Name())
 	if !i.Held || i.State != state.Online || i.Failed || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving ||
-		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || m.needs.LeaseOver(now) || m.needs.CutOff() {
+		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff() {
 		return
 	}
 	// What a change has stopped is not lost.
@@ -265,7 +265,7 @@ func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 // restore acquires the target's resources. What runs is stopped before only when it starts anew, and a stop once begun is finished: if
 // the work is broken off, a release follows.
 func (m *Losses) restore(ctx context.Context, t resources.Target, anew bool) error {
-	if why := m.needs.HeldElsewhere(ctx.Done(), t.Group); why != "" {
+	if why := m.needs.Volume.HeldByGlass(ctx.Done(), t.Group); why != "" {
 		return fmt.Errorf("it is not put back: %s", why)
 	}
 	if anew {
@@ -329,7 +329,7 @@ func (m *Losses) restorePersistent(f Finding, now lease.Instant) {
 	if f.Is != IsGone || k.busy || now < k.retry {
 		return
 	}
-	if _, down := m.needs.NetworkDown(f.R.IP.Network, now); down {
+	if _, down := m.needs.Networks.Down(f.R.IP.Network, now); down {
 		return
 	}
 	if len(k.back) > 0 && now.Sub(k.back[len(k.back)-1]) < restorePause {

@@ -2,24 +2,36 @@ package groups
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A StorageJob is work on the disks of a group that is online here, which package cspoc wants done.
+// A StorageJob is work on the disks of a group that is online here.
 type StorageJob struct {
-	cspoc.StorageJob
+	Group string
+	Is    func(executor.Resource) bool // selects the resource to work on
+	Fresh *executor.Resource           // or a resource that the group is about to get
+	Work  StorageWork
+	Until context.Context //nolint:containedctx // limits the work, which the loop starts
+
 	answer chan api.RemoteResult
 }
 
+// A StorageWork changes a resource with the help of its executor. It must return when ctx ends.
+type StorageWork func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult
+
+func refused(format string, args ...any) api.RemoteResult {
+	return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: fmt.Sprintf(format, args...)}
+}
+
 // StorageWork lets the work begin, and awaits its result. Waiting: not now.
-func (m *Groups) StorageWork(w cspoc.StorageJob) api.RemoteResult {
-	j := StorageJob{w, make(chan api.RemoteResult, 1)}
+func (m *Groups) StorageWork(j StorageJob) api.RemoteResult {
+	j.answer = make(chan api.RemoteResult, 1)
 	m.OnLoop(func() { m.gotStorageJob(j) })
 	select {
 	case r := <-j.answer:
@@ -35,13 +47,13 @@ func (m *Groups) gotStorageJob(j StorageJob) {
 	g, i := m.Get(j.Group), view.Instance(j.Group, m.Name())
 	switch {
 	case i.State == state.Unmanaged:
-		j.answer <- cspoc.Refused("group %s is UNMANAGED on node %s, so the cluster does not change it", j.Group, m.Name())
+		j.answer <- refused("group %s is UNMANAGED on node %s, so the cluster does not change it", j.Group, m.Name())
 		return
 	case !i.Held || i.State != state.Online || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving:
-		j.answer <- cspoc.Refused("group %s is not online on node %s", j.Group, m.Name())
+		j.answer <- refused("group %s is not online on node %s", j.Group, m.Name())
 		return
-	case m.needs.LeaseOver(now) || m.needs.CutOff():
-		j.answer <- cspoc.Refused("node %s has no lease to write to the disks of group %s", m.Name(), j.Group)
+	case m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff():
+		j.answer <- refused("node %s has no lease to write to the disks of group %s", m.Name(), j.Group)
 		return
 	case g.Job != "" || len(i.Changes) > 0:
 		j.answer <- api.RemoteResult{State: api.RemoteWaiting}
@@ -53,7 +65,7 @@ func (m *Groups) gotStorageJob(j StorageJob) {
 		at = slices.IndexFunc(t.Resources, j.Is)
 	}
 	if err != nil || j.Fresh == nil && at < 0 {
-		j.answer <- cspoc.Refused("group %s does not have it yet", j.Group)
+		j.answer <- refused("group %s does not have it yet", j.Group)
 		return
 	}
 	r := j.Fresh
@@ -68,7 +80,7 @@ func (m *Groups) gotStorageJob(j StorageJob) {
 		defer stop()
 		var res api.RemoteResult
 		if err := m.needs.Worker.Blocked(*r); err != nil {
-			res = cspoc.Refused("%v", err)
+			res = refused("%v", err)
 		} else {
 			res = j.Work(executor.WithGeneration(ctx, t.Generation), m.needs.Executors[r.Kind], *r)
 		}

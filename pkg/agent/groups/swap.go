@@ -20,7 +20,7 @@ import (
 
 // InterfaceChanged takes the failure or return of one interface: an event, and addresses that must leave it are moved.
 func (m *Groups) InterfaceChanged(network, name, failed string, at lease.Instant) {
-	m.needs.Changed()
+	m.Shared.StatusChanged()
 	if failed == "" {
 		m.Log().Info("interface", "network", network, "interface", name, "up", true)
 		m.Note(state.Note{Event: state.EventJoinInterface, Node: m.Name(),
@@ -55,7 +55,7 @@ func (m *Groups) TendSwaps(view *state.State, now lease.Instant) {
 		}
 		i := view.Instance(name, m.Name())
 		if !i.Held || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving || suspended(view, name) ||
-			m.needs.LeaseOver(now) {
+			m.needs.Watchdog.LeaseEnds(now, 0) {
 			if g.Known.Started == 0 {
 				g.SwapSince = 0
 			}

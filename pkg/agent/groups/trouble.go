@@ -60,12 +60,12 @@ func (m *Groups) TendApplications(view *state.State) {
 	}
 	for _, group := range slices.Sorted(maps.Keys(m.groups)) {
 		g, i := m.groups[group], view.Instance(group, m.Name())
-		if view.Definition.Group(group) == nil || i.State != state.Online || !i.Held || i.Incarnation != m.needs.Incarnation() || g.Known.Started != i.Generation {
+		if view.Definition.Group(group) == nil || i.State != state.Online || !i.Held || i.Incarnation != m.Shared.Incarnation || g.Known.Started != i.Generation {
 			continue
 		}
 		m.sayTroubles(view, group, g, i)
 		if r := g.restarted; r != nil && i.Restart != nil && i.Restart.Number == r.number {
-			m.Once("restarted/"+group, &state.Command{Restarted: &state.Restarted{Node: m.Name(), Incarnation: m.needs.Incarnation(), Group: group,
+			m.Once("restarted/"+group, &state.Command{Restarted: &state.Restarted{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: group,
 				Generation: i.Generation, Number: r.number, Sentence: r.sentence, Failed: len(r.failed) > 0}})
 		}
 	}
@@ -87,7 +87,7 @@ func (m *Groups) sayTroubles(view *state.State, group string, g *Group, i state.
 		if old := i.Apps[app]; old == nil && t.Is == "" || old != nil && old.Trouble == t.Is && old.Sentence == t.why {
 			continue
 		}
-		m.Once("application/"+group+"/"+app, &state.Command{AppReport: &state.AppReport{Node: m.Name(), Incarnation: m.needs.Incarnation(), Group: group,
+		m.Once("application/"+group+"/"+app, &state.Command{AppReport: &state.AppReport{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: group,
 			Generation: i.Generation, Application: app, Trouble: t.Is, Sentence: t.why}})
 	}
 }

@@ -140,7 +140,7 @@ func (m *Groups) gotVGEvent(e vgEvent) {
 	if w == nil || w.Generation != e.generation || w.suspended {
 		return
 	}
-	m.needs.Changed()
+	m.Shared.StatusChanged()
 	event, reset, then := vgConsequence(&e.vg, e.is)
 	text := fmt.Sprintf("volume group %s of group %s on node %s: %s%s", e.vg.Name, e.group, m.Name(), e.sentence, then)
 	m.Log().Warn(event, "group", e.group, "volume_group", e.vg.Name, "detail", e.sentence)
@@ -172,6 +172,6 @@ func vgConsequence(g *cluster.VolumeGroup, is vgHealth) (event string, reset boo
 // gotVGReset resets the node for a critical volume group's loss, of which the history has heard by now, if the group is still here.
 func (m *Groups) gotVGReset(e vgEvent) {
 	if w := m.Get(e.group).Watch; w != nil && w.Generation == e.generation {
-		m.needs.Reset("critical " + e.sentence)
+		m.needs.Watchdog.Reset("critical " + e.sentence)
 	}
 }

@@ -166,7 +166,7 @@ func (m *Groups) TendWatches(view *state.State) {
 		generation := g.Watch.Generation
 		m.endWatch(g)
 		m.beginWatch(view, name, generation, true)
-		m.needs.Changed()
+		m.Shared.StatusChanged()
 	}
 }
 
@@ -182,7 +182,7 @@ func (m *Groups) gotAppEvent(e appEvent) {
 	if w == nil || w.Generation != e.generation || w.suspended {
 		return
 	}
-	m.needs.Changed()
+	m.Shared.StatusChanged()
 	g.Heard(e.event)
 	s := w.apps[e.event.App]
 	s.Group, s.Reason = e.group, e.event.Detail

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts/scriptstest"
+	"github.com/holdfast-ha/holdfast/pkg/agent/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -71,12 +72,10 @@ func newNode(t *testing.T, view *state.State, app executor.Executor) *node {
 		t.Fatal(err)
 	}
 	registry, met := executor.Registry{executor.KindApplication: app}, metrics.New("test")
-	worker := resources.New(own, resources.Needs{Executors: registry, Runner: runner, Tombstones: n.tombstones, Metrics: met,
-		FailedInterfaces: func() []string { return nil }, HeldElsewhere: func(context.Context, string) string { return "" },
-		CommandsEnded: desk.Ended, CommandsBlocked: func(string) error { return nil }})
-	n.Groups = New(own, Needs{Worker: worker, Scripts: desk, Executors: registry, Metrics: met, Tombstones: n.tombstones, Incarnation: func() uint64 { return 0 },
-		LeaseOver: func(lease.Instant) bool { return n.leaseOver.Load() }, Poisoned: func() bool { return false }, CutOff: func() bool { return false },
-		Holder: func() Holder { return nil }, TellSystem: func(string) {}, Changed: func() {}})
+	worker := resources.New(own, resources.Needs{Executors: registry, Runner: runner, Tombstones: n.tombstones,
+		Metrics: met, Scripts: desk})
+	n.Groups = New(own, Needs{Worker: worker, Scripts: desk, Executors: registry, Metrics: met,
+		Tombstones: n.tombstones, TellSystem: func(string) {}, Watchdog: fakeWatchdog{&n.leaseOver}})
 	return n
 }
 
@@ -236,9 +235,8 @@ func TestAnExtensionGivesWayToAFailedInterface(t *testing.T) {
 // An address that could not leave a failed interface is tried again while the network has others, even if a test calls the network lost.
 func TestAnAddressOnAFailedInterfaceIsTriedAgain(t *testing.T) {
 	m := newNode(t, oneGroup(), &unlicensed{status: executor.Running})
-	m.needs.NetworkDown = func(string, lease.Instant) (string, bool) { return "a test", true }
 	for _, lost := range []bool{false, true} {
-		m.needs.NetworkLost = func(string) bool { return lost }
+		m.needs.Networks = downNetwork{lost}
 		g := m.Get("rg")
 		g.Known.Started, g.SwapSince = 7, 0
 		m.finishWork(Finished{Done: resources.Done{Group: "rg", Generation: 7, Job: resources.JobChange, Status: executor.Running}, stuck: []string{"net"}})
@@ -246,4 +244,24 @@ func TestAnAddressOnAFailedInterfaceIsTriedAgain(t *testing.T) {
 			t.Errorf("lost: %v, tried again: %v", lost, again)
 		}
 	}
+}
+
+// fakeWatchdog has no deadman, and a lease that the test can end.
+type fakeWatchdog struct{ leaseOver *atomic.Bool }
+
+func (w fakeWatchdog) LeaseEnds(lease.Instant, time.Duration) bool { return w.leaseOver.Load() }
+func (fakeWatchdog) CutOff() bool                                  { return false }
+func (fakeWatchdog) Deadman() watchdog.Deadman                     { return nil }
+func (fakeWatchdog) Reset(why string)                              { panic("unexpected reset: " + why) }
+
+// downNetwork reports the network "net" as down, in fact or only for a test.
+type downNetwork struct{ inFact bool }
+
+func (downNetwork) Down(string, lease.Instant) (string, bool) { return "a test", true }
+
+func (n downNetwork) Lost() map[string]string {
+	if n.inFact {
+		return map[string]string{"net": "no carrier"}
+	}
+	return nil
 }

@@ -17,7 +17,7 @@ func (m *Heartbeats) Follow(now lease.Instant) {
 	if leader != "" && leader != m.Name() {
 		m.lastLeader.Store(&leader)
 	}
-	if !ok || leader == "" || !m.needs.Voter() || ago < HurryAfter(m.Params()) {
+	if !ok || leader == "" || !m.needs.Log.Voter() || ago < HurryAfter(m.Params()) {
 		m.suspectLeader, m.hurried, m.leaderGone = 0, false, false
 		return
 	}
@@ -40,7 +40,7 @@ func (m *Heartbeats) Follow(now lease.Instant) {
 	}
 	m.hurried = true
 	m.Log().Info("the leader is silent on all paths; starting an election early", "leader", leader, "silent", ago)
-	if err := m.needs.Hurry(); err != nil {
+	if err := m.needs.Log.Hurry(); err != nil {
 		m.Log().Debug("hurry the election", "error", err)
 	}
 }

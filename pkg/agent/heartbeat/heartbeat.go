@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
 // Heartbeats is what this node hears of the others.
@@ -35,10 +36,18 @@ type Heartbeats struct {
 
 // Needs are what heartbeats need of the rest of the daemon.
 type Needs struct {
-	Voter     func() bool                          // this node has a vote
-	Hurry     func() error                         // begins an election now
-	Followers func() map[string]consensus.Follower // whom the log of the leader hears
-	Silence   func(time.Duration)                  // takes each silence of a node that ended
+	Metrics *metrics.Metrics
+	Log     Log
+}
+
+// Log is the replicated log.
+type Log interface {
+	// Voter reports whether this node has a vote.
+	Voter() bool
+	// Hurry starts an election now.
+	Hurry() error
+	// Followers returns the servers as the leader hears them.
+	Followers() map[string]consensus.Follower
 }
 
 // Ping is the call by which a node looks whether another one is there. It is answered before the log is open.
@@ -52,14 +61,6 @@ func New(own *member.Member, needs Needs) *Heartbeats {
 	m := &Heartbeats{Member: own, needs: needs, probing: map[string]bool{}, why: map[string]string{}, isolated: map[string]lease.Instant{}}
 	member.ServeInline(own, rpcHearing, m.serveHearing)
 	return m
-}
-
-// Heard notes that a node was heard on a path. Any goroutine.
-func (m *Heartbeats) Heard(node string, path detector.Path) {
-	if member.IsRepository(node) {
-		return
-	}
-	m.Detector(func(d *detector.Detector) { d.Observe(node, path, m.Now()) })
 }
 
 // Lead begins to judge the other nodes: this one leads since then.
@@ -86,7 +87,7 @@ func (m *Heartbeats) Suspects() bool { return m.suspects }
 func (m *Heartbeats) Tick(now lease.Instant) (news bool) {
 	leader := m.Leader()
 	ago, heard := m.LastContact()
-	followers := m.needs.Followers()
+	followers := m.needs.Log.Followers()
 	m.Detector(func(d *detector.Detector) {
 		if heard && leader != "" && leader != m.Name() {
 			d.Observe(leader, detector.PathRaft, now.Add(-ago))
@@ -98,7 +99,7 @@ func (m *Heartbeats) Tick(now lease.Instant) (news bool) {
 		}
 		for _, silence := range d.Ended() {
 			if silence.Node != m.Name() { // it asks itself for a lease and sends itself nothing else
-				m.needs.Silence(silence.For)
+				m.needs.Metrics.Silence(silence.For)
 			}
 		}
 		for _, c := range d.Changes(now) {

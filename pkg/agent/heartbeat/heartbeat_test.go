@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/consensus"
 )
 
 // A follower hurries an election only when a majority of the voters does not hear the leader either, and once per suspicion.
@@ -38,7 +39,7 @@ func TestAnElectionIsHurriedOnlyWhenEnoughVotersMissTheLeader(t *testing.T) {
 				return hearingReply{}, nil
 			})
 			hurries := 0
-			m := New(cluster.Member("n2"), Needs{Silence: func(time.Duration) {}, Voter: func() bool { return c.voter }, Hurry: func() error { hurries++; return nil }})
+			m := New(cluster.Member("n2"), Needs{Log: fakeLog{voter: c.voter, hurries: &hurries}})
 			cluster.Cut("n1", true)
 			for range 100 {
 				cluster.Loop("n2", func() { m.Follow(m.Now()) })
@@ -51,3 +52,13 @@ func TestAnElectionIsHurriedOnlyWhenEnoughVotersMissTheLeader(t *testing.T) {
 		})
 	}
 }
+
+// fakeLog counts the elections that are started early.
+type fakeLog struct {
+	voter   bool
+	hurries *int
+}
+
+func (l fakeLog) Voter() bool                            { return l.voter }
+func (l fakeLog) Hurry() error                           { *l.hurries++; return nil }
+func (fakeLog) Followers() map[string]consensus.Follower { return nil }

@@ -25,19 +25,35 @@ type RingNeeds struct {
 	Config      gossip.Config // Transport of it is used, if set
 	ClusterUUID string
 	Port        int
-	Heard       func(node string, path detector.Path)
-	Keys        func() ([][]byte, error)
-	// Later reports whether gossip must not begin yet, because the log has not said which keys are in force; it is tried again then.
-	Later func() bool
-	// Back is called by the loop when a node is heard again on a network.
-	Back func()
+
+	Keys   Keys
+	Groups Groups
 }
+
+// Keys provides the keys for gossip. Its methods are called only from the loop.
+type Keys interface {
+	// GossipKeys returns the keys in force. The first one signs.
+	GossipKeys() ([][]byte, error)
+	// PostponeRings returns true while the log has not said which keys are in force. Keys starts the rings then.
+	PostponeRings() bool
+}
+
+// Groups announces this node's addresses again, when a node is heard again on a network.
+type Groups interface{ AnnounceSoon() }
 
 // NewRings makes them. They run from the first definition on.
 func NewRings(own *member.Member, needs RingNeeds) *Rings { return &Rings{Member: own, needs: needs} }
 
 // Gossip is what runs now, nil if nothing does.
 func (m *Rings) Gossip() *gossip.Gossip { return m.running.Load() }
+
+// SetKeys puts gossip keys in force, if gossip runs. The first one signs.
+func (m *Rings) SetKeys(keys [][]byte) error {
+	if g := m.Gossip(); g != nil {
+		return g.SetKeys(keys)
+	}
+	return nil
+}
 
 // Close ends gossip.
 func (m *Rings) Close() {
@@ -50,7 +66,7 @@ func (m *Rings) gotEvent(e gossip.Event) {
 	now := m.Now()
 	m.Detector(func(d *detector.Detector) { d.Hint(e.Node, e.Network, e.Up, now) })
 	if e.Up {
-		m.needs.Back()
+		m.needs.Groups.AnnounceSoon()
 	}
 	m.Log().Debug("gossip", "network", e.Network, "node", e.Node, "up", e.Up)
 }
@@ -73,7 +89,7 @@ func (m *Rings) Tend(d *cluster.Definition) {
 		running.Refresh()
 		return
 	}
-	if m.needs.Later() {
+	if m.needs.Keys.PostponeRings() {
 		return
 	}
 	if running != nil { // another profile has other times
@@ -83,9 +99,9 @@ func (m *Rings) Tend(d *cluster.Definition) {
 	cfg := m.needs.Config
 	cfg.Node, cfg.ClusterUUID, cfg.Rings, cfg.Logger = m.Name(), m.needs.ClusterUUID, rings, m.Log()
 	cfg.Members = m.members
-	cfg.OnHeard = func(network, node string) { m.needs.Heard(node, detector.GossipOn(network)) }
+	cfg.OnHeard = func(network, node string) { m.Heard(node, detector.GossipOn(network)) }
 	var g *gossip.Gossip
-	keys, err := m.needs.Keys()
+	keys, err := m.needs.Keys.GossipKeys()
 	if err != nil {
 		m.Log().Error("gossip does not run; heartbeats run on the other paths", "error", err)
 		return

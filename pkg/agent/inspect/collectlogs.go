@@ -297,15 +297,15 @@ func (b *bundle) state(ctx context.Context, m *Inspection) {
 		text, err = config.EncodeCluster(view.Definition)
 		b.add("state/definition.yaml", text, err)
 	}
-	b.json("state/status.json", m.needs.Shown())
-	b.json("state/health.json", m.needs.Health())
-	events, err := m.needs.Events(0, api.MaxEvents)
+	b.json("state/status.json", m.needs.Daemon.Status())
+	b.json("state/health.json", m.needs.Daemon.Health())
+	events, err := m.needs.Daemon.Events(0, api.MaxEvents)
 	if err != nil {
 		b.add("state/events.json", nil, err)
 	} else {
 		b.json("state/events.json", events.Events)
 	}
-	log := m.needs.Raft()
+	log := m.needs.Log
 	leader, term := log.Leader()
 	contact := any(api.Unknown)
 	if ago, ok := log.LastContact(); ok {
@@ -313,12 +313,12 @@ func (b *bundle) state(ctx context.Context, m *Inspection) {
 	}
 	b.json("state/raft.json", map[string]any{"stats": log.Stats(), "servers": log.Configuration(), "followers": log.Followers(), "leader": leader, "term": term,
 		"leader_heard_seconds_ago": contact, "epoch": m.needs.Epoch})
-	if g := m.needs.Gossip(); g != nil {
+	if g := m.needs.Rings.Gossip(); g != nil {
 		b.json("state/gossip.json", map[string]any{"members": g.Status(), "counters": g.Counters()})
 	} else {
 		b.add("state/gossip.json", nil, errors.New("gossip does not run on this node"))
 	}
-	b.json("state/links.json", m.needs.Refused())
+	b.json("state/links.json", m.needs.Links.Refused())
 	b.json("state/facts.json", m.inspect(ctx, inspectRequest{Quick: true}))
 }
 

@@ -9,17 +9,17 @@ import (
 	"net/http"
 	"sync"
 
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/logfile"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
@@ -58,35 +58,64 @@ type Needs struct {
 	Host      *Host
 	Identity  *identity.Identity
 	Executors executor.Registry
+	Epoch     uint64 // of the cluster
 	Run       func(context.Context, executor.Command) executor.Outcome
-	// Look looks at this node's system.
+	// Look collects the facts about this node's system.
 	Look func(context.Context, collect.Options) *verify.Facts
 	// Dial tries to reach another node.
-	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Power asks a fence device for the power of a node; nil: devices cannot be asked. LookAtPower is the context of
-	// such questions.
-	Power       func(ctx context.Context, d *cluster.FenceDevice, node string) (fence.Power, error)
-	LookAtPower func(context.Context) (look context.Context, end func())
-	OpenVolume  func(repository.Options) (*repository.Volume, error)
-	// FenceFaults lists what is wrong with the definition of fence devices; it may be nil.
-	FenceFaults func(context.Context, *cluster.Definition) []verify.FenceFault
-	// Deadman is what the loop knows of this node's deadman; not ok: it is not connected.
-	Deadman func() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
-	// Decode reads the text of a definition, Timings are those of a definition.
-	Decode  func(file, text string) (*cluster.Definition, error)
-	Timings func(*cluster.Definition) (lease.Params, error)
-	// Status is the cluster's as this node sees it. Shown, Health and Events are what its clients get.
-	Status func() api.Status
-	Shown  func() api.Status
-	Health func() api.Health
-	Events func(since uint64, limit int) (api.EventList, error)
-	// Gossip may be nil: it does not run. Raft is the log, Refused are the connections that were refused, Epoch is the
-	// cluster's.
-	Gossip  func() *gossip.Gossip
-	Raft    func() *consensus.Node
-	Refused func() peer.Refused
-	Epoch   uint64
+	Dial       func(ctx context.Context, address string) (net.Conn, error)
+	OpenVolume func(repository.Options) (*repository.Volume, error)
+	// Fencer is asked for the power of nodes, and for faults in its devices, if it can tell.
+	Fencer fencing.Fencer
+
+	Fencing  Fencing
+	Watchdog Watchdog
+	Board    Board
+	Daemon   Daemon
+	Rings    Rings
+	Log      Log
+	Links    Links
 }
+
+// Fencing coordinates the use of fence devices.
+type Fencing interface {
+	// Look returns the context for questions to fence devices. A real fencing cancels it.
+	Look(context.Context) (look context.Context, end func())
+}
+
+// Watchdog is the daemon's side of the deadman.
+type Watchdog interface {
+	// Seen returns what the deadman reported last; ok is false if it is not connected.
+	Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
+}
+
+// Board has the status of the cluster as this node sees it.
+type Board interface{ Status() api.Status }
+
+// Daemon answers as it answers clients.
+type Daemon interface {
+	Status() api.Status
+	Health() api.Health
+	Events(since uint64, limit int) (api.EventList, error)
+}
+
+// Rings runs gossip.
+type Rings interface {
+	// Gossip returns nil while gossip does not run.
+	Gossip() *gossip.Gossip
+}
+
+// Log is the replicated log.
+type Log interface {
+	Leader() (server string, term uint64)
+	LastContact() (ago time.Duration, ok bool)
+	Stats() consensus.Stats
+	Configuration() []consensus.Server
+	Followers() map[string]consensus.Follower
+}
+
+// Links counts the connections that this node has refused.
+type Links interface{ Refused() peer.Refused }
 
 // An Inspection asks the nodes of one cluster, and answers for this one.
 type Inspection struct {

@@ -40,7 +40,7 @@ func (m *Inspection) Measure(ctx context.Context) api.NodeMeasures {
 		all.Go(func() { out.Volume = new(m.readVolume(ctx, device)) })
 	}
 	var links []api.Link
-	if g := m.needs.Gossip(); g != nil {
+	if g := m.needs.Rings.Gossip(); g != nil {
 		for _, s := range g.Status() {
 			links = append(links, api.Link{Network: s.Network, To: s.Node})
 		}

@@ -12,9 +12,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/define"
+	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
+	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -107,7 +110,7 @@ func (m *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, e
 			sub.name = "the text given"
 		}
 		var err error
-		if d, err = m.needs.Decode(r.File, r.YAML); err != nil {
+		if d, err = define.Decode(r.File, r.YAML); err != nil {
 			return nil, sub, err
 		}
 	case view.Staged != nil && !r.Active:
@@ -120,7 +123,7 @@ func (m *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, e
 	for _, p := range d.Validate() {
 		in.Faults = append(in.Faults, api.Fault{Key: p.Path, Message: p.Sentence()})
 	}
-	if p, err := m.needs.Timings(d); err == nil {
+	if p, err := timings.Of(d); err == nil {
 		in.Params = p
 	}
 	in.Definition = d
@@ -128,7 +131,7 @@ func (m *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, e
 		in.Unsynced = view.Staged.Since
 	}
 	_, in.KeysMissing = view.MemberKeys()
-	st := m.needs.Status()
+	st := m.needs.Board.Status()
 	in.Status, in.Active = &st, r.YAML == "" && !sub.staged
 	addTimings(in, view)
 	return in, sub, nil
@@ -208,7 +211,7 @@ func (m *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 		d = s.Definition
 	}
 	if ask.YAML != "" {
-		if given, err := m.needs.Decode("", ask.YAML); err == nil {
+		if given, err := define.Decode("", ask.YAML); err == nil {
 			d = given
 		}
 	}
@@ -243,8 +246,10 @@ func (m *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Fa
 	m.inspectResources(ctx, d, f)
 	addAgents(f)
 	if !ask.Quick {
-		if m.needs.FenceFaults != nil {
-			f.FenceFaults = m.needs.FenceFaults(ctx, d)
+		if judge, ok := m.needs.Fencer.(fencing.Judge); ok {
+			for _, x := range judge.Faults(ctx, d.FenceDevices, m.Name()) {
+				f.FenceFaults = append(f.FenceFaults, verify.FenceFault{Device: x.Device, Kind: string(x.Kind), Text: x.Text})
+			}
 		}
 		m.inspectPower(ctx, d, f)
 		if ask.YAML == "" {
@@ -335,7 +340,7 @@ func inspectSecrets(d *cluster.Definition, f *verify.Facts) {
 
 func (m *Inspection) inspectDeadman(f *verify.Facts) {
 	f.Deadman = verify.Deadman{Backend: m.host.Node.Deadman.Backend, Device: m.host.Node.Deadman.Device}
-	i, s, warnings, ok := m.needs.Deadman()
+	i, s, warnings, ok := m.needs.Watchdog.Seen()
 	if !ok {
 		return
 	}
@@ -412,7 +417,7 @@ func (m *Inspection) reach(ctx context.Context, node, network, address string) v
 // silentOnRings lists network/node of those that the rings have not heard.
 func (m *Inspection) silentOnRings() map[string]bool {
 	out := map[string]bool{}
-	g := m.needs.Gossip()
+	g := m.needs.Rings.Gossip()
 	if g == nil {
 		return out
 	}
@@ -427,7 +432,8 @@ func (m *Inspection) silentOnRings() map[string]bool {
 // inspectPower asks each device for the power of the node that follows this one in the definition: so every device is
 // asked for every node, and every node proves that it can talk to every device that it might need.
 func (m *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
-	if m.needs.Power == nil || len(d.FenceDevices) == 0 {
+	asker, ok := m.needs.Fencer.(fencing.Asker)
+	if !ok || len(d.FenceDevices) == 0 {
 		return
 	}
 	next := ""
@@ -436,7 +442,7 @@ func (m *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f 
 			next = d.Nodes[(i+1)%len(d.Nodes)].Name
 		}
 	}
-	ctx, end := m.needs.LookAtPower(ctx)
+	ctx, end := m.needs.Fencing.Look(ctx)
 	defer end()
 	f.Power = map[string]verify.Power{}
 	var mu sync.Mutex
@@ -447,7 +453,7 @@ func (m *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f 
 			continue
 		}
 		wg.Go(func() {
-			p, err := m.needs.Power(ctx, dev, next)
+			p, err := asker.Check(ctx, dev, next)
 			out := verify.Power{State: string(p)}
 			if err != nil {
 				out.Error = err.Error()

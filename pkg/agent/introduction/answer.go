@@ -58,7 +58,7 @@ func (m *Introduction) hello(from string, req helloRequest) helloReply {
 	if !led.Ready() {
 		return helloReply{Leader: "?"}
 	}
-	m.needs.Heard(from, detector.PathPeer)
+	m.Heard(from, detector.PathPeer)
 	view := m.View()
 	n := view.Node(from)
 	r := helloReply{Cluster: Cluster{Definition: view.Definition, Generations: map[string]uint64{}}}
@@ -72,7 +72,7 @@ func (m *Introduction) hello(from string, req helloRequest) helloReply {
 			r.Outside = view.RunsOutside(from, n.Incarnation)
 		}
 	}
-	if !r.Known && m.needs.ComesBack(led, view, from, req.BootID, req.Life) {
+	if !r.Known && m.needs.Leader.ComesBack(led, view, from, req.BootID, req.Life) {
 		return helloReply{Leader: "?"} // a shot at its predecessor is being called off: it asks again
 	}
 	r.Nonce = member.NewID()
@@ -96,7 +96,7 @@ func (m *Introduction) boot(ctx context.Context, from string, req bootRequest) b
 	}
 	// A boot message is as good a sign of life as a lease request: the new incarnation must not inherit the old one's
 	// silence.
-	m.needs.Heard(from, detector.PathLease)
+	m.Heard(from, detector.PathLease)
 	r, err := m.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life,
 		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(m.View().Node(from), req), Format: max(req.Format, 1),
 		Version: req.Version}})

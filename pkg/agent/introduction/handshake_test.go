@@ -9,13 +9,13 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // A newcomer is n2, which has booted again in a cluster that n1 leads.
 type newcomer struct {
 	*Introduction
+	t       *testing.T
 	c       *membertest.Cluster
 	known   int  // calls of Known
 	stops   int  // how often it stopped everything
@@ -25,33 +25,38 @@ type newcomer struct {
 	meet    func()
 }
 
+func (n *newcomer) Known() { n.known++ }
+
+func (n *newcomer) ComesBack(*member.Term, *state.State, string, string, string) bool { return n.wait }
+
+func (n *newcomer) FormerEnd() (FormerEnd, bool) {
+	return FormerEnd{Note: &ResetNote{BootID: "boot-n2", Why: "its lease ran out"}}, n.ready
+}
+
+func (n *newcomer) StopAll() func(context.Context, *Cluster) bool {
+	return func(_ context.Context, c *Cluster) bool {
+		n.stops++
+		if c.Definition == nil {
+			n.t.Error("asked to stop everything without a definition")
+		}
+		n.meet()
+		return n.stopped
+	}
+}
+
 func boots(t *testing.T) *newcomer {
 	t.Helper()
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(membertest.Definition("n1", "n2", "n3"))
-	n := &newcomer{c: c, stopped: true, ready: true, meet: func() {}}
+	n := &newcomer{t: t, c: c, stopped: true, ready: true, meet: func() {}}
 	for _, name := range []string{"n1", "n3"} {
-		New(c.Member(name), Needs{Heard: func(string, detector.Path) {},
-			ComesBack: func(_ *member.Term, _ *state.State, _, _, _ string) bool { return n.wait }})
+		New(c.Member(name), Needs{Leader: n})
 	}
 	life, err := OpenLife(t.TempDir(), "second-boot")
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.Introduction = New(c.Member("n2"), Needs{Version: "9.9", Life: life, Known: func() { n.known++ },
-		FormerEnd: func() (FormerEnd, bool) {
-			return FormerEnd{Note: &ResetNote{BootID: "boot-n2", Why: "its lease ran out"}}, n.ready
-		},
-		StopAll: func() func(context.Context, *Cluster) bool {
-			return func(_ context.Context, c *Cluster) bool {
-				n.stops++
-				if c.Definition == nil {
-					t.Error("it must stop everything and does not know what there is")
-				}
-				n.meet()
-				return n.stopped
-			}
-		}})
+	n.Introduction = New(c.Member("n2"), Needs{Version: "9.9", Life: life, Newcomer: n})
 	return n
 }
 

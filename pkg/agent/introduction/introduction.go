@@ -14,7 +14,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -24,23 +23,26 @@ type Needs struct {
 	Version string // of this daemon
 	Life    *Life
 
-	// Of the loop of a node that is introduced:
+	Newcomer Newcomer
+	Leader   Leader
+}
 
-	// FormerEnd is what this node knows of the end of the boot before; false while more may become known.
-	FormerEnd func() (FormerEnd, bool)
-	// StopAll gives a function that stops all that the definition could give this node, beside the loop. It reports
-	// whether all of it was seen stopped.
-	StopAll func() func(context.Context, *Cluster) bool
+// Newcomer is the node that is being introduced. Its methods are called only from the loop.
+type Newcomer interface {
+	// FormerEnd returns what this node knows of how its previous boot ended, or false while more may become known.
+	FormerEnd() (FormerEnd, bool)
+	// StopAll returns a function that runs off the loop, stops everything that the definition could give this node, and
+	// reports whether all of it was seen stopped.
+	StopAll() func(context.Context, *Cluster) bool
 	// Known is called when the log knows this boot.
-	Known func()
+	Known()
+}
 
-	// Of the leader:
-
-	// Heard notes that a node was heard on a path.
-	Heard func(node string, path detector.Path)
-	// ComesBack is told of a boot that the log does not know, before it is let in. It reports whether the node is to
-	// ask again later.
-	ComesBack func(led *member.Term, view *state.State, node, bootID, life string) (wait bool)
+// Leader is this node while it admits the boots of others.
+type Leader interface {
+	// ComesBack is called before a boot that the log does not know is admitted. It returns true if the node must ask
+	// again later.
+	ComesBack(led *member.Term, view *state.State, node, bootID, life string) (wait bool)
 }
 
 // An Introduction is a node's side and the leader's side.
@@ -87,12 +89,12 @@ func (m *Introduction) Begin() {
 	if m.underWay || m.Now() < m.retryAt {
 		return
 	}
-	former, ok := m.needs.FormerEnd()
+	former, ok := m.needs.Newcomer.FormerEnd()
 	if !ok {
 		return
 	}
 	m.underWay = true
-	stop := m.needs.StopAll()
+	stop := m.needs.Newcomer.StopAll()
 	m.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
@@ -108,7 +110,7 @@ func (m *Introduction) end(err error) {
 		m.Log().Debug("the cluster does not know this boot yet", "error", err)
 		return
 	}
-	m.needs.Known()
+	m.needs.Newcomer.Known()
 }
 
 // introduce makes the log know this boot. It is repeated until it succeeds. stopAll stops what the definition could

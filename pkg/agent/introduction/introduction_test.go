@@ -7,9 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -18,8 +16,7 @@ import (
 func TestA6BootNonces(t *testing.T) {
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(membertest.Definition("n1", "n2", "n3"))
-	m := New(c.Member("n1"), Needs{Heard: func(string, detector.Path) {},
-		ComesBack: func(*member.Term, *state.State, string, string, string) bool { return false }})
+	m := New(c.Member("n1"), Needs{Leader: &newcomer{}})
 	ask := func(node string) string {
 		r := m.hello(node, helloRequest{BootID: "b", Life: "l"})
 		if r.Leader != "" || r.Nonce == "" || r.Definition == nil {

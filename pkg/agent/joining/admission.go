@@ -37,8 +37,11 @@ type AdmissionNeeds struct {
 	Identity *identity.Identity
 	Port     string // of the links
 	Servers  Servers
-	Epoch    func() uint64 // of the cluster
+	Recovery Recovery
 }
+
+// Recovery knows the epoch of the cluster.
+type Recovery interface{ Epoch() uint64 }
 
 // An Admission is what a member does for others that come and go.
 type Admission struct {
@@ -198,7 +201,7 @@ func (m *Admission) admitNode(ctx context.Context, body []byte) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	reply.Epoch, reply.TrustedAt, reply.Keys = m.needs.Epoch(), listed, m.needs.Identity.Keyring()
+	reply.Epoch, reply.TrustedAt, reply.Keys = m.needs.Recovery.Epoch(), listed, m.needs.Identity.Keyring()
 	if reply.Timings, err = json.Marshal(m.Params()); err != nil {
 		return nil, err
 	}

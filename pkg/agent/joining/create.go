@@ -28,7 +28,7 @@ func (m *Membership) CreateCluster(ctx context.Context, who api.Caller, c api.Cr
 	if err != nil {
 		return api.CreateClusterReply{}, err
 	}
-	d, timings, err := m.needs.Definition(ctx, name, c)
+	d, timings, err := m.needs.Daemon.Definition(ctx, name, c)
 	if err != nil {
 		return api.CreateClusterReply{}, err
 	}
@@ -46,7 +46,7 @@ func (m *Membership) CreateCluster(ctx context.Context, who api.Caller, c api.Cr
 		if d.Nodes[i].Name == name {
 			continue
 		}
-		token, err := m.needs.NewToken(ctx, who, api.NewToken{Node: d.Nodes[i].Name, TTL: c.TTL})
+		token, err := m.needs.Daemon.NewToken(ctx, who, api.NewToken{Node: d.Nodes[i].Name, TTL: c.TTL})
 		if err != nil {
 			return reply, err
 		}
@@ -88,13 +88,13 @@ func (m *Membership) found(ctx context.Context, who api.Caller, id *identity.Ide
 	if err != nil {
 		return nil, err
 	}
-	if err := m.needs.Prepare(Beginning{Timings: stored, Epoch: 1}); err != nil {
+	if err := m.needs.Daemon.Prepare(Beginning{Timings: stored, Epoch: 1}); err != nil {
 		return nil, err
 	}
-	if err := m.needs.Begin(context.WithoutCancel(ctx), id, NewLog); err != nil {
+	if err := m.needs.Daemon.Begin(context.WithoutCancel(ctx), id, NewLog); err != nil {
 		return nil, err
 	}
-	now, err := m.needs.Current()
+	now, err := m.needs.Daemon.Current()
 	if err != nil {
 		return nil, err
 	}

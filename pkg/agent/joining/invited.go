@@ -32,7 +32,7 @@ func (m *Membership) joinInvited(ctx context.Context) {
 func (m *Membership) joinWith(ctx context.Context, path, token string, failed error) {
 	for ; failed == nil; failed = wait(ctx, invitedPause) {
 		_, err := m.Join(ctx, api.Caller{User: "root", Role: api.RoleAdmin}, api.Join{Token: token})
-		if now, _ := m.needs.Current(); now != nil { // by this token, or because somebody was faster
+		if now, _ := m.needs.Daemon.Current(); now != nil { // by this token, or because somebody was faster
 			break
 		}
 		if no, ok := errors.AsType[*peer.RemoteError](err); ok && strings.Contains(no.Text, "join token") {

@@ -58,14 +58,14 @@ func (m *Membership) Join(ctx context.Context, _ api.Caller, j api.Join) (api.Re
 
 // takePart begins with what the cluster has answered. The identity is stored last: without it the rest means nothing.
 func (m *Membership) takePart(ctx context.Context, joining *identity.Joining, r *identity.JoinReply) error {
-	if err := m.needs.Prepare(Beginning{Members: r.Members, Timings: r.Timings, Epoch: r.Epoch}); err != nil {
+	if err := m.needs.Daemon.Prepare(Beginning{Members: r.Members, Timings: r.Timings, Epoch: r.Epoch}); err != nil {
 		return err
 	}
 	id, err := joining.Finish(r)
 	if err != nil {
 		return err
 	}
-	return m.needs.Begin(context.WithoutCancel(ctx), id, NoLog)
+	return m.needs.Daemon.Begin(context.WithoutCancel(ctx), id, NoLog)
 }
 
 // Admit is for newcomers over HTTP, which is not offered: they come over the links' own join protocol.

@@ -76,7 +76,7 @@ func newWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.n1 = NewAdmission(w.c.Member("n1"), AdmissionNeeds{Identity: id, Port: port, Servers: &w.servers, Epoch: func() uint64 { return 4 }})
+	w.n1 = NewAdmission(w.c.Member("n1"), AdmissionNeeds{Identity: id, Port: port, Servers: &w.servers, Recovery: epoch(4)})
 	host := w.lan.Host("n1")
 	door, err := peer.New(peer.Config{Identity: id, ListenAddrs: []string{":" + port}, Members: func(string) ([]string, bool) { return nil, false },
 		Logger: slog.New(slog.DiscardHandler), Join: w.n1.ServeJoin, Dial: host.Dial, Listen: host.Listen})
@@ -100,6 +100,7 @@ func (w *world) token(node string) string {
 type machine struct {
 	*Membership
 	w         *world
+	name      string
 	node      config.Node
 	now       *Admission
 	log       Log // that it began with
@@ -109,38 +110,9 @@ type machine struct {
 }
 
 func (w *world) machine(name string) *machine {
-	m := &machine{w: w, node: config.Node{Name: name, StateDir: w.t.TempDir()}, log: -1}
+	m := &machine{w: w, name: name, node: config.Node{Name: name, StateDir: w.t.TempDir()}, log: -1}
 	m.Membership = New(Needs{Node: &m.node, Logger: slog.New(slog.DiscardHandler), Dial: w.lan.Host(name).Dial,
-		Definition: func(_ context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error) {
-			p, err := lease.Profile("")
-			if c.Name == "" {
-				err = errors.New("the cluster has no name")
-			}
-			return membertest.Definition(node, "n3", "n4"), p, err
-		},
-		Prepare: func(b Beginning) error { m.beginning = b; return nil },
-		Begin: func(_ context.Context, id *identity.Identity, log Log) error {
-			m.log = log
-			if m.fails == nil {
-				m.now = NewAdmission(w.c.Member(name), AdmissionNeeds{Identity: id, Port: port, Servers: &w.servers, Epoch: func() uint64 { return 1 }})
-			}
-			return m.fails
-		},
-		Stop: func() { m.now = nil },
-		Current: func() (*Admission, error) {
-			if m.now == nil {
-				return nil, errors.New("this node belongs to no cluster")
-			}
-			return m.now, nil
-		},
-		NewToken: func(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error) {
-			token, _, err := m.now.Token(ctx, who, t)
-			if err != nil {
-				return api.JoinToken{}, err
-			}
-			return *token, nil
-		},
-		SetLogAside: func() (bool, error) { return m.aside, nil }})
+		Daemon: fakeDaemon{m}})
 	return m
 }
 
@@ -334,18 +306,13 @@ func TestLeftBehindAtTheStart(t *testing.T) {
 		wants(t, n2.Start(t.Context()), "belongs to node n2, but the node file names other")
 		n2.node.Name = "n2"
 		n2.now = nil
-		begin := n2.needs.Begin
-		n2.needs.Begin = func(context.Context, *identity.Identity, Log) error {
-			n2.aside = true
-			return ErrLeftBehind
-		}
+		n2.fails = ErrLeftBehind
 		if err := n2.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if n2.has("identity") || !n2.has("identity.old") {
 			t.Error("it keeps its name")
 		}
-		n2.needs.Begin = begin
 	})
 }
 
@@ -406,7 +373,7 @@ func TestLeave(t *testing.T) {
 			n1 := w.machine("n1")
 			n1.put("identity/key")
 			n1.put("raft/identity.json")
-			if err := n1.needs.Begin(t.Context(), nil, OwnLog); err != nil {
+			if err := n1.needs.Daemon.Begin(t.Context(), nil, OwnLog); err != nil {
 				t.Fatal(err)
 			}
 			if tc.holds {
@@ -429,4 +396,50 @@ func TestLeave(t *testing.T) {
 			}
 		})
 	}
+}
+
+type epoch uint64
+
+func (e epoch) Epoch() uint64 { return uint64(e) }
+
+// fakeDaemon implements Daemon for a machine.
+type fakeDaemon struct{ m *machine }
+
+func (fakeDaemon) Definition(_ context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error) {
+	p, err := lease.Profile("")
+	if c.Name == "" {
+		err = errors.New("the cluster has no name")
+	}
+	return membertest.Definition(node, "n3", "n4"), p, err
+}
+
+func (d fakeDaemon) Prepare(b Beginning) error  { d.m.beginning = b; return nil }
+func (d fakeDaemon) Stop()                      { d.m.now = nil }
+func (d fakeDaemon) SetLogAside() (bool, error) { return d.m.aside, nil }
+
+func (d fakeDaemon) Begin(_ context.Context, id *identity.Identity, log Log) error {
+	m := d.m
+	m.log = log
+	if errors.Is(m.fails, ErrLeftBehind) {
+		m.aside = true
+	}
+	if m.fails == nil {
+		m.now = NewAdmission(m.w.c.Member(m.name), AdmissionNeeds{Identity: id, Port: port, Servers: &m.w.servers, Recovery: epoch(1)})
+	}
+	return m.fails
+}
+
+func (d fakeDaemon) Current() (*Admission, error) {
+	if d.m.now == nil {
+		return nil, errors.New("this node belongs to no cluster")
+	}
+	return d.m.now, nil
+}
+
+func (d fakeDaemon) NewToken(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error) {
+	token, _, err := d.m.now.Token(ctx, who, t)
+	if err != nil {
+		return api.JoinToken{}, err
+	}
+	return *token, nil
 }

@@ -20,7 +20,7 @@ func (m *Membership) Leave(ctx context.Context, _ api.Caller) (api.Reply, error)
 		return api.Reply{}, api.Errorf(api.CodeRefused, "this node is already joining or leaving the cluster")
 	}
 	defer release()
-	now, err := m.needs.Current()
+	now, err := m.needs.Daemon.Current()
 	if err != nil {
 		return api.Reply{}, err
 	}

@@ -27,21 +27,26 @@ type Needs struct {
 	Node   *config.Node
 	Logger *slog.Logger
 	// Dial replaces TCP, if set.
-	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Definition is the checked definition with which a node founds a cluster, and its timings.
-	Definition func(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error)
+	Dial   func(ctx context.Context, address string) (net.Conn, error)
+	Daemon Daemon
+}
+
+// Daemon starts and stops this node's part in a cluster.
+type Daemon interface {
+	// Definition returns the checked definition with which a node founds a cluster, and its timings.
+	Definition(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error)
 	// Prepare stores what a member must know before its log is open.
-	Prepare func(Beginning) error
-	// Begin makes this node take part in the cluster of an identity. It may return ErrLeftBehind. Stop ends that.
-	Begin func(ctx context.Context, id *identity.Identity, log Log) error
-	Stop  func()
-	// Current is this node's part in its cluster, or what a client is told while it has none.
-	Current func() (*Admission, error)
+	Prepare(Beginning) error
+	// Begin makes this node take part in the cluster of an identity. It may return ErrLeftBehind.
+	Begin(ctx context.Context, id *identity.Identity, log Log) error
+	// Stop undoes Begin.
+	Stop()
+	// Current returns this node's part in its cluster, or the error for clients while it has none.
+	Current() (*Admission, error)
 	// NewToken has the leader make a token.
-	NewToken func(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error)
-	// SetLogAside does that with the log of a node that a forced configuration has left behind, and reports whether
-	// this is one.
-	SetLogAside func() (bool, error)
+	NewToken(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error)
+	// SetLogAside moves the log away if a forced configuration has left this node behind, and reports whether it did.
+	SetLogAside() (bool, error)
 }
 
 // ErrLeftBehind says that the configuration of the cluster was forced without this node.
@@ -103,7 +108,7 @@ func (m *Membership) Start(ctx context.Context) error {
 	if m.storeIsGone() {
 		return m.setIdentityAside(id)
 	}
-	err = m.needs.Begin(ctx, id, OwnLog)
+	err = m.needs.Daemon.Begin(ctx, id, OwnLog)
 	switch {
 	case errors.Is(err, ErrLeftBehind):
 		_, err = m.setOutdatedAside(id)
@@ -122,7 +127,7 @@ func (m *Membership) storeIsGone() bool {
 
 // setOutdatedAside makes a node that was left behind by a forced configuration one that belongs to no cluster.
 func (m *Membership) setOutdatedAside(id *identity.Identity) (bool, error) {
-	gone, err := m.needs.SetLogAside()
+	gone, err := m.needs.Daemon.SetLogAside()
 	if !gone || err != nil {
 		return false, err
 	}
@@ -149,7 +154,7 @@ func (m *Membership) setIdentityAside(id *identity.Identity) error {
 func (m *Membership) begin() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if now, _ := m.needs.Current(); now != nil {
+	if now, _ := m.needs.Daemon.Current(); now != nil {
 		return api.Errorf(api.CodeExists, "this node belongs to cluster %s already", now.needs.Identity.ClusterName)
 	}
 	if m.changing {
@@ -178,7 +183,7 @@ func (m *Membership) Hold() (release func(), ok bool) {
 
 // withdraw makes this node one that belongs to no cluster.
 func (m *Membership) withdraw() {
-	m.needs.Stop()
+	m.needs.Daemon.Stop()
 	m.forget()
 }
 

@@ -76,7 +76,7 @@ func (m *Keys) askDaemons(ctx context.Context, t *member.Term, view *state.State
 	if len(others) == 0 {
 		return true
 	}
-	answers := m.needs.Daemons(ctx, others)
+	answers := m.needs.Survey.Daemons(ctx, others)
 	ready = true
 	for _, name := range others {
 		is, answered := answers[name]

@@ -31,8 +31,8 @@ func TestNoKeyBeforeAllDaemonsUnderstand(t *testing.T) {
 				t.Fatal(err)
 			}
 			nodes[name] = New(c.Member(name), Needs{Identity: id, StateDir: t.TempDir(), VoterOutlives: 5 * time.Second,
-				Links:   func() Links { return noLinks{} },
-				Daemons: func(context.Context, []string) map[string]Daemon { return daemons }})
+				Links:  noLinks{},
+				Survey: surveyFunc(func([]string) map[string]Daemon { return daemons })})
 		}
 		run := func(d time.Duration) {
 			for range d / time.Second {
@@ -41,7 +41,7 @@ func TestNoKeyBeforeAllDaemonsUnderstand(t *testing.T) {
 					m.OnLoop(func() {
 						nodes[name].Pass(m.View(), m.Now())
 						if led := m.Term(); led != nil {
-							nodes[name].Lead(led, m.View(), m.Now())
+							nodes[name].Lead(led, noVolume{}, m.View(), m.Now())
 						}
 					})
 				}
@@ -81,9 +81,9 @@ func TestALateAnswerCorrectsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		c.Found(membertest.Definition("n1", "n2"))
-		n1 := New(c.Member("n1"), Needs{StateDir: t.TempDir(), Daemons: func(context.Context, []string) map[string]Daemon {
+		n1 := New(c.Member("n1"), Needs{StateDir: t.TempDir(), Survey: surveyFunc(func([]string) map[string]Daemon {
 			return map[string]Daemon{"n2": {Version: "old", Format: keysFormat - 1}}
-		}})
+		})})
 		view := c.Member("n1").View
 		for i, next := range []state.NodeBoot{{BootID: "boot-n2", Life: "2"}, {BootID: "another"}} {
 			before := view()
@@ -98,3 +98,12 @@ func TestALateAnswerCorrectsNothing(t *testing.T) {
 		}
 	})
 }
+
+type surveyFunc func(nodes []string) map[string]Daemon
+
+func (f surveyFunc) Daemons(_ context.Context, nodes []string) map[string]Daemon { return f(nodes) }
+
+// noVolume is the list of members of a cluster without a repository volume.
+type noVolume struct{}
+
+func (noVolume) LeftOff(*state.State) bool { return true }

@@ -53,22 +53,41 @@ type Links interface {
 // Needs are what keys need of the rest of the daemon.
 type Needs struct {
 	Identity *identity.Identity
-	StateDir string       // has the last uses of clients
-	Port     string       // on which nodes answer clients
-	Links    func() Links // from the loop's first pass on
+	StateDir string // has the last uses of clients
+	Port     string // on which nodes answer clients
 	// VoterOutlives is for how long a repository voter may outlive its daemon.
 	VoterOutlives time.Duration
-	// SetGossipKeys puts keys in force. The first one signs.
-	SetGossipKeys func(keys [][]byte) error
-	// Rings makes the gossip rings those of the definition.
-	Rings func(*cluster.Definition)
-	// Applied is the newest entry that a node's log is known to have, by its id there. The leader's alone.
-	Applied func() map[string]consensus.Follower
-	// Daemons asks nodes for their daemons. It leaves out the nodes that do not answer.
-	Daemons func(ctx context.Context, nodes []string) map[string]Daemon
-	// LeftOffVolumes reports whether members that are left out have lost their places on the repository volume in use.
-	// The leader's alone.
-	LeftOffVolumes func(*state.State) bool
+
+	Links  Links
+	Log    Log
+	Rings  Rings
+	Survey Survey
+}
+
+// Log is the replicated log, on the leader.
+type Log interface {
+	// Followers tells how far each server has received the log.
+	Followers() map[string]consensus.Follower
+}
+
+// Rings runs gossip. Its methods are called only from the loop.
+type Rings interface {
+	// Tend starts the rings that the definition needs.
+	Tend(*cluster.Definition)
+	// SetKeys puts keys in force. The first one signs.
+	SetKeys(keys [][]byte) error
+}
+
+// Survey asks other nodes which daemon they run.
+type Survey interface {
+	// Daemons leaves out the nodes that do not answer.
+	Daemons(ctx context.Context, nodes []string) map[string]Daemon
+}
+
+// VolumeMembers is the leader's list of members on the repository volume.
+type VolumeMembers interface {
+	// LeftOff reports whether the members that a rotation excludes have lost their places on the volume in use.
+	LeftOff(*state.State) bool
 }
 
 // New reads when clients called this node last.
@@ -81,17 +100,24 @@ func New(own *member.Member, needs Needs) *Keys {
 }
 
 // Lead does what rotations need next of the leader. Of the leader's loop.
-func (m *Keys) Lead(t *member.Term, view *state.State, now lease.Instant) {
+func (m *Keys) Lead(t *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	if m.term != t {
 		m.term, m.gossipKey, m.ca, m.daemons = t, &gossipRotation{}, &caRotation{}, &daemons{}
 	}
 	m.tendDaemons(t, view, now)
 	m.tendGossipRotation(t, view, now)
-	m.tendCARotation(t, view, now)
+	m.tendCARotation(t, volume, view, now)
 }
 
-// LaterRings has the rings made when the log has been read as far as this node goes by it. Of the loop.
-func (m *Keys) LaterRings() { m.ringsLater = true }
+// PostponeRings returns true while the log is replayed up to the entry that this node already trusts. Pass starts the
+// rings afterwards. Call it only from the loop.
+func (m *Keys) PostponeRings() bool {
+	if !m.TrustsAhead(m.View()) {
+		return false
+	}
+	m.ringsLater = true
+	return true
+}
 
 // GossipKeys makes the keys that the log has now, for rings that begin. The first one signs. Of the loop.
 func (m *Keys) GossipKeys() ([][]byte, error) {

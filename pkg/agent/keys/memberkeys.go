@@ -40,7 +40,7 @@ func (m *Keys) followMemberKeys(view *state.State) {
 	if store == nil {
 		return
 	}
-	m.needs.Links().CheckCertificates()
+	m.needs.Links.CheckCertificates()
 	m.Go(func(context.Context) {
 		if err := store(); err != nil {
 			m.Log().Warn("cannot store the members' keys; this node learns them again after a restart", "error", err)

@@ -54,7 +54,7 @@ func (m *Keys) Pass(view *state.State, now lease.Instant) {
 	}
 	if m.ringsLater {
 		m.ringsLater = false
-		m.needs.Rings(view.Definition)
+		m.needs.Rings.Tend(view.Definition)
 	}
 	if numbers := view.GossipKeyNumbers(); m.gossip != nil && !slices.Equal(numbers, m.gossip) {
 		m.changeGossipKeys(numbers)
@@ -63,7 +63,7 @@ func (m *Keys) Pass(view *state.State, now lease.Instant) {
 		m.checked = now
 		m.tendClients(view, m.Wall())
 		if view.Certs != nil {
-			m.needs.Links().CheckCertificates()
+			m.needs.Links.CheckCertificates()
 		}
 	}
 	if view.CA != nil {
@@ -111,7 +111,7 @@ func (m *Keys) renewInTurn(view *state.State, now lease.Instant) {
 		if err == nil {
 			ctx, cancel := context.WithTimeout(m.Context(), renewLimit)
 			defer cancel()
-			if left := m.needs.Links().Renewed(ctx); left != nil {
+			if left := m.needs.Links.Renewed(ctx); left != nil {
 				m.Log().Warn("some connections still use the old certificate; closing them", "error", left)
 			}
 		}
@@ -148,7 +148,7 @@ func (m *Keys) gossipKeys(numbers []uint64) ([][]byte, error) {
 func (m *Keys) changeGossipKeys(numbers []uint64) {
 	keys, err := m.gossipKeys(numbers)
 	if err == nil {
-		err = m.needs.SetGossipKeys(keys)
+		err = m.needs.Rings.SetKeys(keys)
 	}
 	m.gossip = numbers
 	if err != nil {
@@ -180,7 +180,7 @@ func (m *Keys) tendGossipRotation(led *member.Term, view *state.State, now lease
 	case now.Sub(r.since) < gossipSettle || r.busy.Load():
 		return
 	}
-	followers := m.needs.Applied()
+	followers := m.needs.Log.Followers()
 	for _, name := range view.NodeNames() {
 		if n := view.Node(name); name != m.Name() && n.Alive() && followers[n.RaftID].LastIndex < r.index {
 			return

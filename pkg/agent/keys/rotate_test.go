@@ -63,20 +63,15 @@ func newRing(t *testing.T) *ring {
 		if err != nil {
 			t.Fatal(err)
 		}
-		k := New(r.c.Member(name), Needs{Identity: id, StateDir: t.TempDir(), VoterOutlives: 5 * time.Second, Rings: func(*cluster.Definition) {},
-			Links: func() Links { return ringLinks{r: r, node: name} }, Applied: r.applied,
-			SetGossipKeys: func(keys [][]byte) error {
-				r.gossip[name] += fmt.Sprintf("%d ", len(keys))
-				return nil
-			},
-			Daemons: func(_ context.Context, nodes []string) map[string]Daemon {
+		k := New(r.c.Member(name), Needs{Identity: id, StateDir: t.TempDir(), VoterOutlives: 5 * time.Second,
+			Links: ringLinks{r: r, node: name}, Log: ringLinks{r: r}, Rings: ringLinks{r: r, node: name},
+			Survey: surveyFunc(func(nodes []string) map[string]Daemon {
 				out := map[string]Daemon{}
 				for _, n := range nodes {
 					out[n] = Daemon{Format: state.Format}
 				}
 				return out
-			},
-			LeftOffVolumes: func(*state.State) bool { return true }})
+			})})
 		if _, err := k.GossipKeys(); err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +128,7 @@ func (r *ring) run(d time.Duration) {
 			m.OnLoop(func() {
 				k.Pass(m.View(), m.Now())
 				if led := m.Term(); led != nil {
-					k.Lead(led, m.View(), m.Now())
+					k.Lead(led, noVolume{}, m.View(), m.Now())
 				}
 			})
 			synctest.Wait() // one after another, so that the order of what they do can be told
@@ -298,4 +293,12 @@ func TestCARotation(t *testing.T) {
 			t.Errorf("the status says %+v", a)
 		}
 	})
+}
+
+func (l ringLinks) Followers() map[string]consensus.Follower { return l.r.applied() }
+func (ringLinks) Tend(*cluster.Definition)                   {}
+
+func (l ringLinks) SetKeys(keys [][]byte) error {
+	l.r.gossip[l.node] += fmt.Sprintf("%d ", len(keys))
+	return nil
 }

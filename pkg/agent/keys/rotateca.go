@@ -97,7 +97,7 @@ func (m *Keys) gotFollowed(ca *state.CA, err error) {
 		return
 	}
 	k.done = ca
-	m.needs.Links().CheckCertificates()
+	m.needs.Links.CheckCertificates()
 	m.Log().Info("the CAs that this node trusts have changed", "signs", m.id.SigningCA())
 }
 
@@ -118,14 +118,14 @@ type caRotation struct {
 }
 
 // tendCARotation does what the rotation of the CA needs next. Of the leader's loop.
-func (m *Keys) tendCARotation(led *member.Term, view *state.State, now lease.Instant) {
+func (m *Keys) tendCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	r := m.ca
 	next := view.NextCA()
 	if next == nil || r.busy.Load() {
 		return
 	}
 	var step *state.CAStep
-	waits := len(view.CAWaits()) > 0 || view.NextGossipStep() != nil || !m.needs.LeftOffVolumes(view)
+	waits := len(view.CAWaits()) > 0 || view.NextGossipStep() != nil || !volume.LeftOff(view)
 	switch {
 	case next.Used != 0 && waits:
 		r.ready = 0

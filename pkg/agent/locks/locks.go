@@ -2,13 +2,13 @@
 package locks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -56,18 +56,11 @@ type Locks struct {
 	ctx      context.Context // ends with the member
 	news     member.Signal   // locks or sessions have changed in the log's state
 	seen     uint64          // LocksChanged of the newest state; the log's goroutine only
-	lease    atomic.Pointer[leaseView]
 	mu       sync.Mutex
 	sessions map[string]*session
 	strays   map[string]lease.Instant // sessions of this node that no client has claimed, and since when
 	ending   map[string]bool          // sessions that the log must end: true while that is under way
 	closed   bool                     // the daemon stops
-}
-
-// leaseView is what the loop last knew of this node's lease.
-type leaseView struct {
-	requested lease.Instant // of the newest granted request
-	soft      time.Duration
 }
 
 type session struct {
@@ -87,14 +80,18 @@ type session struct {
 
 // Needs are what locks need of the rest of the daemon.
 type Needs struct {
-	// NoLeader says why no leader answers, and what to do.
-	NoLeader func() error
+	Board Board
+}
+
+// Board explains the state of the cluster.
+type Board interface {
+	// NoLeader returns an error that says why no leader answers, and what to do.
+	NoLeader() error
 }
 
 // New makes an empty list of sessions.
 func New(own *member.Member, needs Needs) *Locks {
 	d := &Locks{Member: own, needs: needs, sessions: map[string]*session{}, strays: map[string]lease.Instant{}, ending: map[string]bool{}}
-	d.lease.Store(&leaseView{})
 	return d
 }
 
@@ -102,12 +99,6 @@ func New(own *member.Member, needs Needs) *Locks {
 func (m *Locks) Start(ctx context.Context) {
 	m.ctx = ctx
 	m.Go(func(context.Context) { m.keepLocks(ctx) })
-}
-
-// Granted notes this node's lease: when its newest granted request was made, and for how long the node holds groups by
-// it. Of the loop.
-func (m *Locks) Granted(requested lease.Instant, soft time.Duration) {
-	m.lease.Store(&leaseView{requested: requested, soft: soft})
 }
 
 // LookForNews wakes those who wait for locks. It is called by the log after each entry.
@@ -186,15 +177,15 @@ func (m *Locks) tendLocks(ctx context.Context) bool {
 
 // withoutGrant is for how long this node has had no grant, once that is too long; else 0.
 func (m *Locks) withoutGrant(s *session, now lease.Instant) time.Duration {
-	v, view := m.lease.Load(), m.View()
+	v, view := cmp.Or(m.Shared.Lease.Load(), &member.Lease{}), m.View()
 	soft := state.Timings(view, m.Name()).Soft // it is shortened before the deadman's is
-	if v.soft != 0 {
-		soft = min(soft, v.soft)
+	if v.Soft != 0 {
+		soft = min(soft, v.Soft)
 	}
 	if x := view.LockSession(s.id); x != nil { // the leader waits by this one
 		soft = min(soft, state.SessionSoft(view, x))
 	}
-	if ago := now.Sub(max(v.requested, s.confirmed)); ago >= soft {
+	if ago := now.Sub(max(v.Requested, s.confirmed)); ago >= soft {
 		return ago
 	}
 	return 0
@@ -262,7 +253,7 @@ func (m *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result
 			if sent {
 				return res, api.Errorf(api.CodeUncertain, "the leader's answer did not come: it may have been done")
 			}
-			return res, m.needs.NoLeader()
+			return res, m.needs.Board.NoLeader()
 		case <-time.After(pause):
 		}
 	}

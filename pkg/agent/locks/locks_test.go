@@ -43,7 +43,7 @@ func TestLockNeedsAGrant(t *testing.T) {
 				BootKey: func() string { return member.BootKey("b1", c.life) }})
 			t.Cleanup(func() { own.Close(context.Canceled) })
 			m := New(own, Needs{})
-			m.Granted(c.grant, soft)
+			m.Shared.Lease.Store(&member.Lease{Requested: c.grant, Soft: soft})
 			view := state.New()
 			view.Index = c.seen
 			view.Nodes = map[string]*state.Node{"n1": {Name: "n1", BootID: "b1", Life: "a", Incarnation: 1}}
@@ -63,7 +63,7 @@ func TestLockNeedsAGrant(t *testing.T) {
 				t.Errorf("lost: %s", s.lost)
 			}
 			if c.held { // and is told when the grant grows old
-				m.Granted(now.Add(-soft), soft)
+				m.Shared.Lease.Store(&member.Lease{Requested: now.Add(-soft), Soft: soft})
 				m.tendLocks(t.Context())
 				if _, err := m.taken(s, "other", 8, index); s.lost == "" || api.CodeOf(err) != api.CodeNotFound {
 					t.Errorf("a holder without a grant: lost %q, %v", s.lost, err)

@@ -1,6 +1,6 @@
 // Package member is this node's place in a cluster: what every part of the daemon may use of the log, of the other nodes and
-// of the loop, and nothing else. A part of the daemon is a package of its own below pkg/agent, made with a *Member and, as
-// functions, with the little that it needs of other parts.
+// of the loop, and nothing else. A part of the daemon is a package of its own below pkg/agent, made with a *Member and
+// with small interfaces for what it needs of other parts.
 package member
 
 import (
@@ -57,6 +57,8 @@ type Config struct {
 type Member struct {
 	// Concerns makes known failures visible on all nodes.
 	Concerns *Concerns
+	// Shared holds the facts that several parts read.
+	Shared Shared
 
 	cfg  Config
 	ctx  context.Context

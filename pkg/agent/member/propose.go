@@ -190,3 +190,9 @@ func APIError(err error) *api.Error {
 	}
 	return api.Errorf(api.CodeInternal, "%v", err)
 }
+
+// keepsFormat is the first format of the state that has state.Change.
+const keepsFormat = 5
+
+// KeepsChanges reports whether all nodes understand that the log keeps what running groups lose and gain.
+func KeepsChanges(view *state.State) bool { return len(view.BehindFormat(keepsFormat)) == 0 }

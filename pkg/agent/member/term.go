@@ -12,6 +12,7 @@ import (
 type Term struct {
 	Context context.Context
 	Number  uint64
+	Began   lease.Instant
 
 	// Mu is held over Grants and over whatever is decided together with them: the leader's duties, the fencing of nodes, the making
 	// of grants and proofs (attack A9).

@@ -11,8 +11,11 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -42,10 +45,19 @@ type Lease struct {
 
 // Needs are what migrations need of the rest of the daemon.
 type Needs struct {
-	// Lease describes this node, for that state. Any goroutine.
-	Lease func(view *state.State) Lease
-	// NotOn says why no power switch reports the node as on; empty if one does.
-	NotOn func(ctx context.Context, d *cluster.Definition, node string) string
+	Watchdog Watchdog
+	Fencing  Fencing
+}
+
+// Watchdog is the daemon's side of the deadman. Its methods are called from any goroutine.
+type Watchdog interface {
+	Timings() watchdog.Timings
+	Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
+}
+
+// Fencing asks the power switches about a node.
+type Fencing interface {
+	PowerOf(ctx context.Context, d *cluster.Definition, node string) (fence.Power, error)
 }
 
 // Migrations are this node's part in the migrations of all nodes.
@@ -69,12 +81,18 @@ type sighting struct {
 func New(own *member.Member, needs Needs) *Migrations {
 	m := &Migrations{Member: own, needs: needs, seen: map[string]sighting{}}
 	member.Serve(own, methodLease, func(context.Context, string, struct{}) (Lease, error) {
-		view := m.View()
-		l := needs.Lease(view)
-		l.Index = view.Index
-		return l, nil
+		return m.ownLease(m.View()), nil
 	})
 	return m
+}
+
+// ownLease describes this node's lease, measured against the timings that the state wants.
+func (m *Migrations) ownLease(view *state.State) Lease {
+	t := m.needs.Watchdog.Timings()
+	info, _, _, connected := m.needs.Watchdog.Seen()
+	current := t.Wanted == state.Timings(view, m.Name())
+	return Lease{Index: view.Index, Bears: t.InForce.Bears(), Settled: current && t.Settled, Limited: current && t.Limited,
+		Unnamed: t.Unnamed, Absent: !connected, Old: info.ResetsAfterPause}
 }
 
 // Begin carries out api.OpStartMigration, on the leader.
@@ -157,9 +175,14 @@ func (m *Migrations) switchWarning(ctx context.Context, node string) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, powerLimit)
 	defer cancel()
-	why := m.needs.NotOn(ctx, view.Definition, node)
-	if why == "" {
+	why := "it does not know"
+	switch power, err := m.needs.Fencing.PowerOf(ctx, view.Definition, node); {
+	case err != nil:
+		why = err.Error()
+	case power == fence.On:
 		return ""
+	case power == fence.Off:
+		why = "it says off"
 	}
 	return "the power switch of node " + node + " does not say that it is on: " + why + ". If the switch still asks the old host, two nodes " +
 		"can run one group: correct it now with clmgr modify fence_device"

@@ -14,16 +14,27 @@ const testReason = "a test pretends that it is lost"
 // Networks are those that this node has lost. They are the loop's alone.
 type Networks struct {
 	*member.Member
-	back  func()
-	count func(lost int)
+	needs NetworkNeeds
 
 	lost  map[string]string        // network -> why it is lost here
 	tests map[string]lease.Instant // network -> until when a test says that it is
 }
 
-// NewNetworks begins with all networks in order. It calls back when one works again, and count with the number of those that are lost.
-func NewNetworks(own *member.Member, back func(), count func(lost int)) *Networks {
-	return &Networks{Member: own, back: back, count: count, lost: map[string]string{}, tests: map[string]lease.Instant{}}
+// NetworkNeeds are the parts that Networks informs.
+type NetworkNeeds struct {
+	Groups Groups
+	Volume Volume
+}
+
+// Groups announces this node's addresses again, when a network comes back.
+type Groups interface{ AnnounceSoon() }
+
+// Volume is told how many networks this node has lost.
+type Volume interface{ NetworksLost(n int) }
+
+// NewNetworks starts with all networks up.
+func NewNetworks(own *member.Member, needs NetworkNeeds) *Networks {
+	return &Networks{Member: own, needs: needs, lost: map[string]string{}, tests: map[string]lease.Instant{}}
 }
 
 // Changed takes how this node stands on a network.
@@ -31,11 +42,11 @@ func (m *Networks) Changed(e Network) {
 	m.Log().Info("network", "network", e.Name, "up", e.Up, "detail", e.Detail)
 	if e.Up {
 		delete(m.lost, e.Name)
-		m.back()
+		m.needs.Groups.AnnounceSoon()
 	} else {
 		m.lost[e.Name] = e.Detail
 	}
-	m.count(len(m.lost))
+	m.needs.Volume.NetworksLost(len(m.lost))
 }
 
 // Pretend makes this node say until then that it has lost a network, for a test; zero: no longer.

@@ -18,8 +18,8 @@ func TestNetworkOfATestComesBackByItself(t *testing.T) {
 		d.Networks = append(d.Networks, d.Networks[0])
 		d.Networks[1].Name = "net2"
 		c.Found(d)
-		back, lost := 0, 0
-		n := NewNetworks(c.Member("n1"), func() { back++ }, func(count int) { lost = count })
+		var told listeners
+		n := NewNetworks(c.Member("n1"), NetworkNeeds{Groups: &told, Volume: &told})
 		n.Changed(Network{Name: "net1", Detail: "no carrier"})
 		n.Pretend("net1", 5)
 		n.Pretend("net2", 5)
@@ -39,12 +39,18 @@ func TestNetworkOfATestComesBackByItself(t *testing.T) {
 		known("a test pretends")
 		n.Report(c.Member("n1").View(), 5)
 		known("")
-		if why, down := n.Down("net1", 9); !down || why != "no carrier" || lost != 1 || back != 0 {
-			t.Errorf("a lost network came back with the end of a test: %q, %d lost", why, lost)
+		if why, down := n.Down("net1", 9); !down || why != "no carrier" || told.lost != 1 || told.back != 0 {
+			t.Errorf("a lost network came back with the end of a test: %q, %d lost", why, told.lost)
 		}
 		n.Changed(Network{Name: "net1", Up: true})
-		if _, down := n.Down("net1", 9); down || lost != 0 || back != 1 {
-			t.Errorf("it does not come back: %d lost", lost)
+		if _, down := n.Down("net1", 9); down || told.lost != 0 || told.back != 1 {
+			t.Errorf("it does not come back: %d lost", told.lost)
 		}
 	})
 }
+
+// listeners records what Networks tells the other parts.
+type listeners struct{ back, lost int }
+
+func (l *listeners) AnnounceSoon()      { l.back++ }
+func (l *listeners) NetworksLost(n int) { l.lost = n }

@@ -73,9 +73,17 @@ type Needs struct {
 	Gateways      func() map[string][]netip.Addr // the default gateways, by interface
 	Moves         bool                           // addresses can be moved between interfaces here
 
-	Interface func(Interface) // an interface among several has failed, or works again
-	Network   func(Network)   // this node stands on a network as it did not before
-	Addresses func()          // the cluster's addresses here are others, or on other interfaces
+	Listener Listener
+}
+
+// A Listener is told what the watch finds. Its methods are called from the watch's goroutine, and must not block.
+type Listener interface {
+	// Interface is called when one of several interfaces of a network fails, or works again.
+	Interface(Interface)
+	// Network is called when this node loses a network, or gets it back.
+	Network(Network)
+	// Addresses is called when the cluster's addresses on this node have changed, or moved between interfaces.
+	Addresses()
 }
 
 // NICs are this node's interfaces. Its methods may be called by any goroutine, Lead by the loop alone.
@@ -171,7 +179,7 @@ func (w *netWatcher) look(ctx context.Context) time.Duration {
 	w.publish(d)
 	if here := w.table.here(d); !slices.Equal(here, w.here) {
 		w.here = here
-		w.m.needs.Addresses()
+		w.m.needs.Listener.Addresses()
 	}
 	if !w.leadAround() {
 		sooner(steerWait)
@@ -330,7 +338,7 @@ func (w *netWatcher) report(now lease.Instant) {
 		for _, x := range n.nics {
 			there[x.name] = true
 			if was := w.failed[x.name]; was != x.failed && (was == "" || x.failed == "") && len(n.nics) > 1 {
-				w.m.needs.Interface(Interface{Network: name, Name: x.name, Failed: x.failed, At: now})
+				w.m.needs.Listener.Interface(Interface{Network: name, Name: x.name, Failed: x.failed, At: now})
 			}
 			if w.failed[x.name] = x.failed; x.failed != "" {
 				detail += fmt.Sprintf("; interface %s: %s", x.name, x.failed)
@@ -345,7 +353,7 @@ func (w *netWatcher) report(now lease.Instant) {
 			if len(detail) > 2 {
 				detail = detail[2:]
 			}
-			w.m.needs.Network(Network{Name: name, Up: up, Detail: detail})
+			w.m.needs.Listener.Network(Network{Name: name, Up: up, Detail: detail})
 		}
 	}
 	for name := range w.failed {
@@ -376,6 +384,7 @@ func (m *NICs) set(v View) {
 		defer m.probes.changed()
 	}
 	m.view = v
+	m.Shared.FailedInterfaces.Store(&v.Failed)
 }
 
 func (m *NICs) setPlugged(addresses []netip.Addr) {

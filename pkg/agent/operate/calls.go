@@ -14,7 +14,7 @@ func (m *Operations) Do(ctx context.Context, who api.Caller, r api.Request) (api
 
 // SetDefinition answers api.CallSetDefinition.
 func (m *Operations) SetDefinition(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
-	if err := m.needs.Fits(ctx, c); err != nil {
+	if err := m.needs.Fit.Fits(ctx, c); err != nil {
 		return api.Reply{}, err
 	}
 	out, err := m.Run(ctx, Operation{Who: who, Definition: &c})

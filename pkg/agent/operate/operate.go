@@ -51,26 +51,57 @@ type Operations struct {
 
 // Needs are what operations need of the rest of the daemon: the parts that carry some of them out, on the leader.
 type Needs struct {
-	// NoLeader says why nothing was done: no leader answers.
-	NoLeader func() error
-	// Stalled says which stall is in the way of a command that needs the target node, "" if none is; it may be nil.
-	Stalled func(target string) string
 	// Requests are those that another part carries out.
 	Requests map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error)
-	// GuardStart calls start unless cluster services must stay stopped on one of the nodes (none: all).
-	GuardStart func(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error)
-	// GuardStop says why a rolling update needs these nodes to keep their groups; it may be nil.
-	GuardStop func(nodes []string) string
-	// Fits says why the nodes cannot use a new definition, before it goes to the leader.
-	Fits       func(context.Context, api.DefinitionChange) error
-	Change     func(context.Context, api.Caller, api.DefinitionChange) (api.Reply, error)
-	Sync, Undo func(context.Context, api.Caller, api.StagedRequest) (api.Reply, error)
-	AddClient  func(context.Context, api.Caller, api.NewClient) (*api.ClientAccess, api.Reply, error)
-	AddLogin   func(context.Context, api.Caller, api.NewLogin) (api.Reply, error)
-	CloseLogin func(context.Context, api.Caller, api.CloseLogin) (api.Reply, error)
-	OpenLogin  func(context.Context, api.Caller, api.OpenLogin) (api.Reply, error)
-	// Token makes a token for a node that is to join. It answers with the token's place in the log, too.
-	Token func(context.Context, api.Caller, api.NewToken) (*api.JoinToken, uint64, error)
+
+	Board       Board
+	Guard       Guard
+	Fit         Fit
+	Definitions Definitions
+	Clients     Clients
+	Admission   Admission
+}
+
+// Board explains why a request cannot be carried out now.
+type Board interface {
+	// NoLeader returns an error that says why no leader answers.
+	NoLeader() error
+	// Stalled describes the stall that blocks a command which needs the target node, or returns "".
+	Stalled(target string) string
+}
+
+// A Guard can veto starts and stops of cluster services, as a rolling update must.
+type Guard interface {
+	// GuardStart calls start unless cluster services must stay stopped on one of the nodes (none means all).
+	GuardStart(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error)
+	// GuardStop says why these nodes must keep their groups, or returns "".
+	GuardStop(nodes []string) string
+}
+
+// Fit checks a new definition on the nodes, before it goes to the leader.
+type Fit interface {
+	Fits(context.Context, api.DefinitionChange) error
+}
+
+// Definitions changes the definition, on the leader.
+type Definitions interface {
+	Change(context.Context, api.Caller, api.DefinitionChange) (api.Reply, error)
+	Sync(context.Context, api.Caller, api.StagedRequest) (api.Reply, error)
+	Undo(context.Context, api.Caller, api.StagedRequest) (api.Reply, error)
+}
+
+// Clients issues certificates and logins, on the leader.
+type Clients interface {
+	AddClient(context.Context, api.Caller, api.NewClient) (*api.ClientAccess, api.Reply, error)
+	AddLogin(context.Context, api.Caller, api.NewLogin) (api.Reply, error)
+	OpenLogin(context.Context, api.Caller, api.OpenLogin) (api.Reply, error)
+	CloseLogin(context.Context, api.Caller, api.CloseLogin) (api.Reply, error)
+}
+
+// Admission lets nodes join, on the leader.
+type Admission interface {
+	// Token returns a new join token and its index in the log.
+	Token(context.Context, api.Caller, api.NewToken) (*api.JoinToken, uint64, error)
 }
 
 // methodOperate brings an operation to the leader.
@@ -106,7 +137,7 @@ func (m *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
 			if sent {
 				return r, api.Errorf(api.CodeUncertain, "the leader did not answer, so the command may have taken effect. You can safely run it again")
 			}
-			return r, m.needs.NoLeader()
+			return r, m.needs.Board.NoLeader()
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
@@ -177,23 +208,23 @@ func (m *Operations) lead(ctx context.Context, op Operation) (r Reply, err error
 	case op.Request != nil:
 		r.Reply, err = m.request(ctx, op.Who, *op.Request)
 	case op.Definition != nil:
-		r.Reply, err = m.needs.Change(ctx, op.Who, *op.Definition)
+		r.Reply, err = m.needs.Definitions.Change(ctx, op.Who, *op.Definition)
 	case op.Sync != nil:
-		r.Reply, err = m.needs.Sync(ctx, op.Who, *op.Sync)
+		r.Reply, err = m.needs.Definitions.Sync(ctx, op.Who, *op.Sync)
 	case op.Undo != nil:
-		r.Reply, err = m.needs.Undo(ctx, op.Who, *op.Undo)
+		r.Reply, err = m.needs.Definitions.Undo(ctx, op.Who, *op.Undo)
 	case op.Token != nil:
-		r.Token, r.Reply.Index, err = m.needs.Token(ctx, op.Who, *op.Token)
+		r.Token, r.Reply.Index, err = m.needs.Admission.Token(ctx, op.Who, *op.Token)
 	case op.Confirm:
 		r.Reply.Index = m.View().Index
 	case op.Client != nil:
-		r.Access, r.Reply, err = m.needs.AddClient(ctx, op.Who, *op.Client)
+		r.Access, r.Reply, err = m.needs.Clients.AddClient(ctx, op.Who, *op.Client)
 	case op.Login != nil:
-		r.Reply, err = m.needs.AddLogin(ctx, op.Who, *op.Login)
+		r.Reply, err = m.needs.Clients.AddLogin(ctx, op.Who, *op.Login)
 	case op.Open != nil:
-		r.Reply, err = m.needs.OpenLogin(ctx, op.Who, *op.Open)
+		r.Reply, err = m.needs.Clients.OpenLogin(ctx, op.Who, *op.Open)
 	case op.Close != nil:
-		r.Reply, err = m.needs.CloseLogin(ctx, op.Who, *op.Close)
+		r.Reply, err = m.needs.Clients.CloseLogin(ctx, op.Who, *op.Close)
 	default:
 		err = api.Errorf(api.CodeInvalid, "the command is empty; the node that sent it may have another version")
 	}

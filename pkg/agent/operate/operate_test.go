@@ -20,7 +20,7 @@ func nodes(t *testing.T) (*membertest.Cluster, map[string]*Operations) {
 	c := membertest.New(t, "n1", "n2", "n3")
 	all := map[string]*Operations{}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		all[name] = New(c.Member(name), Needs{NoLeader: func() error { return errNobodyLeads }})
+		all[name] = New(c.Member(name), Needs{Board: fakeBoard{}})
 	}
 	d := membertest.Definition("n1", "n2", "n3")
 	for _, name := range []string{"g1", "g2"} {
@@ -90,3 +90,8 @@ func TestWithoutAnAnswerOnlyTheTruthIsTold(t *testing.T) {
 		}
 	})
 }
+
+type fakeBoard struct{}
+
+func (fakeBoard) NoLeader() error       { return errNobodyLeads }
+func (fakeBoard) Stalled(string) string { return "" }

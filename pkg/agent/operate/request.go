@@ -17,12 +17,12 @@ func (m *Operations) request(ctx context.Context, who api.Caller, r api.Request)
 		return other(ctx, who, r)
 	}
 	if r.Op == api.OpStart {
-		return m.needs.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return m.commit(ctx, who, r) })
+		return m.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return m.commit(ctx, who, r) })
 	}
 	if view := m.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // one that is asked again has its answer
 		why := needlessStop(view, m.Concerns.All(view), r, m.Wall())
-		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && m.needs.GuardStop != nil {
-			why = m.needs.GuardStop(r.Nodes)
+		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && m.needs.Guard != nil {
+			why = m.needs.Guard.GuardStop(r.Nodes)
 		}
 		if why != "" {
 			return api.Reply{Refused: why}, nil

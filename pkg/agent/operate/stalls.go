@@ -26,11 +26,8 @@ func (m *Operations) Run(ctx context.Context, op Operation) (Reply, error) {
 
 // stalled says which stall is in the way of the operation, "" if none is.
 func (m *Operations) stalled(op Operation) string {
-	if m.needs.Stalled == nil {
-		return ""
-	}
 	if r := op.Request; r != nil && r.Op == api.OpMove { // the group would be stopped, and not be started
-		return m.needs.Stalled(r.Node)
+		return m.needs.Board.Stalled(r.Node)
 	}
-	return m.needs.Stalled("")
+	return m.needs.Board.Stalled("")
 }

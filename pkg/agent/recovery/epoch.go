@@ -65,7 +65,7 @@ func (m *Recovery) tendEpoch(view *state.State) {
 	m.epochTold = true
 	m.Save("epoch", func() {
 		err := saveEpoch(m.needs.StateDir, epochRecord{Epoch: view.Epoch})
-		m.needs.Fail(errors.Join(fmt.Errorf("the log has epoch %d of the cluster, but the file %s has %d. The daemon restarts with the epoch of the log", view.Epoch,
+		m.needs.Daemon.Fail(errors.Join(fmt.Errorf("the log has epoch %d of the cluster, but the file %s has %d. The daemon restarts with the epoch of the log", view.Epoch,
 			epochFile(m.needs.StateDir), m.epoch), err))
 	})
 }
@@ -148,7 +148,7 @@ func (m *Recovery) HeardNewerEpoch(node string, epoch uint64) {
 		if err := durable.Save(outdatedFile(m.needs.StateDir), member.RecordFormat, o); err != nil { // it will hear it again at its next start
 			m.Log().Error("cannot store that this node no longer belongs to the cluster", "error", err)
 		}
-		m.OnLoop(func() { m.needs.LeftBehind(o) })
+		m.OnLoop(func() { m.needs.Daemon.LeftBehind(o) })
 	})
 }
 

@@ -121,7 +121,7 @@ func (f *Forcing) Force() error {
 		err = saveEpoch(m.needs.StateDir, epochRecord{Epoch: f.Epoch})
 	}
 	if err == nil && len(f.view.Definition.FormattedRepositories()) > 0 {
-		err = m.needs.ForgetVolume(f.view.DefinitionVersion + 1)
+		err = m.needs.Volume.Forget(f.view.DefinitionVersion + 1)
 	}
 	return err
 }
@@ -209,14 +209,14 @@ func (f *Forcing) check(over bool) error {
 	if leader := m.Leader(); leader != "" {
 		return refuse("node %s leads, so the cluster has its majority. To confirm that a node is down, run: clmgr confirm node_down NODE", leader)
 	}
-	if m.needs.Armed() {
+	if !m.Shared.Disarmed.Load() {
 		return refuse("node %s is still releasing what it held under the old majority, because its deadman is armed. Try again in a few seconds", m.Name())
 	}
 	for _, r := range f.view.Definition.FormattedRepositories() {
 		if !slices.Contains(f.lost, r.Name) {
 			continue
 		}
-		readable := m.needs.CanRead(r.UUID)
+		readable := m.needs.Volume.CanRead(r.UUID)
 		switch {
 		case readable && member.Votes(m.Servers(), member.RepositoryPrefix+r.UUID):
 			return refuse("the repository volume %s is not lost, because this node can read it. %s", r.Name, forceVolume)
@@ -387,7 +387,7 @@ func (f *Forcing) off(ctx context.Context, node string, levels [][]*cluster.Fenc
 		for _, d := range level {
 			devices = append(devices, *d)
 		}
-		proof, err := f.m.needs.Off(ctx, f.view.Definition, devices, node)
+		proof, err := f.m.needs.Fencing.OffByLevel(ctx, f.view.Definition, devices, node)
 		if err == nil {
 			return node + ": " + proof, nil
 		}

@@ -119,7 +119,7 @@ func (m *Recovery) AskMemories() error {
 		close(m.memory.cleared)
 		return nil
 	}
-	others := m.needs.Others()
+	others := m.needs.Daemon.Others()
 	answers := make(chan bool, len(others)) // each says whether it was a leader's
 	for _, node := range others {
 		m.Go(func(context.Context) { answers <- m.askUntilKnown(node) })
@@ -193,7 +193,7 @@ func (m *Recovery) askMemory(ctx context.Context, node string) (leads bool, err 
 		return false, err
 	}
 	var r rememberReply
-	out, err := m.needs.Call(ctx, node, rpcRemember, body)
+	out, err := m.needs.Links.Call(ctx, node, rpcRemember, body)
 	if other, ok := errors.AsType[*peer.EpochError](err); ok && other.Epoch < other.Own {
 		return false, nil // it was left behind by a forced configuration: it has no say, and no connection to this node
 	} else if ok {
@@ -217,7 +217,7 @@ func (m *Recovery) askMemory(ctx context.Context, node string) (leads bool, err 
 	defer m.memory.mu.Unlock()
 	if err := m.memory.id.Matches(logged); err != nil {
 		m.memory.lost = fmt.Errorf("node %s has newer data of this node than the disk of this node: %w", node, err)
-		m.needs.Fail(m.memory.lost)
+		m.needs.Daemon.Fail(m.memory.lost)
 		return false, m.memory.lost
 	}
 	m.memory.asked[node] = true

@@ -49,22 +49,40 @@ type Needs struct {
 	ClusterID string
 	RaftID    string // this node's server id
 	Clock     lease.Clock
+
+	Daemon  Daemon
+	Links   Links
+	Volume  Volume
+	Fencing Fencing
+}
+
+// Daemon is the process that recovery runs in.
+type Daemon interface {
 	// Fail ends the daemon.
-	Fail func(error)
-	// LeftBehind ends this node's part in the cluster, which goes on without it. Called by the loop.
-	LeftBehind func(error)
-	// Others are the members that can tell what the log knows of this store, the repository voter among them.
-	Others func() []string
-	// Call calls a member before the log is open.
-	Call func(ctx context.Context, node, method string, body []byte) ([]byte, error)
-	// Armed reports whether this node may still hold something: its deadman is armed, or not known not to be.
-	Armed func() bool
-	// CanRead reports whether this node can use the repository volume of that id.
-	CanRead func(uuid string) bool
-	// Off lets the fence devices of one level switch a node off.
-	Off func(ctx context.Context, d *cluster.Definition, level []cluster.FenceDevice, node string) (string, error)
-	// ForgetVolume notes that no repository volume is in use from a version of the definition on.
-	ForgetVolume func(version uint64) error
+	Fail(error)
+	// LeftBehind ends this node's part in a cluster that went on without it. Call it only from the loop.
+	LeftBehind(error)
+	// Others lists the members that can tell what the log knows of this store, including the repository voter.
+	Others() []string
+}
+
+// Links calls other members, even before the log is open.
+type Links interface {
+	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
+}
+
+// Volume is this node's use of the repository volume.
+type Volume interface {
+	// CanRead reports whether this node can use the volume with that id.
+	CanRead(uuid string) bool
+	// Forget records that no volume is in use from the given version of the definition on.
+	Forget(version uint64) error
+}
+
+// Fencing switches nodes off.
+type Fencing interface {
+	// OffByLevel uses the fence devices of one level, and returns the proof.
+	OffByLevel(ctx context.Context, d *cluster.Definition, level []cluster.FenceDevice, node string) (string, error)
 }
 
 // New reads what this node remembers, before its log is opened.

@@ -104,7 +104,7 @@ func TestSideBySide(t *testing.T) {
 func TestStagesAsTheGroupSays(t *testing.T) {
 	d := testDefinition(t)
 	g := d.Group("g") // ip, ip2, fs, app
-	m := New(membertest.New(t, "n1").Member("n1"), Needs{FailedInterfaces: func() []string { return nil }})
+	m := New(membertest.New(t, "n1").Member("n1"), Needs{})
 	shown := func() string {
 		tg, err := m.Target(d, "g", 1)
 		if err != nil {
@@ -148,7 +148,7 @@ func TestStagesAsTheGroupSays(t *testing.T) {
 func TestReleaseOrderOfLeftovers(t *testing.T) {
 	d := testDefinition(t)
 	d.Group("g").After = map[string][]string{"ip2": {"app"}}
-	m := New(membertest.New(t, "n1").Member("n1"), Needs{FailedInterfaces: func() []string { return nil }})
+	m := New(membertest.New(t, "n1").Member("n1"), Needs{})
 	tg, err := m.Target(d, "g", 1)
 	if err != nil {
 		t.Fatal(err)

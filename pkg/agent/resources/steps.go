@@ -41,7 +41,7 @@ func (m *Worker) asEvent(ctx context.Context, t Target, r executor.Resource, j J
 // WithFailed adds to an address which interfaces have failed.
 func (m *Worker) WithFailed(r executor.Resource) executor.Resource {
 	if r.IP != nil {
-		r.IP.Failed = m.needs.FailedInterfaces()
+		r.IP.Failed = m.Shared.Failed()
 	}
 	return r
 }
@@ -49,4 +49,10 @@ func (m *Worker) WithFailed(r executor.Resource) executor.Resource {
 // Blocked says why nothing may be done with a resource: an action of an earlier agent still runs on it.
 func (m *Worker) Blocked(r executor.Resource) error {
 	return m.needs.Runner.Blocked(executor.ScopeOf(r))
+}
+
+// Probe returns the status of a resource, and a sentence about what was seen.
+func (m *Worker) Probe(ctx context.Context, r executor.Resource) (executor.Status, string) {
+	res := m.Step(ctx, r, JobProbe)
+	return res.Status, SentenceOf(res)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -35,18 +36,55 @@ type Needs struct {
 	Runner     *executor.Runner
 	Tombstones *executor.Tombstones
 	Metrics    *metrics.Metrics
-	// FailedInterfaces are those of this node on which no address is to be.
-	FailedInterfaces func() []string
-	// HeldElsewhere says why a group is not started although the log wants it; "" if nothing speaks against it. It gives up with ctx.
-	HeldElsewhere func(ctx context.Context, group string) string
-	// CommandsEnded waits a moment for the administrator's commands around events of the group. An error: one may still be at work.
-	CommandsEnded func(group string) error
-	// Acquired is told of each resource that runs here after its start, Releasing of each that is about to be stopped. They must return soon; nil: nobody
-	// is told.
-	Acquired  func(r executor.Resource)
-	Releasing func(ctx context.Context, r executor.Resource)
-	// CommandsBlocked says why a command of an earlier daemon may still be at work.
-	CommandsBlocked func(group string) error
+
+	// A break-glass start runs without a daemon, and leaves the rest nil.
+
+	Scripts     *scripts.Scripts
+	Volume      Volume
+	Readiness   Readiness
+	Connections Connections
+}
+
+// Volume shows what other nodes have written on the repository volume.
+type Volume interface {
+	// HeldByGlass says which node holds the group by a break-glass start, or returns "". It gives up when done closes.
+	HeldByGlass(done <-chan struct{}, group string) string
+}
+
+// Readiness knows what the other nodes have mounted.
+type Readiness interface {
+	// MountedElsewhere says where a file system of the group is mounted, or returns "". It gives up when ctx ends.
+	MountedElsewhere(ctx context.Context, group string) string
+}
+
+// Connections is told when service addresses come and go. Its methods return promptly.
+type Connections interface {
+	Acquired(label string)
+	Releasing(ctx context.Context, label string)
+}
+
+// heldElsewhere says why a group must not start although the log wants it here, or returns "".
+func (m *Worker) heldElsewhere(ctx context.Context, group string) (why string) {
+	if m.needs.Volume != nil {
+		why = m.needs.Volume.HeldByGlass(ctx.Done(), group)
+	}
+	if why == "" && m.needs.Readiness != nil {
+		why = m.needs.Readiness.MountedElsewhere(ctx, group)
+	}
+	return why
+}
+
+// commandsBlocked returns an error while an event command of an earlier daemon may still be running.
+func (m *Worker) commandsBlocked(group string) error {
+	if m.needs.Scripts == nil {
+		return nil
+	}
+	return m.needs.Runner.Blocked(scripts.Scope(group))
+}
+
+// tracksConnections reports whether Connections must be told when the resource comes or goes.
+func (m *Worker) tracksConnections(r executor.Resource) bool {
+	return r.Kind == executor.KindServiceIP && m.needs.Connections != nil
 }
 
 // New makes a worker. It answers other nodes that ask for a volume group.
@@ -149,7 +187,7 @@ func (m *Worker) StartGroup(ctx context.Context, t Target) Done {
 	if t.Proof != "" {
 		ctx = executor.WithProof(ctx, t.Proof)
 	}
-	if why := m.needs.HeldElsewhere(ctx, t.Group); why != "" {
+	if why := m.heldElsewhere(ctx, t.Group); why != "" {
 		return m.undoStart(ctx, t, began, why)
 	}
 	if err := t.around(ctx, "rg_move_acquire", "", false, func() error { return m.AcquireStages(ctx, t) }); err != nil {
@@ -232,7 +270,7 @@ func (m *Worker) StopGroup(ctx context.Context, t Target) Done {
 		why = t.around(ctx, "rg_move_release", "", false, release)
 	}
 	if why == nil {
-		why = m.needs.CommandsEnded(t.Group) // what a command still does is unknown
+		why = m.needs.Scripts.Ended(t.Group) // what a command still does is unknown
 	}
 	if why != nil {
 		d.Outcome, d.Sentence, d.Took = state.OutcomeReleaseFailed, why.Error(), m.Now().Sub(began)
@@ -284,7 +322,7 @@ func (m *Worker) ProbeGroup(ctx context.Context, t Target) Done {
 	d := Done{Group: t.Group, Generation: t.Generation, Job: JobProbe, resources: map[string]executor.Result{}}
 	var running, stopped, other, unknown, lost int
 	var here []string
-	if err := m.needs.CommandsBlocked(t.Group); err != nil {
+	if err := m.commandsBlocked(t.Group); err != nil {
 		unknown++
 		d.Sentence = "an event command that an earlier daemon started is still running: " + err.Error()
 	}
@@ -354,12 +392,12 @@ func (m *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor.
 	case JobProbe:
 		return e.Probe(ctx, r)
 	case JobStart:
-		if res = e.Start(ctx, r); res.Status == executor.Running && m.needs.Acquired != nil {
-			m.needs.Acquired(r)
+		if res = e.Start(ctx, r); res.Status == executor.Running && m.tracksConnections(r) {
+			m.needs.Connections.Acquired(r.Name)
 		}
 	default:
-		if m.needs.Releasing != nil {
-			m.needs.Releasing(ctx, r)
+		if m.tracksConnections(r) {
+			m.needs.Connections.Releasing(ctx, r.Name)
 		}
 		res = e.Stop(ctx, r)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -50,10 +49,11 @@ type Wrong struct {
 	Why      string
 }
 
-// Raft is the replicated log; *consensus.Node is one.
-type Raft interface {
+// Log is the replicated log.
+type Log interface {
 	Leader() (server string, term uint64)
 	Stats() consensus.Stats
+	Stalls() consensus.Stalls
 }
 
 // Needs is what a status needs of the rest of the daemon.
@@ -62,24 +62,58 @@ type Needs struct {
 	Instance                 string // of this daemon: another after each start
 	Version                  string // of the product
 	LogDir                   string
-	Count                    func(event string) // is told of each event of the history once
-	Raft                     func() Raft
-	Stalls                   func() consensus.Stalls // may be nil
-	Authority                func(*state.State) api.Authority
-	DeadmanMode              func(*state.State) lease.Mode
-	// Deadman is what the loop knows of this node's deadman; not ok: it is not connected.
-	Deadman func() (i deadman.Info, warnings []string, ok bool)
-	Fences  func(*state.State) []api.FenceDevice
-	// Repository is what this node knows of the repository volume in use, Spares of the spare ones. have says that a
-	// majority decides.
-	Repository func(view *state.State, have bool) *api.Repository
-	Spares     func(*cluster.Definition) []api.Backup
-	Alive      func(server string) bool // the repository voter answers
-	OnVolume   func(*state.Node) bool   // a silent node writes to the repository volume
-	Waiting    func(*cluster.Definition) []metrics.Waiting
-	Gossip     func() *gossip.Gossip // nil: it does not run
-	Refused    func() peer.Refused
-	RefusedBy  func() []string // nodes that do not let this one in
+
+	Events   EventCounter // may be nil
+	Log      Log
+	Links    Links
+	Keys     Keys
+	Rings    Rings
+	Watchdog Watchdog
+	Volume   Volume
+	Spares   Spares
+}
+
+// An EventCounter is told once of each event in the history.
+type EventCounter interface{ Event(name string) }
+
+// Links knows which connections were refused.
+type Links interface {
+	// Refused counts the connections that this node has refused.
+	Refused() peer.Refused
+	// RefusedBy lists the nodes that refuse this one.
+	RefusedBy() []string
+}
+
+// Keys describes the cluster's certificate authority.
+type Keys interface {
+	Authority(*state.State) api.Authority
+}
+
+// Rings runs gossip.
+type Rings interface {
+	// Gossip returns nil while gossip does not run.
+	Gossip() *gossip.Gossip
+}
+
+// Watchdog is the daemon's side of the deadman.
+type Watchdog interface {
+	// Seen returns what the deadman reported last; ok is false if it is not connected.
+	Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
+}
+
+// Volume is the repository volume in use.
+type Volume interface {
+	// Status describes the volume. have says that the cluster has a majority.
+	Status(view *state.State, have bool) *api.Repository
+	// Alive reports whether the repository voter answers.
+	Alive(server string) bool
+	// Sees reports whether a silent node still writes to the volume.
+	Sees(*state.Node) bool
+}
+
+// Spares describes the spare repository volumes.
+type Spares interface {
+	Status(*cluster.Definition) []api.Backup
 }
 
 // published is what decides whether the status has changed enough for those who wait for it.
@@ -132,9 +166,9 @@ func (m *Board) WriteHistory(view *state.State) {
 	if view.LastEvent() < m.counted { // another cluster's history
 		m.counted = 0
 	}
-	if m.needs.Count != nil {
+	if m.needs.Events != nil {
 		for _, e := range view.Events(m.counted + 1) {
-			m.needs.Count(e.Name)
+			m.needs.Events.Event(e.Name)
 		}
 	}
 	m.counted = view.LastEvent()
@@ -149,7 +183,7 @@ func (m *Board) WriteHistory(view *state.State) {
 // long. Called by the loop.
 func (m *Board) Publish(view *state.State, own *Local, loose uint64, stale bool) {
 	m.local.Store(own)
-	leader, term := m.needs.Raft().Leader()
+	leader, term := m.needs.Log.Leader()
 	p := published{index: view.Index, leader: leader, term: term, loose: loose, stale: stale, stalls: m.stallKey()}
 	if p != m.last {
 		m.last = p

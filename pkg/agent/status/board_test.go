@@ -5,14 +5,30 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
 // board is what a node shows whose deadman is not connected.
 func board(t *testing.T, node string) *Board {
 	t.Helper()
-	m, err := New(membertest.New(t, node).Member(node), Needs{LogDir: t.TempDir(), Deadman: func() (i deadman.Info, warnings []string, ok bool) { return i, nil, false }, RefusedBy: func() []string { return nil }})
+	m, err := New(membertest.New(t, node).Member(node), Needs{LogDir: t.TempDir(), Watchdog: noDeadman{}, Links: noRefusals{}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return m
 }
+
+type noDeadman struct{}
+
+func (noDeadman) Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool) {
+	return i, s, nil, false
+}
+
+type noRefusals struct{}
+
+func (noRefusals) Refused() peer.Refused { return peer.Refused{} }
+func (noRefusals) RefusedBy() []string   { return nil }
+
+type countFunc func(event string)
+
+func (f countFunc) Event(name string) { f(name) }

@@ -60,7 +60,7 @@ func (m *Board) NoLeader() error {
 
 // wayOut says how a majority comes back.
 func (m *Board) wayOut(view *state.State) string {
-	if by := m.needs.RefusedBy(); len(by) > 0 {
+	if by := m.needs.Links.RefusedBy(); len(by) > 0 {
 		return fmt.Sprintf("%s refused the certificate of %s, which was removed from the cluster or restored from an older copy. To let it join again, run on another node: "+
 			"clmgr add token %s", strings.Join(by, " and "), m.Name(), m.Name())
 	}
@@ -69,7 +69,7 @@ func (m *Board) wayOut(view *state.State) string {
 		command += " DEAD=" + strings.Join(missing, ",")
 	}
 	if d := view.Definition; d != nil && d.Repository() != nil {
-		if server := member.RepositoryServer(d); member.Votes(m.Servers(), server) && !m.needs.Alive(server) {
+		if server := member.RepositoryServer(d); member.Votes(m.Servers(), server) && !m.needs.Volume.Alive(server) {
 			missing, command = append(missing, "the repository volume "+d.Repository().Name), command+" LOST="+d.Repository().Name
 		}
 	}

@@ -51,7 +51,7 @@ func (m *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command str
 	case !member.Votes(m.Servers(), server):
 		return fmt.Sprintf("the repository volume %s does not vote yet: "+stop+". It votes when a node reaches %s", repo.Name, "one more vote", repo.Device),
 			"clmgr query repository " + repo.Name
-	case !m.needs.Alive(server):
+	case !m.needs.Volume.Alive(server):
 		if backups := d.SpareRepositories(); len(backups) > 0 && !d.Settings.NoRepositoryReplacement {
 			return fmt.Sprintf("the repository volume %s (%s) does not answer: "+stop+". Its backup %s takes its place when no node could use it for %v; "+
 				"sooner: clmgr replace repository", repo.Name, repo.Device, "a node", backups[0].Name, d.Settings.RepositoryPatience()), "clmgr replace repository"

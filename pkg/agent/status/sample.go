@@ -1,13 +1,14 @@
 package status
 
 import (
+	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
 // Sample is what a scrape shows: read when it is asked for, by any goroutine, from what the loop has published.
 func (m *Board) Sample() metrics.Sample {
-	view, loc, st, wall := m.View(), m.local.Load(), m.needs.Raft().Stats(), m.Wall()
+	view, loc, st, wall := m.View(), m.local.Load(), m.needs.Log.Stats(), m.Wall()
 	out := metrics.Sample{Raft: &metrics.Raft{Term: st.Term, LastIndex: st.LastIndex, CommitIndex: st.CommitIndex,
 		AppliedIndex: st.AppliedIndex, SnapshotIndex: st.SnapshotIndex, Voter: st.Voter, Voters: st.Voters, Servers: st.Servers,
 		StoreCalls: st.StoreCalls, SlowestStoreCall: st.SlowestStoreCall, Rounds: st.Rounds, RoundsFailed: st.RoundsFailed}}
@@ -30,12 +31,11 @@ func (m *Board) Sample() metrics.Sample {
 		}
 		out.Raft.Volume = v
 	}
-	for _, f := range m.needs.Fences(view) {
+	for _, f := range fencing.Status(view) {
 		if f.State != api.FenceUnknown {
 			out.Fences = append(out.Fences, metrics.FenceDevice{Name: f.Name, Answers: f.State == api.FenceAnswers})
 		}
 	}
-	out.Waiting = m.needs.Waiting(view.Definition)
 	now := m.Now()
 	for _, name := range view.NodeNames() {
 		node := metrics.Node{Name: name, Up: view.Node(name).Up() && (!cl.Stale() || name == m.Name()), Silence: -1}
@@ -52,7 +52,7 @@ func (m *Board) Sample() metrics.Sample {
 	}
 	out.Gossip = m.ringSamples()
 	out.Cluster = judgement(&shown)
-	refused := m.needs.Refused()
+	refused := m.needs.Links.Refused()
 	out.Refused = &metrics.Refused{Void: refused.Void, Stranger: refused.Stranger, Client: refused.Client, Unknown: refused.Unknown}
 	out.Deadman = &metrics.Deadman{Connected: loc.Backend != "", Armed: loc.Armed}
 	if !loc.LeaseAt.IsZero() {
@@ -65,7 +65,7 @@ func (m *Board) Sample() metrics.Sample {
 
 // ringSamples counts, for each network, who should be on the ring and who answers.
 func (m *Board) ringSamples() []metrics.Ring {
-	g := m.needs.Gossip()
+	g := m.needs.Rings.Gossip()
 	if g == nil {
 		return nil
 	}

@@ -13,10 +13,10 @@ import (
 // Concerns travel through the log, which a stalled disk holds up. So the nodes tell each other of stalls directly.
 
 func (m *Board) stalls() consensus.Stalls {
-	if m.needs.Stalls == nil {
+	if m.needs.Log == nil {
 		return consensus.Stalls{}
 	}
-	return m.needs.Stalls()
+	return m.needs.Log.Stalls()
 }
 
 // stallKey changes when a stall begins or ends.

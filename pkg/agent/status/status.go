@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
+	"github.com/holdfast-ha/holdfast/pkg/agent/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -39,7 +41,7 @@ func (m *Board) Status() api.Status {
 	for _, n := range d.Networks {
 		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
 	}
-	s.Fences = m.needs.Fences(view)
+	s.Fences = fencing.Status(view)
 	s.Pending = m.pending(view)
 	m.observed(&s, view)
 	if !s.Cluster.Stale() {
@@ -61,11 +63,11 @@ func (m *Board) Status() api.Status {
 }
 
 func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.Cluster {
-	_, term := m.needs.Raft().Leader()
+	_, term := m.needs.Log.Leader()
 	c := api.Cluster{UUID: m.needs.ClusterUUID, Name: m.needs.ClusterName, ID: shortID(m.needs.ClusterUUID), Epoch: view.Epoch, Term: term,
 		AppliedIndex: view.Index, Leader: m.Leader(), LocalNode: m.Name(), StaleSeconds: m.Params().Stale().Seconds(),
-		Profile: m.Params().Profile, DeadmanMode: string(m.needs.DeadmanMode(view)), DefinitionVersion: view.DefinitionVersion,
-		GossipKeys: view.GossipKeyNumbers(), CA: m.needs.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
+		Profile: m.Params().Profile, DeadmanMode: string(watchdog.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
+		GossipKeys: view.GossipKeyNumbers(), CA: m.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
 		Patience: timings.Describe(view), ProductVersion: m.needs.Version, Warnings: append([]string(nil), loc.Warnings...)}
 	if view.Definition != nil {
 		set := &view.Definition.Settings
@@ -81,7 +83,7 @@ func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.
 	}
 	c.CutOff = loc.CutOff && now.Sub(loc.LeaseAt) < m.Params().Stale()
 	c.Quorum = m.quorum(view, &c)
-	_, c.Remarks, _ = m.needs.Deadman()
+	_, _, c.Remarks, _ = m.needs.Watchdog.Seen()
 	c.Quorum.Risk, c.Quorum.Command = m.voteRisk(view, c.Quorum)
 	if w := c.Quorum.Warning(); w != "" {
 		c.Warnings = append(c.Warnings, w)
@@ -89,13 +91,13 @@ func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.
 	if none := m.unprovable(view); none != "" {
 		c.Warnings = append(c.Warnings, none)
 	}
-	for _, f := range m.needs.Fences(view) {
+	for _, f := range fencing.Status(view) {
 		if w := f.Warning(); w != "" {
 			c.Warnings = append(c.Warnings, w)
 		}
 	}
-	c.Repository = m.needs.Repository(view, c.Quorum.Have)
-	c.Backups = m.needs.Spares(view.Definition)
+	c.Repository = m.needs.Volume.Status(view, c.Quorum.Have)
+	c.Backups = m.needs.Spares.Status(view.Definition)
 	for i := range c.Backups {
 		if w := c.Backups[i].Warning(); w != "" {
 			c.Warnings = append(c.Warnings, w)
@@ -112,14 +114,14 @@ func (m *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 		}
 		q.Voters++
 		if member.IsRepository(s.ID) {
-			if m.needs.Alive(s.ID) {
+			if m.needs.Volume.Alive(s.ID) {
 				q.Alive++
 			}
 		} else if n := view.Node(member.NodeOf(s.ID)); n.Alive() {
 			q.Alive++
 		}
 	}
-	q.Needed, q.Unheard, q.RefusedBy = q.Voters/2+1, m.unheard(), m.needs.RefusedBy()
+	q.Needed, q.Unheard, q.RefusedBy = q.Voters/2+1, m.unheard(), m.needs.Links.RefusedBy()
 	switch spare := q.Alive - q.Needed; {
 	case !q.Have:
 		q.Sentence = "no quorum is known from here: nothing can be decided"
@@ -147,7 +149,7 @@ func (m *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Lo
 		out.Incarnation, out.Version, out.Resets = n.Incarnation, n.Version, len(n.Resets)
 		out.State, out.RawState, out.Reason = nodeState(view, n)
 		out.Since = m.history.times.ofNode(n)
-		if out.State == api.NodeSilent && def.Name != m.Name() && m.needs.OnVolume(n) {
+		if out.State == api.NodeSilent && def.Name != m.Name() && m.needs.Volume.Sees(n) {
 			out.State = api.NodeIsolated
 		}
 		if n.Armed != nil {
@@ -166,7 +168,7 @@ func (m *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Lo
 	}
 	if def.Name == m.Name() {
 		if out.Lease == nil {
-			out.Lease = &api.Lease{Mode: string(m.needs.DeadmanMode(view))}
+			out.Lease = &api.Lease{Mode: string(watchdog.ModeOf(view))}
 		}
 		out.Lease.Armed, out.Lease.Class, out.Lease.Backend = loc.Armed, loc.Class, loc.Backend
 		if !loc.LeaseAt.IsZero() {

@@ -24,7 +24,7 @@ func (m *Board) unprovable(view *state.State) string {
 			continue
 		}
 		proves := n.Armed == nil || n.Armed.TimeProves()
-		if i, _, ok := m.needs.Deadman(); ok && name == m.Name() && n.Armed == nil { // it has nothing yet: only its own daemon knows
+		if i, _, _, ok := m.needs.Watchdog.Seen(); ok && name == m.Name() && n.Armed == nil { // it has nothing yet: only its own daemon knows
 			proves = lease.Armed{Class: i.Class, Mode: i.Mode, Waived: d.Settings.WaiveTimeProof}.TimeProves()
 		}
 		if !proves {

@@ -126,10 +126,10 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	}
 	if live := c.since != 0 && beats; live != c.live {
 		c.live = live
-		c.needs.Apart(live)
+		c.needs.Probes.Apart(live)
 	}
 	if c.since != 0 {
-		c.reach = c.needs.Reach(c.since)
+		c.reach = c.needs.Probes.Reach(c.since)
 	}
 }
 

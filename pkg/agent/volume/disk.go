@@ -471,7 +471,7 @@ func (m *Volume) diskHooks(ctx context.Context) diskHooks {
 // lost.
 func (m *Volume) ownBeat() (repository.Beat, bool) {
 	f := m.disk.facts.Load()
-	if f == nil || !m.needs.LoopAlive() || m.closing.Load() {
+	if f == nil || !m.needs.Loop.Alive() || m.closing.Load() {
 		return repository.Beat{}, false
 	}
 	if f.unaware {
@@ -542,7 +542,10 @@ func (m *Volume) attention(t repository.Timings) diskPace {
 		ok := false
 		m.Detector(func(d *detector.Detector) { silent, ok = d.Silent(name, now) })
 		if !ok { // not heard at all: since this node leads
-			silent = now.Sub(m.needs.LeadsSince())
+			silent = 0
+			if t := m.Term(); t != nil {
+				silent = now.Sub(t.Began)
+			}
 		}
 		b, seen := m.disk.beatOf(name)
 		there := seen && now.Sub(b.at) < 3*Rest
@@ -583,8 +586,8 @@ func (m *Volume) Publish(view *state.State) {
 	if view.Definition.Repository() == nil && m.disk.facts.Load() == nil {
 		return
 	}
-	own := m.needs.Own()
-	f := &diskFacts{incarnation: own.Incarnation, held: own.Held, lease: own.Lease, wantsVoter: m.wantsVoter(own.Incarnation)}
+	own := m.needs.Holder.Own()
+	f := &diskFacts{incarnation: m.Shared.Incarnation, held: own.Held, lease: own.Lease, wantsVoter: m.wantsVoter(m.Shared.Incarnation)}
 	f.other = otherVoter(m.Servers(), m.Name())
 	for _, w := range view.Definition.Networks {
 		_, down := own.Down[w.Name]

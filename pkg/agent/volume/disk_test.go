@@ -386,7 +386,7 @@ func leading(t *testing.T, view *state.State) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &bench{machine: member.NewMachine(func() {}, func(string) {}), own: Own{Incarnation: 4}, runs: true}
+	b := &bench{machine: member.NewMachine(func() {}, func(string) {}), runs: true}
 	b.machine.Show(view)
 	long := testClock{}.Now().Add(-time.Minute)
 	det := detector.New(detector.ParamsFor(params), long)
@@ -395,8 +395,10 @@ func leading(t *testing.T, view *state.State) *bench {
 	own := member.New(member.Config{Name: "n1", Logger: slog.New(slog.DiscardHandler), Clock: testClock{}, Machine: b.machine, Params: func() lease.Params { return params },
 		BootKey: func() string { return "b1/l1" }, Detector: func(f func(*detector.Detector)) { f(det) }, OnLoop: func(f func()) { f() }})
 	own.SetTerm(member.NewTerm(t.Context(), 3, nil))
-	b.Volume = New(own, Needs{Node: &config.Node{StateDir: t.TempDir()}, Own: func() Own { return b.own }, LoopAlive: func() bool { return !b.stands },
-		Plugged: func() bool { return !b.unplugged }, MayRun: func() bool { return b.runs }, Reset: func(string) { b.resets++ }})
+	own.Shared.Incarnation = 4
+	around := benchNode{b}
+	b.Volume = New(own, Needs{Node: &config.Node{StateDir: t.TempDir()}, Loop: around, Probes: around,
+		Holder: around, Watchdog: around})
 	return b
 }
 
@@ -445,7 +447,7 @@ func TestPoisonNamesItsIncarnation(t *testing.T) {
 		{"a node that does not know its number yet", 0, poisonLetter{"n1", 0, "b1/l1", "dead"}, 0},
 	} {
 		m := leading(t, isolatedView(t, true))
-		m.own.Incarnation, m.runs = c.own, false
+		m.Shared.Incarnation, m.runs = c.own, false
 		body, err := json.Marshal(c.p)
 		if err != nil {
 			t.Fatal(err)
@@ -456,8 +458,8 @@ func TestPoisonNamesItsIncarnation(t *testing.T) {
 		}
 		m.runs = true
 		m.ObeyPoison()
-		if m.resets != c.resets || m.Poisoned() != (c.resets > 0) {
-			t.Errorf("%s: %d resets, want %d; %q", c.what, m.resets, c.resets, m.poisoned)
+		if m.resets != c.resets || (m.Shared.Poison != "") != (c.resets > 0) {
+			t.Errorf("%s: %d resets, want %d; %q", c.what, m.resets, c.resets, m.Shared.Poison)
 		}
 	}
 }
@@ -503,3 +505,14 @@ func TestMailGrantAnswersTheRequest(t *testing.T) {
 		t.Error("a grant over the networks does not count")
 	}
 }
+
+// benchNode is the rest of the daemon, as a bench describes it.
+type benchNode struct{ b *bench }
+
+func (n benchNode) Alive() bool                                   { return !n.b.stands }
+func (n benchNode) Plugged() bool                                 { return !n.b.unplugged }
+func (n benchNode) Own() Own                                      { return n.b.own }
+func (n benchNode) MayRun() bool                                  { return n.b.runs }
+func (n benchNode) Reset(string)                                  { n.b.resets++ }
+func (benchNode) Apart(bool)                                      {}
+func (benchNode) Reach(lease.Instant) map[string]repository.Reach { return nil }

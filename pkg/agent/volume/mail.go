@@ -218,20 +218,20 @@ func (m *Volume) takeMailAnswer(body []byte) {
 // gotPoison resets this node if the letter is about the incarnation that runs here. Mail is never taken away, so that a
 // letter to an earlier boot, or to an earlier life of this one, is read again after it.
 func (m *Volume) gotPoison(p poisoned) {
-	own := m.needs.Own().Incarnation
+	own := m.Shared.Incarnation
 	if p.Node != m.Name() || p.Boot != m.BootKey() || p.Incarnation == 0 || p.Incarnation != own {
 		m.Log().Debug("poison for another incarnation is left alone", "from", p.from, "incarnation", p.Incarnation, "own", own)
 		return
 	}
-	m.poisoned = fmt.Sprintf("node %s reports on the repository volume that incarnation %d is dead: %s", p.from, p.Incarnation, p.Why)
+	m.Shared.Poison = fmt.Sprintf("node %s reports on the repository volume that incarnation %d is dead: %s", p.from, p.Incarnation, p.Why)
 	m.ObeyPoison()
 }
 
 // ObeyPoison resets this node if it was told to, again and again until it is done, unless it has seen that nothing runs
 // here any more: it has let go in time then, and the heartbeat that brought the poison was older than that.
 func (m *Volume) ObeyPoison() {
-	if m.poisoned != "" && m.needs.MayRun() {
-		m.needs.Reset(m.poisoned)
+	if m.Shared.Poison != "" && m.needs.Holder.MayRun() {
+		m.needs.Watchdog.Reset(m.Shared.Poison)
 	}
 }
 
@@ -256,7 +256,8 @@ func (m *Volume) serveMailRequest(ctx context.Context, from string, body []byte)
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.Params().MaxAge)
 	defer cancel()
-	grant, why := m.needs.Grant(ctx, from, req)
+	answer := m.needs.Granter.GrantByMail(ctx, from, req)
+	grant, why := answer.Grant, answer.Wait+answer.Dead+answer.Leader
 	if grant == nil {
 		m.Log().Debug("no grant by mail", "node", from, "why", why)
 		return

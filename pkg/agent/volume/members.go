@@ -103,7 +103,7 @@ func (m *Members) tendMembersOf(led *Lead, view *state.State, repo cluster.Repos
 	if k.busy {
 		return
 	}
-	order := memberOrder{Term: led.Number, Device: repo.Device, UUID: repo.UUID, Conceal: m.needs.Conceal(view)}
+	order := memberOrder{Term: led.Number, Device: repo.Device, UUID: repo.UUID, Conceal: conceals(view)}
 	ids, alive := map[string]string{}, map[string]bool{}
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s %s %v", repo.UUID, repo.Device, order.Conceal)
@@ -200,7 +200,7 @@ func (m *Members) serveIntroduce(context.Context, string, []byte) (introduction,
 
 // serveKeepMembers does it for a leader that has no place on the volume, or does not reach it.
 func (m *Members) serveKeepMembers(ctx context.Context, from string, order memberOrder) ([]byte, error) {
-	if term := m.needs.LogTerm(); order.Term < term {
+	if _, term := m.needs.Log.Leader(); order.Term < term {
 		return nil, fmt.Errorf("node %s led in term %d, but the current term is %d", from, order.Term, term)
 	}
 	return nil, m.keepMembers(ctx, order)

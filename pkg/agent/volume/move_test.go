@@ -63,18 +63,18 @@ func TestVoterGoesToANodeThatAsksForIt(t *testing.T) {
 func TestWhoAsksForTheVoter(t *testing.T) {
 	for _, c := range []struct {
 		name            string
-		own             Own
+		incarnation     uint64
 		up              time.Duration
 		unplugged, want bool
 	}{
-		{"its boot is not in the log", Own{}, askAfter, false, true},
-		{"it has just started", Own{}, askAfter - 1, false, false},
-		{"it takes part", Own{Incarnation: 4}, time.Hour, false, false},
-		{"it has no network itself", Own{}, time.Hour, true, false},
+		{"its boot is not in the log", 0, askAfter, false, true},
+		{"it has just started", 0, askAfter - 1, false, false},
+		{"it takes part", 4, time.Hour, false, false},
+		{"it has no network itself", 0, time.Hour, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := leading(t, twoNodes())
-			m.own, m.unplugged, m.disk.began = c.own, c.unplugged, m.Now().Add(-c.up)
+			m.Shared.Incarnation, m.unplugged, m.disk.began = c.incarnation, c.unplugged, m.Now().Add(-c.up)
 			m.Publish(m.View())
 			if b, ok := m.ownBeat(); !ok || b.WantsHost != c.want {
 				t.Errorf("the heartbeat is %+v, %v", b, ok)

@@ -282,14 +282,14 @@ func (m *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 			if rep.Host != "" && rep.Host != host {
 				// The voter has another host: connections to the old one may hang for as long as its timeouts.
 				host = rep.Host
-				m.needs.Drop(member.RepositoryPrefix + r.UUID)
+				m.needs.Links.Drop(member.RepositoryPrefix + r.UUID)
 			}
 			m.Log().Info("repository voter", "volume", r.Name, "state", rep.State, "host", rep.Host, "text", rep.Text)
 			run.report.Store(&rep)
 			m.repo.keepWords(r.UUID, rep)
 			if rep.State == voter.Running && m.cut.apart.Load() && m.Term() == nil {
 				// This node has a majority from now on, and need not wait for the log's next attempt to find it.
-				if err := m.needs.Elect(); err != nil {
+				if err := m.needs.Log.Hurry(); err != nil {
 					m.Log().Debug("hurry the election", "error", err)
 				}
 			}
@@ -317,7 +317,7 @@ func (m *Volume) EndVoter() {
 // Alive is whether the voter answers, as far as this node knows.
 func (m *Volume) Alive(server string) bool {
 	if m.Term() != nil {
-		f := m.needs.Followers()[server]
+		f := m.needs.Log.Followers()[server]
 		return f.Contact != 0 && m.Now().Sub(f.Contact) < time.Second
 	}
 	rep := m.repo.reportOf(strings.TrimPrefix(server, member.RepositoryPrefix))
@@ -421,7 +421,7 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 	}
 	uuid, err := m.needs.Format(repository.FormatOptions{Path: repo.Device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: m.needs.Identity.ClusterUUID, Node: m.Name(), Members: members,
 		Authority: m.needs.Identity, Timings: repository.TimingsFor(m.Params().HostTimeout), Force: r.Overwrite, Lab: lab,
-		Conceal: m.needs.Conceal(view)})
+		Conceal: conceals(view)})
 	if err != nil && created { // on a file system that cannot carry a volume, or the cluster's state needs more room
 		_ = os.Remove(repo.Device)
 	}
@@ -432,7 +432,7 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 		return api.Reply{}, fmt.Errorf("node %s: %w", m.Name(), err)
 	}
 	repo.UUID, repo.Lost = uuid.String(), false
-	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: m.needs.Keep(view)}})
+	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -497,7 +497,7 @@ func (m *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (ap
 	}
 	d.Repositories = slices.DeleteFunc(d.Repositories, func(o cluster.Repository) bool { return o.UUID == chosen.UUID })
 	d.Repositories = append([]cluster.Repository{chosen}, d.Repositories...)
-	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: m.needs.Keep(view)}})
+	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -46,7 +47,6 @@ type Volume struct {
 	formatting chan struct{} // has one place: a volume is being formatted
 	formatted  *lastFormat   // by who has that place
 
-	poisoned string // why this incarnation was told to reset; empty: it was not. Of the loop
 }
 
 // Needs are what it needs of the rest of the daemon.
@@ -58,44 +58,64 @@ type Needs struct {
 	StartVoter func(context.Context, voter.Options) (voter.Proc, error)
 	Format     func(repository.FormatOptions) (repository.UUID, error)
 	Open       func(repository.Options) (*repository.Volume, error)
-	// Conceal reports whether payloads on a volume are to be encrypted, Keep whether a definition may say that it keeps
-	// what is staged: older daemons understand neither.
-	Conceal, Keep func(*state.State) bool
-	// LoopAlive reports whether the loop makes progress.
-	LoopAlive func() bool
-	// LeadsSince is when this node's term began.
-	LeadsSince func() lease.Instant
-	// LogTerm is the newest term that the log knows.
-	LogTerm func() uint64
-	// Followers are the log's servers as the leader hears them.
-	Followers func() map[string]consensus.Follower
-	// Drop ends the connections to a server.
-	Drop func(server string)
-	// Grant decides about a lease request that came by mail; why says why there is no grant.
-	Grant func(ctx context.Context, from string, r lease.Request) (g *lease.Grant, why string)
-	// Apart is told whether the two voting nodes hear each other only on the volume. Reach is what the probe targets of
-	// each network have done since then.
-	Apart func(bool)
-	Reach func(cut lease.Instant) map[string]repository.Reach
-	// Elect makes this node stand for election now.
-	Elect func() error
 
-	// The loop calls the rest.
-
-	// Plugged reports whether one of this node's addresses is on an interface with a carrier, also without a definition.
-	Plugged func() bool
-
-	Own    func() Own
-	MayRun func() bool // whether something of a group may run here
-	Reset  func(why string)
+	Loop     grants.Loop
+	Log      Log
+	Links    Links
+	Granter  Granter
+	Probes   Probes
+	Holder   Holder
+	Watchdog Watchdog
 }
+
+// Log is the replicated log.
+type Log interface {
+	Leader() (server string, term uint64)
+	// Followers returns the servers as the leader hears them.
+	Followers() map[string]consensus.Follower
+	// Hurry makes this node stand for election now.
+	Hurry() error
+}
+
+// Links closes the connections to a server.
+type Links interface{ Drop(server string) }
+
+// Granter decides about lease requests that came through the volume.
+type Granter interface {
+	GrantByMail(ctx context.Context, from string, r lease.Request) grants.Answer
+}
+
+// Probes finds out whether this node still reaches its networks.
+type Probes interface {
+	// Apart is told whether the two voting nodes hear each other only through the volume.
+	Apart(bool)
+	// Reach tells for each network whether its probe targets have answered since the cut.
+	Reach(cut lease.Instant) map[string]repository.Reach
+	// Plugged reports whether an interface with one of this node's addresses has a carrier. It needs no definition.
+	Plugged() bool
+}
+
+// Holder describes what this node holds. Its methods are called only from the loop.
+type Holder interface {
+	Own() Own
+	// MayRun reports whether any resource of a group may be running here.
+	MayRun() bool
+}
+
+// Watchdog resets this node. Its method is called only from the loop.
+type Watchdog interface{ Reset(why string) }
+
+// concealFormat is the format of the state from which daemons understand encrypted payloads on a volume.
+const concealFormat = 9
+
+// conceals reports whether payloads on a volume are encrypted.
+func conceals(view *state.State) bool { return len(view.BehindFormat(concealFormat)) == 0 }
 
 // Own is what this node says of itself on the volume.
 type Own struct {
-	Incarnation uint64
-	Held        []repository.Held
-	Down        map[string]string // the networks that it has lost
-	Lease       time.Duration     // see repository.Beat
+	Held  []repository.Held
+	Down  map[string]string // the networks that it has lost
+	Lease time.Duration     // see repository.Beat
 }
 
 // A Lead is what a leader's loop knows of the volumes in its term.
@@ -178,8 +198,5 @@ func (m *Volume) CanRead(uuid string) bool {
 	return open || rep != nil && (rep.State == voter.Running || rep.Host != "")
 }
 
-// Poisoned reports whether this node was told that its incarnation is dead. Of the loop.
-func (m *Volume) Poisoned() bool { return m.poisoned != "" }
-
 // NewLife begins anew with the next incarnation of this boot. Of the loop.
-func (m *Volume) NewLife() { m.poisoned = "" }
+func (m *Volume) NewLife() { m.Shared.Poison = "" }

@@ -19,7 +19,7 @@ func (m *Voters) AskConfirm(ctx context.Context, voter string, q consensus.Confi
 	if err != nil {
 		return a, err
 	}
-	answer, err := m.needs.Call(ctx, member.NodeOf(voter), MethodConfirm, body)
+	answer, err := m.needs.Links.Call(ctx, member.NodeOf(voter), MethodConfirm, body)
 	if err != nil {
 		return a, err
 	}
@@ -29,8 +29,8 @@ func (m *Voters) AskConfirm(ctx context.Context, voter string, q consensus.Confi
 // confirm answers a leader. Before this node has asked it what the log knows of this node's store, this may be a voter
 // that has lost what it acknowledged, and its answer counts for nothing.
 func (m *Voters) confirm(_ context.Context, from string, q consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
-	if q.Term != 0 && !m.needs.HasAsked(from) { // without a term it is a probe, and confirms nothing
+	if q.Term != 0 && !m.needs.Recovery.HasAsked(from) { // without a term it is a probe, and confirms nothing
 		return consensus.ConfirmReply{}, errors.New("node " + from + " was not asked yet what the log knows of this node's store")
 	}
-	return m.needs.Log().Confirm(q), nil
+	return m.needs.Log.Confirm(q), nil
 }

@@ -25,7 +25,7 @@ func (m *Voters) followRepository(led *member.Term, d *cluster.Definition, serve
 			nodes++
 		}
 	}
-	log := m.needs.Log()
+	log := m.needs.Log
 	switch {
 	case inUse != "" && !present:
 		m.changeServer(led, "add the repository voter", func(ctx context.Context) error { return log.AddNonvoter(ctx, inUse) })

@@ -28,15 +28,23 @@ type Log interface {
 // Needs is what the voters need of the rest of the daemon.
 type Needs struct {
 	RaftID string // this node's server in the log
-	// Log is the log, once it is open.
-	Log func() Log
-	// Call calls another node. It works before the log is open.
-	Call func(ctx context.Context, node, method string, body []byte) ([]byte, error)
-	// VolumeAlive reports whether a repository voter answers.
-	VolumeAlive func(server string) bool
-	// HasAsked reports whether this node has asked another one what the log knows of this node's store.
-	HasAsked func(node string) bool
+
+	Log      Log
+	Links    Links
+	Volume   Volume
+	Recovery Recovery
 }
+
+// Links calls other nodes, even before the log is open.
+type Links interface {
+	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
+}
+
+// Volume reports whether a repository voter answers.
+type Volume interface{ Alive(server string) bool }
+
+// Recovery reports whether this node has asked another one what the log knows of this node's store.
+type Recovery interface{ HasAsked(node string) bool }
 
 // Voters are the servers of the log that vote.
 type Voters struct {
@@ -68,7 +76,7 @@ func (m *Voters) Pass(led *member.Term, view *state.State) {
 	if m.changing || d == nil {
 		return
 	}
-	servers := m.needs.Log().Configuration()
+	servers := m.needs.Log.Configuration()
 	if m.followRepository(led, d, servers) || m.removeDeletedNode(led, d, servers) {
 		return
 	}
@@ -125,9 +133,9 @@ func (m *Voters) Lock(ctx context.Context) (unlock func(), err error) {
 
 // RemoveNode removes all servers that a node has had. The caller holds the lock.
 func (m *Voters) RemoveNode(ctx context.Context, node string) error {
-	for _, s := range m.needs.Log().Configuration() {
+	for _, s := range m.needs.Log.Configuration() {
 		if member.NodeOf(s.ID) == node {
-			if err := m.needs.Log().Remove(ctx, s.ID); err != nil {
+			if err := m.needs.Log.Remove(ctx, s.ID); err != nil {
 				return err
 			}
 		}
@@ -137,7 +145,7 @@ func (m *Voters) RemoveNode(ctx context.Context, node string) error {
 
 // AddNonvoter adds a server that receives the log. The caller holds the lock.
 func (m *Voters) AddNonvoter(ctx context.Context, server string) error {
-	return m.needs.Log().AddNonvoter(ctx, server)
+	return m.needs.Log.AddNonvoter(ctx, server)
 }
 
 // giveVotes carries the plan out. It plans again for each step: a node may have been admitted, have died or come back
@@ -149,9 +157,9 @@ func (m *Voters) giveVotes(ctx context.Context) error {
 			return nil
 		}
 		c := changes[0]
-		step := m.needs.Log().AddVoter
+		step := m.needs.Log.AddVoter
 		if c.Op == consensus.Demote {
-			step = m.needs.Log().Demote
+			step = m.needs.Log.Demote
 		}
 		if err := step(ctx, c.ID); err != nil {
 			return err
@@ -164,13 +172,13 @@ func (m *Voters) giveVotes(ctx context.Context) error {
 // plan says which votes are to change, by the servers that the log has now.
 func (m *Voters) plan(view *state.State) []consensus.VoterChange {
 	var members []consensus.Member
-	for _, s := range m.needs.Log().Configuration() {
+	for _, s := range m.needs.Log.Configuration() {
 		if !member.IsRepository(s.ID) {
 			members = append(members, m.node(view, s))
 			continue
 		}
 		if inUse := member.RepositoryServer(view.Definition); s.ID == inUse || inUse == "" {
-			alive := inUse != "" && m.needs.VolumeAlive(s.ID)
+			alive := inUse != "" && m.needs.Volume.Alive(s.ID)
 			members = append(members, consensus.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && m.caughtUp(s.ID)})
 		}
 	}
@@ -197,13 +205,13 @@ const freshness = time.Second
 
 // answers reports whether the server takes the log.
 func (m *Voters) answers(server string) bool {
-	f := m.needs.Log().Followers()[server]
+	f := m.needs.Log.Followers()[server]
 	return f.Contact != 0 && m.Now().Sub(f.Contact) < freshness
 }
 
 // caughtUp reports whether the server has the log, or nearly.
 func (m *Voters) caughtUp(server string) bool {
-	return m.answers(server) && m.needs.Log().Followers()[server].LastIndex+16 >= m.needs.Log().Stats().LastIndex
+	return m.answers(server) && m.needs.Log.Followers()[server].LastIndex+16 >= m.needs.Log.Stats().LastIndex
 }
 
 // removeDeletedNode takes a server out of the log whose node the definition no longer has. It reports whether it has
@@ -219,10 +227,10 @@ func (m *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, serv
 			if !m.caughtUp(repo) {
 				continue
 			}
-			m.changeServer(led, "give the repository voter its vote", func(ctx context.Context) error { return m.needs.Log().AddVoter(ctx, repo) })
+			m.changeServer(led, "give the repository voter its vote", func(ctx context.Context) error { return m.needs.Log.AddVoter(ctx, repo) })
 			return true
 		}
-		m.changeServer(led, "remove server "+s.ID+" of a deleted node", func(ctx context.Context) error { return m.needs.Log().Remove(ctx, s.ID) })
+		m.changeServer(led, "remove server "+s.ID+" of a deleted node", func(ctx context.Context) error { return m.needs.Log.Remove(ctx, s.ID) })
 		return true
 	}
 	return false
@@ -230,13 +238,13 @@ func (m *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, serv
 
 // HandOver gives the leadership away before this daemon ends, if another node can take it.
 func (m *Voters) HandOver() {
-	servers := m.needs.Log().Configuration()
+	servers := m.needs.Log.Configuration()
 	if m.Term() == nil || len(member.VotersOf(servers)) < 2 {
 		return
 	}
 	to := ""
 	var newest uint64
-	followers := m.needs.Log().Followers()
+	followers := m.needs.Log.Followers()
 	for _, s := range servers {
 		if f := followers[s.ID]; s.Voter && !member.IsRepository(s.ID) && f.LastIndex > newest && m.answers(s.ID) {
 			to, newest = s.ID, f.LastIndex
@@ -244,7 +252,7 @@ func (m *Voters) HandOver() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), m.Params().RaftElection*2)
 	defer cancel()
-	if err := m.needs.Log().TransferLeadership(ctx, to); err != nil {
+	if err := m.needs.Log.TransferLeadership(ctx, to); err != nil {
 		m.Log().Info("could not hand over the leadership; the other nodes elect a leader", "error", err)
 	}
 }

@@ -107,8 +107,8 @@ func leader(t *testing.T, d *cluster.Definition, given string) (*membertest.Clus
 		name, voter := strings.CutSuffix(id, "+")
 		log.voters[name] = voter
 	}
-	v := New(c.Member("n1"), Needs{RaftID: "n1-1", Log: func() Log { return log },
-		VolumeAlive: func(server string) bool { return !log.silent[server] }, HasAsked: func(node string) bool { return node == "n2" }})
+	v := New(c.Member("n1"), Needs{RaftID: "n1-1", Log: log, Volume: aliveFunc(func(server string) bool { return !log.silent[server] }),
+		Recovery: asked("n2")})
 	return c, v, log
 }
 
@@ -274,10 +274,27 @@ func TestConfirm(t *testing.T) {
 	if a, err := ask("n3"); err == nil {
 		t.Errorf("a node that was not asked got the answer %+v", a)
 	}
-	v.needs.Call = func(ctx context.Context, node, method string, body []byte) ([]byte, error) {
-		return []byte(`{"term":9}`), map[bool]error{false: errors.New("the call goes to " + node)}[node == "n2" && method == MethodConfirm]
-	}
+	v.needs.Links = confirmingNode("n2")
 	if a, err := v.AskConfirm(t.Context(), "n2-1", consensus.ConfirmRequest{}); err != nil || a.Term != 9 {
 		t.Errorf("asking a voter gives %+v, %v", a, err)
 	}
+}
+
+type aliveFunc func(server string) bool
+
+func (f aliveFunc) Alive(server string) bool { return f(server) }
+
+// asked is the only node that Recovery has asked.
+type asked string
+
+func (a asked) HasAsked(node string) bool { return node == string(a) }
+
+// confirmingNode is the only node that answers, and only to MethodConfirm.
+type confirmingNode string
+
+func (n confirmingNode) Call(_ context.Context, node, method string, _ []byte) ([]byte, error) {
+	if node != string(n) || method != MethodConfirm {
+		return nil, errors.New("the call goes to " + node)
+	}
+	return []byte(`{"term":9}`), nil
 }

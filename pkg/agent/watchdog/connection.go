@@ -35,7 +35,7 @@ func (m *Watchdog) keep(ctx context.Context) {
 		}
 		dm = g.watch(dm, with)
 		m.OnLoop(func() { m.gotDeadman(dm, with) })
-		m.needs.Carry(ctx, dm)
+		m.needs.Requests.Carry(ctx, dm)
 		m.OnLoop(func() { m.lostDeadman(dm) })
 	}
 }
@@ -164,7 +164,7 @@ func (m *Watchdog) AskForGrant() {
 // Renew asks for a grant now.
 func (m *Watchdog) Renew() {
 	if m.dm != nil {
-		m.needs.Urgent()
+		m.needs.Requests.Urgent()
 		m.dm.Renew()
 	}
 }

@@ -171,7 +171,7 @@ func (g *guard) end(now lease.Instant) {
 
 // tendGuard lets go for a deadman that is gone: with it there, Disarm does. Of the loop.
 func (m *Watchdog) tendGuard() {
-	if m.dm != nil || !m.guard.holding() || !m.needs.AllStopped() {
+	if m.dm != nil || !m.guard.holding() || !m.needs.Groups.AllStopped(m.View()) {
 		return
 	}
 	m.Log().Info("everything here is stopped and the deadman has ended, so this node does not have to reset itself")

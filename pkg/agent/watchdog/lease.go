@@ -65,7 +65,7 @@ func (m *Watchdog) LeaseEnds(now lease.Instant, in time.Duration) bool {
 // CalledDead notes that the leader calls this incarnation dead. If something runs here the node resets at once (scheduler.Local); else what
 // follows is in the log, which is on its way here. Of the loop.
 func (m *Watchdog) CalledDead(incarnation uint64, sentence string) {
-	if own, _ := m.needs.Own(); incarnation == own && m.toldDead != incarnation {
+	if incarnation == m.Shared.Incarnation && m.toldDead != incarnation {
 		m.toldDead = incarnation
 		m.Log().Warn("the cluster has declared this node dead", "incarnation", incarnation, "proof", sentence)
 	}

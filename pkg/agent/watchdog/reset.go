@@ -141,7 +141,7 @@ func (m *Watchdog) TendNote(now lease.Instant) {
 	case m.dm.Info().Mode == lease.ModeReset && m.LeaseEnds(now, 0):
 		why = fmt.Sprintf("its lease ran out: no grant for %.1f s", now.Sub(max(m.requested, m.armedAt)).Seconds())
 	}
-	incarnation, _ := m.needs.Own()
+	incarnation := m.Shared.Incarnation
 	m.notes.follow(why, incarnation != 0)
 }
 

@@ -94,16 +94,17 @@ func (m *Watchdog) Tend(view *state.State, now lease.Instant) {
 
 // look is what the pacer must know. The deadman is connected.
 func (m *Watchdog) look(view *state.State, now lease.Instant) lease.Look {
-	incarnation, caughtUp := m.needs.Own()
+	incarnation, caughtUp := m.Shared.Incarnation, m.Shared.CaughtUp
 	l := lease.Look{Now: now, Want: deadman.Settings{Params: m.Params(), Mode: m.needs.Mode(view)}, Deadman: m.describe(),
-		Subject: lease.Subject{Node: m.Name(), Incarnation: incarnation}, CaughtUp: caughtUp && m.needs.Defined(),
+		Subject: lease.Subject{Node: m.Name(), Incarnation: incarnation}, CaughtUp: caughtUp && m.Shared.Defined != 0,
 		Waived: view.Definition != nil && view.Definition.Settings.WaiveTimeProof, Numbers: state.NumbersFacts(view)}
 	if self := view.Node(m.Name()); self != nil {
 		l.Logged, l.Number = self.Armed, self.ArmedNumber
 		l.Current = self.Arming == m.arming && self.Incarnation == incarnation
 	}
-	if m.needs.Named != nil {
-		l.Named, l.Volume = m.needs.Named()
+	if m.needs.Volume != nil {
+		used := m.needs.Volume.Used()
+		l.Named, l.Volume = m.needs.Volume.NamedLease(), used != nil && used.UUID != ""
 	}
 	return l
 }

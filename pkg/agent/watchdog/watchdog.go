@@ -7,7 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -65,32 +67,50 @@ type Watchdog struct {
 
 // Needs are what the watchdog needs of the rest of the daemon.
 type Needs struct {
-	// FlushLog brings the daemon's log to the disk before a reset. It may be nil.
-	FlushLog func()
-
 	StateDir string
 	Device   string // of the watchdog, as in the node file
 	BootID   string
 	Connect  func(ctx context.Context, s deadman.Settings) (Deadman, error)
-	// Carry brings the deadman's requests to the leader until ctx or the deadman ends.
-	Carry func(ctx context.Context, dm Deadman)
-	// Urgent lets the leader serve the next request at once.
-	Urgent func()
-	Mode   func(view *state.State) lease.Mode
+	// Mode is ModeOf, except in tests.
+	Mode func(view *state.State) lease.Mode
+	// FlushLog writes the daemon's log to the disk before a reset. It may be nil.
+	FlushLog func()
 	// TellSystem writes into the system's error log, if it has one.
 	TellSystem func(text string)
 
-	// The loop calls the rest.
+	Requests Requests
+	Volume   Volume // may be nil
+	Groups   Groups
+}
 
-	// Own is the number that the log gave to this boot and life, 0 if that is not known, and whether this node has read the log as far
-	// as its newest grant.
-	Own func() (incarnation uint64, caughtUp bool)
-	// Defined reports whether a definition has been put into effect here.
-	Defined func() bool
-	// Named is the lease that the repository volume shows for this node, and whether a volume is in use. It may be nil.
-	Named func() (lease time.Duration, used bool)
-	// AllStopped reports whether each group was seen stopped here.
-	AllStopped func() bool
+// Requests carries the deadman's lease requests to the leader.
+type Requests interface {
+	// Carry returns when ctx or the deadman ends.
+	Carry(ctx context.Context, dm grants.Deadman)
+	// Urgent asks the leader to serve the next request at once.
+	Urgent()
+}
+
+// Volume is this node's use of the repository volume. Its methods are called only from the loop.
+type Volume interface {
+	// Used returns the volume in use, or nil.
+	Used() *cluster.Repository
+	// NamedLease returns the lease that this node's heartbeat on that volume shows.
+	NamedLease() time.Duration
+}
+
+// Groups knows what runs on this node. Its method is called only from the loop.
+type Groups interface {
+	// AllStopped reports whether every group was seen stopped here.
+	AllStopped(view *state.State) bool
+}
+
+// ModeOf returns what the deadman does when a lease ends.
+func ModeOf(view *state.State) lease.Mode {
+	if view.Definition != nil && view.Definition.Settings.DeadmanMode == string(lease.ModeEvent) {
+		return lease.ModeEvent
+	}
+	return lease.ModeReset
 }
 
 // shown is what the loop knows of its deadman, for those who only look.

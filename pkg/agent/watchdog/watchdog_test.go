@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // aDeadman does what it is told, and can reset the node after its own end.
@@ -68,11 +68,9 @@ func connected(t *testing.T) (*Watchdog, *aDeadman) {
 	t.Helper()
 	own := membertest.New(t, "n1").Member("n1")
 	dm := &aDeadman{now: own.Now, done: make(chan struct{})}
-	m := New(own, Needs{StateDir: t.TempDir(), BootID: "b1", Mode: func(*state.State) lease.Mode { return lease.ModeReset },
-		Connect: func(context.Context, deadman.Settings) (Deadman, error) { return dm, nil },
-		Carry:   func(ctx context.Context, _ Deadman) { <-ctx.Done() },
-		Defined: func() bool { return true },
-		Own:     func() (uint64, bool) { return 1, true }})
+	own.Shared.Incarnation, own.Shared.CaughtUp, own.Shared.Defined = 1, true, 1
+	m := New(own, Needs{StateDir: t.TempDir(), BootID: "b1", Mode: ModeOf, Requests: idleRequests{},
+		Connect: func(context.Context, deadman.Settings) (Deadman, error) { return dm, nil }})
 	m.Start()
 	synctest.Wait()
 	return m, dm
@@ -139,3 +137,9 @@ func TestTheGuardEndsANodeWhoseDeadmanDoesNot(t *testing.T) {
 		})
 	}
 }
+
+// idleRequests carries no requests.
+type idleRequests struct{}
+
+func (idleRequests) Carry(ctx context.Context, _ grants.Deadman) { <-ctx.Done() }
+func (idleRequests) Urgent()                                     {}

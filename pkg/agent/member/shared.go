@@ -1,0 +1,61 @@
+package member
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/detector"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+)
+
+// Shared holds the facts about this node that several parts read. Each field has one writing package, which test/arch
+// checks. Reading a fact does not make a part depend on the writer.
+type Shared struct {
+	// The plain fields are accessed only from the loop goroutine.
+
+	// Incarnation is the number that the log gave to this boot and life, or 0 if it is not known. Written by the loop.
+	Incarnation uint64
+	// CaughtUp is true once this node has applied the log as far as a grant required. Written by the loop.
+	CaughtUp bool
+	// Defined is the version of the definition in effect here, or 0 before the first. Written by the loop.
+	Defined uint64
+	// Poison is why this incarnation was told to reset, or empty if it was not. Written by package volume.
+	Poison string
+
+	// Disarmed is true while the deadman is known to be disarmed. Written by the loop.
+	Disarmed atomic.Bool
+	// Lease is this node's newest lease, or nil before the first grant. Written by the loop.
+	Lease atomic.Pointer[Lease]
+	// FailedInterfaces are the interfaces that must carry no address. Written by package nics.
+	FailedInterfaces atomic.Pointer[[]string]
+
+	version uint64
+}
+
+// A Lease lets this node hold groups from Requested on, for the time Soft.
+type Lease struct {
+	Requested lease.Instant
+	Soft      time.Duration
+}
+
+// Failed returns FailedInterfaces, or nil while no interface is watched.
+func (s *Shared) Failed() []string {
+	if names := s.FailedInterfaces.Load(); names != nil {
+		return *names
+	}
+	return nil
+}
+
+// StatusChanged tells the status that something has changed which only this node knows. Call it only from the loop.
+func (s *Shared) StatusChanged() { s.version++ }
+
+// StatusVersion counts the calls of StatusChanged. Call it only from the loop.
+func (s *Shared) StatusVersion() uint64 { return s.version }
+
+// Heard tells the failure detector that a node was heard on a path.
+func (m *Member) Heard(node string, path detector.Path) {
+	if IsRepository(node) {
+		return
+	}
+	m.Detector(func(d *detector.Detector) { d.Observe(node, path, m.Now()) })
+}
