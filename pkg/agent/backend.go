@@ -42,6 +42,9 @@ func (a *Agent) Answers() []api.Answer {
 	simulator := whatif.New()
 	return []api.Answer{
 		api.CallExplain.By(by(a, board, (*status.Board).Explain)),
+		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
+		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
+		api.CallLastVerification.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).LastVerification)),
 		api.CallWhatIf.Of(func(ctx context.Context, _ api.Nothing) (api.WhatIf, error) {
 			m, err := a.configured()
 			if err != nil {

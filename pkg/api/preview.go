@@ -7,7 +7,7 @@ import (
 
 // A PreviewRequest asks what an operation would do, without doing it. The fields are those of a Request.
 type PreviewRequest struct {
-	Op     Op       `json:"op"` // start, stop, online, offline, move, clear or confirm-down
+	Op     Op       `json:"op"` // start, stop, online, offline, move, clear, confirm-node-down, restart, suspend or resume
 	Groups []string `json:"groups,omitempty"`
 	Node   string   `json:"node,omitempty"`
 	Nodes  []string `json:"nodes,omitempty"` // with OpStart and OpStop; none: all
@@ -20,7 +20,7 @@ func (q PreviewRequest) Request() Request {
 }
 
 // Previewed are the operations whose effects can be foreseen.
-var Previewed = []Op{OpStart, OpStop, OpOnline, OpOffline, OpMove, OpClear, OpConfirmDown}
+var Previewed = []Op{OpStart, OpStop, OpOnline, OpOffline, OpMove, OpClear, OpConfirmDown, OpRestart, OpSuspend, OpResume}
 
 // Check refuses what cannot be foreseen.
 func (q *PreviewRequest) Check() error {
@@ -45,9 +45,9 @@ type Preview struct {
 	Groups []PreviewGroup `json:"groups"`
 }
 
-// A PreviewStep is the start or the stop of a group on a node.
+// A PreviewStep is the start or the stop of a group on a node, or the restart of its applications.
 type PreviewStep struct {
-	Op     string `json:"op"` // acquire or release
+	Op     string `json:"op"` // acquire, release or restart
 	Group  string `json:"group"`
 	Node   string `json:"node"`
 	Reason string `json:"reason,omitempty"`
@@ -56,8 +56,11 @@ type PreviewStep struct {
 // String says what happens: "stop app_rg on node1".
 func (s PreviewStep) String() string {
 	verb := "start "
-	if s.Op == "release" {
+	switch s.Op {
+	case "release":
 		verb = "stop "
+	case string(OpRestart):
+		verb = "restart the applications of "
 	}
 	return verb + s.Group + " on " + s.Node
 }

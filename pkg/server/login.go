@@ -10,7 +10,8 @@ import (
 // loginCalls are the calls of the console's pages. A login can make no others, whatever its role: its secret passes
 // through the console's machine, which must not become a way to secrets or to root on the nodes.
 var loginCalls = []*api.Call{api.CallStatus.Call, api.CallEvents.Call, api.CallExplain.Call, api.CallHealth.Call,
-	api.CallWhatIf.Call, api.CallPreview.Call, api.CallRequest.Call, api.CallAccess.Call}
+	api.CallWhatIf.Call, api.CallPreview.Call, api.CallRequest.Call, api.CallAccess.Call, api.CallSettings.Call,
+	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call}
 
 // logIn makes the person the caller, if a shared console calls for one. The certificate stays that of the console.
 func (c *call) logIn(rt route) error {

@@ -132,7 +132,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/nics", parts + " pkg/executor/linux"},
 	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/executor pkg/executor/account pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/executor pkg/executor/fence"},
-	{"pkg/agent/status", parts + " pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/agent/timings"},
+	{"pkg/agent/status", parts + " pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
 	{"pkg/agent/scripts", parts + " pkg/executor"},
 	{"pkg/agent/scripts/scriptstest", "pkg/executor"},
 	{"pkg/agent", "pkg/..."},

@@ -83,6 +83,7 @@ func (m *Inspection) verifyByItself(ctx context.Context, why string, r api.Verif
 	}
 	first := before.Time.IsZero()
 	m.verified = report
+	m.remember(&report)
 	m.Concerns.RaiseForCluster(concernSource, m.standing.take(&report, m.Wall()))
 	fresh, gone := verify.Compare(&before, &report)
 	if why == "daily" {
@@ -130,6 +131,7 @@ func (m *Inspection) shareVerification(ctx context.Context) {
 func (m *Inspection) takeVerified(_ context.Context, from string, report api.VerifyReport) (struct{}, error) {
 	if m.Term() == nil && from == m.Leader() && m.verifying.TryLock() {
 		m.verified = report
+		m.remember(&report)
 		m.verifying.Unlock()
 	}
 	return struct{}{}, nil

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 
 	"time"
 
@@ -126,6 +127,7 @@ type Inspection struct {
 	verifying sync.Mutex       // one verification at a time is asked for by this node
 	verified  api.VerifyReport // the last one of drift, of this leader or the one before; under verifying
 	standing  standing
+	last      atomic.Pointer[api.LastVerification]
 }
 
 // New makes the part of a node that answers the others' questions about it.
@@ -136,6 +138,7 @@ func New(own *member.Member, needs Needs) *Inspection {
 	})
 	member.Serve(own, rpcRepair, m.serveRepair)
 	member.Serve(own, rpcVerified, m.takeVerified)
+	member.Serve(own, rpcLastVerification, m.lastHere)
 	member.Serve(own, rpcLookAgain, func(context.Context, string, struct{}) (struct{}, error) {
 		m.standing.asked.Store(true)
 		return struct{}{}, nil

@@ -54,6 +54,9 @@ func (m *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyReq
 	if err == nil {
 		m.logVerification("clverify/clverify.log", who.String(), &report)
 		m.askForLook(&report)
+		if report.Subject == activeDefinition && !r.NoDefaultChecks {
+			m.remember(&report)
+		}
 	}
 	return report, err
 }
@@ -91,6 +94,8 @@ func (m *Inspection) verify(ctx context.Context, r api.VerifyRequest) (api.Verif
 	return report, nil
 }
 
+const activeDefinition = "the active definition"
+
 // subject is what is verified.
 type subject struct {
 	name    string
@@ -101,7 +106,7 @@ type subject struct {
 func (m *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, error) {
 	view := m.View()
 	in := &verify.Input{Now: m.Wall()}
-	sub := subject{name: "the active definition", version: view.DefinitionVersion}
+	sub := subject{name: activeDefinition, version: view.DefinitionVersion}
 	d := view.Definition
 	switch {
 	case r.YAML != "":

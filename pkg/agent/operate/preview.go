@@ -40,6 +40,13 @@ func (m *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 		return out, err
 	}
 	out.Refused, out.Already = p.Refused, p.Already
+	if r.Op == api.OpRestart && p.Refused == "" { // the nodes do that without the planner
+		for _, name := range r.Groups {
+			for _, node := range api.Online(places(view, name)) {
+				out.Steps = append(out.Steps, api.PreviewStep{Op: string(api.OpRestart), Group: name, Node: node})
+			}
+		}
+	}
 	for _, d := range p.Decisions {
 		out.Steps = append(out.Steps, api.PreviewStep{Op: d.Op, Group: d.Group, Node: d.Node, Reason: d.Reason})
 	}

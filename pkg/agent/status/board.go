@@ -133,6 +133,8 @@ type Board struct {
 	history *historyLog
 	gaps    gapCache
 
+	recorder recorder
+
 	version atomic.Uint64
 	changed member.Signal // a new version
 	local   atomic.Pointer[Local]
@@ -154,6 +156,7 @@ func New(own *member.Member, needs Needs) (*Board, error) {
 		return nil, err
 	}
 	m.counted = m.history.last
+	m.serveTimeline()
 	return m, nil
 }
 
@@ -183,6 +186,7 @@ func (m *Board) WriteHistory(view *state.State) {
 // long. Called by the loop.
 func (m *Board) Publish(view *state.State, own *Local, loose uint64, stale bool) {
 	m.local.Store(own)
+	m.recorder.start.Do(func() { m.Go(m.keepTimeline) })
 	leader, term := m.needs.Log.Leader()
 	p := published{index: view.Index, leader: leader, term: term, loose: loose, stale: stale, stalls: m.stallKey()}
 	if p != m.last {

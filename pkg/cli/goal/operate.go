@@ -294,6 +294,12 @@ func Of(r api.Request, before *api.Status) Goal {
 		return OfflineGoal(r.Groups, r.Node)
 	case api.OpConfirmDown:
 		return ConfirmGoal(r.Node)
+	case api.OpRestart:
+		return RestartGoal(r.Groups, r.Applications)
+	case api.OpSuspend:
+		return FlagGoal(r.Groups, true, "suspended")
+	case api.OpResume:
+		return FlagGoal(r.Groups, false, "resumed")
 	case api.OpClear:
 		if len(r.Groups) == 0 {
 			return ClearNodeGoal(r.Node)

@@ -1,0 +1,121 @@
+package status
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// plannedCauses are the reasons for a release that are not a failure.
+var plannedCauses = []state.Cause{state.CauseOffline, state.CauseMove, state.CauseStop, state.CauseStopMove,
+	state.CauseFallback, state.CauseSameNode, state.CauseDependency, state.CauseReload, state.CauseAnew}
+
+// services says of each group whether it serves its clients in a view. The spans have no times yet.
+func services(view *state.State, now time.Time) map[string]api.Span {
+	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
+	out := map[string]api.Span{}
+	for i := range view.Definition.ResourceGroups {
+		def := &view.Definition.ResourceGroups[i]
+		if view.Group(def.Name) == nil {
+			continue
+		}
+		span, ok := running(view, def)
+		if !ok {
+			span = interrupted(view, def, func() bool {
+				_, waits := queued()[def.Name]
+				return waits || view.Group(def.Name).SettleUntil.After(now)
+			})
+		}
+		out[def.Name] = span
+	}
+	return out
+}
+
+// running is the span of a group that the log has online or unmanaged somewhere. Its best instance counts.
+func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok bool) {
+	nodes, why := map[api.SpanState][]string{}, map[api.SpanState]string{}
+	for _, node := range def.Nodes {
+		i := view.Instance(def.Name, node)
+		is, reason := api.SpanOnline, ""
+		switch failed := failedApplication(&i); {
+		case i.State == state.Unmanaged:
+			is = api.SpanUnmanaged
+		case i.State != state.Online:
+			continue
+		case failed != "":
+			is, reason = api.SpanOutage, failed+" failed on "+node
+		case view.Shown(def.Name, node).State == state.Unknown:
+			is, reason = api.SpanSilent, node+" stopped answering"
+		case i.Restart != nil:
+			is, reason = api.SpanPlanned, "restart on "+node+", asked by "+i.Restart.By
+		}
+		nodes[is], why[is] = append(nodes[is], node), reason
+	}
+	for _, is := range []api.SpanState{api.SpanOnline, api.SpanUnmanaged, api.SpanSilent} {
+		if nodes[is] != nil {
+			return api.Span{State: is, Nodes: nodes[is], Why: why[is]}, true
+		}
+	}
+	for _, is := range []api.SpanState{api.SpanOutage, api.SpanPlanned} {
+		if nodes[is] != nil {
+			return api.Span{State: is, Why: why[is]}, true
+		}
+	}
+	return span, false
+}
+
+// failedApplication names an application that does not work; "" if all do.
+func failedApplication(i *state.Instance) string {
+	for _, name := range slices.Sorted(maps.Keys(i.Apps)) {
+		if i.Apps[name].Trouble != state.TroubleUnwatched {
+			return "the application " + name
+		}
+	}
+	if i.Failed {
+		return "the application"
+	}
+	return ""
+}
+
+// interrupted is the span of a group that runs nowhere. startsSoon is asked only if nothing is under way.
+func interrupted(view *state.State, def *cluster.ResourceGroup, startsSoon func() bool) api.Span {
+	g := view.Group(def.Name)
+	if wanted(view, def, g) == api.GroupOffline {
+		return api.Span{State: api.SpanStopped}
+	}
+	if r := recovery(def, g); r != nil {
+		return api.Span{State: api.SpanOutage, Why: r.Why}
+	}
+	var cause state.Cause
+	if g.Intent != nil {
+		cause = g.Intent.Cause
+	}
+	busy := false
+	for _, node := range def.Nodes {
+		switch shown := view.Shown(def.Name, node); shown.State {
+		case state.Offline:
+		case state.Acquiring, state.Releasing:
+			busy, cause = true, cmp.Or(view.Instance(def.Name, node).Cause, cause)
+		default:
+			return api.Span{State: api.SpanOutage, Why: shown.Sentence}
+		}
+	}
+	switch {
+	case !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Node(node).Up() }) && !busy:
+		return api.Span{State: spanNoNode, Why: cmp.Or(g.Freed, "cluster services ran on none of its nodes")}
+	case !busy && !startsSoon():
+		return api.Span{State: api.SpanOutage, Why: cmp.Or(g.Freed, "no node could run it")}
+	case cause == "":
+		return api.Span{State: spanStarting, Why: cmp.Or(g.Freed, g.LastReason)}
+	case slices.Contains(plannedCauses, cause):
+		return api.Span{State: api.SpanPlanned, Why: g.LastReason}
+	}
+	return api.Span{State: api.SpanOutage, Why: g.LastReason}
+}

@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+)
+
+// timeline is what a node says of a group's past, and the same in a line. A gap is a question mark.
+func (r *rig) timeline(node, group string) (spans []api.Span, line string) {
+	r.t.Helper()
+	answer, err := ask(context.Background(), r.machines[node].agent(), api.CallTimeline, operator, api.Nothing{})
+	must(r.t, err)
+	spans = answer.Groups[group]
+	var words []string
+	for i, s := range spans {
+		if i > 0 && s.From.After(spans[i-1].To) {
+			words = append(words, "?")
+		}
+		if s.State == api.SpanOnline {
+			words = append(words, s.Nodes...)
+		} else {
+			words = append(words, string(s.State))
+		}
+	}
+	if n := len(spans); n > 0 && answer.Until.After(spans[n-1].To) {
+		words = append(words, "?")
+	}
+	return spans, strings.Join(words, " ")
+}
+
+func (r *rig) timelineEnds(group, want string, nodes ...string) {
+	r.t.Helper()
+	for _, node := range nodes {
+		if spans, got := r.timeline(node, group); !strings.HasSuffix(got, want) {
+			r.t.Errorf("%s says of %s %q, want %q at its end: %+v", node, group, got, want, spans)
+		}
+	}
+}
+
+func TestTimelineSurvivesCrashesAndTheEndOfTheEvents(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		time.Sleep(10 * time.Second)
+		crashed := time.Now()
+		r.machines["n1"].crash()
+		r.await(time.Minute, "g1 runs on n2", func() bool { return r.holder("g1") == "n2" })
+		outage := time.Since(crashed)
+		time.Sleep(5 * time.Second)
+		spans, _ := r.timeline("n3", "g1")
+		if s := spans[len(spans)-2]; s.State != api.SpanOutage || (s.To.Sub(s.From)-outage).Abs() > time.Second {
+			t.Errorf("the outage took %v, and the timeline has %+v", outage, s)
+		}
+		r.recover(time.Minute)
+		time.Sleep(10 * time.Second)
+		r.timelineEnds("g1", "n1 outage n2", r.names...) // n1 has that from the others
+		r.timelineEnds("g3", "n3", r.names...)
+
+		// So many events that those of the crash are gone.
+		for i := range 1100 {
+			r.do(api.Request{Op: []api.Op{api.OpSuspend, api.OpResume}[i%2], Groups: []string{"g3"}})
+		}
+		events, err := r.anyAgent().Events(0, 0)
+		must(t, err)
+		if slices.ContainsFunc(events.Events, func(e api.Event) bool { return e.Kind == "node_dead" }) {
+			t.Fatal("the events still have the crash")
+		}
+		time.Sleep(time.Minute)
+		for _, n := range r.names {
+			r.machines[n].crash()
+		}
+		time.Sleep(time.Minute)
+		r.recover(2 * time.Minute)
+		time.Sleep(10 * time.Second)
+		for _, n := range r.names {
+			spans, line := r.timeline(n, "g1")
+			if !strings.Contains(line, "n1 outage n2 ? ") {
+				t.Errorf("%s says after a crash of all nodes: %s: %+v", n, line, spans)
+			}
+		}
+	})
+}
+
+func TestTimelineTellsPlansFromOutages(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		r.ledger.mu.Lock()
+		r.ledger.edited = true // a restart keeps its generation
+		r.ledger.mu.Unlock()
+		for _, q := range []api.Request{{Op: api.OpMove, Node: "n3"}, {Op: api.OpOffline}, {Op: api.OpOnline, Node: "n1"}, {Op: api.OpRestart}} {
+			time.Sleep(5 * time.Second)
+			q.Groups = []string{"g1"}
+			preview, err := ask(context.Background(), r.anyAgent(), api.CallPreview, operator, api.PreviewRequest{Op: q.Op, Groups: q.Groups, Node: q.Node})
+			if err != nil || len(preview.Steps) == 0 {
+				t.Errorf("the plan of %s: %+v, %v", q.Op, preview, err)
+			}
+			r.do(q)
+		}
+		time.Sleep(5 * time.Second)
+		r.timelineEnds("g1", "n1 planned n3 stopped n1 planned n1", r.names...)
+	})
+}
+
+func TestTimelineOfAnIsolatedNodeEndsUnknown(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		time.Sleep(10 * time.Second)
+		r.do(api.Request{Op: api.OpStop, Nodes: []string{"n3"}, Manage: api.ManageMove}) // so that it is not reset
+		time.Sleep(5 * time.Second)
+		r.lan.Isolate("n3")
+		time.Sleep(20 * time.Second)
+		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: "n2"})
+		time.Sleep(5 * time.Second)
+		r.timelineEnds("g1", "n1 ?", "n3")
+		r.recover(time.Minute)
+		time.Sleep(10 * time.Second)
+		r.timelineEnds("g1", "n1 planned n2", "n3")
+	})
+}
+
+func TestLastVerificationIsKnownOnEveryNode(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		r.machines["n3"].crash()
+		time.Sleep(20 * time.Second)
+		report, err := ask(context.Background(), r.machines["n1"].agent(), api.CallVerify, operator, api.VerifyRequest{})
+		must(t, err)
+		for _, role := range []api.Role{api.RoleView, api.RoleOperate} {
+			last, err := ask(context.Background(), r.machines["n2"].agent(), api.CallLastVerification, api.Caller{Role: role}, api.Nothing{})
+			if err != nil || last.Time.Before(report.Time) || last.Errors+last.Warnings == 0 || (len(last.Findings) > 0) != (role == api.RoleOperate) {
+				t.Errorf("with the role %s: %+v, %v", role, last, err)
+			}
+		}
+		r.recover(time.Minute)
+	})
+}
