@@ -74,6 +74,7 @@ func (a *Agent) Answers() []api.Answer {
 
 		api.CallDefinition.By(by(a, definitions, (*define.Definitions).Show)),
 		api.CallSetDefinition.By(by(a, operations, (*operate.Operations).SetDefinition)),
+		api.CallPreflight.By(by(a, definitions, (*define.Definitions).Preflight)),
 		api.CallDiff.By(by(a, definitions, (*define.Definitions).Diff)),
 		api.CallCheck.Of(define.Check),
 		api.CallSync.By(by(a, operations, (*operate.Operations).Sync)),

@@ -48,6 +48,9 @@ var (
 		Summary: "What a definition would change, without changing anything"})
 	CallCheck = declare[DefinitionText, CheckReport](Call{Method: http.MethodPost, Path: PathCheck, Heavy: true, Role: RoleView, MaxBody: MaxDefinition,
 		Summary: "Whether a definition is valid, without changing anything"})
+	CallPreflight = declare[PreflightRequest, Preflight](Call{Method: http.MethodPost, Path: PathPreflight, Heavy: true, Role: RoleAdmin,
+		MaxBody: MaxDefinition, Audited: true, Limit: time.Minute, Summary: "What must be done on the nodes before a group is added",
+		Notes: "Changes nothing. Agents validate their parameters, as root."})
 	CallSync = declare[StagedRequest, Reply](Call{Method: http.MethodPost, Path: PathSync, Role: RoleAdmin, MaxBody: MaxBody, Audited: true, Record: "activate",
 		Summary: "Activate the staged definition"})
 	CallUndo = declare[StagedRequest, Reply](Call{Method: http.MethodPost, Path: PathUndo, Role: RoleAdmin, MaxBody: MaxBody, Audited: true, Record: "drop",

@@ -297,7 +297,7 @@ func (x *Addresses) foundFree(ctx context.Context, on *netInterface, addr netip.
 	}
 }
 
-// Others asks the network once who else answers for an address that this node has. It is for IPv4 only: a host that takes an IPv6 address
+// Others asks the network once who else answers for an address. It is for IPv4 only: a host that takes an IPv6 address
 // asks for it first, and this node's kernel answers; and such a question of ours could keep another node from its start (Prepare).
 func (x *Addresses) Others(ctx context.Context, r executor.Resource) (string, error) {
 	w, err := r.IP.Wanted()
@@ -308,7 +308,11 @@ func (x *Addresses) Others(ctx context.Context, r executor.Resource) (string, er
 	if err != nil {
 		return "", err
 	}
-	for _, i := range holders(all, w.Addr) {
+	on := holders(all, w.Addr)
+	if c, _ := choose(all, r.IP); len(on) == 0 && c.on != nil {
+		on = append(on, c.on)
+	}
+	for _, i := range on {
 		if !i.usable() {
 			continue
 		}
