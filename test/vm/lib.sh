@@ -31,7 +31,7 @@ is() { if [ "$1" = "$2" ]; then ok "$3"; else fail "$3: it is \"$1\" and not \"$
 
 # machines DISK,... [COMMAND]: two machines with the product's programs on /dev/vdb and these disks after it. The command runs there at each
 # boot, before the daemons. SECONDS of heartbeat= are the watchdog device's timeout. With TARGET=disk,... these
-# come by iSCSI, as /dev/disk, from a third machine: QEMU's own disks know no reservations.
+# come by iSCSI, as /dev/disk, from a third machine: QEMU's own disks know no reservations. The file EXTRA appears in /prog.
 machines() {
   ./vm down
   if [ -n "${TARGET:-}" ]; then
@@ -40,6 +40,7 @@ machines() {
   local prog=$VMLAB/prog
   rm -rf "$prog" && mkdir -p "$prog" "$VMLAB/disks" && cp "$BIN"/{clstrmgrd,cldeadman,clmgr} "$VMLAB/vmagent" "$prog" && ln -s clmgr "$prog/clRGinfo"
   cp -r ../../deploy/examples/types "$prog/types"
+  [ -z "${EXTRA:-}" ] || cp "$EXTRA" "$prog"
   rm -f "$VMLAB/disks/prog.raw" && mke2fs -q -t ext4 -O ^has_journal -d "$prog" "$VMLAB/disks/prog.raw" 96M >/dev/null
   for n in 1 2; do
     ./vm start $n "prog,$1" || give_up "machine $n does not start"
@@ -57,7 +58,7 @@ X" || give_up "machine $n cannot be set up"
   ok "two machines: $(on 1 'echo Linux $(uname -r), $(lvm version | sed -n "s/ *LVM version: *//p")')"
 }
 
-# cluster PROFILE REPOSITORY < the resources: forms it of both machines. MONITORS=name,... watch the application.
+# cluster PROFILE REPOSITORY < the resources: forms it of both machines. MONITORS=name,... watch the application; TOLERANCE is in seconds.
 cluster() {
   on 1 "cat >/root/cluster.yaml <<X
 name: vm
@@ -66,7 +67,7 @@ networks: [{name: net0}, {name: net1}]
 service_ips: [{name: svc, address: 10.9.0.100, network: net0}]
 repositories: [{name: repo, device: $2}]
 application_controllers: [{name: app, start_script: /root/app/start, stop_script: /root/app/stop, monitors: [${MONITORS:-}]}]
-settings: {profile: $1}
+settings: {profile: $1${TOLERANCE:+, tolerance: ${TOLERANCE}s}}
 $(cat)
 X"
   local token
