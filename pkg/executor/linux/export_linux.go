@@ -1,6 +1,7 @@
 package linux
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -32,11 +32,11 @@ const exportTable = "/var/lib/nfs/etab"
 // The state of NFSv4 clients stays the server's, who forgets it when it hinders the unmount (expireNFSClients): they cannot take their locks again
 // elsewhere unless the server's memory goes with the group. docs/nfs.md says what clients see.
 type Exports struct {
-	run  *executor.Runner
-	dir  string
-	ask  time.Duration              // how long a question to exportfs may take
-	held *executor.Holdings[string] // the directory, as exportfs lists it
-	log  *slog.Logger
+	run    *executor.Runner
+	server *exportfs.Server
+	ask    time.Duration              // how long a question to exportfs may take
+	held   *executor.Holdings[string] // the directory, as exportfs lists it
+	log    *slog.Logger
 }
 
 var _ executor.Executor = (*Exports)(nil)
@@ -46,10 +46,8 @@ func NewExport(o ExportOptions) *Exports {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.ServerDir == "" {
-		o.ServerDir = nfsServerDir
-	}
-	return &Exports{run: o.Runner, dir: o.ServerDir, ask: exportQuery,
+	server := &exportfs.Server{Dir: cmp.Or(o.ServerDir, nfsServerDir), Proc: cmp.Or(o.ProcDir, "/proc")}
+	return &Exports{run: o.Runner, server: server, ask: exportQuery,
 		held: executor.NewHoldings[string](o.Runner, executor.KindNFSExport, o.Logger), log: o.Logger.With("component", "export")}
 }
 
@@ -66,20 +64,11 @@ func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 		return errNoExport
 	}
 	_, err := findTool("exportfs")
-	errs := []error{err, x.server()}
+	errs := []error{err, x.server.Check()}
 	if !filepath.IsAbs(e.Directory) || filepath.Clean(e.Directory) != e.Directory || e.Directory == "/" {
 		errs = append(errs, fmt.Errorf("directory %q of export %s must be an absolute path without . and .., but not /", e.Directory, e.Name))
 	}
 	return errors.Join(errs...)
-}
-
-// server checks that the kernel's NFS server has threads.
-func (x *Exports) server() error {
-	text, err := os.ReadFile(filepath.Join(x.dir, "threads"))
-	if n, _ := strconv.Atoi(strings.TrimSpace(string(text))); err == nil && n > 0 {
-		return nil
-	}
-	return errors.New("the NFS server does not run on this node; install and start it on all nodes of the group (systemctl enable --now nfs-server)")
 }
 
 // shown lists what is exported of the directory.
@@ -161,7 +150,7 @@ func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Resul
 			return say(executor.Degraded, "directory %s is exported to %s without %s", e.Directory, h.Client, strings.Join(lacks, ", "))
 		}
 	}
-	if err := x.server(); err != nil {
+	if err := x.server.Check(); err != nil {
 		return say(executor.Degraded, "directory %s is exported, but %v", e.Directory, err)
 	}
 	return say(executor.Running, "directory %s is exported", e.Directory)
@@ -199,7 +188,7 @@ func (x *Exports) Start(ctx context.Context, r executor.Resource) executor.Resul
 
 func (x *Exports) export(ctx context.Context, r executor.Resource) error {
 	e := r.Export
-	if err := x.server(); err != nil {
+	if err := x.server.Check(); err != nil {
 		return err
 	}
 	dir := x.directory(r)
@@ -264,7 +253,7 @@ var asWord = strings.NewReplacer(`\`, `\134`, " ", `\040`, "\t", `\011`, "\n", `
 
 // unlock makes the server give up the locks that clients hold in the file system; since Linux 6.9 also what NFSv4 clients have open there.
 func (x *Exports) unlock(directory string) {
-	f, err := os.OpenFile(filepath.Join(x.dir, "unlock_filesystem"), os.O_WRONLY, 0)
+	f, err := os.OpenFile(filepath.Join(x.server.Dir, "unlock_filesystem"), os.O_WRONLY, 0)
 	if err == nil {
 		_, err = f.WriteString(asWord.Replace(directory) + "\n")
 		err = errors.Join(err, f.Close())

@@ -31,7 +31,9 @@ func newExports(t *testing.T) (*Exports, string) {
 	server := t.TempDir()
 	check(t, os.WriteFile(filepath.Join(server, "threads"), []byte("8\n"), 0o644))
 	check(t, os.WriteFile(filepath.Join(server, "unlock_filesystem"), nil, 0o644))
-	return NewExport(ExportOptions{Runner: executortest.Runner(t, "none"), ServerDir: server}), server
+	check(t, os.Mkdir(filepath.Join(server, "20"), 0o755))
+	check(t, os.WriteFile(filepath.Join(server, "20", "comm"), []byte("rpc.mountd\n"), 0o644))
+	return NewExport(ExportOptions{Runner: executortest.Runner(t, "none"), ServerDir: server, ProcDir: server}), server
 }
 
 func export(t *testing.T, dir string, n int, clients ...string) executor.Resource {
