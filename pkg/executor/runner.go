@@ -577,17 +577,21 @@ func waitFor(c <-chan struct{}, d time.Duration) bool {
 	}
 }
 
-// stdinFile makes a readable file of data: a pipe when it fits into one, so that nothing secret comes near a disk.
+// stdinFile returns a pipe from which data can be read, so that no secret comes near a disk.
 func stdinFile(data []byte) (*os.File, error) {
 	if len(data) == 0 {
 		return nil, nil
 	}
-	if len(data) > 4<<10 {
-		return nil, fmt.Errorf("the input has %d bytes, but the limit is 4096", len(data))
-	}
 	rd, wr, err := os.Pipe()
 	if err != nil {
 		return nil, err
+	}
+	if len(data) > 4<<10 { // more than every pipe holds
+		go func() {
+			defer wr.Close()
+			_, _ = wr.Write(data) // fails when the program ends without reading it all
+		}()
+		return rd, nil
 	}
 	_, err = wr.Write(data)
 	if err := errors.Join(err, wr.Close()); err != nil {
