@@ -31,7 +31,7 @@ func newLPAR(t *testing.T, shell string) *lpar {
 func (l *lpar) pack(version string) {
 	l.t.Helper()
 	bin := l.t.TempDir()
-	for _, p := range []string{"clmgr", "clstat", "clstrmgrd", "cldeadman", "clsnmp", "fence_powervs"} {
+	for _, p := range []string{"clmgr", "clstat", "clstrmgrd", "clworker", "cldeadman", "clsnmp", "fence_powervs"} {
 		write(l.t, filepath.Join(bin, p), "#!/bin/sh\necho "+p+" "+version+"\n", 0o755)
 	}
 	l.archives, l.version = l.t.TempDir(), version

@@ -18,6 +18,7 @@ overrides:
 contents:
   - {src: ${BIN}/clstrmgrd, dst: /usr/sbin/clstrmgrd, file_info: {mode: 0755}}
   - {src: ${BIN}/cldeadman, dst: /usr/sbin/cldeadman, file_info: {mode: 0755}}
+  - {src: ${BIN}/clworker, dst: /usr/sbin/clworker, file_info: {mode: 0755}}
   - {src: ${BIN}/clsnmp, dst: /usr/sbin/clsnmp, file_info: {mode: 0755}}
   - {src: ${BIN}/fence_powervs, dst: /usr/sbin/fence_powervs, file_info: {mode: 0755}}
   - {src: deploy/fence/fence_hmc, dst: /usr/sbin/fence_hmc, file_info: {mode: 0755}}

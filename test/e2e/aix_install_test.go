@@ -111,7 +111,7 @@ func TestAIXNodeFromItsPackage(t *testing.T) {
 func aixArchive(t *testing.T) string {
 	t.Helper()
 	bin, out := t.TempDir(), filepath.Join(t.TempDir(), "packages")
-	for _, p := range []string{"clmgr", "clstat", "clstrmgrd", "clsnmp", "fence_powervs"} {
+	for _, p := range []string{"clmgr", "clstat", "clstrmgrd", "clworker", "clsnmp", "fence_powervs"} {
 		must(t, "cp", filepath.Join(*binDir, p), bin)
 	}
 	check(t, os.WriteFile(filepath.Join(bin, "cldeadman"), []byte("#!/bin/sh\n# --backend halt --socket PATH\nexec "+program("cllab")+" on-linux "+program("cldeadman")+

@@ -64,7 +64,7 @@ func runAll(m *testing.M) int {
 		return 1
 	}
 	*binDir = dir
-	for _, p := range []string{"cllab", "fence_cllab", "clstrmgrd", "cldeadman", "clmgr", "clRGinfo"} {
+	for _, p := range []string{"cllab", "fence_cllab", "clstrmgrd", "clworker", "cldeadman", "clmgr", "clRGinfo"} {
 		if _, err := os.Stat(filepath.Join(dir, p)); err == nil {
 			continue
 		}

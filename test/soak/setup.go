@@ -35,6 +35,7 @@ func disks() map[string]int64 {
 // the soak itself.
 const installScript = `set -e; umask 022
 install -D -t "$1/usr/sbin" "$2/clstrmgrd" "$2/cldeadman"
+[ ! -e "$2/clworker" ] || install "$2/clworker" "$1/usr/sbin" # older versions have none
 install -D -t "$1/usr/bin" "$2/clmgr"
 install -D -t "$1/usr/lib/holdfast" "$3/holdfast-services"
 install -m 644 -t "$1/usr/lib/systemd/system" "$3"/holdfast.service "$3"/holdfast-deadman.service "$3"/holdfast-shutdown.service

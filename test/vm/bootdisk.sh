@@ -31,7 +31,7 @@ fi
 
 configure() {
   local units=etc/systemd/system i
-  install -m 755 "$HERE"/../../bin/{clstrmgrd,cldeadman} usr/sbin
+  install -m 755 "$HERE"/../../bin/{clstrmgrd,clworker,cldeadman} usr/sbin
   install -m 755 "$HERE/../../bin/clmgr" "$VMLAB/vmagent" usr/bin
   install -m 644 "$HERE"/../../deploy/systemd/holdfast{,-deadman}.service $units
   mkdir -p etc/holdfast

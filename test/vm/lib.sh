@@ -38,7 +38,7 @@ machines() {
     ./vm start 3 "$TARGET" && on 3 "$(cat guest/target)" || give_up "there are no iSCSI disks"
   fi
   local prog=$VMLAB/prog
-  rm -rf "$prog" && mkdir -p "$prog" "$VMLAB/disks" && cp "$BIN"/{clstrmgrd,cldeadman,clmgr} "$VMLAB/vmagent" "$prog" && ln -s clmgr "$prog/clRGinfo"
+  rm -rf "$prog" && mkdir -p "$prog" "$VMLAB/disks" && cp "$BIN"/{clstrmgrd,clworker,cldeadman,clmgr} "$VMLAB/vmagent" "$prog" && ln -s clmgr "$prog/clRGinfo"
   cp -r ../../deploy/examples/types "$prog/types"
   [ -z "${EXTRA:-}" ] || cp "$EXTRA" "$prog"
   rm -f "$VMLAB/disks/prog.raw" && mke2fs -q -t ext4 -O ^has_journal -d "$prog" "$VMLAB/disks/prog.raw" 96M >/dev/null

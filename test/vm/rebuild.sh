@@ -56,7 +56,7 @@ prepare() {
   debugfs -R "dump /rescue/n3.iso $ISO" "$DISKS/store2.raw" 2>/dev/null
   local files
   files=$(debugfs -R "cat /rescue/n3.initrd" "$DISKS/store2.raw" 2>/dev/null | gzip -dc | cpio --quiet -t)
-  is "$(grep -E 'bin/clstrmgrd|(var/lib|etc)/holdfast/.' <<<"$files" | sed 's|.*/||')" clstrmgrd \
+  is "$(grep -E 'bin/clworker|(var/lib|etc)/holdfast/.' <<<"$files" | sed 's|.*/||')" clworker \
     "the rescue system has the program, and nothing of the node's state"
 }
 
