@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
 	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
 // checkPatience bounds the whole check.
@@ -18,7 +19,8 @@ func runCheck(node *config.Node, volume string, out io.Writer) int {
 	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
 	defer cancel()
 	missing := 0
-	for _, f := range machine.CheckSystem(ctx, machine.SystemCheck{Node: node, Volume: volume}) {
+	program := checkWorker(ctx) // before a disk that hangs uses up the time
+	for _, f := range append(machine.CheckSystem(ctx, machine.SystemCheck{Node: node, Volume: volume}), program) {
 		word := "ok"
 		switch f.Grade {
 		case machine.Missing:
@@ -33,4 +35,16 @@ func runCheck(node *config.Node, volume string, out io.Writer) int {
 		return exitError
 	}
 	return exitOK
+}
+
+// checkWorker never reports Missing: installers do not restart a daemon that fails the check, and it runs without clworker.
+func checkWorker(ctx context.Context) machine.Finding {
+	ctx, cancel := context.WithTimeout(ctx, checkPatience/4)
+	defer cancel()
+	path, err := worker.Check(ctx)
+	if err != nil {
+		return machine.Finding{Point: worker.Name, Grade: machine.Notable,
+			Text: "backups, rebuilds, mail, webhooks and updates from an lpp_source will fail: " + err.Error()}
+	}
+	return machine.Finding{Point: worker.Name, Grade: machine.Well, Text: path}
 }

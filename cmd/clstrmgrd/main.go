@@ -11,19 +11,18 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"syscall"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/backup"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
-	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild"
-	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
 var version = "unknown" // set by the build
@@ -52,14 +51,10 @@ func run(args []string, stderr io.Writer) int {
 	if len(args) > 0 && args[0] == "outputs" {
 		return runOutputs(args[1:], stderr)
 	}
-	if len(args) > 0 && args[0] == "backup" {
-		return backup.Work(os.Stdin, os.Stdout, stderr)
-	}
-	if len(args) > 0 && args[0] == "rescue" {
-		return rebuild.Work(args[1:], os.Stdin, os.Stdout, stderr)
-	}
-	if len(args) > 0 && args[0] == "update" {
-		return update.Work(args[1:], stderr)
+	// A daemon of a version without clworker starts its children like this, also after an upgrade has replaced its file.
+	if len(args) > 0 && slices.Contains([]string{"backup", "rescue", "update"}, args[0]) {
+		fmt.Fprintln(stderr, worker.Exec(args))
+		return exitError
 	}
 	fs := flag.NewFlagSet("clstrmgrd", flag.ContinueOnError)
 	fs.SetOutput(stderr)

@@ -2,15 +2,19 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
+	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/backup"
-	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild"
-	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/worker"
+	"github.com/holdfast-ha/holdfast/pkg/worker/backups"
+	"github.com/holdfast-ha/holdfast/pkg/worker/deliver"
+	"github.com/holdfast-ha/holdfast/pkg/worker/install"
+	"github.com/holdfast-ha/holdfast/pkg/worker/rescue"
 )
 
 var version = "unknown" // set by the build
@@ -33,11 +37,15 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	}
 	switch args[0] {
 	case "backup":
-		return backup.Work(in, stdout, stderr)
+		return backups.Work(in, stdout, stderr)
 	case "rescue":
-		return rebuild.Work(args[1:], in, stdout, stderr)
+		return rescue.Work(args[1:], in, stdout, stderr)
 	case "update":
-		return update.Work(args[1:], stderr)
+		return install.Work(args[1:], stderr)
+	case "survey", "choose-disk":
+		return untilSignal(stderr, func(ctx context.Context) error { return install.Inspect(ctx, args[0], in, stdout) })
+	case "notify":
+		return untilSignal(stderr, func(ctx context.Context) error { return deliver.Work(ctx, in, stdout) })
 	case "--version", "-version":
 		fmt.Fprintln(stdout, worker.Name, version)
 	case "--order-version":
@@ -47,6 +55,17 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	default:
 		fmt.Fprintf(stderr, "clworker: unknown command %q. If Holdfast was just downgraded, restart the daemon\n", args[0])
 		return 2
+	}
+	return 0
+}
+
+// untilSignal runs a command that SIGTERM cancels, and returns its exit status.
+func untilSignal(stderr io.Writer, command func(context.Context) error) int {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	if err := command(ctx); err != nil {
+		fmt.Fprintln(stderr, err)
+		return 1
 	}
 	return 0
 }

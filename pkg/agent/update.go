@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/nim"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // openUpdates wires the package update.
@@ -19,7 +19,7 @@ func (m *member) openUpdates() {
 		Probe: func(ctx context.Context, view *state.State, group, name string) (executor.Status, string) {
 			return probeApplication(ctx, m.worker, view, group, name)
 		},
-		NIM: nim.Options{Runner: m.opt.Runner, CommandDir: m.opt.Node.CommandDir},
+		NIM: orders.NIM{CommandDir: m.opt.Node.CommandDir},
 		Do: func(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 			return m.operations.Do(ctx, who, r)
 		},

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
@@ -14,7 +15,7 @@ import (
 func TestEverythingComesBack(t *testing.T) {
 	source := t.TempDir()
 	makeTree(t, source)
-	s, compressions := newStore(t), Compressions
+	s, compressions := newStore(t), catalog.Compressions
 	if testing.Short() {
 		compressions = []Compression{Zstd}
 	}
@@ -42,7 +43,7 @@ func TestEverythingComesBack(t *testing.T) {
 		t.Fatalf("%d images; the last is %+v", len(images), last.Sum)
 	}
 	for _, i := range images {
-		dir := filepath.Join(s.at.String(), i.Ref().String())
+		dir := filepath.Join(s.at.String(), i.String())
 		text, err := os.ReadFile(filepath.Join(dir, restoreFile))
 		must(t, err)
 		to := t.TempDir()

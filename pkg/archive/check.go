@@ -19,9 +19,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/tee"
 )
 
-// ErrDamaged is the cause when an image is not what was read from its source.
-var ErrDamaged = errors.New("the image is damaged")
-
 // check reads an image and finds out whether it is what Pack wrote: the same bytes, and the same files in it. list is the list.gz that Pack
 // wrote. It returns the image's SHA-256 digest.
 func check(ctx context.Context, image, list io.Reader, sum Sum, o Options) (string, error) {
@@ -88,7 +85,7 @@ func compare(image, list io.Reader, sum Sum, o Options) error {
 	if err != nil {
 		return fmt.Errorf("its list cannot be read: %w", err)
 	}
-	content, err := o.Compression.reader(image)
+	content, err := decompress(o.Compression, image)
 	if err != nil {
 		return err
 	}

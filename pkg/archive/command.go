@@ -21,12 +21,6 @@ type Source interface {
 	Stream(ctx context.Context, w io.Writer) (Report, error)
 }
 
-// A Report is what a source tells of a stream that counts.
-type Report struct {
-	Changed  int64    `json:"changed,omitempty"`  // files that changed or vanished while they were read
-	Messages []string `json:"messages,omitempty"` // the first of its messages
-}
-
 // A Command is a source whose standard output is the stream. It gets a clean environment. If ctx ends, all its processes are
 // killed.
 type Command struct {

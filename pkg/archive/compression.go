@@ -7,48 +7,16 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"slices"
-	"strings"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 )
 
-// A Compression is how an image is compressed.
-type Compression string
-
-// Each can be undone by the program of the same name, and by tar with it.
-const (
-	Plain Compression = "none"
-	Gzip  Compression = "gzip"
-	Bzip2 Compression = "bzip2"
-	Zstd  Compression = "zstd"
-)
-
-// Compressions are all there are.
-var Compressions = []Compression{Plain, Gzip, Bzip2, Zstd}
-
-// ParseCompression reads a name. An empty one is Plain.
-func ParseCompression(name string) (Compression, error) {
-	c := Compression(strings.ToLower(name))
-	if c == "" {
-		return Plain, nil
-	}
-	if !slices.Contains(Compressions, c) {
-		return "", fmt.Errorf("unknown compression %q: use none, gzip, bzip2 or zstd", name)
-	}
-	return c, nil
-}
-
-func (c Compression) extension() string {
-	return map[Compression]string{Gzip: ".gz", Bzip2: ".bz2", Zstd: ".zst"}[c]
-}
-
 // window bounds the memory of zstd, when an image is written and when it is read.
 const window = 4 << 20
 
-// writer compresses into w. Its Close writes the end, and does not close w.
-func (c Compression) writer(ctx context.Context, w io.Writer) (io.WriteCloser, error) {
+// compress compresses into w. Its Close writes the end, and does not close w.
+func compress(ctx context.Context, c Compression, w io.Writer) (io.WriteCloser, error) {
 	switch c {
 	case Gzip:
 		return gzip.NewWriterLevel(w, gzip.BestSpeed+1)
@@ -60,8 +28,8 @@ func (c Compression) writer(ctx context.Context, w io.Writer) (io.WriteCloser, e
 	return uncompressed{w}, nil
 }
 
-// reader undoes the compression.
-func (c Compression) reader(r io.Reader) (io.ReadCloser, error) {
+// decompress undoes the compression.
+func decompress(c Compression, r io.Reader) (io.ReadCloser, error) {
 	switch c {
 	case Gzip:
 		return gzip.NewReader(r)

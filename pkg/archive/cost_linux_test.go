@@ -81,7 +81,7 @@ func BenchmarkAMillionFiles(b *testing.B) {
 			must(b, err, failed)
 			b.ReportMetric(kib/1024, name+"-MiB")
 		}
-		ref := Ref{system.Subject, 1}
+		ref := Ref{Subject: system.Subject, Number: 1}
 		peak("take", func() error {
 			_, err := s.Take(b.Context(), system, million, Options{Compression: Zstd, Recipients: recipients})
 			return err

@@ -113,7 +113,7 @@ func (x *extraction) unpack(from io.Reader) error {
 	if err != nil {
 		return err
 	}
-	content, err := x.image.Compression.reader(packed)
+	content, err := decompress(x.image.Compression, packed)
 	if err != nil {
 		return err
 	}
@@ -253,13 +253,6 @@ func (x *extraction) parent(name string) target.Meta {
 	return m
 }
 
-// A Parent is a directory above the files of an image, such as /home/ann for FILES=/home/ann/docs.
-type Parent struct {
-	UID  int    `json:"uid"`
-	GID  int    `json:"gid"`
-	Mode uint32 `json:"mode"`
-}
-
 // parentsMost bounds the parents in an image's record.
 const parentsMost = 1000
 
@@ -287,7 +280,7 @@ func (p *parents) see(e *Entry) {
 		if attributes, _, _ := attributesOf(full, false); strings.Contains(attributes, "system.posix_acl_access=") {
 			mode &^= 0o070 // these bits are the ACL's mask, which the group need not have had
 		}
-		p.found[parentKey(dir)] = Parent{int(stat.Uid), int(stat.Gid), mode}
+		p.found[parentKey(dir)] = Parent{UID: int(stat.Uid), GID: int(stat.Gid), Mode: mode}
 	}
 }
 

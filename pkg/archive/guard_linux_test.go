@@ -98,7 +98,7 @@ func TestADiskThatCannotBeRead(t *testing.T) {
 	take(t, s, 3)
 	disk := &brokenDisk{place: s.at, broken: true}
 	s = &Store{at: disk}
-	ref := Ref{system.Subject, 1}
+	ref := Ref{Subject: system.Subject, Number: 1}
 	if i, err := s.Check(t.Context(), ref, Options{}); err == nil || errors.Is(err, ErrDamaged) || i.State != backup.Unknown {
 		t.Errorf("%s: %v", i.State, err)
 	}

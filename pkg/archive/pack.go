@@ -16,8 +16,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-ha/holdfast/pkg/archive/crypt"
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
-	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/archive/tee"
 )
 
@@ -41,21 +41,6 @@ type Progress struct {
 	Files   atomic.Int64 // files from the source
 	Written atomic.Int64 // bytes of the image
 	Checked atomic.Int64 // bytes of the image that were read back
-}
-
-// A Sum is what must be found when the image is read back.
-type Sum struct {
-	Entries  int64  `json:"entries"`  // lines of the list
-	Files    int64  `json:"files"`    // regular files among them
-	Length   int64  `json:"length"`   // bytes from the source
-	Size     int64  `json:"size"`     // bytes of the image
-	Checksum uint32 `json:"checksum"` // CRC-32C of the image
-	List     string `json:"list"`     // SHA-256 of the list's text
-	Report   Report `json:"report"`   // what the source told
-
-	Bytes int64 `json:"bytes,omitempty"` // of the regular files' content; older versions did not count them
-	// Parents are the directories above the files that were asked for, by parentKey.
-	Parents map[string]Parent `json:"parents,omitempty"`
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -85,11 +70,11 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 	try(func() error {
 		out := &counter{w: image, sum: crc32.New(castagnoli), count: &o.Progress.Written}
 		buffer := bufio.NewWriterSize(out, 256<<10)
-		sealed, err := seal.Encrypt(buffer, o.Recipients)
+		sealed, err := crypt.Encrypt(buffer, o.Recipients)
 		if err != nil {
 			return err
 		}
-		packed, err := o.Compression.writer(ctx, sealed)
+		packed, err := compress(ctx, o.Compression, sealed)
 		if err != nil {
 			return err
 		}
@@ -105,7 +90,7 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 		return nil
 	})
 	try(func() error {
-		sealed, err := seal.Encrypt(list, o.Recipients)
+		sealed, err := crypt.Encrypt(list, o.Recipients)
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
 )
 
@@ -25,7 +26,7 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-var system = About{Subject: Subject{"system", "node1"}, Run: "system@20260302T020000Z", Node: "node1", Root: "/"}
+var system = About{Subject: Subject{Job: "system", Of: "node1"}, Run: "system@20260302T020000Z", Node: "node1", Root: "/"}
 
 func newStore(t testing.TB) *Store {
 	t.Helper()
@@ -71,7 +72,7 @@ func TestDamageIsFound(t *testing.T) {
 	if testing.Short() {
 		stride = 17
 	}
-	for _, c := range Compressions {
+	for _, c := range catalog.Compressions {
 		image, list, sum := pack(t, files(3), Options{Compression: c})
 		try := func(what string, image, list []byte) {
 			t.Helper()

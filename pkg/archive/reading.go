@@ -14,8 +14,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"github.com/holdfast-ha/holdfast/pkg/archive/crypt"
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
-	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
@@ -48,10 +48,10 @@ var ErrMarked = errors.New("is marked as damaged")
 
 // Read opens an image that is not known to be damaged. Nobody deletes it until Close.
 func (s *Store) Read(r Ref) (*Reading, error) {
-	if err := r.check(); err != nil {
+	if err := r.CheckName(); err != nil {
 		return nil, err
 	}
-	unlock, _ := s.at.lock(r.dir()+"/"+lockName, false)
+	unlock, _ := s.at.lock(r.String()+"/"+lockName, false)
 	out := &Reading{close: []func(){unlock}}
 	if err := s.fill(out, r); err != nil {
 		out.Close()
@@ -80,12 +80,12 @@ func (s *Store) fill(out *Reading, r Ref) (err error) {
 			i.Mark.Expected = i.Mark.Expected || o.Number == r.Number && o.Mark.Expected
 		}
 	}
-	list, err := s.at.open(r.dir() + "/" + i.listName())
+	list, err := s.at.open(r.String() + "/" + i.ListName())
 	if err != nil {
 		return lacking(err)
 	}
 	out.OnClose(func() { list.Close() })
-	image, err := s.at.open(r.dir() + "/" + i.File())
+	image, err := s.at.open(r.String() + "/" + i.File())
 	if err != nil {
 		return lacking(err)
 	}
@@ -97,7 +97,7 @@ func (s *Store) fill(out *Reading, r Ref) (err error) {
 // Guard makes both streams fail at their ends, instead of ending, if they are not what was written.
 func (r *Reading) Guard() {
 	if r.Image.ListSHA256 != "" { // older versions noted only the digest of the list's text
-		r.List = &guarded{r.List, sha256.New(), r.Image.ListSHA256, r.Image.listName()}
+		r.List = &guarded{r.List, sha256.New(), r.Image.ListSHA256, r.Image.ListName()}
 	}
 	r.Packed = &guarded{r.Packed, sha256.New(), r.Image.SHA256, r.Image.File()}
 }
@@ -145,14 +145,14 @@ func drain(ctx context.Context, r io.Reader) error {
 type catalogue struct {
 	*io.SectionReader
 	file *os.File
-	key  *seal.Identity
+	key  *crypt.Identity
 }
 
 // smallList is the size up to which a list stays in memory.
 const smallList = 2 << 20
 
 // loadCatalogue reads a list to its end. key is nil unless the image is encrypted.
-func loadCatalogue(ctx context.Context, r *Reading, key *seal.Identity) (*catalogue, error) {
+func loadCatalogue(ctx context.Context, r *Reading, key *crypt.Identity) (*catalogue, error) {
 	from := &fetch{ctx: ctx, r: r.List}
 	head, err := io.ReadAll(io.LimitReader(from, smallList))
 	if err != nil {
@@ -197,7 +197,7 @@ func (c *catalogue) verify(want string) error {
 		_, err = io.Copy(sum, text)
 	}
 	switch {
-	case errors.Is(err, seal.ErrKey):
+	case errors.Is(err, crypt.ErrKey):
 		return err
 	case err != nil:
 		return fmt.Errorf("%w: its list cannot be read: %w", ErrDamaged, err)

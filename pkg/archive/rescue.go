@@ -21,7 +21,7 @@ type Rescue struct {
 
 func (f Rescue) String() string { return rescueDir + "/" + f.Node + "." + f.Kind }
 
-func (f Rescue) check() error { return Subject{f.Node, f.Kind}.check() }
+func (f Rescue) check() error { return Subject{Job: f.Node, Of: f.Kind}.CheckName() }
 
 // PutRescue stores a file with its checksum beside it, and says where it is. The old file stays until the new one is
 // whole. Each call of content starts at the file's beginning.

@@ -9,32 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
+	"github.com/holdfast-ha/holdfast/pkg/archive/crypt"
 	"github.com/holdfast-ha/holdfast/pkg/archive/target"
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
-
-// Restoring says what to restore, and where.
-type Restoring struct {
-	To        string   // a directory; it is made if it does not exist
-	Only      []string // names or patterns below the image's root, with everything below them; empty: everything
-	Overwrite bool     // replace files that exist
-	Node      string   // the node that restores
-	Identity  string   // the file with the private key of an encrypted image
-	Trust     seal.Trust
-	// OnDamage is told of an image, or a copy of it, that was found damaged and is marked now. It may be nil.
-	OnDamage func(Image) `json:"-"`
-}
-
-// Restored is what was restored.
-type Restored struct {
-	Entries   int64        `json:"entries"`
-	Size      int64        `json:"size"` // of the files, without holes taken out
-	Signature seal.Verdict `json:"signature,omitempty"`
-	Signer    string       `json:"signer,omitempty"`
-	// Warnings say what is not known of the image, and what files have lost, such as attributes that the file system does not have.
-	Warnings []string `json:"warnings,omitempty"`
-}
 
 // Causes of a refusal, after which nothing was changed.
 var (
@@ -56,9 +34,9 @@ func Restore(ctx context.Context, s Readable, r Ref, o Restoring) (Restored, err
 func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*catalogue) error) (out Restored, err error) {
 	var x *extraction
 	defer func() { x.close() }()
-	err = o.withImage(ctx, s, r, &out, func(reading *Reading) (err error) {
+	err = withImage(ctx, &o, s, r, &out, func(reading *Reading) (err error) {
 		x.close()
-		if x, err = o.prepare(ctx, reading, &out); err != nil {
+		if x, err = prepareRestore(ctx, &o, reading, &out); err != nil {
 			return err
 		}
 		return drain(ctx, reading.Packed)
@@ -73,7 +51,7 @@ func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*cat
 	err = x.run(ctx, reading.Packed)
 	reading.Close()
 	if errors.Is(err, ErrDamaged) {
-		o.mark(ctx, s, r)
+		markDamaged(ctx, &o, s, r)
 	}
 	if err != nil {
 		return out, err
@@ -85,7 +63,7 @@ func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*cat
 // it gets its name.
 func Extract(ctx context.Context, i Image, list, packed io.Reader, o Restoring) (out Restored, err error) {
 	reading := &Reading{Image: i, List: list, Packed: packed}
-	x, err := o.prepare(ctx, reading, &out)
+	x, err := prepareRestore(ctx, &o, reading, &out)
 	if err != nil {
 		return out, unchanged(err)
 	}
@@ -101,12 +79,12 @@ const copiesTried = 8
 
 // withImage lets use read an image that is trusted. If that finds damage, the image is marked, and use gets another copy if
 // there is one.
-func (o *Restoring) withImage(ctx context.Context, s Readable, r Ref, out *Restored, use func(*Reading) error) error {
+func withImage(ctx context.Context, o *Restoring, s Readable, r Ref, out *Restored, use func(*Reading) error) error {
 	var damage error
 	for range copiesTried {
 		reading, err := s.Read(r)
 		if err == nil {
-			if err = o.admit(reading, out); err == nil {
+			if err = admit(o, reading, out); err == nil {
 				err = use(reading)
 			}
 			reading.Close()
@@ -119,14 +97,14 @@ func (o *Restoring) withImage(ctx context.Context, s Readable, r Ref, out *Resto
 			return nil
 		}
 		damage = fmt.Errorf("image %s: %w", r, err)
-		if !errors.Is(err, ErrDamaged) || !o.mark(ctx, s, r) {
+		if !errors.Is(err, ErrDamaged) || !markDamaged(ctx, o, s, r) {
 			break
 		}
 	}
 	return damage
 }
 
-func (o *Restoring) admit(reading *Reading, out *Restored) error {
+func admit(o *Restoring, reading *Reading, out *Restored) error {
 	mark := reading.Image.Mark
 	*out = Restored{Signature: o.Trust.Judge(mark), Signer: mark.Signer}
 	warning, err := o.Trust.Admit(mark)
@@ -137,9 +115,9 @@ func (o *Restoring) admit(reading *Reading, out *Restored) error {
 	return err
 }
 
-// mark has the store read the image once more, so that a fault on the way here condemns nothing. It reports whether
+// markDamaged has the store read the image once more, so that a fault on the way here condemns nothing. It reports whether
 // other copies can be tried.
-func (o *Restoring) mark(ctx context.Context, s Readable, r Ref) bool {
+func markDamaged(ctx context.Context, o *Restoring, s Readable, r Ref) bool {
 	i, _ := s.Check(ctx, r, Options{}) // the state tells
 	if i.State == backup.Damaged && o.OnDamage != nil {
 		o.OnDamage(i)
@@ -147,23 +125,23 @@ func (o *Restoring) mark(ctx context.Context, s Readable, r Ref) bool {
 	return i.State == backup.Damaged && len(i.Keepers) > 0
 }
 
-func (o *Restoring) key(i *Image) (*seal.Identity, error) {
+func identityFor(o *Restoring, i *Image) (*crypt.Identity, error) {
 	if !i.Encrypted {
 		return nil, nil
 	}
-	return seal.ReadIdentity(o.Identity)
+	return crypt.ReadIdentity(o.Identity)
 }
 
-func (o *Restoring) catalogue(ctx context.Context, reading *Reading) (*catalogue, error) {
-	key, err := o.key(&reading.Image)
+func readCatalogue(ctx context.Context, o *Restoring, reading *Reading) (*catalogue, error) {
+	key, err := identityFor(o, &reading.Image)
 	if err != nil {
 		return nil, err
 	}
 	return loadCatalogue(ctx, reading, key)
 }
 
-// prepare reads the list, and finds out whether its files can be restored. It changes nothing.
-func (o *Restoring) prepare(ctx context.Context, reading *Reading, out *Restored) (_ *extraction, err error) {
+// prepareRestore reads the list, and finds out whether its files can be restored. It changes nothing.
+func prepareRestore(ctx context.Context, o *Restoring, reading *Reading, out *Restored) (_ *extraction, err error) {
 	i, to := &reading.Image, filepath.Clean(o.To)
 	switch {
 	case !filepath.IsAbs(to):
@@ -174,7 +152,7 @@ func (o *Restoring) prepare(ctx context.Context, reading *Reading, out *Restored
 		return nil, fmt.Errorf("%w: it was read on %s. On %s, restore it into another directory than %s", ErrForeign, i.Node, o.Node, to)
 	}
 	x := &extraction{image: *i, out: out}
-	if x.list, err = o.catalogue(ctx, reading); err == nil {
+	if x.list, err = readCatalogue(ctx, o, reading); err == nil {
 		x.chosen, err = choose(x.list, o.Only)
 	}
 	if err == nil {

@@ -102,7 +102,7 @@ func TestCompareSeesEachDifference(t *testing.T) {
 		must(t, os.RemoveAll(source), os.Mkdir(source, 0o755))
 		_, err := Restore(t.Context(), s, image.Ref(), Restoring{To: source})
 		must(t, err, change())
-		list, err := s.openList(image.Ref().dir())
+		list, err := s.openList(image.String())
 		must(t, err)
 		err = Compare(t.Context(), list, source)
 		list.Close()

@@ -26,7 +26,7 @@ func TestAStoreOverSSH(t *testing.T) {
 		must(t, err)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	_, err = Restore(t.Context(), s, Ref{system.Subject, 2}, Restoring{To: to})
+	_, err = Restore(t.Context(), s, Ref{Subject: system.Subject, Number: 2}, Restoring{To: to})
 	must(t, err)
 	sameTrees(t, source, to)
 	deleted, _, err := s.Prune(system.Subject, 1)
@@ -37,7 +37,7 @@ func TestAStoreOverSSH(t *testing.T) {
 
 	local, err := Open(t.Context(), dir, "cluster1")
 	must(t, err)
-	if _, err := local.Check(t.Context(), Ref{system.Subject, 2}, Options{}); err != nil {
+	if _, err := local.Check(t.Context(), Ref{Subject: system.Subject, Number: 2}, Options{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -35,13 +35,13 @@ func digestOf(data []byte) string {
 
 // describe writes the small files of a new image.
 func (s *Store) describe(dir string, i *Image) error {
-	how := []byte(i.howToRestore())
-	sums := fmt.Appendf(nil, "%s  %s\n%s  %s\n%s  %s\n", i.SHA256, i.File(), i.ListSHA256, i.listName(), digestOf(how), restoreFile)
+	how := []byte(howToRestore(*i))
+	sums := fmt.Appendf(nil, "%s  %s\n%s  %s\n%s  %s\n", i.SHA256, i.File(), i.ListSHA256, i.ListName(), digestOf(how), restoreFile)
 	files := map[string][]byte{restoreFile: how, digestFile: sums}
 	var err error
 	if i.Signed = s.signer != nil; i.Signed {
 		text, err := json.Marshal(statement{i.About, i.Number, i.Compression, i.Opaque, i.Encrypted, i.Sum, map[string]string{
-			i.File(): i.SHA256, i.listName(): i.ListSHA256, restoreFile: digestOf(how), digestFile: digestOf(sums)}})
+			i.File(): i.SHA256, i.ListName(): i.ListSHA256, restoreFile: digestOf(how), digestFile: digestOf(sums)}})
 		if err == nil {
 			files[signatureFile], err = s.signer.Sign(seal.OfImage, text)
 		}
@@ -50,7 +50,7 @@ func (s *Store) describe(dir string, i *Image) error {
 		}
 		i.Mark.Signer = s.signer.Fingerprint()
 	}
-	if files[recordFile], err = i.encode(); err != nil {
+	if files[recordFile], err = encodeImage(*i); err != nil {
 		return err
 	}
 	for name, data := range files {
@@ -65,7 +65,7 @@ func (s *Store) describe(dir string, i *Image) error {
 // error means that the store could not be read.
 func (s *Store) readSignature(i *Image) error {
 	i.Mark = seal.Mark{Expected: i.Signed, Inherited: s.inherited()}
-	data, err := s.at.read(i.Ref().dir() + "/" + signatureFile)
+	data, err := s.at.read(i.String() + "/" + signatureFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (s *Store) readSignature(i *Image) error {
 	if err == nil {
 		err = json.Unmarshal(text, &st)
 	}
-	switch ref := (Ref{st.Subject, st.Number}); {
+	switch ref := (Ref{Subject: st.Subject, Number: st.Number}); {
 	case err != nil:
 		i.Mark.Fault = err.Error()
 	case ref != i.Ref():
@@ -86,7 +86,7 @@ func (s *Store) readSignature(i *Image) error {
 		i.Mark.Fault = recordFile + " was changed after the image was signed"
 	default:
 		i.About, i.Sum, i.Signed, i.Mark.Signer = st.About, st.Sum, true, signer
-		i.ListSHA256, i.digests = st.Files[i.listName()], st.Files
+		i.ListSHA256, i.Digests = st.Files[i.ListName()], st.Files
 	}
 	return nil
 }
@@ -109,11 +109,11 @@ func (s *Store) checkTexts(i *Image) error {
 		return nil
 	}
 	for _, name := range []string{restoreFile, digestFile} {
-		data, err := s.at.read(i.Ref().dir() + "/" + name)
+		data, err := s.at.read(i.String() + "/" + name)
 		if err != nil {
 			return lacking(err)
 		}
-		if digestOf(data) != i.digests[name] {
+		if digestOf(data) != i.Digests[name] {
 			return fmt.Errorf("%w: %s was changed after the image was signed", ErrDamaged, name)
 		}
 	}

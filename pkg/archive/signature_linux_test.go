@@ -18,6 +18,8 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/archive/crypt"
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
@@ -80,7 +82,7 @@ func TestEveryFileOfAnImageIsSigned(t *testing.T) {
 		changes := map[string]func(dir string){
 			"the root": func(dir string) { editRecord(t, dir, func(k map[string]any) { k["root"] = "/etc" }) },
 			"another list": func(dir string) {
-				must(t, os.Rename(dir+"/../1/"+sample.listName(), dir+"/"+sample.listName()))
+				must(t, os.Rename(dir+"/../1/"+sample.ListName(), dir+"/"+sample.ListName()))
 			},
 			"an older image": func(dir string) {
 				must(t, os.RemoveAll(dir), os.Rename(filepath.Dir(dir)+"/1", dir))
@@ -88,7 +90,7 @@ func TestEveryFileOfAnImageIsSigned(t *testing.T) {
 			},
 			"no image": func(dir string) { must(t, os.Remove(dir+"/"+sample.File())) },
 		}
-		for _, name := range []string{sample.File(), sample.listName(), restoreFile, digestFile, signatureFile} {
+		for _, name := range []string{sample.File(), sample.ListName(), restoreFile, digestFile, signatureFile} {
 			changes[name] = func(dir string) { flip(t, dir+"/"+name) }
 		}
 		for what, change := range changes {
@@ -97,8 +99,8 @@ func TestEveryFileOfAnImageIsSigned(t *testing.T) {
 				_, err := s.Take(t.Context(), system, files(5+n), o)
 				must(t, err)
 			}
-			ref, to, alarms := Ref{system.Subject, 2}, t.TempDir(), 0
-			change(s.at.path(ref.dir()))
+			ref, to, alarms := Ref{Subject: system.Subject, Number: 2}, t.TempDir(), 0
+			change(s.at.path(ref.String()))
 			write(t, to+"/file0", "mine")
 			how := Restoring{To: to, Overwrite: true, Trust: trust, Identity: key, OnDamage: func(Image) { alarms++ }}
 			_, err := Restore(t.Context(), s, ref, how)
@@ -116,7 +118,7 @@ func TestEveryFileOfAnImageIsSigned(t *testing.T) {
 func TestSignaturesThatAreMissingOrOfOthers(t *testing.T) {
 	s, trust := signedStore(t)
 	ref := take(t, s, 2).Ref()
-	dir := s.at.path(ref.dir())
+	dir := s.at.path(ref.String())
 	expect := func(trust seal.Trust, want seal.Verdict, refused bool) {
 		t.Helper()
 		out, err := Restore(t.Context(), s, ref, Restoring{To: t.TempDir(), Trust: trust})
@@ -146,9 +148,9 @@ func TestTheStoreOfALostCluster(t *testing.T) {
 	for range 3 {
 		take(t, old, 2)
 	}
-	stripped, good := Ref{system.Subject, 3}, Ref{system.Subject, 2}
-	must(t, os.Remove(old.at.path(stripped.dir()+"/"+signatureFile)))
-	editRecord(t, old.at.path(stripped.dir()), asOlderVersion)
+	stripped, good := Ref{Subject: system.Subject, Number: 3}, Ref{Subject: system.Subject, Number: 2}
+	must(t, os.Remove(old.at.path(stripped.String()+"/"+signatureFile)))
+	editRecord(t, old.at.path(stripped.String()), asOlderVersion)
 	s, err := Open(t.Context(), old.at.String(), "cluster2")
 	must(t, err)
 	for want, trust := range map[seal.Verdict]seal.Trust{seal.Foreign: {}, seal.Verified: trust} {
@@ -201,14 +203,14 @@ func TestEncryptedImages(t *testing.T) {
 	other, second := newIdentity(t)
 	wrong, _ := newIdentity(t)
 	s, trust := signedStore(t)
-	compressions := Compressions
+	compressions := catalog.Compressions
 	if testing.Short() {
 		compressions = []Compression{Plain, Zstd}
 	}
 	for _, c := range compressions {
 		image, err := s.Take(t.Context(), system, Files{Root: source}, Options{Compression: c, Recipients: append(second, recipients...)})
 		must(t, err)
-		ref, dir := image.Ref(), s.at.path(image.Ref().dir())
+		ref, dir := image.Ref(), s.at.path(image.String())
 		must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
 			data, _ := os.ReadFile(path)
 			if bytes.Contains(data, []byte("salaries")) || bytes.Contains(data, []byte("top secret")) || strings.HasSuffix(path, ".gz") {
@@ -220,7 +222,7 @@ func TestEncryptedImages(t *testing.T) {
 		must(t, err)
 		for _, identity := range []string{"", wrong, source + "/salaries.txt"} {
 			_, err := View(t.Context(), s, ref, Restoring{Trust: trust, Identity: identity})
-			if !errors.Is(err, seal.ErrKey) || strings.Contains(err.Error(), "secret") {
+			if !errors.Is(err, crypt.ErrKey) || strings.Contains(err.Error(), "secret") {
 				t.Errorf("with the key %q: %v", identity, err)
 			}
 		}
@@ -252,7 +254,7 @@ func TestARepairedImageCountsAgain(t *testing.T) {
 	s, trust := signedStore(t)
 	image := take(t, s, 2)
 	for _, want := range []backup.ImageState{backup.Damaged, backup.Good} {
-		flip(t, s.at.path(image.Ref().dir()+"/"+image.File()))
+		flip(t, s.at.path(image.String()+"/"+image.File()))
 		_, err := Verify(t.Context(), s, image.Ref(), Restoring{Trust: trust})
 		if i, _ := s.Image(image.Ref()); i.State != want || (err == nil) != (want == backup.Good) {
 			t.Errorf("%s, %v", i.State, err)

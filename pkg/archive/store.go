@@ -42,9 +42,6 @@ type storeRecord struct {
 	Former  []string `json:"former,omitempty"` // clusters from which it was taken over
 }
 
-// ErrNoStore is the cause when a directory is not a store, or its share is not mounted.
-var ErrNoStore = errors.New("this is not a store, or its file system is not mounted")
-
 // Create makes a directory the store of a cluster. If it is one already, nothing changes. Other files in the directory stay as they are. where is
 // as for Open.
 func Create(ctx context.Context, where, owner string, ssh ...string) (*Store, error) {
@@ -140,9 +137,6 @@ func (s *Store) Free() (int64, error) { return s.at.free() }
 // Free is how many bytes the file system of a directory has left.
 func Free(dir string) (int64, error) { return freeBytes(dir) }
 
-// ErrFull is the cause when a store has no room for an image.
-var ErrFull = errors.New("the store is full")
-
 // CheckRoom refuses a backup for which there is no room: the size of the subject's last image and a fifth. Nothing is deleted to make room.
 func (s *Store) CheckRoom(subject Subject) error {
 	if err := s.Writable(); err != nil {
@@ -196,7 +190,7 @@ func (s *Store) subjects(only string) ([]Subject, error) {
 		return nil, err
 	}
 	out, err := gather(s, jobs, func(job fs.FileInfo) (found []Subject, err error) {
-		if !job.IsDir() || (Subject{job.Name(), "x"}).check() != nil || only != "" && job.Name() != only {
+		if !job.IsDir() || (Subject{Job: job.Name(), Of: "x"}).CheckName() != nil || only != "" && job.Name() != only {
 			return nil, nil
 		}
 		of, err := s.at.list(job.Name())
@@ -204,7 +198,7 @@ func (s *Store) subjects(only string) ([]Subject, error) {
 			return nil, nil
 		}
 		for _, o := range of {
-			if subject := (Subject{job.Name(), o.Name()}); o.IsDir() && subject.check() == nil {
+			if subject := (Subject{Job: job.Name(), Of: o.Name()}); o.IsDir() && subject.CheckName() == nil {
 				found = append(found, subject)
 			}
 		}
@@ -243,7 +237,7 @@ func (s *Store) List(job string) ([]Image, error) {
 
 // Images lists the images of a subject, oldest first, with the incomplete, damaged and unreadable ones.
 func (s *Store) Images(subject Subject) ([]Image, error) {
-	if err := subject.check(); err != nil {
+	if err := subject.CheckName(); err != nil {
 		return nil, err
 	}
 	return s.images([]Subject{subject})
@@ -297,10 +291,10 @@ func (s *Store) Find(r Ref) ([]Image, error) {
 // checkFileIsThere lists an image as damaged while its archive is gone, as after a clean-up that takes only large or
 // old files. The record stays as it is, so the image counts again when the archive is put back.
 func (s *Store) checkFileIsThere(i *Image) error {
-	if there, err := s.has(i.Ref().dir() + "/" + i.File()); there || err != nil {
+	if there, err := s.has(i.String() + "/" + i.File()); there || err != nil {
 		return err
 	}
-	if there, err := s.has(i.Ref().dir()); err != nil {
+	if there, err := s.has(i.String()); err != nil {
 		return err
 	} else if !there { // it was deleted since its record was read
 		return NoImage(i.Ref(), s.at.String())
@@ -308,9 +302,6 @@ func (s *Store) checkFileIsThere(i *Image) error {
 	i.State, i.Reason, i.SHA256 = backup.Damaged, i.File()+" is missing from the store", ""
 	return nil
 }
-
-// Gone reports whether a listed image has lost its archive or its record.
-func (i Image) Gone() bool { return i.State == backup.Damaged && i.SHA256 == "" }
 
 // has reports whether the store has a file or directory.
 func (s *Store) has(name string) (bool, error) {
@@ -322,18 +313,18 @@ func (s *Store) has(name string) (bool, error) {
 }
 
 func (s *Store) exists(r Ref) bool {
-	there, _ := s.has(r.dir()) // the next step fails in the same way
+	there, _ := s.has(r.String()) // the next step fails in the same way
 	return there
 }
 
 // Image is what the store knows of one image that is complete. An error is ErrDamaged only if the store has answered.
 func (s *Store) Image(r Ref) (Image, error) {
-	if err := r.check(); err != nil {
+	if err := r.CheckName(); err != nil {
 		return Image{}, err
 	}
-	data, err := s.at.read(r.dir() + "/" + recordFile)
+	data, err := s.at.read(r.String() + "/" + recordFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		if there, failed := s.has(r.dir()); failed != nil {
+		if there, failed := s.has(r.String()); failed != nil {
 			err = failed
 		} else if !there {
 			return Image{}, NoImage(r, s.at.String())
@@ -358,10 +349,10 @@ func (s *Store) Image(r Ref) (Image, error) {
 // partial describes an incomplete image: for how long nobody has written to it, by the store's own clock.
 func (s *Store) partial(r Ref) Image {
 	i := Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Incomplete}
-	unlock, used := s.at.lock(r.incomplete()+"/"+lockName, true)
+	unlock, used := s.at.lock(incompleteDir(r)+"/"+lockName, true)
 	unlock()
-	i.used = used
-	files, err := s.at.list(r.incomplete())
+	i.Used = used
+	files, err := s.at.list(incompleteDir(r))
 	var last time.Time
 	for _, f := range files {
 		if f.ModTime().After(last) {
@@ -375,7 +366,7 @@ func (s *Store) partial(r Ref) Image {
 		return i
 	}
 	if now, noClock := s.at.now(r.Subject.String()); err == nil && noClock == nil && !last.IsZero() {
-		i.idle = now.Sub(last)
+		i.Idle = now.Sub(last)
 	}
 	return i
 }
@@ -389,11 +380,11 @@ func (s *Store) update(r Ref, change func(*Image) error) (Image, error) {
 	if err := change(&i); err != nil {
 		return i, err
 	}
-	data, err := i.encode()
+	data, err := encodeImage(i)
 	if err != nil {
 		return i, err
 	}
-	return i, s.at.write(r.dir()+"/"+recordFile, data)
+	return i, s.at.write(r.String()+"/"+recordFile, data)
 }
 
 // Keep marks an image, so that Prune never deletes it, or takes the mark away.
@@ -416,10 +407,10 @@ func (s *Store) Check(ctx context.Context, r Ref, o Options) (Image, error) {
 	if err != nil {
 		return i, err
 	}
-	unlock, _ := s.at.lock(r.dir()+"/"+lockName, false)
+	unlock, _ := s.at.lock(r.String()+"/"+lockName, false)
 	defer unlock()
 	if err = s.checkTexts(&i); err == nil {
-		_, err = s.readBack(ctx, r.dir(), i, o)
+		_, err = s.readBack(ctx, r.String(), i, o)
 	}
 	err = lacking(err)
 	if err != nil && !errors.Is(err, ErrDamaged) {
@@ -451,7 +442,7 @@ func (s *Store) readBack(ctx context.Context, dir string, i Image, o Options) (d
 		return "", err
 	}
 	defer image.Close()
-	file, err := s.at.open(dir + "/" + i.listName())
+	file, err := s.at.open(dir + "/" + i.ListName())
 	if err != nil {
 		return "", err
 	}
@@ -471,10 +462,10 @@ func (s *Store) readBack(ctx context.Context, dir string, i Image, o Options) (d
 
 // Delete removes an image, whatever its state, because an administrator has named it. An image that is in use is refused.
 func (s *Store) Delete(r Ref) error {
-	if err := r.check(); err != nil {
+	if err := r.CheckName(); err != nil {
 		return err
 	}
-	for _, dir := range []string{r.dir(), r.incomplete()} {
+	for _, dir := range []string{r.String(), incompleteDir(r)} {
 		if there, err := s.has(dir); err != nil {
 			return err
 		} else if there {
@@ -496,15 +487,15 @@ func (s *Store) remove(r Ref, dir string) error {
 	if used {
 		return fmt.Errorf("image %s: %w", r, ErrUsed)
 	}
-	if dir == r.dir() { // so that nothing counts that is half deleted
-		if err := s.at.rename(dir, r.incomplete()); err != nil {
+	if dir == r.String() { // so that nothing counts that is half deleted
+		if err := s.at.rename(dir, incompleteDir(r)); err != nil {
 			return err
 		}
 		if err := s.at.sync(r.Subject.String()); err != nil {
 			return err
 		}
 	}
-	return s.at.removeAll(r.incomplete())
+	return s.at.removeAll(incompleteDir(r))
 }
 
 // Prune deletes the images of a subject that are not needed any more (backup.Prune). suspects are images with sudden changes: while there are
@@ -516,21 +507,21 @@ func (s *Store) Prune(subject Subject, keep int) (deleted, suspects []uint64, er
 	}
 	rule, partial := make([]backup.Image, 0, len(images)), map[uint64]bool{}
 	for _, i := range images {
-		used := i.used
+		used := i.Used
 		if i.State.Counts() {
-			unlock, busy := s.at.lock(i.Ref().dir()+"/"+lockName, true)
+			unlock, busy := s.at.lock(i.String()+"/"+lockName, true)
 			unlock()
 			used = busy
 		}
 		partial[i.Number] = i.State == backup.Incomplete
-		rule = append(rule, i.facts(used))
+		rule = append(rule, i.Retention(used))
 	}
 	deletable, suspects := backup.Prune(rule, keep)
 	for _, n := range deletable {
-		r := Ref{subject, n}
-		dir := r.dir()
+		r := Ref{Subject: subject, Number: n}
+		dir := r.String()
 		if partial[n] {
-			dir = r.incomplete()
+			dir = incompleteDir(r)
 		}
 		switch err := s.remove(r, dir); {
 		case errors.Is(err, ErrUsed):

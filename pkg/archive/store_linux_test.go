@@ -137,10 +137,10 @@ func TestRotAndRetention(t *testing.T) {
 	for range 4 {
 		take(t, s, 30)
 	}
-	last := Ref{system.Subject, 4}
+	last := Ref{Subject: system.Subject, Number: 4}
 	image, err := s.Image(last)
 	must(t, err)
-	path := s.at.path(last.dir() + "/" + image.File())
+	path := s.at.path(last.String() + "/" + image.File())
 	content, err := os.ReadFile(path)
 	must(t, err)
 	content[len(content)/2] ^= 1
@@ -151,7 +151,7 @@ func TestRotAndRetention(t *testing.T) {
 	if _, err := Restore(t.Context(), s, last, Restoring{To: t.TempDir()}); err == nil {
 		t.Error("a damaged image is restored as if it were good")
 	}
-	reading, err := s.Read(Ref{system.Subject, 2}) // somebody restores it
+	reading, err := s.Read(Ref{Subject: system.Subject, Number: 2}) // somebody restores it
 	must(t, err)
 	prune := func(keep int, want ...uint64) {
 		t.Helper()
@@ -161,7 +161,7 @@ func TestRotAndRetention(t *testing.T) {
 		}
 	}
 	prune(1, 1)
-	if err := s.Delete(Ref{system.Subject, 2}); !errors.Is(err, ErrUsed) {
+	if err := s.Delete(Ref{Subject: system.Subject, Number: 2}); !errors.Is(err, ErrUsed) {
 		t.Error(err)
 	}
 	reading.Close()
@@ -180,9 +180,9 @@ func TestRotAndRetention(t *testing.T) {
 	if err != nil || len(deleted) > 0 || !slices.Equal(suspects, []uint64{5, 6}) {
 		t.Errorf("deleted %d in spite of %d, %v", deleted, suspects, err)
 	}
-	_, err = s.Accept(Ref{system.Subject, 6})
+	_, err = s.Accept(Ref{Subject: system.Subject, Number: 6})
 	must(t, err)
-	_, err = s.Keep(Ref{system.Subject, 3}, true)
+	_, err = s.Keep(Ref{Subject: system.Subject, Number: 3}, true)
 	must(t, err)
 	prune(1, 5)
 }
@@ -206,7 +206,7 @@ func TestIncompleteImages(t *testing.T) {
 	}
 	images, err := s.Images(system.Subject)
 	must(t, err)
-	if len(images) != 2 || images[0].State != backup.Incomplete || images[0].used || !images[1].used {
+	if len(images) != 2 || images[0].State != backup.Incomplete || images[0].Used || !images[1].Used {
 		t.Fatalf("%v", images)
 	}
 	if _, err := s.Read(dead.Ref()); err == nil {
@@ -233,7 +233,7 @@ func TestAnImageInTheWrongPlace(t *testing.T) {
 	s := newStore(t)
 	take(t, s, 3)
 	must(t, os.MkdirAll(s.at.path("system/node2"), 0o700), os.Rename(s.at.path("system/node1/1"), s.at.path("system/node2/1")))
-	images, err := s.Images(Subject{"system", "node2"})
+	images, err := s.Images(Subject{Job: "system", Of: "node2"})
 	if err != nil || len(images) != 1 || images[0].State != backup.Damaged || !strings.Contains(images[0].Reason, "is a copy of system/node1/1") {
 		t.Errorf("%v, %v", images, err)
 	}
@@ -302,7 +302,7 @@ func TestAnImageWithoutItsArchiveDoesNotCount(t *testing.T) {
 	must(t, err)
 	take(t, s, 10)
 	newest := take(t, s, 10)
-	path, aside := s.at.path(newest.Ref().dir()+"/"+newest.File()), filepath.Join(t.TempDir(), "aside")
+	path, aside := s.at.path(newest.String()+"/"+newest.File()), filepath.Join(t.TempDir(), "aside")
 	must(t, os.Rename(path, aside))
 	images, err := s.List("")
 	must(t, err)

@@ -114,7 +114,7 @@ type Incoming struct {
 
 // Begin reserves a number and makes the files of an image. Write takes the image, as Pack writes it. Call Abandon at the end in any case.
 func (s *Store) Begin(about About, o Options) (*Incoming, error) {
-	if err := errors.Join(about.check(), about.checkFormat(), s.Writable()); err != nil {
+	if err := errors.Join(about.CheckName(), checkFormat(about), s.Writable()); err != nil {
 		return nil, err
 	}
 	if o.Compression == "" {
@@ -132,7 +132,7 @@ func (s *Store) Begin(about About, o Options) (*Incoming, error) {
 	}
 	var err error
 	if in.image, err = s.at.create(in.dir + "/" + in.made.File()); err == nil {
-		in.list, err = s.at.create(in.dir + "/" + in.made.listName())
+		in.list, err = s.at.create(in.dir + "/" + in.made.ListName())
 	}
 	if err != nil {
 		in.Abandon()
@@ -154,7 +154,7 @@ func (in *Incoming) reserve() error {
 			return err
 		}
 		in.made.Number = cmp.Or(in.o.Number, max(number, in.o.Above)+1)
-		in.dir = in.made.Ref().incomplete()
+		in.dir = incompleteDir(in.made.Ref())
 		if err = at.mkdir(in.dir); errors.Is(err, fs.ErrExist) {
 			continue
 		}
@@ -179,7 +179,7 @@ func (in *Incoming) reserve() error {
 
 // Count notes that another store has given a number to an image, and returns the highest number that is known here.
 func (s *Store) Count(r Ref) (uint64, error) {
-	if err := errors.Join(r.check(), s.Writable()); err != nil {
+	if err := errors.Join(r.CheckName(), s.Writable()); err != nil {
 		return 0, err
 	}
 	number, err := s.highest(r.Subject)
@@ -265,7 +265,7 @@ func (in *Incoming) Keep(ctx context.Context, sum Sum) (Image, error) {
 	if err := at.sync(in.dir); err != nil {
 		return Image{}, err
 	}
-	if err := at.rename(in.dir, i.Ref().dir()); err != nil {
+	if err := at.rename(in.dir, i.String()); err != nil {
 		return Image{}, err
 	}
 	in.done = true
@@ -284,7 +284,7 @@ func (in *Incoming) compareWithLast() error {
 		if !last.State.Counts() || last.Collapsed() || last.Opaque || last.Encrypted || last.Root != in.made.Root || last.Number > in.made.Number {
 			continue
 		}
-		older, err := in.store.openList(last.Ref().dir())
+		older, err := in.store.openList(last.String())
 		if err != nil {
 			return nil // the check of that image will tell
 		}

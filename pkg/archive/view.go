@@ -7,20 +7,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// A Viewed is a part of an image's list.
-type Viewed struct {
-	Restored
-	Content []Entry
-	More    int64 // entries that Content lacks
-}
-
 // viewLimit is how many files of an image are listed at once.
 const viewLimit = 5000
 
 // View lists the first of the entries that a restore would bring back.
 func View(ctx context.Context, s Readable, r Ref, o Restoring) (out Viewed, err error) {
-	err = o.withImage(ctx, s, r, &out.Restored, func(reading *Reading) error {
-		c, err := o.catalogue(ctx, reading)
+	err = withImage(ctx, &o, s, r, &out.Restored, func(reading *Reading) error {
+		c, err := readCatalogue(ctx, &o, reading)
 		if err != nil {
 			return err
 		}
@@ -48,11 +41,11 @@ func Verify(ctx context.Context, s Readable, r Ref, o Restoring) (out Restored, 
 	unknown := false
 	verify := func(reading *Reading) error {
 		unknown = reading.Image.State == backup.Unknown
-		return o.examine(ctx, reading)
+		return examine(ctx, &o, reading)
 	}
-	if err = o.withImage(ctx, s, r, &out, verify); errors.Is(err, ErrMarked) || err == nil && unknown {
+	if err = withImage(ctx, &o, s, r, &out, verify); errors.Is(err, ErrMarked) || err == nil && unknown {
 		if _, err = s.Check(ctx, r, Options{}); err == nil { // it was repaired, and counts again
-			err = o.withImage(ctx, s, r, &out, verify)
+			err = withImage(ctx, &o, s, r, &out, verify)
 		}
 	}
 	return out, err
@@ -60,23 +53,23 @@ func Verify(ctx context.Context, s Readable, r Ref, o Restoring) (out Restored, 
 
 // Examine reads an image that a member sends, to find out whether Extract will succeed with it.
 func Examine(ctx context.Context, reading *Reading, o Restoring) error {
-	if _, err := o.key(&reading.Image); err != nil {
+	if _, err := identityFor(&o, &reading.Image); err != nil {
 		return err
 	}
 	if reading.Image.Opaque {
 		return ErrOpaque
 	}
 	reading.Guard()
-	return o.examine(ctx, reading)
+	return examine(ctx, &o, reading)
 }
 
-func (o *Restoring) examine(ctx context.Context, reading *Reading) error {
+func examine(ctx context.Context, o *Restoring, reading *Reading) error {
 	if reading.Image.Encrypted && o.Identity == "" {
 		if err := drain(ctx, reading.List); err != nil {
 			return err
 		}
 	} else {
-		c, err := o.catalogue(ctx, reading)
+		c, err := readCatalogue(ctx, o, reading)
 		if err != nil {
 			return err
 		}

@@ -1,64 +1,136 @@
 package notify
 
 import (
-	"bytes"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/wneessen/go-mail"
-
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
-// ErrRefused is wrapped by the errors of a receiver that answers, and does not want this message: others may go on.
+// ErrRefused is the cause when a receiver answers and rejects this message. Other messages may still get through.
 var ErrRefused = errors.New("refused")
 
-// A Sender tells over the network, or has a program do it. All fields are needed; its method may be called by any goroutine.
-type Sender struct {
-	Now func() time.Time
-	// Run runs a method's program with these variables in its environment.
-	Run func(ctx context.Context, method, path string, env []string) error
+// An Order asks clworker to send one mail or webhook. As in package orders, the JSON keys must not change.
+type Order struct {
+	Method  cluster.Method `json:"method"`
+	Contact string         `json:"contact,omitempty"`
+	Message Message        `json:"message"`
+	// Env has the daemon's settings for proxies and certificates. The URL of a proxy may hold a password.
+	Env map[string]string `json:"env,omitempty"`
 }
 
-// Send tries once, and takes at most the method's TIMEOUT. An error says what failed, without any secret.
+// A Result is clworker's answer to an Order.
+type Result struct {
+	Error   string `json:"error,omitempty"`
+	Refused bool   `json:"refused,omitempty"`
+}
+
+// refusal is an error of clworker that has ErrRefused as its cause.
+type refusal string
+
+func (r refusal) Error() string      { return string(r) }
+func (refusal) Is(target error) bool { return target == ErrRefused }
+
+// networkVariables are what Go's clients for HTTP and TLS read from the environment.
+var networkVariables = strings.Fields("HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy " +
+	"SSL_CERT_FILE SSL_CERT_DIR GODEBUG")
+
+const (
+	// maxWorkers bounds the processes that send at once. The queue sends only one message of each method at a time.
+	maxWorkers = 8
+	// startLimit is what clworker gets on top of the method's TIMEOUT, to start and to report.
+	startLimit = 10 * time.Second
+	// stuckPause is how long a process that cannot be killed counts against maxWorkers.
+	stuckPause = 10 * time.Minute
+)
+
+// A Sender sends messages through clworker or a method's own program. It is safe for concurrent use.
+type Sender struct {
+	run     worker.Runner
+	program func(ctx context.Context, method, path string, env []string) error
+	workers chan struct{}
+}
+
+// NewSender makes a Sender. run starts clworker, and program runs a method's program with these variables.
+func NewSender(run worker.Runner, program func(ctx context.Context, method, path string, env []string) error) *Sender {
+	return &Sender{run: run, program: program, workers: make(chan struct{}, maxWorkers)}
+}
+
+// Send tries once, within the method's TIMEOUT. An error says what failed, without any secret.
 func (s *Sender) Send(ctx context.Context, m *cluster.Method, contact string, msg *Message) error {
-	limit := m.Timeout
-	if limit <= 0 {
-		limit = cluster.DefaultMethodTimeout
+	if via := m.Via(); via == cluster.ViaMail || via == cluster.ViaWebhook {
+		return s.deliver(ctx, Order{Method: *m, Contact: contact, Message: *msg, Env: map[string]string{}})
 	}
+	return Within(ctx, m, func(ctx context.Context) error { return s.program(ctx, m.Name, m.File, environment(msg)) })
+}
+
+func (s *Sender) deliver(ctx context.Context, o Order) error {
+	select {
+	case s.workers <- struct{}{}:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(Timeout(&o.Method)):
+		return fmt.Errorf("not sent, because %d other messages are still being sent", maxWorkers)
+	}
+	for _, name := range networkVariables {
+		if value, ok := os.LookupEnv(name); ok {
+			o.Env[name] = value
+		}
+	}
+	// Unrecorded, so that the alarm about a full state directory is still sent. clworker ends by itself in time.
+	c := executor.Command{Scope: executor.Scope{Kind: "notify", Name: o.Method.Name}, Op: "send", Args: []string{"notify"},
+		Timeout: Timeout(&o.Method) + startLimit, Unrecorded: true}
+	var result Result
+	err := worker.Ask(ctx, s.run, c, o, &result)
+	if errors.Is(err, executor.ErrStuck) {
+		time.AfterFunc(stuckPause, func() { <-s.workers })
+	} else {
+		<-s.workers
+	}
+	switch {
+	case err != nil:
+		return err
+	case result.Refused:
+		return refusal(result.Error)
+	case result.Error != "":
+		return errors.New(result.Error)
+	}
+	return nil
+}
+
+// Timeout is how long one attempt of a method may take.
+func Timeout(m *cluster.Method) time.Duration {
+	if m.Timeout <= 0 {
+		return cluster.DefaultMethodTimeout
+	}
+	return m.Timeout
+}
+
+// Within calls send with the method's time limit. If that is exceeded, the error says so.
+func Within(ctx context.Context, m *cluster.Method, send func(context.Context) error) error {
+	limit := Timeout(m)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not finished within %v", limit))
 	defer cancel()
-	var err error
-	switch m.Via() {
-	case cluster.ViaMail:
-		err = sendMail(ctx, m, contact, msg, limit)
-	case cluster.ViaWebhook:
-		err = s.post(ctx, m, msg)
-	default:
-		err = s.Run(ctx, m.Name, m.File, environment(msg))
-	}
+	err := send(ctx)
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%w: %s", context.Cause(ctx), err.Error())
 	}
 	return err
 }
 
-// environment is what a program is told. The names are the interface (docs/notifications.md).
+// environment has the variables for a program. Their names are documented (docs/notifications.md).
 func environment(msg *Message) []string {
 	return []string{"HOLDFAST_CLUSTER=" + msg.Cluster, "HOLDFAST_EVENT=" + msg.Event, "HOLDFAST_EVENT_ID=" + strconv.FormatUint(msg.EventID, 10),
 		"HOLDFAST_EVENT_NODE=" + msg.Node, "HOLDFAST_GROUP=" + msg.Group, "HOLDFAST_SEVERITY=" + string(msg.Severity), "HOLDFAST_SENTENCE=" + line(msg.Reason),
@@ -66,157 +138,11 @@ func environment(msg *Message) []string {
 		"HOLDFAST_MESSAGE_ID=" + msg.ID, "HOLDFAST_SUBJECT=" + msg.Subject(), "HOLDFAST_TEXT=" + msg.Text()}
 }
 
-// sendMail brings the message to the mail server.
-func sendMail(ctx context.Context, m *cluster.Method, to string, msg *Message, limit time.Duration) error {
-	host, port := m.MailServer()
-	number, err := strconv.Atoi(port)
-	if err != nil {
-		return fmt.Errorf("the port %q of the mail server cannot be used", port)
-	}
-	config, err := tlsConfig(m.CAFile, host)
-	if err != nil {
-		return err
-	}
-	hello, err := greeting(ctx, host, port)
-	if err != nil {
-		return fmt.Errorf("mail server %s: %w", m.Server, err)
-	}
-	o := []mail.Option{mail.WithPort(number), mail.WithTimeout(limit), mail.WithTLSConfig(config), mail.WithHELO(hello), mail.WithoutNoop()}
-	switch m.TLS {
-	case cluster.TLSAlong:
-		o = append(o, mail.WithSSL())
-	case cluster.TLSNone:
-		o = append(o, mail.WithTLSPolicy(mail.NoTLS))
-	default:
-		o = append(o, mail.WithTLSPolicy(mail.TLSMandatory))
-	}
-	secret := ""
-	if m.User != "" {
-		if secret, err = readSecret(m.SecretFile); err != nil {
-			return err
-		}
-		// A user always has TLS. Servers also offer CRAM-MD5, NTLM and SCRAM when their password store cannot check
-		// them, so those are only for a server that has neither PLAIN nor LOGIN.
-		o = append(o, mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin),
-			mail.WithUsername(m.User), mail.WithPassword(secret))
-	}
-	client, err := mail.NewClient(host, o...)
-	if err != nil {
-		return fmt.Errorf("connect to the mail server %s: %w", m.Server, err)
-	}
-	letter := mail.NewMsg()
-	if err := errors.Join(letter.From(m.From), letter.To(to)); err != nil {
-		return fmt.Errorf("use the sender and recipient addresses: %w", err)
-	}
-	letter.Subject(msg.Subject())
-	letter.SetDateWithValue(msg.At)
-	letter.SetMessageIDWithValue(msg.ID + "@" + domainOf(m.From))
-	letter.SetUserAgent("Holdfast")
-	letter.SetGenHeader("Auto-Submitted", "auto-generated")
-	letter.SetGenHeader("X-Holdfast-Event", msg.Event)
-	letter.SetGenHeader("X-Holdfast-Cluster", msg.Cluster)
-	letter.SetGenHeader("X-Holdfast-Id", msg.ID)
-	if msg.Severity == cluster.SeverityError {
-		letter.SetImportance(mail.ImportanceHigh)
-	}
-	letter.SetBodyString(mail.TypeTextPlain, msg.Text())
-	if err := client.DialAndSendWithContext(ctx, letter); err != nil {
-		return mailError(m.Server, err, secret)
-	}
-	return nil
-}
-
-// mailError tells a refusal of this message from a server that cannot be used.
-func mailError(server string, err error, secret string) error {
-	text := conceal(err.Error(), secret)
-	var sent *mail.SendError
-	if errors.As(err, &sent) && !sent.IsTemp() && sent.ErrorCode() >= 500 {
-		return fmt.Errorf("the mail server %s has %w it: %s", server, ErrRefused, text)
-	}
-	return fmt.Errorf("mail server %s: %s", server, text)
-}
-
-func domainOf(address string) string {
-	_, domain, _ := strings.Cut(address, "@")
-	return domain
-}
-
 // The headers of a webhook.
 const (
 	HeaderID        = "X-Holdfast-Id"
 	HeaderSignature = "X-Holdfast-Signature" // t=SECONDS,v1=HEX: HMAC-SHA256 over SECONDS, a point and the body
 )
-
-const maxAnswer = 4 << 10
-
-// post brings the message to a web server.
-func (s *Sender) post(ctx context.Context, m *cluster.Method, msg *Message) error {
-	target, secretURL := m.Contacts[0], ""
-	if strings.HasPrefix(target, "/") {
-		text, err := readSecret(target)
-		if err != nil {
-			return err
-		}
-		if !strings.HasPrefix(text, "https://") && !strings.HasPrefix(text, "http://") {
-			return fmt.Errorf("the file %s has no URL", target)
-		}
-		target, secretURL = text, text
-	}
-	key := ""
-	if m.SecretFile != "" {
-		var err error
-		if key, err = readSecret(m.SecretFile); err != nil {
-			return err
-		}
-	}
-	config, err := tlsConfig(m.CAFile, "")
-	if err != nil {
-		return err
-	}
-	body, err := json.Marshal(struct {
-		*Message
-		Text    string `json:"text"` // what chat services show
-		Summary string `json:"summary"`
-	}{msg, msg.Subject() + "\n" + msg.Text(), msg.Subject()})
-	if err != nil {
-		return fmt.Errorf("write the message: %w", err)
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(body))
-	if err != nil {
-		return errors.New(conceal("the URL cannot be used: "+bare(err).Error(), secretURL))
-	}
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("User-Agent", "Holdfast")
-	req.Header.Set(HeaderID, msg.ID)
-	if key != "" {
-		req.Header.Set(HeaderSignature, Sign(key, s.Now(), body))
-	}
-	transport := &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
-	defer transport.CloseIdleConnections()
-	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	answer, err := client.Do(req)
-	if err != nil {
-		return errors.New(conceal(bare(err).Error(), secretURL))
-	}
-	defer answer.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
-	return judge(answer.StatusCode, conceal(string(text), secretURL))
-}
-
-// judge makes an error of what a web server has answered; 2xx is none.
-func judge(status int, text string) error {
-	said := fmt.Sprintf("the web server answered %d %s", status, http.StatusText(status))
-	if t := line(text); t != "" {
-		said += ": " + cut(t, 120)
-	}
-	switch {
-	case status >= 200 && status < 300:
-		return nil
-	case status >= 400 && status < 500 && status != http.StatusRequestTimeout && status != http.StatusTooEarly && status != http.StatusTooManyRequests:
-		return fmt.Errorf("%w: %s", ErrRefused, said)
-	}
-	return errors.New(said)
-}
 
 // Sign is the value of HeaderSignature.
 func Sign(key string, at time.Time, body []byte) string {
@@ -227,50 +153,17 @@ func Sign(key string, at time.Time, body []byte) string {
 	return "t=" + t + ",v1=" + hex.EncodeToString(h.Sum(nil))
 }
 
-// bare takes the URL out of an error, which may be a secret.
-func bare(err error) error {
-	if u, ok := errors.AsType[*url.Error](err); ok {
-		return u.Err
-	}
-	return err
-}
-
-// conceal takes a secret out of a text, whoever has put it there.
-func conceal(text, secret string) string {
-	if secret == "" {
-		return text
-	}
-	return strings.ReplaceAll(text, secret, "***")
-}
-
-// tlsConfig checks servers by the file's certificates, or by the system's.
-func tlsConfig(file, host string) (*tls.Config, error) {
-	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host}
-	if file == "" {
-		return c, nil
-	}
-	pem, err := os.ReadFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("read the certificates: %w", err)
-	}
-	c.RootCAs = x509.NewCertPool()
-	if !c.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("the file %s has no certificate (PEM)", file)
-	}
-	return c, nil
-}
-
 const maxSecret = 4 << 10
 
 // CheckSecret says why a file must not be used for a secret; nil: it may.
 func CheckSecret(path string) error {
-	_, err := readSecret(path)
+	_, err := ReadSecret(path)
 	return err
 }
 
-// readSecret reads a file that belongs to root, or to the user of the daemon, and that nobody else can read. What comes after the first
-// line is not the secret's.
-func readSecret(path string) (string, error) {
+// ReadSecret reads a file that belongs to root, or to the user of the daemon, and that nobody else can read. Only its first
+// line counts.
+func ReadSecret(path string) (string, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return "", fmt.Errorf("read the secret: %w", err)

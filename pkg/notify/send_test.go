@@ -1,20 +1,24 @@
 package notify
 
 import (
-	"crypto/tls"
+	"context"
 	"encoding/json"
 	"errors"
-	"net"
-	"net/http"
-	"net/http/httptest"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/notify/notifytest"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
 func example() *Message {
@@ -22,168 +26,10 @@ func example() *Message {
 		Group: "app_rg", Reason: "no node can\r\nBcc: x@evil take it", Advice: "clmgr explain app_rg", Note: "call 112", Method: "ops", By: "node2"}
 }
 
-func mailServer(t *testing.T, s *notifytest.MailServer) (*cluster.Method, string) {
-	t.Helper()
-	config, ca := serverTLS(t)
-	s.TLS = config
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	go s.Serve(l)
-	t.Cleanup(func() { _ = l.Close(); s.Close() })
-	file := filepath.Join(t.TempDir(), "ca.pem")
-	write(t, file, ca, 0o644)
-	m := &cluster.Method{Name: "ops", Type: cluster.MethodNotify, Contacts: []string{"a@example.com"}, From: "cluster@example.com", Server: l.Addr().String(),
-		TLS: cluster.TLSStart, Timeout: 10 * time.Second, CAFile: file}
-	return m, file
-}
-
-func serverTLS(t *testing.T) (*tls.Config, string) {
-	t.Helper()
-	cert, key, err := notifytest.Certificate("127.0.0.1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &tls.Config{Certificates: []tls.Certificate{pair}}, string(cert)
-}
-
 func write(t *testing.T, path, text string, mode os.FileMode) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), mode); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestMail(t *testing.T) {
-	s := &notifytest.MailServer{User: "cluster", Password: "s3cret-word"}
-	m, _ := mailServer(t, s)
-	m.User, m.SecretFile = "cluster", filepath.Join(t.TempDir(), "password")
-	x := &Sender{Now: time.Now}
-	write(t, m.SecretFile, "s3cret-word\n", 0o644)
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err == nil || !strings.Contains(err.Error(), "chmod 600") {
-		t.Fatalf("a password that everybody can read: %v", err)
-	}
-	if err := os.Chmod(m.SecretFile, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err != nil {
-		t.Fatal(err)
-	}
-	l := s.Letters()
-	if len(l) != 1 || !l[0].TLS || l[0].User != "cluster" || l[0].From != "cluster@example.com" || strings.Join(l[0].To, " ") != "a@example.com" {
-		t.Fatalf("%+v", l)
-	}
-	for _, want := range []string{"Message-ID: <c1.7@example.com>", "Subject: [demo] ERROR rg_error app_rg: no node can Bcc: x@evil take it", "X-Holdfast-Event: rg_error",
-		"Auto-Submitted: auto-generated", "Why:       no node can Bcc: x@evil take it", "To do:     clmgr explain app_rg", "Note:      call 112",
-		"clmgr query events SINCE=3D6", "Sent by node"} {
-		if !strings.Contains(l[0].Data, want) {
-			t.Errorf("%q is missing in\n%s", want, l[0].Data)
-		}
-	}
-	write(t, m.SecretFile, "wrong-word", 0o600)
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err == nil || strings.Contains(err.Error(), "word") {
-		t.Errorf("a wrong password: %v", err)
-	}
-}
-
-func TestMailIsRefused(t *testing.T) {
-	s := &notifytest.MailServer{Refuse: "b@example.com"}
-	m, _ := mailServer(t, s)
-	x := &Sender{Now: time.Now}
-	if err := x.Send(t.Context(), m, "b@example.com", example()); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no such user") {
-		t.Errorf("a recipient that is not there: %v", err)
-	}
-	m.CAFile = ""
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err == nil || errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "certificate") {
-		t.Errorf("a server that nobody vouches for: %v", err)
-	}
-	m.TLS = cluster.TLSNone
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err != nil || len(s.Letters()) != 1 || s.Letters()[0].TLS {
-		t.Errorf("without TLS: %v, %+v", err, s.Letters())
-	}
-	s.TLS, m.TLS = nil, cluster.TLSStart
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err == nil || len(s.Letters()) != 1 {
-		t.Errorf("a server without STARTTLS: %v", err)
-	}
-	m.Server = "127.0.0.1:1"
-	if err := x.Send(t.Context(), m, "a@example.com", example()); err == nil || errors.Is(err, ErrRefused) {
-		t.Errorf("no server: %v", err)
-	}
-}
-
-func TestWebhook(t *testing.T) {
-	dir := t.TempDir()
-	status := http.StatusOK
-	r := &notifytest.Receiver{Status: func(notifytest.Post) int { return status }}
-	config, ca := serverTLS(t)
-	s := httptest.NewUnstartedServer(r)
-	s.TLS = config
-	s.StartTLS()
-	defer s.Close()
-	x := &Sender{Now: func() time.Time { return time.Unix(1000, 0) }}
-	m := &cluster.Method{Name: "hook", Type: cluster.MethodNotify, Contacts: []string{s.URL + "/hook/TOPSECRET"}, Timeout: 10 * time.Second}
-	if err := x.Send(t.Context(), m, "", example()); err == nil || errors.Is(err, ErrRefused) || len(r.Posts()) != 0 {
-		t.Fatalf("a server that nobody vouches for: %v", err)
-	}
-	m.CAFile, m.SecretFile = filepath.Join(dir, "ca"), filepath.Join(dir, "key")
-	write(t, m.CAFile, ca, 0o644)
-	write(t, m.SecretFile, "hmac-key\n", 0o600)
-	file := filepath.Join(dir, "url")
-	write(t, file, m.Contacts[0]+"\n", 0o600)
-	m.Contacts = []string{file}
-	if err := x.Send(t.Context(), m, "", example()); err != nil {
-		t.Fatal(err)
-	}
-	p := r.Posts()[0]
-	if p.Path != "/hook/TOPSECRET" || p.Header.Get(HeaderID) != "c1.7" || p.Header.Get("Content-Type") != "application/json" ||
-		p.Header.Get(HeaderSignature) != Sign("hmac-key", time.Unix(1000, 0), p.Body) {
-		t.Errorf("%+v", p)
-	}
-	var got map[string]any
-	if err := json.Unmarshal(p.Body, &got); err != nil || got["event"] != "rg_error" || got["severity"] != "error" || got["advice"] != "clmgr explain app_rg" ||
-		!strings.Contains(got["text"].(string), "Why:") || got["id"] != "c1.7" {
-		t.Errorf("%v %s", err, p.Body)
-	}
-	for _, c := range []struct {
-		status  int
-		refused bool
-	}{{404, true}, {429, false}, {500, false}, {302, false}} {
-		status = c.status
-		if err := x.Send(t.Context(), m, "", example()); err == nil || errors.Is(err, ErrRefused) != c.refused || strings.Contains(err.Error(), "TOPSECRET") {
-			t.Errorf("%d: %v", c.status, err)
-		}
-	}
-	s.Close()
-	if err := x.Send(t.Context(), m, "", example()); err == nil || strings.Contains(err.Error(), "TOPSECRET") || strings.Contains(err.Error(), "hmac-key") {
-		t.Errorf("no server: %v", err)
-	}
-	write(t, file, "not a url TOPSECRET", 0o600)
-	if err := x.Send(t.Context(), m, "", example()); err == nil || strings.Contains(err.Error(), "TOPSECRET") {
-		t.Errorf("no URL: %v", err)
-	}
-}
-
-// A receiver that takes the connection and says nothing costs the method's time, and no more.
-func TestAHungReceiver(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	x := &Sender{Now: time.Now}
-	for _, m := range []*cluster.Method{
-		{Type: cluster.MethodNotify, Contacts: []string{"a@example.com"}, From: "c@example.com", Server: l.Addr().String(), TLS: cluster.TLSNone, Timeout: 100 * time.Millisecond},
-		{Type: cluster.MethodNotify, Contacts: []string{"http://" + l.Addr().String()}, Timeout: 100 * time.Millisecond},
-	} {
-		err := x.Send(t.Context(), m, m.Contacts[0], example()) // who notices first, the method's time or the connection's, is open
-		if err == nil || !strings.Contains(err.Error(), "not finished within") && !strings.Contains(err.Error(), "timeout") {
-			t.Errorf("%s: %v", m.Via(), err)
-		}
 	}
 }
 
@@ -201,5 +47,68 @@ func TestSecretFiles(t *testing.T) {
 		if err := CheckSecret(good); (err == nil) != ok {
 			t.Errorf("%.10q: %v", text, err)
 		}
+	}
+}
+
+var hook = cluster.Method{Name: "hook", Type: cluster.MethodNotify, Contacts: []string{"https://example.com/TOPSECRET"},
+	Timeout: time.Minute}
+
+func TestSenderPassesSecretsOnStandardInput(t *testing.T) {
+	t.Setenv("HTTPS_PROXY", "http://me:TOPSECRET@proxy.example.com")
+	s := NewSender(func(_ context.Context, c executor.Command) executor.Outcome {
+		var o Order
+		if err := json.Unmarshal(c.Stdin, &o); err != nil || !reflect.DeepEqual(o.Method, hook) ||
+			o.Message != *example() || o.Env["HTTPS_PROXY"] != os.Getenv("HTTPS_PROXY") {
+			t.Errorf("%s, %v", c.Stdin, err)
+		}
+		if strings.Contains(fmt.Sprint(c.Args, c.Env), "TOPSECRET") || c.Timeout < hook.Timeout {
+			t.Errorf("%+v", c)
+		}
+		return executor.Outcome{Executed: true, Output: `{"error":"refused: 404","refused":true}`}
+	}, nil)
+	if err := s.Send(t.Context(), &hook, "", example()); !errors.Is(err, ErrRefused) || err.Error() != "refused: 404" {
+		t.Error(err)
+	}
+}
+
+func TestMissingWorkerIsNoRefusal(t *testing.T) {
+	s := NewSender(func(_ context.Context, c executor.Command) executor.Outcome {
+		return executor.Outcome{Exit: -1, Err: &fs.PathError{Op: "fork/exec", Path: c.Path, Err: syscall.ENOENT}}
+	}, nil)
+	for range maxWorkers + 1 {
+		err := s.Send(t.Context(), &hook, "", example())
+		if err == nil || errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "clworker is missing. Install") {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestFloodStartsBoundedNumberOfWorkers(t *testing.T) {
+	for name, stuck := range map[string]bool{"slow": false, "cannot be killed": true} {
+		synctest.Test(t, func(t *testing.T) {
+			var started atomic.Int64
+			s := NewSender(func(_ context.Context, c executor.Command) executor.Outcome {
+				started.Add(1)
+				if stuck {
+					return executor.Outcome{Exit: -1, Err: executor.ErrStuck}
+				}
+				time.Sleep(c.Timeout)
+				return executor.Outcome{Exit: -1, Err: executor.ErrTimeout}
+			}, nil)
+			for round := range int64(2) {
+				var all sync.WaitGroup
+				for range 100 {
+					all.Go(func() {
+						if s.Send(t.Context(), &hook, "", example()) == nil {
+							t.Errorf("%s: a message counts as sent", name)
+						}
+					})
+				}
+				if all.Wait(); started.Load() != (round+1)*maxWorkers {
+					t.Errorf("%s: %d processes after round %d", name, started.Load(), round)
+				}
+				time.Sleep(stuckPause)
+			}
+		})
 	}
 }

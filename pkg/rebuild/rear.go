@@ -37,7 +37,7 @@ func Mappings(targets []Target) string {
 	return b.String()
 }
 
-// Settings are those of ReaR for the rescue system of the record's node. program is the daemon's program, which the rescue system gets. own is what
+// Settings are those of ReaR for the rescue system of the record's node. program is clworker, which the rescue system gets. own is what
 // the administrator has set; the settings that keep other disks safe come after it, and count. iso is the directory for the ISO.
 func (r *Record) Settings(program, iso, own string) string {
 	var b strings.Builder

@@ -33,19 +33,21 @@ func Encode(order any) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// Decode reads the next order. It checks the version first, because the fields of a newer order may not fit.
+// Decode reads the next order. With ErrNewer, order has those fields that could be read: enough to know
+// how to report the refusal.
 func Decode(in *json.Decoder, order any) error {
 	var raw json.RawMessage
 	var h header
 	if in.Decode(&raw) != nil || json.Unmarshal(raw, &h) != nil {
 		return errors.New("only clstrmgrd starts this command, with an order on its standard input")
 	}
+	err := json.Unmarshal(raw, order)
 	if h.Version > Version {
 		return fmt.Errorf("%w: it knows orders up to version %d, and this one has version %d. "+
 			"Restart the daemon if Holdfast was downgraded, or else install the package holdfast again",
 			ErrNewer, Version, h.Version)
 	}
-	if err := json.Unmarshal(raw, order); err != nil {
+	if err != nil {
 		return fmt.Errorf("the order cannot be read: %w", err)
 	}
 	return nil

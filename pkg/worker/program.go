@@ -22,38 +22,44 @@ const Name = "clworker"
 // remedy ends each error about the program itself.
 const remedy = "Install the package holdfast again, or put the clworker of this version beside clstrmgrd"
 
-// Path finds clworker beside this program. It looks each time, because the file may come and go while the daemon runs.
+// Path finds clworker, and checks that it is a program. It looks each time, because the file may come and go while
+// the daemon runs.
 func Path() (string, error) {
-	self, err := host.Program() // still the old name after an upgrade has replaced the file
+	path, err := location()
 	if err != nil {
-		return "", fmt.Errorf("%s cannot be found: %w", Name, err)
+		return "", err
 	}
-	return beside(self)
-}
-
-func beside(program string) (string, error) {
-	path := filepath.Join(filepath.Dir(program), Name)
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		// On AIX, program is the name that was typed, which may be a link.
-		if target, unresolved := filepath.EvalSymlinks(program); unresolved == nil {
-			path = filepath.Join(filepath.Dir(target), Name)
-			info, err = os.Stat(path)
-		}
+	if err == nil && (!info.Mode().IsRegular() || info.Mode().Perm()&0o111 == 0) {
+		err = errors.New("it is not an executable file")
 	}
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s is missing. %s", path, remedy)
-	case err != nil:
+	if err != nil {
 		return "", Unusable(path, err)
-	case !info.Mode().IsRegular() || info.Mode().Perm()&0o111 == 0:
-		return "", Unusable(path, errors.New("it is not an executable file"))
 	}
 	return path, nil
 }
 
-// Unusable is the error for a clworker that exists and does not run.
+// program is the path of this program: still the old name after an upgrade has replaced the file. Tests replace it.
+var program = host.Program
+
+// location is where clworker belongs: beside this program.
+func location() (string, error) {
+	self, err := program()
+	if err != nil {
+		return "", fmt.Errorf("%s cannot be found: %w", Name, err)
+	}
+	// On AIX, self is the name that was typed, which may be a link.
+	if target, err := filepath.EvalSymlinks(self); err == nil {
+		self = target
+	}
+	return filepath.Join(filepath.Dir(self), Name), nil
+}
+
+// Unusable is the error for a clworker that does not run.
 func Unusable(path string, cause error) error {
+	if errors.Is(cause, fs.ErrNotExist) {
+		return fmt.Errorf("%s is missing. %s", path, remedy)
+	}
 	return fmt.Errorf("%s cannot be run: %w. %s", path, cause, remedy)
 }
 
@@ -73,21 +79,17 @@ func Check(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return path, check(ctx, path)
-}
-
-func check(ctx context.Context, path string) error {
 	cmd := exec.CommandContext(ctx, path, "--order-version")
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	if err != nil {
-		return Unusable(path, err)
+		return "", Unusable(path, err)
 	}
 	switch known, err := strconv.Atoi(strings.TrimSpace(string(out))); {
 	case err != nil:
-		return Unusable(path, errors.New("it is some other program"))
+		return "", Unusable(path, errors.New("it is some other program"))
 	case known < Version:
-		return Unusable(path, errors.New("it is older than clstrmgrd"))
+		return "", Unusable(path, errors.New("it is older than clstrmgrd"))
 	}
-	return nil
+	return path, nil
 }

@@ -36,7 +36,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/agent/readiness/absent.go":     "a list of volatile directories; it opens none of them",
 	"pkg/host/gateway.go":               "AIX has no such tables, and so no default probe target",
 	"pkg/archive/busy.go":               "without the file it asks ps",
-	"pkg/agent/backup/files.go":         "a list of passing mount points; it opens none of them",
+	"pkg/worker/backups/files.go":       "a list of passing mount points; it opens none of them",
 	"pkg/executor/lvmsnapshot/pause.go": "snapshots of Linux's LVM",
 	"pkg/verify/collect/repair.go":      "the table of Linux; of AIX no repair is proposed",
 	"pkg/agent/inspect/collectlogs.go":  "the archive of logs says which of these a node does not have",
@@ -45,7 +45,7 @@ var speaksOfBoth = map[string]string{
 // What runs on AIX names no path that only Linux has. A file that is for Linux has a build tag, or a name that says so.
 func TestNoLinuxPathsOnAIX(t *testing.T) {
 	list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-json=ImportPath,Dir,GoFiles",
-		module+"cmd/clstrmgrd", module+"cmd/cldeadman", module+"cmd/clmgr", module+"cmd/clstat", module+"cmd/clsnmp")
+		module+"cmd/clstrmgrd", module+"cmd/clworker", module+"cmd/cldeadman", module+"cmd/clmgr", module+"cmd/clstat", module+"cmd/clsnmp")
 	list.Env = append(os.Environ(), "GOOS=aix", "GOARCH=ppc64", "CGO_ENABLED=0")
 	out, err := list.Output()
 	if err != nil {

@@ -14,12 +14,13 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // A rig is a small cluster whose backups are made by a stand-in for `clstrmgrd backup`.
@@ -35,7 +36,7 @@ type rig struct {
 	slow  time.Duration     // what other programs take
 	fail  map[string]string // node -> why its backups fail
 	// images are those in the store.
-	images []archive.Image
+	images []catalog.Image
 	rotten string // the image that has changed on its disk
 	hangs  bool   // processes report an end and cannot be killed
 	broken string // a program that fails
@@ -133,7 +134,7 @@ func (r *rig) run(ctx context.Context, node string, c executor.Command) executor
 	}
 	r.with(func() {
 		if o.Do == "room" && r.full && len(o.Subjects) > 0 {
-			out.Full, fail = true, archive.ErrFull.Error()
+			out.Full, fail = true, catalog.ErrFull.Error()
 		}
 	})
 	if o.Do == "list" {
@@ -163,25 +164,25 @@ func (r *rig) run(ctx context.Context, node string, c executor.Command) executor
 }
 
 // store adds the order's image, and prunes.
-func (r *rig) store(o *order) (_ *archive.Image, kept int) {
+func (r *rig) store(o *order) (_ *catalog.Image, kept int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	image := archive.Image{About: o.About, Number: o.Above + 1, State: rules.Good, Checked: time.Now(), Sum: archive.Sum{Size: 4096}}
+	image := catalog.Image{About: o.About, Number: o.Above + 1, State: rules.Good, Checked: time.Now(), Sum: catalog.Sum{Size: 4096}}
 	for _, i := range r.images {
 		if i.Subject == image.Subject {
 			image.Number = max(image.Number, i.Number+1)
 		}
 	}
-	r.images = slices.DeleteFunc(append(r.images, image), func(i archive.Image) bool {
+	r.images = slices.DeleteFunc(append(r.images, image), func(i catalog.Image) bool {
 		return i.Subject == image.Subject && i.Number+uint64(o.Keep) <= image.Number
 	})
-	return &image, len(goodImages(r.images, image.Subject))
+	return &image, len(orders.GoodImages(r.images, image.Subject))
 }
 
 // remove takes images out of the store.
 func (r *rig) remove(names ...string) {
 	r.with(func() {
-		r.images = slices.DeleteFunc(r.images, func(i archive.Image) bool { return slices.Contains(names, i.Ref().String()) })
+		r.images = slices.DeleteFunc(r.images, func(i catalog.Image) bool { return slices.Contains(names, i.Ref().String()) })
 	})
 }
 

@@ -13,12 +13,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
 	"github.com/holdfast-ha/holdfast/pkg/archive/answer"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // imageDesk is the part of Backups that answers questions about the images which exist.
@@ -36,7 +37,7 @@ func (m *imageDesk) Images(ctx context.Context, _ api.Caller, q api.ImagesQuery)
 	if d == nil {
 		return out, nil
 	}
-	if _, err := archive.ParseRef(q.Image); err != nil && q.Image != "" {
+	if _, err := catalog.ParseRef(q.Image); err != nil && q.Image != "" {
 		return out, api.Errorf(api.CodeInvalid, "%v", err)
 	}
 	reports := make([]report, len(d.Stores))
@@ -63,7 +64,7 @@ func (m *imageDesk) Images(ctx context.Context, _ api.Caller, q api.ImagesQuery)
 			ensure(&out.Exposed)
 			out.Exposed[s.Name] = r.Exposed
 		}
-		trust := func(r archive.Ref) seal.Trust { return facts.Trust(s.Where(), r.Subject.String(), r.Number) }
+		trust := func(r catalog.Ref) seal.Trust { return facts.Trust(s.Where(), r.Subject.String(), r.Number) }
 		out.Images = append(out.Images, answer.Images(r.Images, s.Name, s.Where(), trust)...)
 	}
 	if surprised {
@@ -82,7 +83,7 @@ func (m *imageDesk) Restore(ctx context.Context, _ api.Caller, q api.RestoreImag
 	if d == nil || d.Node(q.Node) == nil {
 		return api.ImageRestored{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(b.View().NodeNames(), "none"))
 	}
-	if _, err := archive.ParseRef(q.Image); err != nil {
+	if _, err := catalog.ParseRef(q.Image); err != nil {
 		return api.ImageRestored{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
 	if _, err := answer.Signers(q.Signers); err != nil {
@@ -138,27 +139,27 @@ func (m *imageDesk) restoreHere(ctx context.Context, q api.RestoreImage) (api.Im
 		o.Do = "prove"
 	}
 	facts := b.shareLedger(ctx)
-	r, err := withImage(d, q.Image, q.Store, func(s *cluster.Store, ref archive.Ref) (_ report, err error) {
+	r, err := withImage(d, q.Image, q.Store, func(s *cluster.Store, ref catalog.Ref) (_ report, err error) {
 		if o.Restore, err = answer.Restoring(&q, facts.Trust(s.Where(), ref.Subject.String(), ref.Number)); err != nil {
 			return report{}, err
 		}
 		o.Address, o.Restore.Node = b.Address(s), b.Name()
 		return b.once(ctx, o, 0)
 	})
-	ref, _ := archive.ParseRef(q.Image) // withImage has reported the error
+	ref, _ := catalog.ParseRef(q.Image) // withImage has reported the error
 	b.mu.Lock()
 	repaired := err == nil && b.book.Good[ref.Subject.String()].Damaged == ref.Number
 	b.mu.Unlock()
 	if repaired {
 		b.recount(ctx, ref.Subject)
 	}
-	return answer.Restored(b.Name(), archive.Viewed{Restored: r.Restored, Content: r.Content, More: r.More}), err
+	return answer.Restored(b.Name(), catalog.Viewed{Restored: r.Restored, Content: r.Content, More: r.More}), err
 }
 
 // withImage does something in the store that has the image: the one that is named, that of its job, or if the job is gone,
 // the first that knows it.
-func withImage(d *cluster.Definition, image, named string, do func(*cluster.Store, archive.Ref) (report, error)) (report, error) {
-	ref, err := archive.ParseRef(image)
+func withImage(d *cluster.Definition, image, named string, do func(*cluster.Store, catalog.Ref) (report, error)) (report, error) {
+	ref, err := catalog.ParseRef(image)
 	if err != nil {
 		return report{}, err
 	}
@@ -211,7 +212,7 @@ func (m *imageDesk) ChangeImage(ctx context.Context, _ api.Caller, q api.ChangeI
 	if q.Do == api.StoreAdopt {
 		return api.Reply{Index: view.Index}, b.adoptStore(ctx, view.Definition, q)
 	}
-	ref, err := archive.ParseRef(q.Image)
+	ref, err := catalog.ParseRef(q.Image)
 	if err != nil {
 		return api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
@@ -222,7 +223,7 @@ func (m *imageDesk) ChangeImage(ctx context.Context, _ api.Caller, q api.ChangeI
 	if q.Do == api.ImageDelete {
 		over = b.watch.announce(ctx, ref)
 	}
-	_, err = withImage(view.Definition, q.Image, q.Store, func(s *cluster.Store, _ archive.Ref) (report, error) {
+	_, err = withImage(view.Definition, q.Image, q.Store, func(s *cluster.Store, _ catalog.Ref) (report, error) {
 		return b.once(ctx, order{Do: q.Do, Image: q.Image, Address: b.Address(s)}, 0)
 	})
 	if err != nil {
@@ -260,7 +261,7 @@ func (m *imageDesk) adoptStore(ctx context.Context, d *cluster.Definition, q api
 }
 
 // damaged raises the alarm for an image that was just found damaged, whoever has found it.
-func (m *imageDesk) damaged(ctx context.Context, i *archive.Image) {
+func (m *imageDesk) damaged(ctx context.Context, i *catalog.Image) {
 	b := m.b
 	name := i.String()
 	if len(i.Keepers) > 0 {
@@ -272,7 +273,7 @@ func (m *imageDesk) damaged(ctx context.Context, i *archive.Image) {
 
 // recount finds out which image is the newest good one of a subject, after one has changed, and tells all members. It
 // reports whether it could.
-func (m *imageDesk) recount(ctx context.Context, subject archive.Subject) bool {
+func (m *imageDesk) recount(ctx context.Context, subject catalog.Subject) bool {
 	b := m.b
 	d := b.View().Definition
 	j := d.Backup(subject.Job)
@@ -285,7 +286,7 @@ func (m *imageDesk) recount(ctx context.Context, subject archive.Subject) bool {
 		return false
 	}
 	now := good{At: b.Wall()}
-	for _, i := range goodImages(r.Images, subject) {
+	for _, i := range orders.GoodImages(r.Images, subject) {
 		now.Planned, now.Ended, now.Node, now.Image, now.Size = i.Begun, i.Written, i.Node, i.Number, i.Sum.Size
 		now.Kept++
 	}

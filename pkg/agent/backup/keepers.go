@@ -2,10 +2,10 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os/exec"
 	"path/filepath"
@@ -13,10 +13,12 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
 // In a store of members, the process of a backup talks to a process on the keeper. The two daemons only carry the bytes:
@@ -38,14 +40,14 @@ type Bulk interface {
 // Connect lets other members reach this node's stores, and this node's processes theirs.
 func (b *Backups) Connect(links Bulk) {
 	b.bulk = links
-	b.accept(links.Listener(peer.ProtoBulk), func(ctx context.Context, c net.Conn, route stores.Route) error {
+	b.accept(links.Listener(peer.ProtoBulk), func(ctx context.Context, c net.Conn, route wire.Route) error {
 		return b.keepFor(ctx, c, peer.PeerOf(c), route)
 	})
 }
 
 // Address is how a process of this node reaches a store.
-func (b *Backups) Address(s *cluster.Store) stores.Address {
-	a := stores.Address{Store: s.Where(), Key: s.KeyFile, Owner: b.needs.ClusterID, Keepers: s.Nodes}
+func (b *Backups) Address(s *cluster.Store) catalog.Address {
+	a := catalog.Address{Store: s.Where(), Key: s.KeyFile, Owner: b.needs.ClusterID, Keepers: s.Nodes}
 	if len(s.Nodes) > 0 && b.bulk != nil {
 		a.Socket = filepath.Join(b.reports, "keepers") // only root can enter the directory
 		b.listen(a.Socket)
@@ -70,17 +72,17 @@ func (b *Backups) listen(socket string) {
 }
 
 // accept serves connections until the daemon ends. An error of serve is told to the process that has connected.
-func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, stores.Route) error) {
+func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, wire.Route) error) {
 	one := func(ctx context.Context, c net.Conn) {
 		defer c.Close()
 		defer context.AfterFunc(ctx, func() { c.Close() })()
 		c.SetReadDeadline(time.Now().Add(routeLimit))
-		route, err := stores.ReadRoute(c)
+		route, err := wire.ReadRoute(c)
 		if err != nil {
 			return
 		}
 		c.SetReadDeadline(time.Time{})
-		if err := serve(ctx, c, route); err != nil && stores.Refuse(c, err) == nil {
+		if err := serve(ctx, c, route); err != nil && wire.Refuse(c, err) == nil {
 			c.SetReadDeadline(time.Now().Add(routeLimit))
 			_, _ = io.Copy(io.Discard, c) // a reset would overtake the refusal
 		}
@@ -101,7 +103,7 @@ func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, s
 }
 
 // carry connects a process of this node with a keeper.
-func (b *Backups) carry(ctx context.Context, near net.Conn, route stores.Route) error {
+func (b *Backups) carry(ctx context.Context, near net.Conn, route wire.Route) error {
 	if route.Keeper == b.Name() {
 		return b.keepFor(ctx, near, b.Name(), route)
 	}
@@ -161,7 +163,7 @@ func keptHere(d *cluster.Definition, node string) []string {
 }
 
 // keepFor has a process answer a member. That process ends when its input ends, and so with the daemon, too.
-func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route stores.Route) error {
+func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wire.Route) error {
 	if d := b.View().Definition; d == nil || !slices.Contains(keptHere(d, b.Name()), route.Directory) {
 		return fmt.Errorf("it has no store in %s", route.Directory)
 	}
@@ -170,20 +172,23 @@ func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route st
 	}
 	o := order{Do: "serve", From: from, State: b.needs.StateDir}
 	o.Store, o.Owner = route.Directory, b.needs.ClusterID
-	self, err := host.Program()
+	program, err := worker.Path()
 	if err == nil {
 		o.Signer, err = b.Signer()
 	}
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(o)
+	text, err := worker.Encode(o)
 	if err != nil {
 		return err
 	}
-	process := exec.Command(self, "backup")
+	process := exec.Command(program, "backup")
 	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it lowers the priority of its whole group
 	in, out, err := host.StartPiped(ctx, process)
+	if _, notStarted := errors.AsType[*fs.PathError](err); notStarted {
+		return worker.Unusable(program, err)
+	}
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -174,9 +174,9 @@ func TestDeletedImagesDoNotCount(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		r.startRun("n1")
 		time.Sleep(time.Minute)
-		about := archive.About{Subject: archive.Subject{Job: "conf", Of: "n1"}, Node: "n1", Begun: time.Now().Add(-24 * time.Hour)}
+		about := catalog.About{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Node: "n1", Begun: time.Now().Add(-24 * time.Hour)}
 		r.with(func() {
-			r.images = []archive.Image{{About: about, Number: 4, State: rules.Good, Written: time.Now().Add(-23 * time.Hour), Sum: archive.Sum{Size: 77}}}
+			r.images = []catalog.Image{{About: about, Number: 4, State: rules.Good, Written: time.Now().Add(-23 * time.Hour), Sum: catalog.Sum{Size: 77}}}
 		})
 		remove := func(image string) {
 			if _, err := r.nodes["n2"].ChangeImage(t.Context(), api.Caller{}, api.ChangeImage{Image: image, Do: api.ImageDelete}); err != nil {
@@ -205,11 +205,11 @@ func TestImagesAreReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.Found(definition("n1"))
-		image := func(number uint64, days int) archive.Image {
+		image := func(number uint64, days int) catalog.Image {
 			then := time.Now().Add(-time.Duration(days) * 24 * time.Hour)
-			return archive.Image{About: archive.About{Subject: archive.Subject{Job: "conf", Of: "n1"}, Node: "n1", Begun: then}, Number: number, State: rules.Good, Written: then, Checked: then}
+			return catalog.Image{About: catalog.About{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Node: "n1", Begun: then}, Number: number, State: rules.Good, Written: then, Checked: then}
 		}
-		r.with(func() { r.images = []archive.Image{image(1, 31), image(2, 40), image(3, 1)} })
+		r.with(func() { r.images = []catalog.Image{image(1, 31), image(2, 40), image(3, 1)} })
 		r.with(func() { r.rotten = "conf/n1/2" })
 		time.Sleep(3*time.Hour + time.Minute)
 		synctest.Wait()

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -62,7 +62,7 @@ func TestAProcessThatCannotBeKilled(t *testing.T) {
 		r.mu.Unlock()
 		began := time.Now()
 		for range 5 {
-			if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Address: stores.Address{Store: "/backup"}}, 0); time.Since(began) > time.Minute {
+			if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Address: catalog.Address{Store: "/backup"}}, 0); time.Since(began) > time.Minute {
 				t.Fatalf("the daemon waits for it: %v", err)
 			}
 		}
@@ -70,7 +70,7 @@ func TestAProcessThatCannotBeKilled(t *testing.T) {
 			t.Errorf("%d processes hang", n)
 		}
 		time.Sleep(stuckPause)
-		if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Address: stores.Address{Store: "/backup"}}, 0); err != nil || r.did("n1 hangs") != 2 {
+		if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Address: catalog.Address{Store: "/backup"}}, 0); err != nil || r.did("n1 hangs") != 2 {
 			t.Errorf("the store is not tried again: %v", err)
 		}
 	})

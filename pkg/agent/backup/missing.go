@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -57,9 +57,9 @@ type holding struct {
 
 // holdings lists what the store should have. It leaves out subjects whose backup is under way, because that prunes, and
 // those whose newest image went into another store. Called with the lock.
-func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[archive.Subject]holding {
+func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[catalog.Subject]holding {
 	book, made := w.b.book, w.b.ledger.Facts()
-	out := map[archive.Subject]holding{}
+	out := map[catalog.Subject]holding{}
 	for _, x := range sharesOf(d, s) {
 		h := holding{good: book.Good[x.String()], keep: x.Keep, copies: d.Backup(x.Job).Copies}
 		busy := false
@@ -75,7 +75,7 @@ func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[archi
 }
 
 // lossOf compares a holding with a complete list of the store. Called with the lock.
-func (w *storeWatch) lossOf(subject archive.Subject, h holding, images []archive.Image) loss {
+func (w *storeWatch) lossOf(subject catalog.Subject, h holding, images []catalog.Image) loss {
 	present, replaced := map[uint64]int{}, false // the copies of each image
 	for _, i := range images {
 		if i.Subject == subject && i.State != rules.Incomplete && !i.Gone() {
@@ -84,7 +84,7 @@ func (w *storeWatch) lossOf(subject archive.Subject, h holding, images []archive
 		}
 	}
 	for _, x := range w.b.book.Deletions {
-		if ref, err := archive.ParseRef(x.Image); err == nil && !x.Over && ref.Subject == subject {
+		if ref, err := catalog.ParseRef(x.Image); err == nil && !x.Over && ref.Subject == subject {
 			present[ref.Number] = max(1, h.copies)
 		}
 	}
@@ -142,7 +142,7 @@ func (w *storeWatch) count(ctx context.Context, d *cluster.Definition, s *cluste
 // surprising reports whether a list of the store, or of one job in it, differs from what this node's book says.
 func (w *storeWatch) surprising(d *cluster.Definition, s *cluster.Store, job string, r *report) bool {
 	if r.Silent != "" {
-		return strings.Contains(r.Silent, archive.ErrNoStore.Error())
+		return strings.Contains(r.Silent, catalog.ErrNoStore.Error())
 	}
 	w.b.mu.Lock()
 	defer w.b.mu.Unlock()
@@ -180,7 +180,7 @@ func (w *storeWatch) serveWatch(ctx context.Context, _ string, _ struct{}) (stru
 
 // announce tells all members that an image is about to be deleted, so that the leader does not take it for lost. The
 // result ends that.
-func (w *storeWatch) announce(ctx context.Context, image archive.Ref) (over func()) {
+func (w *storeWatch) announce(ctx context.Context, image catalog.Ref) (over func()) {
 	b, id := w.b, member.NewID()
 	note := func(over bool) {
 		b.mu.Lock()

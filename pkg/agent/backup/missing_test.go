@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -74,7 +74,7 @@ func TestAListShowsMissingImagesAtOnce(t *testing.T) {
 
 func TestAnEmptiedStoreIsNoticedUnasked(t *testing.T) {
 	withImages(t, func(r *rig, _ *cluster.Definition) {
-		var images []archive.Image
+		var images []catalog.Image
 		r.with(func() { images, r.images = r.images, nil })
 		time.Sleep(probeEvery + time.Minute)
 		r.shows("n1", "image_missing")
@@ -91,7 +91,7 @@ func TestAnEmptiedStoreIsNoticedUnasked(t *testing.T) {
 
 func TestAListShowsAnEmptyMountPointAtOnce(t *testing.T) {
 	withImages(t, func(r *rig, _ *cluster.Definition) {
-		r.with(func() { r.fail["n1"], r.fail["n2"] = archive.ErrNoStore.Error(), archive.ErrNoStore.Error() })
+		r.with(func() { r.fail["n1"], r.fail["n2"] = catalog.ErrNoStore.Error(), catalog.ErrNoStore.Error() })
 		r.listImages("n2")
 		r.shows("n1", "store_unreachable")
 		r.alarms(0)
@@ -170,18 +170,18 @@ func TestAKeeperWithoutItsDiskIsShown(t *testing.T) {
 }
 
 func TestALostCopyIsALoss(t *testing.T) {
-	subject := archive.Subject{Job: "conf", Of: "n1"}
-	whole := archive.Image{About: archive.About{Subject: subject}, Number: 5, State: rules.Good, SHA256: "digest"}
-	gone := archive.Image{About: whole.About, Number: 5, State: rules.Damaged}
+	subject := catalog.Subject{Job: "conf", Of: "n1"}
+	whole := catalog.Image{About: catalog.About{Subject: subject}, Number: 5, State: rules.Good, SHA256: "digest"}
+	gone := catalog.Image{About: whole.About, Number: 5, State: rules.Damaged}
 	w, h := &storeWatch{b: &Backups{book: &book{}}}, holding{good: good{Image: 5, Kept: 1}, keep: 1, copies: 2}
 	for name, c := range map[string]struct {
-		images []archive.Image
+		images []catalog.Image
 		want   loss
 	}{
-		"both are there":      {[]archive.Image{whole, whole}, loss{}},
-		"one is gone":         {[]archive.Image{whole}, loss{Copies: 1}},
-		"one has no archive":  {[]archive.Image{whole, gone}, loss{Copies: 1}},
-		"none has an archive": {[]archive.Image{gone, gone}, loss{Newest: true}},
+		"both are there":      {[]catalog.Image{whole, whole}, loss{}},
+		"one is gone":         {[]catalog.Image{whole}, loss{Copies: 1}},
+		"one has no archive":  {[]catalog.Image{whole, gone}, loss{Copies: 1}},
+		"none has an archive": {[]catalog.Image{gone, gone}, loss{Newest: true}},
 	} {
 		if got := w.lossOf(subject, h, c.images); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

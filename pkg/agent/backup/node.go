@@ -11,10 +11,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
@@ -22,6 +21,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // A question is what the leader asks a node about one try: begin it if you have not, or end it, and say how far it is.
@@ -133,7 +134,7 @@ func (b *Backups) serveTry(_ context.Context, _ string, q question) (news, error
 		}
 		out := x.news
 		if x.State == rules.Running && x.report != "" {
-			r := readReport(x.report)
+			r := orders.ReadReport(x.report)
 			out.Read, out.Files, out.Checked = r.Read, r.Files, r.Checked
 		}
 		return out, nil
@@ -271,7 +272,7 @@ func short(text string) string {
 func (b *Backups) orderFor(job *cluster.Backup, def *cluster.Definition, q question, env []string) order {
 	o := order{Do: "take", State: b.needs.StateDir, Files: job.Files, Exclude: job.Exclude, Command: job.Command, Env: env, Compress: job.Compression(),
 		Bandwidth: int64(job.Bandwidth) << 20, Keep: job.Kept(), Kept: keptHere(def, b.Name()), AIX: host.OnAIX(), Scratch: job.Scratch, Guard: job.Guard,
-		About: archive.About{Subject: archive.Subject{Job: job.Name, Of: q.Part.Of}, Run: q.Run, Node: b.Name()}}
+		About: catalog.About{Subject: catalog.Subject{Job: job.Name, Of: q.Part.Of}, Run: q.Run, Node: b.Name()}}
 	if s := def.Store(job.Store); s != nil {
 		o.Address, o.Shares = b.Address(s), sharesOf(def, s)
 	}
@@ -287,7 +288,7 @@ func (b *Backups) orderFor(job *cluster.Backup, def *cluster.Definition, q quest
 		o.Shared = append(o.Shared, def.FileSystems[i].MountPoint, def.FileSystems[i].Device)
 	}
 	for i := range def.VolumeGroups {
-		o.Shared = append(o.Shared, volumesOf(def.VolumeGroups[i].Name))
+		o.Shared = append(o.Shared, orders.VolumePrefix(def.VolumeGroups[i].Name))
 	}
 	return o
 }
@@ -335,20 +336,14 @@ func (b *Backups) runAfter(ctx context.Context, x *try, env []string) {
 
 func scope(job string) executor.Scope { return executor.Scope{Kind: "backup", Name: job} }
 
-// run has a process of its own do the order.
-func (b *Backups) run(ctx context.Context, o order, path string, limit time.Duration) (report, error) {
-	self, err := host.Program()
-	if err == nil && o.Do == "take" && o.Command == "" {
-		o.Signer, err = b.Signer()
-	}
-	if err != nil {
-		return report{}, err
+// run has clworker carry out the order, and write its report to path.
+func (b *Backups) run(ctx context.Context, o order, path string, limit time.Duration) (_ report, err error) {
+	if o.Do == "take" && o.Command == "" {
+		if o.Signer, err = b.Signer(); err != nil {
+			return report{}, err
+		}
 	}
 	o.Report = path
-	input, err := json.Marshal(o)
-	if err != nil {
-		return report{}, err
-	}
 	name := o.About.Job
 	if name == "" {
 		name = o.Do
@@ -363,9 +358,9 @@ func (b *Backups) run(ctx context.Context, o order, path string, limit time.Dura
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go leaveDone(ctx, stop, path)
-	out := b.needs.Run(ctx, executor.Command{Scope: of, Op: o.Do, Path: self, Args: []string{"backup"}, Stdin: input, Trusted: true, Timeout: limit,
-		KillSignal: int(syscall.SIGTERM), KillGrace: 2 * time.Second, Warn: func(executor.Command, time.Duration) {}})
-	r := readReport(path)
+	c := executor.Command{Scope: of, Op: o.Do, Args: []string{"backup"}, Timeout: limit, KillGrace: 2 * time.Second}
+	out := worker.Run(ctx, b.needs.Run, c, o)
+	r := orders.ReadReport(path)
 	b.learn(&o, &r)
 	if errors.Is(out.Err, executor.ErrStuck) && o.Store != "" && b.stuck != nil {
 		b.mu.Lock()
@@ -380,7 +375,7 @@ func (b *Backups) run(ctx context.Context, o order, path string, limit time.Dura
 	case !r.Done && errors.Is(out.Err, executor.ErrTimeout):
 		return r, fmt.Errorf("it took longer than %s and was ended", cluster.FormatDuration(limit))
 	case !r.Done && out.Err != nil:
-		return r, out.Err
+		return r, worker.Failure(out)
 	case !r.Done:
 		return r, errors.New("the backup's process reported no result")
 	}
@@ -401,7 +396,7 @@ func leaveDone(ctx context.Context, stop context.CancelFunc, path string) {
 			stop()
 			return
 		}
-		done = readReport(path).Done
+		done = orders.ReadReport(path).Done
 	}
 }
 

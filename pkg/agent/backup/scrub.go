@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
@@ -45,7 +45,7 @@ func (b *Backups) checkOldest(ctx context.Context, d *cluster.Definition, now ti
 	maps.DeleteFunc(b.unread, func(_ string, at time.Time) bool { return now.Sub(at).Abs() > checkAgain })
 	unread := maps.Clone(b.unread)
 	b.mu.Unlock()
-	var oldest archive.Image
+	var oldest catalog.Image
 	o := order{Do: "check", Bandwidth: checkSpeed}
 	for i := range d.Stores {
 		r, err := b.once(ctx, order{Do: "list", Address: b.Address(&d.Stores[i])}, 0)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/backup/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
@@ -65,14 +65,14 @@ func (m *signatures) Signer() (*seal.Key, error) {
 }
 
 // Made notes on all members that the cluster has made an image. signer is empty if it is unsigned.
-func (m *signatures) Made(ctx context.Context, where string, r archive.Ref, signer string) {
+func (m *signatures) Made(ctx context.Context, where string, r catalog.Ref, signer string) {
 	b := m.b
 	b.remember(ledger.Made(where, r.Subject.String(), r.Number, signer))
 	b.shareLedger(ctx)
 }
 
 // Trust says what the signature of an image must be.
-func (m *signatures) Trust(ctx context.Context, s *cluster.Store, r archive.Ref) seal.Trust {
+func (m *signatures) Trust(ctx context.Context, s *cluster.Store, r catalog.Ref) seal.Trust {
 	b := m.b
 	facts := b.shareLedger(ctx)
 	return facts.Trust(s.Where(), r.Subject.String(), r.Number)

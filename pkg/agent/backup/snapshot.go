@@ -2,25 +2,17 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/archive"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // A volume group is backed up on the node that has it. On Linux the daemon makes a snapshot, and the process of the backup mounts and reads it. On AIX
 // that process runs savevg. The group may leave the node at any moment: the executor of volume groups ends the process then, by its scope.
-
-// volumes are what a process reads of a volume group.
-type volumes struct {
-	Group string `json:"group"`
-	Save  bool   `json:"save,omitempty"` // by savevg, which finds the file systems itself
-	executor.Snapshot
-}
 
 // volumeHomes are the nodes that have the volume groups of a job.
 func volumeHomes(view *state.State, j *cluster.Backup) map[string]string {
@@ -61,7 +53,7 @@ func (b *Backups) freeze(ctx context.Context, job *cluster.Backup, o *order) (to
 		return "", thaw, nil
 	}
 	name := job.VolumeGroups[0] // the try's own
-	o.Volumes = &volumes{Group: name, Save: b.needs.Snapshots == nil}
+	o.Volumes = &orders.Volumes{Group: name, Save: b.needs.Snapshots == nil}
 	if o.Volumes.Save {
 		return "", thaw, nil
 	}
@@ -94,32 +86,4 @@ func (b *Backups) removeSnapshot(ctx context.Context, name string) {
 	if err := b.needs.Snapshots.EndSnapshot(ctx, volumeGroup(name)); err != nil {
 		b.Log().Warn("the snapshot of a backup is left; the next backup or start of the volume group removes it", "volume_group", name, "cause", err.Error())
 	}
-}
-
-// volumes is what the order reads of a volume group.
-func (o *order) volumes() (origin, error) {
-	v := o.Volumes
-	if v.Save {
-		return o.aixImage(v.Group)
-	}
-	files := archive.Files{Root: "/", Exclude: o.Exclude, OneFS: true, Skipped: o.found.skipped.add}
-	for _, f := range v.FileSystems {
-		same, err := false, error(nil)
-		if o.mounted() || slices.Contains(o.Kept, o.Store) { // else it is on a server
-			same, err = archive.SameFileSystem(f.MountPoint, o.Store)
-		}
-		if err != nil {
-			return origin{}, err
-		}
-		if same {
-			return origin{}, finalError{fmt.Errorf("the store %s is in volume group %s itself (%s): use a store outside of it", o.Store, v.Group, f.MountPoint)}
-		}
-		files.Names = append(files.Names, f.MountPoint)
-	}
-	o.explainExcludes(listLocal)
-	if v.Live != "" {
-		files.Names = withSubvolumes(files.Names, files)
-		return origin{stream: files, root: "/"}, nil
-	}
-	return origin{stream: frozen{files, o.Report + ".volumes", v.FileSystems}, root: "/"}, nil
 }

@@ -55,7 +55,7 @@ func New(own *member.Member, needs Needs) (*Notices, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the queue of notifications: %w", err)
 	}
-	sender := &notify.Sender{Now: m.Wall, Run: m.runNotify}
+	sender := notify.NewSender(needs.Run, m.runNotify)
 	m.desk = notify.New(notify.Config{Node: m.Name(), ClusterID: needs.ClusterID, Kept: kept, Now: m.Wall, Log: m.Log(), View: m.noticed,
 		Send: sender.Send, Keep: func(b []byte) error { return durable.Write(path, b, 0o600) },
 		Share: m.shareNotices, Gather: m.gatherNotices, Told: needs.Metrics.Notification,

@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild/protocol"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -39,7 +40,7 @@ func current(view *state.State, node string, now time.Time) *state.Rebuild {
 func (r *Rebuilds) mayFetch(q question) (*state.Rebuild, error) {
 	now := current(r.View(), q.Node, r.Wall())
 	switch {
-	case now == nil || now.Key != q.Rescue || hashOf(q.Secret) != now.Key:
+	case now == nil || now.Key != q.Rescue || protocol.KeyOf(q.Secret) != now.Key:
 		return nil, fmt.Errorf("this member knows no such rebuild of node %s", q.Node)
 	case now.Step == state.RebuildFailed:
 		return nil, fmt.Errorf("the rebuild of node %s has failed: %s", q.Node, now.Sentence)

@@ -17,7 +17,6 @@ package rebuild
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,10 +26,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild/protocol"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
-	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
@@ -46,7 +45,7 @@ type Needs struct {
 	// Images lists the images of backups, as this node sees them in the stores.
 	Images func(context.Context, api.Caller, api.ImagesQuery) (api.ImageList, error)
 	// Store says how a process of this node reaches a store.
-	Store func(*cluster.Store) stores.Address
+	Store func(*cluster.Store) catalog.Address
 	// Restore can check an image; one that is damaged is marked, and raises the alarm.
 	Restore    func(context.Context, api.Caller, api.RestoreImage) (api.ImageRestored, error)
 	Signatures Signatures
@@ -80,30 +79,6 @@ func New(own *member.Member, needs Needs) *Rebuilds {
 	member.Serve(own, methodAdmit, func(ctx context.Context, _ string, q admission) (admitted, error) { return r.admit(ctx, q), nil })
 	member.ServeLong(own, methodISO, r.serveISO)
 	return r
-}
-
-// A question is what a rescue system sends. Members that are older take it for a join, and refuse it.
-type question struct {
-	Node   string `json:"node"`
-	Rescue string `json:"rescue"` // the hash of its secret, which is its key in the log
-	// Secret comes only with a step, when the cluster has admitted the key.
-	Secret   []byte            `json:"rescue_secret,omitempty"`
-	Step     state.RebuildStep `json:"step,omitempty"`
-	Sentence string            `json:"sentence,omitempty"`
-	// From is the address of the rescue system. The member that it asks fills this in.
-	From string `json:"from,omitempty"`
-}
-
-// An answer is the cluster's.
-type answer struct {
-	Leader   string            `json:"leader,omitempty"` // ask again: another node leads
-	Error    string            `json:"error,omitempty"`
-	Step     state.RebuildStep `json:"step,omitempty"` // empty: nobody has admitted it yet
-	Image    string            `json:"image,omitempty"`
-	Disk     string            `json:"disk,omitempty"`
-	Members  []string          `json:"members,omitempty"` // addresses
-	CA       string            `json:"ca,omitempty"`      // that signs now, for the join token
-	Sentence string            `json:"sentence,omitempty"`
 }
 
 // Asks reports whether a newcomer's request is that of a rescue system.
@@ -161,7 +136,7 @@ func (r *Rebuilds) answer(ctx context.Context, q question) answer {
 
 // note brings a step into the log. Only who has the secret can take one.
 func (r *Rebuilds) note(ctx context.Context, q question) error {
-	if hashOf(q.Secret) != q.Rescue {
+	if protocol.KeyOf(q.Secret) != q.Rescue {
 		return errors.New("the secret of the rescue system is wrong")
 	}
 	switch now := current(r.View(), q.Node, r.Wall()); {
@@ -175,11 +150,6 @@ func (r *Rebuilds) note(ctx context.Context, q question) error {
 		err = errors.New(out.Refused)
 	}
 	return err
-}
-
-func hashOf(secret []byte) string {
-	h := identity.HashSecret(secret)
-	return hex.EncodeToString(h[:])
 }
 
 // An admission is an administrator's word, on its way to the leader.
@@ -233,8 +203,8 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	if view.Definition == nil || view.Definition.Node(node) == nil {
 		return none, 0, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", node, text.ListOr(view.NodeNames(), "none"))
 	}
-	code := plainCode(q.Ask.Code)
-	if now := current(view, node, r.Wall()); now != nil && code != "" && Code(now.Key) == code { // asked twice, or a leader that ended before its answer
+	code := protocol.ParseCode(q.Ask.Code)
+	if now := current(view, node, r.Wall()); now != nil && code != "" && protocol.Code(now.Key) == code { // asked twice, or a leader that ended before its answer
 		return forPeople(node, now), view.Index, nil
 	}
 	if why := view.RefusesRebuild(node); why != "" {
@@ -287,7 +257,7 @@ func (r *Rebuilds) await(ctx context.Context, node, code string) (string, error)
 		}
 		select {
 		case <-ctx.Done():
-			return "", api.Errorf(api.CodeRefused, "no rescue system of node %s shows the code %s. Compare it with the console of that node", node, shownCode(code))
+			return "", api.Errorf(api.CodeRefused, "no rescue system of node %s shows the code %s. Compare it with the console of that node", node, protocol.FormatCode(code))
 		case <-time.After(leaderPause):
 		}
 	}
@@ -301,7 +271,7 @@ func (r *Rebuilds) choose(ctx context.Context, d *cluster.Definition, node, name
 	}
 	var best api.BackupImage
 	for _, i := range list.Images {
-		ref, err := archive.ParseRef(i.Name)
+		ref, err := catalog.ParseRef(i.Name)
 		if err != nil || ref.Of != node || i.State != "good" && i.State != "proven" {
 			continue
 		}
@@ -351,3 +321,9 @@ func (r *Rebuilds) List(context.Context) (api.RebuildList, error) {
 func forPeople(node string, r *state.Rebuild) api.NodeRebuild {
 	return api.NodeRebuild{Node: node, Step: string(r.Step), Image: r.Image, Disk: r.Disk, Sentence: r.Sentence, By: r.By, Begun: r.Begun, Changed: r.Changed}
 }
+
+// The messages of a rescue system, which members also pass to the leader.
+type (
+	question = protocol.Question
+	answer   = protocol.Answer
+)

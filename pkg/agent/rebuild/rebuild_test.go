@@ -13,8 +13,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/backup/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild/protocol"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -40,7 +41,7 @@ type ledgerOnly struct {
 	w *world
 }
 
-func (l ledgerOnly) Made(_ context.Context, store string, r archive.Ref, signer string) {
+func (l ledgerOnly) Made(_ context.Context, store string, r catalog.Ref, signer string) {
 	if err := l.w.ledger.Add(ledger.Made(store, r.Subject.String(), r.Number, signer)); err != nil {
 		l.w.t.Error(err)
 	}
@@ -109,7 +110,7 @@ func (w *world) end(method string, after bool) {
 
 // ask asks as the rescue system does: until there is an answer.
 func (w *world) ask(step state.RebuildStep, secret []byte) answer {
-	body, err := json.Marshal(question{Node: "n3", Rescue: hashOf(w.secret), Step: step, Secret: secret})
+	body, err := json.Marshal(question{Node: "n3", Rescue: protocol.KeyOf(w.secret), Step: step, Secret: secret})
 	if err != nil || !Asks(body) {
 		w.t.Fatal("it is not taken for a question", err)
 	}
@@ -119,7 +120,7 @@ func (w *world) ask(step state.RebuildStep, secret []byte) answer {
 		if err == nil && json.Unmarshal(out, &a) == nil {
 			return a
 		}
-		time.Sleep(askPause)
+		time.Sleep(3 * time.Second)
 	}
 	w.t.Fatal("nobody answers")
 	return answer{}
@@ -139,11 +140,11 @@ func TestTheLeaderEndsAtEachStep(t *testing.T) {
 				var rescue sync.WaitGroup
 				rescue.Go(func() {
 					for w.ask("", nil).Step == "" {
-						time.Sleep(askPause)
+						time.Sleep(3 * time.Second)
 					}
 				})
 				w.end(methodAdmit, after)
-				typed := strings.ToUpper(shownCode(Code(hashOf(w.secret))))
+				typed := strings.ToUpper(protocol.FormatCode(protocol.Code(protocol.KeyOf(w.secret))))
 				done, err := w.n1.Admit(t.Context(), api.Caller{User: "root"}, api.RebuildNode{Node: "n3", Code: typed})
 				if err != nil || done.Step != "admitted" || done.Image != "system/n3/8" {
 					t.Fatalf("%+v %v", done, err)
@@ -157,7 +158,7 @@ func TestTheLeaderEndsAtEachStep(t *testing.T) {
 						}
 					}
 				}
-				use := &state.Command{TokenUse: &state.TokenUse{Hash: hashOf(w.secret), Node: "n3"}}
+				use := &state.Command{TokenUse: &state.TokenUse{Hash: protocol.KeyOf(w.secret), Node: "n3"}}
 				w.c.Commit(use)
 				w.c.Commit(use) // the leader ended before it could let the node in
 				w.c.Commit(&state.Command{SetMember: &state.SetMember{Node: "n3", RaftID: "n3-2"}})
@@ -193,7 +194,7 @@ func TestWhoIsNotAdmitted(t *testing.T) {
 				t.Errorf("%s: something was written", want)
 			}
 		}
-		code := Code(hashOf(w.secret))
+		code := protocol.Code(protocol.KeyOf(w.secret))
 		w.ask("", nil)
 		before := w.c.Member("n1").View().Index
 		if a := w.ask(state.RebuildRestoring, w.secret); !strings.Contains(a.Error, "does not know this rebuild") || w.c.Member("n1").View().Index != before {
@@ -221,7 +222,7 @@ func TestWhoIsNotAdmitted(t *testing.T) {
 		if a := w.ask(state.RebuildRestoring, []byte("guessed")); !strings.Contains(a.Error, "secret") {
 			t.Errorf("a step without the secret: %+v", a)
 		}
-		if err := w.n1.ServeImage(t.Context(), "", []byte(`{"node":"n3","rescue":"`+hashOf(w.secret)+`"}`), nil); err == nil || !strings.Contains(err.Error(), "no such rebuild") {
+		if err := w.n1.ServeImage(t.Context(), "", []byte(`{"node":"n3","rescue":"`+protocol.KeyOf(w.secret)+`"}`), nil); err == nil || !strings.Contains(err.Error(), "no such rebuild") {
 			t.Errorf("an image without the secret: %v", err)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild/protocol"
 	"github.com/holdfast-ha/holdfast/pkg/crowd"
 )
 
@@ -70,7 +71,7 @@ func (room *waitingRoom) keyOf(node, code string, now time.Time) (key string, er
 			continue
 		}
 		if w.code == "" {
-			w.code = Code(k)
+			w.code = protocol.Code(k)
 			room.byKey[k] = w
 		}
 		if w.code != code {

@@ -1,11 +1,14 @@
 package update
 
 import (
+	"bytes"
 	"crypto/rand"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,21 +16,25 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
+	"github.com/holdfast-ha/holdfast/pkg/worker/install"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 	fake "github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
 const source, oldLevel, newLevel = "aix730202lpp", "7300-02-01-2346", "7300-02-02-2420"
 
-// The test's own program plays the commands of AIX, and "clstrmgrd update".
+// The test's own program plays the commands of AIX, and "clworker update".
 func TestMain(m *testing.M) {
 	switch {
 	case fake.Called(os.Args[0]):
 		os.Exit(fake.Main(os.Args))
 	case len(os.Args) > 1 && os.Args[1] == "update":
-		os.Exit(Work(os.Args[2:], os.Stderr))
+		os.Exit(install.Work(os.Args[2:], os.Stderr))
 	}
+	findWorker = os.Executable
 	os.Exit(m.Run())
 }
 
@@ -55,10 +62,15 @@ func onAIX(t *testing.T, name string, f func(t *testing.T, r *rig)) {
 			for _, n := range r.names {
 				dir := t.TempDir()
 				must(t, fake.Install(dir, "/bin/sh", fake.ExampleClient(n))) // never run: the runner plays them
-				r.nodes[n].needs.NIM = nim.Options{Runner: fake.Runner{}, CommandDir: dir, Root: dir}
+				r.nodes[n].needs.NIM = orders.NIM{CommandDir: dir, Root: dir}
 			}
 			r.work = func(dir string) int {
-				return work(t.Context(), dir, nim.Options{Runner: fake.Runner{}, Tell: func(string) {}})
+				return install.Install(t.Context(), dir, nim.Options{Runner: fake.Runner{}, Tell: func(string) {}})
+			}
+			r.inspect = func(c executor.Command) executor.Outcome {
+				var out strings.Builder
+				err := install.InspectWith(t.Context(), nim.Options{Runner: fake.Runner{}}, c.Args[0], bytes.NewReader(c.Stdin), &out)
+				return executor.Outcome{Executed: true, Output: out.String(), Err: err}
 			}
 			time.Sleep(10 * time.Second)
 			f(t, r)
@@ -213,8 +225,8 @@ func TestTheInstallerAsAProcess(t *testing.T) {
 	dir, s := t.TempDir(), fake.ExampleClient("n1")
 	bin := filepath.Join(dir, "bin")
 	must(t, fake.Install(bin, self, s))
-	must(t, durable.Save(filepath.Join(dir, jobFile), fileFormat, &job{Run: "r", Source: source, StateDir: dir,
-		CommandDir: bin, Root: bin, Disk: rules.Disk{Name: "hdisk1", ID: s.Disks[1].ID}}))
+	must(t, durable.Save(filepath.Join(dir, orders.InstallFile), orders.FileFormat, &orders.Install{Run: "r", Source: source, StateDir: dir,
+		NIM: orders.NIM{CommandDir: bin, Root: bin}, Disk: rules.Disk{Name: "hdisk1", ID: s.Disks[1].ID}}))
 	shell := exec.CommandContext(t.Context(), "/bin/sh", "-c", wrapper, "sh", dir, self, "update", dir)
 	out, err := shell.CombinedOutput()
 	must(t, err)
@@ -222,4 +234,13 @@ func TestTheInstallerAsAProcess(t *testing.T) {
 	if a := u.program(dir, answer{}); a.Exit != rules.RebootNeeded || !u.reached("r").Copied {
 		t.Errorf("%+v: %s", a, out)
 	}
+}
+
+func TestUpdateIsRefusedWithoutClworker(t *testing.T) {
+	onAIX(t, "survey", func(t *testing.T, r *rig) {
+		r.inspect = func(c executor.Command) executor.Outcome {
+			return executor.Outcome{Exit: -1, Err: &fs.PathError{Op: "fork/exec", Path: c.Path, Err: syscall.ENOENT}}
+		}
+		says(t, r.install(source, false).Refused, "node n1", "clworker is missing", "Install the package")
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // A question is about one try of a program. With Begin, Install or Reboot it is an order.
@@ -138,7 +139,7 @@ func (u *Updates) program(dir string, out answer) answer {
 		if err != nil {
 			return false
 		}
-		out.State, out.Exit, out.Said = rules.ProgramEnded, exit, cmp.Or(read(failureFile), u.lastLine())
+		out.State, out.Exit, out.Said = rules.ProgramEnded, exit, cmp.Or(read(orders.FailureFile), u.lastLine())
 		return true
 	}
 	if ended() {

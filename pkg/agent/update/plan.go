@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/host"
-	"github.com/holdfast-ha/holdfast/pkg/nim"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // An update from an lpp_source is planned in two rounds, because a node may open only disks that no other node sees.
@@ -21,52 +21,13 @@ const (
 	rpcChoose = "update-choose" // which of its own disks is free?
 )
 
-type survey struct {
-	Refused string       `json:"refused,omitempty"`
-	Disks   []rules.Disk `json:"disks,omitempty"`
-	Fixes   []string     `json:"fixes,omitempty"`
-}
-
-type choice struct {
-	Disk   rules.Disk `json:"disk"`
-	WhyNot []string   `json:"why_not,omitempty"`
-}
-
-func (u *Updates) serveSurvey(ctx context.Context, _ string, source string) (survey, error) {
-	var s survey
-	m := nim.NewSystem(u.needs.NIM)
-	err := m.CheckSource(ctx, source)
-	if err == nil {
-		s.Disks, err = m.Disks(ctx)
-	}
-	if err == nil {
-		err = nim.NoOlderCopy(s.Disks)
-	}
-	if err == nil {
-		s.Fixes, err = m.InterimFixes(ctx)
-	}
-	if err != nil {
-		s.Refused = err.Error()
-	}
-	return s, nil
-}
-
-func (u *Updates) serveChoose(ctx context.Context, _ string, own map[string][]rules.Disk) (choice, error) {
-	last, err := loadRecord(u.needs.StateDir)
-	if err != nil {
-		return choice{}, err
-	}
-	disk, whyNot := nim.NewSystem(u.needs.NIM).FreeDisk(ctx, own[u.Name()], last.Copy)
-	return choice{disk, whyNot}, nil
-}
-
 // plan asks all nodes before the first is touched, and notes which disk gets the copy of each rootvg.
 func (u *Updates) plan(ctx context.Context, r *rules.Run) (warnings []string, refused string) {
 	ctx, cancel := context.WithTimeout(ctx, api.UpdatePlanLimit)
 	defer cancel()
 	view := u.View()
 	nodes := view.NodeNames()
-	surveys, silent := member.AskAll[survey](ctx, u.Member, nodes, rpcSurvey, r.Source)
+	surveys, silent := member.AskAll[orders.Findings](ctx, u.Member, nodes, rpcSurvey, r.Source)
 	all := map[string][]rules.Disk{}
 	for _, n := range nodes {
 		if why := cmp.Or(silent[n], surveys[n].Refused); why != "" {
@@ -82,7 +43,7 @@ func (u *Updates) plan(ctx context.Context, r *rules.Run) (warnings []string, re
 	for _, n := range nodes {
 		own[n], others[n] = rules.OwnDisks(n, all, reserved(view.Definition))
 	}
-	choices, silent := member.AskAll[choice](ctx, u.Member, nodes, rpcChoose, own)
+	choices, silent := member.AskAll[orders.Choice](ctx, u.Member, nodes, rpcChoose, own)
 	for i := range r.Parts {
 		p := &r.Parts[i]
 		if why := silent[p.Node]; why != "" {

@@ -26,9 +26,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/nim"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
 // Calls between nodes.
@@ -95,8 +95,8 @@ type Needs struct {
 	Probe func(ctx context.Context, view *state.State, group, application string) (executor.Status, string)
 	// Reboot has the system reboot this node.
 	Reboot func(context.Context) error
-	// NIM says how the commands of AIX are run.
-	NIM nim.Options
+	// NIM says where the commands of AIX are.
+	NIM orders.NIM
 }
 
 // A book is what the cluster knows of its newest update. The one with the higher term, and then the higher number, is newer.

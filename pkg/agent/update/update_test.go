@@ -36,6 +36,8 @@ type rig struct {
 	risk  string
 	bare  bool
 	work  func(dir string) int // gives the exit status in place of exit
+
+	inspect func(executor.Command) executor.Outcome // plays the surveys of clworker
 }
 
 func newRig(t *testing.T, names ...string) *rig {
@@ -97,6 +99,9 @@ func (r *rig) do(_ context.Context, _ api.Caller, q api.Request) (api.Reply, err
 
 // run is the program: it takes 10 seconds.
 func (r *rig) run(node string, c executor.Command) executor.Outcome {
+	if c.Stdin != nil {
+		return r.inspect(c)
+	}
 	dir := c.Args[3]
 	r.mu.Lock()
 	defer r.mu.Unlock()

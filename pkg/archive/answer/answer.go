@@ -7,18 +7,18 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
 // Images describes the images of the store with this name and place.
-func Images(images []archive.Image, store, where string, trust func(archive.Ref) seal.Trust) []api.BackupImage {
-	out, reviews := []api.BackupImage{}, map[archive.Subject]backup.Review{}
+func Images(images []catalog.Image, store, where string, trust func(catalog.Ref) seal.Trust) []api.BackupImage {
+	out, reviews := []api.BackupImage{}, map[catalog.Subject]backup.Review{}
 	for n := range images {
 		i := &images[n]
 		if _, done := reviews[i.Subject]; !done {
-			reviews[i.Subject] = backup.Judge(archive.Facts(images, i.Subject))
+			reviews[i.Subject] = backup.Judge(catalog.Facts(images, i.Subject))
 		}
 		doubt := reviews[i.Subject].Doubt(i.Number)
 		one := api.BackupImage{Name: i.String(), Store: store, State: string(i.State), Node: i.Node, Begun: i.Begun,
@@ -46,16 +46,16 @@ func Signers(typed []string) (out []string, err error) {
 }
 
 // Restoring is what a request asks for. Its signers take the place of those that are trusted otherwise.
-func Restoring(q *api.RestoreImage, trust seal.Trust) (o archive.Restoring, err error) {
+func Restoring(q *api.RestoreImage, trust seal.Trust) (o catalog.Restoring, err error) {
 	if trust.Anyway = q.Unsigned; len(q.Signers) > 0 {
 		trust.Required = true
 		trust.Signers, err = Signers(q.Signers)
 	}
-	return archive.Restoring{To: q.To, Only: q.Files, Overwrite: q.Overwrite, Identity: q.Identity, Trust: trust}, err
+	return catalog.Restoring{To: q.To, Only: q.Files, Overwrite: q.Overwrite, Identity: q.Identity, Trust: trust}, err
 }
 
 // Restored is the answer to such a request.
-func Restored(node string, v archive.Viewed) api.ImageRestored {
+func Restored(node string, v catalog.Viewed) api.ImageRestored {
 	out := api.ImageRestored{Node: node, Files: v.Entries, Size: v.Size, More: v.More,
 		Signature: string(v.Signature), Signer: v.Signer, Warnings: v.Warnings}
 	for i := range v.Content {

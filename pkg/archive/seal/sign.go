@@ -1,4 +1,4 @@
-// Package seal signs and encrypts what goes into a store.
+// Package seal signs what goes into a store.
 //
 // A cluster signs with the key of its CA. A signature carries the CA's certificate, so anybody can check it and learn who
 // made it. Whether that signer is trusted is another question, which Trust answers.

@@ -4,30 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 )
-
-// A Route begins each connection to a keeper. The daemons read it, and pass on all that follows.
-type Route struct {
-	Keeper    string `json:"keeper"`
-	Directory string `json:"directory"`
-}
-
-// ReadRoute reads the beginning of a connection, and nothing more.
-func ReadRoute(r io.Reader) (route Route, err error) {
-	err = (&receiver{r: r}).json(&route)
-	return route, err
-}
-
-// Send writes the route.
-func (r Route) Send(w io.Writer) error { return (&sender{w: w}).json(r) }
-
-// Refuse answers in the place of a keeper that cannot be reached.
-func Refuse(w io.Writer, why error) error { return (&sender{w: w}).json(answer{Error: why.Error()}) }
 
 // An op is what a keeper is asked to do. The names are a promise to daemons of other versions.
 type op string
@@ -106,7 +88,7 @@ func (m *members) call(ctx context.Context, keeper string, q request) (*call, er
 	}
 	c := &call{keeper: keeper, conn: conn, detach: context.AfterFunc(ctx, func() { conn.Close() })}
 	c.out.w = c
-	if err := errors.Join(Route{keeper, m.Store}.Send(c), c.out.json(q)); err != nil {
+	if err := errors.Join(wire.Route{Keeper: keeper, Directory: m.Store}.Send(c), c.out.json(q)); err != nil {
 		c.Close()
 		return nil, c.lost(ctx, err)
 	}
@@ -141,9 +123,9 @@ func (c *call) lost(ctx context.Context, err error) error {
 
 // result waits for the keeper's result. progress may be nil.
 func (c *call) result(ctx context.Context, progress *archive.Progress) (answer, error) {
-	for in := (&receiver{r: c}); ; {
+	for in := (&wire.Reader{From: c}); ; {
 		var a answer
-		if err := in.json(&a); err != nil {
+		if err := in.JSON(&a); err != nil {
 			return a, c.lost(ctx, err)
 		}
 		if progress != nil {

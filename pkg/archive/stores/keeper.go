@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 )
 
 // A Keeper answers one request of a member, in this node's directory of a store.
@@ -26,7 +27,7 @@ type visit struct {
 	request
 	from     string
 	store    *archive.Store
-	in       *receiver
+	in       *wire.Reader
 	out      *sender
 	progress archive.Progress
 	data     func() error // sends what follows the answer
@@ -34,8 +35,8 @@ type visit struct {
 
 // Serve reads the request and answers it. The error is of the connection alone.
 func (k Keeper) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
-	v := &visit{from: k.From, in: &receiver{r: in}, out: &sender{w: out}, data: func() error { return nil }}
-	if err := v.in.json(&v.request); err != nil {
+	v := &visit{from: k.From, in: &wire.Reader{From: in}, out: &sender{w: out}, data: func() error { return nil }}
+	if err := v.in.JSON(&v.request); err != nil {
 		return err
 	}
 	if v.Op == opPut || v.Op == opCheck {
@@ -133,7 +134,7 @@ func (v *visit) put(ctx context.Context) (archive.Image, error) {
 	}
 	defer in.Abandon()
 	for {
-		kind, body, err := v.in.frame()
+		kind, body, err := v.in.Frame()
 		switch {
 		case err != nil:
 		case kind == frameData:

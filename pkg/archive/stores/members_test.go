@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
@@ -63,9 +64,9 @@ func newRig(t *testing.T) *rig {
 
 func (r *rig) serve(c net.Conn) {
 	defer c.Close()
-	route, _ := ReadRoute(c)
+	route, _ := wire.ReadRoute(c)
 	if _, down := r.down.Load(route.Keeper); down {
-		_ = Refuse(c, errors.New("it is down"))
+		_ = wire.Refuse(c, errors.New("it is down"))
 		_, _ = io.Copy(io.Discard, c)
 		return
 	}

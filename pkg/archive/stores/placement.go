@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 )
 
 // keepersOf are the keepers for a subject, best first. A node is never its own keeper, because its image would be lost
@@ -136,7 +137,7 @@ func (m *members) OpenRescue(f archive.Rescue) (_ io.ReadCloser, why error) {
 			return struct {
 				io.Reader
 				io.Closer
-			}{&file{from: &receiver{r: c}, kind: frameData}, c}, nil
+			}{&file{from: &wire.Reader{From: c}, kind: frameData}, c}, nil
 		}
 		why = oneLine(why, err)
 	}

@@ -17,29 +17,12 @@ import (
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 )
 
 // An Address is what a process needs to open a store.
-type Address struct {
-	Store string `json:"store,omitempty"` // its directory or URL
-	Key   string `json:"key,omitempty"`   // the private key for SSH
-	Owner string `json:"owner,omitempty"` // the cluster's id
-
-	Keepers []string `json:"keepers,omitempty"` // the members that have the directory on their own disks
-	Socket  string   `json:"socket,omitempty"`  // where the daemon connects to them
-	Copies  int      `json:"copies,omitempty"`  // how many keepers get a new image; 0 is 1
-	// Above is the highest number of the subject's images that the cluster knows. Its keeper may be down.
-	Above uint64 `json:"above,omitempty"`
-}
-
-// SSH are the options of ssh that reach the store.
-func (a Address) SSH() []string {
-	if a.Key == "" {
-		return nil
-	}
-	return []string{"-i", a.Key, "-oIdentitiesOnly=yes"}
-}
+type Address = catalog.Address
 
 // A Store has images. archive.Store describes the methods.
 type Store interface {

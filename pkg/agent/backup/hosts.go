@@ -1,0 +1,26 @@
+package backup
+
+import (
+	"slices"
+
+	rules "github.com/holdfast-ha/holdfast/pkg/backup"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// hostHomes are the nodes that read the machines: those that are up take turns.
+func hostHomes(view *state.State, j *cluster.Backup, nodes map[string]rules.NodeState) map[string]string {
+	from, home := j.Nodes, map[string]string{}
+	if len(from) == 0 {
+		from = view.NodeNames()
+	}
+	if up := slices.DeleteFunc(slices.Clone(from), func(n string) bool { return nodes[n] != rules.Up }); len(up) > 0 {
+		from = up
+	}
+	for i, host := range j.Hosts {
+		if len(from) > 0 {
+			home[host] = from[i%len(from)]
+		}
+	}
+	return home
+}

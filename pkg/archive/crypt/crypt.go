@@ -1,0 +1,67 @@
+// Package crypt encrypts and decrypts images in the format of age.
+package crypt
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+)
+
+// ErrKey is the cause when an image cannot be decrypted for lack of the right key.
+var ErrKey = errors.New("the image is encrypted")
+
+// Encrypt encrypts into w in age's format, or passes everything on if there are no recipients. Close does not close w.
+func Encrypt(w io.Writer, recipients []string) (io.WriteCloser, error) {
+	if len(recipients) == 0 {
+		return plain{w}, nil
+	}
+	to, err := age.ParseRecipients(strings.NewReader(strings.Join(recipients, "\n")))
+	if err != nil {
+		return nil, errors.New("ENCRYPT has something that is not a public key of age")
+	}
+	return age.Encrypt(w, to...)
+}
+
+type plain struct{ io.Writer }
+
+func (plain) Close() error { return nil }
+
+// An Identity has private keys of age.
+type Identity struct{ keys []age.Identity }
+
+// maxIdentity bounds the file of an identity.
+const maxIdentity = 1 << 20
+
+// ReadIdentity reads a file that age-keygen has written. No error repeats the name or the content: either may be a key.
+func ReadIdentity(path string) (*Identity, error) {
+	if path == "" {
+		return nil, fmt.Errorf("%w: name the file with its private key, with IDENTITY=FILE", ErrKey)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w, and the file in IDENTITY cannot be opened: %w", ErrKey, errors.Unwrap(err))
+	}
+	defer f.Close()
+	keys, err := age.ParseIdentities(io.LimitReader(f, maxIdentity))
+	if err != nil {
+		return nil, fmt.Errorf("%w, and the file in IDENTITY is not a private key as age-keygen writes it. "+
+			"If it has a passphrase, decrypt it first with age -d", ErrKey)
+	}
+	return &Identity{keys}, nil
+}
+
+// Decrypt undoes Encrypt. A nil identity passes everything on.
+func (id *Identity) Decrypt(r io.Reader) (io.Reader, error) {
+	if id == nil {
+		return r, nil
+	}
+	text, err := age.Decrypt(r, id.keys...)
+	if _, other := errors.AsType[*age.NoIdentityMatchError](err); other {
+		return nil, fmt.Errorf("%w for another key than the one in IDENTITY", ErrKey)
+	}
+	return text, err
+}

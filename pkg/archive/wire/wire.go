@@ -1,0 +1,97 @@
+// Package wire has the frames in which images travel between nodes, and the route that begins each such connection.
+// The daemons read only the route. Package stores defines what follows.
+package wire
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+)
+
+// A frame has a kind of one byte, a length of four bytes, and a body of that length.
+const (
+	KindJSON = 'j'
+	maxFrame = 32 << 20 // the list of a keeper's images is one frame
+)
+
+var errStream = errors.New("the stream of the image is damaged")
+
+// Write writes one frame.
+func Write(w io.Writer, kind byte, body []byte) error {
+	_, err := w.Write(binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(body))))
+	if err == nil && len(body) > 0 {
+		_, err = w.Write(body)
+	}
+	return err
+}
+
+func writeJSON(w io.Writer, v any) error {
+	body, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return Write(w, KindJSON, body)
+}
+
+// A Reader reads frames, and no byte beyond them.
+type Reader struct {
+	From io.Reader
+	buf  []byte
+}
+
+// Frame reads the next frame. Its body is valid until the next call.
+func (r *Reader) Frame() (kind byte, body []byte, err error) {
+	var head [5]byte
+	if _, err := io.ReadFull(r.From, head[:]); err != nil {
+		return 0, nil, cutShort(err)
+	}
+	size := binary.BigEndian.Uint32(head[1:])
+	if size > maxFrame {
+		return 0, nil, errStream
+	}
+	r.buf = slices.Grow(r.buf[:0], int(size))[:size]
+	_, err = io.ReadFull(r.From, r.buf)
+	return head[0], r.buf, cutShort(err)
+}
+
+// cutShort keeps the end of a connection from looking like the end of a file.
+func cutShort(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
+// JSON reads a frame of JSON.
+func (r *Reader) JSON(v any) error {
+	kind, body, err := r.Frame()
+	if err != nil {
+		return err
+	}
+	if kind != KindJSON {
+		return errStream
+	}
+	return json.Unmarshal(body, v)
+}
+
+// A Route begins each connection to a keeper. The daemons read it, and pass on all that follows.
+type Route struct {
+	Keeper    string `json:"keeper"`
+	Directory string `json:"directory"`
+}
+
+// ReadRoute reads the beginning of a connection, and nothing more.
+func ReadRoute(r io.Reader) (route Route, err error) {
+	err = (&Reader{From: r}).JSON(&route)
+	return route, err
+}
+
+// Send writes the route.
+func (r Route) Send(w io.Writer) error { return writeJSON(w, r) }
+
+// Refuse answers with an error in place of a keeper that cannot be reached.
+func Refuse(w io.Writer, why error) error {
+	return writeJSON(w, map[string]string{"error": why.Error()})
+}

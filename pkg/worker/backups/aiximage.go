@@ -1,0 +1,69 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+)
+
+// aixImage is the origin of a volume group of AIX, here or on the order's host. Without a name it is the system.
+func (o *task) aixImage(group string) (origin, error) {
+	image := &archive.AIXImage{VolumeGroup: group}
+	if len(o.Exclude) > 0 {
+		return origin{}, finalError{fmt.Errorf("%s cannot use EXCLUDE: list the patterns in /etc/exclude.%s on each machine instead",
+			image.Program(), cmp.Or(group, "rootvg"))}
+	}
+	if o.Host != "" {
+		image.Shell = o.over
+	} else if group == "" {
+		if err := checkStateLeftOut(o.State); err != nil {
+			return origin{}, finalError{err}
+		}
+	}
+	return origin{aix: image, format: image.Program(), opaque: true, root: "/"}, nil
+}
+
+// rootExcludes has the patterns of what mksysb leaves out. Tests change it.
+var rootExcludes = "/etc/exclude.rootvg"
+
+// checkStateLeftOut refuses a mksysb that would contain the node's keys: whoever reads it could act as a member.
+func checkStateLeftOut(state string) error {
+	state, err := filepath.EvalSymlinks(state)
+	if err != nil {
+		return err
+	}
+	pattern := "^." + state + "/"
+	text, _ := os.ReadFile(rootExcludes) // a file that cannot be read leaves nothing out
+	if slices.Contains(strings.Split(string(text), "\n"), pattern) {
+		return nil
+	}
+	return fmt.Errorf("the mksysb would contain the cluster's keys. On each node, run: echo %s >>%s",
+		archive.Quote(pattern), rootExcludes)
+}
+
+// takeAIX stores an image of mksysb or savevg. Both need a file to write, because it is not documented that they can
+// write into a pipe. That file is in the store if this machine has it mounted and the image is not encrypted,
+// and else in the job's scratch directory.
+func (o *task) takeAIX(ctx context.Context, s stores.Store, image *archive.AIXImage, options archive.Options) (archive.Image, error) {
+	if local, ok := s.(*archive.Store); ok && local.Mounted() && o.Host == "" && len(o.Encrypt) == 0 {
+		return local.TakeFile(ctx, o.About, image.Write, options)
+	}
+	if o.Scratch == "" {
+		return archive.Image{}, finalError{fmt.Errorf("%s cannot write into this store directly. Name a directory on %s with room "+
+			"for the image: clmgr modify backup %s SCRATCH=/scratch", image.Program(), cmp.Or(o.Host, o.About.Node), o.About.Job)}
+	}
+	staged, err := image.Stage(ctx, fmt.Sprintf("%s/holdfast-%s-%s", o.Scratch, o.About.Job, o.About.Of))
+	if err != nil {
+		return archive.Image{}, err
+	}
+	defer staged.Remove(ctx)
+	options.Compression = archive.Plain // NIM reads the file as it is
+	return s.Take(ctx, o.About, staged, options)
+}

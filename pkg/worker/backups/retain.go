@@ -1,0 +1,62 @@
+package backups
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+	rules "github.com/holdfast-ha/holdfast/pkg/backup"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
+)
+
+// waysToMakeRoom are tried in turn while the store is full. Each reports whether it has deleted something. What cannot
+// be listed or deleted stays, and the backup then fails for lack of room.
+func (o *task) waysToMakeRoom(s stores.Store) []func() bool {
+	own := orders.Share{Subject: o.About.Subject, Keep: o.Keep}
+	others := slices.DeleteFunc(slices.Clone(o.Shares), func(x orders.Share) bool { return x.Subject == own.Subject })
+	prune := func(x orders.Share) bool {
+		deleted, _, _ := s.Prune(x.Subject, x.Keep)
+		return len(deleted) > 0
+	}
+	// squeeze deletes those of the dispensable images that are in a chosen state.
+	squeeze := func(chosen func(rules.ImageState) bool) func(orders.Share) bool {
+		return func(x orders.Share) (freed bool) {
+			images, _ := s.List(x.Job)
+			facts := catalog.Facts(images, x.Subject)
+			deletable := rules.MakeRoom(facts, x.Keep)
+			for _, i := range facts {
+				if chosen(i.State) && slices.Contains(deletable, i.Number) {
+					freed = s.Delete(archive.Ref{Subject: x.Subject, Number: i.Number}) == nil || freed
+				}
+			}
+			return freed
+		}
+	}
+	leftovers := squeeze(func(state rules.ImageState) bool { return state == rules.Incomplete })
+	extras := squeeze(func(state rules.ImageState) bool { return state != rules.Incomplete })
+	each := func(do func(orders.Share) bool, list ...orders.Share) func() bool {
+		return func() (freed bool) {
+			for _, x := range list {
+				freed = do(x) || freed
+			}
+			return freed
+		}
+	}
+	// The incomplete images of other subjects may be in the making.
+	return []func() bool{each(leftovers, own), each(prune, append([]orders.Share{own}, others...)...), each(extras, own), each(extras, others...)}
+}
+
+// judge says what is wrong with a new image, given those before it. Its note is for an image that passes.
+func judge(before []archive.Image, image archive.Image) (note string, err error) {
+	review := rules.Judge(catalog.Facts(append(slices.Clip(before), image), image.Subject))
+	if why := review.Doubt(image.Number); why != "" {
+		return "", finalError{fmt.Errorf("image %s does not count, and older ones are kept: %s. Check the data and its mounts. "+
+			"If all is as it should be, run clmgr modify image %s ACCEPT=yes; if the job does this regularly, lower its GUARD", image, why, image)}
+	}
+	if review.Next.Changed == image.Number {
+		note = "half of the files are gone or changed since the image before, which stays until the next backup shows whether that is usual"
+	}
+	return note, nil
+}

@@ -1,0 +1,86 @@
+package backups
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
+)
+
+// A survey collects what the result of a backup must tell: what is not in the image, or will not come back from it.
+type survey struct {
+	notes                  []string
+	skipped, long, undated some
+	bytes                  int64 // of the files' content
+	local                  bool  // the names are those of this machine's files
+}
+
+// some is a count with its first examples.
+type some struct {
+	count int
+	first []string
+}
+
+func (s *some) add(name string) {
+	if s.count++; len(s.first) < 8 {
+		s.first = append(s.first, shorten.Middle(name, 100))
+	}
+}
+
+func (s some) String() string {
+	text := strings.Join(s.first, ", ")
+	if more := s.count - len(s.first); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+func (s *survey) notef(format string, args ...any) {
+	s.notes = append(s.notes, fmt.Sprintf(format, args...))
+}
+
+// longestPath is what the system calls of Linux take. tar walks directories one by one, and so reads longer ones.
+const longestPath = 4095
+
+// watch sees each entry of the image.
+func (s *survey) watch(e *archive.Entry) {
+	name := strings.TrimPrefix(e.Name, ".")
+	if e.Kind == archive.File || e.Kind == archive.Sparse || e.Kind == archive.Stream {
+		s.bytes += e.Size
+	}
+	if len(name) > longestPath {
+		s.long.add(name)
+	}
+	if s.local && e.Modified.Equal(time.Unix(0, 0)) { // tar writes this for a time that does not fit into its header
+		if info, err := os.Lstat(name); err == nil && info.ModTime().Unix() != 0 {
+			s.undated.add(path.Clean(name))
+		}
+	}
+}
+
+func (s *survey) String() string {
+	notes := slices.Clone(s.notes)
+	for _, found := range []struct {
+		some
+		what string
+	}{
+		{s.skipped, "left out, as other file systems"},
+		{some{s.long.count, s.long.first[:min(1, len(s.long.first))]}, "in the image, but with paths too long to restore"},
+		{s.undated, "stored with the date 1970, because theirs is before that or after 2242"},
+	} {
+		if found.count > 0 {
+			notes = append(notes, found.what+": "+found.some.String())
+		}
+	}
+	return strings.Join(notes, "; ")
+}
+
+// short shortens a text for a report, which is stored on all nodes.
+func short(text string) string {
+	return shorten.Middle(strings.Join(strings.Fields(text), " "), 400)
+}

@@ -1,0 +1,203 @@
+// Package backups is `clworker backup`: it makes, lists, checks and restores images, and serves a keeper's store.
+// The daemon's side, which decides when, is pkg/agent/backup.
+package backups
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/archive"
+	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
+)
+
+// A task is an order, with what is found out while it is carried out.
+type task struct {
+	orders.Backup
+	watched []string // the job's parts that had something in them earlier
+	found   survey
+}
+
+const (
+	reportEvery = 500 * time.Millisecond
+	idleLimit   = 2 * time.Minute // for a source that writes nothing, or a store that takes nothing
+)
+
+// Work is `clworker backup`. Its exit status is 0 if there is a report.
+func Work(in io.Reader, stdout, stderr io.Writer) int {
+	debug.SetGCPercent(50)
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	var o task
+	input := json.NewDecoder(in)
+	err := worker.Decode(input, &o.Backup)
+	if err != nil {
+		if o.Do == "serve" {
+			_ = wire.Refuse(stdout, err) // the node that asks sees only this stream
+		}
+		fmt.Fprintln(stderr, err)
+		return 1
+	}
+	switch o.Do {
+	case "serve":
+		signal.Ignore(syscall.SIGPIPE) // if the other node is gone, the incomplete image is still removed
+		keeper := stores.Keeper{From: o.From, Open: func() (*archive.Store, error) { return o.ownStore(ctx) }, Yield: yieldToOthers}
+		err = keeper.Serve(ctx, io.MultiReader(input.Buffered(), in), stdout)
+	case "take", "check":
+		yieldToOthers()
+		err = work(ctx, o)
+	default:
+		err = work(ctx, o)
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "clworker backup: %v\n", err)
+		return 1
+	}
+	return 0
+}
+
+// work carries out an order. It returns an error only if the report cannot be written.
+func work(ctx context.Context, o task) error {
+	progress := &archive.Progress{}
+	done := make(chan orders.Report, 1)
+	silent := make(chan struct{})
+	limit, ask := silenceLimit, askStore
+	watch := func(ask func()) { go watchStore(ctx, ask, limit, silent) }
+	if o.mounted() {
+		watch(func() { ask(o.Store) })
+	}
+	go func() {
+		var r orders.Report
+		if err := o.run(ctx, progress, &r, watch); err != nil {
+			r.Error, r.Missing = err.Error(), errors.Is(err, archive.ErrNoImage) || errors.Is(err, archive.ErrNoMatch)
+			r.Full = errors.Is(err, archive.ErrFull)
+			r.Final = r.Full || errors.Is(err, archive.ErrNoStore) || errors.Is(err, errFinal)
+		}
+		r.Done = true
+		done <- r
+	}()
+	tick := time.NewTicker(reportEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case r := <-done:
+			return writeReport(r, o.Report, progress)
+		case <-silent:
+			r := orders.Report{Done: true, Error: fmt.Sprintf("the store %s has not answered for %s", o.Store, silenceLimit), Final: true}
+			return writeReport(r, o.Report, progress)
+		case <-tick.C:
+			if err := writeReport(orders.Report{}, o.Report, progress); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// silenceLimit is how long a store may take to say how much room it has. Tests change it.
+var silenceLimit = 2 * time.Minute
+
+// watchStore closes silent when a mounted store does not answer any more. Whoever reads or writes there cannot be
+// interrupted, so the process ends without them. A store on an SFTP server watches its own connection.
+func watchStore(ctx context.Context, ask func(), limit time.Duration, silent chan<- struct{}) {
+	for ctx.Err() == nil {
+		answered := make(chan struct{})
+		go func() {
+			ask()
+			close(answered)
+		}()
+		select {
+		case <-answered:
+		case <-time.After(limit):
+			close(silent)
+			return
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(limit / 8):
+		}
+	}
+}
+
+// askStore makes a cheap call to a store; any answer will do. Tests replace it.
+var askStore = func(dir string) { _, _ = archive.Free(dir) }
+
+func writeReport(r orders.Report, path string, p *archive.Progress) error {
+	r.PID, r.Read, r.Files, r.Checked = os.Getpid(), p.Read.Load(), p.Files.Load(), p.Checked.Load()
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
+// errFinal marks causes that another try would meet again.
+var errFinal = errors.New("another try would fail too")
+
+type finalError struct{ error }
+
+func (finalError) Is(target error) bool { return target == errFinal }
+
+func (o *task) run(ctx context.Context, p *archive.Progress, r *orders.Report, watch func(ask func())) error {
+	switch o.Do {
+	case "look":
+		return o.look(ctx)
+	case "list":
+		return o.list(ctx, r)
+	case "create":
+		if err := o.look(ctx); err != nil {
+			return err
+		}
+		s, err := archive.Create(ctx, o.Store, o.Owner, o.SSH()...)
+		if err != nil {
+			return err
+		}
+		return s.Close()
+	case "take":
+		if o.Command != "" {
+			left, err := archive.Command{Path: o.Command, Dir: "/", Env: o.Env}.Run(ctx)
+			if left {
+				r.Notes = o.Command + " left a process running, and the backup did not wait for it"
+			}
+			return err
+		}
+	}
+	s, err := stores.Open(context.WithoutCancel(ctx), o.Address) // a backup that is stopped still removes its incomplete image
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	s.SignWith(o.Signer)
+	if export, ok := s.(*archive.Store); ok && strings.HasPrefix(o.Store, "nfs:") {
+		watch(func() { // even on a soft mount, the flush of an image can wait for many minutes
+			for _, err := export.Free(); err != nil && ctx.Err() == nil; _, err = export.Free() {
+				time.Sleep(time.Second)
+			}
+		})
+	}
+	switch o.Do {
+	case "take":
+		return o.take(ctx, s, p, r)
+	case "room":
+		for _, subject := range o.Subjects {
+			if err := s.CheckRoom(subject); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return o.onImage(ctx, s, p, r)
+}

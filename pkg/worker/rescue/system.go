@@ -1,0 +1,119 @@
+package rescue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	rules "github.com/holdfast-ha/holdfast/pkg/rebuild"
+	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
+)
+
+// record notes on which disks the node's own file systems are, and what all the others carry.
+func (m machine) record(ctx context.Context, s orders.Shared) (system, others []rules.Disk, err error) {
+	disks, err := m.disks(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	own, err := m.systemDisks(s)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, device := range s.Devices {
+		below, err := m.below(device)
+		for _, name := range below {
+			if slices.Contains(own, name) && err == nil {
+				return nil, nil, fmt.Errorf("the system of this node is on %s, where the cluster also has %s. A rebuild would destroy that", name, device)
+			}
+		}
+	}
+	for _, d := range disks {
+		if slices.Contains(own, d.Name) {
+			system = append(system, d)
+		} else {
+			others = append(others, d)
+		}
+	}
+	if len(system) < len(own) {
+		return nil, nil, fmt.Errorf("the system of this node is on %s, and not all of them are disks that can be found again", strings.Join(own, ", "))
+	}
+	return system, others, nil
+}
+
+// systemDisks lists the disks below the node's own file systems.
+func (m machine) systemDisks(s orders.Shared) ([]string, error) {
+	table, err := os.ReadFile(m.path("proc/self/mountinfo"))
+	if err != nil {
+		return nil, err
+	}
+	root := false
+	var out []string
+	for line := range strings.Lines(string(table)) {
+		fields, after, _ := strings.Cut(line, " - ")
+		f, source := strings.Fields(fields), strings.Fields(after)
+		if len(f) < 5 || len(source) < 2 || !strings.HasPrefix(source[1], "/dev/") || source[0] == "iso9660" || source[0] == "squashfs" {
+			continue
+		}
+		point := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(f[4])
+		if slices.Contains(s.Points, point) || slices.Contains(s.Devices, source[1]) || slices.ContainsFunc(s.Groups, func(g string) bool {
+			return filepath.Base(filepath.Dir(source[1])) == "mapper" && strings.HasPrefix(filepath.Base(source[1]), strings.ReplaceAll(g, "-", "--")+"-")
+		}) {
+			continue
+		}
+		below, err := m.below(source[1])
+		if err != nil {
+			return nil, fmt.Errorf("find the disk of %s: %w", point, err)
+		}
+		root = root || point == "/"
+		out = append(out, below...)
+	}
+	if !root {
+		return nil, errors.New("the disk with this node's system cannot be found")
+	}
+	for line := range strings.Lines(m.text("proc/swaps")) {
+		if device, _, _ := strings.Cut(line, " "); strings.HasPrefix(device, "/dev/") && !strings.HasPrefix(device, "/dev/zram") {
+			below, err := m.below(strings.TrimSpace(device))
+			if err != nil {
+				return nil, fmt.Errorf("find the disk of the swap space %s: %w", device, err)
+			}
+			out = append(out, below...)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out), nil
+}
+
+// below lists the disks that a device is made of: a partition's disk, the disks of a volume group or of an array.
+func (m machine) below(device string) ([]string, error) {
+	node, err := filepath.EvalSymlinks(m.path(device))
+	if err != nil {
+		return nil, err
+	}
+	dir, err := filepath.EvalSymlinks(m.path("sys/class/block", filepath.Base(node)))
+	if err != nil {
+		return nil, err
+	}
+	if strings.HasPrefix(m.text("sys/class/block", filepath.Base(node), "dm/uuid"), "mpath-") {
+		return nil, fmt.Errorf("%s has several paths (multipath), and rebuilding such disks is not supported", device)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "partition")); err == nil {
+		return m.below("/dev/" + filepath.Base(filepath.Dir(dir)))
+	}
+	slaves, _ := os.ReadDir(filepath.Join(dir, "slaves"))
+	if len(slaves) == 0 {
+		return []string{"/dev/" + filepath.Base(dir)}, nil
+	}
+	var out []string
+	for _, e := range slaves {
+		names, err := m.below("/dev/" + e.Name())
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, names...)
+	}
+	return out, nil
+}

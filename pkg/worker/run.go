@@ -1,0 +1,106 @@
+package worker
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
+)
+
+// A Runner runs a command, as executor.Runner's method Run does.
+type Runner func(context.Context, executor.Command) executor.Outcome
+
+// Run has clworker carry out an order. c has the arguments, the scope and the time limits.
+func Run(ctx context.Context, run Runner, c executor.Command, order any) executor.Outcome {
+	path, err := location()
+	if err == nil {
+		c.Stdin, err = Encode(order)
+	}
+	if err != nil {
+		return executor.Outcome{Exit: -1, Err: err}
+	}
+	c.Path, c.Trusted, c.KillSignal = path, true, int(syscall.SIGTERM)
+	c.Warn = func(executor.Command, time.Duration) {} // a long job is no config_too_long
+	out := run(ctx, c)
+	if failed, ok := errors.AsType[*fs.PathError](out.Err); ok && failed.Path == path {
+		out.Err = Unusable(path, failed.Err)
+	} else if out.Signal == syscall.SIGSEGV.String() || out.Signal == syscall.SIGBUS.String() {
+		out.Err = Unusable(path, errors.New(out.Signal)) // Go catches these itself, unless the file is cut short
+	}
+	return out
+}
+
+// Ask is Run for a command whose last line of output is its answer, in JSON.
+func Ask(ctx context.Context, run Runner, c executor.Command, order, answer any) error {
+	c.Private, c.OutputLimit = true, maxAnswer
+	out := Run(ctx, run, c, order)
+	if out.Err != nil {
+		return Failure(out)
+	}
+	if json.Unmarshal([]byte(lastLine(out.Output)), answer) != nil {
+		return fmt.Errorf("%s reported no result. %s", Name, remedy)
+	}
+	return nil
+}
+
+// maxAnswer has room for a list of several thousand disks.
+const maxAnswer = 4 << 20
+
+// Failure is the error of a run. If clworker gave up by itself, that is its own last line.
+func Failure(out executor.Outcome) error {
+	if last := lastLine(out.Output); out.Exit == 1 && last != "" {
+		return errors.New(last)
+	}
+	return out.Err
+}
+
+func lastLine(output string) string {
+	output = strings.TrimSpace(output)
+	return output[strings.LastIndexByte(output, '\n')+1:]
+}
+
+// Stream runs clworker with these arguments, and copies its standard output to w.
+func Stream(ctx context.Context, w io.Writer, args ...string) error {
+	path, err := Path()
+	if err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, path, args...)
+	cmd.Env = []string{"PATH=/opt/freeware/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", "LC_ALL=C"}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // with its ssh
+	cmd.WaitDelay = 5 * time.Second
+	var stderr bytes.Buffer // one line, or the stacks of a crash
+	cmd.Stderr = &stderr
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return Unusable(path, err)
+	}
+	defer context.AfterFunc(ctx, func() { out.Close() })() // a process that hangs in the store keeps the pipe open
+	_, copied := io.Copy(w, out)
+	if copied != nil {
+		_ = cmd.Cancel() // it may have ended
+	}
+	switch err := cmd.Wait(); {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case copied != nil:
+		return copied
+	case err != nil:
+		return fmt.Errorf("%s has failed (%w): %s", Name, err, shorten.Middle(strings.TrimSpace(stderr.String()), 2000))
+	}
+	return nil
+}
