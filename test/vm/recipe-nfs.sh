@@ -5,7 +5,7 @@
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 . ./lib.sh
-export VMINIT=systemd T=300
+export VMINIT=systemd VMBOOT=600 T=300
 TOLERANCE=${TOLERANCE:-20}
 address=10.9.0.101 package=nfs-kernel-server
 EXTRA=$VMLAB/pkg/$package.deb
