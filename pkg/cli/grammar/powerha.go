@@ -167,6 +167,7 @@ func (t *Target) knows(attr string) bool {
 // idleOptions tells of options that were given and change nothing here: PowerHA's forms of output are a query's.
 func idleOptions(s *session.Session, t *Target) {
 	lists := t.Action.Name == "query" && t.Operation.Class != "status" || t.Action.Name == "view" && t.Operation.Class == "log" && t.Name() == ""
+	lists = lists || t.Action.Name == "describe"
 	idle := func(option, why string) { s.Notice("%s: %s has no effect: %s", t.What(), option, why) }
 	const forms = "it works only with queries; -o json and -o yaml work everywhere"
 	switch {
@@ -177,7 +178,7 @@ func idleOptions(s *session.Session, t *Target) {
 	case s.NoHeader && s.Form != session.FormColon:
 		idle("-S", "it works only with -c or -d")
 	}
-	records := t.Class != nil || t.Operation.Class == "snapshot"
+	records := t.Class != nil || t.Operation.Class == "snapshot" || strings.HasSuffix(t.Operation.Class, "agent")
 	if len(s.Attrs) > 0 && (!lists || s.Form == session.FormJSON && !records) {
 		idle("-a", "it works only with queries of objects")
 	}
