@@ -74,6 +74,7 @@ func understood(t *testing.T, line string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	a.TakeListChanges(c)
 	tg, err := a.Target(c.Words[1:])
 	if err != nil {
 		return "", err

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -12,7 +13,7 @@ import (
 )
 
 // One command makes the address, the application, its monitor and the group, in one change, and tells their names.
-func TestAServiceInOneCommand(t *testing.T) {
+func TestShortFormCreatesAService(t *testing.T) {
 	l := newLab(t)
 	_, before := l.backend.YAML()
 	got := l.run("add", "resource_group", "shop_rg", "ADDRESS=10.1.1.100", "START=/opt/shop/start now", "STOP=/opt/shop/stop")
@@ -47,7 +48,7 @@ func TestAServiceInOneCommand(t *testing.T) {
 }
 
 // A start script that only calls a service manager leaves no process that its monitor could watch.
-func TestAStartThatCallsAServiceManager(t *testing.T) {
+func TestStartScriptThatCallsAServiceManagerWarns(t *testing.T) {
 	l := newLab(t)
 	for text, manager := range map[string]string{
 		"#!/bin/sh\nset -e\nsystemctl start nginx\n":             "systemctl",
@@ -70,7 +71,7 @@ func TestAStartThatCallsAServiceManager(t *testing.T) {
 }
 
 // What is missing or wrong is said in the words that were typed, and nothing is made.
-func TestHalfAServiceIsRefused(t *testing.T) {
+func TestIncompleteShortFormIsRefused(t *testing.T) {
 	l := newLab(t)
 	_, before := l.backend.YAML()
 	for line, want := range map[string]struct {
@@ -128,5 +129,67 @@ func TestChangesThatStopSomethingAsk(t *testing.T) {
 	}
 	if got := ask("no\n", "delete", "resource_group", "rg2"); got.status != exit.Failed || l.def().Group("rg2") == nil {
 		t.Errorf("delete: %d %q", got.status, got.errors)
+	}
+}
+
+func TestShortFormTakesAgentsDisksAndExports(t *testing.T) {
+	l := newLab(t)
+	for _, line := range []string{
+		"db ADDRESS=10.1.1.100,10.1.1.101 DEVICE=/dev/dbvg/db VOLUME_GROUP=dbvg MOUNT_POINT=/srv/db/ AGENT=ocf:heartbeat:pgsql PARAMS=pgport:1 MONITOR=/ha/check",
+		"files ADDRESS=10.1.1.102 DEVICE=/dev/files MOUNTPOINT=/srv/nfs EXPORT=/srv/nfs/files CLIENTS=10.1.1.0/24 NFS_STATE=/srv/nfs/state",
+		"web AGENT=systemd:nginx STARTUP=OAAN",
+	} {
+		if got := l.run(append([]string{"add", "rg"}, strings.Fields(line)...)...); got.status != 0 {
+			t.Fatalf("%s: %d %q", line, got.status, got.errors)
+		}
+	}
+	d := l.def()
+	db, app := d.Group("db"), d.ApplicationController("db_app")
+	if db.Startup != "OFAN" || db.Fallback != "NFB" || strings.Join(db.ServiceIPs, ",") != "db_ip,db_ip2" || d.VolumeGroup("dbvg") == nil ||
+		d.FileSystem("db_fs").MountPoint != "/srv/db" || app.Params["pgport"] != "1" || len(app.Monitors) != 2 {
+		t.Errorf("%+v %+v", db, app)
+	}
+	files := d.Group("files")
+	if d.NFSExport("files_nfs").Options != "rw" || strings.Join(files.After["files_ip"], ",") != "files_nfs_state" {
+		t.Errorf("%+v", files)
+	}
+}
+
+func TestShortFormWaitsUntilTheNodesAreReady(t *testing.T) {
+	stop := func(node string, unsafe bool) api.PreflightStep {
+		return api.PreflightStep{Node: node, Problem: "it runs", Command: "systemctl stop nginx", Blocks: true, Unsafe: unsafe}
+	}
+	for name, c := range map[string]struct {
+		found api.Preflight
+		err   error
+		force bool
+		added bool
+		says  string
+	}{
+		"not ready": {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", false), stop("node2", false)}},
+			says: "On node1 and node2:\n  # it runs\n  systemctl stop nginx\n"},
+		"by force":        {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", false)}}, force: true, added: true, says: "left to do"},
+		"a disk in use":   {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", true)}}, force: true, says: "-f does not apply"},
+		"a node is down":  {found: api.Preflight{Unchecked: map[string]string{"node3": "it is down"}}, added: true, says: "node3 was not checked"},
+		"an older daemon": {err: api.Errorf(api.CodeNotFound, "unknown call"), added: true, says: "this daemon is older"},
+	} {
+		l := newLab(t)
+		l.backend.Own = []api.Answer{api.CallPreflight.Of(func(context.Context, api.PreflightRequest) (api.Preflight, error) { return c.found, c.err })}
+		args := []string{"add", "rg", "web", "AGENT=systemd:nginx"}
+		if c.force {
+			args = append(args, "-f")
+		}
+		got := l.run(args...)
+		if (got.status == 0) != c.added || (l.def().Group("web") != nil) != c.added || !strings.Contains(got.errors, c.says) {
+			t.Errorf("%s: %d %q", name, got.status, got.errors)
+		}
+	}
+}
+
+func TestLongFormTellsItsDefaults(t *testing.T) {
+	got := newLab(t).run("add", "rg", "web", "NODES=node2,node1", "FALLOVER=FNPN")
+	if got.out != "resource_group web is defined and active on all nodes\n" || strings.Contains(got.errors, "FALLOVER") ||
+		!strings.Contains(got.errors, "waits for its home node node2") || !strings.Contains(got.errors, "FALLBACK=FBHPN") {
+		t.Errorf("%d %q %q", got.status, got.out, got.errors)
 	}
 }

@@ -80,7 +80,7 @@ func installCommand(ctx context.Context, node string, files []string) string {
 	for i, file := range files {
 		name := packageOf(ctx, file)
 		if name == "" && i == 0 {
-			command := fmt.Sprintf("mkdir -p %[1]s; scp -p %[2]s:%[3]s %[1]s", executor.ShellWord(filepath.Dir(file)), node, executor.ShellWord(file))
+			command := fmt.Sprintf("mkdir -p %[1]s; scp -pr %[2]s:%[3]s %[1]s", executor.ShellWord(filepath.Dir(file)), node, executor.ShellWord(file))
 			if strings.Contains(file, "/systemd/") {
 				command += "; systemctl daemon-reload"
 			}

@@ -80,8 +80,13 @@ func (c *comparison) software(name string) {
 		switch s := c.reports[node].Software[name]; {
 		case s.Missing == "":
 		case source == "" && len(s.Near) > 0:
-			c.add(useInstead(s.Missing+" on any node, but a similar one is", s.Near))
-			c.add(s.NearSteps...)
+			c.add(useInstead(s.Missing+" on any node. Install it, or use a similar one", s.Near))
+			for _, step := range s.NearSteps {
+				step.Problem = "only if you meant " + s.Near[0] + ": " + step.Problem
+				c.add(step)
+			}
+		case source == "" && s.Command == "" && s.Search != "":
+			c.block(node, s.Search, "%s. Install it, or find its name", s.Missing)
 		case source == "" || s.Command != "":
 			c.block(node, s.Command, "%s", s.Missing)
 		default:
@@ -101,12 +106,13 @@ func (c *comparison) disk(device string) {
 	if source == "" {
 		source = c.first(func(r report) bool { return r.Disks[device].UUID != "" })
 	}
-	if c.first(func(r report) bool { return !r.Disks[device].Blank }) == "" && len(c.nodes) == len(c.group.Nodes) {
-		c.block(c.nodes[0], "mkfs.ext4 "+executor.ShellWord(device),
-			"%s is blank. Make a file system on this node only, then copy the service's data to it", device)
+	want := c.reports[source].Disks[device].UUID
+	all := func(f func(disk) bool) bool { return c.first(func(r report) bool { return !f(r.Disks[device]) }) == "" }
+	if len(c.nodes) == len(c.group.Nodes) && (all(func(d disk) bool { return d.Blank }) ||
+		all(func(d disk) bool { return d.Fresh && !d.Mounted && d.UUID == want })) {
+		c.fill(device)
 		return
 	}
-	want := c.reports[source].Disks[device].UUID
 	for _, node := range c.nodes {
 		switch d := c.reports[node].Disks[device]; {
 		case d.Blank && source == "":
@@ -115,6 +121,30 @@ func (c *comparison) disk(device string) {
 			c.block(node, listDisks(), "%s is another disk than on %s, where it has the file system %s. Attach the shared disk, "+
 				"and name it by its id", device, source, want)
 		}
+	}
+}
+
+// fill adds the steps that make a file system on an empty disk, and copy to it what the mount would hide.
+func (c *comparison) fill(device string) {
+	node := c.nodes[0]
+	d, word := c.reports[node].Disks[device], executor.ShellWord(device)
+	if d.Blank {
+		fsType := "ext4"
+		if d.Type != "" && d.Type != "auto" {
+			fsType = d.Type
+		}
+		c.block(node, executor.ShellWord("mkfs."+fsType)+" "+word, "%s is blank. Make a file system, on one node only", device)
+	}
+	if d.Data != "" { // the test keeps the command from ever overwriting data
+		c.block(node, fmt.Sprintf(`d=$(mktemp -d) && mount %s $d && test -z "$(ls -AI lost+found $d)" && cp -a %s/. $d; umount $d`, word, executor.ShellWord(d.Data)),
+			"the shared disk has no data yet. Copy %s to it, on the node that has the real data", d.Data)
+	}
+	// The data may be on a local file system, which must stay mounted until it is copied.
+	if i := slices.IndexFunc(c.out, func(s api.PreflightStep) bool {
+		return s.Node == node && s.Command == "umount "+executor.ShellWord(d.Data)
+	}); i >= 0 {
+		unmount := c.out[i]
+		c.out = append(slices.Delete(c.out, i, i+1), unmount)
 	}
 }
 
@@ -136,7 +166,7 @@ func (c *comparison) user(name string) {
 		problem := fmt.Sprintf("the user %s has the id %s here and %s on %s, so it could not use its files after a move. "+
 			"The command assumes that the data was written on %[4]s", name, have, want, source)
 		if other := r.Accounts[want]; other != "" {
-			c.block(node, "", "%s. Here %s has that id: give %s an id that is free on all nodes (usermod -u), and its files too (chown)",
+			c.block(node, "getent passwd "+executor.ShellWord(name)+" "+want, "%s. Here %s has that id: give %s an id that is free on all nodes (usermod -u), and its files too (chown)",
 				strings.Split(problem, ". ")[0], other, name)
 			continue
 		}

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -23,8 +22,13 @@ import (
 type disk struct {
 	UUID string `json:"uuid,omitempty"`
 	// Blank says that nothing was ever written to its beginning.
-	Blank   bool `json:"blank,omitempty"`
+	Blank bool `json:"blank,omitempty"`
+	// Fresh says that its file system has no files, although the mount point belongs to the application's user.
+	Fresh   bool `json:"fresh,omitempty"`
 	Mounted bool `json:"mounted,omitempty"`
+	// Type is the configured one. Data is the mount point, if the node has files there or an owner other than root.
+	Type string `json:"type,omitempty"`
+	Data string `json:"data,omitempty"`
 }
 
 func (c *nodeCheck) fileSystem(ctx context.Context, r executor.Resource) {
@@ -39,16 +43,20 @@ func (c *nodeCheck) fileSystem(ctx context.Context, r executor.Resource) {
 		return
 	}
 	mounted := c.mounts(ctx, device, f.MountPoint)
-	info, err := os.Stat(f.MountPoint)
-	if os.IsNotExist(err) {
+	found := disk{Mounted: mounted, Type: f.Type}
+	point := collect.FileAt(f.MountPoint)
+	if !point.Exists && point.Error == "" {
 		c.advise("the mount point "+f.MountPoint+" does not exist", "mkdir -p "+executor.ShellWord(f.MountPoint))
-	} else if err == nil {
-		if owner, err := user.LookupId(strconv.Itoa(int(info.Sys().(*syscall.Stat_t).Uid))); err == nil {
-			c.addUser(owner.Username)
-		}
+	}
+	if point.Kind == "directory" && (!point.Empty || point.UID != 0) {
+		found.Data = f.MountPoint
+	}
+	if owner, err := user.LookupId(strconv.Itoa(point.UID)); err == nil && point.Exists {
+		found.Fresh = c.Users[owner.Username] != ""
+		c.addUser(owner.Username)
 	}
 	if device != "" && len(c.Definition.Group(c.Group).VolumeGroups) == 0 { // a logical volume appears only with its group
-		c.device(ctx, r, mounted)
+		c.device(ctx, r, found)
 	}
 }
 
@@ -110,7 +118,7 @@ func (c *nodeCheck) mounts(ctx context.Context, device, point string) (mounted b
 }
 
 // device checks that the device is here and has a file system.
-func (c *nodeCheck) device(ctx context.Context, r executor.Resource, mounted bool) {
+func (c *nodeCheck) device(ctx context.Context, r executor.Resource, found disk) {
 	f := r.FileSystem
 	_, err := os.Stat(f.Device)
 	missing := filepath.IsAbs(f.Device) && os.IsNotExist(err)
@@ -120,25 +128,28 @@ func (c *nodeCheck) device(ctx context.Context, r executor.Resource, mounted boo
 	}
 	if missing {
 		c.settled[keyOf(r)] = true
-		siblings, _ := filepath.Glob(filepath.Join(filepath.Dir(f.Device), "*")) // a bad pattern has no siblings
-		c.block("the device "+f.Device+" does not exist"+didYouMean(f.Device, siblings)+". Attach the disk, or find its name", listDisks())
+		c.block("the device "+f.Device+" does not exist"+cluster.DidYouMean(filepath.Base(f.Device), siblingsOf(f.Device))+". Attach the disk, or find its name", listDisks())
 		return
 	}
-	found := disk{UUID: collect.FileSystemOn(f.Device), Blank: collect.IsBlank(f.Device), Mounted: mounted}
-	c.Disks[f.Device] = found
-	if x, ok := c.executors[r.Kind].(executor.ContentChecker); ok && !found.Blank {
-		if err := x.CheckContent(ctx, r); err != nil {
+	blank, fresh := collect.Emptiness(f.Device)
+	found.UUID, found.Blank, found.Fresh = collect.FileSystemOn(f.Device), blank && runtime.GOOS == "linux", found.Fresh && fresh
+	if x, ok := c.executors[r.Kind].(executor.ContentChecker); ok {
+		// A member of a RAID may be blank at its beginning, and have its signature at the end.
+		if err := x.CheckContent(ctx, r); err != nil && (!blank || !strings.HasPrefix(err.Error(), "no file system")) {
+			found.Blank = false
 			c.block(err.Error(), "")
 		}
 	}
+	c.Disks[f.Device] = found
 }
 
-// didYouMean compares only the last parts of paths, because those in one directory are all alike.
-func didYouMean(path string, siblings []string) string {
-	for i := range siblings {
-		siblings[i] = filepath.Base(siblings[i])
+// siblingsOf lists the names in a path's directory.
+func siblingsOf(path string) (names []string) {
+	entries, _ := os.ReadDir(filepath.Dir(path)) // a directory that cannot be read offers no names
+	for _, e := range entries {
+		names = append(names, e.Name())
 	}
-	return cluster.DidYouMean(filepath.Base(path), siblings)
+	return names
 }
 
 // logicalVolume matches /dev/VG/LV and /dev/mapper/VG-LV, in which a hyphen of a name is doubled.

@@ -34,6 +34,8 @@ type software struct {
 	// Missing says what is not there, and Command installs it, if the node knows how.
 	Missing string `json:"missing,omitempty"`
 	Command string `json:"command,omitempty"`
+	// Search is a command that lists what the node has.
+	Search string `json:"search,omitempty"`
 	// Near are similar agents that the node has, and NearSteps the steps for the only one.
 	Near      []string            `json:"near,omitempty"`
 	NearSteps []api.PreflightStep `json:"near_steps,omitempty"`
@@ -117,7 +119,7 @@ func (c *nodeCheck) application(ctx context.Context, r executor.Resource) {
 	c.addUser(p.User)
 	if p.Missing {
 		c.settled[keyOf(r)] = true
-		c.Software[r.Name] = software{Missing: p.Why, Near: p.Instead, NearSteps: c.stepsOf(p)}
+		c.Software[r.Name] = software{Missing: p.Why, Near: p.Instead, NearSteps: c.stepsOf(p), Search: "systemctl list-unit-files --type=service"}
 		return
 	}
 	c.Software[r.Name] = software{Files: p.Files}
@@ -125,14 +127,16 @@ func (c *nodeCheck) application(ctx context.Context, r executor.Resource) {
 	if watched {
 		p.Steps = slices.DeleteFunc(p.Steps, func(s executor.Step) bool { return s.Optional && s.Command == "" })
 	}
-	if p.Why != "" && (!p.Umbrella || !watched) {
+	// An umbrella of several parts makes sense with a monitor. The steps for a single part would take it from its umbrella.
+	if p.Why != "" && (!p.Umbrella || !watched || len(p.Instead) == 1) {
 		c.Steps = append(c.Steps, useInstead(p.Why, p.Instead))
-		if c.settled[keyOf(r)] = len(p.Instead) != 1; len(p.Instead) == 1 {
+		c.settled[keyOf(r)] = len(p.Instead) != 1
+		if len(p.Instead) == 1 {
 			c.Definition.ApplicationController(r.Name).Agent = p.Instead[0] // the other checks are for the right one
 		}
 	}
 	if other := c.sameAgent(r); other != "" { // the steps would stop that one
-		c.advise(fmt.Sprintf("application %s has the same unit; keep their groups on different nodes", other), "")
+		c.block(fmt.Sprintf("application %s has the same unit, so a stop of one would stop both. Use another AGENT or other NODES", other), "")
 		return
 	}
 	c.Steps = append(c.Steps, c.stepsOf(p)...)
@@ -236,6 +240,19 @@ func (c *nodeCheck) address(ctx context.Context, r executor.Resource) {
 	}
 }
 
+// missingAgent describes an OCF agent or a resource type whose file is missing.
+func missingAgent(agent, file string) software {
+	s := software{Missing: "the agent " + agent + " is not installed", Command: installAgent(agent, file)}
+	if strings.HasPrefix(agent, cluster.AgentUser+":") {
+		file = filepath.Dir(file) // the type's directory
+	}
+	s.Files, s.Search = []string{file}, "ls "+executor.ShellWord(filepath.Dir(file))
+	if near := cluster.Nearest(filepath.Base(file), siblingsOf(file)); near != "" && near != filepath.Base(file) && s.Command == "" {
+		s.Near = []string{strings.TrimSuffix(agent, filepath.Base(file)) + near}
+	}
+	return s
+}
+
 // finding turns what the checks of readiness have found into a step.
 func (c *nodeCheck) finding(f readiness.Finding) {
 	r := f.Resource
@@ -250,7 +267,7 @@ func (c *nodeCheck) finding(f readiness.Finding) {
 			c.Steps = append(c.Steps, s)
 		}
 	case f.Missing != "" && r.Kind != executor.KindSystemd && r.App != nil && r.App.Agent != "":
-		c.Software[r.Name] = software{Missing: problem, Command: installAgent(r.App.Agent, f.Missing), Files: []string{f.Missing}}
+		c.Software[r.Name] = missingAgent(r.App.Agent, f.Missing)
 	default:
 		c.block(problem, command)
 	}

@@ -108,7 +108,7 @@ func Colours(text string) string {
 var (
 	// aCommand is a line that somebody may want to copy, and not a usage line or a row of a table: it stays in one piece.
 	aCommand = regexp.MustCompile(`^\s*(?:[#$] )?(?:clmgr|systemctl|modprobe) [^\[|]*$|` +
-		`^  (?:echo \S+ >|mkdir -p |mkfs\.|umount \S*/|sed -i |usermod -u |ip address |chfs -|(?:apt-get|dnf|yum|zypper) install )`)
+		`^  (?:# .{1,76}$|echo \S+ >|d=\$\(mktemp |mkdir -p |mkfs\.|umount \S*/|sed -i |usermod -u |ip address |chfs -|(?:apt-get|dnf|yum|zypper) install )`)
 	// aMark begins a line and is what the next ones stand below: "ERROR: ", "fix: ", "- ".
 	aMark = regexp.MustCompile(`^\s*(?:[^\s:]{1,12}:|[-*]) +`)
 	aGap  = regexp.MustCompile(`\S {2,}`)

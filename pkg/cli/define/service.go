@@ -89,6 +89,9 @@ func addGroup(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		v.words["NETWORK"], _ = s.Take("NETWORK")
 	}
 	v.lookForScripts(s)
+	if err := v.preflight(ctx, s, what); err != nil {
+		return err
+	}
 	var made *cluster.Definition
 	reply, err := s.Edit(ctx, what, func(d *cluster.Definition) error {
 		made = d
@@ -142,6 +145,11 @@ func (v *service) checkWords(what string) error {
 	}
 	if len(missing) > 0 {
 		return exit.Fail(exit.Missing, "%s: %s", what, strings.Join(missing, "; "))
+	}
+	for _, name := range []string{"MOUNT_POINT", "EXPORT", "NFS_STATE"} {
+		if w[name] != "" && !strings.HasPrefix(w[name], "/") && (name != "NFS_STATE" || !strings.EqualFold(w[name], "none")) {
+			return exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /srv/data", name, console.Printable(w[name]))
+		}
 	}
 	for _, name := range []string{"START", "STOP"} {
 		words, err := cluster.SplitCommand(w[name])

@@ -38,13 +38,18 @@ func Run(ctx context.Context, s *session.Session) error {
 		}
 		s.Client = s.Client.Confirmed()
 	}
-	if act.Name == "modify" || act.Name == "add" {
-		s.TakeListChanges()
-	}
+	act.TakeListChanges(s.Command)
 	stop := s.Record()
 	err = act.Dispatch(ctx, s, s.Words[1:])
 	stop(err)
 	return err
+}
+
+// TakeListChanges reads ATTR+=VALUE and ATTR-=VALUE as assignments, if the action sets attributes.
+func (a *Action) TakeListChanges(c *session.Command) {
+	if a.Name == "modify" || a.Name == "add" {
+		c.TakeListChanges()
+	}
 }
 
 // confirmable are the actions that only look, at what every node has a copy of.

@@ -3,6 +3,7 @@ package collect
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"io"
 	"os"
 	"path/filepath"
@@ -41,14 +42,25 @@ func UsesOf(ctx context.Context, device, point string) (now, atBoot []verify.Mou
 	return now, atBoot
 }
 
-// IsBlank reports whether the first MiB of a device, where file systems and partition tables begin, is all zeros.
-func IsBlank(path string) bool {
-	f, err := os.Open(path)
+// Emptiness reads the beginning of a device. Blank says that its first MiB, where file systems and partition tables
+// begin, is all zeros. Fresh says that it has an ext or XFS file system that seems to have no files; the superblock's
+// counters may lag while it is mounted and after a crash.
+func Emptiness(device string) (blank, fresh bool) {
+	f, err := os.Open(device)
 	if err != nil {
-		return false
+		return false, false
 	}
 	defer f.Close()
 	head := make([]byte, 1<<20)
-	_, err = io.ReadFull(f, head)
-	return err == nil && len(bytes.Trim(head, "\x00")) == 0
+	if _, err := io.ReadFull(f, head); err != nil {
+		return false, false
+	}
+	le, be, ext := binary.LittleEndian, binary.BigEndian, head[1024:]
+	switch {
+	case bytes.HasPrefix(head, []byte("XFSB")): // sb_icount - sb_ifree: the root and two inodes for realtime data
+		return false, be.Uint64(head[128:])-be.Uint64(head[136:]) <= 3
+	case le.Uint16(ext[0x38:]) == 0xef53: // s_inodes_count - s_free_inodes_count: ten reserved ones and lost+found
+		return false, le.Uint32(ext)-le.Uint32(ext[0x10:]) <= 11
+	}
+	return len(bytes.Trim(head, "\x00")) == 0, false
 }

@@ -1,0 +1,54 @@
+package preflight
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
+)
+
+func TestRepositoryUnderAnotherNameIsUnsafe(t *testing.T) {
+	dir := t.TempDir()
+	image, link := filepath.Join(dir, "image"), filepath.Join(dir, "link")
+	if err := os.WriteFile(image, make([]byte, 1<<20), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(image, link); err != nil {
+		t.Fatal(err)
+	}
+	d := &cluster.Definition{Nodes: []cluster.Node{{Name: "a"}}, FileSystems: []cluster.FileSystem{{Name: "fs", Device: link, MountPoint: t.TempDir()}},
+		ResourceGroups: []cluster.ResourceGroup{{Name: "g", Nodes: []string{"a"}, FileSystems: []string{"fs"}}}}
+	check := func() report {
+		return checkNode(t.Context(), request{Definition: d, Group: "g", Node: "a"}, executor.Registry{}, nil)
+	}
+	if r := check(); !r.Disks[link].Blank {
+		t.Errorf("the disk is not found blank: %+v", r)
+	}
+	d.Repositories = []cluster.Repository{{Name: "repo", Device: image}}
+	if r := check(); len(r.Steps) != 1 || !r.Steps[0].Unsafe || r.Disks[link].Blank {
+		t.Errorf("got %+v, want one unsafe step and no offer to format", r)
+	}
+}
+
+func TestFileSystemWithFilesIsNotFresh(t *testing.T) {
+	if _, err := os.Stat("/sbin/mkfs.ext2"); err != nil {
+		t.Skip("needs mkfs.ext2")
+	}
+	files := t.TempDir()
+	for _, wantFresh := range []bool{true, false} {
+		image := filepath.Join(t.TempDir(), "image")
+		if out, err := exec.CommandContext(t.Context(), "/sbin/mkfs.ext2", "-q", "-d", files, image, "4M").CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		if blank, fresh := collect.Emptiness(image); blank || fresh != wantFresh {
+			t.Errorf("got blank %v, fresh %v; want fresh %v", blank, fresh, wantFresh)
+		}
+		if err := os.WriteFile(filepath.Join(files, "data"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package define
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
+	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/client"
+)
+
+// commentWidth keeps a comment so short that no terminal breaks it, so that a node's steps can be pasted as a whole.
+const commentWidth = 74
+
+// preflight has all nodes of the group check it, and refuses to go on while one of them is not ready.
+func (v *service) preflight(ctx context.Context, s *session.Session, what string) error {
+	ctx, cancel := s.Limited(ctx)
+	defer cancel()
+	d, now, err := s.Editable(ctx)
+	if err != nil {
+		return err
+	}
+	if err := v.add(d, s.Set); err != nil {
+		return err
+	}
+	if err := session.Problems(d); err != nil {
+		return err
+	}
+	text, err := session.Encode(d)
+	if err != nil {
+		return fmt.Errorf("could not write the definition: %w", err)
+	}
+	found, err := client.Preflight(ctx, s.Client, api.PreflightRequest{YAML: string(text), Group: v.group, Stage: now.Staged || s.Stage || d.Settings.Staged()})
+	if api.CodeOf(err) == api.CodeNotFound {
+		s.Warn("the nodes were not checked, because this daemon is older. To check them, run: clmgr verify cluster")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, node := range slices.Sorted(maps.Keys(found.Unchecked)) {
+		s.Warn("%s was not checked (%s). Prepare it like the others, then run: clmgr verify cluster", node, found.Unchecked[node])
+	}
+	return judge(s, what, found.Steps)
+}
+
+// judge shows the steps, and returns an error if one of them must be done first.
+func judge(s *session.Session, what string, steps []api.PreflightStep) error {
+	unsafe := slices.ContainsFunc(steps, func(x api.PreflightStep) bool { return x.Unsafe })
+	refused := unsafe || !s.Force && slices.ContainsFunc(steps, func(x api.PreflightStep) bool { return x.Blocks })
+	message := what + ": nothing was changed. Do the steps above, then repeat the command"
+	switch {
+	case len(steps) == 0:
+		return nil
+	case refused && s.Form == session.FormJSON:
+		e := api.Errorf(api.CodeRefused, "%s: nothing was changed, because the nodes are not ready", what)
+		for _, x := range steps {
+			e.Faults = append(e.Faults, api.Fault{Key: x.Node, Message: strings.TrimSuffix(x.Problem+"; fix: "+x.Command, "; fix: ")})
+		}
+		return e
+	case !refused:
+		s.Warn("%s: this is left to do", what)
+		writeSteps(s.Env.Stderr, steps)
+		return nil
+	case unsafe && s.Force:
+		message += ". -f does not apply to a disk that is in use"
+	}
+	writeSteps(s.Env.Stderr, steps)
+	return exit.Fail(exit.Failed, "%s", message)
+}
+
+// writeSteps prints a script for each node. Nodes with the same steps share one.
+func writeSteps(w io.Writer, steps []api.PreflightStep) {
+	var nodes []string
+	scripts := map[string]string{}
+	for _, x := range steps {
+		if !slices.Contains(nodes, x.Node) {
+			nodes = append(nodes, x.Node)
+		}
+		for _, line := range console.Wrap(console.Printable(strings.ReplaceAll(x.Problem, "\n", "; ")), commentWidth) {
+			scripts[x.Node] += "  # " + strings.TrimSpace(line) + "\n"
+		}
+		if x.Command != "" {
+			scripts[x.Node] += "  " + console.Printable(x.Command) + "\n"
+		}
+	}
+	if script := scripts[""]; script != "" {
+		fmt.Fprint(w, "In the command:\n"+script)
+	}
+	nodes = slices.DeleteFunc(nodes, func(node string) bool { return node == "" })
+	slices.Sort(nodes)
+	for len(nodes) > 0 {
+		script := scripts[nodes[0]]
+		same := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return scripts[node] != script })
+		fmt.Fprint(w, "On "+console.Join(same)+":\n"+script)
+		nodes = slices.DeleteFunc(nodes, func(node string) bool { return scripts[node] == script })
+	}
+}
