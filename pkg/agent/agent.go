@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/breakglass"
 	"github.com/holdfast-ha/holdfast/pkg/agent/diskspace"
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/agent/joining"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
@@ -52,6 +53,8 @@ type Options struct {
 	Version string
 	Logger  *slog.Logger
 	Metrics *metrics.Metrics
+	// Features are what the daemon does beside managing the cluster. Run fails unless they answer all their API calls.
+	Features []feature.Feature
 	// FlushLog brings what Logger has queued to the disk, before a reset. It waits for a limited time. It may be nil.
 	FlushLog func()
 

@@ -7,17 +7,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/backup"
 	"github.com/holdfast-ha/holdfast/pkg/agent/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
 	"github.com/holdfast-ha/holdfast/pkg/agent/locks"
-	"github.com/holdfast-ha/holdfast/pkg/agent/notices"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
-	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
-	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 	"github.com/holdfast-ha/holdfast/pkg/agent/whatif"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/config"
@@ -34,13 +31,10 @@ func (a *Agent) Answers() []api.Answer {
 		definitions = func(m *member) *define.Definitions { return m.definitions }
 		operations  = func(m *member) *operate.Operations { return m.operations }
 		remote      = func(m *member) *cspoc.Operations { return m.cspoc }
-		backups     = func(m *member) *backup.Backups { return m.backups }
-		updates     = func(m *member) *update.Updates { return m.updates }
-		rebuilds    = func(m *member) *rebuild.Rebuilds { return m.rebuilds }
 		lock        = func(m *member) *locks.Locks { return m.locks }
 	)
 	simulator := whatif.New()
-	return []api.Answer{
+	return append(feature.Answers(a.opt.Features, a),
 		api.CallExplain.By(by(a, board, (*status.Board).Explain)),
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
 		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
@@ -59,18 +53,7 @@ func (a *Agent) Answers() []api.Answer {
 		}),
 		api.CallState.Of(a.oldestState),
 		api.CallStateUpTo.Of(a.stateUpTo),
-		api.CallNotifications.Of(plain(a, func(m *member) *notices.Notices { return m.notices }, (*notices.Notices).List)),
 		api.CallAudit.Of(a.audit),
-		api.CallBackups.Of(plain(a, backups, (*backup.Backups).List)),
-		api.CallUpdate.Of(plain(a, updates, (*update.Updates).Show)),
-		api.CallImages.By(by(a, backups, (*backup.Backups).Images)),
-		api.CallChangeImage.By(by(a, backups, (*backup.Backups).ChangeImage)),
-		api.CallRestore.By(by(a, backups, (*backup.Backups).Restore)),
-
-		api.CallRebuilds.Of(plain(a, rebuilds, (*rebuild.Rebuilds).List)),
-		api.CallRebuildNode.By(by(a, rebuilds, (*rebuild.Rebuilds).Admit)),
-		api.CallRescueISO.By(by(a, rebuilds, (*rebuild.Rebuilds).ISO)),
-		api.CallNetworkBoot.By(by(a, rebuilds, (*rebuild.Rebuilds).NetworkBoot)),
 
 		api.CallDefinition.By(by(a, definitions, (*define.Definitions).Show)),
 		api.CallSetDefinition.By(by(a, operations, (*operate.Operations).SetDefinition)),
@@ -110,7 +93,7 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallLockTake.By(by(a, lock, (*locks.Locks).Take)),
 		api.CallLockGive.By(by(a, lock, (*locks.Locks).Give)),
 		api.CallLockClose.By(by(a, lock, (*locks.Locks).CloseSession)),
-	}
+	)
 }
 
 // by answers a call with a method of the part whose job it is. Without a cluster there are no parts.

@@ -162,7 +162,6 @@ func (m *member) watchLeadership(ctx context.Context) {
 				m.opt.Metrics.Phase("elect", silent) // for so long was the cluster without a leader: from the last sign of the one before
 			}
 			m.mail.wake()
-			m.notices.Lead(led.Term)
 			m.Go(func(context.Context) {
 				// The voters' ages, asked at once, bring t0 forward before anybody needs it.
 				ctx, cancel := context.WithTimeout(led.Context, time.Second)

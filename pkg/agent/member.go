@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/addresses"
-	"github.com/holdfast-ha/holdfast/pkg/agent/backup"
 	"github.com/holdfast-ha/holdfast/pkg/agent/breakglass"
 	"github.com/holdfast-ha/holdfast/pkg/agent/connections"
 	"github.com/holdfast-ha/holdfast/pkg/agent/cspoc"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/diskspace"
 	"github.com/holdfast-ha/holdfast/pkg/agent/drill"
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
@@ -32,17 +32,14 @@ import (
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/migration"
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
-	"github.com/holdfast-ha/holdfast/pkg/agent/notices"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
 	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
-	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
 	"github.com/holdfast-ha/holdfast/pkg/agent/system"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
-	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 	"github.com/holdfast-ha/holdfast/pkg/agent/volume"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voters"
@@ -116,10 +113,7 @@ type member struct {
 	cspoc       *cspoc.Operations
 	inspection  *inspect.Inspection
 	shown       *status.Board
-	notices     *notices.Notices
-	backups     *backup.Backups
-	updates     *update.Updates
-	rebuilds    *rebuild.Rebuilds
+	features    *feature.Set
 	locks       *locks.Locks
 	drill       struct{ *drill.Drill }
 	tellSystem  func(text string) // into the system's own error log
@@ -200,14 +194,7 @@ func (m *member) openParts() (err error) {
 	m.openCSPOC()
 	m.openInspection()
 	m.openMigrations()
-	if err = m.openNotices(); err != nil {
-		return err
-	}
-	if err = m.openBackups(); err != nil {
-		return err
-	}
-	m.openUpdates()
-	m.openRebuilds()
+	m.openFeatures()
 	m.openOperations()
 	m.openDrill()
 	m.openSpace()
@@ -229,7 +216,7 @@ func (m *member) openBase(name string, log *slog.Logger) {
 
 func (m *member) openLinks() error {
 	cfg := peer.Config{Identity: m.id, ListenAddrs: m.addresses.Listen(), Members: m.addresses.Of, Floor: m.keys.CertFloor, Client: m.keys.GoodClient, Logger: m.Log(),
-		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.rebuilds.ServeImage,
+		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.features.ServeImage,
 		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch,
 		Source:    func(address string) netip.Addr { return nics.OwnSource(m.View().Definition, m.Name(), address) },
 		MoveAfter: m.Params().Silence / 5} // so that a lost network is not taken for a lost node
@@ -280,10 +267,7 @@ func (m *member) start(ctx context.Context) {
 	m.load.Start()
 	m.Go(m.inspection.KeepVerifying)
 	m.Go(m.cspoc.KeepCollections)
-	m.notices.Start()
-	m.backups.Connect(m.links.Peer)
-	m.backups.Start()
-	m.updates.Start()
+	m.features.Start(m.links.Peer)
 	m.groups.Start()
 	m.Go(m.worker.WatchNames)
 	m.readiness.Start()
@@ -321,6 +305,5 @@ func (m *member) close() {
 func (m *member) viewChanged() {
 	m.Changed()
 	m.mail.wake()
-	m.notices.Wake()
 	m.locks.LookForNews(m.View())
 }

@@ -26,7 +26,7 @@ func (m *member) openBoard() (err error) {
 // sample is what a scrape of the metrics shows.
 func (m *member) sample() metrics.Sample {
 	s := m.shown.Sample()
-	s.Waiting = m.notices.Waiting(m.View().Definition)
+	s.Waiting = m.features.Waiting(m.View().Definition)
 	return s
 }
 

@@ -1,14 +1,14 @@
-// Package notify tells people and other systems of the cluster's events: by mail, by a webhook, or by a program.
+// Package notify tells people and other systems about the cluster's events: by mail, by a webhook, or by a program.
 //
-// Every member keeps the same book on its own disk: what is to be told to whom, and what became of it. What is new in the history is
-// entered on each node by itself; the leader alone tells, and gives the others its book whenever that has changed. A new leader asks
-// the others for theirs first and goes on with the newest. So what was entered is told at least once, also when the leader dies in
-// between; it is told twice when the leader dies after it has told and before another member has its book. Each message has an id that
-// stays the same, by which the receiver knows a second one.
+// Every member keeps a queue on its own disk, with the waiting messages and the latest results. Each node adds new events
+// of the history by itself. Only the leader sends, and it shares its queue after each change. A new leader first fetches
+// the queues of the others and continues with the newest. So a message is sent at least once, even if the leader dies.
+// It is sent twice if the leader dies after sending it and before another member has its queue. A message keeps its id,
+// so a receiver can recognise the duplicate.
 //
-// It promises that nothing is told before it stands in the cluster's history, that nothing waits for it, that the book is bounded, and
-// that each message ends in the book as delivered or as given up, with the reason. It does not promise order. Delivered means that the
-// mail server or the web server has accepted it; what becomes of it there is theirs.
+// Guarantees: nothing is sent before it is in the cluster's history, nothing in the cluster waits for a notification,
+// the queue is bounded, and each message ends as delivered or as given up, with the reason. Order is not guaranteed.
+// Delivered means that the mail server or web server has accepted the message.
 //
-// Secrets are read from files of the node at the moment of use and stand neither in the book nor in a message nor in an error.
+// Secrets are read from files on the node when they are needed. They never appear in the queue, a message or an error.
 package notify

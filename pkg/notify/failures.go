@@ -16,7 +16,7 @@ type Failure struct {
 }
 
 // failures lists the contacts for which a failed message waits, or whose last message was given up.
-func (b *Book) failures(def *cluster.Definition) []Failure {
+func (q *Queue) failures(def *cluster.Definition) []Failure {
 	var out []Failure
 	for i := range def.Methods {
 		m := &def.Methods[i]
@@ -24,7 +24,7 @@ func (b *Book) failures(def *cluster.Definition) []Failure {
 			continue
 		}
 		for _, contact := range contactsOf(m) {
-			if f := b.failure(m.Name, contact); f.Why != "" {
+			if f := q.failure(m.Name, contact); f.Why != "" {
 				out = append(out, f)
 			}
 		}
@@ -32,16 +32,16 @@ func (b *Book) failures(def *cluster.Definition) []Failure {
 	return out
 }
 
-func (b *Book) failure(method, contact string) Failure {
+func (q *Queue) failure(method, contact string) Failure {
 	f := Failure{Method: method, Contact: contact}
-	for i := range b.Items {
-		if x := &b.Items[i]; x.Method == method && x.Contact == contact && x.Last != "" {
+	for i := range q.Items {
+		if x := &q.Items[i]; x.Method == method && x.Contact == contact && x.Last != "" {
 			f.Why, f.Retried = x.Last, true
 			return f
 		}
 	}
 	known := false
-	for _, r := range slices.Backward(b.Records) {
+	for _, r := range slices.Backward(q.Records) {
 		known = known || r.Method == method
 		if r.Method != method || r.Contact != contact || r.Detail == methodRemoved || r.Detail == contactRemoved {
 			continue
@@ -51,7 +51,7 @@ func (b *Book) failure(method, contact string) Failure {
 		}
 		return f
 	}
-	if c := b.Counts[method]; !known && c != nil && c.ErrorAt.After(c.Last) { // newer records have replaced its own
+	if c := q.Counts[method]; !known && c != nil && c.ErrorAt.After(c.Last) { // newer records have replaced its own
 		f.Why = c.Error
 	}
 	return f

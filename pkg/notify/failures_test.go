@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-func TestAContactFailsUntilAMessageReachesIt(t *testing.T) {
+func TestContactIsFailingUntilMessageIsDelivered(t *testing.T) {
 	for name, retry := range map[string]int{"the message waits": 0, "the message was given up": 1} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestAContactFailsUntilAMessageReachesIt(t *testing.T) {
 					}
 				}
 				refuse("")
-				if err := w.desks["b"].Test(w.def, "ops", "test-1", "root"); err != nil {
+				if err := w.dispatchers["b"].Test(w.def, "ops", "test-1", "root"); err != nil {
 					t.Fatal(err)
 				}
 				if f := failures(time.Second); len(f) != 0 {

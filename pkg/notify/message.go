@@ -18,12 +18,12 @@ type Event struct {
 	Sentence    string
 }
 
-// TestEvent is the name of what a test tells. It stands in no history.
+// TestEvent is the event name of test messages. It never appears in the history.
 const TestEvent = "notification_test"
 
-// A Message is what is told of one event.
+// A Message is the notification about one event.
 type Message struct {
-	ID        string           `json:"id"` // the same each time it is told
+	ID        string           `json:"id"` // the same in every attempt
 	Cluster   string           `json:"cluster"`
 	ClusterID string           `json:"cluster_id"`
 	Event     string           `json:"event"`
@@ -36,7 +36,7 @@ type Message struct {
 	Advice    string           `json:"advice,omitempty"` // what to do
 	Note      string           `json:"note,omitempty"`   // TEXT of the method
 	Method    string           `json:"method"`
-	By        string           `json:"by"` // the node that tells
+	By        string           `json:"by"` // the node that sends it
 }
 
 const maxSubject = 160

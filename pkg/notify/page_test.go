@@ -10,7 +10,7 @@ import (
 )
 
 // docs/notifications.md shows a message as it is sent.
-func TestThePageShowsAMessage(t *testing.T) {
+func TestDocumentedMessageMatchesRealOne(t *testing.T) {
 	page, err := os.ReadFile("../../docs/notifications.md")
 	if err != nil {
 		t.Fatal(err)

@@ -76,6 +76,8 @@ func (s *Sender) Send(ctx context.Context, m *cluster.Method, contact string, ms
 	return Within(ctx, m, func(ctx context.Context) error { return s.program(ctx, m.Name, m.File, environment(msg)) })
 }
 
+func (s *Sender) release() { <-s.workers }
+
 func (s *Sender) deliver(ctx context.Context, o Order) error {
 	select {
 	case s.workers <- struct{}{}:
@@ -95,9 +97,9 @@ func (s *Sender) deliver(ctx context.Context, o Order) error {
 	var result Result
 	err := worker.Ask(ctx, s.run, c, o, &result)
 	if errors.Is(err, executor.ErrStuck) {
-		time.AfterFunc(stuckPause, func() { <-s.workers })
+		time.AfterFunc(stuckPause, s.release)
 	} else {
-		<-s.workers
+		s.release()
 	}
 	switch {
 	case err != nil:

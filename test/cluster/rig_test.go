@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent"
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/executor/sim"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -98,6 +99,8 @@ type options struct {
 	// with none.
 	snapshots bool
 	metrics   bool // the daemons keep metrics
+
+	features func(node string) []feature.Feature // nil: the real ones
 }
 
 // inBubble runs a test of a cluster in fake time. A cluster that is made by newRig is closed, and its checkers asked, at the end.

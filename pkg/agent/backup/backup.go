@@ -1,18 +1,15 @@
-// Package backup makes the cluster's backups: the leader finds the jobs that are due and asks nodes for their parts; each node reads its files in a
-// process of its own, and reports. The rules are those of pkg/backup, and the images those of pkg/archive.
+// Package backup is the backup feature. The leader finds the jobs that are due and asks nodes for their parts. Each node
+// reads its files in a child process, and reports. The rules are in pkg/backup, and the images in pkg/archive.
 //
-// Nothing here decides who holds a group. What the leader knows of runs is a book, of which each member has a copy; the replicated log gets one line
-// of history for each run.
+// Nothing here decides who holds a group. The records of runs are a ledger, of which each member has a copy. The
+// replicated log gets one line of history for each run.
 package backup
 
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,10 +17,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
+	"github.com/holdfast-ha/holdfast/pkg/agent/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -33,8 +32,8 @@ import (
 // Calls between nodes.
 const (
 	rpcTry     = "backup-try"     // a question about one try
-	rpcShare   = "backup-share"   // the leader's book, for a copy
-	rpcBook    = "backup-book"    // a member's book, for a new leader
+	rpcShare   = "backup-share"   // the leader's records
+	rpcFetch   = "backup-book"    // a member's records
 	rpcLook    = "backup-look"    // whether stores and programs can be used there
 	rpcRestore = "backup-restore" // restore an image there
 )
@@ -42,26 +41,23 @@ const (
 // Backups is this node's part in the backups.
 type Backups struct {
 	*member.Member
-	imageDesk
+	imageService
 	signatures
 	needs   Needs
-	path    string // of the book
-	reports string // the directory for reports of processes
+	ledger  *ledger.Ledger // of the records
+	reports string         // the directory for reports of processes
 	tries   tries
 	wake    chan struct{}
-	bulk    Bulk
+	bulk    feature.Links
 	visits  atomic.Int32 // processes that answer other members
 
 	mu        sync.Mutex
-	book      *book
-	gathered  uint64    // the term for which this node has asked for the others' books
-	silent    []string  // nodes that have not given theirs yet
-	asks      int       // how often they are still asked
+	records   *records
 	next      time.Time // before that moment no job becomes due, and nothing becomes overdue
 	version   uint64    // of the definition for which next holds
 	measured  []metrics.Backup
-	unstable  time.Time // since when the cluster is, as far as the present runs know
-	checked   time.Time // when this leader has looked for an image to read again
+	unstable  time.Time // since when the active runs have seen an unstable cluster
+	checked   time.Time // when this leader last looked for an image to verify
 	checking  bool
 	listening bool // for this node's processes that use a store of members
 
@@ -81,24 +77,29 @@ type limitKey struct {
 
 // Needs are what backups need of the rest of the daemon.
 type Needs struct {
+	feature.Runner
+	Cluster          Cluster
 	ClusterID        string
 	Identity         *identity.Identity // signs images; nil: they are unsigned
 	StateDir, RunDir string
-	Run              func(context.Context, executor.Command) executor.Outcome
-	CheckScript      func(path string) error
-	// Stable reports whether the cluster has nothing else to do.
-	Stable  func() bool
-	Metrics *metrics.Metrics
+	Metrics          *metrics.Metrics
 	// Snapshots make snapshots of volume groups. Nil: savevg reads the mounted files.
 	Snapshots executor.Snapshotter
 }
 
-// New reads what this node has kept.
+// Cluster shows whether the cluster is busy moving groups.
+type Cluster interface {
+	Status() api.Status
+}
+
+func (n *Needs) stable() bool { return n.Cluster.Status().Cluster.State != api.ClusterUnstable }
+
+// New reads this node's records.
 func New(own *member.Member, needs Needs) (*Backups, error) {
-	b := &Backups{Member: own, needs: needs, path: filepath.Join(needs.StateDir, "backups.json"), reports: filepath.Join(needs.RunDir, "backup"),
+	b := &Backups{Member: own, needs: needs, reports: filepath.Join(needs.RunDir, "backup"),
 		wake: make(chan struct{}, 1), storeTried: map[string]time.Time{}, unprepared: map[string]error{},
-		stuck: map[string]stuckProcess{}, limits: map[limitKey]time.Time{}, book: newBook(needs.ClusterID), tries: tries{path: filepath.Join(needs.StateDir, "backup-tries.json")}}
-	b.watch.b, b.imageDesk.b, b.signatures.b = b, b, b
+		stuck: map[string]stuckProcess{}, limits: map[limitKey]time.Time{}, records: newRecords(needs.ClusterID), tries: tries{path: filepath.Join(needs.StateDir, triesFile)}}
+	b.watch.b, b.imageService.b, b.signatures.b = b, b, b
 	if err := cleanReports(b.reports); err != nil {
 		return nil, err
 	}
@@ -106,22 +107,10 @@ func New(own *member.Member, needs Needs) (*Backups, error) {
 		b.Log().Error("the record of this node's backups cannot be read; it is begun anew", "error", err)
 		b.tries.list = nil
 	}
-	kept, err := os.ReadFile(b.path)
-	if err == nil {
-		err = b.adopt(kept)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Log().Error("the list of backups cannot be read; this node learns it from the others", "error", err)
-	}
-	b.openLedger()
+	b.ledger = ledger.Open(own, ledger.Config{What: "the list of backups", ShareCall: rpcShare, FetchCall: rpcFetch,
+		Path: filepath.Join(needs.StateDir, recordsFile), Delivery: ledger.BestEffort}, b)
+	b.openSignatures()
 	member.Serve(own, rpcTry, b.serveTry)
-	member.Serve(own, rpcShare, func(_ context.Context, _ string, raw []byte) (struct{}, error) {
-		if err := b.adopt(raw); err != nil {
-			return struct{}{}, err
-		}
-		return struct{}{}, b.save()
-	})
-	member.Serve(own, rpcBook, func(context.Context, string, []byte) ([]byte, error) { return b.encoded() })
 	member.Serve(own, rpcLook, b.serveLook)
 	member.Serve(own, rpcWatch, b.watch.serveWatch)
 	member.ServeLong(own, rpcRestore, b.serveRestore)
@@ -146,33 +135,27 @@ func (b *Backups) Start() {
 	})
 }
 
-func (b *Backups) adopt(raw []byte) error {
-	var o book
+// Merge implements ledger.Copy.
+func (b *Backups) Merge(raw []byte) error {
+	var o records
 	if err := json.Unmarshal(raw, &o); err != nil {
 		return fmt.Errorf("read the list of backups: %w", err)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.book.merge(&o)
-	b.book.forgetDeletions(b.Wall())
+	b.records.merge(&o)
+	b.records.forgetDeletions(b.Wall())
 	return nil
 }
 
-func (b *Backups) encoded() ([]byte, error) {
+// Encode implements ledger.Copy.
+func (b *Backups) Encode() ([]byte, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return json.Marshal(b.book)
+	return json.Marshal(b.records)
 }
 
-func (b *Backups) save() error {
-	raw, err := b.encoded()
-	if err != nil {
-		return err
-	}
-	return durable.Write(b.path, raw, 0o600)
-}
-
-// How often the leader looks, and how long the others may take.
+// The pace of the leader's passes, and the time limits of its calls.
 const (
 	idlePace   = 5 * time.Second
 	busyPace   = time.Second
@@ -180,7 +163,7 @@ const (
 	shareLimit = 2 * time.Second
 )
 
-// pass is one look of the leader at all jobs. It returns when to look again.
+// pass reconciles all jobs once, on the leader. It returns the time until the next pass.
 func (b *Backups) pass(ctx context.Context) time.Duration {
 	term, view := b.Term(), b.View()
 	b.tries.mend(b.Wall())
@@ -205,12 +188,12 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 	if b.ask(ctx, asked) {
 		b.keep(ctx)
 	}
-	if b.tell(view, now) {
+	if b.announce(view, now) {
 		b.keep(ctx)
 	}
 	b.measure(b.ages(view.Definition))
 	b.raise(view.Definition, now)
-	b.watch.tend(term.Context, term.Number, view.DefinitionVersion, view.Definition, now)
+	b.watch.reconcile(term.Context, term.Number, view.DefinitionVersion, view.Definition, now)
 	b.checkImages(term.Context, view.Definition, now)
 	if len(asked) > 0 || b.busy() {
 		return busyPace
@@ -221,7 +204,7 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 func (b *Backups) busy() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, r := range b.book.Runs {
+	for _, r := range b.records.Runs {
 		if !r.Done() {
 			return true
 		}
@@ -229,46 +212,15 @@ func (b *Backups) busy() bool {
 	return false
 }
 
-func (b *Backups) others() []string {
-	return slices.DeleteFunc(b.View().NodeNames(), func(node string) bool { return node == b.Name() || !b.View().Node(node).Alive() })
-}
+func (b *Backups) others() []string { return ledger.Peers(b.Member) }
 
-// gatherTries is how often a new leader asks a node that gives no answer. One with an earlier version never does.
-const gatherTries = 10
+// gather merges the other members' records into a new leader's. Late ones can be merged at any time.
+func (b *Backups) gather(ctx context.Context, term uint64) { b.ledger.Gather(ctx, term) }
 
-// gather takes what the other members know, for a leader that begins. It waits for nobody, because books can be merged later, too.
-func (b *Backups) gather(ctx context.Context, term uint64) {
-	b.mu.Lock()
-	if b.gathered != term {
-		b.silent, b.asks = b.others(), gatherTries
-	}
-	ask, left := b.silent, b.asks
-	b.mu.Unlock()
-	if len(ask) > 0 && left > 0 {
-		ctx, cancel := context.WithTimeout(ctx, shareLimit)
-		defer cancel()
-		books, _ := member.AskAll[[]byte](ctx, b.Member, ask, rpcBook, nil)
-		for node, raw := range books {
-			if err := b.adopt(raw); err != nil {
-				b.Log().Warn("ignoring the list of backups of another node", "node", node, "error", err)
-			}
-		}
-		ask = slices.DeleteFunc(slices.Clone(ask), func(node string) bool { return books[node] != nil })
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.gathered, b.silent, b.asks = term, ask, left-1
-}
-
-// keep saves the book here and gives it to the other members. One that misses it gets the next.
+// keep saves the records and sends them to the other members. One that misses them gets the next.
 func (b *Backups) keep(ctx context.Context) {
-	if err := b.save(); err != nil {
+	if err := b.ledger.Publish(ctx); err != nil {
 		b.Log().Warn("the list of backups cannot be saved", "error", err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, shareLimit)
-	defer cancel()
-	if raw, err := b.encoded(); err == nil {
-		member.AskAll[struct{}](ctx, b.Member, b.others(), rpcShare, raw)
 	}
 }
 
@@ -295,7 +247,7 @@ func jobNames(d *cluster.Definition) []string {
 	return out
 }
 
-// begin makes the runs that are due. Most of the time it knows that there are none.
+// begin creates the runs that are due. It returns early until the next planned time.
 func (b *Backups) begin(view *state.State, now time.Time) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -303,25 +255,25 @@ func (b *Backups) begin(view *state.State, now time.Time) (changed bool) {
 		return false
 	}
 	b.next, b.version = now.Add(time.Hour), view.DefinitionVersion
-	b.book.mend(now)
-	b.book.forgetDeletions(now)
-	b.book.forget(jobNames(view.Definition))
+	b.records.mend(now)
+	b.records.forgetDeletions(now)
+	b.records.forget(jobNames(view.Definition))
 	for i := range view.Definition.Backups {
 		j := &view.Definition.Backups[i]
-		if b.book.Since[j.Name].At != j.When() || b.book.Since[j.Name].Since.IsZero() {
-			b.book.Since[j.Name], changed = beginning{j.When(), now}, true
+		if b.records.Since[j.Name].At != j.When() || b.records.Since[j.Name].Since.IsZero() {
+			b.records.Since[j.Name], changed = beginning{j.When(), now}, true
 		}
-		last, schedule := b.book.Since[j.Name].Since, j.Schedule()
-		if runs := b.book.of(j.Name); len(runs) > 0 && runs[len(runs)-1].Planned.After(last) {
+		last, schedule := b.records.Since[j.Name].Since, j.Schedule()
+		if runs := b.records.of(j.Name); len(runs) > 0 && runs[len(runs)-1].Planned.After(last) {
 			last = runs[len(runs)-1].Planned
 		}
 		if planned, due := schedule.Due(last, now); due {
-			if b.book.active(j.Name) != nil { // the next look makes it up
+			if b.records.active(j.Name) != nil { // the next pass catches up
 				b.next = now
 				continue
 			}
-			if r := rules.NewRun(j.Name, planned, subjects(view.Definition, j), now); b.book.Runs[r.ID].ID == "" {
-				b.book.Runs[r.ID], changed = r, true
+			if r := rules.NewRun(j.Name, planned, subjects(view.Definition, j), now); b.records.Runs[r.ID].ID == "" {
+				b.records.Runs[r.ID], changed = r, true
 			}
 		}
 		if next := schedule.Next(now); !next.IsZero() && next.Before(b.next) {
@@ -337,8 +289,8 @@ func (b *Backups) advance(now time.Time) (asked []question, changed bool) {
 	defer b.mu.Unlock()
 	var seen rules.Seen
 	var view *state.State
-	for _, id := range slices.Sorted(maps.Keys(b.book.Runs)) {
-		r := b.book.Runs[id]
+	for _, id := range slices.Sorted(maps.Keys(b.records.Runs)) {
+		r := b.records.Runs[id]
 		if r.Done() {
 			continue
 		}
@@ -361,9 +313,9 @@ func (b *Backups) advance(now time.Time) (asked []question, changed bool) {
 			asked = append(asked, question{Run: r.ID, Job: r.Job, Planned: r.Planned, Part: p})
 		}
 		changed = changed || !slices.Equal(before, r.Parts)
-		b.book.Runs[id] = r
+		b.records.Runs[id] = r
 	}
-	if view == nil { // no run is there to see it
+	if view == nil { // there is no active run
 		b.unstable = time.Time{}
 	}
 	return asked, changed
@@ -375,7 +327,7 @@ const calmGrace = 10 * time.Minute
 // see is the cluster as this leader sees it. A group that moves at this moment must not look like one that is nowhere, so the cluster is stable
 // before and after the look, or it is not.
 func (b *Backups) see(now time.Time) (*state.State, rules.Seen) {
-	s := rules.Seen{Stable: b.needs.Stable(), Nodes: map[string]rules.NodeState{}, Home: map[string]string{}}
+	s := rules.Seen{Stable: b.needs.stable(), Nodes: map[string]rules.NodeState{}, Home: map[string]string{}}
 	view := b.View()
 	for _, name := range view.NodeNames() {
 		n := view.Node(name)
@@ -396,7 +348,7 @@ func (b *Backups) see(now time.Time) (*state.State, rules.Seen) {
 			}
 		}
 	}
-	s.Stable = s.Stable && b.needs.Stable()
+	s.Stable = s.Stable && b.needs.stable()
 	switch {
 	case s.Stable:
 		b.unstable = time.Time{}
@@ -407,7 +359,7 @@ func (b *Backups) see(now time.Time) (*state.State, rules.Seen) {
 	return view, s
 }
 
-// ask asks the nodes, and notes their news.
+// ask polls the nodes, and records their answers.
 func (b *Backups) ask(ctx context.Context, asked []question) (changed bool) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
@@ -415,9 +367,15 @@ func (b *Backups) ask(ctx context.Context, asked []question) (changed bool) {
 	answers := make([]*news, len(asked))
 	for i, q := range asked {
 		wg.Go(func() {
-			if n, err := member.Ask[news](ctx, b.Member, q.Part.Node, rpcTry, q); err == nil {
+			defer b.Recover()
+			switch n, err := member.Ask[news](ctx, b.Member, q.Part.Node, rpcTry, q); {
+			case err == nil:
 				answers[i] = &n
-			} else {
+			case feature.IsStopped(err): // waiting for its timeout would hold up the other nodes' parts
+				p := q.Part
+				p.State, p.Ended, p.Reason = rules.Failed, b.Wall(), "the backup feature has stopped on node "+p.Node
+				answers[i] = &news{Part: p}
+			default:
 				b.Log().Debug("a node did not answer about its backup; asking again", "node", q.Part.Node, "backup", q.Job, "error", err)
 			}
 		})
@@ -426,30 +384,30 @@ func (b *Backups) ask(ctx context.Context, asked []question) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i, n := range answers {
-		r, known := b.book.Runs[asked[i].Run]
+		r, known := b.records.Runs[asked[i].Run]
 		if n == nil || !known || n.Of != asked[i].Part.Of {
 			continue
 		}
 		r.Parts = slices.Clone(r.Parts)
 		changed = r.Note(n.Part) && n.State != rules.Running || changed
-		b.book.Runs[r.ID] = r
+		b.records.Runs[r.ID] = r
 		if n.State == rules.Success || n.Whole {
-			b.book.Good[r.Job+"/"+n.Of] = good{At: b.Wall(), Planned: r.Planned, Ended: n.Ended, Node: n.Node, Image: n.Image, Size: n.Size, Kept: n.Kept}
+			b.records.Good[r.Job+"/"+n.Of] = good{At: b.Wall(), Planned: r.Planned, Ended: n.Ended, Node: n.Node, Image: n.Image, Size: n.Size, Kept: n.Kept}
 		}
 	}
 	return changed
 }
 
-// tell brings the end of runs, and what is overdue, into the history.
-func (b *Backups) tell(view *state.State, now time.Time) (changed bool) {
+// announce adds ended runs and overdue backups to the history.
+func (b *Backups) announce(view *state.State, now time.Time) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(b.book.Runs)) {
-		r := b.book.Runs[id]
-		if !r.Done() || b.book.Told[id] {
+	for _, id := range slices.Sorted(maps.Keys(b.records.Runs)) {
+		r := b.records.Runs[id]
+		if !r.Done() || b.records.Told[id] {
 			continue
 		}
-		b.book.Told[id], changed = true, true
+		b.records.Told[id], changed = true, true
 		b.watch.at = time.Time{} // the run may have filled a store, or found it gone
 		b.Note(eventsOf(view.Definition, r)...)
 	}
@@ -459,17 +417,17 @@ func (b *Backups) tell(view *state.State, now time.Time) (changed bool) {
 			key := j.Name + "/" + of
 			switch limit, overdue := b.overdue(j, of, now); {
 			case !overdue:
-				if _, told := b.book.Overdue[key]; told {
-					delete(b.book.Overdue, key)
+				if _, told := b.records.Overdue[key]; told {
+					delete(b.records.Overdue, key)
 					changed = true
 				}
-			case b.book.Overdue[key].Before(limit): // an earlier limit is that of an alarm which has ended
-				b.book.Overdue[key], changed = limit, true
+			case b.records.Overdue[key].Before(limit): // an earlier limit is that of an alarm which has ended
+				b.records.Overdue[key], changed = limit, true
 				text := fmt.Sprintf("backup %s: %s has no good backup yet", j.Name, of)
-				if g := b.book.Good[key]; !g.Ended.IsZero() {
+				if g := b.records.Good[key]; !g.Ended.IsZero() {
 					text = fmt.Sprintf("backup %s: %s has no new good backup, the newest one is of %s", j.Name, of, moment(g.Ended))
 				}
-				node, group := concerned(view.Definition, j.Name, rules.Part{Of: of, Node: b.book.Good[key].Node})
+				node, group := concerned(view.Definition, j.Name, rules.Part{Of: of, Node: b.records.Good[key].Node})
 				b.Note(state.Note{Event: eventOverdue, Node: node, Group: group, Sentence: text})
 			}
 		}
@@ -477,9 +435,9 @@ func (b *Backups) tell(view *state.State, now time.Time) (changed bool) {
 	return changed
 }
 
-// overdue reports whether a subject lacks a recent good backup, and from when on it does. Called with the lock.
+// overdue reports whether a subject lacks a recent good backup, and from when on it does. The caller holds the lock.
 func (b *Backups) overdue(j *cluster.Backup, of string, now time.Time) (limit time.Time, is bool) {
-	last := b.book.lastGood(j, of)
+	last := b.records.lastGood(j, of)
 	if last.IsZero() { // a follower has not heard of the job yet
 		return time.Time{}, false
 	}
@@ -487,7 +445,7 @@ func (b *Backups) overdue(j *cluster.Backup, of string, now time.Time) (limit ti
 	return limit, !limit.IsZero() && (now.After(limit) || last.After(now.Add(rules.ClockError)))
 }
 
-// limit is from when on a subject is overdue. It is computed once for each answer, because this is asked in each look.
+// limit is from when on a subject is overdue. It is cached, because every pass needs it.
 func (b *Backups) limit(j *cluster.Backup, last time.Time) time.Time {
 	key := limitKey{j.When(), j.MaxAge, last}
 	limit, known := b.limits[key]
@@ -511,7 +469,7 @@ const (
 
 func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") + " UTC" }
 
-// eventsOf tells the end of a run. Notifications are chosen by an event's node, so each node with a failure gets an event.
+// eventsOf returns the events for the end of a run. Notifications are chosen by an event's node, so each node with a failure gets an event.
 func eventsOf(d *cluster.Definition, r rules.Run) []state.Note {
 	if r.State() == rules.Success || len(r.Parts) == 0 {
 		n := state.Note{Event: eventFailed, Sentence: summary(r)}
@@ -545,7 +503,7 @@ func eventsOf(d *cluster.Definition, r rules.Run) []state.Note {
 	return notes
 }
 
-// concerned are the node and the resource group that news of a part is about. Either may be empty.
+// concerned returns the node and the resource group that a part is about. Either may be empty.
 func concerned(d *cluster.Definition, job string, p rules.Part) (node, group string) {
 	j := d.Backup(job)
 	if j == nil || len(j.Hosts) > 0 {
@@ -609,8 +567,8 @@ func (b *Backups) ages(d *cluster.Definition) []metrics.Backup {
 		j := &d.Backups[i]
 		for _, of := range subjects(d, j) {
 			key := j.Name + "/" + of
-			_, overdue := b.book.Overdue[key]
-			out = append(out, metrics.Backup{Job: j.Name, Of: of, Good: b.book.Good[key].Ended, Overdue: overdue})
+			_, overdue := b.records.Overdue[key]
+			out = append(out, metrics.Backup{Job: j.Name, Of: of, Good: b.records.Good[key].Ended, Overdue: overdue})
 		}
 	}
 	return out

@@ -57,19 +57,35 @@ func newRig(t *testing.T, names ...string) *rig {
 }
 
 func (r *rig) start(name string) {
-	b, err := New(r.Member(name), Needs{ClusterID: "c", StateDir: r.dirs[name], RunDir: r.dirs[name], Metrics: metrics.New("0"), Stable: func() bool { return true },
-		CheckScript: func(path string) error {
-			if strings.HasPrefix(path, "/tmp/") {
-				return errors.New("other users can change " + path)
-			}
-			return nil
-		},
-		Run: func(ctx context.Context, c executor.Command) executor.Outcome { return r.run(ctx, name, c) }})
+	b, err := New(r.Member(name), Needs{Runner: runner{r, name, "/tmp/"}, Cluster: stableCluster{}, ClusterID: "c",
+		StateDir: r.dirs[name], RunDir: r.dirs[name], Metrics: metrics.New("0")})
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	b.Start()
 	r.nodes[name] = b
+}
+
+type stableCluster struct{}
+
+func (stableCluster) Status() api.Status { return api.Status{} }
+
+// runner is the runner of one node of a rig.
+type runner struct {
+	rig    *rig
+	node   string
+	unsafe string // programs with this prefix are refused
+}
+
+func (r runner) Run(ctx context.Context, c executor.Command) executor.Outcome {
+	return r.rig.run(ctx, r.node, c)
+}
+
+func (r runner) CheckScript(path string) error {
+	if strings.HasPrefix(path, r.unsafe) {
+		return errors.New("other users can change " + path)
+	}
+	return nil
 }
 
 // run is what the runner does.
@@ -252,7 +268,7 @@ func (r *rig) down(node string) {
 }
 
 // A job runs once for each planned time, on each node that is there, and the history and every node's list tell the truth about the one that is down.
-func TestAJobThatIsDue(t *testing.T) {
+func TestDueJobRunsOnceOnEachLivingNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.Found(definition("n1", "n2", "n3"))
@@ -292,7 +308,7 @@ func TestAJobThatIsDue(t *testing.T) {
 }
 
 // Another leader goes on with a run that has begun: no node begins its part twice.
-func TestTheNextLeaderGoesOn(t *testing.T) {
+func TestNewLeaderContinuesRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.with(func() { r.takes = 20 * time.Second })
@@ -323,7 +339,7 @@ func TestTheNextLeaderGoesOn(t *testing.T) {
 	})
 }
 
-func TestStoppingARun(t *testing.T) {
+func TestOperatorStopsRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.with(func() { r.takes = time.Hour })
@@ -343,7 +359,7 @@ func TestStoppingARun(t *testing.T) {
 }
 
 // A daemon that comes back reports what its predecessor did not finish, and runs the program that ends the application's pause.
-func TestADaemonThatEnds(t *testing.T) {
+func TestRestartedDaemonFinishesInterruptedTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		synctest.Wait()
@@ -362,7 +378,7 @@ func TestADaemonThatEnds(t *testing.T) {
 }
 
 // What no node could use is refused before it is taken.
-func TestUnfitBackups(t *testing.T) {
+func TestUnusableDefinitionIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		d := definition("n1", "n2")
@@ -383,7 +399,7 @@ func TestUnfitBackups(t *testing.T) {
 }
 
 // A backup of a group's files ends as soon as the group is to leave the node: its release finds nobody who reads them.
-func TestAGroupThatLeaves(t *testing.T) {
+func TestBackupEndsWhenItsGroupMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		r.with(func() { r.takes = time.Hour })

@@ -26,11 +26,11 @@ func (b *Backups) raise(d *cluster.Definition, now time.Time) {
 	var list []concern.Concern
 	for i := range d.Backups {
 		j := &d.Backups[i]
-		runs := b.book.of(j.Name)
+		runs := b.records.of(j.Name)
 		for _, of := range subjects(d, j) {
 			c := concern.Concern{Class: "backup", Object: j.Name, Quiet: true, Command: "clmgr start backup " + j.Name,
 				Advice: "Repair the cause, then run the backup again"}
-			good := b.book.Good[j.Name+"/"+of]
+			good := b.records.Good[j.Name+"/"+of]
 			failure := lastFailure(runs, of, good)
 			switch _, overdue := b.overdue(j, of, now); {
 			case overdue:
@@ -76,7 +76,7 @@ func (b *Backups) raiseAfter(d *cluster.Definition) {
 	var list []concern.Concern
 	for key, x := range newest {
 		j := d.Backup(x.Job)
-		if x.AfterFailed == "" || j == nil || j.After == "" || b.book.Good[key].Planned.After(x.Planned) {
+		if x.AfterFailed == "" || j == nil || j.After == "" || b.records.Good[key].Planned.After(x.Planned) {
 			continue
 		}
 		list = append(list, concern.Concern{Code: "backup_after_failed", Class: "backup", Object: x.Job,
@@ -123,9 +123,9 @@ type storeWatch struct {
 	unread        []string      // stores whose last list lacked the part of a keeper that is up
 }
 
-// tend begins to look at all stores if that is due. Without it, a store that is full, emptied or gone would be
+// reconcile begins to look at all stores if that is due. Without it, a store that is full, emptied or gone would be
 // noticed only by the next backup, and would seem broken until the one after that.
-func (w *storeWatch) tend(ctx context.Context, term, version uint64, d *cluster.Definition, now time.Time) {
+func (w *storeWatch) reconcile(ctx context.Context, term, version uint64, d *cluster.Definition, now time.Time) {
 	b := w.b
 	b.mu.Lock()
 	defer b.mu.Unlock()

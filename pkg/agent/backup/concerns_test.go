@@ -21,7 +21,7 @@ func (r *rig) shows(leader string, want ...string) {
 	}
 }
 
-func TestAFailedBackupIsAConcernUntilTheNextGoodOne(t *testing.T) {
+func TestFailedBackupIsConcernUntilNextSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.with(func() { r.fail["n3"] = "tar is missing" })
@@ -44,7 +44,7 @@ func TestAFailedBackupIsAConcernUntilTheNextGoodOne(t *testing.T) {
 	})
 }
 
-func TestAStoreIsAConcernWhileItCannotBeUsed(t *testing.T) {
+func TestUnusableStoreIsConcern(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		r.with(func() { r.fail["n1"] = "permission denied" }) // it cannot even be prepared
@@ -66,7 +66,7 @@ func TestAStoreIsAConcernWhileItCannotBeUsed(t *testing.T) {
 	})
 }
 
-func TestAFailedProgramAfterABackupIsAConcern(t *testing.T) {
+func TestFailedAfterProgramIsConcern(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.with(func() { r.broken = "/ha/after" })
@@ -77,7 +77,7 @@ func TestAFailedProgramAfterABackupIsAConcern(t *testing.T) {
 		r.shows("n1", "backup_after_failed")
 		b := r.nodes["n1"]
 		b.mu.Lock()
-		run, good := b.book.of("conf")[0], b.book.Good["conf/n1"]
+		run, good := b.records.of("conf")[0], b.records.Good["conf/n1"]
 		b.mu.Unlock()
 		if run.State() != "failed" || !strings.Contains(run.Parts[0].Reason, "AFTER") || good.Image != 1 || r.did("n1 take") != 1 {
 			t.Errorf("the run must fail, keep its image, and not be repeated: %+v, %+v", run, good)

@@ -20,8 +20,8 @@ func (b *Backups) Fresh(node string) (covered bool, why string) {
 		}
 		covered = true
 		key := j.Name + "/" + node
-		good := b.book.Good[key]
-		switch _, overdue := b.book.Overdue[key]; {
+		good := b.records.Good[key]
+		switch _, overdue := b.records.Overdue[key]; {
 		case good.Ended.IsZero():
 			why = "node " + node + " has no good backup yet; run clmgr start backup " + j.Name
 		case good.Lost.Newest:

@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// imageDesk is the part of Backups that answers questions about the images which exist.
-type imageDesk struct {
+// imageService is the part of Backups that answers questions about the images which exist.
+type imageService struct {
 	b *Backups
 	// unread has the images that could not be checked, and when: they must not keep the others from their turn. It is
 	// under Backups.mu.
@@ -31,8 +31,8 @@ type imageDesk struct {
 }
 
 // Images lists the images of all stores, as this node sees them.
-func (m *imageDesk) Images(ctx context.Context, _ api.Caller, q api.ImagesQuery) (api.ImageList, error) {
-	b := m.b
+func (svc *imageService) Images(ctx context.Context, _ api.Caller, q api.ImagesQuery) (api.ImageList, error) {
+	b := svc.b
 	out, d := api.ImageList{Images: []api.BackupImage{}}, b.View().Definition
 	if d == nil {
 		return out, nil
@@ -44,13 +44,14 @@ func (m *imageDesk) Images(ctx context.Context, _ api.Caller, q api.ImagesQuery)
 	var all sync.WaitGroup
 	for i := range d.Stores {
 		all.Go(func() {
+			defer b.Recover()
 			var err error
 			if reports[i], err = b.once(ctx, order{Do: "list", Job: q.Job, Image: q.Image, Address: b.Address(&d.Stores[i])}, 0); err != nil {
 				reports[i].Silent = err.Error()
 			}
 		})
 	}
-	facts := b.shareLedger(ctx)
+	facts := b.shareSignatures(ctx)
 	all.Wait()
 	surprised := false
 	for n := range reports {
@@ -74,8 +75,8 @@ func (m *imageDesk) Images(ctx context.Context, _ api.Caller, q api.ImagesQuery)
 }
 
 // Restore restores files of an image on a node.
-func (m *imageDesk) Restore(ctx context.Context, _ api.Caller, q api.RestoreImage) (api.ImageRestored, error) {
-	b := m.b
+func (svc *imageService) Restore(ctx context.Context, _ api.Caller, q api.RestoreImage) (api.ImageRestored, error) {
+	b := svc.b
 	d := b.View().Definition
 	if q.Node == "" {
 		q.Node = b.Name()
@@ -106,8 +107,8 @@ type restored struct {
 	Code  api.Code `json:"code,omitempty"`
 }
 
-func (m *imageDesk) serveRestore(ctx context.Context, _ string, q api.RestoreImage) (restored, error) {
-	b := m.b
+func (svc *imageService) serveRestore(ctx context.Context, _ string, q api.RestoreImage) (restored, error) {
+	b := svc.b
 	out, err := b.restoreHere(ctx, q)
 	if err != nil {
 		return restored{Error: err.Error(), Code: codeOf(err)}, nil
@@ -123,8 +124,8 @@ func codeOf(err error) api.Code {
 	return api.CodeRefused
 }
 
-func (m *imageDesk) restoreHere(ctx context.Context, q api.RestoreImage) (api.ImageRestored, error) {
-	b := m.b
+func (svc *imageService) restoreHere(ctx context.Context, q api.RestoreImage) (api.ImageRestored, error) {
+	b := svc.b
 	d := b.View().Definition
 	if d == nil {
 		return api.ImageRestored{}, fmt.Errorf("node %s has no definition yet", b.Name())
@@ -138,7 +139,7 @@ func (m *imageDesk) restoreHere(ctx context.Context, q api.RestoreImage) (api.Im
 	case q.Test:
 		o.Do = "prove"
 	}
-	facts := b.shareLedger(ctx)
+	facts := b.shareSignatures(ctx)
 	r, err := withImage(d, q.Image, q.Store, func(s *cluster.Store, ref catalog.Ref) (_ report, err error) {
 		if o.Restore, err = answer.Restoring(&q, facts.Trust(s.Where(), ref.Subject.String(), ref.Number)); err != nil {
 			return report{}, err
@@ -148,7 +149,7 @@ func (m *imageDesk) restoreHere(ctx context.Context, q api.RestoreImage) (api.Im
 	})
 	ref, _ := catalog.ParseRef(q.Image) // withImage has reported the error
 	b.mu.Lock()
-	repaired := err == nil && b.book.Good[ref.Subject.String()].Damaged == ref.Number
+	repaired := err == nil && b.records.Good[ref.Subject.String()].Damaged == ref.Number
 	b.mu.Unlock()
 	if repaired {
 		b.recount(ctx, ref.Subject)
@@ -203,8 +204,8 @@ func storeNamed(d *cluster.Definition, name string) (*cluster.Store, error) {
 }
 
 // ChangeImage keeps, accepts or deletes an image, or takes a store over. This node does it, because all have the same stores.
-func (m *imageDesk) ChangeImage(ctx context.Context, _ api.Caller, q api.ChangeImage) (api.Reply, error) {
-	b := m.b
+func (svc *imageService) ChangeImage(ctx context.Context, _ api.Caller, q api.ChangeImage) (api.Reply, error) {
+	b := svc.b
 	view := b.View()
 	if view.Definition == nil {
 		return api.Reply{}, api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
@@ -239,8 +240,8 @@ func (m *imageDesk) ChangeImage(ctx context.Context, _ api.Caller, q api.ChangeI
 }
 
 // adoptStore lets this cluster write into the store of a lost one. It can be repeated, to name more signers.
-func (m *imageDesk) adoptStore(ctx context.Context, d *cluster.Definition, q api.ChangeImage) error {
-	b := m.b
+func (svc *imageService) adoptStore(ctx context.Context, d *cluster.Definition, q api.ChangeImage) error {
+	b := svc.b
 	s, err := storeNamed(d, q.Store)
 	if err != nil {
 		return err
@@ -253,7 +254,7 @@ func (m *imageDesk) adoptStore(ctx context.Context, d *cluster.Definition, q api
 		return api.Errorf(api.CodeRefused, "%v", err)
 	}
 	b.remember(ledger.Facts{Signers: signers, Stores: map[string]ledger.Store{s.Where(): {Adopted: true, Pinned: len(signers) > 0}}})
-	b.shareLedger(ctx)
+	b.shareSignatures(ctx)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.watch.at = time.Time{}
@@ -261,8 +262,8 @@ func (m *imageDesk) adoptStore(ctx context.Context, d *cluster.Definition, q api
 }
 
 // damaged raises the alarm for an image that was just found damaged, whoever has found it.
-func (m *imageDesk) damaged(ctx context.Context, i *catalog.Image) {
-	b := m.b
+func (svc *imageService) damaged(ctx context.Context, i *catalog.Image) {
+	b := svc.b
 	name := i.String()
 	if len(i.Keepers) > 0 {
 		name += " on " + i.Keepers[0]
@@ -273,8 +274,8 @@ func (m *imageDesk) damaged(ctx context.Context, i *catalog.Image) {
 
 // recount finds out which image is the newest good one of a subject, after one has changed, and tells all members. It
 // reports whether it could.
-func (m *imageDesk) recount(ctx context.Context, subject catalog.Subject) bool {
-	b := m.b
+func (svc *imageService) recount(ctx context.Context, subject catalog.Subject) bool {
+	b := svc.b
 	d := b.View().Definition
 	j := d.Backup(subject.Job)
 	if j == nil || d.Store(j.Store) == nil {
@@ -296,7 +297,7 @@ func (m *imageDesk) recount(ctx context.Context, subject catalog.Subject) bool {
 		}
 	}
 	b.mu.Lock()
-	b.book.Good[subject.String()] = now
+	b.records.Good[subject.String()] = now
 	b.mu.Unlock()
 	b.keep(ctx)
 	return true

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -31,14 +32,8 @@ const (
 	dialTries = 3 // the links give a handshake little time, and a backup can wait
 )
 
-// Bulk are the connections for images; *peer.Peer is one.
-type Bulk interface {
-	Dial(ctx context.Context, node, proto string) (net.Conn, error)
-	Listener(proto string) net.Listener
-}
-
 // Connect lets other members reach this node's stores, and this node's processes theirs.
-func (b *Backups) Connect(links Bulk) {
+func (b *Backups) Connect(links feature.Links) {
 	b.bulk = links
 	b.accept(links.Listener(peer.ProtoBulk), func(ctx context.Context, c net.Conn, route wire.Route) error {
 		return b.keepFor(ctx, c, peer.PeerOf(c), route)
@@ -75,7 +70,7 @@ func (b *Backups) listen(socket string) {
 func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, wire.Route) error) {
 	one := func(ctx context.Context, c net.Conn) {
 		defer c.Close()
-		defer context.AfterFunc(ctx, func() { c.Close() })()
+		defer context.AfterFunc(ctx, func() { defer b.Recover(); c.Close() })()
 		c.SetReadDeadline(time.Now().Add(routeLimit))
 		route, err := wire.ReadRoute(c)
 		if err != nil {
@@ -88,7 +83,7 @@ func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, w
 		}
 	}
 	b.Go(func(ctx context.Context) {
-		context.AfterFunc(ctx, func() { l.Close() })
+		context.AfterFunc(ctx, func() { defer b.Recover(); l.Close() })
 		for ctx.Err() == nil {
 			switch c, err := l.Accept(); {
 			case errors.Is(err, net.ErrClosed):
@@ -137,11 +132,14 @@ func (b *Backups) exchange(ctx context.Context, other string, c net.Conn, from i
 	ctx, ended := context.WithCancel(ctx)
 	defer ended()
 	pass := func(w io.Writer, r io.Reader) {
-		defer ended()
-		_, _ = io.Copy(w, r) // the processes notice what is missing
+		go func() {
+			defer b.Recover()
+			defer ended()
+			_, _ = io.Copy(w, r) // the processes notice what is missing
+		}()
 	}
-	go pass(to, c)
-	go pass(c, from)
+	pass(to, c)
+	pass(c, from)
 	for news := b.News(); b.View().Node(other).Alive(); news = b.News() {
 		select {
 		case <-ctx.Done():
@@ -192,7 +190,7 @@ func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wi
 	if err != nil {
 		return err
 	}
-	spare := context.AfterFunc(ctx, func() { _ = process.Process.Kill() })
+	spare := context.AfterFunc(ctx, func() { defer b.Recover(); _ = process.Process.Kill() })
 	b.visits.Add(1)
 	if _, err = in.Write(text); err == nil {
 		b.exchange(ctx, from, c, out, in)
@@ -200,6 +198,7 @@ func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wi
 	in.Close()
 	out.Close()
 	go func() { // the daemon does not wait for a disk
+		defer b.Recover()
 		defer b.visits.Add(-1)
 		defer spare()
 		_ = process.Wait() // it has given its answer

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"os"
@@ -14,17 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // seed gives a node what the members have kept.
-func (r *rig) seed(name string, kept *book) {
+func (r *rig) seed(name string, kept *records) {
 	r.t.Helper()
 	kept.Cluster = "c"
 	raw, err := json.Marshal(kept)
 	if err == nil {
-		err = r.nodes[name].adopt(raw)
+		err = r.nodes[name].Merge(raw)
 	}
 	if err != nil {
 		r.t.Fatal(err)
@@ -53,7 +51,7 @@ func (r *rig) stopRun(node string) api.Reply {
 }
 
 // An operator has stopped a run. A leader that takes over at that moment does not go on with it.
-func TestTheNextLeaderKnowsThatARunWasStopped(t *testing.T) {
+func TestNewLeaderDoesNotResumeStoppedRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.with(func() { r.takes = 10 * time.Minute })
@@ -75,7 +73,7 @@ func TestTheNextLeaderKnowsThatARunWasStopped(t *testing.T) {
 }
 
 // A leader that does not know yet what the one before has begun begins no second run.
-func TestANewLeaderAsksFirst(t *testing.T) {
+func TestNewLeaderGathersBeforeStartingRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		r.with(func() { r.takes = 10 * time.Minute })
@@ -84,7 +82,7 @@ func TestANewLeaderAsksFirst(t *testing.T) {
 		first := r.startRun("n1")
 		time.Sleep(5 * time.Second)
 		r.nodes["n2"].mu.Lock()
-		r.nodes["n2"].book = newBook("c") // it has missed everything
+		r.nodes["n2"].records = newRecords("c") // it has missed everything
 		r.nodes["n2"].mu.Unlock()
 		r.Lead("n2")
 		if reply := r.startRun("n2"); !reply.Already || reply.Run != first.Run {
@@ -94,7 +92,7 @@ func TestANewLeaderAsksFirst(t *testing.T) {
 }
 
 // A job that is deleted while it runs ends on all nodes.
-func TestADeletedJobEnds(t *testing.T) {
+func TestDeletingJobStopsItsRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		r.with(func() { r.takes = 5 * time.Hour })
@@ -120,7 +118,7 @@ func TestADeletedJobEnds(t *testing.T) {
 
 // A leader whose clock was days ahead has run the job for a time that is yet to come. With the right clock, the job runs at each planned time once,
 // and no node takes the old result for the new one.
-func TestAClockThatWasDaysAhead(t *testing.T) {
+func TestScheduleRecoversFromClockSetAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		future := time.Now().UTC().Truncate(time.Hour).Add(50 * time.Hour)
@@ -130,7 +128,7 @@ func TestAClockThatWasDaysAhead(t *testing.T) {
 		r.nodes["n1"].tries.mu.Lock()
 		r.nodes["n1"].tries.list = []*try{{news: news{Part: done}, Key: run.ID + " n1 1", Job: "conf", Planned: future}}
 		r.nodes["n1"].tries.mu.Unlock()
-		r.seed("n1", &book{Runs: map[string]rules.Run{run.ID: run}, Told: map[string]bool{run.ID: true}, Since: map[string]beginning{"conf": {"0 * * * *", future}},
+		r.seed("n1", &records{Runs: map[string]rules.Run{run.ID: run}, Told: map[string]bool{run.ID: true}, Since: map[string]beginning{"conf": {"0 * * * *", future}},
 			Good: map[string]good{"conf/n1": {At: future, Planned: future, Ended: future, Node: "n1"}}})
 		r.Found(definition("n1"))
 		time.Sleep(2*time.Hour + 30*time.Minute)
@@ -150,12 +148,12 @@ func TestAClockThatWasDaysAhead(t *testing.T) {
 }
 
 // A member may still know of an alarm that has ended. The next one is raised all the same.
-func TestASecondAlarm(t *testing.T) {
+func TestOverdueAlarmIsRaisedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		now := time.Now().UTC()
 		r.with(func() { r.fail["n1"] = "the share is gone" })
-		r.seed("n1", &book{Overdue: map[string]time.Time{"conf/n1": now.Add(-48 * time.Hour)}, Since: map[string]beginning{"conf": {"0 * * * *", now.Add(-72 * time.Hour)}},
+		r.seed("n1", &records{Overdue: map[string]time.Time{"conf/n1": now.Add(-48 * time.Hour)}, Since: map[string]beginning{"conf": {"0 * * * *", now.Add(-72 * time.Hour)}},
 			Good: map[string]good{"conf/n1": {At: now, Planned: now.Add(-5 * time.Hour), Ended: now.Add(-5 * time.Hour), Node: "n1"}}})
 		r.Found(definition("n1"))
 		time.Sleep(5 * time.Hour)
@@ -201,7 +199,7 @@ func TestDeletedImagesDoNotCount(t *testing.T) {
 }
 
 // An image that was not read for a month is read again. If it has changed, it does not count any more, and there is an alarm.
-func TestImagesAreReadAgain(t *testing.T) {
+func TestOldImagesAreVerifiedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.Found(definition("n1"))
@@ -223,11 +221,10 @@ func TestImagesAreReadAgain(t *testing.T) {
 }
 
 // The first definition of a cluster is judged as each later one.
-func TestTheFirstDefinitionIsLookedAt(t *testing.T) {
+func TestFirstDefinitionIsChecked(t *testing.T) {
 	r := &rig{t: t}
 	dir := t.TempDir()
-	needs := Needs{StateDir: dir, RunDir: dir, CheckScript: func(path string) error { return errors.New("other users can change " + path) },
-		Run: func(ctx context.Context, c executor.Command) executor.Outcome { return r.run(ctx, "n1", c) }}
+	needs := Needs{Runner: runner{r, "n1", "/"}, StateDir: dir, RunDir: dir}
 	d := definition("n1", "n2")
 	d.Stores[0].Directory = "/var"
 	err := FitsAlone(t.Context(), needs, "n1", d, "c.yaml")
@@ -242,7 +239,7 @@ func TestTheFirstDefinitionIsLookedAt(t *testing.T) {
 }
 
 // A store whose share is mounted too late is prepared as soon as it is there.
-func TestAStoreThatComesLater(t *testing.T) {
+func TestStoreIsPreparedOnceMounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.with(func() { r.fail["n1"] = "/backup does not exist" })
@@ -256,15 +253,15 @@ func TestAStoreThatComesLater(t *testing.T) {
 		b := r.nodes["n1"]
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if b.book.Stores["s"] != "/backup" {
-			t.Errorf("%+v", b.book.Stores)
+		if b.records.Stores["s"] != "/backup" {
+			t.Errorf("%+v", b.records.Stores)
 		}
 	})
 }
 
 // The program that ends an application's pause runs before the daemon that comes back reports the failure: the next try begins at once, and would
 // find the application paused, or resumed in the middle of its backup.
-func TestThePauseEndsBeforeTheNextTry(t *testing.T) {
+func TestAfterProgramRunsBeforeNextTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.with(func() { r.slow = 30 * time.Second })

@@ -105,6 +105,7 @@ func (b *Backups) Fits(ctx context.Context, d *cluster.Definition, file string) 
 		}
 		asked++
 		go func() {
+			defer b.Recover()
 			a, err := member.Ask[lookAnswer](ctx, b.Member, node, rpcLook, q)
 			if err != nil {
 				b.Log().Info("a node did not say whether it can use the stores and programs of the new backups", "node", node, "error", err)
@@ -160,10 +161,10 @@ const storePause = 30 * time.Second
 // store.
 func (b *Backups) makeStores(ctx context.Context, d *cluster.Definition) {
 	b.mu.Lock()
-	maps.DeleteFunc(b.book.Stores, func(name, _ string) bool { return d.Store(name) == nil }) // it may come back with an empty disk
+	maps.DeleteFunc(b.records.Stores, func(name, _ string) bool { return d.Store(name) == nil }) // it may come back with an empty disk
 	maps.DeleteFunc(b.unprepared, func(name string, _ error) bool {
 		s := d.Store(name)
-		return s == nil || len(s.Nodes) > 0 || b.book.Stores[name] == s.Where()
+		return s == nil || len(s.Nodes) > 0 || b.records.Stores[name] == s.Where()
 	})
 	b.mu.Unlock()
 	for i := range d.Stores {
@@ -177,7 +178,7 @@ func (b *Backups) makeStores(ctx context.Context, d *cluster.Definition) {
 		}
 		b.mu.Lock()
 		if b.unprepared[s.Name] = err; err == nil {
-			b.book.Stores[s.Name], b.watch.at = s.Where(), time.Time{}
+			b.records.Stores[s.Name], b.watch.at = s.Where(), time.Time{}
 		}
 		b.mu.Unlock()
 	}
@@ -187,7 +188,7 @@ func (b *Backups) makeStores(ctx context.Context, d *cluster.Definition) {
 func (b *Backups) dueStore(s *cluster.Store, now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.book.Stores[s.Name] == s.Where() || now.Sub(b.storeTried[s.Name]) < storePause {
+	if b.records.Stores[s.Name] == s.Where() || now.Sub(b.storeTried[s.Name]) < storePause {
 		return false
 	}
 	b.storeTried[s.Name] = now

@@ -28,7 +28,7 @@ func TestStoresArePreparedLater(t *testing.T) {
 			b := r.nodes["n1"]
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			if got := b.book.Stores["s"]; got != want {
+			if got := b.records.Stores["s"]; got != want {
 				t.Errorf("the store that is ready: %q, want %q", got, want)
 			}
 		}
@@ -52,7 +52,7 @@ func (r *rig) set(node, failure string) {
 }
 
 // The daemon leaves a process that hangs in a store, and starts no further ones there for a while.
-func TestAProcessThatCannotBeKilled(t *testing.T) {
+func TestUnkillableProcessSuspendsItsStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.Found(definition("n1"))
@@ -77,7 +77,7 @@ func TestAProcessThatCannotBeKilled(t *testing.T) {
 }
 
 // A process that was only slow to end does not close its store for further backups and restores.
-func TestAStuckProcessThatEnds(t *testing.T) {
+func TestStoreIsUsableOnceStuckProcessEnds(t *testing.T) {
 	process := exec.CommandContext(t.Context(), "sleep", "600")
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ func TestAStuckProcessThatEnds(t *testing.T) {
 }
 
 // A backup of a group's files outlasts a moment without a leader, but ends before the node must release the group.
-func TestABackupWithoutALeader(t *testing.T) {
+func TestBackupWithoutLeaderEndsBeforeGroupIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		r.Found(definition("n1", "n2"))

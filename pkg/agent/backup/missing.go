@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Images can leave a store behind the cluster's back. The book says what each subject had after its last backup, and the
+// Images can leave a store behind the cluster's back. The records say what each subject had after its last backup, and the
 // leader compares that with the store. Other members only ask it to look, because their books may be out of date.
 
 // rpcWatch asks the leader to look at the stores now.
@@ -40,7 +40,7 @@ func (l loss) sentence(subject string, newest uint64) string {
 	return fmt.Sprintf("the store no longer has at least %d of the images before %s/%d", l.Older, subject, newest)
 }
 
-// A deletion is announced before an operator's command deletes an image, and holds until the book has the new count.
+// A deletion is announced before an operator's command deletes an image, and holds until the records have the new count.
 type deletion struct {
 	At    time.Time `json:"at"`
 	Image string    `json:"image"`
@@ -56,14 +56,14 @@ type holding struct {
 }
 
 // holdings lists what the store should have. It leaves out subjects whose backup is under way, because that prunes, and
-// those whose newest image went into another store. Called with the lock.
+// those whose newest image went into another store. The caller holds the lock.
 func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[catalog.Subject]holding {
-	book, made := w.b.book, w.b.ledger.Facts()
+	records, made := w.b.records, w.b.signed.Facts()
 	out := map[catalog.Subject]holding{}
 	for _, x := range sharesOf(d, s) {
-		h := holding{good: book.Good[x.String()], keep: x.Keep, copies: d.Backup(x.Job).Copies}
+		h := holding{good: records.Good[x.String()], keep: x.Keep, copies: d.Backup(x.Job).Copies}
 		busy := false
-		for _, r := range book.of(x.Job) {
+		for _, r := range records.of(x.Job) {
 			h.lastRun = r.ID
 			busy = busy || slices.ContainsFunc(r.Parts, func(p rules.Part) bool { return p.Of == x.Of && !p.Done() })
 		}
@@ -74,7 +74,7 @@ func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[catal
 	return out
 }
 
-// lossOf compares a holding with a complete list of the store. Called with the lock.
+// lossOf compares a holding with a complete list of the store. The caller holds the lock.
 func (w *storeWatch) lossOf(subject catalog.Subject, h holding, images []catalog.Image) loss {
 	present, replaced := map[uint64]int{}, false // the copies of each image
 	for _, i := range images {
@@ -83,7 +83,7 @@ func (w *storeWatch) lossOf(subject catalog.Subject, h holding, images []catalog
 			replaced = replaced || i.Number > h.good.Image && i.State.Counts()
 		}
 	}
-	for _, x := range w.b.book.Deletions {
+	for _, x := range w.b.records.Deletions {
 		if ref, err := catalog.ParseRef(x.Image); err == nil && !x.Over && ref.Subject == subject {
 			present[ref.Number] = max(1, h.copies)
 		}
@@ -129,7 +129,7 @@ func (w *storeWatch) count(ctx context.Context, d *cluster.Definition, s *cluste
 			b.Note(state.Note{Event: eventDamaged, Node: b.Name(), Sentence: "store " + s.Name + ": " + now.sentence(subject.String(), g.Image)})
 		}
 		g.At, g.Lost, changed = b.Wall(), now, true
-		b.book.Good[subject.String()] = g
+		b.records.Good[subject.String()] = g
 	}
 	b.mu.Unlock()
 	if changed {
@@ -139,7 +139,7 @@ func (w *storeWatch) count(ctx context.Context, d *cluster.Definition, s *cluste
 	return ""
 }
 
-// surprising reports whether a list of the store, or of one job in it, differs from what this node's book says.
+// surprising reports whether a list of the store, or of one job in it, differs from what this node's records say.
 func (w *storeWatch) surprising(d *cluster.Definition, s *cluster.Store, job string, r *report) bool {
 	if r.Silent != "" {
 		return strings.Contains(r.Silent, catalog.ErrNoStore.Error())
@@ -184,8 +184,8 @@ func (w *storeWatch) announce(ctx context.Context, image catalog.Ref) (over func
 	b, id := w.b, member.NewID()
 	note := func(over bool) {
 		b.mu.Lock()
-		b.book.forgetDeletions(b.Wall())
-		b.book.Deletions[id] = deletion{At: b.Wall(), Image: image.String(), Over: over}
+		b.records.forgetDeletions(b.Wall())
+		b.records.Deletions[id] = deletion{At: b.Wall(), Image: image.String(), Over: over}
 		b.mu.Unlock()
 		b.keep(context.WithoutCancel(ctx))
 	}

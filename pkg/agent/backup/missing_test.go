@@ -49,7 +49,7 @@ func (r *rig) listImages(node string) {
 	}
 }
 
-func TestAListShowsMissingImagesAtOnce(t *testing.T) {
+func TestListReportsMissingImagesAtOnce(t *testing.T) {
 	for want, gone := range map[string][]string{
 		"image conf/n1/5 is no longer":              {"conf/n1/5"},
 		"at least 1 of the images before conf/n1/5": {"conf/n1/3"},
@@ -72,7 +72,7 @@ func TestAListShowsMissingImagesAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnEmptiedStoreIsNoticedUnasked(t *testing.T) {
+func TestEmptiedStoreIsNoticedInBackground(t *testing.T) {
 	withImages(t, func(r *rig, _ *cluster.Definition) {
 		var images []catalog.Image
 		r.with(func() { images, r.images = r.images, nil })
@@ -89,7 +89,7 @@ func TestAnEmptiedStoreIsNoticedUnasked(t *testing.T) {
 	})
 }
 
-func TestAListShowsAnEmptyMountPointAtOnce(t *testing.T) {
+func TestListReportsEmptyMountPointAtOnce(t *testing.T) {
 	withImages(t, func(r *rig, _ *cluster.Definition) {
 		r.with(func() { r.fail["n1"], r.fail["n2"] = catalog.ErrNoStore.Error(), catalog.ErrNoStore.Error() })
 		r.listImages("n2")
@@ -98,7 +98,7 @@ func TestAListShowsAnEmptyMountPointAtOnce(t *testing.T) {
 	})
 }
 
-func TestWhatIsNoLoss(t *testing.T) {
+func TestExpectedAbsenceIsNotReportedAsLoss(t *testing.T) {
 	for name, happen := range map[string]func(*rig, *cluster.Definition){
 		"a keeper does not answer": func(r *rig, _ *cluster.Definition) {
 			r.with(func() { r.images, r.silent = nil, "n3 is down" })
@@ -158,7 +158,7 @@ func withKeepers(t *testing.T, test func(r *rig, d *cluster.Definition)) {
 	})
 }
 
-func TestAKeeperWithoutItsDiskIsShown(t *testing.T) {
+func TestKeeperWithoutDiskIsReported(t *testing.T) {
 	withKeepers(t, func(r *rig, _ *cluster.Definition) {
 		r.with(func() { r.silent = "n2: /vault is on the root file system" })
 		time.Sleep(probeEvery + 2*probeFailing)
@@ -169,11 +169,11 @@ func TestAKeeperWithoutItsDiskIsShown(t *testing.T) {
 	})
 }
 
-func TestALostCopyIsALoss(t *testing.T) {
+func TestLostCopyIsReported(t *testing.T) {
 	subject := catalog.Subject{Job: "conf", Of: "n1"}
 	whole := catalog.Image{About: catalog.About{Subject: subject}, Number: 5, State: rules.Good, SHA256: "digest"}
 	gone := catalog.Image{About: whole.About, Number: 5, State: rules.Damaged}
-	w, h := &storeWatch{b: &Backups{book: &book{}}}, holding{good: good{Image: 5, Kept: 1}, keep: 1, copies: 2}
+	w, h := &storeWatch{b: &Backups{records: &records{}}}, holding{good: good{Image: 5, Kept: 1}, keep: 1, copies: 2}
 	for name, c := range map[string]struct {
 		images []catalog.Image
 		want   loss

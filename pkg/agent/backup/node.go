@@ -277,7 +277,7 @@ func (b *Backups) orderFor(job *cluster.Backup, def *cluster.Definition, q quest
 		o.Address, o.Shares = b.Address(s), sharesOf(def, s)
 	}
 	b.mu.Lock()
-	last := b.book.Good[o.About.Subject.String()]
+	last := b.records.Good[o.About.Subject.String()]
 	o.Copies, o.Above, o.LastSize = job.Copies, last.Image, last.Size
 	b.mu.Unlock()
 	o.Encrypt = job.Encrypt
@@ -357,7 +357,10 @@ func (b *Backups) run(ctx context.Context, o order, path string, limit time.Dura
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	go leaveDone(ctx, stop, path)
+	go func() {
+		defer b.Recover()
+		leaveDone(ctx, stop, path)
+	}()
 	c := executor.Command{Scope: of, Op: o.Do, Args: []string{"backup"}, Timeout: limit, KillGrace: 2 * time.Second}
 	out := worker.Run(ctx, b.needs.Run, c, o)
 	r := orders.ReadReport(path)

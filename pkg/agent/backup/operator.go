@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
@@ -25,7 +24,7 @@ func (b *Backups) StartRun(ctx context.Context, _ api.Caller, r api.Request) (ap
 		}
 		now := b.Wall()
 		run := rules.NewRun(j.Name, now, subjects(b.View().Definition, j), now)
-		if _, known := b.book.Runs[run.ID]; known {
+		if _, known := b.records.Runs[run.ID]; known {
 			return rules.Run{}, api.Reply{Refused: "the backup " + j.Name + " has just ended; try again in a second"}
 		}
 		return run, api.Reply{Run: run.ID}
@@ -43,7 +42,7 @@ func (b *Backups) StopRun(ctx context.Context, _ api.Caller, r api.Request) (api
 	})
 }
 
-// order changes the run of a job as an operator wants it, and answers when the other members know, too: the next leader must not undo it.
+// order applies an operator's change to a job's run. It publishes before it answers, so the next leader cannot undo it.
 func (b *Backups) order(ctx context.Context, name string, change func(j *cluster.Backup, active *rules.Run) (rules.Run, api.Reply)) (api.Reply, error) {
 	view, term := b.View(), b.Term()
 	j, err := b.job(view.Definition, name)
@@ -55,9 +54,9 @@ func (b *Backups) order(ctx context.Context, name string, change func(j *cluster
 	}
 	b.gather(ctx, term.Number) // it may not know yet that the backup runs
 	b.mu.Lock()
-	run, reply := change(j, b.book.active(j.Name))
+	run, reply := change(j, b.records.active(j.Name))
 	if run.ID != "" {
-		b.book.Runs[run.ID] = run
+		b.records.Runs[run.ID] = run
 	}
 	b.mu.Unlock()
 	if run.ID != "" {
@@ -68,7 +67,7 @@ func (b *Backups) order(ctx context.Context, name string, change func(j *cluster
 	return reply, nil
 }
 
-// Wake lets the leader look at once. It does not block.
+// Wake triggers a pass. It does not block.
 func (b *Backups) Wake() {
 	select {
 	case b.wake <- struct{}{}:
@@ -88,38 +87,30 @@ func (b *Backups) job(d *cluster.Definition, name string) (*cluster.Backup, erro
 
 // List is the leader's list of backups, or this node's copy of it.
 func (b *Backups) List(ctx context.Context) (api.BackupList, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	from, leads := b.Name(), b.Term() != nil
-	raw, err := b.encoded()
+	r, err := b.ledger.Read(ctx)
 	if err != nil {
 		return api.BackupList{}, err
 	}
-	if node := b.Leader(); node != "" && !leads {
-		if r, err := member.Ask[[]byte](ctx, b.Member, node, rpcBook, nil); err == nil {
-			raw, from, leads = r, node, true
-		}
-	}
-	kept := newBook(b.needs.ClusterID)
-	if err := json.Unmarshal(raw, kept); err != nil {
+	kept := newRecords(b.needs.ClusterID)
+	if err := json.Unmarshal(r.Raw, kept); err != nil {
 		return api.BackupList{}, fmt.Errorf("cannot read the leader's list of backups: %w", err)
 	}
 	kept.fill()
 	out := kept.list(b.View().Definition, b.Wall())
-	out.Node, out.Copy = from, !leads
+	out.Node, out.Copy = r.Node, !r.OfLeader
 	return out, nil
 }
 
-func (b *book) list(d *cluster.Definition, now time.Time) api.BackupList {
+func (rec *records) list(d *cluster.Definition, now time.Time) api.BackupList {
 	out := api.BackupList{Subjects: []api.BackupSubject{}, Runs: []api.BackupRun{}}
 	if d == nil {
 		return out
 	}
 	for i := range d.Backups {
 		j := &d.Backups[i]
-		runs := b.of(j.Name)
+		runs := rec.of(j.Name)
 		for _, r := range runs {
-			out.Runs = append(out.Runs, runForPeople(r))
+			out.Runs = append(out.Runs, runToAPI(r))
 		}
 		next, overdue := timeOrNil(j.Schedule().Next(now)), map[time.Time]bool{}
 		for _, of := range subjects(d, j) {
@@ -129,10 +120,10 @@ func (b *book) list(d *cluster.Definition, now time.Time) api.BackupList {
 				z := zone.Of(j.TimeZone)
 				s.NextLocal = z.Reading(*next).Format("15:04 ") + z.String()
 			}
-			if g := b.Good[key]; !g.Ended.IsZero() {
+			if g := rec.Good[key]; !g.Ended.IsZero() {
 				s.Node, s.Last, s.Image, s.Size, s.Kept = g.Node, &g.Ended, g.Image, g.Size, g.Kept
 			}
-			last := b.lastGood(j, of)
+			last := rec.lastGood(j, of)
 			if _, known := overdue[last]; !known {
 				overdue[last] = j.Schedule().Overdue(last, now, j.MaxAge)
 			}
@@ -141,10 +132,10 @@ func (b *book) list(d *cluster.Definition, now time.Time) api.BackupList {
 				for _, p := range runs[len(runs)-1].Parts {
 					if p.Of == of {
 						s.State, s.Sentence = string(p.State), sentence(p)
-						if p.State == rules.Success && p.Image != 0 && p.Image == b.Good[key].Damaged {
+						if p.State == rules.Success && p.Image != 0 && p.Image == rec.Good[key].Damaged {
 							s.Sentence = fmt.Sprintf("its image %d was found damaged since", p.Image)
 						}
-						if g := b.Good[key]; p.State == rules.Success && g.Lost != (loss{}) {
+						if g := rec.Good[key]; p.State == rules.Success && g.Lost != (loss{}) {
 							s.Sentence = g.Lost.sentence(key, g.Image)
 						}
 					}
@@ -156,7 +147,7 @@ func (b *book) list(d *cluster.Definition, now time.Time) api.BackupList {
 	return out
 }
 
-func runForPeople(r rules.Run) api.BackupRun {
+func runToAPI(r rules.Run) api.BackupRun {
 	out := api.BackupRun{ID: r.ID, Job: r.Job, Planned: r.Planned, State: string(r.State()), Parts: []api.BackupPart{}}
 	for _, p := range r.Parts {
 		out.Parts = append(out.Parts, api.BackupPart{Of: p.Of, Node: p.Node, State: string(p.State), Done: p.Done(), Try: p.Try, Begun: timeOrNil(p.Begun), Ended: timeOrNil(p.Ended),
@@ -165,7 +156,7 @@ func runForPeople(r rules.Run) api.BackupRun {
 	return out
 }
 
-// sentence is what people should know of a part beside its state.
+// sentence is the remark that is shown next to a part's state.
 func sentence(p rules.Part) string {
 	switch {
 	case p.State == rules.Success && p.Changed > 0:

@@ -20,7 +20,7 @@ const (
 
 // checkImages begins to read the image that nobody has read for the longest time, if that is long enough, and nothing else is being read.
 func (b *Backups) checkImages(ctx context.Context, d *cluster.Definition, now time.Time) {
-	b.tendLedger(now)
+	b.reconcileSignatures(now)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.checking || !b.checked.IsZero() && now.Sub(b.checked) < checkEvery && !b.checked.After(now) {

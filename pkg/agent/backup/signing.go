@@ -24,34 +24,34 @@ const ledgerEvery = 10 * time.Minute
 // signatures is the part of Backups that signs, and keeps the ledger.
 type signatures struct {
 	b      *Backups
-	ledger *ledger.Ledger
+	signed *ledger.Ledger
 	// Under Backups.mu: when this leader has last shared the ledger, and with which members.
 	shared   time.Time
 	sharedBy string
 }
 
-func (m *signatures) openLedger() {
-	b := m.b
+func (sig *signatures) openSignatures() {
+	b := sig.b
 	var err error
-	if m.ledger, err = ledger.Open(filepath.Join(b.needs.StateDir, "backup-signatures.json")); err != nil {
+	if sig.signed, err = ledger.Open(filepath.Join(b.needs.StateDir, "backup-signatures.json")); err != nil {
 		b.Log().Error("the record of signed images cannot be read; this node learns it from the others", "error", err)
 	}
 	member.Serve(b.Member, rpcLedger, func(_ context.Context, _ string, theirs ledger.Facts) (ledger.Facts, error) {
 		b.remember(theirs)
-		return m.ledger.Facts(), nil
+		return sig.signed.Facts(), nil
 	})
 }
 
-func (m *signatures) remember(facts ...ledger.Facts) {
-	b := m.b
-	if err := m.ledger.Add(facts...); err != nil {
+func (sig *signatures) remember(facts ...ledger.Facts) {
+	b := sig.b
+	if err := sig.signed.Add(facts...); err != nil {
 		b.Log().Warn("the record of signed images cannot be saved", "error", err)
 	}
 }
 
 // Signer is the key that signs for the cluster now. From here on it is trusted, also after the CA is replaced.
-func (m *signatures) Signer() (*seal.Key, error) {
-	b := m.b
+func (sig *signatures) Signer() (*seal.Key, error) {
+	b := sig.b
 	if b.needs.Identity == nil {
 		return nil, nil
 	}
@@ -65,25 +65,25 @@ func (m *signatures) Signer() (*seal.Key, error) {
 }
 
 // Made notes on all members that the cluster has made an image. signer is empty if it is unsigned.
-func (m *signatures) Made(ctx context.Context, where string, r catalog.Ref, signer string) {
-	b := m.b
+func (sig *signatures) Made(ctx context.Context, where string, r catalog.Ref, signer string) {
+	b := sig.b
 	b.remember(ledger.Made(where, r.Subject.String(), r.Number, signer))
-	b.shareLedger(ctx)
+	b.shareSignatures(ctx)
 }
 
 // Trust says what the signature of an image must be.
-func (m *signatures) Trust(ctx context.Context, s *cluster.Store, r catalog.Ref) seal.Trust {
-	b := m.b
-	facts := b.shareLedger(ctx)
+func (sig *signatures) Trust(ctx context.Context, s *cluster.Store, r catalog.Ref) seal.Trust {
+	b := sig.b
+	facts := b.shareSignatures(ctx)
 	return facts.Trust(s.Where(), r.Subject.String(), r.Number)
 }
 
-// shareLedger exchanges the ledger with the members that answer, and returns what is known then.
-func (m *signatures) shareLedger(ctx context.Context) ledger.Facts {
-	b := m.b
+// shareSignatures exchanges the ledger with the members that answer, and returns what is known then.
+func (sig *signatures) shareSignatures(ctx context.Context) ledger.Facts {
+	b := sig.b
 	ctx, cancel := context.WithTimeout(ctx, shareLimit)
 	defer cancel()
-	answers, _ := member.AskAll[ledger.Facts](ctx, b.Member, b.others(), rpcLedger, m.ledger.Facts())
+	answers, _ := member.AskAll[ledger.Facts](ctx, b.Member, b.others(), rpcLedger, sig.signed.Facts())
 	var more []ledger.Facts
 	for _, theirs := range answers {
 		more = append(more, theirs)
@@ -92,20 +92,20 @@ func (m *signatures) shareLedger(ctx context.Context) ledger.Facts {
 		more = append(more, ledger.Facts{Signers: []string{id.SigningCA()}})
 	}
 	b.remember(more...)
-	b.remember(b.madeByOlder(m.ledger.Facts())...)
-	return m.ledger.Facts()
+	b.remember(b.madeByOlder(sig.signed.Facts())...)
+	return sig.signed.Facts()
 }
 
 // madeByOlder finds the images of recent runs that nobody has signed: daemons of an older version have made them.
-func (m *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
-	b := m.b
+func (sig *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
+	b := sig.b
 	d := b.View().Definition
 	if d == nil {
 		return nil
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, r := range b.book.Runs {
+	for _, r := range b.records.Runs {
 		j := d.Backup(r.Job)
 		if j == nil || d.Store(j.Store) == nil {
 			continue
@@ -119,24 +119,24 @@ func (m *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
 	return out
 }
 
-// tendLedger gives the ledger to members that are new or were away, before those that have it are gone. The leader calls it.
-func (m *signatures) tendLedger(now time.Time) {
-	b := m.b
+// reconcileSignatures gives the ledger to members that are new or were away, before those that have it are gone. The leader calls it.
+func (sig *signatures) reconcileSignatures(now time.Time) {
+	b := sig.b
 	members := strings.Join(slices.Sorted(slices.Values(b.others())), " ")
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if members != m.sharedBy || now.Sub(m.shared).Abs() > ledgerEvery {
-		m.shared, m.sharedBy = now, members
+	if members != sig.sharedBy || now.Sub(sig.shared).Abs() > ledgerEvery {
+		sig.shared, sig.sharedBy = now, members
 		b.Go(func(ctx context.Context) {
-			b.shareLedger(ctx)
-			b.shareLedger(ctx) // what one member has just told, for the others
+			b.shareSignatures(ctx)
+			b.shareSignatures(ctx) // what one member has just told, for the others
 		})
 	}
 }
 
 // learn takes from the report of a process what must outlast it.
-func (m *signatures) learn(o *order, r *report) {
-	b := m.b
+func (sig *signatures) learn(o *order, r *report) {
+	b := sig.b
 	if i := r.Image; i != nil && o.Do == "take" {
 		b.Made(b.Context(), o.Store, i.Ref(), i.Mark.Signer)
 	}

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,6 +41,12 @@ func (m *Member) Serve(method string, inline bool, f peer.Handler) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	h := handler{f, inline}
+	if m.guard != nil {
+		h = handler{serve: func(ctx context.Context, from string, body []byte) ([]byte, error) {
+			body = bytes.Clone(body) // f may outlive the call
+			return Guard(ctx, m, func(ctx context.Context) ([]byte, error) { return f(ctx, from, body) })
+		}}
+	}
 	m.handlers[method] = h
 	if o := m.open.Load(); o != nil {
 		h.register(o.links, method)
@@ -85,6 +92,7 @@ func AskAll[A any](ctx context.Context, m *Member, nodes []string, method string
 	var all sync.WaitGroup
 	for _, node := range nodes {
 		all.Go(func() {
+			defer m.Recover()
 			a, err := Ask[A](ctx, m, node, method, q)
 			mu.Lock()
 			defer mu.Unlock()
@@ -108,6 +116,9 @@ func PlainCause(err error) string {
 }
 
 func (m *Member) call(ctx context.Context, node, method string, body []byte) ([]byte, error) {
+	if err := m.Stopped(); err != nil {
+		return nil, err
+	}
 	m.mu.Lock()
 	h, known := m.handlers[method]
 	m.mu.Unlock()

@@ -20,7 +20,7 @@ func (m *Member) Once(key string, c *state.Command) {
 	if busy {
 		return
 	}
-	m.Go(func(ctx context.Context) {
+	m.core.Go(func(ctx context.Context) {
 		m.tell(ctx, key, c)
 		m.OnLoop(func() {
 			m.factsMu.Lock()
@@ -66,7 +66,7 @@ func (m *Member) Note(notes ...state.Note) {
 	}
 	if !m.noting {
 		m.noting = true
-		m.Go(m.sendNotes)
+		m.core.Go(m.sendNotes)
 	}
 }
 

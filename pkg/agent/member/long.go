@@ -95,6 +95,7 @@ func (s *longServer[Q, A]) workFor(from string, q longQuestion) (*longWork[A], e
 	s.all[q.ID] = w
 	s.Go(func(context.Context) {
 		defer close(w.done)
+		defer s.Recover() // before done is closed, so that no caller takes the empty result for a success
 		w.result, w.err = s.do(ctx, from, asked)
 	})
 	return w, nil

@@ -57,11 +57,19 @@ type Config struct {
 type Member struct {
 	// Concerns makes known failures visible on all nodes.
 	Concerns *Concerns
+
+	*common
+	ctx   context.Context
+	guard *guard // nil unless Isolate made this member
+}
+
+// common is what a member shares with those that Isolate makes from it.
+type common struct {
 	// Shared holds the facts that several parts read.
 	Shared Shared
 
+	core *Member // the member that New made
 	cfg  Config
-	ctx  context.Context
 	stop context.CancelCauseFunc
 	work sync.WaitGroup
 	term atomic.Pointer[Term]
@@ -87,7 +95,8 @@ type opened struct {
 
 // New makes a member that answers no calls and knows no log yet.
 func New(cfg Config) *Member {
-	m := &Member{cfg: cfg, handlers: map[string]handler{}, facts: map[string]bool{}}
+	m := &Member{common: &common{cfg: cfg, handlers: map[string]handler{}, facts: map[string]bool{}}}
+	m.core = m
 	m.ctx, m.stop = context.WithCancelCause(context.Background())
 	m.Concerns = &Concerns{m: m, lists: map[source]ownList{}}
 	m.Serve(methodReport, false, m.serveReport)
@@ -131,11 +140,17 @@ func (m *Member) Wall() time.Time { return time.Now().UTC() }
 // Params are the timings in effect.
 func (m *Member) Params() lease.Params { return m.cfg.Params() }
 
-// Context ends with this node's part in the cluster.
+// Context ends with this node's part in the cluster, or when a panic stops an isolated member.
 func (m *Member) Context() context.Context { return m.ctx }
 
 // Go runs f beside the loop. The daemon waits for it when it ends; ctx ends before that.
-func (m *Member) Go(f func(ctx context.Context)) { m.work.Go(func() { f(m.ctx) }) }
+func (m *Member) Go(f func(ctx context.Context)) {
+	if m.guard != nil {
+		m.goIsolated(f)
+		return
+	}
+	m.work.Go(func() { f(m.ctx) })
+}
 
 // OnLoop runs f between two passes of the loop, after what was handed over before. f must not block.
 func (m *Member) OnLoop(f func()) { m.cfg.OnLoop(f) }
@@ -163,7 +178,7 @@ func BootKey(bootID, life string) string { return bootID + "/" + life }
 // Changed wakes those who wait for the view. Called after each applied entry; it does not block.
 func (m *Member) Changed() { m.news.Fire() }
 
-// News is closed at the next change of the view. Take it before you look at the view.
+// News is closed at the next change of the view, and when this node becomes the leader. Take it before you look at the view.
 func (m *Member) News() <-chan struct{} { return m.news.Wait() }
 
 // Detector runs f with the detector of silent nodes, locked. f must not wait, nor lock anything.

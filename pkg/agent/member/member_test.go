@@ -50,7 +50,7 @@ func TestAskAll(t *testing.T) {
 }
 
 // Bytes go as they are, and older daemons send nothing where newer ones may send a question.
-func TestBytesAndNothing(t *testing.T) {
+func TestRawAndEmptyMessages(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	member.Serve(c.Member("n2"), "raw", func(_ context.Context, _ string, q []byte) ([]byte, error) { return append(q, '!'), nil })
 	member.Serve(c.Member("n2"), "json", func(_ context.Context, _ string, q question) (question, error) { return q, nil })

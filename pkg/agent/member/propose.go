@@ -22,6 +22,9 @@ const methodReport = "report"
 
 // Commit proposes a command and waits for its result. Only the leader can.
 func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, error) {
+	if err := m.Stopped(); err != nil {
+		return state.Result{}, err
+	}
 	o := m.open.Load()
 	if o == nil {
 		return state.Result{}, consensus.ErrNotLeader

@@ -33,17 +33,20 @@ func NewTerm(ctx context.Context, number uint64, l Lead) *Term {
 	return &Term{Context: ctx, Number: number, Grants: lease.NewGrantor(number), Lead: l}
 }
 
-// Term is this node's term, nil when another node leads or none does.
+// Term is this node's term, nil when another node leads or none does. A stopped feature never leads.
 func (m *Member) Term() *Term {
 	t := m.term.Load()
-	if t == nil || t.Context.Err() != nil {
+	if t == nil || t.Context.Err() != nil || m.Stopped() != nil {
 		return nil
 	}
 	return t
 }
 
 // SetTerm makes t the term in which this node leads.
-func (m *Member) SetTerm(t *Term) { m.term.Store(t) }
+func (m *Member) SetTerm(t *Term) {
+	m.term.Store(t)
+	m.Changed()
+}
 
 // Ready reports whether the leader may grant anything yet.
 func (t *Term) Ready() bool {

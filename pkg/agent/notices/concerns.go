@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// concernsOf shows notifications that do not arrive. They raise no event, which would be one more notification that fails.
+// concernsOf reports failing notifications. They raise no event, which would be one more failing notification.
 func concernsOf(failures []notify.Failure) []concern.Concern {
 	var out []concern.Concern
 	for _, f := range failures {

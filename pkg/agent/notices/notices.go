@@ -1,6 +1,5 @@
-// Package notices tells people what happens in the cluster: it puts the history, the leadership and the other members around the desk
-// of package notify. It reads what the log says and writes a book of its own: the loop never waits for it, and nothing that it does or
-// fails to do changes a decision.
+// Package notices is the notification feature: it connects the dispatcher of package notify to the history, the
+// leadership and the other members. The loop never waits for it, and no decision depends on it.
 package notices
 
 import (
@@ -9,18 +8,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
+	"github.com/holdfast-ha/holdfast/pkg/agent/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/notify"
@@ -28,57 +25,64 @@ import (
 
 // Calls between nodes.
 const (
-	rpcNotices    = "notices"     // the leader's book, for a copy
-	rpcNoticeBook = "notice-book" // a member's book, for a new leader
+	rpcShare = "notices"
+	rpcFetch = "notice-book"
 )
 
-// Notices is this node's part in telling people.
+// Notices is this node's part in sending notifications. It is the dispatcher's notify.Host.
 type Notices struct {
 	*member.Member
-	needs Needs
-	desk  *notify.Desk
+	needs      Needs
+	sender     *notify.Sender
+	dispatcher *notify.Dispatcher
+	ledger     *ledger.Ledger
 }
 
 // Needs are what notices need of the rest of the daemon.
 type Needs struct {
+	feature.Runner
 	ClusterID string
-	StateDir  string // has the book
-	Run       func(context.Context, executor.Command) executor.Outcome
+	StateDir  string
 	Metrics   *metrics.Metrics
 }
 
-// New reads the book that this node has kept.
-func New(own *member.Member, needs Needs) (*Notices, error) {
-	m := &Notices{Member: own, needs: needs}
-	path := filepath.Join(needs.StateDir, "notifications.json")
-	kept, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read the queue of notifications: %w", err)
-	}
-	sender := notify.NewSender(needs.Run, m.runNotify)
-	m.desk = notify.New(notify.Config{Node: m.Name(), ClusterID: needs.ClusterID, Kept: kept, Now: m.Wall, Log: m.Log(), View: m.noticed,
-		Send: sender.Send, Keep: func(b []byte) error { return durable.Write(path, b, 0o600) },
-		Share: m.shareNotices, Gather: m.gatherNotices, Told: needs.Metrics.Notification,
-		Failing: func(list []notify.Failure) { m.Concerns.RaiseForCluster("notifications", concernsOf(list)) }})
-	member.Serve(own, rpcNotices, func(_ context.Context, _ string, book []byte) (struct{}, error) {
-		return struct{}{}, m.desk.Adopt(book)
-	})
-	member.Serve(own, rpcNoticeBook, func(context.Context, string, []byte) ([]byte, error) { return m.desk.Book() })
-	return m, nil
+// New reads the queue that this node has saved.
+func New(own *member.Member, needs Needs) *Notices {
+	n := &Notices{Member: own, needs: needs}
+	n.sender = notify.NewSender(needs.Run, n.runNotify)
+	n.dispatcher = notify.New(n, needs.ClusterID)
+	n.ledger = ledger.Open(own, ledger.Config{What: "the queue of notifications", ShareCall: rpcShare, FetchCall: rpcFetch,
+		Path: filepath.Join(needs.StateDir, queueFile), Delivery: ledger.BestEffort}, n.dispatcher)
+	return n
 }
 
 // Start begins to follow the history.
-func (m *Notices) Start() { m.Go(m.desk.Run) }
+func (n *Notices) Start() {
+	n.Go(func(ctx context.Context) { n.dispatcher.Run(ctx, n.ledger) })
+	n.Go(n.follow)
+}
 
-// Wake says that the history may have news. It does not block.
-func (m *Notices) Wake() { m.desk.Wake() }
+// follow tells the dispatcher about new events and new terms.
+func (n *Notices) follow(ctx context.Context) {
+	var led *member.Term
+	for {
+		news := n.News()
+		if term := n.Term(); term != nil && term != led {
+			led = term
+			n.dispatcher.Lead(term.Context, term.Number)
+		}
+		n.dispatcher.Wake()
+		select {
+		case <-ctx.Done():
+			return
+		case <-news:
+		}
+	}
+}
 
-// Lead lets this node tell, as long as the term lasts.
-func (m *Notices) Lead(t *member.Term) { m.desk.Lead(t.Context, t.Number) }
-
-// noticed is the history after an event, as far as this node knows it.
-func (m *Notices) noticed(after uint64) notify.View {
-	view, led := m.View(), m.Term()
+// History implements notify.Host.
+func (n *Notices) History(after uint64) notify.View {
+	view, led := n.View(), n.Term()
 	v := notify.View{Definition: view.Definition, Last: view.LastEvent(), Ready: led != nil && led.Ready()}
 	if v.Last == after {
 		return v
@@ -89,40 +93,32 @@ func (m *Notices) noticed(after uint64) notify.View {
 	return v
 }
 
-// shareNotices gives the leader's book to the other members. One that misses it gets the next.
-func (m *Notices) shareNotices(ctx context.Context, book []byte) {
-	_, silent := member.AskAll[struct{}](ctx, m.Member, m.others(), rpcNotices, book)
-	for node, why := range silent {
-		m.Log().Debug("a node has not accepted the queue of notifications", "node", node, "error", why)
-	}
+// Send implements notify.Host.
+func (n *Notices) Send(ctx context.Context, method *cluster.Method, contact string, msg *notify.Message) error {
+	return n.sender.Send(ctx, method, contact, msg)
 }
 
-// gatherNotices asks the other members for their books.
-func (m *Notices) gatherNotices(ctx context.Context) [][]byte {
-	books, silent := member.AskAll[[]byte](ctx, m.Member, m.others(), rpcNoticeBook, nil)
-	for node, why := range silent {
-		m.Log().Debug("a node has not sent its queue of notifications", "node", node, "error", why)
-	}
-	return slices.Collect(maps.Values(books))
-}
+// Count implements notify.Host.
+func (n *Notices) Count(method, result string) { n.needs.Metrics.Notification(method, result) }
 
-func (m *Notices) others() []string {
-	return slices.DeleteFunc(m.View().NodeNames(), func(node string) bool { return node == m.Name() })
+// Failing implements notify.Host.
+func (n *Notices) Failing(list []notify.Failure) {
+	n.Concerns.RaiseForCluster("notifications", concernsOf(list))
 }
 
 // maxOutput bounds what is kept of the output of a method's program.
 const maxOutput = 8 << 10
 
-// runNotify runs the program of a method. It is recorded as every action is, so that a daemon that comes after this one ends it; and it
-// raises no config_too_long, which it might have to tell.
-func (m *Notices) runNotify(ctx context.Context, method, path string, env []string) error {
-	out := m.needs.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "notify", Name: method}, Op: "notify", Path: path, Env: append(env, "HOLDFAST_NODE="+m.Name()),
+// runNotify runs the program of a method. The runner records it, so that the next daemon can end it. It raises no
+// config_too_long event, because that could trigger the same program again.
+func (n *Notices) runNotify(ctx context.Context, method, path string, env []string) error {
+	out := n.needs.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "notify", Name: method}, Op: "notify", Path: path, Env: append(env, "HOLDFAST_NODE="+n.Name()),
 		OutputLimit: maxOutput, Warn: func(executor.Command, time.Duration) {}})
-	m.needs.Metrics.ExecutorRun("notify")
+	n.needs.Metrics.ExecutorRun("notify")
 	if out.Err == nil {
 		return nil
 	}
-	m.needs.Metrics.ExecutorFailed("notify")
+	n.needs.Metrics.ExecutorFailed("notify")
 	said := ""
 	if first, _, _ := strings.Cut(strings.TrimSpace(out.Output), "\n"); first != "" {
 		said = ": " + first
@@ -130,39 +126,29 @@ func (m *Notices) runNotify(ctx context.Context, method, path string, env []stri
 	return fmt.Errorf("%w%s", out.Err, said)
 }
 
-// askLimit is how long the leader may take to show its book.
-const askLimit = 5 * time.Second
-
-// List is the leader's book, or this node's copy of it.
-func (m *Notices) List(ctx context.Context) (api.NotificationList, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	raw, from := []byte(nil), m.Name()
-	if node := m.Leader(); node != "" && node != m.Name() {
-		if b, err := member.Ask[[]byte](ctx, m.Member, node, rpcNoticeBook, nil); err == nil {
-			raw, from = b, node
-		}
+// List returns the leader's queue, or this node's copy of it.
+func (n *Notices) List(ctx context.Context) (api.NotificationList, error) {
+	r, err := n.ledger.Read(ctx)
+	if err != nil {
+		return api.NotificationList{}, err
 	}
-	book, leads := m.desk.Look()
-	if raw != nil {
-		leads, book = true, &notify.Book{}
-		if err := json.Unmarshal(raw, book); err != nil {
-			return api.NotificationList{}, errors.New("cannot read the leader's queue of notifications; the leader may run another version")
-		}
+	var queue notify.Queue
+	if err := json.Unmarshal(r.Raw, &queue); err != nil {
+		return api.NotificationList{}, errors.New("cannot read the leader's queue of notifications; the leader may run another version")
 	}
-	return notificationList(m.View().Definition, book, from, !leads), nil
+	return notificationList(n.View().Definition, &queue, r.Node, !r.OfLeader), nil
 }
 
-// notificationList is a book for people.
-func notificationList(def *cluster.Definition, book *notify.Book, from string, isCopy bool) api.NotificationList {
-	out := api.NotificationList{Node: from, Copy: isCopy, Missed: book.Missed, Methods: []api.NotificationMethod{}, Waiting: []api.Notification{}, Records: []api.Notification{}}
+// notificationList converts a queue for the API.
+func notificationList(def *cluster.Definition, queue *notify.Queue, from string, isCopy bool) api.NotificationList {
+	out := api.NotificationList{Node: from, Copy: isCopy, Missed: queue.Missed, Methods: []api.NotificationMethod{}, Waiting: []api.Notification{}, Records: []api.Notification{}}
 	waiting := map[string]int{}
-	for _, i := range book.Items {
+	for _, i := range queue.Items {
 		waiting[i.Method]++
 		out.Waiting = append(out.Waiting, api.Notification{Method: i.Method, Contact: i.Contact, ID: i.ID, Event: i.Event, Node: i.Node, Group: i.Group, Time: i.At,
 			State: api.NotificationWaiting, Tries: i.Tries, Detail: i.Last})
 	}
-	for _, r := range book.Records {
+	for _, r := range queue.Records {
 		ended := r.Ended
 		out.Records = append(out.Records, api.Notification{Method: r.Method, Contact: r.Contact, ID: r.ID, Event: r.Event, Node: r.Node, Group: r.Group, Time: r.At,
 			Ended: &ended, State: r.State, Tries: r.Tries, By: r.By, Detail: r.Detail})
@@ -176,7 +162,7 @@ func notificationList(def *cluster.Definition, book *notify.Book, from string, i
 			continue
 		}
 		x := api.NotificationMethod{Name: m.Name, Via: m.Via(), Waiting: waiting[m.Name]}
-		if c := book.Counts[m.Name]; c != nil {
+		if c := queue.Counts[m.Name]; c != nil {
 			x.Delivered, x.Failed, x.GivenUp, x.Error = c.Delivered, c.Failed, c.GivenUp, c.Error
 			x.Last, x.ErrorAt = timeOrNil(c.Last), timeOrNil(c.ErrorAt)
 		}
@@ -193,9 +179,9 @@ func timeOrNil(t time.Time) *time.Time {
 	return &t
 }
 
-// Test enters a test of a method; its records have the request's id.
-func (m *Notices) Test(who api.Caller, r api.Request) (api.Reply, error) {
-	view := m.View()
+// Test queues a test message. Its records have the request's id.
+func (n *Notices) Test(_ context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	view := n.View()
 	if view.Definition == nil {
 		return api.Reply{}, api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
 	}
@@ -206,20 +192,20 @@ func (m *Notices) Test(who api.Caller, r api.Request) (api.Reply, error) {
 	if x.Type != cluster.MethodNotify {
 		return api.Reply{}, api.Errorf(api.CodeInvalid, "the method %s sends no notifications, because its type is %s", r.Method, x.Type)
 	}
-	if err := m.desk.Test(view.Definition, r.Method, r.ID, who.String()); err != nil {
+	if err := n.dispatcher.Test(view.Definition, r.Method, r.ID, who.String()); err != nil {
 		return api.Reply{}, api.Errorf(api.CodeUnavailable, "%v; try again", err)
 	}
 	return api.Reply{Index: view.Index}, nil
 }
 
-// Waiting is what waits, on the node that tells.
-func (m *Notices) Waiting(def *cluster.Definition) []metrics.Waiting {
-	book, leads := m.desk.Look()
+// Waiting counts the waiting messages of each method, on the leader.
+func (n *Notices) Waiting(def *cluster.Definition) []metrics.Waiting {
+	queue, leads := n.dispatcher.Snapshot()
 	if !leads || def == nil {
 		return nil
 	}
 	var out []metrics.Waiting
-	for _, x := range notificationList(def, book, m.Name(), false).Methods {
+	for _, x := range notificationList(def, queue, n.Name(), false).Methods {
 		out = append(out, metrics.Waiting{Method: x.Name, Messages: x.Waiting})
 	}
 	return out

@@ -15,8 +15,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What happens is told by the leader alone, once; the other node has a copy of the book and shows the leader's.
-func TestTheLeaderTellsOnce(t *testing.T) {
+// counter is a runner that counts the programs of each node.
+type counter struct {
+	runs map[string]int
+	node string
+}
+
+func (counter) CheckScript(string) error { return nil }
+
+func (c counter) Run(context.Context, executor.Command) executor.Outcome {
+	c.runs[c.node]++
+	return executor.Outcome{}
+}
+
+func TestOnlyLeaderSendsAndFollowerKeepsCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		d := membertest.Definition("n1", "n2")
@@ -24,22 +36,14 @@ func TestTheLeaderTellsOnce(t *testing.T) {
 		told := map[string]int{}
 		nodes := map[string]*Notices{}
 		for _, name := range []string{"n1", "n2"} {
-			n, err := New(c.Member(name), Needs{ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"),
-				Run: func(context.Context, executor.Command) executor.Outcome { told[name]++; return executor.Outcome{} }})
-			if err != nil {
-				t.Fatal(err)
-			}
+			n := New(c.Member(name), Needs{ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"),
+				Runner: counter{told, name}})
 			n.Start()
 			nodes[name] = n
 		}
-		nodes["n1"].Lead(c.Member("n1").Term())
 		c.Found(d)
-		nodes["n1"].Wake()
-		time.Sleep(time.Minute) // what is in the history before anybody looked is not told
+		time.Sleep(time.Minute) // events from before the first pass are not sent
 		c.Commit(&state.Command{Note: &state.Note{Event: state.EventNotify, Node: "n2", Sentence: "look at this"}})
-		for _, n := range nodes {
-			n.Wake()
-		}
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if told["n1"] != 1 || told["n2"] != 0 {
@@ -53,7 +57,7 @@ func TestTheLeaderTellsOnce(t *testing.T) {
 		if list, err = nodes["n2"].List(t.Context()); err != nil || list.Node != "n2" || !list.Copy || len(list.Methods) != 1 || list.Methods[0].Delivered != 1 {
 			t.Errorf("without n1, n2 shows %+v %v", list, err)
 		}
-		if _, err := nodes["n1"].Test(api.Caller{}, api.Request{Method: "other"}); err == nil || !strings.Contains(err.Error(), "other") {
+		if _, err := nodes["n1"].Test(t.Context(), api.Caller{}, api.Request{Method: "other"}); err == nil || !strings.Contains(err.Error(), "other") {
 			t.Errorf("a test of an unknown method: %v", err)
 		}
 	})

@@ -23,7 +23,7 @@ func (w *world) admit() {
 	}
 }
 
-func TestAnAdmissionEndsWithItsToken(t *testing.T) {
+func TestAdmissionEndsWithItsToken(t *testing.T) {
 	for why, end := range map[string]func(*world){
 		"expired": func(*world) { time.Sleep(tokenTTL + time.Second) },
 		"withdrawn": func(w *world) {
@@ -58,7 +58,7 @@ func TestAnAdmissionEndsWithItsToken(t *testing.T) {
 	}
 }
 
-func TestOthersNeitherKeepARescueSystemOutNorLearnNames(t *testing.T) {
+func TestStrangersCannotBlockRescueOrLearnNodeNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		others := func() {
@@ -76,7 +76,7 @@ func TestOthersNeitherKeepARescueSystemOutNorLearnNames(t *testing.T) {
 	})
 }
 
-func TestAnUnsignedImageNeedsTheOperatorsWord(t *testing.T) {
+func TestUnsignedImageNeedsConfirmation(t *testing.T) {
 	image := func(name, store, signature string, year int) api.BackupImage {
 		return api.BackupImage{Name: name, Store: store, State: "good", Files: 30000, Signature: signature, Signer: "ca",
 			Begun: time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)}

@@ -35,14 +35,18 @@ func (r *Rebuilds) ServeImage(ctx context.Context, remote string, body []byte, w
 	if err != nil {
 		return err
 	}
-	address, err := worker.Encode(orders.Send{Address: r.needs.Store(store), Trust: r.needs.Signatures.Trust(ctx, store, ref)})
+	var o orders.Send
+	if o.Address, o.Trust, err = r.source(ctx, store, ref); err != nil {
+		return err
+	}
+	address, err := worker.Encode(o)
 	if err != nil {
 		return err
 	}
 	r.Log().Info("sending the image of a node to its rescue system", "node", q.Node, "image", now.Image, "remote", remote)
 	err = worker.Stream(ctx, w, "rescue", "send", string(address), now.Image)
 	if err != nil && strings.Contains(err.Error(), catalog.ErrDamaged.Error()) {
-		_, _ = r.needs.Restore(r.Context(), api.Caller{}, api.RestoreImage{Image: now.Image, Verify: true}) // for the mark and the alarm
+		_ = r.needs.Backups.Verify(r.Context(), now.Image) // for the mark and the alarm
 	}
 	return err
 }
@@ -62,10 +66,11 @@ func better(i, than *api.BackupImage) bool {
 
 // requireSignature keeps the store's writer from putting an unsigned image in the place of the one that was admitted. The
 // ledger does not have yet what a lost cluster has signed.
-func (r *Rebuilds) requireSignature(ctx context.Context, d *cluster.Definition, i *api.BackupImage) {
+func (r *Rebuilds) requireSignature(ctx context.Context, d *cluster.Definition, i *api.BackupImage) error {
 	if ref, err := catalog.ParseRef(i.Name); err == nil && d.Store(i.Store) != nil {
-		r.needs.Signatures.Made(ctx, d.Store(i.Store).Where(), ref, i.Signer)
+		return r.needs.Backups.Made(ctx, d.Store(i.Store).Where(), ref, i.Signer)
 	}
+	return nil
 }
 
 // storeOf is the store that has an image.

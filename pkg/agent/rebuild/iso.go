@@ -57,8 +57,11 @@ func (r *Rebuilds) makeISO(ctx context.Context, q api.NewRescueISO) (api.RescueI
 	if err != nil {
 		return api.RescueISO{}, err
 	}
-	o := r.isoOrder(d, store)
-	if o.Signer, err = r.needs.Signatures.Signer(); err != nil {
+	o := r.isoOrder(d)
+	if o.Address, err = r.needs.Backups.Address(ctx, store); err != nil {
+		return api.RescueISO{}, err
+	}
+	if o.Signer, err = r.needs.Backups.Signer(ctx); err != nil {
 		return api.RescueISO{}, err
 	}
 	iso := api.RescueISO{Node: r.Name()}
@@ -67,8 +70,7 @@ func (r *Rebuilds) makeISO(ctx context.Context, q api.NewRescueISO) (api.RescueI
 	if err := worker.Ask(ctx, r.needs.Run, c, o, &iso); err != nil {
 		return iso, err
 	}
-	r.needs.Signatures.Made(ctx, store.Where(), bootRef(r.Name()), o.Signer.Fingerprint())
-	return iso, nil
+	return iso, r.needs.Backups.Made(ctx, store.Where(), bootRef(r.Name()), o.Signer.Fingerprint())
 }
 
 // storeFor is the store that is named, that of the node's images, or the only one.
@@ -92,9 +94,9 @@ func storeFor(d *cluster.Definition, node, named string) (*cluster.Store, error)
 	return nil, fmt.Errorf("no backup has images of the whole node %s, so there would be nothing to restore. Define one: clmgr add backup system STORE=/backup", node)
 }
 
-func (r *Rebuilds) isoOrder(d *cluster.Definition, store *cluster.Store) orders.ISO {
+func (r *Rebuilds) isoOrder(d *cluster.Definition) orders.ISO {
 	id := r.needs.Identity
-	o := orders.ISO{Address: r.needs.Store(store), Own: "/etc/holdfast/rear.conf",
+	o := orders.ISO{Own: "/etc/holdfast/rear.conf",
 		Record: rules.Record{Version: rules.RecordVersion, Node: r.Name(), Made: r.Wall(), Left: []string{r.needs.StateDir},
 			Cluster: rules.Cluster{Name: id.ClusterName, ID: id.ClusterUUID, CA: id.CAFingerprint().String()}}}
 	for i := range d.Nodes {

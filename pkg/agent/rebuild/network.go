@@ -34,8 +34,10 @@ func (r *Rebuilds) NetworkBoot(ctx context.Context, _ api.Caller, q api.NetworkB
 	if err != nil {
 		return api.Reply{}, api.Errorf(api.CodeRefused, "%v", err)
 	}
-	o := orders.Boot{Node: q.Node, Address: r.needs.Store(store), Networks: r.sharedNetworks(d, q.Node)}
-	o.Trust = r.needs.Signatures.Trust(ctx, store, bootRef(q.Node))
+	o := orders.Boot{Node: q.Node, Networks: r.sharedNetworks(d, q.Node)}
+	if o.Address, o.Trust, err = r.source(ctx, store, bootRef(q.Node)); err != nil {
+		return api.Reply{}, err
+	}
 	if len(o.Networks) == 0 {
 		return api.Reply{}, api.Errorf(api.CodeRefused, "node %s has no network in common with node %s, so run this on another node", r.Name(), q.Node)
 	}

@@ -25,30 +25,24 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild/protocol"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Needs is what rebuilds need of the rest of the daemon.
 type Needs struct {
+	feature.Runner
+	Backups  Backups
 	Identity *identity.Identity
 	Port     string // of the links
 	StateDir string
-	Run      func(context.Context, executor.Command) executor.Outcome
-	// Images lists the images of backups, as this node sees them in the stores.
-	Images func(context.Context, api.Caller, api.ImagesQuery) (api.ImageList, error)
-	// Store says how a process of this node reaches a store.
-	Store func(*cluster.Store) catalog.Address
-	// Restore can check an image; one that is damaged is marked, and raises the alarm.
-	Restore    func(context.Context, api.Caller, api.RestoreImage) (api.ImageRestored, error)
-	Signatures Signatures
 }
 
 // Rebuilds are this node's part in bringing others back.
@@ -61,7 +55,7 @@ type Rebuilds struct {
 
 const (
 	methodRescue = "rescue"       // a rescue system's question, on its way to the leader
-	methodAdmit  = "rescue-admit" // an administrator's word, likewise
+	methodAdmit  = "rescue-admit" // an administrator's approval, likewise
 	methodISO    = "rescue-iso"
 
 	codeLimit    = 10 * time.Second // how long the leader waits for a rescue system with the code that was typed: a new leader knows none at first
@@ -104,7 +98,7 @@ func (r *Rebuilds) ServeRescue(ctx context.Context, remote string, body []byte) 
 	return json.Marshal(a)
 }
 
-// answer is the leader's.
+// answer answers a rescue system, on the leader.
 func (r *Rebuilds) answer(ctx context.Context, q question) answer {
 	if led := r.Term(); led == nil || !led.Ready() {
 		return answer{Leader: cmp.Or(r.OtherLeader(), "?")}
@@ -134,7 +128,7 @@ func (r *Rebuilds) answer(ctx context.Context, q question) answer {
 	return a
 }
 
-// note brings a step into the log. Only who has the secret can take one.
+// note commits a step. Only the holder of the secret can take one.
 func (r *Rebuilds) note(ctx context.Context, q question) error {
 	if protocol.KeyOf(q.Secret) != q.Rescue {
 		return errors.New("the secret of the rescue system is wrong")
@@ -152,7 +146,7 @@ func (r *Rebuilds) note(ctx context.Context, q question) error {
 	return err
 }
 
-// An admission is an administrator's word, on its way to the leader.
+// An admission is an administrator's approval of a rebuild, on its way to the leader.
 type admission struct {
 	Who api.Caller      `json:"who"`
 	Ask api.RebuildNode `json:"ask"`
@@ -165,7 +159,7 @@ type admitted struct {
 	Index  uint64          `json:"index,omitempty"`
 }
 
-// Admit lets the rescue system in whose code an administrator has typed. Repeating it is harmless.
+// Admit admits the rescue system whose code an administrator has typed. Repeating it is harmless.
 func (r *Rebuilds) Admit(ctx context.Context, who api.Caller, q api.RebuildNode) (api.NodeRebuild, error) {
 	ctx, cancel := context.WithTimeout(ctx, admitLimit)
 	defer cancel()
@@ -205,7 +199,7 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	}
 	code := protocol.ParseCode(q.Ask.Code)
 	if now := current(view, node, r.Wall()); now != nil && code != "" && protocol.Code(now.Key) == code { // asked twice, or a leader that ended before its answer
-		return forPeople(node, now), view.Index, nil
+		return toAPI(node, now), view.Index, nil
 	}
 	if why := view.RefusesRebuild(node); why != "" {
 		return none, 0, api.Errorf(api.CodeRefused, "%s", why)
@@ -231,7 +225,9 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 		return none, 0, err
 	}
 	if signed {
-		r.requireSignature(ctx, view.Definition, &image)
+		if err := r.requireSignature(ctx, view.Definition, &image); err != nil {
+			return none, 0, err
+		}
 	}
 	out, err := r.Commit(ctx, &state.Command{By: q.Who.String(), Rebuild: &state.RebuildNode{Node: node, Key: key, Image: image.Name, Disk: q.Ask.Disk, Expires: r.Wall().Add(tokenTTL)}})
 	if err != nil {
@@ -240,7 +236,7 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	if out.Refused != "" {
 		return none, 0, api.Errorf(api.CodeRefused, "%s", out.Refused)
 	}
-	return forPeople(node, r.View().Rebuilds[node]), out.Index, nil
+	return toAPI(node, r.View().Rebuilds[node]), out.Index, nil
 }
 
 // await waits for the rescue system with the code. It asks again every few seconds.
@@ -265,7 +261,7 @@ func (r *Rebuilds) await(ctx context.Context, node, code string) (string, error)
 
 // choose finds the image: the one that is named, or the newest good one of the whole node.
 func (r *Rebuilds) choose(ctx context.Context, d *cluster.Definition, node, named string) (api.BackupImage, error) {
-	list, err := r.needs.Images(ctx, api.Caller{}, api.ImagesQuery{Image: named})
+	list, err := r.needs.Backups.Images(ctx, api.ImagesQuery{Image: named})
 	if err != nil {
 		return api.BackupImage{}, err
 	}
@@ -312,13 +308,13 @@ func (r *Rebuilds) List(context.Context) (api.RebuildList, error) {
 	view, out := r.View(), api.RebuildList{Rebuilds: []api.NodeRebuild{}}
 	for _, node := range view.NodeNames() {
 		if now := current(view, node, r.Wall()); now != nil {
-			out.Rebuilds = append(out.Rebuilds, forPeople(node, now))
+			out.Rebuilds = append(out.Rebuilds, toAPI(node, now))
 		}
 	}
 	return out, nil
 }
 
-func forPeople(node string, r *state.Rebuild) api.NodeRebuild {
+func toAPI(node string, r *state.Rebuild) api.NodeRebuild {
 	return api.NodeRebuild{Node: node, Step: string(r.Step), Image: r.Image, Disk: r.Disk, Sentence: r.Sentence, By: r.By, Begun: r.Begun, Changed: r.Changed}
 }
 

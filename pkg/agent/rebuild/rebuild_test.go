@@ -37,14 +37,18 @@ type world struct {
 
 // ledgerOnly stands in for the backups, with one real ledger for all members.
 type ledgerOnly struct {
-	Signatures
+	Backups
 	w *world
 }
 
-func (l ledgerOnly) Made(_ context.Context, store string, r catalog.Ref, signer string) {
-	if err := l.w.ledger.Add(ledger.Made(store, r.Subject.String(), r.Number, signer)); err != nil {
-		l.w.t.Error(err)
-	}
+func (l ledgerOnly) Made(_ context.Context, store string, r catalog.Ref, signer string) error {
+	return l.w.ledger.Add(ledger.Made(store, r.Subject.String(), r.Number, signer))
+}
+
+func (l ledgerOnly) Images(context.Context, api.ImagesQuery) (api.ImageList, error) {
+	l.w.mu.Lock()
+	defer l.w.mu.Unlock()
+	return api.ImageList{Images: l.w.images}, nil
 }
 
 func newWorld(t *testing.T) *world {
@@ -87,13 +91,8 @@ func newWorld(t *testing.T) *world {
 		i := &w.images[n]
 		i.Store, i.Signature, i.Signer = "vault", api.SignatureVerified, "ca"
 	}
-	images := func(context.Context, api.Caller, api.ImagesQuery) (api.ImageList, error) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		return api.ImageList{Images: w.images}, nil
-	}
 	for _, name := range []string{"n1", "n2", "n4"} {
-		r := New(w.c.Member(name), Needs{Identity: id, Port: "6191", Images: images, Signatures: ledgerOnly{w: w}})
+		r := New(w.c.Member(name), Needs{Identity: id, Port: "6191", Backups: ledgerOnly{w: w}})
 		if name == "n1" {
 			w.n1 = r
 		}
@@ -127,7 +126,7 @@ func (w *world) ask(step state.RebuildStep, secret []byte) answer {
 }
 
 // The leader ends at each step of a rebuild, before its work or before its answer. The next one goes on, and no step is taken twice.
-func TestTheLeaderEndsAtEachStep(t *testing.T) {
+func TestRebuildSurvivesLeaderLossAtEachStep(t *testing.T) {
 	for name, after := range map[string]bool{"before its work": false, "before its answer": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -181,7 +180,7 @@ func TestTheLeaderEndsAtEachStep(t *testing.T) {
 	}
 }
 
-func TestWhoIsNotAdmitted(t *testing.T) {
+func TestInvalidAdmissionsAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		admit := func(want string, q api.RebuildNode) {

@@ -36,7 +36,7 @@ func newWaitingRoom() *waitingRoom {
 	return &waitingRoom{places: crowd.Room[string]{Places: maxWaiting, PerAddress: waitingPerHost}, byKey: map[string]waiting{}}
 }
 
-// remember keeps in mind who asks, and reports whether that is worth a line in the daemon's log. It treats all names
+// remember records who asks, and reports whether that is worth a line in the daemon's log. It treats all names
 // alike, so that a stranger does not learn which nodes exist.
 func (room *waitingRoom) remember(q question, now time.Time) (news bool) {
 	room.mu.Lock()

@@ -7,12 +7,14 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
 
+const concernSource = "update"
+
 // raise shows an update that needs an operator. Every node does so from its own copy, so that a new leader has the list
 // at once.
 func (u *Updates) raise() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.Concerns.RaiseForCluster("update", concernsOf(u.book.Run, u.Wall()))
+	u.Concerns.RaiseForCluster(concernSource, concernsOf(u.progress.Run, u.Wall()))
 }
 
 func concernsOf(r *rules.Run, now time.Time) []concern.Concern {

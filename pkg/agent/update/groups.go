@@ -124,6 +124,7 @@ func (u *Updates) serveHealth(ctx context.Context, _ string, groups []string) (m
 	for _, group := range groups {
 		turns <- struct{}{}
 		all.Go(func() {
+			defer u.Recover()
 			defer func() { <-turns }()
 			if is, why := u.health(ctx, group); is != "" {
 				mu.Lock()

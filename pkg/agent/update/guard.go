@@ -7,40 +7,69 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/api"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
 
 // Nothing starts on a node while its program runs, because its cluster services stay stopped: no group moves or fails over
 // to such a node, and neither a boot nor a new daemon starts services that were stopped. That leaves requests to start
-// them, which all pass GuardStart on the leader.
+// them, which all pass AdmitStart on the leader.
 
-// GuardStart calls start, which starts cluster services on the nodes (none: all), unless one of them is being updated.
-func (u *Updates) GuardStart(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error) {
+// AdmitStart admits a start of cluster services on the nodes, unless one of them is being updated.
+func (u *Updates) AdmitStart(ctx context.Context, nodes []string) (done func(), refusal string) {
 	if term := u.Term(); term != nil {
 		u.prepared(ctx, term) // if a node does not answer, this node's own copy must do
 	}
 	u.gate.RLock()
-	defer u.gate.RUnlock()
-	u.mu.Lock()
-	r := u.book.Run.Clone()
-	u.mu.Unlock()
-	if len(nodes) == 0 {
-		nodes = u.View().NodeNames()
+	if refusal = u.refusesStart(ctx, nodes); refusal != "" {
+		u.gate.RUnlock()
+		return nil, refusal
 	}
+	return u.gate.RUnlock, ""
+}
+
+func (u *Updates) refusesStart(ctx context.Context, nodes []string) string {
+	r := u.run()
 	if r == nil || r.Current() == nil || !slices.Contains(nodes, r.Current().Node) {
-		return start()
+		return ""
 	}
 	p := r.Current()
 	why := u.occupied(ctx, r, p)
 	if why == "" {
-		return start()
+		return ""
 	}
 	why = "cluster services of node " + p.Node + " cannot be started, because " + why + "; see clmgr query update"
 	if rest := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == p.Node }); len(rest) > 0 {
 		why += ". To start the other nodes, run clmgr start node " + strings.Join(rest, ",")
 	}
-	return api.Reply{Refused: why}, nil
+	return why
+}
+
+// run returns a copy of the newest run; nil if there is none.
+func (u *Updates) run() *rules.Run {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.progress.Run.Clone()
+}
+
+// Reserved returns the node on which the program of an update may be running. The answer stays true after this feature
+// has stopped: the update cannot take another step, because this node no longer accepts a copy of its ledger.
+func (u *Updates) Reserved() string {
+	if node := u.reserved.Load(); node != nil {
+		return *node
+	}
+	return ""
+}
+
+// reserve updates the answer of Reserved. The caller holds mu.
+func (u *Updates) reserve() {
+	node := ""
+	if r := u.progress.Run; r != nil && r.Current() != nil {
+		p := r.Current()
+		if p.Failed == "" && (p.Step == rules.Running || p.Step == rules.Rebooting) || p.Try > 0 && !p.Over {
+			node = p.Node
+		}
+	}
+	u.reserved.Store(&node)
 }
 
 // occupied says why nothing may start on the part's node; empty if it may.
@@ -67,7 +96,7 @@ func (u *Updates) occupied(ctx context.Context, r *rules.Run, p *rules.Part) str
 	return ""
 }
 
-// stillStopped waits for the starts that GuardStart admitted before the run reached its present step, and fails if one of
+// stillStopped waits for the starts that AdmitStart admitted before the run reached its present step, and fails if one of
 // them was for this node. The node checks too, but its view of the log may be older.
 func (u *Updates) stillStopped(node string) error {
 	u.gate.Lock()
@@ -81,9 +110,7 @@ func (u *Updates) stillStopped(node string) error {
 // GuardStop says why cluster services must not be stopped with a move on these nodes: the only other node that could
 // take their groups is being updated. Empty: they may.
 func (u *Updates) GuardStop(nodes []string) string {
-	u.mu.Lock()
-	r := u.book.Run.Clone()
-	u.mu.Unlock()
+	r := u.run()
 	if r == nil || r.Current() == nil || len(nodes) == 0 {
 		return ""
 	}

@@ -13,15 +13,14 @@ import (
 // refusal asks the leader to start cluster services.
 func (r *rig) refusal(leader string, nodes ...string) string {
 	r.t.Helper()
-	started := false
-	reply, err := r.nodes[leader].GuardStart(r.t.Context(), nodes, func() (api.Reply, error) {
-		started = true
-		return api.Reply{}, nil
-	})
-	if err != nil || started == (reply.Refused != "") {
-		r.t.Fatalf("started: %v, %+v, %v", started, reply, err)
+	if len(nodes) == 0 {
+		nodes = r.names
 	}
-	return reply.Refused
+	done, refusal := r.nodes[leader].AdmitStart(r.t.Context(), nodes)
+	if refusal == "" {
+		done()
+	}
+	return refusal
 }
 
 func (r *rig) concerns(node string) (codes string) {
@@ -32,7 +31,7 @@ func (r *rig) concerns(node string) (codes string) {
 	return codes
 }
 
-func TestNothingStartsWhileTheProgramRuns(t *testing.T) {
+func TestStartIsRefusedWhileProgramRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.exit = 7
@@ -59,7 +58,7 @@ func TestNothingStartsWhileTheProgramRuns(t *testing.T) {
 	})
 }
 
-func TestAFailedUpdateIsAConcernUntilItIsGivenUp(t *testing.T) {
+func TestFailedUpdateIsConcernUntilDismissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		r.exit = 7
@@ -83,7 +82,7 @@ func TestAFailedUpdateIsAConcernUntilItIsGivenUp(t *testing.T) {
 	})
 }
 
-func TestAProgramThatHangsIsAConcern(t *testing.T) {
+func TestHangingProgramIsConcern(t *testing.T) {
 	began := time.Unix(1e9, 0)
 	r := rules.New("run", "/patch", "root", time.Minute, []string{"n1", "n2"}, began)
 	r.Parts[1].Step = rules.Running

@@ -28,7 +28,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 	r := rules.New(member.PartID(q.ID, "update"), q.Update.Command, who.String(), time.Duration(q.Update.Soak*float64(time.Second)), view.NodeNames(), u.Wall())
 	r.Source = q.Update.LPPSource
 	u.mu.Lock()
-	before, busy := u.book.Run, u.starting
+	before, busy := u.progress.Run, u.starting
 	if before != nil && before.ID == r.ID { // asked again, because the first answer was lost
 		u.mu.Unlock()
 		return api.Reply{Index: view.Index, Run: r.ID}, nil
@@ -69,7 +69,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 		return reply, nil
 	}
 	u.set(r, term.Number)
-	if err := u.keep(ctx); err != nil { // a node that does not know of the update could not go on with it
+	if err := u.publish(ctx); err != nil { // a node that does not know of the update could not go on with it
 		u.set(before, term.Number)
 		return api.Reply{Refused: "the update did not begin: " + err.Error()}, nil
 	}
@@ -144,7 +144,7 @@ func (u *Updates) Stop(ctx context.Context, _ api.Caller, _ api.Request) (api.Re
 	})
 }
 
-// Resume lets an update go on.
+// Resume continues an update that was stopped or has failed.
 func (u *Updates) Resume(ctx context.Context, who api.Caller, _ api.Request) (api.Reply, error) {
 	if reply, err := u.forgive(ctx, who); err != nil || reply.Refused != "" {
 		return reply, err
@@ -166,9 +166,7 @@ func (u *Updates) forgive(ctx context.Context, who api.Caller) (api.Reply, error
 	if term := u.Term(); term == nil || !u.prepared(ctx, term) {
 		return api.Reply{}, errNotPrepared()
 	}
-	u.mu.Lock()
-	r := u.book.Run.Clone()
-	u.mu.Unlock()
+	r := u.run()
 	if r == nil || r.State() != rules.Failed {
 		return api.Reply{}, nil
 	}
@@ -179,18 +177,18 @@ func (u *Updates) forgive(ctx context.Context, who api.Caller) (api.Reply, error
 	return u.needs.Do(ctx, who, api.Request{Op: api.OpClear, Groups: groups, Reason: "update"})
 }
 
-// change changes the run as an operator wants it, and lets the others know.
+// change applies an operator's change to the run, and publishes it.
 func (u *Updates) change(ctx context.Context, f func(*rules.Run) (api.Reply, bool)) (api.Reply, error) {
 	term := u.Term()
 	if term == nil || !u.prepared(ctx, term) {
 		return api.Reply{}, errNotPrepared()
 	}
 	u.mu.Lock()
-	if u.book.Run == nil || u.starting {
+	if u.progress.Run == nil || u.starting {
 		u.mu.Unlock()
 		return api.Reply{Refused: "there is no update; to begin one, run clmgr update cluster COMMAND=/path/to/program"}, nil
 	}
-	r := u.book.Run.Clone()
+	r := u.progress.Run.Clone()
 	reply, changed := f(r)
 	if changed {
 		u.put(r, term.Number)
@@ -199,8 +197,8 @@ func (u *Updates) change(ctx context.Context, f func(*rules.Run) (api.Reply, boo
 	reply.Index = u.View().Index
 	if changed {
 		u.raise()
-		if err := u.keep(ctx); err != nil {
-			u.Log().Info("not all nodes know yet what an operator wants of the update", "reason", err)
+		if err := u.publish(ctx); err != nil {
+			u.Log().Info("an operator's change of the update has not reached all nodes yet", "reason", err)
 		}
 		u.Wake()
 	}
@@ -209,31 +207,23 @@ func (u *Updates) change(ctx context.Context, f func(*rules.Run) (api.Reply, boo
 
 func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") + " UTC" }
 
-// Show is how far the update is, by the leader or by this node's copy.
+// Show returns the progress of the update, from the leader or from this node's copy.
 func (u *Updates) Show(ctx context.Context) (api.Update, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	from, leads := u.Name(), u.Term() != nil
-	raw, err := u.encoded()
+	r, err := u.ledger.Read(ctx)
 	if err != nil {
 		return api.Update{}, err
 	}
-	if node := u.Leader(); node != "" && !leads {
-		if r, err := member.Ask[[]byte](ctx, u.Member, node, rpcBook, nil); err == nil {
-			raw, from, leads = r, node, true
-		}
-	}
-	var b book
-	if err := json.Unmarshal(raw, &b); err != nil {
+	var b progress
+	if err := json.Unmarshal(r.Raw, &b); err != nil {
 		return api.Update{}, fmt.Errorf("cannot read the leader's state of the update: %w", err)
 	}
 	st := u.needs.Status()
-	out := forPeople(b.Run, u.standing(&st))
-	out.Node, out.Copy = from, !leads
+	out := toAPI(b.Run, u.standing(&st))
+	out.Node, out.Copy = r.Node, !r.OfLeader
 	return out, nil
 }
 
-func forPeople(r *rules.Run, s rules.Seen) api.Update {
+func toAPI(r *rules.Run, s rules.Seen) api.Update {
 	out := api.Update{Nodes: []api.UpdateNode{}}
 	if r == nil {
 		return out

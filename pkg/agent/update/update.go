@@ -1,10 +1,9 @@
 // Package update updates the cluster's nodes one after another with a program of the administrator, or from an
 // lpp_source of AIX. The rules are those of pkg/update.
 //
-// The leader does what operators would do: it asks for cluster services to stop and to start, through the same requests, and for groups
-// that have failed to move back. Nothing here decides who holds a group.
-// What is known of the update is a book, of which each member has a copy before anything is done by it; the replicated log gets lines
-// of history.
+// The leader acts as an operator would: it stops and starts cluster services, and moves groups back, with the same
+// requests. Nothing here decides who holds a group. The progress of the update is a ledger, and every living member has
+// a copy before the leader acts on it. The replicated log gets only lines of history.
 package update
 
 import (
@@ -12,19 +11,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
+	"github.com/holdfast-ha/holdfast/pkg/agent/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
@@ -33,9 +30,9 @@ import (
 
 // Calls between nodes.
 const (
-	rpcShare = "update-share" // the leader's book, for a copy
-	rpcBook  = "update-book"  // a member's book, for a new leader
-	rpcNode  = "update-node"  // a question about the program on that node, or an order
+	rpcShare = "update-share"
+	rpcFetch = "update-book"
+	rpcNode  = "update-node" // a question about the program on that node, or an order
 )
 
 // The events of updates.
@@ -45,7 +42,7 @@ const (
 	eventFailed   = "update_failed"
 )
 
-// How often the leader looks, and how long others may take.
+// The pace of the leader's passes, and the time limits of its calls.
 const (
 	idlePace    = 5 * time.Second
 	busyPace    = time.Second
@@ -59,20 +56,21 @@ const (
 type Updates struct {
 	*member.Member
 	needs    Needs
-	path     string // of the book
+	ledger   *ledger.Ledger
 	wake     chan struct{}
-	gathered atomic.Uint64 // the term for which this node has asked for the others' books
-	gate     sync.RWMutex  // read-locked while a start of cluster services is checked and committed
+	gate     sync.RWMutex // read-locked while a start of cluster services is checked and committed
 	node     sync.Mutex
-	reboots  bool   // this node was told to reboot; under node, as the next
-	began    string // the directory of the try that this daemon has begun
+	reboots  bool                   // this node was told to reboot; guarded by node, like began
+	began    string                 // the directory of the try that this daemon has begun
+	reserved atomic.Pointer[string] // see Reserved
 
 	mu       sync.Mutex
-	book     book
+	progress progress
+	term     uint64 // to which verified and findings belong
 	starting bool
-	unshared bool      // members may not have the book yet
-	verified *verified // the result that the next look takes
-	// findings are the result of a check of the applications, for the next look; nil: there was none.
+	unshared bool      // members may not have the newest progress yet
+	verified *verified // for the next pass
+	// findings are the result of a check of the applications, for the next pass; nil if there was none.
 	findings map[string]rules.Finding
 }
 
@@ -82,53 +80,46 @@ type verified struct {
 
 // Needs are what updates need of the rest of the daemon.
 type Needs struct {
+	feature.Runner
+	feature.Operator
+	Machine
+	Backups
 	ClusterID, StateDir, BootID string
 	OutputDir                   string // where the runner keeps what programs print
-	Status                      func() api.Status
-	Do                          func(context.Context, api.Caller, api.Request) (api.Reply, error)
-	Verify                      func(context.Context, api.Caller, api.VerifyRequest) (api.VerifyReport, error)
-	// Image says whether a backup covers the node, and why its newest image is not good enough.
-	Image       func(node string) (covered bool, why string)
-	CheckScript func(path string) error
-	Run         func(context.Context, executor.Command) executor.Outcome
-	// Probe says how an application of a group that is online here is, by its monitors if it has any.
-	Probe func(ctx context.Context, view *state.State, group, application string) (executor.Status, string)
-	// Reboot has the system reboot this node.
-	Reboot func(context.Context) error
 	// NIM says where the commands of AIX are.
 	NIM orders.NIM
 }
 
-// A book is what the cluster knows of its newest update. The one with the higher term, and then the higher number, is newer.
-type book struct {
+// Machine is this node.
+type Machine interface {
+	// Probe checks an application of a group that is online here, with its monitors if it has any.
+	Probe(ctx context.Context, view *state.State, group, application string) (executor.Status, string)
+	Reboot(context.Context) error
+}
+
+// Backups is what updates use of the backup feature.
+type Backups interface {
+	// Image says whether a backup covers the node, and why its newest image is not good enough.
+	Image(node string) (covered bool, why string)
+}
+
+// progress is the content of the ledger: the newest update. Term, then Number, order two copies.
+type progress struct {
 	Cluster string     `json:"cluster"`
 	Term    uint64     `json:"term"`
 	Number  uint64     `json:"number"`
 	Run     *rules.Run `json:"run,omitempty"`
 }
 
-func (b *book) newer(o *book) bool {
-	return b.Term > o.Term || b.Term == o.Term && b.Number > o.Number
+func (p *progress) newer(o *progress) bool {
+	return p.Term > o.Term || p.Term == o.Term && p.Number > o.Number
 }
 
-// New reads what this node has kept.
+// New reads this node's copy of the ledger.
 func New(own *member.Member, needs Needs) *Updates {
-	u := &Updates{Member: own, needs: needs, path: filepath.Join(needs.StateDir, "update.json"), wake: make(chan struct{}, 1), book: book{Cluster: needs.ClusterID}}
-	kept, err := os.ReadFile(u.path)
-	if err == nil {
-		err = u.adopt(kept)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		u.Log().Error("the state of the update cannot be read; this node learns it from the others", "error", err)
-	}
-	member.Serve(own, rpcShare, func(_ context.Context, _ string, raw []byte) (struct{}, error) {
-		if err := u.adopt(raw); err != nil {
-			return struct{}{}, err
-		}
-		u.raise()
-		return struct{}{}, u.save()
-	})
-	member.Serve(own, rpcBook, func(context.Context, string, []byte) ([]byte, error) { return u.encoded() })
+	u := &Updates{Member: own, needs: needs, wake: make(chan struct{}, 1), progress: progress{Cluster: needs.ClusterID}}
+	u.ledger = ledger.Open(own, ledger.Config{What: "the state of the update", ShareCall: rpcShare, FetchCall: rpcFetch,
+		Path: filepath.Join(needs.StateDir, ledgerFile), Delivery: ledger.Everyone}, u)
 	member.Serve(own, rpcNode, u.serveNode)
 	member.Serve(own, rpcSurvey, u.serveSurvey)
 	member.Serve(own, rpcChoose, u.serveChoose)
@@ -155,7 +146,7 @@ func (u *Updates) Start() {
 	})
 }
 
-// Wake lets the leader look at once. It does not block.
+// Wake triggers a pass. It does not block.
 func (u *Updates) Wake() {
 	select {
 	case u.wake <- struct{}{}:
@@ -163,96 +154,68 @@ func (u *Updates) Wake() {
 	}
 }
 
-// adopt takes a newer book, and refuses an older one: whoever sends it does not lead any more.
-func (u *Updates) adopt(raw []byte) error {
-	var o book
+// Merge implements ledger.Copy. It refuses an older copy, whose sender cannot be the leader any more.
+func (u *Updates) Merge(raw []byte) error {
+	var o progress
 	if err := json.Unmarshal(raw, &o); err != nil {
 		return fmt.Errorf("read the state of the update: %w", err)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	switch {
-	case o.Cluster != u.book.Cluster:
+	case o.Cluster != u.progress.Cluster:
 		return errors.New("the state of the update belongs to another cluster")
-	case u.book.newer(&o):
+	case u.progress.newer(&o):
 		return fmt.Errorf("node %s has a newer state of the update", u.Name())
 	}
-	u.book = o
+	u.progress = o
+	u.reserve()
+	u.Concerns.RaiseForCluster(concernSource, concernsOf(u.progress.Run, u.Wall()))
 	return nil
 }
 
-func (u *Updates) encoded() ([]byte, error) {
+// Encode implements ledger.Copy.
+func (u *Updates) Encode() ([]byte, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return json.Marshal(&u.book)
+	return json.Marshal(&u.progress)
 }
 
-func (u *Updates) save() error {
-	raw, err := u.encoded()
-	if err != nil {
-		return err
-	}
-	return durable.Write(u.path, raw, 0o600)
-}
-
-// put makes the run the newest one. Called with the lock.
+// put makes the run the newest one. The caller holds mu.
 func (u *Updates) put(r *rules.Run, term uint64) {
-	u.book.Run, u.book.Term, u.unshared = r, term, true
-	u.book.Number++
+	u.progress.Run, u.progress.Term, u.unshared = r, term, true
+	u.progress.Number++
+	u.reserve()
 }
 
-func (u *Updates) others() []string {
-	return slices.DeleteFunc(u.View().NodeNames(), func(node string) bool { return node == u.Name() || !u.View().Node(node).Alive() })
-}
-
-// keep saves the book here and gives it to all members that live. Until they have it, nothing is done by it.
-func (u *Updates) keep(ctx context.Context) error {
+// publish gives the progress to all living members. The leader must not act on it before this has succeeded.
+func (u *Updates) publish(ctx context.Context) error {
 	u.mu.Lock()
-	number := u.book.Number
+	number := u.progress.Number
 	u.mu.Unlock()
-	if err := u.save(); err != nil {
+	if err := u.ledger.Publish(ctx); err != nil {
 		return err
-	}
-	raw, err := u.encoded()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	_, silent := member.AskAll[struct{}](ctx, u.Member, u.others(), rpcShare, raw)
-	for node, why := range silent {
-		return fmt.Errorf("node %s did not accept the state of the update: %s", node, why)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.unshared = u.unshared && u.book.Number != number
+	u.unshared = u.unshared && u.progress.Number != number
 	return nil
 }
 
-// prepared takes the newest book of all members that live, once in each term. Before that the leader does nothing.
+// prepared reports whether this leader has the copies of all living members. It does nothing before that.
 func (u *Updates) prepared(ctx context.Context, term *member.Term) bool {
-	if u.gathered.Load() == term.Number {
-		return true
-	}
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	books, silent := member.AskAll[[]byte](ctx, u.Member, u.others(), rpcBook, nil)
-	for _, raw := range books {
-		if err := u.adopt(raw); err != nil {
-			u.Log().Debug("not using the state of the update of another node", "reason", err)
-		}
-	}
-	if len(silent) > 0 {
+	if !u.ledger.Gather(ctx, term.Number) {
 		return false
 	}
 	u.mu.Lock()
-	u.verified, u.findings = nil, nil // from an earlier term
-	u.mu.Unlock()
-	u.gathered.Store(term.Number)
+	defer u.mu.Unlock()
+	if u.term != term.Number {
+		u.term, u.verified, u.findings = term.Number, nil, nil
+	}
 	return true
 }
 
-// pass is one look of the leader. It returns when to look again.
+// pass reconciles the update once, on the leader. It returns the time until the next pass.
 func (u *Updates) pass(ctx context.Context) time.Duration {
 	term := u.Term()
 	if term == nil || !term.Ready() || u.View().Definition == nil {
@@ -262,7 +225,7 @@ func (u *Updates) pass(ctx context.Context) time.Duration {
 		return busyPace
 	}
 	u.mu.Lock()
-	r, idle := u.book.Run.Clone(), u.starting || u.book.Run == nil || u.book.Run.Told && !u.unshared
+	r, idle := u.progress.Run.Clone(), u.starting || u.progress.Run == nil || u.progress.Run.Told && !u.unshared
 	u.mu.Unlock()
 	if idle {
 		return idlePace
@@ -271,7 +234,7 @@ func (u *Updates) pass(ctx context.Context) time.Duration {
 	if err != nil {
 		u.Log().Info("the update waits", "reason", err)
 		u.mu.Lock()
-		if now := u.book.Run; now != nil && !now.Ended() {
+		if now := u.progress.Run; now != nil && !now.Ended() {
 			now = now.Clone()
 			now.Refused(err.Error(), u.Wall())
 			u.put(now, term.Number)
@@ -289,18 +252,18 @@ func (u *Updates) pass(ctx context.Context) time.Duration {
 func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err error) {
 	seen := u.see(term.Context, r)
 	u.mu.Lock()
-	if u.book.Run == nil || u.book.Run.ID != r.ID || u.starting {
+	if u.progress.Run == nil || u.progress.Run.ID != r.ID || u.starting {
 		u.mu.Unlock()
 		return false, nil
 	}
-	before := u.book.Run
+	before := u.progress.Run
 	r = before.Clone() // an operator may have stopped it meanwhile
 	if v := u.verified; v != nil {
 		seen.Verified, seen.Faults, u.verified = true, v.faults, nil
 	}
 	seen.Checked, seen.Findings, u.findings = u.findings != nil, u.findings, nil
 	order := r.Advance(seen, u.Wall())
-	notes := u.news(before, r)
+	notes := u.notes(before, r)
 	r.Told = r.Ended()
 	if changed = !reflect.DeepEqual(before, r); changed {
 		u.put(r, term.Number)
@@ -310,7 +273,7 @@ func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err er
 	u.raise()
 	u.Note(notes...)
 	if unshared {
-		if err := u.keep(term.Context); err != nil {
+		if err := u.publish(term.Context); err != nil {
 			return changed, err
 		}
 	}
@@ -321,11 +284,11 @@ func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err er
 		return changed, fmt.Errorf("this node could not confirm that it leads: %w", err)
 	}
 	// While a check keeps finding something, the next one is not hurried.
-	return changed && (order != rules.Check || !seen.Checked), u.obey(term.Context, r, order)
+	return changed && (order != rules.Check || !seen.Checked), u.execute(term.Context, r, order)
 }
 
-// news are the lines of history that a decision is worth.
-func (u *Updates) news(before, now *rules.Run) []state.Note {
+// notes returns the lines of history for a step of the run.
+func (u *Updates) notes(before, now *rules.Run) []state.Note {
 	var out []state.Note
 	for i := range now.Parts {
 		p := &now.Parts[i]
@@ -352,13 +315,13 @@ func (u *Updates) news(before, now *rules.Run) []state.Note {
 	return append(out, n)
 }
 
-// caller is who asks for what an update needs: the operator who has started it.
+// caller is the operator who started the update, in whose name its requests are made.
 func caller(r *rules.Run) api.Caller {
 	return api.Caller{User: r.By, UID: -1, Role: api.RoleAdmin}
 }
 
-// obey carries out an order.
-func (u *Updates) obey(ctx context.Context, r *rules.Run, order rules.Order) error {
+// execute carries out an order.
+func (u *Updates) execute(ctx context.Context, r *rules.Run, order rules.Order) error {
 	switch order {
 	case rules.Verify:
 		return u.verify(ctx, r)

@@ -55,20 +55,48 @@ func newRig(t *testing.T, names ...string) *rig {
 
 // start starts the daemon's part on a node, in its present boot.
 func (r *rig) start(name string) {
-	u := New(r.Member(name), Needs{ClusterID: "c", StateDir: r.dirs[name], BootID: name + " " + strconv.Itoa(r.boots[name]), OutputDir: r.dirs[name], Status: r.status, Do: r.do,
-		Verify: func(context.Context, api.Caller, api.VerifyRequest) (api.VerifyReport, error) {
-			return api.VerifyReport{}, nil
-		},
-		Image: func(string) (bool, string) { return !r.bare, "" },
-		CheckScript: func(path string) error {
-			if strings.HasPrefix(path, "/tmp/") {
-				return errors.New("other users can change " + path)
-			}
-			return nil
-		},
-		Run: func(_ context.Context, c executor.Command) executor.Outcome { return r.run(name, c) }, Reboot: func(context.Context) error { r.reboot(name); return nil }})
+	n := node{r, name}
+	u := New(r.Member(name), Needs{Runner: n, Operator: n, Machine: n, Backups: n, ClusterID: "c", StateDir: r.dirs[name],
+		BootID: name + " " + strconv.Itoa(r.boots[name]), OutputDir: r.dirs[name]})
 	r.nodes[name] = u
 	u.Start()
+}
+
+// A node stands in for the rest of one daemon.
+type node struct {
+	rig  *rig
+	name string
+}
+
+func (n node) Status() api.Status          { return n.rig.status() }
+func (n node) Image(string) (bool, string) { return !n.rig.bare, "" }
+
+func (n node) Do(ctx context.Context, who api.Caller, q api.Request) (api.Reply, error) {
+	return n.rig.do(ctx, who, q)
+}
+
+func (node) Verify(context.Context, api.Caller, api.VerifyRequest) (api.VerifyReport, error) {
+	return api.VerifyReport{}, nil
+}
+
+func (node) Probe(context.Context, *state.State, string, string) (executor.Status, string) {
+	return executor.Unknown, "the rig has no applications"
+}
+
+func (node) CheckScript(path string) error {
+	if strings.HasPrefix(path, "/tmp/") {
+		return errors.New("other users can change " + path)
+	}
+	return nil
+}
+
+func (n node) Run(_ context.Context, c executor.Command) executor.Outcome {
+	return n.rig.run(n.name, c)
+}
+
+func (n node) Reboot(context.Context) error {
+	n.rig.reboot(n.name)
+	return nil
 }
 
 func (r *rig) status() api.Status {
@@ -186,8 +214,8 @@ func (r *rig) programs() string {
 	return strings.Join(r.ran, " ")
 }
 
-// The nodes reboot one after another, the leader last; another leader sees to that. So do two nodes.
-func TestTheLeaderIsLast(t *testing.T) {
+// The nodes reboot one after another. A new leader finishes the old leader's update, also with two nodes.
+func TestLeaderIsUpdatedLast(t *testing.T) {
 	for _, names := range [][]string{{"n1", "n2", "n3"}, {"n1", "n2"}} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t, names...)
@@ -205,8 +233,8 @@ func TestTheLeaderIsLast(t *testing.T) {
 	}
 }
 
-// Whatever is being done when the leader is lost, the next one goes on, and no program runs twice.
-func TestANewLeaderGoesOn(t *testing.T) {
+// The leader is lost at each step in turn.
+func TestNewLeaderContinuesWithoutRepeatingProgram(t *testing.T) {
 	for _, step := range []rules.Step{rules.Waiting, rules.Leaving, rules.Running, rules.Rebooting, rules.Joining, rules.Verifying, rules.Soaking} {
 		t.Run(string(step), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -233,8 +261,7 @@ func (r *rig) at(step rules.Step) bool {
 	return slices.ContainsFunc(r.show("n1").Nodes, func(n api.UpdateNode) bool { return n.State == string(step) })
 }
 
-// What must not begin is refused with the reason, and nothing has changed.
-func TestRefusals(t *testing.T) {
+func TestRefusedUpdateChangesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		time.Sleep(10 * time.Second)
@@ -264,8 +291,7 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-// A failed program stops the update; an operator goes on with it, and stops it after a node.
-func TestFailStopAndGoOn(t *testing.T) {
+func TestFailedUpdateCanBeResumedAndStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
 		r.exit = 7

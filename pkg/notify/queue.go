@@ -11,23 +11,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Bounds of the book. What is over them is given up, and the record says so.
+// Limits of the queue. Messages beyond them are given up, with a record that says so.
 const (
-	maxItems   = 256
-	maxRecords = 128
-	maxDetail  = 240
-	maxReason  = 512
-	maxBook    = 900 << 10 // bytes: it travels in one message between nodes
+	maxItems     = 256
+	maxRecords   = 128
+	maxDetail    = 240
+	maxReason    = 512
+	maxQueueSize = 900 << 10 // bytes: it travels in one message between nodes
 )
 
-// How long it waits after a failure: twice as long each time.
+// The pause after a failed attempt doubles each time.
 const (
 	firstPause = 2 * time.Second
 	longPause  = 5 * time.Minute
 	testAge    = 10 * time.Minute // after which a test is given up
 )
 
-// What became of a message.
+// The final states of a message.
 const (
 	Delivered = "delivered"
 	GivenUp   = "given up"
@@ -39,7 +39,7 @@ const (
 	contactRemoved = "the contact was removed"
 )
 
-// An Item is one event that is to be told to one contact of a method.
+// An Item is one message that waits for one contact of a method.
 type Item struct {
 	Method   string           `json:"method"`
 	Contact  string           `json:"contact,omitempty"` // of mail
@@ -58,7 +58,7 @@ type Item struct {
 
 func (i *Item) key() string { return i.Method + "\x00" + i.Contact + "\x00" + i.ID }
 
-// A Record says what became of an item.
+// A Record is the result of an item.
 type Record struct {
 	Method  string    `json:"method"`
 	Contact string    `json:"contact,omitempty"`
@@ -74,7 +74,7 @@ type Record struct {
 	Detail  string    `json:"detail,omitempty"`
 }
 
-// A Count is what became of all items of a method, those of which no record is left too.
+// A Count sums up the results of a method, including those whose records were dropped.
 type Count struct {
 	Delivered uint64    `json:"delivered,omitempty"`
 	Failed    uint64    `json:"failed,omitempty"` // tries
@@ -84,9 +84,10 @@ type Count struct {
 	ErrorAt   time.Time `json:"error_at,omitzero"`
 }
 
-// A Book is what is to be told, and what was. Term and Sequence order the books of all members: a leader's term, and its count of changes.
-type Book struct {
-	Cluster  string            `json:"cluster"` // its id: another cluster's book is not read
+// A Queue holds the waiting messages and the latest results. Term and Sequence order the queues of all members: the
+// leader's term, and its count of changes.
+type Queue struct {
+	Cluster  string            `json:"cluster"` // its id: another cluster's queue is not read
 	Term     uint64            `json:"term"`
 	Sequence uint64            `json:"sequence"`
 	Mark     uint64            `json:"mark"` // the newest event that was looked at
@@ -97,39 +98,39 @@ type Book struct {
 	Counts   map[string]*Count `json:"counts,omitempty"`
 }
 
-// newer reports whether the book is of a later leader, or later of the same.
-func (b *Book) newer(o *Book) bool {
-	return b.Term > o.Term || b.Term == o.Term && b.Sequence > o.Sequence
+// newer reports whether the queue comes from a later leader, or is a later version from the same one.
+func (q *Queue) newer(o *Queue) bool {
+	return q.Term > o.Term || q.Term == o.Term && q.Sequence > o.Sequence
 }
 
-func (b *Book) count(method string) *Count {
-	if b.Counts == nil {
-		b.Counts = map[string]*Count{}
+func (q *Queue) count(method string) *Count {
+	if q.Counts == nil {
+		q.Counts = map[string]*Count{}
 	}
-	c := b.Counts[method]
+	c := q.Counts[method]
 	if c == nil {
 		c = &Count{}
-		b.Counts[method] = c
+		q.Counts[method] = c
 	}
 	return c
 }
 
-// take enters what is new in the history; events are those after the mark, oldest first, and last is the newest event's id. It
-// reports whether something was entered.
-func (b *Book) take(def *cluster.Definition, events []Event, last uint64, by string, now time.Time) bool {
-	if !b.Begun { // what was before this node's book is past
-		b.Begun, b.Mark = true, last
+// take queues messages for new events, and reports whether the queue has changed. events are those after the mark,
+// oldest first, and last is the id of the newest event.
+func (q *Queue) take(def *cluster.Definition, events []Event, last uint64, by string, now time.Time) bool {
+	if !q.Begun { // events from before the queue existed are not sent
+		q.Begun, q.Mark = true, last
 		return false
 	}
 	changed := false
 	for _, e := range events {
-		if e.ID <= b.Mark {
+		if e.ID <= q.Mark {
 			continue
 		}
-		if gap := e.ID - b.Mark - 1; gap > 0 {
-			b.Missed, changed = b.Missed+gap, true
+		if gap := e.ID - q.Mark - 1; gap > 0 {
+			q.Missed, changed = q.Missed+gap, true
 		}
-		b.Mark = e.ID
+		q.Mark = e.ID
 		severity := def.SeverityOf(e.Name)
 		for i := range def.Methods {
 			m := &def.Methods[i]
@@ -137,7 +138,7 @@ func (b *Book) take(def *cluster.Definition, events []Event, last uint64, by str
 				continue
 			}
 			changed = true
-			b.enter(m, Item{ID: fmt.Sprint(e.ID), EventID: e.ID, Event: e.Name, At: e.At, Node: e.Node, Group: e.Group, Severity: severity,
+			q.enter(m, Item{ID: fmt.Sprint(e.ID), EventID: e.ID, Event: e.Name, At: e.At, Node: e.Node, Group: e.Group, Severity: severity,
 				Reason: cut(line(e.Sentence), maxReason)}, by, now)
 		}
 	}
@@ -153,33 +154,33 @@ func contactsOf(m *cluster.Method) []string {
 }
 
 // enter makes an item for each contact of the method.
-func (b *Book) enter(m *cluster.Method, item Item, by string, now time.Time) {
+func (q *Queue) enter(m *cluster.Method, item Item, by string, now time.Time) {
 	item.Method = m.Name
 	for _, c := range contactsOf(m) {
 		item.Contact = c
-		b.Items = append(b.Items, item)
+		q.Items = append(q.Items, item)
 	}
-	for len(b.Items) > maxItems {
+	for len(q.Items) > maxItems {
 		// The oldest of the least severe makes room.
 		worst := 0
-		for i := range b.Items {
-			if !b.Items[i].Severity.AtLeast(b.Items[worst].Severity) {
+		for i := range q.Items {
+			if !q.Items[i].Severity.AtLeast(q.Items[worst].Severity) {
 				worst = i
 			}
 		}
-		b.end(worst, GivenUp, "too many messages were waiting", by, now)
+		q.end(worst, GivenUp, "too many messages were waiting", by, now)
 	}
 }
 
-// end takes an item out of the book and keeps a record of it.
-func (b *Book) end(at int, state, detail, by string, now time.Time) Record {
-	i := b.Items[at]
-	b.Items = slices.Delete(b.Items, at, at+1)
+// end takes an item out of the queue and keeps a record of it.
+func (q *Queue) end(at int, state, detail, by string, now time.Time) Record {
+	i := q.Items[at]
+	q.Items = slices.Delete(q.Items, at, at+1)
 	r := Record{Method: i.Method, Contact: i.Contact, ID: i.ID, Event: i.Event, Node: i.Node, Group: i.Group, At: i.At, Ended: now, State: state,
 		Tries: i.Tries, By: by, Detail: cut(line(detail), maxDetail)}
-	b.Records = append(b.Records, r)
-	b.Records = b.Records[max(0, len(b.Records)-maxRecords):]
-	c := b.count(i.Method)
+	q.Records = append(q.Records, r)
+	q.Records = q.Records[max(0, len(q.Records)-maxRecords):]
+	c := q.count(i.Method)
 	if state == Delivered {
 		c.Delivered++
 		c.Last = now
@@ -189,27 +190,27 @@ func (b *Book) end(at int, state, detail, by string, now time.Time) Record {
 	return r
 }
 
-// expire gives up what is too old, and what nobody is to be told any more. It returns how many by method.
-func (b *Book) expire(def *cluster.Definition, by string, now time.Time) []Record {
+// expire gives up the items that are too old or have no receiver any more, and returns their records.
+func (q *Queue) expire(def *cluster.Definition, by string, now time.Time) []Record {
 	var ended []Record
-	for i := 0; i < len(b.Items); {
-		why := b.hopeless(def, &b.Items[i], now)
+	for i := 0; i < len(q.Items); {
+		why := q.hopeless(def, &q.Items[i], now)
 		if why == "" {
 			i++
 			continue
 		}
-		ended = append(ended, b.end(i, GivenUp, why, by, now))
+		ended = append(ended, q.end(i, GivenUp, why, by, now))
 	}
-	for name := range b.Counts {
-		if def.Method(name) == nil && !slices.ContainsFunc(b.Records, func(r Record) bool { return r.Method == name }) {
-			delete(b.Counts, name)
+	for name := range q.Counts {
+		if def.Method(name) == nil && !slices.ContainsFunc(q.Records, func(r Record) bool { return r.Method == name }) {
+			delete(q.Counts, name)
 		}
 	}
 	return ended
 }
 
-// hopeless says why an item is given up; "": it is not.
-func (b *Book) hopeless(def *cluster.Definition, i *Item, now time.Time) string {
+// hopeless says why an item must be given up; empty if it need not.
+func (q *Queue) hopeless(def *cluster.Definition, i *Item, now time.Time) string {
 	m := def.Method(i.Method)
 	last := ""
 	if i.Last != "" {
@@ -230,11 +231,11 @@ func (b *Book) hopeless(def *cluster.Definition, i *Item, now time.Time) string 
 	return ""
 }
 
-// due finds what is to be told by the method next: what was tried the least, then the oldest. Without one it says when there will be.
-func (b *Book) due(method string, now time.Time) (at int, next time.Time) {
+// due finds the method's next item: the one with the fewest attempts, then the oldest. If none is due, next says when.
+func (q *Queue) due(method string, now time.Time) (at int, next time.Time) {
 	at = -1
-	for i := range b.Items {
-		x := &b.Items[i]
+	for i := range q.Items {
+		x := &q.Items[i]
 		if x.Method != method {
 			continue
 		}
@@ -244,7 +245,7 @@ func (b *Book) due(method string, now time.Time) (at int, next time.Time) {
 			}
 			continue
 		}
-		if at < 0 || x.Tries < b.Items[at].Tries {
+		if at < 0 || x.Tries < q.Items[at].Tries {
 			at = i
 		}
 	}
@@ -252,25 +253,25 @@ func (b *Book) due(method string, now time.Time) (at int, next time.Time) {
 }
 
 // hurry ends the pauses of a contact's messages.
-func (b *Book) hurry(method, contact string) {
-	for i := range b.Items {
-		if x := &b.Items[i]; x.Method == method && x.Contact == contact {
+func (q *Queue) hurry(method, contact string) {
+	for i := range q.Items {
+		if x := &q.Items[i]; x.Method == method && x.Contact == contact {
 			x.Due = time.Time{}
 		}
 	}
 }
 
-func (b *Book) find(key string) int {
-	return slices.IndexFunc(b.Items, func(i Item) bool { return i.key() == key })
+func (q *Queue) find(key string) int {
+	return slices.IndexFunc(q.Items, func(i Item) bool { return i.key() == key })
 }
 
-// has reports whether the book knows the event for the method, told or not.
-func (b *Book) has(method, id string) bool {
-	return slices.ContainsFunc(b.Items, func(i Item) bool { return i.Method == method && i.ID == id }) ||
-		slices.ContainsFunc(b.Records, func(r Record) bool { return r.Method == method && r.ID == id })
+// has reports whether the queue knows the event for the method, sent or not.
+func (q *Queue) has(method, id string) bool {
+	return slices.ContainsFunc(q.Items, func(i Item) bool { return i.Method == method && i.ID == id }) ||
+		slices.ContainsFunc(q.Records, func(r Record) bool { return r.Method == method && r.ID == id })
 }
 
-// pause is how long it waits after the nth failure.
+// pause is the wait after the nth failure.
 func pause(n int) time.Duration {
 	d := firstPause
 	for range n - 1 {
@@ -281,54 +282,54 @@ func pause(n int) time.Duration {
 	return d
 }
 
-// clone copies the book.
-func (b *Book) clone() *Book {
-	c := *b
-	c.Items, c.Records = slices.Clone(b.Items), slices.Clone(b.Records)
-	c.Counts = make(map[string]*Count, len(b.Counts))
-	for k, v := range b.Counts {
+// clone copies the queue.
+func (q *Queue) clone() *Queue {
+	c := *q
+	c.Items, c.Records = slices.Clone(q.Items), slices.Clone(q.Records)
+	c.Counts = make(map[string]*Count, len(q.Counts))
+	for k, v := range q.Counts {
 		one := *v
 		c.Counts[k] = &one
 	}
 	return &c
 }
 
-// encode gives the book's bytes. Its texts have no control characters and are bounded, so that all items have room; records make some.
-func (b *Book) encode() ([]byte, error) {
-	for c := b; ; {
+// encode drops old records until the queue fits into one message. Texts are bounded, so the items alone always fit.
+func (q *Queue) encode() ([]byte, error) {
+	for c := q; ; {
 		var out bytes.Buffer
 		e := json.NewEncoder(&out)
 		e.SetEscapeHTML(false)
 		err := e.Encode(c)
-		if err != nil || out.Len() <= maxBook {
+		if err != nil || out.Len() <= maxQueueSize {
 			return out.Bytes(), err
 		}
 		if len(c.Records) == 0 {
 			return nil, fmt.Errorf("the notification queue has %d bytes, which is too much", out.Len())
 		}
-		if c == b {
-			c = b.clone()
+		if c == q {
+			c = q.clone()
 		}
 		c.Records = c.Records[(len(c.Records)+1)/2:]
 	}
 }
 
-// decode reads a book. Its bounds are checked, because it may come from another node.
-func decode(raw []byte) (*Book, error) {
-	b := &Book{}
-	if len(raw) > 2*maxBook {
+// decode reads a queue. Its bounds are checked, because it may come from another node.
+func decode(raw []byte) (*Queue, error) {
+	q := &Queue{}
+	if len(raw) > 2*maxQueueSize {
 		return nil, fmt.Errorf("the notification queue has %d bytes, which is too much", len(raw))
 	}
-	if err := json.Unmarshal(raw, b); err != nil {
+	if err := json.Unmarshal(raw, q); err != nil {
 		return nil, fmt.Errorf("read the notification queue: %w", err)
 	}
-	if len(b.Items) > maxItems || len(b.Records) > maxRecords || len(b.Counts) > 2*maxItems {
-		return nil, fmt.Errorf("the notification queue has %d messages and %d records, which is too much", len(b.Items), len(b.Records))
+	if len(q.Items) > maxItems || len(q.Records) > maxRecords || len(q.Counts) > 2*maxItems {
+		return nil, fmt.Errorf("the notification queue has %d messages and %d records, which is too much", len(q.Items), len(q.Records))
 	}
-	for k, c := range b.Counts {
+	for k, c := range q.Counts {
 		if c == nil || strings.ContainsRune(k, 0) {
-			delete(b.Counts, k)
+			delete(q.Counts, k)
 		}
 	}
-	return b, nil
+	return q, nil
 }

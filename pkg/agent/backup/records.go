@@ -11,20 +11,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A book is what the cluster knows of its backups. Each member has a copy. Copies can be merged in any order, so that the next leader loses nothing.
-type book struct {
-	Cluster string               `json:"cluster"` // its id: another cluster's book is not read
+// records are the content of the ledger: what the cluster knows of its backups. Copies can be merged in any order, so
+// the next leader loses nothing.
+type records struct {
+	Cluster string               `json:"cluster"` // its id: another cluster's records are ignored
 	Runs    map[string]rules.Run `json:"runs,omitempty"`
 	Good    map[string]good      `json:"good,omitempty"`    // the newest good image, by JOB/OF
 	Since   map[string]beginning `json:"since,omitempty"`   // by job
 	Told    map[string]bool      `json:"told,omitempty"`    // runs whose end is in the history
-	Overdue map[string]time.Time `json:"overdue,omitempty"` // JOB/OF -> the limit that has passed, and was told
+	Overdue map[string]time.Time `json:"overdue,omitempty"` // JOB/OF -> the limit that has passed and was reported
 	Stores  map[string]string    `json:"stores,omitempty"`  // stores that are ready, with their directories
 
 	Deletions map[string]deletion `json:"deletions,omitempty"` // by an id of their own
 }
 
-// good is what is known of the newest good image of a subject. Without an end there is none: an administrator has deleted them.
+// good describes the newest good image of a subject. If Ended is zero, an administrator has deleted all of them.
 type good struct {
 	At      time.Time `json:"at"`      // when this was found out: the newest answer counts
 	Planned time.Time `json:"planned"` // of the run
@@ -37,7 +38,7 @@ type good struct {
 	Lost    loss      `json:"lost,omitzero"`     // what the store lacked when it was listed last
 }
 
-// beginning is since when a job has its schedule. What was planned before is not made up.
+// beginning is when a job got its schedule. Runs that were planned before that are not caught up.
 type beginning struct {
 	At    string    `json:"at"`
 	Since time.Time `json:"since"`
@@ -46,21 +47,21 @@ type beginning struct {
 // runsKept is how many ended runs of a job are remembered.
 const runsKept = 5
 
-func newBook(cluster string) *book {
-	b := &book{Cluster: cluster}
+func newRecords(cluster string) *records {
+	b := &records{Cluster: cluster}
 	b.fill()
 	return b
 }
 
 // fill makes the maps that a decoder has left out.
-func (b *book) fill() {
-	ensure(&b.Runs)
-	ensure(&b.Good)
-	ensure(&b.Since)
-	ensure(&b.Told)
-	ensure(&b.Overdue)
-	ensure(&b.Stores)
-	ensure(&b.Deletions)
+func (rec *records) fill() {
+	ensure(&rec.Runs)
+	ensure(&rec.Good)
+	ensure(&rec.Since)
+	ensure(&rec.Told)
+	ensure(&rec.Overdue)
+	ensure(&rec.Stores)
+	ensure(&rec.Deletions)
 }
 
 func ensure[V any](m *map[string]V) {
@@ -69,25 +70,26 @@ func ensure[V any](m *map[string]V) {
 	}
 }
 
-// mend corrects what a clock that was days ahead has written. Otherwise nothing would be due until that time, and no later news would count.
-func (b *book) mend(now time.Time) {
+// mend corrects times from a clock that was days ahead. Otherwise nothing would be due, and no result would count,
+// until then.
+func (rec *records) mend(now time.Time) {
 	future := func(t time.Time) bool { return t.After(now.Add(rules.ClockError)) }
-	for id, r := range b.Runs {
+	for id, r := range rec.Runs {
 		if r.Done() && future(r.Planned) {
-			delete(b.Runs, id)
+			delete(rec.Runs, id)
 		}
 	}
-	for key, g := range b.Good {
+	for key, g := range rec.Good {
 		for _, t := range []*time.Time{&g.At, &g.Planned, &g.Ended} {
 			if future(*t) {
 				*t = now
 			}
 		}
-		b.Good[key] = g
+		rec.Good[key] = g
 	}
-	for job, s := range b.Since {
+	for job, s := range rec.Since {
 		if future(s.Since) {
-			b.Since[job] = beginning{s.At, now}
+			rec.Since[job] = beginning{s.At, now}
 		}
 	}
 }
@@ -102,64 +104,64 @@ func (t *tries) mend(now time.Time) {
 	})
 }
 
-// merge takes what another copy has, and reports whether it told anything new.
-func (b *book) merge(o *book) bool {
-	if o == nil || o.Cluster != b.Cluster {
+// merge takes in another copy, and reports whether anything changed.
+func (rec *records) merge(o *records) bool {
+	if o == nil || o.Cluster != rec.Cluster {
 		return false
 	}
 	changed := false
 	for id, run := range o.Runs {
-		mine, known := b.Runs[id]
+		mine, known := rec.Runs[id]
 		if !known {
 			mine = run
 		}
 		if !known || mine.Merge(run) {
-			b.Runs[id], changed = mine, true
+			rec.Runs[id], changed = mine, true
 		}
 	}
 	for key, g := range o.Good {
-		if g.At.After(b.Good[key].At) {
-			b.Good[key], changed = g, true
+		if g.At.After(rec.Good[key].At) {
+			rec.Good[key], changed = g, true
 		}
 	}
 	for job, s := range o.Since {
-		if s.Since.After(b.Since[job].Since) {
-			b.Since[job], changed = s, true
+		if s.Since.After(rec.Since[job].Since) {
+			rec.Since[job], changed = s, true
 		}
 	}
 	for id := range o.Told {
-		changed = changed || !b.Told[id]
-		b.Told[id] = true
+		changed = changed || !rec.Told[id]
+		rec.Told[id] = true
 	}
 	for key, limit := range o.Overdue {
-		if limit.After(b.Overdue[key]) {
-			b.Overdue[key], changed = limit, true
+		if limit.After(rec.Overdue[key]) {
+			rec.Overdue[key], changed = limit, true
 		}
 	}
 	for name, dir := range o.Stores {
-		changed = changed || b.Stores[name] != dir
-		b.Stores[name] = dir
+		changed = changed || rec.Stores[name] != dir
+		rec.Stores[name] = dir
 	}
 	for id, x := range o.Deletions {
-		if mine, known := b.Deletions[id]; !known || x.Over && !mine.Over {
-			b.Deletions[id], changed = x, true
+		if mine, known := rec.Deletions[id]; !known || x.Over && !mine.Over {
+			rec.Deletions[id], changed = x, true
 		}
 	}
 	return changed
 }
 
 // lastGood is the planned time of the newest good backup, or when the job got its schedule.
-func (b *book) lastGood(j *cluster.Backup, of string) time.Time {
-	if g := b.Good[j.Name+"/"+of]; !g.Ended.IsZero() {
+func (rec *records) lastGood(j *cluster.Backup, of string) time.Time {
+	if g := rec.Good[j.Name+"/"+of]; !g.Ended.IsZero() {
 		return g.Planned
 	}
-	return b.Since[j.Name].Since
+	return rec.Since[j.Name].Since
 }
 
 // of lists the runs of a job, oldest first.
-func (b *book) of(job string) []rules.Run {
+func (rec *records) of(job string) []rules.Run {
 	var out []rules.Run
-	for _, r := range b.Runs {
+	for _, r := range rec.Runs {
 		if r.Job == job {
 			out = append(out, r)
 		}
@@ -174,8 +176,8 @@ func (b *book) of(job string) []rules.Run {
 }
 
 // active is the run of a job that has not ended; nil: there is none.
-func (b *book) active(job string) *rules.Run {
-	for _, r := range b.of(job) {
+func (rec *records) active(job string) *rules.Run {
+	for _, r := range rec.of(job) {
 		if !r.Done() {
 			return &r
 		}
@@ -183,27 +185,26 @@ func (b *book) active(job string) *rules.Run {
 	return nil
 }
 
-// forget drops what nobody asks for any more: old runs, and everything of jobs that are gone, once their runs have ended. What lies in the stores
-// stays there.
-func (b *book) forget(jobs []string) {
+// forget drops old runs, and the records of deleted jobs once their runs have ended. Images stay in the stores.
+func (rec *records) forget(jobs []string) {
 	for _, job := range jobs {
-		ended := slices.DeleteFunc(b.of(job), func(r rules.Run) bool { return !r.Done() || !b.Told[r.ID] })
+		ended := slices.DeleteFunc(rec.of(job), func(r rules.Run) bool { return !r.Done() || !rec.Told[r.ID] })
 		for _, r := range ended[:max(0, len(ended)-runsKept)] {
-			delete(b.Runs, r.ID)
+			delete(rec.Runs, r.ID)
 		}
 	}
-	maps.DeleteFunc(b.Runs, func(id string, r rules.Run) bool { return !slices.Contains(jobs, r.Job) && r.Done() && b.Told[id] })
-	maps.DeleteFunc(b.Told, func(id string, _ bool) bool { _, known := b.Runs[id]; return !known })
-	maps.DeleteFunc(b.Since, func(job string, _ beginning) bool { return !slices.Contains(jobs, job) })
+	maps.DeleteFunc(rec.Runs, func(id string, r rules.Run) bool { return !slices.Contains(jobs, r.Job) && r.Done() && rec.Told[id] })
+	maps.DeleteFunc(rec.Told, func(id string, _ bool) bool { _, known := rec.Runs[id]; return !known })
+	maps.DeleteFunc(rec.Since, func(job string, _ beginning) bool { return !slices.Contains(jobs, job) })
 	gone := func(key string) bool { job, _, _ := strings.Cut(key, "/"); return !slices.Contains(jobs, job) }
-	maps.DeleteFunc(b.Good, func(key string, _ good) bool { return gone(key) })
-	maps.DeleteFunc(b.Overdue, func(key string, _ time.Time) bool { return gone(key) })
+	maps.DeleteFunc(rec.Good, func(key string, _ good) bool { return gone(key) })
+	maps.DeleteFunc(rec.Overdue, func(key string, _ time.Time) bool { return gone(key) })
 }
 
-// forgetDeletions drops those that all members have long heard the end of, or that a later count includes.
-func (b *book) forgetDeletions(now time.Time) {
-	maps.DeleteFunc(b.Deletions, func(_ string, x deletion) bool {
-		g, known := b.Good[path.Dir(x.Image)]
+// forgetDeletions drops deletions that ended long ago, or that a later count includes.
+func (rec *records) forgetDeletions(now time.Time) {
+	maps.DeleteFunc(rec.Deletions, func(_ string, x deletion) bool {
+		g, known := rec.Good[path.Dir(x.Image)]
 		late := x.At.Add(time.Hour)
 		return now.After(late) && (x.Over || !known || g.Ended.After(late))
 	})

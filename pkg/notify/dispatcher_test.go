@@ -14,18 +14,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A world is a cluster of desks with one history, and a receiver that can be down.
+// A world is a cluster of dispatchers with one history, and a receiver that can be down.
 type world struct {
-	t     *testing.T
-	mu    sync.Mutex
-	def   *cluster.Definition
-	list  []Event
-	desks map[string]*Desk
-	kept  map[string][]byte
-	end   map[string]func()
-	leads string
-	term  uint64
-	stop  context.CancelFunc // of the leadership
+	t           *testing.T
+	mu          sync.Mutex
+	def         *cluster.Definition
+	list        []Event
+	dispatchers map[string]*Dispatcher
+	kept        map[string][]byte
+	end         map[string]func()
+	leads       string
+	term        uint64
+	stop        context.CancelFunc // of the leadership
 
 	fail  func(contact string, msg *Message) error
 	got   []string // contact and id, in the order in which they were told
@@ -36,97 +36,138 @@ type world struct {
 }
 
 func newWorld(t *testing.T, methods ...cluster.Method) *world {
-	w := &world{t: t, def: &cluster.Definition{Name: "demo", Methods: methods}, desks: map[string]*Desk{}, kept: map[string][]byte{}, end: map[string]func(){},
+	w := &world{t: t, def: &cluster.Definition{Name: "demo", Methods: methods}, dispatchers: map[string]*Dispatcher{}, kept: map[string][]byte{}, end: map[string]func(){},
 		told: map[string]int{}, fail: func(string, *Message) error { return nil }}
 	w.def.Defaults()
 	return w
 }
 
-func (w *world) start(name string) {
-	d := New(Config{Node: name, ClusterID: "c1", Kept: w.kept[name], Now: time.Now, Log: slog.New(slog.DiscardHandler),
-		Keep: func(b []byte) error {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.kept[name] = b
-			return nil
-		},
-		View: func(after uint64) View {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			v := View{Definition: w.def, Last: uint64(len(w.list)), Ready: w.leads == name}
-			for _, e := range w.list {
-				if e.ID > after {
-					v.Events = append(v.Events, e)
-				}
-			}
-			return v
-		},
-		Send: func(ctx context.Context, m *cluster.Method, contact string, msg *Message) error {
-			time.Sleep(10 * time.Millisecond)
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.tries++
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			if err := w.fail(contact, msg); err != nil {
-				return err
-			}
-			w.got = append(w.got, m.Name+" "+contact+" "+msg.ID)
-			return nil
-		},
-		Share: func(_ context.Context, book []byte) {
-			for _, d := range w.others(name) {
-				if err := d.Adopt(book); err != nil {
-					w.t.Error(err)
-				}
-			}
-		},
-		Gather: func(context.Context) [][]byte {
-			var out [][]byte
-			for _, d := range w.others(name) {
-				b, err := d.Book()
-				if err != nil {
-					w.t.Error(err)
-				}
-				out = append(out, b)
-			}
-			return out
-		},
-		Failing: func(list []Failure) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			if w.leads == name {
-				w.failures = list
-			}
-		},
-		Told: func(method, result string) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.told[method+" "+result]++
-		}})
-	ctx, cancel := context.WithCancel(w.t.Context())
-	done := make(chan struct{})
-	go func() { defer close(done); d.Run(ctx) }()
+// A node is the Host and the Ledger of one dispatcher in a world.
+type node struct {
+	w    *world
+	name string
+	d    *Dispatcher
+}
+
+func (n *node) Name() string    { return n.name }
+func (*node) Wall() time.Time   { return time.Now() }
+func (*node) Log() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func (*node) Recover()          {}
+
+func (n *node) History(after uint64) View {
+	w := n.w
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.desks[name] = d
+	v := View{Definition: w.def, Last: uint64(len(w.list)), Ready: w.leads == n.name}
+	for _, e := range w.list {
+		if e.ID > after {
+			v.Events = append(v.Events, e)
+		}
+	}
+	return v
+}
+
+func (n *node) Send(ctx context.Context, m *cluster.Method, contact string, msg *Message) error {
+	time.Sleep(10 * time.Millisecond)
+	w := n.w
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.tries++
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := w.fail(contact, msg); err != nil {
+		return err
+	}
+	w.got = append(w.got, m.Name+" "+contact+" "+msg.ID)
+	return nil
+}
+
+func (n *node) Failing(list []Failure) {
+	n.w.mu.Lock()
+	defer n.w.mu.Unlock()
+	if n.w.leads == n.name {
+		n.w.failures = list
+	}
+}
+
+func (n *node) Count(method, result string) {
+	n.w.mu.Lock()
+	defer n.w.mu.Unlock()
+	n.w.told[method+" "+result]++
+}
+
+func (n *node) Save() error { return n.w.save(n.name, n.d) }
+
+func (n *node) Publish(context.Context) error {
+	for name, d := range n.w.others(n.name) {
+		n.w.merge(d, n.d)
+		if err := n.w.save(name, d); err != nil {
+			return err
+		}
+	}
+	return n.Save()
+}
+
+func (n *node) Gather(context.Context, uint64) bool {
+	for _, d := range n.w.others(n.name) {
+		n.w.merge(n.d, d)
+	}
+	return true
+}
+
+func (w *world) save(name string, d *Dispatcher) error {
+	raw, err := d.Encode()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.kept[name] = raw
+	return err
+}
+
+func (w *world) merge(into, from *Dispatcher) {
+	raw, err := from.Encode()
+	if err == nil {
+		err = into.Merge(raw)
+	}
+	if err != nil {
+		w.t.Error(err)
+	}
+}
+
+func (w *world) start(name string) {
+	n := &node{w: w, name: name}
+	d := New(n, "c1")
+	n.d = d
+	w.mu.Lock()
+	kept := w.kept[name]
+	w.mu.Unlock()
+	if kept != nil {
+		if err := d.Load(kept); err != nil {
+			w.t.Error(err)
+		}
+	}
+	ctx, cancel := context.WithCancel(w.t.Context())
+	done := make(chan struct{})
+	go func() { defer close(done); d.Run(ctx, n) }()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.dispatchers[name] = d
 	w.end[name] = func() { cancel(); <-done }
 }
 
-func (w *world) others(name string) []*Desk {
+func (w *world) others(name string) map[string]*Dispatcher {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var out []*Desk
-	for n, d := range w.desks {
+	out := map[string]*Dispatcher{}
+	for n, d := range w.dispatchers {
 		if n != name {
-			out = append(out, d)
+			out[n] = d
 		}
 	}
 	return out
 }
 
-// crash ends a node without a last word: what it kept is what it had written.
+// crash ends a node without its final save.
 func (w *world) crash(name string) {
 	w.mu.Lock()
 	kept, end := w.kept[name], w.end[name]
@@ -134,7 +175,7 @@ func (w *world) crash(name string) {
 		w.leads = ""
 		w.stop()
 	}
-	delete(w.desks, name)
+	delete(w.dispatchers, name)
 	w.mu.Unlock()
 	end()
 	w.mu.Lock()
@@ -150,7 +191,7 @@ func (w *world) lead(name string) {
 	}
 	w.term++
 	w.leads, w.stop = name, cancel
-	d, term := w.desks[name], w.term
+	d, term := w.dispatchers[name], w.term
 	w.mu.Unlock()
 	d.Lead(ctx, term)
 }
@@ -194,7 +235,7 @@ func trio(t *testing.T, methods ...cluster.Method) *world {
 	return w
 }
 
-func TestTheLeaderTellsOnce(t *testing.T) {
+func TestOnlyLeaderSendsEachMessageOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		people := cluster.Method{Name: "people", Type: cluster.MethodNotify, Contacts: []string{"x@e", "y@e"}, Events: []string{"node_up"}}
 		w := trio(t, ops, people)
@@ -212,7 +253,7 @@ func TestTheLeaderTellsOnce(t *testing.T) {
 		}
 		w.mu.Unlock()
 		for _, n := range []string{"a", "b", "c"} {
-			b, leads := w.desks[n].Look()
+			b, leads := w.dispatchers[n].Snapshot()
 			if len(b.Items) != 0 || len(b.Records) != 3 || leads != (n == "a") || b.Records[0].State != Delivered || b.Records[0].By != "a" {
 				t.Errorf("%s: %+v", n, b)
 			}
@@ -220,8 +261,8 @@ func TestTheLeaderTellsOnce(t *testing.T) {
 	})
 }
 
-// The receiver is down, and the leader dies meanwhile: the next one tells what is left, and nothing twice.
-func TestAnotherLeaderGoesOn(t *testing.T) {
+// The receiver is down, and the leader dies meanwhile: the next one sends what is left, and nothing twice.
+func TestNewLeaderSendsRemainingMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
 		defer w.close()
@@ -243,11 +284,11 @@ func TestAnotherLeaderGoesOn(t *testing.T) {
 		w.mu.Unlock()
 		time.Sleep(longPause)
 		w.has("ops  c1.1", "ops  c1.2", "ops  c1.3")
-		b, _ := w.desks["c"].Look()
+		b, _ := w.dispatchers["c"].Snapshot()
 		if len(b.Items) != 0 || len(b.Records) != 3 || b.Counts["ops"].Delivered != 3 || b.Counts["ops"].Failed == 0 {
 			t.Errorf("%+v", b)
 		}
-		// The old leader comes back with its old book and leads: it asks the others before it tells.
+		// The old leader comes back with its old queue and leads: it asks the others before it sends.
 		w.start("a")
 		w.lead("a")
 		time.Sleep(time.Minute)
@@ -255,8 +296,8 @@ func TestAnotherLeaderGoesOn(t *testing.T) {
 	})
 }
 
-// A leader that dies at once after an event, before anybody has its book: the others have entered it themselves.
-func TestNothingIsLostWithTheLeader(t *testing.T) {
+// A leader that dies at once after an event, before anybody has its queue: the others have entered it themselves.
+func TestEventSurvivesLeaderThatNeverSharedIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
 		defer w.close()
@@ -275,8 +316,7 @@ func TestNothingIsLostWithTheLeader(t *testing.T) {
 	})
 }
 
-// All nodes restart: what waited stands on the disks.
-func TestTheBookOutlivesAllNodes(t *testing.T) {
+func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
 		defer w.close()
@@ -300,8 +340,7 @@ func TestTheBookOutlivesAllNodes(t *testing.T) {
 	})
 }
 
-// A receiver that does not want one message gets the others; one that is away is asked ever more seldom.
-func TestRefusedAndAway(t *testing.T) {
+func TestRefusedMessageDoesNotBlockOthersAndRetriesBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := ops
 		m.Retry = 4
@@ -321,14 +360,14 @@ func TestRefusedAndAway(t *testing.T) {
 		time.Sleep(time.Second)
 		w.has("ops  c1.2")
 		time.Sleep(time.Hour)
-		b, _ := w.desks["a"].Look()
+		b, _ := w.dispatchers["a"].Snapshot()
 		if r := b.Records; len(r) != 2 || r[1].State != GivenUp || r[1].Tries != 4 || !strings.Contains(r[1].Detail, "not this") || w.told["ops given_up"] != 1 {
 			t.Errorf("%+v %v", b, w.told)
 		}
 	})
 }
 
-func TestTooOldIsGivenUp(t *testing.T) {
+func TestExpiredMessageIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
 		defer w.close()
@@ -343,15 +382,15 @@ func TestTooOldIsGivenUp(t *testing.T) {
 		}
 		w.mu.Unlock()
 		time.Sleep(2 * time.Hour)
-		b, _ := w.desks["b"].Look()
+		b, _ := w.dispatchers["b"].Snapshot()
 		if r := b.Records; len(b.Items) != 0 || len(r) != 1 || r[0].State != GivenUp || !strings.Contains(r[0].Detail, "older than") || !strings.Contains(r[0].Detail, "connection refused") {
 			t.Errorf("%+v", b)
 		}
 	})
 }
 
-// A flood fills the book to its bound, and what is given up for it stands there.
-func TestTheBookIsBounded(t *testing.T) {
+// A flood fills the queue to its limit. The messages that it displaces are recorded as given up.
+func TestQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
 		defer w.close()
@@ -363,9 +402,9 @@ func TestTheBookIsBounded(t *testing.T) {
 			w.happens("server_restart", "n", strings.Repeat("\x01<", 300))
 		}
 		time.Sleep(time.Minute)
-		b, _ := w.desks["b"].Look()
-		raw, err := w.desks["b"].Book()
-		if err != nil || len(raw) > maxBook {
+		b, _ := w.dispatchers["b"].Snapshot()
+		raw, err := w.dispatchers["b"].Encode()
+		if err != nil || len(raw) > maxQueueSize {
 			t.Errorf("%d bytes, %v", len(raw), err)
 		}
 		if len(b.Items) > maxItems || len(b.Records) > maxRecords || b.Items[0].Event != "rg_error" || b.Counts["ops"].GivenUp < 40 {
@@ -374,19 +413,19 @@ func TestTheBookIsBounded(t *testing.T) {
 	})
 }
 
-func TestATestIsTold(t *testing.T) {
+func TestLeaderSendsTestMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := ops
 		m.Events = []string{"node_up"}
 		w := trio(t, m)
 		defer w.close()
-		if err := w.desks["b"].Test(w.def, "ops", "t1", "me"); err == nil {
+		if err := w.dispatchers["b"].Test(w.def, "ops", "t1", "me"); err == nil {
 			t.Error("a follower tells")
 		}
-		if err := w.desks["a"].Test(w.def, "opps", "t1", "me"); err == nil {
+		if err := w.dispatchers["a"].Test(w.def, "opps", "t1", "me"); err == nil {
 			t.Error("there is no opps")
 		}
-		if err := w.desks["a"].Test(w.def, "ops", "t1", "me"); err != nil {
+		if err := w.dispatchers["a"].Test(w.def, "ops", "t1", "me"); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(time.Minute)
@@ -394,26 +433,28 @@ func TestATestIsTold(t *testing.T) {
 	})
 }
 
-// Books of strangers and broken ones change nothing.
-func TestBadBooks(t *testing.T) {
-	d := New(Config{Node: "a", ClusterID: "c1", Kept: []byte("{"), Log: slog.New(slog.DiscardHandler)})
+func TestForeignAndDamagedQueuesAreIgnored(t *testing.T) {
+	d := New(&node{name: "a"}, "c1")
+	if d.Load([]byte("{")) == nil {
+		t.Error("a truncated file was loaded")
+	}
 	for _, raw := range []string{"", "[]", `{"counts":{"x":null}}`, `{"cluster":"c2","term":9,"begun":true,"mark":9}`, `{"cluster":"c1","term":9,"mark":9}`,
 		`{"cluster":"c1","begun":true,"mark":9}`, `{"term":-1}`} {
-		_ = d.Adopt([]byte(raw))
-		if b, _ := d.Look(); b.Mark != 0 || b.Term != 0 {
+		_ = d.Merge([]byte(raw))
+		if b, _ := d.Snapshot(); b.Mark != 0 || b.Term != 0 {
 			t.Errorf("%s: %+v", raw, b)
 		}
 	}
-	if err := d.Adopt([]byte(`{"cluster":"c1","term":9,"begun":true,"mark":9}`)); err != nil {
+	if err := d.Merge([]byte(`{"cluster":"c1","term":9,"begun":true,"mark":9}`)); err != nil {
 		t.Error(err)
 	}
-	if b, _ := d.Look(); b.Mark != 9 {
+	if b, _ := d.Snapshot(); b.Mark != 9 {
 		t.Errorf("%+v", b)
 	}
 }
 
-// After a forced configuration the terms may begin below those of the leader that was lost: its book is gone on with.
-func TestABookOfALaterTerm(t *testing.T) {
+// After a forced configuration, terms may restart below the term of the lost leader.
+func TestQueueOfLaterTermIsContinued(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, ops)
 		defer w.close()
@@ -429,7 +470,7 @@ func TestABookOfALaterTerm(t *testing.T) {
 		w.happens("rg_error", "", "g")
 		time.Sleep(time.Minute)
 		w.has("ops  c1.2", "ops  c1.1", "ops  c1.2")
-		if b, _ := w.desks["a"].Look(); b.Term != 10 || b.Mark != 2 {
+		if b, _ := w.dispatchers["a"].Snapshot(); b.Term != 10 || b.Mark != 2 {
 			t.Errorf("%+v", b)
 		}
 	})
