@@ -26,6 +26,7 @@ DIST    ?= $(CURDIR)/dist
 FORMATS ?= deb rpm
 LINUX_FORMATS := $(filter-out aix,$(FORMATS))
 PACKAGE_PLATFORMS ?= $(shell $(GO) env GOARCH)
+RELEASE_PLATFORMS ?= $(PLATFORMS)
 PACKAGE_SOURCE ?= $(CURDIR)
 PACKAGE_VERSION ?= 0.1.$(shell git rev-list --count HEAD 2>/dev/null || echo 0)
 
@@ -60,6 +61,10 @@ ifneq ($(filter aix,$(FORMATS)),)
 	  LINKS='$(LINKS)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION)
 endif
 	@ls $(DIST)
+
+release: $(NFPM) ## VERSION=x.y.z: all packages of this commit, reproducibly, with checksums and bills of materials, into dist/; SIGN_KEY=a key of gpg signs them
+	@NFPM=$(NFPM) GO='$(GO)' RELEASE_GO='$(RELEASE_GO)' SIGN_KEY='$(SIGN_KEY)' PLATFORMS='$(RELEASE_PLATFORMS)' \
+	  ./deploy/package/release.sh '$(if $(filter file,$(origin VERSION)),,$(VERSION))' '$(DIST)'
 
 vuln: $(GOVULNCHECK) ## known vulnerabilities in what the packages link, with RELEASE_GO; asks VULNDB (https:// or file://)
 	@$(have_release_go)
@@ -166,4 +171,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages vuln nfpm package-built docs demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
+.PHONY: aix-selftest help build packages release vuln nfpm package-built docs demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
