@@ -74,8 +74,6 @@ type Params struct {
 	Quiet time.Duration
 	// ProbeEvery is the pause between two probes of one suspect.
 	ProbeEvery time.Duration
-	// Window is for how long a loss counts as a flap.
-	Window time.Duration
 }
 
 // ParamsFor derives the detector's times from a cluster's timings. Doubt comes when a lease request is late by a fifth of the
@@ -88,7 +86,6 @@ func ParamsFor(p lease.Params) Params {
 		Doubt:      min(max(p.Silence*6/10, p.Renew*12/10), p.Silence*85/100),
 		Quiet:      p.Silence * 35 / 100,
 		ProbeEvery: p.Silence / 8,
-		Window:     10 * time.Minute,
 	}
 }
 
@@ -115,11 +112,10 @@ type node struct {
 
 	reported State
 	lostAt   lease.Instant // not zero: lost until heard on a path that counts
-	losses   []lease.Instant
 }
 
-// maxLosses bounds the memory of one node's flaps.
-const maxLosses = 64
+// maxEnded bounds the list of silences that have ended and were not fetched yet.
+const maxEnded = 64
 
 // A Change is a verdict that differs from the one reported before.
 type Change struct {
@@ -186,7 +182,7 @@ func (d *Detector) Observe(name string, path Path, now lease.Instant) {
 	if n == nil || n.heard[path] >= now {
 		return
 	}
-	if silent := now.Sub(max(n.lease(), n.contact())); d.leading && path != PathDisk && silent >= d.p.Silence*2/5 && len(d.ended) < maxLosses {
+	if silent := now.Sub(max(n.lease(), n.contact())); d.leading && path != PathDisk && silent >= d.p.Silence*2/5 && len(d.ended) < maxEnded {
 		d.ended = append(d.ended, Silence{name, silent})
 	}
 	n.heard[path] = now
@@ -371,10 +367,6 @@ func (d *Detector) Changes(now lease.Instant) []Change {
 		c := Change{Node: name, From: n.reported, To: v, Why: d.why(n, v, now)}
 		if v == Lost {
 			n.lostAt = now
-			if n.reported != Unknown {
-				n.losses = append(n.losses, now)
-				n.losses = n.losses[max(0, len(n.losses)-maxLosses):]
-			}
 		}
 		n.reported = v
 		out = append(out, c)
@@ -456,22 +448,6 @@ func (d *Detector) Quiet(name string, now lease.Instant) time.Duration {
 		return 0
 	}
 	return max(now.Sub(max(n.since, n.last(), n.heard[PathDisk])), 0)
-}
-
-// Flaps is how often the node was lost, after it had been heard, within the last Window. It is for restraint: a node that comes
-// and goes should not take its groups along each time.
-func (d *Detector) Flaps(name string, now lease.Instant) int {
-	n := d.nodes[name]
-	if n == nil {
-		return 0
-	}
-	count := 0
-	for _, at := range n.losses {
-		if now.Sub(at) < d.p.Window {
-			count++
-		}
-	}
-	return count
 }
 
 // A Heard is when a node was last heard on a path.

@@ -142,9 +142,6 @@ func TestNeverHeardNodeIsLostNotFlapping(t *testing.T) {
 	l.lead("")
 	l.until(at(5 * time.Second))
 	l.want(t, "1s n2 unknown>lost")
-	if n := l.d.Flaps("n2", l.now); n != 0 {
-		t.Errorf("%d flaps", n)
-	}
 }
 
 // A daemon that is being restarted: its kernel refuses connections. It has the time of its lease.
@@ -386,29 +383,6 @@ func TestWatchAndStrangers(t *testing.T) {
 	l.d.Watch([]string{"n2", "n4"}, l.now) // n3 leaves, n4 comes
 	l.until(at(5 * time.Second))
 	l.want(t, "100ms n2 unknown>alive", "700ms n2 alive>suspect", "1.1s n2 suspect>lost", "1.8s n4 unknown>lost")
-}
-
-func TestFlaps(t *testing.T) {
-	p, _ := second(t)
-	l := newLoop(p, "n2")
-	l.lead("")
-	for d := time.Duration(0); d < 3*time.Minute; d += 20 * time.Second { // 10 s up, 10 s down
-		l.leases(at(d), at(d+10*time.Second), 500*ms)
-	}
-	l.until(at(3 * time.Minute))
-	if n := l.d.Flaps("n2", l.now); n != 9 {
-		t.Errorf("%d flaps in 3 minutes, want 9", n)
-	}
-	if n := l.d.Flaps("n2", l.now.Add(p.Window)); n != 0 {
-		t.Errorf("%d flaps after the window", n)
-	}
-	for range 3 * maxLosses {
-		l.observe(l.now.Add(5*time.Second), "n2", PathLease)
-		l.until(l.now.Add(5 * time.Second))
-	}
-	if n := len(l.d.nodes["n2"].losses); n > maxLosses {
-		t.Errorf("%d losses are kept", n)
-	}
 }
 
 func TestHeardAndSilent(t *testing.T) {
@@ -742,7 +716,7 @@ func (l *loop) lead(previous string) {
 
 // A silence that ended is told once, on the leader only, whatever path ended it; the usual pauses between heartbeats are not.
 func TestSilencesThatEnded(t *testing.T) {
-	p := Params{Silence: time.Second, Patience: 4 * time.Second, Doubt: 600 * time.Millisecond, ProbeEvery: 125 * time.Millisecond, Window: time.Minute}
+	p := Params{Silence: time.Second, Patience: 4 * time.Second, Doubt: 600 * time.Millisecond, ProbeEvery: 125 * time.Millisecond}
 	at := func(ms int) lease.Instant { return lease.Instant(time.Hour + time.Duration(ms)*time.Millisecond) }
 	d := New(p, at(0))
 	d.Watch([]string{"n"}, at(0))
