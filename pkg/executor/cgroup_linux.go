@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // cgroups is the directory in a cgroup v2 hierarchy below which each action of one runner gets a cgroup of its own. No
@@ -73,14 +75,14 @@ func openCgroups(root, instance string) (*cgroups, error) {
 
 // cgroup2Mounts lists where a cgroup v2 hierarchy is mounted.
 func cgroup2Mounts() ([]string, error) {
-	data, err := os.ReadFile("/proc/self/mounts")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return nil, fmt.Errorf("find the cgroup v2 hierarchy: %w", err)
 	}
 	var out []string
-	for line := range strings.Lines(string(data)) {
-		if f := strings.Fields(line); len(f) > 2 && f[2] == "cgroup2" {
-			out = append(out, f[1])
+	for _, m := range mounts {
+		if m.Type == "cgroup2" {
+			out = append(out, m.Point)
 		}
 	}
 	return out, nil

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // localFileSystems are those that only one machine may mount: a file on them is no shared volume, and direct access to it proves
@@ -85,11 +87,11 @@ func mustBeShared(fd int, path string) error {
 	if fs.Type != nfsMagic {
 		return nil
 	}
-	mounts, err := os.ReadFile("/proc/self/mounts")
+	mounts, err := mtab.Read("self")
 	if err != nil {
 		return fmt.Errorf("look at its mount: %w", err)
 	}
-	return checkNFS(mountOptions(string(mounts), path))
+	return checkNFS(mountOptions(mounts, path))
 }
 
 // checkNFS refuses a mount that gives errors for writes that happen later.
@@ -102,21 +104,16 @@ func checkNFS(options []string) error {
 	return nil
 }
 
-// mountOptions finds the options of the mount that a path is on: the longest mount point that is a prefix, the last of equals.
-func mountOptions(mounts, path string) []string {
+// mountOptions returns the file system's options for the mount that holds a path: the last one on the longest prefix.
+func mountOptions(mounts []mtab.Mount, path string) []string {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil
 	}
 	best, options := -1, ""
-	for line := range strings.Lines(mounts) {
-		f := strings.Fields(line)
-		if len(f) < 4 {
-			continue
-		}
-		point := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`).Replace(f[1])
-		if (path == point || strings.HasPrefix(path, strings.TrimSuffix(point, "/")+"/")) && len(point) >= best {
-			best, options = len(point), f[3]
+	for _, m := range mounts {
+		if mtab.Below(path, m.Point) && len(m.Point) >= best {
+			best, options = len(m.Point), m.SuperOptions
 		}
 	}
 	return strings.Split(options, ",")

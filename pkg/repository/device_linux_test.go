@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 func TestALocalFileIsRefused(t *testing.T) {
@@ -37,7 +39,13 @@ func TestALocalFileIsRefused(t *testing.T) {
 }
 
 func TestNFSMustBeHard(t *testing.T) {
-	mounts := "/dev/sda / ext4 rw 0 0\nsrv:/x /shared nfs4 rw,hard,vers=4.2 0 0\nsrv:/y /shared/soft\\040one nfs4 rw,soft 0 0\n"
+	mounts, err := mtab.Parse(`1 0 8:0 / / rw - ext4 /dev/sda rw
+2 1 0:50 / /shared rw,relatime shared:9 - nfs4 srv:/x rw,hard,vers=4.2
+3 2 0:51 / /shared/soft\040one rw,relatime - nfs4 srv:/y rw,soft
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for path, bad := range map[string]bool{"/shared/volume": false, "/shared/soft one/volume": true, "/sharedother/v": false} {
 		if err := checkNFS(mountOptions(mounts, path)); (err != nil) != bad {
 			t.Errorf("%s: %v", path, err)

@@ -19,6 +19,9 @@ const module = "github.com/holdfast-ha/holdfast/"
 // leaf has small pure functions that every package may import.
 const leaf = "pkg/shorten"
 
+// helpers may be imported by every package outside the core, so that none has a copy of its own.
+var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab"}
+
 // parts is what each part of the daemon may import, beside the adapters that it owns.
 const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
@@ -55,6 +58,7 @@ var mayImport = []struct{ pkg, allowed string }{
 
 	// Beside the layers: files that survive a crash.
 	{"pkg/durable", ""},
+	{"pkg/sleep", ""},
 	{"pkg/stall", ""},
 	{"pkg/crowd", ""},
 	{"pkg/logfile", ""},
@@ -210,6 +214,7 @@ var importers = map[string][]string{
 	"github.com/prometheus/client_golang": {"pkg/metrics"},
 	"github.com/vishvananda/netlink":      {"pkg/executor/linux", "cmd/cllab"}, // the lab builds networks, the executor addresses
 	"github.com/wneessen/go-mail":         {"pkg/worker/deliver"},
+	"github.com/moby/sys/mountinfo":       {"pkg/executor/linux/mtab"},
 	"github.com/adhocore/gronx":           {"pkg/backup"}, // schedules in cron's syntax
 	"github.com/klauspost/compress":       {"pkg/archive"},
 	"filippo.io/age":                      {"pkg/archive/crypt", "pkg/archive"}, // the tests of pkg/archive make keys
@@ -351,7 +356,8 @@ func TestImportDirection(t *testing.T) {
 		}
 		for _, i := range s.imports() {
 			own, ours := strings.CutPrefix(i, module)
-			if ours && own != s.pkg && own != leaf && !matchesAny(allowed, own) {
+			helper := slices.Contains(helpers, own) && !slices.Contains(core, s.pkg)
+			if ours && own != s.pkg && own != leaf && !helper && !matchesAny(allowed, own) {
 				t.Errorf("%s imports %s: %s may import only %v", s.path, own, s.pkg, allowed)
 			}
 			if ours && strings.HasPrefix(own, "cmd/") {

@@ -429,7 +429,7 @@ func TestMountTable(t *testing.T) {
 	if m := got[2]; m.Source != "" || m.SuperOptions != "rw,size=4k" {
 		t.Errorf("%+v", m)
 	}
-	for _, bad := range []string{"x\n", "1 2 3 4 5 6 - a b\n", "1 2 a:b / / rw - t s o\n", "\n"} {
+	for _, bad := range []string{"x\n", "1 2 3 4 5 6 - a b\n", "1 2 3 / / rw - t s o\n", "\n"} {
 		if _, err := mtab.Parse(bad); err == nil {
 			t.Errorf("%q is taken", bad)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -109,7 +110,7 @@ func FuzzTables(f *testing.F) {
 			return
 		}
 		for _, m := range parseFstab(changed) {
-			if m.Source == unescape(source) && m.Point == unescape(point) && m.Auto && source == unescape(source) && point == unescape(point) {
+			if m.Source == mtab.Unescape(source) && m.Point == mtab.Unescape(point) && m.Auto && source == mtab.Unescape(source) && point == mtab.Unescape(point) {
 				t.Errorf("still mounted at boot: %q", changed)
 			}
 		}

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -89,17 +90,12 @@ func carrierOf(name string) string {
 }
 
 func mounts() ([]verify.Mount, error) {
-	text, err := readTable("/proc/self/mounts")
-	if err != nil {
-		return nil, fmt.Errorf("read the mount table: %w", err)
-	}
+	all, err := mtab.Read("self")
 	var out []verify.Mount
-	for line := range strings.SplitSeq(text, "\n") {
-		if f := strings.Fields(line); len(f) > 2 {
-			out = append(out, verify.Mount{Source: unescape(f[0]), Point: unescape(f[1]), Type: f[2]})
-		}
+	for _, m := range all {
+		out = append(out, verify.Mount{Source: m.Source, Point: m.Point, Type: m.Type})
 	}
-	return out, nil
+	return out, err
 }
 
 func lookMounts(_ context.Context, l *looker) error {

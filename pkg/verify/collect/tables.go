@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -22,14 +23,9 @@ func parseFstab(text string) []verify.Mount {
 		}
 		list := strings.Split(options, ",")
 		auto := !slices.Contains(list, "noauto") || slices.Contains(list, "x-systemd.automount")
-		out = append(out, verify.Mount{Source: unescape(f[0]), Point: unescape(f[1]), Type: f[2], Auto: auto, Line: i + 1})
+		out = append(out, verify.Mount{Source: mtab.Unescape(f[0]), Point: mtab.Unescape(f[1]), Type: f[2], Auto: auto, Line: i + 1})
 	}
 	return out
-}
-
-// unescape resolves the octal forms in which the table writes blanks.
-func unescape(s string) string {
-	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
 }
 
 // parseFilesystems reads AIX's /etc/filesystems: stanzas of a mount point with dev, vfs and mount.
@@ -68,7 +64,7 @@ func noAuto(text, source, point string) (changed string, ok bool) {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		f := strings.Fields(line)
-		if len(f) < 3 || strings.HasPrefix(f[0], "#") || unescape(f[0]) != source || unescape(f[1]) != point {
+		if len(f) < 3 || strings.HasPrefix(f[0], "#") || mtab.Unescape(f[0]) != source || mtab.Unescape(f[1]) != point {
 			continue
 		}
 		var keep []string

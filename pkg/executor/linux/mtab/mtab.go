@@ -30,47 +30,6 @@ func Read(pid string) ([]Mount, error) {
 	return Parse(string(data))
 }
 
-// Parse reads the text of a mountinfo file.
-func Parse(text string) ([]Mount, error) {
-	var out []Mount
-	for line := range strings.Lines(text) {
-		m, err := parseMount(strings.TrimSuffix(line, "\n"))
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, m)
-	}
-	return out, nil
-}
-
-func parseMount(line string) (Mount, error) {
-	bad := func() (Mount, error) {
-		return Mount{}, fmt.Errorf("the mount table has a line that Holdfast cannot read: %q", line)
-	}
-	left, right, ok := strings.Cut(line, " - ")
-	f, g := strings.Fields(left), strings.Fields(right)
-	if !ok || len(f) < 6 || len(g) < 2 {
-		return bad()
-	}
-	majorText, minorText, ok := strings.Cut(f[2], ":")
-	id, err1 := strconv.Atoi(f[0])
-	parent, err2 := strconv.Atoi(f[1])
-	major, err3 := strconv.ParseUint(majorText, 10, 32)
-	minor, err4 := strconv.ParseUint(minorText, 10, 32)
-	if !ok || err1 != nil || err2 != nil || err3 != nil || err4 != nil {
-		return bad()
-	}
-	m := Mount{ID: id, Parent: parent, Major: uint32(major), Minor: uint32(minor), Root: Unescape(f[3]), Point: Unescape(f[4]),
-		Options: f[5], Type: Unescape(g[0])}
-	// An empty source shows as two blanks, so the fields are told apart from the right.
-	rest := strings.SplitN(right, " ", 3)
-	m.Source = Unescape(rest[1])
-	if len(rest) > 2 {
-		m.SuperOptions = rest[2]
-	}
-	return m, nil
-}
-
 // Unescape reads the octal escapes of blanks, tabs, newlines and backslashes.
 func Unescape(s string) string {
 	if !strings.Contains(s, `\`) {

@@ -1,0 +1,42 @@
+package mtab
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+)
+
+// longLine is well below the 64 KiB at which the library gives up on the whole table.
+const longLine = 16 << 10
+
+// Parse reads the text of a mountinfo file.
+func Parse(text string) ([]Mount, error) {
+	text, longOptions := withoutLongOptions(text)
+	list, err := mountinfo.GetMountsFromReader(strings.NewReader(text), nil)
+	if err != nil {
+		return nil, fmt.Errorf("the mount table has a line that Holdfast cannot read: %w", err)
+	}
+	out := make([]Mount, len(list))
+	for i, m := range list {
+		out[i] = Mount{ID: m.ID, Parent: m.Parent, Major: uint32(m.Major), Minor: uint32(m.Minor), Root: m.Root,
+			Point: m.Mountpoint, Options: m.Options, Type: m.FSType, Source: m.Source, SuperOptions: m.VFSOptions + longOptions[i]}
+	}
+	return out, nil
+}
+
+// withoutLongOptions takes the last field off very long lines, and returns those fields by line number. An overlay
+// with hundreds of layers has such a line, and it must not keep a group's file systems from being released.
+func withoutLongOptions(text string) (string, map[int]string) {
+	if len(text) < longLine {
+		return text, nil
+	}
+	lines, options := strings.Split(text, "\n"), map[int]string{}
+	for i, line := range lines {
+		if len(line) > longLine {
+			last := strings.LastIndexByte(line, ' ') + 1
+			lines[i], options[i] = line[:last], line[last:]
+		}
+	}
+	return strings.Join(lines, "\n"), options
+}
