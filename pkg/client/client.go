@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A Client calls one daemon. It may be used by many goroutines.
@@ -116,7 +117,7 @@ func (c *Client) WaitFor(ctx context.Context, cond func(*api.Status) (bool, erro
 			if onRetry != nil {
 				onRetry(err)
 			}
-			if perr := pause(ctx, retryPause); perr != nil {
+			if perr := sleep.For(ctx, retryPause); perr != nil {
 				return last, perr
 			}
 		}
@@ -144,17 +145,6 @@ func passing(ctx context.Context, err error) bool {
 		return false
 	}
 	return !errors.Is(err, fs.ErrPermission)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // Events lists up to limit events after since, oldest first; since 0 asks for the newest ones.
@@ -422,7 +412,7 @@ func askFor[A any](ctx context.Context, c *Client, call *api.Call, question any)
 	began, wait := time.Now(), 100*time.Millisecond
 	for {
 		out, err := askOnce[A](ctx, c, call, question)
-		if api.CodeOf(err) != api.CodeBusy || time.Since(began)+wait > busyPatience || pause(ctx, wait) != nil {
+		if api.CodeOf(err) != api.CodeBusy || time.Since(began)+wait > busyPatience || sleep.For(ctx, wait) != nil {
 			return out, err
 		}
 		wait = min(2*wait, time.Second)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // streamSilence is how long a stream may say nothing at all: a few of the daemon's signs of life.
@@ -48,7 +49,7 @@ func (c *Client) Follow(ctx context.Context, since uint64, last int, heard func(
 			return err
 		}
 		told(fmt.Sprintf("%v; trying again", err))
-		if err := pause(ctx, time.Second); err != nil {
+		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
 // ParseSeconds reads a time as clmgr takes it: a plain number of seconds (30, 0.5), or a duration (500ms, 2m, 1d12h).
@@ -196,10 +198,7 @@ func TurnsText(r rune) bool {
 
 // Shortened is a value for a message: bounded, on one line, without what drives a terminal.
 func Shortened(v string) string {
-	const most = 80
-	if len(v) > most {
-		v = strings.ToValidUTF8(v[:most], "") + "..."
-	}
+	v = shorten.Head(v, 80)
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || TurnsText(r) || r == utf8.RuneError {
 			return '?'

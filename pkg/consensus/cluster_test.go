@@ -505,27 +505,17 @@ func TestRestartAtSnapshotBoundaries(t *testing.T) {
 	})
 }
 
-func TestBootstrapTwiceAndStateOfADirectory(t *testing.T) {
+func TestBootstrapIsRefusedTheSecondTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
-		dir := filepath.Join(c.dir, "a")
-		if has, err := HasState(dir); has || err != nil {
-			t.Errorf("a directory that is not there: %v, %v", has, err)
-		}
 		c.start("a")
 		c.stop("a")
-		if has, err := HasState(dir); has || err != nil {
-			t.Errorf("a server that never took part: %v, %v", has, err)
-		}
 		c.form("a")
 		if err := c.server("a").node.Bootstrap(); !errors.Is(err, ErrHasState) {
 			t.Errorf("error %v, want ErrHasState", err)
 		}
 		c.stop("a")
-		if has, err := HasState(dir); !has || err != nil {
-			t.Errorf("a server that led: %v, %v", has, err)
-		}
 		c.start("a")
 		if err := c.server("a").node.Bootstrap(); !errors.Is(err, ErrHasState) {
 			t.Errorf("error %v, want ErrHasState", err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -216,41 +215,4 @@ func votesIn(c raft.Configuration, id string) bool {
 		}
 	}
 	return false
-}
-
-// HasState reports whether the directory holds the state of a server that has taken part in a cluster: a term, log entries
-// or a snapshot. A directory that does not exist has none. It fails while a process has the directory open.
-func HasState(dir string) (bool, error) {
-	if list, err := os.ReadDir(filepath.Join(dir, snapshotsDir)); err == nil {
-		for _, e := range list {
-			if e.IsDir() && !strings.HasSuffix(e.Name(), ".tmp") {
-				return true, nil
-			}
-		}
-	}
-	path := filepath.Join(dir, boltName)
-	indexes, err := boltcheck.File(path)
-	switch {
-	case err != nil:
-		return false, damaged(path, err)
-	case len(indexes) > 0:
-		return true, nil
-	}
-	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return false, fmt.Errorf("look for the log: %w", err)
-		}
-		return false, nil
-	}
-	store, err := openBolt(path, false)
-	if err != nil {
-		return false, err
-	}
-	defer store.Close()
-	g := newGuard(Config{StoreTimeout: time.Minute, Exit: func(string) {}, Dir: dir})
-	s, err := openStable(store, g, func(uint64) {})
-	if err != nil {
-		return false, damaged(path, err)
-	}
-	return s.term > 0, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A Lead is one term of this server's leadership.
@@ -75,7 +76,7 @@ func (n *Node) lead(ctx context.Context, cancel context.CancelCauseFunc) {
 			break
 		}
 		n.log.Debug("the first entry of the term is not committed yet", "error", err)
-		if !pause(ctx, openingPause) {
+		if sleep.For(ctx, openingPause) != nil {
 			return
 		}
 	}
@@ -102,18 +103,6 @@ func (n *Node) lead(ctx context.Context, cancel context.CancelCauseFunc) {
 
 const openingPause = 50 * time.Millisecond
 
-// pause waits for d; false means that the context ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // applied is called after each command was applied here.
 func (n *Node) applied(index, term uint64) {
 	if l := n.current.Load(); l != nil && l.Term == term && l.Ctx.Err() == nil {
@@ -127,12 +116,12 @@ func (l *Lead) keepCommitting() {
 	for {
 		idle := l.node.now().Sub(l.LastCommit())
 		if wait := l.node.cfg.Progress - idle; wait > 0 {
-			if !pause(l.Ctx, wait) {
+			if sleep.For(l.Ctx, wait) != nil {
 				return
 			}
 			continue
 		}
-		if err := l.commitNothing(); err != nil && !pause(l.Ctx, openingPause) {
+		if err := l.commitNothing(); err != nil && sleep.For(l.Ctx, openingPause) != nil {
 			return
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // notices tells the followers at once what was committed. Raft itself tells them with the next entry or, when there is none,
@@ -84,7 +86,7 @@ func (x *notices) tell(ctx context.Context, peer string) {
 			return
 		}
 		n.noticesRefused.Add(1)
-		if !pause(ctx, wait) {
+		if sleep.For(ctx, wait) != nil {
 			return
 		}
 		wait *= 2

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus/stall"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A leader may reach its followers with heartbeats and not with entries: a switch port loses large packets, or a firewall looks into them. Raft
@@ -35,7 +36,7 @@ func (n *Node) uncommitted() time.Duration {
 func (l *Lead) standDown() {
 	n := l.node
 	var notBefore time.Time
-	for wait := n.commitLimit(); pause(l.Ctx, wait); {
+	for wait := n.commitLimit(); sleep.For(l.Ctx, wait) == nil; {
 		idle := n.now().Sub(l.LastCommit())
 		if wait = n.commitLimit() - idle; wait > 0 {
 			continue

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A Voter is the repository voter: an ordinary server of the log, with a real FSM and the timeouts of all others, whose stores
@@ -85,7 +86,7 @@ func (n *Node) watchClaim() {
 			if !n.gate.pass() {
 				return
 			}
-		} else if !pause(n.ctx, watchInterval-idle) {
+		} else if sleep.For(n.ctx, watchInterval-idle) != nil {
 			return
 		}
 	}
@@ -102,7 +103,7 @@ func (n *Node) watchRoom() {
 		case <-n.ctx.Done():
 			return
 		}
-		if !pause(n.ctx, roomPause) {
+		if sleep.For(n.ctx, roomPause) != nil {
 			return
 		}
 	}
@@ -124,7 +125,7 @@ func (n *Node) handOver(ctx context.Context) {
 				n.log.Debug("hand the leadership over", "to", to, "error", err)
 			}
 		}
-		if !pause(ctx, handOverPause) {
+		if sleep.For(ctx, handOverPause) != nil {
 			return
 		}
 	}

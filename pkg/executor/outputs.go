@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // What applications print goes into files, one for each application, which the application itself has open: nothing that this program does,
@@ -183,7 +185,7 @@ func KeepOutputs(ctx context.Context, dirs []string, complain func(error)) error
 			complain(err)
 		}
 		if w.wait(outputRest) {
-			pause(ctx, outputPause)
+			_ = sleep.For(ctx, outputPause)
 		}
 		if now, err := os.ReadFile(keeper); err == nil && string(now) != own {
 			return nil

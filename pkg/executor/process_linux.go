@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // startNormally starts the program with normal scheduling even if the daemon runs at a high priority, and in the cgroup from
@@ -193,7 +194,7 @@ func environment(pid int) []byte {
 			return nil
 		}
 		if try >= 2 {
-			pause(context.Background(), time.Millisecond<<(try-2))
+			_ = sleep.For(context.Background(), time.Millisecond<<(try-2))
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A process that executes one program after another is seen at any moment, also while the kernel is just executing one; else an
@@ -56,7 +57,7 @@ func TestEnvironmentOfThoseWithoutOne(t *testing.T) {
 		if args, err := os.ReadFile(filepath.Join("/proc", pidText(cmd), "cmdline")); err == nil && len(args) > 0 && args[0] == '/' && string(args[:10]) == "/bin/sleep" {
 			break
 		}
-		pause(t.Context(), 10*time.Millisecond)
+		_ = sleep.For(t.Context(), 10*time.Millisecond)
 	}
 	if env := environment(cmd.Process.Pid); len(env) != 0 {
 		t.Errorf("a process without an environment has %q", env)

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -121,7 +122,7 @@ func (r *Runner) askToEnd(ctx context.Context, s Scope, signal syscall.Signal, g
 		if err != nil || !alive {
 			return err
 		}
-		pause(ctx, on().rest(10*time.Millisecond))
+		_ = sleep.For(ctx, on().rest(10*time.Millisecond))
 	}
 	return nil
 }
@@ -161,7 +162,7 @@ func (r *Runner) endMembersOf(ctx context.Context, s Scope, marker, part string,
 		if ctx.Err() != nil {
 			return fmt.Errorf("processes %v of %s: %w", slices.Sorted(maps.Keys(killed)), s, ErrStuck)
 		}
-		pause(ctx, on().rest(delay))
+		_ = sleep.For(ctx, on().rest(delay))
 	}
 }
 
@@ -275,7 +276,7 @@ func (r *Runner) endOrphan(ctx context.Context, rec Record) error {
 	}
 	// Between fork and exec a process has neither its own environment nor, without a cgroup, any other sign. Look again.
 	if len(dirs) == 0 {
-		pause(ctx, 50*time.Millisecond)
+		_ = sleep.For(ctx, 50*time.Millisecond)
 		return r.endMembers(ctx, rec.Scope(), rec.Marker, dirs, r.o.KillWait)
 	}
 	return nil
@@ -326,15 +327,5 @@ func (r *Runner) Unfinished(s Scope) []Record { return r.actions.running(s) }
 func (r *Runner) Close() {
 	if r.groups != nil {
 		r.groups.prune()
-	}
-}
-
-// pause sleeps, or less when the context ends.
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A monitor method may say "well" for ever: a placeholder, or one that somebody has silenced. When the last process that the application
@@ -28,13 +29,13 @@ func lastDeath(ctx context.Context, c Config, patience time.Time) <-chan struct{
 		return gone
 	}
 	go func() {
-		if !sleep(ctx, time.Until(patience)) {
+		if sleep.For(ctx, time.Until(patience)) != nil {
 			return
 		}
 		had := c.Memory.sawProcess()
 		for ctx.Err() == nil {
 			oldest, ok := oldestOf(c.Own(ctx))
-			if !ok && had && sleep(ctx, forgivenGap) {
+			if !ok && had && sleep.For(ctx, forgivenGap) == nil {
 				oldest, ok = oldestOf(c.Own(ctx))
 			}
 			if !ok {
@@ -46,7 +47,7 @@ func lastDeath(ctx context.Context, c Config, patience time.Time) <-chan struct{
 			had = true
 			c.Memory.noteProcess()
 			// The oldest lives longest, as a rule: the table is not read for each that comes and goes.
-			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && !sleep(ctx, time.Second) {
+			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && sleep.For(ctx, time.Second) != nil {
 				return
 			}
 		}

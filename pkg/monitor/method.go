@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -97,17 +98,6 @@ func startupPause(m *cluster.ApplicationMonitor) time.Duration {
 	return min(interval(m), max(Stabilization(m)/20, 100*time.Millisecond))
 }
 
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}
-
 // AwaitStartup waits, after a start, until each startup monitor says that the application is up. One that does not say so
 // within its stabilization fails the start.
 func AwaitStartup(ctx context.Context, c Config) error {
@@ -142,7 +132,7 @@ func awaitUp(ctx context.Context, c Config, m *cluster.ApplicationMonitor) error
 		if m.Type == TypeProcess {
 			pause = on().scanPause()
 		}
-		if !sleep(ctx, pause) {
+		if sleep.For(ctx, pause) != nil {
 			return fmt.Errorf("application %s did not come up within %s: %s: %w", c.App.Name, Stabilization(m), last, context.Cause(ctx))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A start that fails at once would use up all restarts within a moment, and what it needs (a disk, another service, a lock file of the one
@@ -27,7 +28,7 @@ type pace struct{ last time.Time }
 
 // wait returns when the next restart may begin: false if the context ended before.
 func (p *pace) wait(ctx context.Context, m *cluster.ApplicationMonitor, used int) bool {
-	if left := time.Until(p.last.Add(restartPause(m, used))); !p.last.IsZero() && left > 0 && !sleep(ctx, left) {
+	if left := time.Until(p.last.Add(restartPause(m, used))); !p.last.IsZero() && left > 0 && sleep.For(ctx, left) != nil {
 		return false
 	}
 	p.last = time.Now()

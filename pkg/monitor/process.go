@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -72,7 +73,7 @@ func watchProcesses(ctx context.Context, c Config, m *cluster.ApplicationMonitor
 			tell(Died, fmt.Sprintf("monitor %s: %s", m.Name, missing))
 			return
 		default:
-			if !sleep(ctx, on().scanPause()) {
+			if sleep.For(ctx, on().scanPause()) != nil {
 				return
 			}
 		}

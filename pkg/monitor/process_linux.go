@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 var native system = linuxSystem{}
@@ -157,7 +159,7 @@ func readable(f *os.File) bool {
 
 // pollDeath is for kernels without pidfds.
 func pollDeath(ctx context.Context, list []process) (process, error) {
-	for sleep(ctx, 100*time.Millisecond) {
+	for sleep.For(ctx, 100*time.Millisecond) == nil {
 		for _, p := range list {
 			if now, ok := processOf(p.pid); !ok || now.started != p.started {
 				return p, nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -24,7 +25,7 @@ func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, pati
 	seen, well, told := c.Memory.sawProcess(), false, false
 	for ctx.Err() == nil {
 		oldest, ok := ownOldest(ctx, c)
-		if !ok && seen && sleep(ctx, forgivenGap) { // it may be replacing itself
+		if !ok && seen && sleep.For(ctx, forgivenGap) == nil { // it may be replacing itself
 			oldest, ok = ownOldest(ctx, c)
 		}
 		switch {
@@ -37,7 +38,7 @@ func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, pati
 				c.Memory.noteProcess()
 				tell(seenWell, fmt.Sprintf("monitor %s: %s", m.Name, describe([]process{oldest})))
 			}
-			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && !sleep(ctx, time.Second) {
+			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && sleep.For(ctx, time.Second) != nil {
 				return
 			}
 			continue
@@ -53,7 +54,7 @@ func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, pati
 		if told {
 			pause = time.Second
 		}
-		if !sleep(ctx, pause) {
+		if sleep.For(ctx, pause) != nil {
 			return
 		}
 	}

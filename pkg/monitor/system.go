@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A system shows processes that are no children of the daemon. It is chosen when the program runs.
@@ -91,7 +92,7 @@ func psTable(ctx context.Context, pid int) ([]process, error) {
 // awaitDeath sends signal 0, which starts nothing, and now and then asks `ps`.
 func (aixSystem) awaitDeath(ctx context.Context, list []process) (process, error) {
 	asked := time.Now()
-	for sleep(ctx, signPause) {
+	for sleep.For(ctx, signPause) == nil {
 		for _, p := range list {
 			if syscall.Kill(p.pid, 0) == syscall.ESRCH {
 				return p, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -217,7 +218,7 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 		} else {
 			w.watchHealth(ctx, m, w.c.Memory.patience(m), tell)
 		}
-		if !doubted || !sleep(ctx, pause) {
+		if !doubted || sleep.For(ctx, pause) != nil {
 			return
 		}
 		doubted = false

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
@@ -86,7 +87,7 @@ func (p *Peer) accept(l net.Listener) {
 			}
 			// Out of descriptors, most likely. Connections that wait are served when there are some again.
 			p.log.Error("cannot accept a connection", "address", l.Addr().String(), "error", err)
-			if !sleep(p.ctx, 100*time.Millisecond) {
+			if sleep.For(p.ctx, 100*time.Millisecond) != nil {
 				return
 			}
 			continue

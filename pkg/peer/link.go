@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
@@ -150,7 +151,7 @@ func (l *link) redial(pause time.Duration) {
 // dial tries, after a pause, until there is a connection, nobody wants one any more, or the link has ended.
 func (l *link) dial(pause time.Duration) {
 	for backoff := firstBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		if !sleep(l.p.ctx, pause) {
+		if sleep.For(l.p.ctx, pause) != nil {
 			return
 		}
 		start := time.Now()
@@ -159,21 +160,6 @@ func (l *link) dial(pause time.Duration) {
 			return
 		}
 		pause = time.Until(start.Add(backoff))
-	}
-}
-
-// sleep reports false if the context ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

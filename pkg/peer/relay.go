@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Two members that cannot reach each other talk through a third that reaches both. The third is a piece of cable: it connects to the other
@@ -319,7 +321,7 @@ func (p *Peer) returnToDirect(node string) {
 	around := func(t *tracked) bool { return t.out && t.node == node && strings.HasPrefix(t.way, viaRelay) }
 	pause := firstLook
 	for good := 0; good < 2; {
-		if !sleep(p.ctx, pause) || len(p.conns.where(around)) == 0 {
+		if sleep.For(p.ctx, pause) != nil || len(p.conns.where(around)) == 0 {
 			return
 		}
 		addresses, _ := p.cfg.Members(node)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Certificates that become void, and links that are made anew because of a new one.
@@ -127,13 +128,13 @@ func (p *Peer) remake(ctx context.Context, stale func(*tracked) bool) {
 				drains.Go(func() { p.replaceLink(ctx, t) })
 				continue
 			}
-			if last != "" && last != t.node && !sleep(ctx, betweenNodes) {
+			if last != "" && last != t.node && sleep.For(ctx, betweenNodes) != nil {
 				return
 			}
 			last = t.node
 			t.Close()
 		}
-		if !sleep(ctx, betweenNodes/2) {
+		if sleep.For(ctx, betweenNodes/2) != nil {
 			return
 		}
 	}
@@ -176,7 +177,7 @@ func (p *Peer) replaceLink(ctx context.Context, t *tracked) {
 
 // drain waits until the calls on a connection are answered, or for drainLimit.
 func (c *clientConn) drain(ctx context.Context) {
-	for end := time.Now().Add(drainLimit); sleep(ctx, drainLeast) && time.Now().Before(end); {
+	for end := time.Now().Add(drainLimit); sleep.For(ctx, drainLeast) == nil && time.Now().Before(end); {
 		c.mu.Lock()
 		waiting := len(c.pending)
 		c.mu.Unlock()

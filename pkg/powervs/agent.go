@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // The exit statuses of a fence agent.
@@ -56,7 +58,7 @@ func act(ctx context.Context, c *client, out io.Writer) (int, error) {
 	case "on":
 		return exitDone, turn(ctx, c, on, out)
 	case "off", "reboot":
-		if err := sleep(ctx, c.delay); err != nil {
+		if err := sleep.For(ctx, c.delay); err != nil {
 			return exitFailed, err
 		}
 		if err := turn(ctx, c, off, out); err != nil || c.action == "off" {
@@ -131,18 +133,8 @@ func turn(ctx context.Context, c *client, want power, out io.Writer) error {
 		if err != nil && ctx.Err() == nil {
 			last = err
 		}
-		if sleep(ctx, c.poll) != nil {
+		if sleep.For(ctx, c.poll) != nil {
 			return fmt.Errorf("instance %s is not %s after %v (power_timeout): %w", c.plug, want, c.powerTimeout, last)
 		}
 	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
@@ -89,7 +91,7 @@ func (c *client) call(ctx context.Context, method, path, body string, answer any
 		if end, ok := ctx.Deadline(); ok && err != nil && time.Until(end) < wait {
 			return err
 		}
-		if ended := sleep(ctx, wait); ended != nil {
+		if ended := sleep.For(ctx, wait); ended != nil {
 			return cmp.Or(err, ended)
 		}
 		pause = c.poll / 4 << try

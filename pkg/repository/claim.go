@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // ErrSuperseded says that another node has claimed the repository voter, with a higher ballot.
@@ -125,15 +127,6 @@ func (r *frontRead) sequence(place int, remembered uint64) uint64 {
 	return remembered + sequenceGap
 }
 
-// RememberedTerm is the highest term of the replicated log that this node has seen on the volume. Records of a claim that end in a
-// lower one were brought back from an older copy.
-func (v *Volume) RememberedTerm() uint64 {
-	if v.memory == nil {
-		return 0
-	}
-	return v.memory.term()
-}
-
 // Claim waits until this node may run the repository voter, and takes it over: at once when its host has given it up or was this
 // node, else when the host has been silent for T_host by this node's own clock. It returns the context's cause when that ends
 // first, and any error of the volume. A claim that was lost to another node is tried again when that one is silent.
@@ -156,7 +149,7 @@ func (v *Volume) Claim(ctx context.Context) (*Voter, error) {
 			return nil, fmt.Errorf("claim the repository voter: %w", err)
 		}
 		// Two claimed at once. The one with the higher ballot goes on; should it fail, a random time keeps the two apart.
-		if err := sleep(ctx, time.Duration(rand.Int64N(int64(v.timings().Host)))); err != nil {
+		if err := sleep.For(ctx, time.Duration(rand.Int64N(int64(v.timings().Host)))); err != nil {
 			return nil, err
 		}
 	}
@@ -200,7 +193,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 			last, since = h, time.Now()
 		}
 		if early := time.Until(v.notBefore); early > 0 { // nothing is written yet, but the host's silence counts
-			if err := sleep(ctx, min(early, v.timings().Host/8)); err != nil {
+			if err := sleep.For(ctx, min(early, v.timings().Host/8)); err != nil {
 				return err
 			}
 			continue
@@ -221,7 +214,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 			return nil
 		}
 		wait := min(v.timings().Host/8, v.hostLimit()-time.Since(since))
-		if err := sleep(ctx, max(wait, time.Millisecond)); err != nil {
+		if err := sleep.For(ctx, max(wait, time.Millisecond)); err != nil {
 			return err
 		}
 	}
@@ -370,19 +363,4 @@ func (v *Volume) publish(own ballot, records [][]byte, beat uint64) (*Voter, err
 		return nil, err
 	}
 	return newVoter(v, done, tail, key, beat), nil
-}
-
-// sleep waits, or returns the context's cause.
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return context.Cause(ctx)
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-t.C:
-		return nil
-	}
 }

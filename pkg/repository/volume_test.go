@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // memoryDisk formats a disk in memory for the named nodes.
@@ -499,7 +500,7 @@ func TestB8TheDiskLoadOfAnIdleClusterIsSmall(t *testing.T) {
 			agent, voter := open(RoleAgent), open(RoleVoter)
 			every := func(d time.Duration, f func() error) {
 				wg.Go(func() {
-					for sleep(ctx, d) == nil {
+					for sleep.For(ctx, d) == nil {
 						if err := f(); err != nil && ctx.Err() == nil {
 							t.Error(err)
 						}

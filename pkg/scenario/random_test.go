@@ -77,7 +77,7 @@ func TestRandomClusters(t *testing.T) {
 			if !rep.OK {
 				var b strings.Builder
 				_ = rep.Text(&b)
-				t.Fatalf("seed %d:\n%s\n%s", seed, describe(d), shorten(b.String(), 75))
+				t.Fatalf("seed %d:\n%s\n%s", seed, describe(d), shrink(b.String(), 75))
 			}
 		}
 	}
@@ -195,8 +195,8 @@ func calm(w *world, s *StepReport) []string {
 	return bad
 }
 
-// shorten keeps the end of a long story, and leaves out what repeats itself.
-func shorten(s string, lines int) string {
+// shrink keeps the end of a long story, and leaves out what repeats itself.
+func shrink(s string, lines int) string {
 	var l []string
 	seen := map[string]int{}
 	for line := range strings.SplitSeq(s, "\n") {

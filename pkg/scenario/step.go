@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -76,12 +77,7 @@ func verbNames() []string {
 	return out
 }
 
-func clip(s string) string {
-	if len(s) > 80 {
-		return s[:80] + "..."
-	}
-	return s
-}
+func clip(s string) string { return shorten.Head(s, 80) }
 
 func (p *parser) fail(format string, args ...any) action {
 	if p.err == nil {

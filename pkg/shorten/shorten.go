@@ -2,7 +2,10 @@
 // cause"), so its beginning says what failed and its end says why. Only the middle can be spared.
 package shorten
 
-import "unicode/utf8"
+import (
+	"strings"
+	"unicode/utf8"
+)
 
 // gap stands where text was left out.
 const gap = " ... "
@@ -27,4 +30,13 @@ func Middle(s string, limit int) string {
 		tail++
 	}
 	return s[:head] + mark + s[tail:]
+}
+
+// Head returns s if it has at most limit bytes, and otherwise that many followed by "...". It never cuts within a
+// character.
+func Head(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit], "") + "..."
 }

@@ -25,3 +25,11 @@ func TestEveryLimitIsKept(t *testing.T) {
 		}
 	}
 }
+
+func TestHeadKeepsWholeCharacters(t *testing.T) {
+	for in, want := range map[string]string{"abc": "abc", "abcd": "abc...", "ab\u00e9": "ab..."} {
+		if got := Head(in, 3); got != want {
+			t.Errorf("Head(%q, 3) = %q, want %q", in, got, want)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // tokenFile, in the state directory, has a token with which this machine joins by itself. A rebuild leaves it there.
@@ -30,7 +31,7 @@ func (m *Membership) joinInvited(ctx context.Context) {
 }
 
 func (m *Membership) joinWith(ctx context.Context, path, token string, failed error) {
-	for ; failed == nil; failed = wait(ctx, invitedPause) {
+	for ; failed == nil; failed = sleep.For(ctx, invitedPause) {
 		_, err := m.Join(ctx, api.Caller{User: "root", Role: api.RoleAdmin}, api.Join{Token: token})
 		if now, _ := m.needs.Daemon.Current(); now != nil { // by this token, or because somebody was faster
 			break
@@ -46,14 +47,5 @@ func (m *Membership) joinWith(ctx context.Context, path, token string, failed er
 	}
 	if err := os.Remove(path); err != nil {
 		m.log.Error("a file with a join token cannot be read or removed; remove it by hand", "file", path, "error", err)
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
 	}
 }

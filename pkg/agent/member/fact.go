@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -37,19 +38,12 @@ func (m *Member) tell(all context.Context, key string, c *state.Command) {
 	switch {
 	case err != nil:
 		m.Log().Debug("a fact did not get through; it is repeated while it matters", "fact", key, "error", err)
-		pause(all, 50*time.Millisecond)
+		_ = sleep.For(all, 50*time.Millisecond)
 	case res.Refused != "":
 		m.Log().Info("a fact was refused", "fact", key, "why", res.Refused)
-		pause(all, 300*time.Millisecond)
+		_ = sleep.For(all, 300*time.Millisecond)
 	default:
 		m.Await(ctx, res.Index)
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }
 
@@ -89,7 +83,7 @@ func (m *Member) sendNotes(ctx context.Context) {
 			if err == nil {
 				break
 			}
-			pause(ctx, 100*time.Millisecond)
+			_ = sleep.For(ctx, 100*time.Millisecond)
 		}
 	}
 }

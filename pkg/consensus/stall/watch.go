@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
@@ -163,7 +165,7 @@ func (w *Watch) passes(ctx context.Context, server string, p Probe) bool {
 		return true // an older daemon ends itself when a write hangs, so its answer is all that can be had
 	}
 	p.Write = false
-	for wait := poll; sleep(ctx, wait); wait += poll {
+	for wait := poll; sleep.For(ctx, wait) == nil; wait += poll {
 		if now, err := w.cfg.Ask(ctx, server, p); err != nil || now == nil {
 			return false
 		} else if now.Writes > before.Writes {
@@ -206,21 +208,10 @@ func (w *Watch) bearOne(ctx context.Context, uncommitted func() time.Duration) e
 		if len(w.Writers(ctx, uncommitted())) > 0 {
 			alone += Interval
 		}
-		if !sleep(ctx, time.Until(next)) {
+		if sleep.For(ctx, time.Until(next)) != nil {
 			return nil
 		}
 	}
 	w.cfg.Log.Info("the store answers again", "store", w.cfg.Place, "after", time.Since(began).Round(time.Second))
 	return nil
-}
-
-// sleep waits for d; false means that the context has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

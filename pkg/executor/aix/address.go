@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Addresses is the executor of service or persistent addresses: aliases by ifconfig, which a reboot takes away. (An alias that
@@ -349,7 +350,7 @@ func (x *Addresses) checkFree(ctx context.Context, r executor.Resource, a netip.
 	}
 	_ = x.sys.ask(ctx, r, tool, "-d", a.String()) // an entry that is not there cannot be deleted
 	x.sys.o.Poke(a)
-	if !sleep(ctx, x.sys.o.ProbeWait) {
+	if sleep.For(ctx, x.sys.o.ProbeWait) != nil {
 		return fmt.Errorf("check whether another machine uses address %s: %w", a, context.Cause(ctx))
 	}
 	o := x.sys.ask(ctx, r, tool, "-an")

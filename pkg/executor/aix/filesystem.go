@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -319,7 +320,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 			case ctx.Err() == nil:
 				return fmt.Errorf("unmount %s: %w; %w", at.point, why, err)
 			}
-			if !sleep(ctx, min(200*time.Millisecond, orderly/10)) {
+			if sleep.For(ctx, min(200*time.Millisecond, orderly/10)) != nil {
 				return busy(at.point)
 			}
 		}

@@ -117,26 +117,6 @@ func checked(a netip.Addr, bits int) (netip.Prefix, error) {
 	return p, nil
 }
 
-// parseNetstat reads netstat -in: the interfaces in their order, and whether each is up (a down one has an asterisk).
-func parseNetstat(text string) (names []string, up map[string]bool, err error) {
-	up = map[string]bool{}
-	for line := range strings.Lines(text) {
-		f := strings.Fields(line)
-		if len(f) < 6 || f[0] == "Name" {
-			continue
-		}
-		name, down := strings.CutSuffix(f[0], "*")
-		if _, known := up[name]; !known {
-			names = append(names, name)
-		}
-		up[name] = !down
-	}
-	if len(names) == 0 {
-		return nil, nil, errors.New("netstat shows no interface")
-	}
-	return names, up, nil
-}
-
 // parseEntstat reads entstat -d: the link of the adapter, or of any port of an aggregate. Virtual Ethernet has no link of its
 // own; it says whether it is operational, as "LAN State: Operational" or "LAN state(14): LAN_OPERATIONAL".
 func parseEntstat(text string) linkState {
@@ -281,18 +261,6 @@ func parseLspv(text string) []pvInfo {
 			p.state = f[3]
 		}
 		out = append(out, p)
-	}
-	return out
-}
-
-// parseDisks reads lsvg -p VG: the state of each disk.
-func parseDisks(text string) map[string]string {
-	out := map[string]string{}
-	for line := range strings.Lines(text) {
-		f := strings.Fields(line)
-		if len(f) >= 4 && f[0] != "PV_NAME" && number(f[2]) >= 0 {
-			out[f[0]] = f[1]
-		}
 	}
 	return out
 }

@@ -49,20 +49,6 @@ func TestParseIfconfig(t *testing.T) {
 	}
 }
 
-func TestParseNetstat(t *testing.T) {
-	names, up, err := parseNetstat(`Name  Mtu   Network     Address            Ipkts Ierrs    Opkts Oerrs  Coll
-en0   1500  link#2      a.c6.24.39.41.3    162325     0    60252     0     0
-en0   1500  10.32.77    10.32.77.30        162325     0    60252     0     0
-lo0*  16896 link#1                           2237     0     2237     0     0
-`)
-	if err != nil || !slices.Equal(names, []string{"en0", "lo0"}) || !up["en0"] || up["lo0"] {
-		t.Error(names, up, err)
-	}
-	if _, _, err := parseNetstat("Name  Mtu\n"); err == nil {
-		t.Error("nothing is read as something")
-	}
-}
-
 // An EtherChannel over a virtual adapter: no line says "Link Status".
 const virtualEthernet = `-------------------------------------------------------------
 ETHERNET STATISTICS (ent5) :
@@ -172,11 +158,6 @@ hdisk3          00f6f5d0387342be                    caavg_private   locked
 	if fmt.Sprint(pvs) != "[{hdisk0 00f6f5d0387342bc rootvg active} {hdisk1   } {hdisk2 00f6f5d0387342bd datavg } {hdisk3 00f6f5d0387342be caavg_private locked}]" {
 		t.Errorf("%v", pvs)
 	}
-	d := parseDisks("datavg:\nPV_NAME           PV STATE          TOTAL PPs   FREE PPs    FREE DISTRIBUTION\nhdisk2            active            1275        1275        255..255..255..255..255\n" +
-		"00f6f5d0387342be  missing           1275        10          255..255..255..255..255\n")
-	if d["hdisk2"] != "active" || d["00f6f5d0387342be"] != "missing" || len(d) != 2 {
-		t.Error(d)
-	}
 }
 
 func TestParseMounts(t *testing.T) {
@@ -277,7 +258,6 @@ udp4       0      0  *.514                  *.*
 // readers are the parsers by the command whose output they read; each says what it cannot be content with.
 var readers = map[string]func(r fake.Record) error{
 	"ifconfig -a": func(r fake.Record) error { _, err := parseIfconfig(r.Out); return err },
-	"netstat -in": func(r fake.Record) error { _, _, err := parseNetstat(r.Out); return err },
 	"netstat -an": func(r fake.Record) error { _, err := parseSockets(r.Out); return err },
 	"entstat -d": func(r fake.Record) error {
 		if parseEntstat(r.Out) == linkUnknown {
@@ -288,7 +268,6 @@ var readers = map[string]func(r fake.Record) error{
 	"lspv":    func(r fake.Record) error { return some(min(len(parseLspv(r.Out)), len(host.ParseDisks(r.Out))), r) },
 	"lsvg -L": func(r fake.Record) error { _, err := parseLsvg(r.Out); return err },
 	"lsvg -l": func(r fake.Record) error { return some(len(parseVolumes(r.Out)), r) },
-	"lsvg -p": func(r fake.Record) error { return some(len(parseDisks(r.Out)), r) },
 	"mount":   func(r fake.Record) error { _, err := parseMounts(r.Out); return err },
 	"lssrc":   func(r fake.Record) error { return some(len(parseLssrc(r.Out)), r) },
 	"devrsrv": func(r fake.Record) error {
@@ -352,13 +331,11 @@ func FuzzParsers(f *testing.F) {
 	}
 	f.Fuzz(func(_ *testing.T, s string) {
 		_, _ = parseIfconfig(s)
-		_, _, _ = parseNetstat(s)
 		_ = parseEntstat(s)
 		_ = parseARP(s)
 		_, _ = parseLsvg(s)
 		_ = parseVolumes(s)
 		_ = parseLspv(s)
-		_ = parseDisks(s)
 		_, _ = parseMounts(s)
 		_ = parseLssrc(s)
 		_ = parseExports(s)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -223,7 +224,7 @@ func (x *RawDisks) take(ctx context.Context, r executor.Resource) error {
 			break
 		}
 		x.sys.log.Warn("ending the processes that have a raw disk open, to release it", "disk", r.Name, "processes", fmt.Sprint(users), "killed", killing)
-		if time.Since(began) > DefaultUnmountTimeout/2 || !sleep(ctx, 200*time.Millisecond) {
+		if time.Since(began) > DefaultUnmountTimeout/2 || sleep.For(ctx, 200*time.Millisecond) != nil {
 			return fmt.Errorf("raw disk %s cannot be released because processes %v still have it open", r.Name, users)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -141,7 +142,7 @@ func startArguments(r executor.Resource) []string {
 func (x *Subsystems) await(ctx context.Context, r executor.Resource, want executor.Status) executor.Result {
 	for {
 		res := x.Probe(ctx, r)
-		if res.Status == want || res.Status == executor.Stopped || !sleep(ctx, srcPoll) {
+		if res.Status == want || res.Status == executor.Stopped || sleep.For(ctx, srcPoll) != nil {
 			return x.lastLook(ctx, r, res)
 		}
 	}
@@ -194,7 +195,7 @@ func (x *Subsystems) Stop(ctx context.Context, r executor.Resource) executor.Res
 func (x *Subsystems) awaitStopped(ctx context.Context, r executor.Resource) executor.Result {
 	for {
 		res := x.Probe(ctx, r)
-		if res.Status == executor.Stopped || !sleep(ctx, srcPoll) {
+		if res.Status == executor.Stopped || sleep.For(ctx, srcPoll) != nil {
 			return x.lastLook(ctx, r, res)
 		}
 	}

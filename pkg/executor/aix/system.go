@@ -214,18 +214,6 @@ func errMissing(what string) error {
 	return fmt.Errorf("internal error: the resource has no %s", what)
 }
 
-// sleep waits, or less when the context ends; false: it ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}
-
 // LogError writes an entry into the system's error log (errpt shows it as OPMSG), at most 1024 bytes of it.
 func (s *System) LogError(ctx context.Context, text string) error {
 	text = shorten.Middle(text, 1024)
