@@ -133,7 +133,7 @@ func TestConcurrentAdditionsToOneListAreBothKept(t *testing.T) {
 		t.Fatalf("%d %q", got.status, got.errors)
 	}
 	l.between(func(d *cluster.Definition) { d.Group("rg1").Nodes = []string{"node1", "node2"} }, late)
-	got := l.run("modify", "rg", "rg1", "NODES+=node3")
+	got := l.run("set", "rg", "rg1", "NODES+=node3")
 	if nodes := strings.Join(l.def().Group("rg1").Nodes, ","); got.status != 0 || nodes != "node1,node2,node3" {
 		t.Errorf("%d %q, nodes %s", got.status, got.errors, nodes)
 	}

@@ -193,7 +193,7 @@ func checkListChanges(s *session.Session, t *Target) error {
 			continue
 		}
 		name := strings.ToUpper(a.Attribute)
-		if t.Action.Name != "modify" || !t.SetsAttributes() {
+		if !t.Action.modifies() || !t.SetsAttributes() {
 			return exit.Fail(exit.Incorrect, "%s: %s%s= works only when you modify an object of the cluster's definition; give the whole list with %s=",
 				t.What(), name, a.Op, name)
 		}

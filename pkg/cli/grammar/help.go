@@ -2,6 +2,7 @@ package grammar
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
@@ -217,6 +218,9 @@ func showOperation(s *session.Session, a *Action, class string, o *Operation, c 
 		}
 		console.TwoColumns(w, AttributeTerm(x), AttributeDoc(x), 44)
 	}
+	if i := slices.IndexFunc(c.Attributes, func(x attribute.Attribute) bool { return x.IsList() }); i >= 0 && a.modifies() {
+		fmt.Fprintf(w, "\nTo add to a list or remove from it, use += or -=, as in %s+=VALUE.\n", c.Attributes[i].Name)
+	}
 	if a.Name != "query" {
 		return
 	}
@@ -245,6 +249,9 @@ func AttributeDoc(a attribute.Attribute) string {
 	d := a.Doc
 	if a.Required {
 		d += "; required"
+	}
+	if a.Unless != "" {
+		d += " without " + a.Unless
 	}
 	if a.Default != "" {
 		d += " (default " + a.Default + ")"

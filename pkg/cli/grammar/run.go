@@ -47,10 +47,12 @@ func Run(ctx context.Context, s *session.Session) error {
 
 // TakeListChanges reads ATTR+=VALUE and ATTR-=VALUE as assignments, if the action sets attributes.
 func (a *Action) TakeListChanges(c *session.Command) {
-	if a.Name == "modify" || a.Name == "add" {
+	if a.modifies() || a.Name == "add" {
 		c.TakeListChanges()
 	}
 }
+
+func (a *Action) modifies() bool { return a.Name == "modify" || a.Name == "set" }
 
 // confirmable are the actions that only look, at what every node has a copy of.
 var confirmable = []string{"query", "explain", "export"}
