@@ -23,28 +23,41 @@ func (m *Inspection) remember(r *api.VerifyReport) {
 		})})
 }
 
-func (m *Inspection) lastHere(context.Context, string, struct{}) (api.LastVerification, error) {
-	if last := m.last.Load(); last != nil {
-		return *last, nil
-	}
-	return api.LastVerification{}, nil
+// lastHere keeps the newer of this node's last verification and another node's, and returns it.
+func (m *Inspection) lastHere(_ context.Context, _ string, other api.LastVerification) (api.LastVerification, error) {
+	return m.keepNewer(other), nil
 }
 
-// LastVerification answers api.CallLastVerification. It asks all nodes, because an operator may have used any of them.
-func (m *Inspection) LastVerification(ctx context.Context, who api.Caller, _ api.Nothing) (api.LastVerification, error) {
+func (m *Inspection) keepNewer(other api.LastVerification) api.LastVerification {
+	for {
+		own := m.last.Load()
+		if own != nil && !other.Time.After(own.Time) {
+			return *own
+		}
+		if m.last.CompareAndSwap(own, &other) {
+			return other
+		}
+	}
+}
+
+// exchangeLast gives all running nodes the newest verification that one of them knows, so that it outlives that node.
+func (m *Inspection) exchangeLast(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastLimit)
 	defer cancel()
 	view := m.View()
 	others := slices.DeleteFunc(view.NodeNames(), func(node string) bool { return node == m.Name() || !view.Node(node).Alive() })
-	answers, _ := member.AskAll[api.LastVerification](ctx, m.Member, others, rpcLastVerification, struct{}{})
-	newest, err := m.lastHere(ctx, "", struct{}{})
+	answers, _ := member.AskAll[api.LastVerification](ctx, m.Member, others, rpcLastVerification, m.keepNewer(api.LastVerification{}))
 	for _, a := range answers {
-		if a.Time.After(newest.Time) {
-			newest = a
-		}
+		m.keepNewer(a)
 	}
+}
+
+// LastVerification answers api.CallLastVerification.
+func (m *Inspection) LastVerification(ctx context.Context, who api.Caller, _ api.Nothing) (api.LastVerification, error) {
+	m.exchangeLast(ctx)
+	newest := m.keepNewer(api.LastVerification{})
 	if !who.Role.Allows(api.CallVerify.Role) {
 		newest.Findings, newest.NotChecked = nil, nil
 	}
-	return newest, err
+	return newest, nil
 }
