@@ -2,6 +2,7 @@ package webconsole
 
 import (
 	"flag"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -112,4 +113,54 @@ func TestBrowserOperates(t *testing.T) {
 		t.Errorf("with the keyboard: %+v", got)
 	}
 	w.Well()
+}
+
+// On a phone the groups are on the first screen however many problems there are. Folds work by keyboard and stay open.
+func TestBrowserKeepsGroupsInSight(t *testing.T) {
+	w := chromium.Open(t, *pictures)
+	st := crashOfMany()
+	for i := range 10 {
+		st.Cluster.Warnings = append(st.Cluster.Warnings, fmt.Sprint("warning ", i, strings.Repeat(" with many words", 10)))
+	}
+	b, c := daemon(t, st)
+	w.Size(360, 640)
+	w.Load(<-serve(t, Config{Clusters: []Cluster{{Client: c}}}))
+	w.Until("document.querySelectorAll('article').length === 11")
+	w.Fits("many problems")
+	w.Picture("many-phone")
+	w.Until("[...document.querySelectorAll('#groups li')].filter(e => e.getBoundingClientRect().bottom < 640 && e.innerText.includes('not known')).length >= 3")
+	w.Eval("document.querySelector('article a.do').focus()")
+	w.Tab("document.activeElement.tagName === 'SUMMARY'")
+	w.Press("Enter", 13)
+	w.Until("document.querySelector('article details').open")
+	b.Change(func(st *api.Status) { st.Nodes[0].Reason = "another reason" })
+	w.Until("document.querySelector('article').innerText.includes('another reason') && document.activeElement.tagName === 'SUMMARY'")
+	w.Well()
+}
+
+// The timeline draws even a short outage within the content security policy, and a log-out closes the pages.
+func TestBrowserShowsTheTimelineAndLogsOut(t *testing.T) {
+	w := chromium.Open(t, *pictures)
+	b, c := daemon(t, shop())
+	answers(b, api.CallTimeline, week(), nil)
+	w.Load(<-serve(t, Config{Clusters: []Cluster{{Client: c}}}))
+	w.Until("document.querySelector('#groups a')")
+	home := w.Eval("location.href")
+	w.Size(1000, 600)
+	w.Load(home + "timeline?last=week")
+	w.Until("document.querySelector('svg.bad rect')?.getBoundingClientRect().width > 0")
+	w.Picture("week-wide")
+	w.Call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": "dark"}}}, nil)
+	w.Size(360, 640)
+	w.Fits("the timeline")
+	w.Picture("week-dark")
+	w.Tab("document.activeElement.innerText === 'Log out'")
+	w.Press("Enter", 13)
+	w.Ready("form button")
+	w.Tab("document.activeElement.tagName === 'BUTTON'")
+	w.Press("Enter", 13)
+	w.Until("document.querySelector('h1')?.innerText === 'You are logged out'")
+	w.Well()
+	w.Load(home)
+	w.Until("document.querySelector('h1')?.innerText === 'You are not logged in'")
 }

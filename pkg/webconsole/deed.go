@@ -16,6 +16,7 @@ type deed struct {
 	group  bool   // it is about a group, and not about a node
 	title  string // verb, object and target, as on the button
 	line   string // the same by hand
+	effect string // what the steps of its plan do not say
 	Red    bool   // it stops a service on purpose
 	Sworn  bool   // it destroys data if it is not true, so the node's name must be typed
 }
@@ -24,6 +25,12 @@ var deeds = []deed{
 	{name: "move", op: api.OpMove, group: true, title: "Move @ to >", line: "clmgr move resource_group @ NODE=>"},
 	{name: "online", op: api.OpOnline, group: true, title: "Start @", line: "clmgr online resource_group @"},
 	{name: "clear", op: api.OpClear, group: true, title: "Clear the error of @", line: "clmgr clear resource_group @"},
+	{name: "restart", op: api.OpRestart, group: true, title: "Restart the applications of @", line: "clmgr restart resource_group @", Red: true,
+		effect: "Clients are not served until the applications run again. The addresses and file systems of @ stay where they are."},
+	{name: "suspend", op: api.OpSuspend, group: true, title: "Suspend @", line: "clmgr suspend resource_group @",
+		effect: "Until you resume it, the cluster does not start, stop or move @. If its application or its node fails, nothing takes over."},
+	{name: "resume", op: api.OpResume, group: true, title: "Resume @", line: "clmgr resume resource_group @",
+		effect: "The cluster restarts and moves @ again when something fails."},
 	{name: "offline", op: api.OpOffline, group: true, title: "Stop @", line: "clmgr offline resource_group @", Red: true},
 	{name: "start", op: api.OpStart, title: "Start cluster services on @", line: "clmgr online node @"},
 	{name: "clear-node", op: api.OpClear, title: "End the quarantine of @", line: "clmgr clear node @"},
@@ -45,6 +52,9 @@ func (o *order) text(pattern string) string {
 
 // Title is what the button says.
 func (o *order) Title() string { return o.text(o.title) }
+
+// Effect is what follows besides the steps of the plan.
+func (o *order) Effect() string { return o.text(o.effect) }
 
 // Line does the same by hand.
 func (o *order) Line() string { return o.text(o.line) }
@@ -99,6 +109,9 @@ func (o *one) order(name, object string) *order {
 
 // groupOrders are what may help a group in its present state.
 func (o *one) groupOrders(g *api.Group) []*order {
+	if g.Suspended { // the cluster refuses everything else
+		return []*order{o.order("resume", g.Name)}
+	}
 	var out []*order
 	active, failed := false, false
 	for i := range g.Instances {
@@ -118,8 +131,11 @@ func (o *one) groupOrders(g *api.Group) []*order {
 	case !active:
 		out = append(out, o.order("online", g.Name))
 	}
+	if len(on) > 0 && len(g.Applications) > 0 {
+		out = append(out, o.order("restart", g.Name))
+	}
 	if active {
-		out = append(out, o.order("offline", g.Name))
+		out = append(out, o.order("suspend", g.Name), o.order("offline", g.Name))
 	}
 	return out
 }

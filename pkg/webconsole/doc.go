@@ -3,6 +3,7 @@
 //
 // One goroutine for each cluster follows its status (follow.go), however many pages are open. A page is a list of parts, each the result of
 // a template (pages.go). A browser loads them once, and then hears of each part that changes; without JavaScript it loads the page again.
+// What the status does not have (settings, backups, the timeline) is asked for once for all pages (memo.go).
 // Who may see the pages is decided in one place (gate.go).
 //
 // A shared console (shared.go) serves the same pages over TLS to people who have logged in with a link (login.go). Each

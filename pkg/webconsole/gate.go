@@ -1,6 +1,7 @@
 package webconsole
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/subtle"
 	"io"
@@ -20,16 +21,23 @@ type gate struct {
 	tell    func(url string, next bool)
 	next    http.Handler
 	path    string // of all pages: begins and ends with a slash
-	cookie  string
 
-	mu   sync.Mutex
-	code string
+	mu       sync.Mutex
+	code     string
+	sessions []session
+}
+
+// A session is one browser, from the use of an address until its log-out.
+type session struct {
+	cookie string
+	ctx    context.Context
+	end    context.CancelCauseFunc
 }
 
 const cookieName = "holdfast-console"
 
 func newGate(address string, tell func(string, bool), next http.Handler) *gate {
-	g := &gate{address: address, tell: tell, path: "/" + rand.Text() + "/", cookie: rand.Text(), code: rand.Text()}
+	g := &gate{address: address, tell: tell, path: "/" + rand.Text() + "/", code: rand.Text()}
 	g.next = http.StripPrefix(strings.TrimSuffix(g.path, "/"), next)
 	return g
 }
@@ -68,15 +76,12 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusMethodNotAllowed, "This console has pages and forms, and nothing else.")
 	case r.URL.Path == "/favicon.ico": // every browser asks, and a refusal would stand in its log
 		w.WriteHeader(http.StatusNoContent)
+	case r.URL.Path == "/look.css": // for the page after a log-out
+		asset("look.css", "text/css; charset=utf-8")(w, r)
 	case strings.HasPrefix(r.URL.Path, g.path):
-		c, err := r.Cookie(cookieName)
-		if err != nil || !same(c.Value, g.cookie) || fromElsewhere(r) {
-			refuse(w, http.StatusForbidden, closed)
-			return
-		}
-		g.next.ServeHTTP(w, r)
+		g.enter(w, r)
 	case r.Method == http.MethodGet && r.Header.Get("Sec-Purpose") == "" && g.take(strings.TrimPrefix(r.URL.Path, "/")):
-		http.SetCookie(w, &http.Cookie{Name: cookieName, Value: g.cookie, Path: g.path, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+		http.SetCookie(w, &http.Cookie{Name: cookieName, Value: g.begin(), Path: g.path, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 		// Not a redirect: after a click in a page from elsewhere, such as a terminal in a browser, the cookie would not be sent.
 		h.Set("Refresh", "0;url="+g.path)
 		h.Set("Content-Type", "text/plain; charset=utf-8")
@@ -85,6 +90,55 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		refuse(w, http.StatusForbidden, closed)
 	}
+}
+
+// enter passes on the requests of browsers that have a session.
+func (g *gate) enter(w http.ResponseWriter, r *http.Request) {
+	s, ok := g.find(cookie(r, cookieName))
+	switch {
+	case fromElsewhere(r):
+		refuse(w, http.StatusForbidden, closed)
+	case !ok && r.URL.Query().Has("live"): // a page that was hidden during the log-out
+		reload(w)
+	case !ok:
+		notice{Heading: "You are not logged in", Text: closed}.write(w, http.StatusForbidden)
+	case r.URL.Path != g.path+"logout":
+		serveUntil(s.ctx, g.next, w, r)
+	case r.Method == http.MethodPost:
+		g.logOut(s)
+		http.SetCookie(w, &http.Cookie{Name: cookieName, Path: g.path, MaxAge: -1, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+		notice{Heading: "You are logged out", Text: closed}.write(w, http.StatusOK)
+	default:
+		notice{Heading: "Log out of the Holdfast console", Text: "To log in again, you need the address that clmgr console printed last.",
+			Button: "Log out", Home: "Stay logged in", Path: g.path}.write(w, http.StatusOK)
+	}
+}
+
+// begin starts a session, and returns its cookie.
+func (g *gate) begin() string {
+	s := session{cookie: rand.Text()}
+	s.ctx, s.end = context.WithCancelCause(context.Background())
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sessions = append(g.sessions, s)
+	return s.cookie
+}
+
+func (g *gate) find(cookie string) (session, bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if i := slices.IndexFunc(g.sessions, func(s session) bool { return same(s.cookie, cookie) }); i >= 0 {
+		return g.sessions[i], true
+	}
+	return session{}, false
+}
+
+// logOut ends a session with its open pages, so that a copy of its cookie is worthless too.
+func (g *gate) logOut(s session) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sessions = slices.DeleteFunc(g.sessions, func(other session) bool { return other.cookie == s.cookie })
+	s.end(errLoginEnded)
 }
 
 const closed = "Open the address that clmgr console printed last. Each address works once, in one browser."

@@ -114,6 +114,8 @@ type row struct {
 	Sign                    sign
 	Page, Name, State, Note string // Page is the one about it; empty: none
 	Since                   string
+	Link                    string        // instead of Page: a page that is not about one object
+	Settings, Defaults      []api.Setting // the defaults are folded away
 }
 
 // groupRow says where a group is.
@@ -149,6 +151,8 @@ func (o *one) groupRow(g *api.Group) row {
 		if n := was[api.GroupOnline]; len(n) > 0 {
 			r.State = "not known"
 			notes = append(notes, "was online on "+list(n))
+		} else if o.old {
+			r.State = "not known"
 		}
 	case g.Queued != nil:
 		r.Sign, r.State = moving, "waits for its start on "+g.Queued.Node
@@ -156,6 +160,12 @@ func (o *one) groupRow(g *api.Group) row {
 		r.Sign, r.State = off, "offline, stopped by an operator"
 	default:
 		r.Sign, r.State = bad, "runs on no node"
+	}
+	if g.Suspended {
+		r.State += ", suspended"
+	}
+	if slices.ContainsFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }) {
+		r.State += ", application failed"
 	}
 	if worst := verdict.Worst(o.verdict.About("resource_group", g.Name)); r.Sign == well && worst != api.SeverityOK {
 		r.Sign = signOf(worst)
@@ -171,8 +181,11 @@ func (o *one) groupRow(g *api.Group) row {
 
 // aged keeps what is old from being taken for what is.
 func (o *one) aged(r row) row {
-	if o.old && !strings.HasPrefix(r.State, "not known") {
-		r.Sign, r.State = unknown, "was: "+r.State
+	if o.old && !strings.Contains(r.State, "not known") {
+		r.State = "was: " + r.State
+	}
+	if o.old {
+		r.Sign = unknown
 	}
 	return r
 }
@@ -203,31 +216,6 @@ func (o *one) nodeRow(n *api.Node) row {
 		}
 	}
 	return o.aged(r)
-}
-
-// A finding is a problem as the page shows it.
-type finding struct {
-	Sign                            sign
-	Word                            string
-	What, Why, Since, Next, Command string
-	Risky                           bool
-	Do                              *order // what the command does, from here; nil: it is not offered
-}
-
-func (o *one) findings(list []api.Problem) []finding {
-	var out []finding
-	for i := range list {
-		p := &list[i]
-		f := finding{Sign: signOf(p.Severity), Word: strings.ToLower(string(p.Severity)), What: capital(p.What), Since: o.since(p.Since), Next: p.Advice, Command: p.Command, Risky: p.Risky}
-		if !strings.Contains(p.What, p.Why) {
-			f.Why = capital(p.Why)
-		}
-		if by := o.remedy(p.Command); by != nil && o.may(by.op.Role()) {
-			f.Do = by
-		}
-		out = append(out, f)
-	}
-	return out
 }
 
 // may reports whether an operation is offered: it is not if the state is old, or if the user's role is known not to allow it.

@@ -79,6 +79,7 @@ func (d *door) logOut(w http.ResponseWriter, r *http.Request) {
 			}
 			return err
 		})
+		d.visits.logOut(secret, err != nil)
 	}
 	// Also without the cluster, because the next person may be waiting for this computer.
 	setCookie(w, loginCookie, "", -time.Second)
@@ -109,6 +110,7 @@ type notice struct {
 	Ask           bool   // it says how to get a link
 	Button        string // sends a form to the same address
 	Home          string // leads to the first page
+	Path          string // of the first page; empty: /
 }
 
 func (n notice) write(w http.ResponseWriter, status int) {

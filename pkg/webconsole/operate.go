@@ -33,6 +33,8 @@ func (c *console) propose(ctx context.Context, o *one, by *order, notice string)
 	switch {
 	case api.CodeOf(err) == api.CodeForbidden:
 		p.Not = "Your access only shows the cluster. This needs the role " + string(by.op.Role()) + "."
+	case api.CodeOf(err) == api.CodeInvalid && strings.Contains(err.Error(), "no preview"):
+		p.Not = "The daemon that answers is too old to show a plan for this. Use the command below."
 	case err != nil:
 		p.Not = "The cluster does not say what would happen, so this is not possible from here now: " + err.Error()
 	case answer.Refused != "":
@@ -169,9 +171,5 @@ func (c *console) result(r *http.Request, o *one) (*page, error) {
 	case isUnknown:
 		out.Sign, out.Heading, out.Again = unknown, "It is not known whether this was done", t.id
 	}
-	var groups []row
-	for i := range o.status.Groups {
-		groups = append(groups, o.groupRow(&o.status.Groups[i]))
-	}
-	return o.page(t.order.Title()).addAll("outcome", out, "seen", o.seenBy(), "groups", groups)
+	return o.page(t.order.Title()).addAll("outcome", out, "seen", o.seenBy(), "groups", o.groupRows())
 }

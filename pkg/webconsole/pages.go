@@ -27,21 +27,16 @@ type console struct {
 	board *board
 	now   func() time.Time
 	desk  *desk
-	login bool // it is that of a login at a shared console
 
-	mu        sync.Mutex
-	explained map[string]*explained // by cluster and group
-	seen      map[string]*sight     // by address
-	sights    uint64
-}
+	explanations  memo[api.Explanation]
+	settings      memo[api.Settings]
+	timelines     memo[api.Timeline]
+	backups       memo[api.BackupList]
+	verifications memo[api.LastVerification]
 
-// An explained group is one that a daemon was asked about, once for all pages that show it.
-type explained struct {
-	instance string
-	version  uint64
-	ready    chan struct{} // closed when there is an answer, or none
-	answer   api.Explanation
-	err      error
+	mu     sync.Mutex
+	seen   map[string]*sight // by address
+	sights uint64
 }
 
 func newConsole(ctx context.Context, cfg Config) *console {
@@ -49,7 +44,7 @@ func newConsole(ctx context.Context, cfg Config) *console {
 		cfg.Location = time.Local
 	}
 	b := newBoard(len(cfg.Clusters))
-	return &console{Config: cfg, board: b, now: time.Now, explained: map[string]*explained{}, seen: map[string]*sight{},
+	return &console{Config: cfg, board: b, now: time.Now, seen: map[string]*sight{},
 		desk: &desk{ctx: ctx, wake: func() { b.change(0, func(*news) {}) }}}
 }
 
@@ -61,8 +56,7 @@ type page struct {
 	Several bool   // there is more than one cluster
 	Still   bool   // it is made once, for the question that was asked, and does not follow the cluster
 	Wall    bool
-	LogOut  bool // it offers to log out
-	Form    any  // of the template form: questions, which never change under somebody's hands
+	Form    any // of the template form: questions, which never change under somebody's hands
 	Parts   []part
 }
 
@@ -92,6 +86,7 @@ func (c *console) handler() http.Handler {
 	mux.HandleFunc("GET /wall", c.serve(c.wall))
 	for path, v := range map[string]func(*http.Request, *one) (*page, error){
 		"{$}": c.current, "group": c.group, "node": c.node, "events": c.history, "what-if": c.whatIf, "do": c.do, "result": c.result,
+		"timeline": c.timeline, "protection": c.protection,
 	} {
 		mux.HandleFunc("GET /{cluster}/"+path, c.serve(func(r *http.Request, all []news) (*page, error) {
 			i, ok := number(r, len(all))
@@ -133,9 +128,7 @@ func (c *console) serve(v view) http.HandlerFunc {
 func (c *console) write(w http.ResponseWriter, status int, p *page, err error) {
 	var html string
 	if err == nil {
-		shown := *p
-		shown.LogOut = c.login
-		html, err = render("page", &shown)
+		html, err = render("page", p)
 	}
 	switch {
 	case errors.Is(err, errNoPage):

@@ -33,7 +33,7 @@ type door struct {
 // Serve serves the pages over TLS until the context ends.
 func (s *Shared) Serve(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
-	d := &door{Shared: s, visits: &visits{ctx: ctx, shared: s, open: map[string]*visit{}}, lanes: newLanes()}
+	d := &door{Shared: s, visits: &visits{ctx: ctx, shared: s, open: map[string]*visit{}, ended: map[string]bool{}}, lanes: newLanes()}
 	defer d.visits.wait()
 	defer cancel()
 	// TLS 1.2 is for old phones.

@@ -1,6 +1,7 @@
 package webconsole
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -74,5 +75,28 @@ func TestARenewedCertificateNeedsNoRestart(t *testing.T) {
 			t.Errorf("got %v and %d warnings, want %s", got.Leaf.DNSNames, warnings, want)
 		}
 		renew("new")
+	}
+}
+
+// The cluster still accepts the login, as it does when it had no leader at the moment of the log-out.
+func TestSharedLogOutHoldsWhenTheClusterCannotEndTheLogin(t *testing.T) {
+	_, cluster := daemon(t, shop())
+	nobody := client.New(filepath.Join(t.TempDir(), "none"))
+	shared := &Shared{Connect: func(secret string) *client.Client {
+		if secret == "" {
+			return nobody
+		}
+		return cluster
+	}}
+	ctx, cancel := context.WithCancel(t.Context())
+	d := &door{Shared: shared, lanes: newLanes(), visits: &visits{ctx: ctx, shared: shared, open: map[string]*visit{}, ended: map[string]bool{}}}
+	defer d.visits.wait()
+	defer cancel()
+	for _, step := range [][3]string{{"GET", "/wall", "Holdfast</title>"}, {"POST", "/logout", "could not end"}, {"GET", "/wall", "not logged in"}} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(step[0], "https://console.example"+step[1], nil)
+		r.Header.Set("Cookie", loginCookie+"="+api.LoginDigest("x"))
+		if d.handler().ServeHTTP(w, r); !strings.Contains(w.Body.String(), step[2]) {
+			t.Fatalf("%v: %s", step, w.Body)
+		}
 	}
 }

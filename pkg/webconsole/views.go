@@ -3,7 +3,6 @@ package webconsole
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -18,12 +17,21 @@ import (
 type judgement struct {
 	Sign          sign
 	Heading, Text string
+	Cause         string // leads to the cards, where they are below the groups
 }
 
-func (o *one) judgement() judgement {
+func (o *one) judgement(alarms []card) judgement {
 	j := judgement{Sign: signOf(o.verdict.Severity), Heading: o.heading()}
 	if !o.old {
 		j.Text = verdict.Counts(o.status)
+	}
+	switch {
+	case len(alarms) > 1:
+		j.Cause = fmt.Sprintf("%d causes, first: %s", len(alarms), alarms[0].What)
+	case len(alarms) == 1 && len(alarms[0].Effects) > 0:
+		j.Cause = "One cause: " + alarms[0].What
+	case len(alarms) == 1:
+		j.Cause = alarms[0].What
 	}
 	return j
 }
@@ -45,187 +53,26 @@ func (o *one) seenBy() string {
 
 const shortHistory = 8
 
-// current is the page Now: is it well, what is wrong, where is everything, what happened.
-func (c *console) current(_ *http.Request, o *one) (*page, error) {
-	alarms := o.verdict.Alarms()
-	notes := o.verdict.Problems[len(alarms):]
-	var groups, nodes []row
-	for i := range o.status.Groups {
-		groups = append(groups, o.groupRow(&o.status.Groups[i]))
-	}
+// current is the first page: is all well, where are the groups, what is wrong, what happened.
+func (c *console) current(r *http.Request, o *one) (*page, error) {
+	alarms, notes := o.cards(o.verdict.Problems)
+	var nodes []row
 	for i := range o.status.Nodes {
 		nodes = append(nodes, o.nodeRow(&o.status.Nodes[i]))
 	}
 	events := o.happenings(shortHistory, func(e *api.Event) bool {
 		return e.Group != "" || cmp.Or(e.Severity, api.SeverityInfo) != api.SeverityInfo
 	})
-	return o.page("").addAll("verdict", o.judgement(), "seen", o.seenBy(), "problems", o.findings(alarms), "groups", groups, "nodes", nodes,
-		"notes", o.findings(notes), "events", events)
-}
-
-const explainWait = 3 * time.Second
-
-// group shows where a group is and why, and which nodes could run it.
-func (c *console) group(r *http.Request, o *one) (*page, error) {
-	name := r.URL.Query().Get("n")
-	g := o.status.Group(name)
-	if g == nil {
-		return nil, errNoPage
-	}
-	var why []string
-	var nodes, holds []row
-	var e api.Explanation
-	err := errors.New("the state is old")
-	if !o.old {
-		e, err = c.explain(r.Context(), o, name)
-	}
-	if err == nil {
-		why = e.Sentences
-		for _, n := range e.Nodes {
-			f := row{Sign: off, Page: "node", Name: n.Node, State: "cannot run it", Note: n.Reason}
-			if n.Can {
-				f.Sign, f.State = well, "can run it"
-			}
-			if in := g.On(n.Node); in != nil && in.State != api.GroupOffline {
-				f.State = strings.ToLower(in.Text())
-				f.Sign = o.groupRow(g).Sign
-			}
-			nodes = append(nodes, f)
-		}
-	} else {
-		for i := range g.Instances {
-			in := &g.Instances[i]
-			nodes = append(nodes, row{Sign: unknown, Page: "node", Name: in.Node, State: strings.ToLower(in.Text()), Note: in.Reason})
-		}
-	}
-	for _, a := range g.Applications {
-		f := row{Name: a.Name, State: strings.ToLower(a.State) + " on " + a.Node, Note: a.Reason, Sign: well}
-		switch a.State {
-		case api.AppFailed:
-			f.Sign = bad
-		case api.AppOffline:
-			f.Sign = off
-		case api.AppMonFailed, api.AppSuspended:
-			f.Sign = warning
-		case api.Unknown:
-			f.Sign = unknown
-		}
-		holds = append(holds, f)
-	}
-	for _, h := range g.Resources {
-		if h.Kind == "application" {
-			continue
-		}
-		f := row{Name: h.Name, State: strings.ReplaceAll(h.Kind, "_", " ") + ", " + cmp.Or(h.State, "unknown"), Note: strings.TrimSpace(h.Address + " " + h.Detail), Sign: unknown}
-		switch h.State {
-		case "running":
-			f.Sign = well
-		case "degraded":
-			f.Sign = warning
-		case "stopped":
-			f.Sign = off
-		}
-		if h.Node != "" {
-			f.State += " on " + h.Node
-		}
-		holds = append(holds, f)
-	}
-	if o.old {
-		for i := range holds {
-			holds[i].Sign = unknown
-		}
-	}
-	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(), "problems", o.findings(o.verdict.About("resource_group", name)), "why", why,
-		"orders", o.orders(o.groupOrders(g)),
-		"tables", []table{{"Nodes", nodes}, {"Resources", holds}}, "events", o.happenings(shortHistory, func(e *api.Event) bool { return e.Group == name }))
-}
-
-// explain asks the daemon once for each version of its status, however many pages are open. A page that closes does not end the question.
-func (c *console) explain(ctx context.Context, o *one, group string) (api.Explanation, error) {
-	key := fmt.Sprint(o.index, " ", group)
-	c.mu.Lock()
-	e := c.explained[key]
-	if e == nil || e.instance != o.status.Instance || e.version != o.status.Version {
-		e = &explained{instance: o.status.Instance, version: o.status.Version, ready: make(chan struct{})}
-		c.explained[key] = e
-		c.desk.run(func() {
-			ctx, cancel := context.WithTimeout(c.desk.ctx, explainWait)
-			defer cancel()
-			if e.answer, e.err = c.client(o.index).Explain(ctx, group, ""); e.err != nil { // the next page asks again
-				c.mu.Lock()
-				delete(c.explained, key)
-				c.mu.Unlock()
-			}
-			close(e.ready)
-		})
-	}
-	c.mu.Unlock()
-	select {
-	case <-e.ready:
-		return e.answer, e.err
-	case <-ctx.Done():
-		return api.Explanation{}, ctx.Err()
-	}
+	// The groups come before the problems, so that they are on the first screen of a phone.
+	return o.page("").addAll("verdict", o.judgement(alarms), "seen", o.seenBy(), "groups", o.groupRows(), "problems", alarms,
+		"nodes", nodes, "safeguards", c.safeguards(r, o), "notes", notes, "events", events)
 }
 
 // A table is a list of objects with a heading.
 type table struct {
-	Heading string
-	Rows    []row
-}
-
-// node shows a node, what runs there, and its addresses.
-func (c *console) node(r *http.Request, o *one) (*page, error) {
-	name := r.URL.Query().Get("n")
-	n := o.status.Node(name)
-	if n == nil {
-		return nil, errNoPage
-	}
-	var why []string
-	problems := o.verdict.About("node", name)
-	if n.Reason != "" && len(problems) == 0 { // a problem says it already
-		why = []string{n.Reason}
-	}
-	var runs, addresses, more []row
-	for i := range o.status.Groups {
-		g := &o.status.Groups[i]
-		if in := g.On(name); in != nil {
-			f := row{Sign: off, Page: "group", Name: g.Name, State: strings.ToLower(in.Text()), Note: in.Reason}
-			if in.State != api.GroupOffline {
-				f.Sign = o.groupRow(g).Sign
-			} else if on := g.OnlineOn(); len(on) > 0 {
-				f.State, f.Note = "runs on "+strings.Join(on, ", "), ""
-			}
-			runs = append(runs, f)
-		}
-	}
-	for _, a := range n.Addresses {
-		f := row{Sign: unknown, Name: a.Address, State: strings.ToLower(a.State), Note: a.Label + ", " + a.Kind + ", " + a.Network}
-		switch {
-		case o.old:
-		case a.State == api.Up:
-			f.Sign = well
-		case a.State == api.Down:
-			f.Sign = bad
-		}
-		addresses = append(addresses, f)
-	}
-	if l := n.Lease; l != nil {
-		f := row{Name: "Lease", State: "the deadman is not armed, so this node cannot run groups now"}
-		if l.Armed {
-			f.State = "the deadman is armed"
-			if l.MarginSeconds != nil && *l.MarginSeconds < o.status.Cluster.StaleSeconds/2 { // a lease that is renewed in time is no news
-				f.Note = fmt.Sprintf("%.1f s are left until the node must stop its groups, unless the lease is renewed", *l.MarginSeconds)
-			}
-		}
-		more = append(more, f)
-	}
-	if n.Version != "" {
-		more = append(more, row{Name: "Version", State: n.Version})
-	}
-	return o.page(name).addAll("subject", o.nodeRow(n), "seen", o.seenBy(), "problems", o.findings(problems), "why", why, "orders", o.orders(o.nodeOrders(n)),
-		"tables", []table{{"Groups", runs}, {"Addresses", addresses}, {"Protection", more}},
-		"events", o.happenings(shortHistory, func(e *api.Event) bool { return e.Node == name }))
+	Heading, Note string
+	Rows          []row
+	Details       []api.Setting // folded away
 }
 
 // A filter is the form above the events.

@@ -19,6 +19,7 @@ var errLoginEnded = errors.New("the login has ended")
 // A visit is the console of one login. Visits share nothing, so that nobody can see or send the forms of another.
 type visit struct {
 	ctx      context.Context
+	end      context.CancelCauseFunc
 	pages    http.Handler
 	requests atomic.Int64 // that are open
 	used     atomic.Bool  // since the last look
@@ -31,7 +32,9 @@ type visits struct {
 
 	mu   sync.Mutex
 	open map[string]*visit // by secret
-	work sync.WaitGroup
+	// ended are the secrets of visits that have logged out while the cluster could not end their login.
+	ended map[string]bool
+	work  sync.WaitGroup
 }
 
 func (all *visits) find(secret string) *visit {
@@ -40,19 +43,18 @@ func (all *visits) find(secret string) *visit {
 	return all.open[secret]
 }
 
-// begin gives a login that the cluster has accepted its visit; nil if the console ends.
+// begin gives a login that the cluster has accepted its visit; nil if it has logged out, or the console ends.
 func (all *visits) begin(secret string) *visit {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if v := all.open[secret]; v != nil || all.ctx.Err() != nil {
+	if v := all.open[secret]; v != nil || all.ended[secret] || all.ctx.Err() != nil {
 		return v
 	}
 	s := all.shared
 	ctx, end := context.WithCancelCause(all.ctx)
 	cluster := Cluster{Name: s.Name, Client: s.Connect(secret)}
 	c := newConsole(ctx, Config{Clusters: []Cluster{cluster}, Location: s.Location, Track: s.Track})
-	c.login = true
-	v := &visit{ctx: ctx, pages: c.handler()}
+	v := &visit{ctx: ctx, end: end, pages: c.handler()}
 	all.open[secret] = v
 	all.work.Go(func() {
 		c.board.follow(ctx, 0, cluster.Client)
@@ -62,11 +64,28 @@ func (all *visits) begin(secret string) *visit {
 	all.work.Go(func() {
 		why := v.watch(c.board)
 		all.mu.Lock()
-		delete(all.open, secret)
+		if all.open[secret] == v {
+			delete(all.open, secret)
+		}
 		all.mu.Unlock()
 		end(why)
 	})
 	return v
+}
+
+// logOut ends a visit with its open pages. If the cluster still has the login, this console refuses it from now on.
+func (all *visits) logOut(secret string, stillValid bool) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	v := all.open[secret]
+	if v == nil {
+		return
+	}
+	delete(all.open, secret)
+	v.end(errLoginEnded)
+	if stillValid {
+		all.ended[secret] = true
+	}
 }
 
 // wait returns when all visits have ended. The context must have ended.
@@ -103,12 +122,17 @@ func (v *visit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	v.requests.Add(1)
 	defer v.requests.Add(-1)
 	defer v.used.Store(true)
+	serveUntil(v.ctx, v.pages, w, r)
+}
+
+// serveUntil ends a request together with its session. After a log-out an open page loads itself again, and is refused.
+func serveUntil(session context.Context, pages http.Handler, w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	stop := context.AfterFunc(v.ctx, cancel)
+	stop := context.AfterFunc(session, cancel)
 	defer stop()
-	v.pages.ServeHTTP(w, r.WithContext(ctx))
-	if r.URL.Query().Has("live") && errors.Is(context.Cause(v.ctx), errLoginEnded) {
+	pages.ServeHTTP(w, r.WithContext(ctx))
+	if r.URL.Query().Has("live") && errors.Is(context.Cause(session), errLoginEnded) {
 		reload(w)
 	}
 }

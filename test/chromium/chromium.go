@@ -43,7 +43,7 @@ func Open(t *testing.T, pictures string) *Window {
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := []string{"--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
+	args := []string{"--headless", "--disable-lcd-text", "--hide-scrollbars", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
 		"--disable-sync", "--disable-dev-shm-usage", "--remote-debugging-pipe", "--user-data-dir=" + profile(t)}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // it does not start as root otherwise
@@ -199,6 +199,9 @@ func (w *Window) Picture(name string) {
 	var shot struct{ Data string }
 	w.Call("Page.captureScreenshot", map[string]any{"format": "png"}, &shot)
 	data, err := base64.StdEncoding.DecodeString(shot.Data)
+	if err == nil {
+		data, err = shrink(data)
+	}
 	if err == nil {
 		err = os.WriteFile(filepath.Join(w.pictures, name+".png"), data, 0o600)
 	}

@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	pictures  = flag.String("pictures", "", "TestSharedConsole: a directory for pictures of the pages")
+	pictures  = flag.String("pictures", "", "TestSharedConsole and TestConsoleTour: a directory for pictures of the pages")
 	loginLink = regexp.MustCompile(`https://\S+`)
 )
 

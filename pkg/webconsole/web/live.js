@@ -11,12 +11,18 @@
   }
 
   function put(id) {
-    var box = document.getElementById(id), at = box && box.getBoundingClientRect(), active = document.activeElement, link;
+    var box = document.getElementById(id), at = box && box.getBoundingClientRect(), active = document.activeElement, link, fold, opened;
     if (!box) { location.reload(); return; }
     // A list that grows at its top waits while somebody reads further down.
     if (busy(box, held[id].since) || (id === 'events' || id === 'history') && at.top < -40 && at.bottom > 0) { return; }
     link = box.contains(active) && active.getAttribute('href');
+    fold = box.contains(active) && active.tagName === 'SUMMARY' && active.parentNode.dataset.key;
+    opened = [].map.call(box.querySelectorAll('details[open]'), function (d) { return d.dataset.key; });
     box.innerHTML = held[id].html; // escaped by the server
+    box.querySelectorAll('details').forEach(function (d) {
+      d.open = opened.includes(d.dataset.key);
+      if (d.dataset.key === fold) { d.firstChild.focus({ preventScroll: true }); }
+    });
     delete held[id];
     if (at.bottom < 0) { window.scrollBy(0, box.getBoundingClientRect().bottom - at.bottom); }
     if (link) {

@@ -1,0 +1,123 @@
+package webconsole
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
+)
+
+// A card is one cause with all that follows from it.
+type card struct {
+	Sign                            sign
+	Key, Word                       string
+	What, Why, Since, Next, Command string
+	Risky                           bool
+	Do                              *order // what the command does, from here; nil: it is not offered
+	Effects                         []effect
+	Details                         []string // folded away
+}
+
+// An effect is what a cause does to some groups, or to the cluster.
+type effect struct {
+	Text   string
+	Groups []string
+}
+
+// effectOn is how a card introduces the groups that have a problem.
+func effectOn(p *api.Problem) string {
+	switch {
+	case p.Code == "group_unknown" && p.Severity == api.SeverityError:
+		return "Not known whether they still run"
+	case p.Code == "group_unknown":
+		return "Waiting for the takeover"
+	case p.Code == "group_recovering":
+		return "Being recovered"
+	case p.Code == "group_nowhere":
+		return "Running on no node"
+	case p.Code == "no_takeover":
+		return "No node could take over"
+	}
+	return "Affected"
+}
+
+// cards are the causes of some problems: those that need attention, and those that are only good to know.
+func (o *one) cards(problems []api.Problem) (alarms, notes []card) {
+	for _, cause := range verdict.Causes(o.status, problems) {
+		if c := o.card(&cause); cause.Worst().Severity == api.SeverityInfo {
+			notes = append(notes, c)
+		} else {
+			alarms = append(alarms, c)
+		}
+	}
+	return alarms, notes
+}
+
+// allCards has the notes as cards too, for the page of one object.
+func (o *one) allCards(problems []api.Problem) []card {
+	alarms, notes := o.cards(problems)
+	return append(alarms, notes...)
+}
+
+func (o *one) card(cause *verdict.Cause) card {
+	root, worst := &cause.Root, cause.Worst()
+	urgent := root // its advice removes the cause, but a service that is down comes first
+	if worst.Severity == api.SeverityError {
+		urgent = worst
+	}
+	c := card{Sign: signOf(worst.Severity), Key: root.Code + " " + root.Object, Word: strings.ToLower(string(worst.Severity)),
+		What: capital(root.What), Since: o.since(root.Since), Next: urgent.Advice, Command: urgent.Command, Risky: urgent.Risky}
+	if by := o.remedy(urgent.Command); by != nil && o.may(by.op.Role()) {
+		c.Do = by
+	}
+	technical := urgent.Code == "node_down" || urgent.Code == "group_unknown" && urgent.Severity != api.SeverityError
+	if !technical && !strings.Contains(urgent.What, urgent.Why) { // heartbeats and proofs go into the details
+		c.Why = capital(urgent.Why)
+	}
+	if root.Why != "" && (technical || root != urgent) {
+		c.Details = append(c.Details, capital(root.Why))
+	}
+	for i := range cause.Effects {
+		p := &cause.Effects[i]
+		if i == 0 && root.Group != "" && p.Code == root.Code {
+			c.addEffect(o.status, root)
+		}
+		c.addEffect(o.status, p)
+		if p.Group != "" || p.Why != "" {
+			c.Details = append(c.Details, strings.TrimSuffix(capital(p.What)+": "+p.Why, ": "))
+		}
+	}
+	slices.SortStableFunc(c.Effects, func(a, b effect) int { return min(1, len(b.Groups)) - min(1, len(a.Groups)) }) // groups first
+	return c
+}
+
+func (c *card) addEffect(st *api.Status, p *api.Problem) {
+	groups, text := verdict.GroupsOf(st, p), effectOn(p)
+	if len(groups) == 0 {
+		first, _, _ := strings.Cut(p.What, ": ")
+		text = capital(first)
+	}
+	i := slices.IndexFunc(c.Effects, func(e effect) bool { return e.Text == text })
+	if i < 0 {
+		i, c.Effects = len(c.Effects), append(c.Effects, effect{Text: text})
+	}
+	c.Effects[i].Groups = append(c.Effects[i].Groups, groups...)
+}
+
+// manyGroups is how many groups the first screen of a phone has room for.
+const manyGroups = 4
+
+// groupRows are all groups in the order of the definition. Of many, those in trouble come first.
+func (o *one) groupRows() []row {
+	var rows []row
+	for i := range o.status.Groups {
+		rows = append(rows, o.groupRow(&o.status.Groups[i]))
+	}
+	if len(rows) > manyGroups {
+		order := []sign{bad, unknown, moving, warning, well, off}
+		slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(slices.Index(order, a.Sign), slices.Index(order, b.Sign)) })
+	}
+	return rows
+}

@@ -1,0 +1,124 @@
+package webconsole
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/client"
+)
+
+const (
+	askLimit   = 5 * time.Second // for the daemon to answer
+	pageWait   = 3 * time.Second // for a page that is about the answer
+	errorAge   = 2 * time.Second // until a question that has failed is asked again
+	detailsAge = 15 * time.Second
+)
+
+// A memo keeps the answers to one kind of question, so that a daemon is asked once however many pages are open.
+type memo[A any] struct {
+	mu      sync.Mutex
+	entries map[string]*memoEntry[A]
+}
+
+type memoEntry[A any] struct {
+	answer  A
+	err     error
+	version string
+	at      time.Time
+	pending chan struct{} // closed when the daemon has answered; nil: nobody is asking
+	missed  bool          // a page was made without the pending answer
+}
+
+// A question is one call to a cluster, and says when its answer is outdated.
+type question[A any] struct {
+	key     string
+	version string        // another one outdates the answer
+	maxAge  time.Duration // 0: no limit
+	ask     func(context.Context, *client.Client) (A, error)
+}
+
+type noAnswerError string
+
+func (e noAnswerError) Error() string { return string(e) }
+
+const (
+	errNotYet    noAnswerError = "the cluster has not answered yet"
+	errNoContact noAnswerError = "the cluster does not answer"
+)
+
+// get returns the newest answer, and asks again if that is outdated. A page that is being loaded waits for some time.
+// An open page never waits, so that nothing delays the news of a crash; it is updated when the answer arrives.
+func (m *memo[A]) get(r *http.Request, o *one, wait time.Duration, q question[A]) (A, error) {
+	if o.err != nil {
+		var none A
+		return none, errNoContact
+	}
+	e, pending := m.refresh(o, q)
+	if pending != nil && !r.URL.Query().Has("live") {
+		late := time.NewTimer(wait)
+		defer late.Stop()
+		select {
+		case <-pending:
+		case <-late.C:
+		case <-r.Context().Done():
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e.missed = e.pending != nil
+	return e.answer, e.err
+}
+
+func (m *memo[A]) refresh(o *one, q question[A]) (*memoEntry[A], <-chan struct{}) {
+	c, key := o.console, fmt.Sprint(o.index, " ", q.key)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e := m.entries[key]
+	if e == nil {
+		if m.entries == nil {
+			m.entries = map[string]*memoEntry[A]{}
+		}
+		e = &memoEntry[A]{err: errNotYet}
+		m.entries[key] = e
+	}
+	age := time.Since(e.at)
+	expired := q.maxAge > 0 && age > q.maxAge
+	if e.pending != nil || e.version == q.version && !expired && (e.err == nil || age < errorAge) {
+		return e, e.pending
+	}
+	if q.maxAge > 0 && age > 2*q.maxAge+pollWait { // no page has been open, and that answer would pass for a new one
+		e.err = errNotYet
+	}
+	done := make(chan struct{})
+	e.pending = done
+	c.desk.run(func() {
+		ctx, cancel := context.WithTimeout(c.desk.ctx, askLimit)
+		defer cancel()
+		answer, err := q.ask(ctx, c.client(o.index))
+		m.mu.Lock()
+		missed := e.missed
+		*e = memoEntry[A]{answer: answer, err: err, version: q.version, at: time.Now()}
+		m.mu.Unlock()
+		close(done)
+		if missed {
+			c.desk.wake()
+		}
+	})
+	return e, done
+}
+
+// version differs for each status that says something new.
+func (o *one) version() string { return fmt.Sprint(o.status.Instance, " ", o.status.Version) }
+
+// whyUnknown says why a question has no answer. A daemon that lacks the call is older than this console.
+func whyUnknown(err error) string {
+	switch api.CodeOf(err) {
+	case api.CodeNotFound, api.CodeForbidden, api.CodeInvalid:
+		return "the node that answers does not tell this. Its daemon may be older than this console"
+	}
+	return err.Error()
+}
