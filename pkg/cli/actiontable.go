@@ -15,7 +15,7 @@ import (
 func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
-		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(),
+		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), agentCommands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands())
 }
@@ -43,25 +43,19 @@ func buildTable(table []grammar.Action, subjects ...commands) []grammar.Action {
 	return table
 }
 
-// actions lists the first words of all commands, in the order of the help and the manual.
+// actions lists the first words of all commands, in the order of the help, the manual and the menus.
 func actions() []grammar.Action {
 	return []grammar.Action{
-		// Look.
-		check.Action(),
+		// The definition.
+		{Name: "add", Aliases: []string{"a", "create", "make", "mk"}, Doc: "define an object", AnyClass: &grammar.Operation{
+			Usage: "NAME ATTR=VALUE ...", Names: grammar.NamesOptional, Doc: "define an object. The change is active at once on all nodes", Run: define.AddObject}},
 		{Name: "query", Aliases: []string{"q", "ls", "get", "list", "show"}, Doc: "show objects and their state", AnyClass: &grammar.Operation{
 			Usage: "[NAME[,NAME]] [ATTR=VALUE ...]", Names: grammar.NamesListOpt, Run: queryObjects,
 			Doc: "without a name, list the names of all objects; with -v, -a or a condition, show the objects. ATTR=VALUE shows only objects that match"}},
-		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE]", Names: grammar.NamesUpToTwo, Run: explain,
-			Doc: "show why a group runs where it does. With NODE, show why it does or does not run on that node"}},
-		{Name: "view", Aliases: []string{"vi", "cat"}, Doc: "show a log"},
-		consoleAction(),
-
-		// Define.
-		{Name: "add", Aliases: []string{"a", "create", "make", "mk"}, Doc: "define an object", AnyClass: &grammar.Operation{
-			Usage: "NAME ATTR=VALUE ...", Names: grammar.NamesOptional, Doc: "define an object. The change is active at once on all nodes", Run: define.AddObject}},
 		{Name: "modify", Aliases: []string{"mod", "ch", "change"}, Doc: "change an object", AnyClass: &grammar.Operation{
 			Usage: "NAME ATTR=VALUE ...", Names: grammar.NamesOptional, Doc: "change attributes. ATTR= resets an attribute to its default, " +
-				"NAME=new renames the object", Run: define.ModifyObject}},
+				"NAME=new renames the object. " +
+				"ATTR+=VALUE and ATTR-=VALUE add to a list and remove from it", Run: define.ModifyObject}},
 		{Name: "set", Doc: "set a policy of a group; with any other class: modify", AnyClass: &grammar.Operation{Usage: "NAME ATTR=VALUE ...", Names: grammar.NamesOptional, Doc: "the same as modify", Run: define.ModifyObject}},
 		{Name: "unset", Doc: "forget an operator's setting"},
 		{Name: "delete", Aliases: []string{"del", "rm", "remove", "er", "erase"}, Doc: "remove an object", AnyClass: &grammar.Operation{
@@ -80,6 +74,14 @@ func actions() []grammar.Action {
 			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}}, Attrs: []grammar.Argument{grammar.TimeoutAttr}}},
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
 		{Name: "compare", Doc: "compare a snapshot with the definition or with another snapshot"},
+
+		// Look.
+		check.Action(),
+		{Name: "describe", Since: grammar.Release3, Doc: "show an agent with its parameters"},
+		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE]", Names: grammar.NamesUpToTwo, Run: explain,
+			Doc: "show why a group runs where it does. With NODE, show why it does or does not run on that node"}},
+		{Name: "view", Aliases: []string{"vi", "cat"}, Doc: "show a log"},
+		consoleAction(),
 
 		// Operate.
 		{Name: "online", Aliases: []string{"start", "on"}, Doc: "start cluster services, bring groups online"},

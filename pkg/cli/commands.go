@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/compat"
 	"github.com/holdfast-ha/holdfast/pkg/cli/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/cli/define"
+	"github.com/holdfast-ha/holdfast/pkg/cli/discover"
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/lock"
@@ -142,6 +143,29 @@ func groupCommands() commands {
 		},
 		"add": {
 			define.GroupAddition(),
+		},
+	}
+}
+
+// agentCommands list and describe the agents of this machine.
+func agentCommands() commands {
+	here := discover.Local()
+	agents, fenceAgents := []string{"agents"}, []string{"fence_agents"}
+	return commands{
+		"query": {
+			{Class: discover.AgentClass, Since: grammar.Release3, Aliases: agents, Usage: "[TEXT]", Names: grammar.NamesOptional, Run: here.Query,
+				Doc: "the OCF agents, systemd services and resource types on this machine. With TEXT, only those that have it " +
+					"in their name or description. This needs neither a cluster nor root"},
+			{Class: discover.FenceAgentClass, Since: grammar.Release3, Aliases: fenceAgents, Usage: "[TEXT]", Names: grammar.NamesOptional, Run: here.Query,
+				Doc: "the fence agents on this machine. With TEXT, only those that have it in their name or description"},
+		},
+		"describe": {
+			{Class: discover.AgentClass, Since: grammar.Release3, Usage: "NAME", Names: grammar.NamesOne, Run: here.Describe,
+				Doc: "show the parameters and time limits of an agent on this machine, whether Holdfast can use it, and an example. " +
+					"NAME is ocf:heartbeat:pgsql, systemd:nginx or just pgsql"},
+			{Class: discover.FenceAgentClass, Since: grammar.Release3, Usage: "NAME", Names: grammar.NamesOne, Run: here.Describe,
+				Doc: "show the parameters of a fence agent on this machine, whether Holdfast can use it, and an example. " +
+					"NAME is fence_ipmilan, ipmilan or a path"},
 		},
 	}
 }

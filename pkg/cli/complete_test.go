@@ -143,15 +143,19 @@ func TestShells(t *testing.T) {
 			t.Fatal(err)
 		}
 		l := newLab(t)
-		for line, want := range map[string]string{
+		lines := map[string]string{
 			"clmgr qu":                        "query",
 			"clmgr move rg ":                  "rg1 rg2 NODE= TIMEOUT=",
 			"clmgr add rg x STARTUP=OF":       "STARTUP=OFAN",
 			"clmgr add rg x NODES=node1,":     "NODES=node1,node2 NODES=node1,node3",
 			"clmgr set failover -g rg1 -m ne": "next",
-		} {
-			if sh.name == "bash" { // which replaces what stands after the '=' only
-				want = strings.NewReplacer("STARTUP=OFAN", "OFAN", "NODES=", "").Replace(want)
+		}
+		if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/pgsql"); err == nil {
+			lines["clmgr add rg x AGENT=ocf:heartbeat:pgs"] = "AGENT=ocf:heartbeat:pgsql"
+		}
+		for line, want := range lines {
+			if sh.name == "bash" { // it replaces only the text after the last '=' or ':'
+				want = strings.NewReplacer("STARTUP=OFAN", "OFAN", "NODES=", "", "AGENT=ocf:heartbeat:", "").Replace(want)
 			}
 			c := exec.Command(path, "-c", sh.script)
 			c.Env = []string{"PATH=" + filepath.Dir(clmgr) + ":/usr/bin:/bin", "SCRIPT=" + script, "LINE=" + line, "HOLDFAST_SOCKET=" + l.socket, "HOME=/nonexistent"}

@@ -54,7 +54,7 @@ func CompletionScript(_ context.Context, s *session.Session, t *grammar.Target) 
 	return err
 }
 
-// Complete answers a shell: one candidate on a line. It never fails, because there is nobody to tell.
+// Complete answers a shell: one candidate on a line. It never fails, because a shell cannot show the error.
 func Complete(ctx context.Context, env session.Env, args []string) int {
 	s := session.New(env, &session.Command{})
 	defer s.Client.Close()
@@ -118,7 +118,7 @@ func (c *Completion) step(p *session.Parser) string {
 	return ""
 }
 
-// beginning keeps those that begin with what is typed.
+// beginning keeps the words that have cur as a prefix.
 func beginning(list []string, cur string) []string {
 	var out []string
 	for _, w := range list {
@@ -172,6 +172,9 @@ func (c *Completion) candidates(cmd *session.Command, open, cur string) []string
 		return c.attributes(t, false)
 	}
 	if name, value, ok := strings.Cut(cur, "="); ok {
+		if words := c.agentValues(t, cmd, name, value); len(beginning(words, cur)) > 0 {
+			return words
+		}
 		return c.values(t, name, value)
 	}
 	have := len(words) - 2
@@ -210,13 +213,15 @@ func takesMore(a grammar.Arity, have int) bool {
 	return have < 1
 }
 
-// names are what stands after the class: objects that exist, except where one is made.
+// names returns the candidates for the word after the class: existing objects, except for add.
 func (c *Completion) names(t *grammar.Target, cur string) []string {
 	switch {
 	case t.Action.Name == "completion":
 		return slices.Sorted(maps.Keys(CompletionScripts))
 	case t.Action.Name == "explain":
 		return append(c.objects("resource_group"), c.objects("node")...)
+	case t.Action.Name == "describe":
+		return c.agentNames(t.Operation.Class, cur)
 	case t.Action.Name == "simulate":
 		return []string{FileMark}
 	case t.Action.Name == "view" && t.Operation.Class == "log":
@@ -282,7 +287,7 @@ func (c *Completion) attributes(t *grammar.Target, equals bool) []string {
 // values are the values that an attribute can have, with its name before them.
 func (c *Completion) values(t *grammar.Target, name, value string) []string {
 	var list []string
-	switch a := t.ClassAttribute(name); {
+	switch a := t.ClassAttribute(strings.TrimRight(name, "+-")); {
 	case a != nil && a.Kind == attribute.KindBool:
 		list = []string{"yes", "no", "true", "false"}
 	case a != nil && len(a.Values) > 0:
@@ -310,7 +315,7 @@ func (c *Completion) values(t *grammar.Target, name, value string) []string {
 	return out
 }
 
-// argumentValues reads what the table says of an argument: words with | between them, or what kind of thing it is.
+// argumentValues returns the candidates for an argument, whose Values are either choices separated by | or a kind.
 func (c *Completion) argumentValues(a grammar.Argument, value string) []string {
 	switch a.Values {
 	case "node":
@@ -382,6 +387,15 @@ func optionWords(t *grammar.Target) []string {
 
 // objects are the names of the objects of a class, as far as the daemon answers in time.
 func (c *Completion) objects(class string) []string {
+	d, k := c.definition(), grammar.ClassNamed(class)
+	if d == nil || k == nil {
+		return nil
+	}
+	return k.Names(d)
+}
+
+// definition asks the daemon once. It returns nil without an answer.
+func (c *Completion) definition() *cluster.Definition {
 	if !c.Asked {
 		c.Asked = true
 		if text, err := c.Client.Staged(c.Ctx); err == nil {
@@ -390,11 +404,7 @@ func (c *Completion) objects(class string) []string {
 			}
 		}
 	}
-	k := grammar.ClassNamed(class)
-	if c.def == nil || k == nil {
-		return nil
-	}
-	return k.Names(c.def)
+	return c.def
 }
 
 func (c *Completion) snapshots() []string {

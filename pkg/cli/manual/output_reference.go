@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/check"
 	"github.com/holdfast-ha/holdfast/pkg/cli/compat"
 	"github.com/holdfast-ha/holdfast/pkg/cli/cspoc"
+	"github.com/holdfast-ha/holdfast/pkg/cli/discover"
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
@@ -22,7 +23,7 @@ var outputs = []struct {
 	value   any // of the type that is written; a string says it in words
 	list    bool
 }{
-	{"query CLASS, query snapshot, query user, query group, view log without a name", "for each object an object: its attributes by their names, all values as text", true},
+	{"query CLASS, query snapshot, query user, query group, query agent, query fence_agent, view log without a name", "for each object an object: its attributes by their names, all values as text", true},
 	{"query status; clstat -o json", api.Status{}, false},
 	{"query event", api.Event{}, true},
 	{"query event FOLLOW=yes: one object a line, without end", api.Event{}, false},
@@ -45,6 +46,7 @@ var outputs = []struct {
 	{"verify cluster, verify method", api.VerifyReport{}, false},
 	{"sync file_collection, verify file_collection; add, modify and delete of user and group", api.RemoteOperation{}, false},
 	{"verify cluster FILE=..., where no cluster can be asked", api.CheckReport{}, false},
+	{"describe agent, describe fence_agent", discover.Description{}, false},
 	{"explain", api.Explanation{}, false},
 	{"check", check.Checked{}, false},
 	{"simulate", scenario.Report{}, false},

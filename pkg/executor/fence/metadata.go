@@ -14,27 +14,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Metadata is what an agent says of itself.
+// Metadata is an agent's description of itself.
 type Metadata struct {
 	Name       string
 	ShortDesc  string
 	LongDesc   string
 	Parameters []Parameter
 	Actions    []string
-	// Storage: its "on" is to be done by the cluster itself at the start of a node, or on the node (automatic, on_target): what it does to a
-	// node leaves the power on.
+	// Storage is set if the action "on" is marked automatic or on_target. Such an agent leaves the node's power on.
 	Storage bool
 }
 
-// A Parameter is one that the agent takes.
+// A Parameter describes one parameter of an agent.
 type Parameter struct {
 	Name       string
 	Required   bool
 	Default    string
 	Type       string
+	Values     []string // the choices, for the type select
 	ShortDesc  string
 	Deprecated bool
-	Obsoletes  string // the older name, which the agent still takes, of what this is
+	Obsoletes  string // an older name that the agent still accepts
 }
 
 // parameter finds a parameter under any spelling that the agent accepts; nil: it has none of that name. For an older
@@ -147,6 +147,9 @@ type metadataXML struct {
 		Content    struct {
 			Type    string `xml:"type,attr"`
 			Default string `xml:"default,attr"`
+			Options []struct {
+				Value string `xml:"value,attr"`
+			} `xml:"option"`
 		} `xml:"content"`
 	} `xml:"parameters>parameter"`
 	Actions []struct {
@@ -174,9 +177,13 @@ func ParseMetadata(text string) (*Metadata, error) {
 	}
 	m := &Metadata{Name: x.Name, ShortDesc: x.ShortDesc, LongDesc: strings.TrimSpace(x.LongDesc)}
 	for _, p := range x.Parameters {
+		var values []string
+		for _, o := range p.Content.Options {
+			values = append(values, o.Value)
+		}
 		m.Parameters = append(m.Parameters, Parameter{Name: p.Name, Required: p.Required == "1", Default: p.Content.Default,
 			Type: p.Content.Type, ShortDesc: strings.TrimSpace(p.ShortDesc), Deprecated: p.Deprecated == "1",
-			Obsoletes: p.Obsoletes})
+			Obsoletes: p.Obsoletes, Values: values})
 	}
 	for _, a := range x.Actions {
 		m.Actions = append(m.Actions, a.Name)

@@ -83,9 +83,9 @@ func portsFor(ctx context.Context, d *cluster.FenceDevice, agent *Metadata, node
 	return out
 }
 
-// takesPlug reports whether the agent tells machines apart by their plug. An agent for a BMC accepts a plug and ignores
+// TakesPlug reports whether the agent tells machines apart by their plug. An agent for a BMC accepts a plug and ignores
 // it. An agent that lists no parameters at all is taken at the definition's word.
-func (m *Metadata) takesPlug() bool {
+func (m *Metadata) TakesPlug() bool {
 	switch {
 	case len(m.Parameters) == 0, m.Name == "fence_powerman", m.Name == "fence_vmware": // these two use a plug that they do not declare
 		return true
@@ -115,7 +115,7 @@ func (p port) clashes(q port) bool {
 	if a.Role() == Listener {
 		return true
 	}
-	if a.takesPlug() != b.takesPlug() || a.takesPlug() && !sameValue(p.plug, q.plug) {
+	if a.TakesPlug() != b.TakesPlug() || a.TakesPlug() && !sameValue(p.plug, q.plug) {
 		return false
 	}
 	// Any other parameter may select a machine behind the host: managed, target, ipport, region, or one of an agent that
@@ -163,7 +163,7 @@ func selects(name string) bool {
 // sharing describes a clash.
 func sharing(p, q port) string {
 	what := "the same switch"
-	if p.plug != "" && cmp.Or(p.agent, q.agent, &Metadata{}).takesPlug() {
+	if p.plug != "" && cmp.Or(p.agent, q.agent, &Metadata{}).TakesPlug() {
 		what = "the same plug " + p.plug
 	}
 	if p.host != "" {

@@ -17,8 +17,8 @@ import (
 // DefaultRoot is where OCF resource agents are installed.
 const DefaultRoot = "/usr/lib/ocf"
 
-// temporary is where agents keep their notes (HA_RSCTMP). It is made where it is missing: it lies in memory, and only
-// resource-agents' own unit for temporary files makes it at boot.
+// temporary is where agents keep their state (HA_RSCTMP). It is created on demand, because it is on a tmpfs and only the
+// tmpfiles rule of resource-agents creates it at boot.
 const temporary = "/run/resource-agents"
 
 const metaLimit = 1 << 20 // bytes of an agent's meta-data
@@ -47,7 +47,7 @@ type installed struct {
 	known map[string]described
 }
 
-// described is an agent's meta-data, as it was when its file looked like this.
+// described caches an agent's meta-data with the size and time of its file.
 type described struct {
 	size     int64
 	modified time.Time
@@ -97,9 +97,9 @@ func (c *installed) describe(ctx context.Context, r executor.Resource, name clus
 	if ok && d.size == info.Size() && d.modified.Equal(info.ModTime()) {
 		return d.meta, nil
 	}
-	// It says nothing about a resource, so it must not be ended or awaited as an action on one.
+	// A separate scope keeps this call from being cancelled or awaited as an action on the resource.
 	o := c.run.Run(ctx, executor.Command{Scope: executor.Scope{Group: r.Group, Kind: "meta_data", Name: r.Name}, Op: "meta-data", Path: path, Args: []string{"meta-data"},
-		Env:     append(c.environment(), "OCF_RA_VERSION_MAJOR=1", "OCF_RA_VERSION_MINOR=1", "OCF_RESOURCE_TYPE="+name.Type, "OCF_RESOURCE_PROVIDER="+name.Provider, "OCF_RESOURCE_INSTANCE="+name.Type),
+		Env:     append(c.environment(), MetaEnvironment(name)...),
 		Timeout: metaTimeout, Unrecorded: true, OutputLimit: metaLimit})
 	if o.Err != nil {
 		return nil, fmt.Errorf("read the meta-data of agent %s: %w", name, explain("meta-data", o))
@@ -112,6 +112,12 @@ func (c *installed) describe(ctx context.Context, r executor.Resource, name clus
 	c.known[path] = described{info.Size(), info.ModTime(), meta}
 	c.mu.Unlock()
 	return meta, nil
+}
+
+// MetaEnvironment is what an agent needs besides OCF_ROOT to print its meta-data.
+func MetaEnvironment(name cluster.AgentName) []string {
+	return []string{"OCF_RA_VERSION_MAJOR=1", "OCF_RA_VERSION_MINOR=1", "OCF_RESOURCE_TYPE=" + name.Type,
+		"OCF_RESOURCE_PROVIDER=" + name.Provider, "OCF_RESOURCE_INSTANCE=" + name.Type}
 }
 
 // Describe reads the meta-data of an installed agent.

@@ -15,28 +15,30 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// A Meta is what an agent says about itself.
+// A Meta is an agent's metadata.
 type Meta struct {
 	Name       string
 	Version    string
 	Short      string // one line
+	Long       string
 	Parameters []Parameter
 	Actions    []Action
 }
 
-// A Parameter is one that an agent takes.
+// A Parameter describes one parameter of an agent.
 type Parameter struct {
 	Name     string
 	Type     string // string, integer, boolean, ...
 	Default  string
 	Required bool
 	Short    string
+	Long     string
 }
 
-// An Action is one that an agent can be asked for.
+// An Action describes one action that an agent supports.
 type Action struct {
 	Name     string
-	Timeout  time.Duration // 0: it says nothing
+	Timeout  time.Duration // 0 if the agent gives none
 	Interval time.Duration
 	Depth    int
 	Role     string
@@ -54,10 +56,12 @@ type xmlAgent struct {
 	Name       string   `xml:"name,attr"`
 	Version    string   `xml:"version,attr"`
 	Short      string   `xml:"shortdesc"`
+	Long       string   `xml:"longdesc"`
 	Parameters []struct {
 		Name     string `xml:"name,attr"`
 		Required string `xml:"required,attr"`
 		Short    string `xml:"shortdesc"`
+		Long     string `xml:"longdesc"`
 		Content  struct {
 			Type    string `xml:"type,attr"`
 			Default string `xml:"default,attr"`
@@ -72,7 +76,7 @@ type xmlAgent struct {
 	} `xml:"actions>action"`
 }
 
-// ParseMeta reads an agent's meta-data. What stands before and behind it (an agent's complaints) is skipped.
+// ParseMeta reads an agent's meta-data. It skips warnings that the agent printed before or after the XML.
 func ParseMeta(text string) (*Meta, error) {
 	begin := strings.Index(text, "<resource-agent")
 	end := strings.LastIndex(text, "</resource-agent>")
@@ -90,10 +94,10 @@ func ParseMeta(text string) (*Meta, error) {
 		return nil, fmt.Errorf("the agent's meta-data has %d parameters and %d actions, but the limits are %d and %d", len(x.Parameters),
 			len(x.Actions), maxParameters, maxActions)
 	}
-	m := &Meta{Name: x.Name, Version: x.Version, Short: line(x.Short)}
+	m := &Meta{Name: x.Name, Version: x.Version, Short: line(x.Short), Long: paragraph(x.Long)}
 	for _, p := range x.Parameters {
 		m.Parameters = append(m.Parameters, Parameter{Name: p.Name, Type: strings.ToLower(p.Content.Type), Default: p.Content.Default,
-			Required: yes(p.Required), Short: line(p.Short)})
+			Required: yes(p.Required), Short: line(p.Short), Long: paragraph(p.Long)})
 	}
 	for _, a := range x.Actions {
 		depth, _ := strconv.Atoi(a.Depth)
@@ -102,10 +106,10 @@ func ParseMeta(text string) (*Meta, error) {
 	return m, nil
 }
 
-// line is text on one line, shortened.
-func line(s string) string {
-	return shorten.Middle(strings.Join(strings.Fields(s), " "), maxLine)
-}
+// line joins the lines of a text and shortens it.
+func line(s string) string { return shorten.Middle(paragraph(s), maxLine) }
+
+func paragraph(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 func yes(s string) bool {
 	switch strings.ToLower(s) {
@@ -115,7 +119,7 @@ func yes(s string) bool {
 	return false
 }
 
-// span reads a time as agents write it: 20, 20s, 500ms, 2min. What it cannot read it takes for nothing.
+// span parses a duration as agents write it: 20, 20s, 500ms, 2min. It returns 0 for anything else.
 func span(s string) time.Duration {
 	s = strings.ToLower(strings.TrimSpace(s))
 	number := strings.TrimRight(s, "abcdefghijklmnopqrstuvwxyz ")
@@ -133,7 +137,7 @@ func (m *Meta) Has(action string) bool {
 	return slices.ContainsFunc(m.Actions, func(a Action) bool { return a.Name == action })
 }
 
-// Timeout is what the agent asks for an action: the longest that it names. A monitor of a depth has that of its depth.
+// Timeout returns the longest timeout that the agent advises for an action, preferring entries of the given depth.
 func (m *Meta) Timeout(action string, depth int) time.Duration {
 	var longest, of time.Duration
 	for _, a := range m.Actions {

@@ -40,6 +40,15 @@ func NewTypes(o TypeOptions) *Applications {
 	return newApplications(executor.KindUser, o.Runner, &types{o}, o.Logger)
 }
 
+// DescribeType reads the manifest of a resource type, such as user:counter. It runs nothing, and needs no Runner.
+func DescribeType(ctx context.Context, o TypeOptions, agent string) (*Meta, error) {
+	a, err := (&types{o}).find(ctx, executor.Resource{App: &cluster.ApplicationController{Agent: agent}})
+	if err != nil {
+		return nil, err
+	}
+	return a.meta, nil
+}
+
 type types struct{ o TypeOptions }
 
 // find reads the manifest each time: it is small, and the administrator who has just changed it expects it to count.
