@@ -18,7 +18,8 @@ for name in $LINKS; do
     *) printf '  - {src: /usr/bin/clmgr, dst: /usr/es/sbin/cluster/utilities/%s, type: symlink}\n' "$name" ;;
     esac
 done >"$work/powerha"
-./deploy/package/sbom.sh "$version" "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clmgr" >"$bin/sbom.cdx.json"
+./deploy/package/sbom.sh "$version" "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clsnmp" "$bin/fence_powervs" \
+    "$bin/clmgr" "$bin/clstat" "$bin/cllab" >"$bin/sbom.cdx.json"
 for package in holdfast-client holdfast holdfast-lab holdfast-powerha-names; do
     sed -e "s|\${BIN}|$bin|g; s|\${ARCH}|$arch|g; s|\${PACKAGE_VERSION}|$version|g" \
         -e "/\${LINKS}/{r $work/links

@@ -5,9 +5,11 @@ platform: linux
 version: ${PACKAGE_VERSION}
 section: admin
 priority: optional
-maintainer: Holdfast developers <holdfast@localhost>
+maintainer: Holdfast developers
 vendor: Holdfast
+homepage: https://github.com/holdfast-ha/holdfast
 license: Apache-2.0
+rpm: {buildhost: holdfast} # else two builds differ
 description: |
   High-availability cluster manager, a cluster on one machine to try and to break
   cllab starts the nodes of a cluster as namespaces of this machine, and crashes, cuts and pauses them.

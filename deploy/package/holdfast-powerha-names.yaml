@@ -5,9 +5,11 @@ platform: linux
 version: ${PACKAGE_VERSION}
 section: admin
 priority: optional
-maintainer: Holdfast developers <holdfast@localhost>
+maintainer: Holdfast developers
 vendor: Holdfast
+homepage: https://github.com/holdfast-ha/holdfast
 license: Apache-2.0
+rpm: {buildhost: holdfast} # else two builds differ
 description: |
   High-availability cluster manager, the tools under PowerHA's names
   Links below /usr/es/sbin/cluster to the commands of Holdfast, and an lssrc that answers for clstrmgrES: for scripts and monitoring that were

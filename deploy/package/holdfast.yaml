@@ -5,9 +5,11 @@ platform: linux
 version: ${PACKAGE_VERSION}
 section: admin
 priority: optional
-maintainer: Holdfast developers <holdfast@localhost>
+maintainer: Holdfast developers
 vendor: Holdfast
+homepage: https://github.com/holdfast-ha/holdfast
 license: Apache-2.0
+rpm: {buildhost: holdfast} # else two builds differ
 description: |
   High-availability cluster manager, the node's part
   Keeps resource groups (service addresses, file systems, applications) running on exactly one node of a cluster,
@@ -57,6 +59,8 @@ contents:
   - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright, file_info: {mode: 0644}}
   - {src: "docs/*.md", dst: /usr/share/doc/holdfast/, file_info: {mode: 0644}}
   - {src: "docs/*.png", dst: /usr/share/doc/holdfast/, file_info: {mode: 0644}}
+  - {dst: /usr/share/doc/holdfast/recipes, type: dir, file_info: {mode: 0755}}
+  - {src: "docs/recipes/*.md", dst: /usr/share/doc/holdfast/recipes/, file_info: {mode: 0644}}
   - {dst: /usr/share/doc/holdfast/design, type: dir, file_info: {mode: 0755}}
   - {src: "docs/design/*.md", dst: /usr/share/doc/holdfast/design/, file_info: {mode: 0644}}
   - {src: pkg/server/openapi.json, dst: /usr/share/doc/holdfast/openapi.json, file_info: {mode: 0644}}
