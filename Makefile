@@ -101,6 +101,7 @@ soak: $(if $(filter command line,$(origin BIN)),,build) ## administrators and fa
 docs: ## write the pages, manuals and completion files that are made from the tables anew
 	$(GO) test ./pkg/cli -run "^TestGenerated$$" -count=1 -args -update
 	$(GO) test ./pkg/server -run "^TestDescriptionIsUpToDate$$" -count=1 -args -update
+	$(GO) test ./test/arch -run "^TestMapIsUpToDate$$" -count=1 -args -update
 
 lint: $(GOLANGCI) ## gofmt, vet, linters
 	@out=$$(gofmt -l cmd deploy pkg test); [ -z "$$out" ] || { echo "gofmt would change: $$out"; exit 1; }

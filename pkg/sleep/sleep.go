@@ -1,4 +1,4 @@
-// Package sleep waits in a way that a context can cancel.
+// Package sleep waits in a way that a context can cancel, for retries and for polling.
 package sleep
 
 import (

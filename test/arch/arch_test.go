@@ -28,11 +28,13 @@ const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg
 // cliBase is what every job of clmgr is made of.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
 
+// layer begins a layer of mayImport. In place of imports its row has "Name: job", for the map in pkg/README.md.
+const layer = "#"
+
 // mayImport says which of our packages a package may import. A name ending in /... stands for the package and all below it. A
 // package that stands in no line fails the test: it must be given its place first.
 var mayImport = []struct{ pkg, allowed string }{
-	// L0: words and arithmetic. The definition's timings are checked by the arithmetic that uses them.
-	{leaf, ""},
+	{layer, "Terms: Definitions and arithmetic, without I/O, clock, goroutines or randomness"},
 	{"pkg/lease", ""},
 	{"pkg/secret", ""},
 	{"pkg/zone", ""},
@@ -44,7 +46,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/detector", "pkg/lease"},
 	{"pkg/attribute", "pkg/backup pkg/cluster pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
 
-	// L1: the core. Pure, above L0 only.
+	{layer, "Decisions: Who may hold which group, and where it goes next; as pure as the terms"},
 	{"pkg/state/clients", ""},
 	{"pkg/state/concern", ""},
 	{"pkg/state/formats", "pkg/cluster"},
@@ -56,18 +58,18 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/rework"},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
 
-	// Beside the layers: files that survive a crash.
+	{layer, "Helpers: Small jobs that any layer may need"},
+	{leaf, ""},
 	{"pkg/durable", ""},
 	{"pkg/sleep", ""},
 	{"pkg/stall", ""},
 	{"pkg/crowd", ""},
 	{"pkg/logfile", ""},
 	{"pkg/scrub", "pkg/secret"},
-	{"pkg/powervs", ""},
-	{"cmd/fence_powervs", "pkg/powervs"},
 	{"pkg/host", ""}, // what the daemon asks the operating system for, on AIX and on Linux
 
-	// L2: adapters. They never import each other; what two of them need is in L0 or handed over by the agent.
+	{layer, "Adapters: One technology each; they never decide"},
+	{"pkg/powervs", ""},
 	{"pkg/consensus", "pkg/cluster pkg/lease pkg/durable pkg/host pkg/consensus/boltcheck pkg/consensus/stall"},
 	{"pkg/consensus/stall", ""},
 	{"pkg/consensus/boltcheck", ""},
@@ -77,25 +79,12 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/executor/...", "pkg/cluster pkg/durable pkg/executor/... pkg/host pkg/scrub pkg/stall"},
 	{"pkg/monitor", "pkg/cluster pkg/host pkg/stall"},
 	{"pkg/config", "pkg/attribute pkg/cluster pkg/host"},
-	{"pkg/notify", "pkg/cluster pkg/executor pkg/worker"},
-	{"pkg/notify/notifytest", ""},
-	{"pkg/archive", "pkg/backup pkg/durable pkg/archive/listing pkg/archive/seal pkg/archive/target pkg/archive/tee pkg/archive/catalog pkg/archive/crypt"},
-	{"pkg/archive/tee", ""},
-	{"pkg/archive/target", ""},
-	{"pkg/archive/seal", ""},
-	{"pkg/archive/listing", ""},
-	{"pkg/archive/answer", "pkg/api pkg/archive/seal pkg/backup pkg/archive/catalog"},
-	{"pkg/archive/stores", "pkg/archive pkg/archive/seal pkg/archive/catalog pkg/archive/wire"},
 	{"pkg/metrics", ""},
 	{"pkg/tcpconn", ""},
-	{"pkg/netboot", ""},
-	{"pkg/nim", "pkg/api pkg/executor pkg/update"}, // works without a daemon: clmgr uses it on a NIM master
-	{"pkg/nim/outpost", "pkg/api pkg/durable pkg/nim pkg/crowd"},
 	{"pkg/identity", "pkg/durable"},
 	{"pkg/peer", "pkg/identity"}, // the TLS listener checks the identities that identity makes
 
-	// L3: the daemon. Its parts are packages of their own; each sees the small package member, the core, and the adapters that it
-	// owns, but not pkg/agent, and another part only where its line says so. pkg/agent wires them, and the tools run the core without a cluster.
+	{layer, "Daemon: `agent` has the loop and connects the parts below it, which all use `agent/member`"},
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
 	{"pkg/agent/member/membertest", "pkg/agent/member pkg/cluster pkg/lease pkg/detector pkg/state pkg/consensus pkg/peer"},
 	{"pkg/agent/text", "pkg/scrub"},
@@ -111,13 +100,6 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/introduction", parts},
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
 	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a process of its own, and its start
-	{"pkg/agent/feature", parts + " pkg/config pkg/executor pkg/identity pkg/peer"},
-	{"pkg/agent/ledger", "pkg/agent/member pkg/durable"},
-	{"pkg/agent/backup", parts + " pkg/agent/feature pkg/agent/ledger pkg/backup pkg/executor pkg/host pkg/peer pkg/agent/backup/ledger pkg/identity pkg/zone pkg/archive/answer pkg/archive/catalog pkg/archive/seal pkg/archive/wire pkg/worker pkg/worker/orders"},
-	{"pkg/agent/backup/ledger", "pkg/archive/seal pkg/durable"},
-	{"pkg/agent/rebuild", parts + " pkg/agent/feature pkg/executor pkg/identity pkg/peer pkg/rebuild pkg/crowd pkg/agent/rebuild/protocol pkg/archive/catalog pkg/archive/seal pkg/worker pkg/worker/orders"},
-	{"pkg/agent/update", parts + " pkg/agent/feature pkg/agent/ledger pkg/config pkg/update pkg/executor pkg/host pkg/peer pkg/worker pkg/worker/orders"},
-	{"pkg/agent/notices", parts + " pkg/agent/feature pkg/agent/ledger pkg/notify pkg/executor"},
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
 	{"pkg/agent/inspect", parts + " pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
@@ -143,20 +125,58 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/scripts", parts + " pkg/executor"},
 	{"pkg/agent/scripts/scriptstest", "pkg/executor"},
 	{"pkg/agent", "pkg/..."},
-	{"pkg/scenario", "pkg/cluster pkg/config pkg/lease pkg/scheduler pkg/state pkg/detector"},
 
-	// The outside world.
+	{layer, "Features: In the daemon, behind the door `agent/feature`; no lease depends on them"},
+	{"pkg/notify", "pkg/cluster pkg/executor pkg/worker"},
+	{"pkg/notify/notifytest", ""},
+	{"pkg/agent/feature", parts + " pkg/config pkg/executor pkg/identity pkg/peer"},
+	{"pkg/agent/ledger", "pkg/agent/member pkg/durable"},
+	{"pkg/agent/backup", parts + " pkg/agent/feature pkg/agent/ledger pkg/backup pkg/executor pkg/host pkg/peer pkg/agent/backup/ledger pkg/identity pkg/zone pkg/archive/answer pkg/archive/catalog pkg/archive/seal pkg/archive/wire pkg/worker pkg/worker/orders"},
+	{"pkg/agent/backup/ledger", "pkg/archive/seal pkg/durable"},
+	{"pkg/agent/rebuild", parts + " pkg/agent/feature pkg/executor pkg/identity pkg/peer pkg/rebuild pkg/crowd pkg/agent/rebuild/protocol pkg/archive/catalog pkg/archive/seal pkg/worker pkg/worker/orders"},
+	{"pkg/agent/update", parts + " pkg/agent/feature pkg/agent/ledger pkg/config pkg/update pkg/executor pkg/host pkg/peer pkg/worker pkg/worker/orders"},
+	{"pkg/agent/notices", parts + " pkg/agent/feature pkg/agent/ledger pkg/notify pkg/executor"},
+	{"pkg/agent/rebuild/protocol", "pkg/identity pkg/state"},
+
+	{layer, "Worker: The features' heavy work, which `clworker` does in processes of its own"},
+	{"pkg/archive", "pkg/backup pkg/durable pkg/archive/listing pkg/archive/seal pkg/archive/target pkg/archive/tee pkg/archive/catalog pkg/archive/crypt"},
+	{"pkg/archive/tee", ""},
+	{"pkg/archive/target", ""},
+	{"pkg/archive/seal", ""},
+	{"pkg/archive/listing", ""},
+	{"pkg/archive/answer", "pkg/api pkg/archive/seal pkg/backup pkg/archive/catalog"},
+	{"pkg/archive/stores", "pkg/archive pkg/archive/seal pkg/archive/catalog pkg/archive/wire"},
+	{"pkg/netboot", ""},
+	{"pkg/nim", "pkg/api pkg/executor pkg/update"}, // works without a daemon: clmgr uses it on a NIM master
+	{"pkg/nim/outpost", "pkg/api pkg/durable pkg/nim pkg/crowd"},
+	{"pkg/worker", "pkg/executor pkg/host"},
+	{"pkg/worker/orders", "pkg/archive/catalog pkg/archive/listing pkg/archive/seal pkg/backup pkg/durable pkg/executor pkg/rebuild pkg/update"},
+	{"pkg/worker/backups", "pkg/worker pkg/worker/orders pkg/api pkg/archive/... pkg/backup pkg/cluster pkg/executor"},
+	{"pkg/worker/rescue", "pkg/worker pkg/worker/orders pkg/agent/rebuild/protocol pkg/api pkg/archive/... pkg/durable pkg/host pkg/identity pkg/netboot pkg/peer pkg/rebuild pkg/repository pkg/state"},
+	{"pkg/worker/install", "pkg/worker pkg/worker/orders pkg/durable pkg/executor pkg/host pkg/nim pkg/update"},
+	{"pkg/worker/deliver", "pkg/worker pkg/cluster pkg/notify"},
+	{"pkg/archive/catalog", "pkg/archive/listing pkg/archive/seal pkg/backup"},
+	{"pkg/archive/crypt", ""},
+	{"pkg/archive/wire", ""},
+
+	{layer, "API: The calls, their server and their client"},
 	{"pkg/api", ""},
-	{"pkg/verdict", "pkg/api"},
-	{"pkg/snmp/tree", "pkg/api"},
-	{"pkg/snmp/agentx", "pkg/snmp/tree"},
-	{"pkg/snmp/smux", "pkg/snmp/tree"},
 	{"pkg/server", "pkg/scrub pkg/api pkg/cluster pkg/config pkg/host"},
 	{"pkg/server/servertest", "pkg/api pkg/server"},
 	{"pkg/client", "pkg/api pkg/durable"},
-	{"pkg/webconsole", "pkg/api pkg/client pkg/verdict"},
 
-	// clmgr, from below: texts and statuses, one call, the words, the jobs, and the table that brings them together.
+	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},
+	{"pkg/scenario", "pkg/cluster pkg/config pkg/lease pkg/scheduler pkg/state pkg/detector"},
+	{"pkg/verdict", "pkg/api"},
+	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
+	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // looks at a node by the rules of those who run its programs
+	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
+
+	{layer, "Commands: What people and monitoring use; they reach the daemon only through the API"},
+	{"pkg/snmp/tree", "pkg/api"},
+	{"pkg/snmp/agentx", "pkg/snmp/tree"},
+	{"pkg/snmp/smux", "pkg/snmp/tree"},
+	{"pkg/webconsole", "pkg/api pkg/client pkg/verdict"},
 	{"pkg/cli/exit", "pkg/api pkg/attribute"},
 	{"pkg/cli/console", "pkg/api"},
 	{"pkg/cli/goal", "pkg/api pkg/cli/console"},
@@ -173,22 +193,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/webconsole pkg/cli/... pkg/executor pkg/nim/... pkg/backup"}, // NIM's commands run where clmgr does
 	{"pkg/cli/direct", "pkg/api pkg/archive pkg/archive/answer pkg/archive/seal pkg/archive/stores"},
 	{"pkg/smit", "pkg/cli pkg/cli/console pkg/cli/exit pkg/cli/manual pkg/cli/session"}, // the menus run clmgr, and know of the cluster what its tables say
-	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
-	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // looks at a node by the rules of those who run its programs
-	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 
-	// clworker: what the daemon must not do in its own process.
-	{"pkg/worker", "pkg/executor pkg/host"},
-	{"pkg/worker/orders", "pkg/archive/catalog pkg/archive/listing pkg/archive/seal pkg/backup pkg/durable pkg/executor pkg/rebuild pkg/update"},
-	{"pkg/worker/backups", "pkg/worker pkg/worker/orders pkg/api pkg/archive/... pkg/backup pkg/cluster pkg/executor"},
-	{"pkg/worker/rescue", "pkg/worker pkg/worker/orders pkg/agent/rebuild/protocol pkg/api pkg/archive/... pkg/durable pkg/host pkg/identity pkg/netboot pkg/peer pkg/rebuild pkg/repository pkg/state"},
-	{"pkg/worker/install", "pkg/worker pkg/worker/orders pkg/durable pkg/executor pkg/host pkg/nim pkg/update"},
-	{"pkg/worker/deliver", "pkg/worker pkg/cluster pkg/notify"},
-	{"pkg/agent/rebuild/protocol", "pkg/identity pkg/state"},
-	{"pkg/archive/catalog", "pkg/archive/listing pkg/archive/seal pkg/backup"},
-	{"pkg/archive/crypt", ""},
-	{"pkg/archive/wire", ""},
-
+	{layer, "Programs"},
+	{"cmd/fence_powervs", "pkg/powervs"},
 	{"cmd/clworker", "pkg/worker/... pkg/host"},
 	{"cmd/clstrmgrd", "pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},

@@ -130,11 +130,14 @@ func (w *wiring) reach(f *ast.FuncDecl, parts map[string]bool, seen map[*ast.Fun
 	}
 }
 
+// isNeeds reports whether a type holds what a part, or a feature, gets from the rest of the daemon.
+func isNeeds(name string) bool { return strings.HasSuffix(name, "Needs") || name == "Env" }
+
 // wired lists the parts whose Needs a function fills in.
 func (w *wiring) wired(f *ast.FuncDecl) (parts []string) {
 	for n := range ast.Preorder(f.Body) {
 		if literal, ok := n.(*ast.CompositeLit); ok {
-			if pkg, name := selection(literal.Type); strings.HasSuffix(name, "Needs") && w.partOf[pkg] != "" {
+			if pkg, name := selection(literal.Type); isNeeds(name) && w.partOf[pkg] != "" {
 				parts = append(parts, w.partOf[pkg])
 			}
 		}
@@ -233,7 +236,7 @@ func TestNeedsHoldFewFunctions(t *testing.T) {
 		}
 		for n := range ast.Preorder(s.file) {
 			spec, ok := n.(*ast.TypeSpec)
-			if !ok || !strings.HasSuffix(spec.Name.Name, "Needs") {
+			if !ok || !isNeeds(spec.Name.Name) {
 				continue
 			}
 			if fields, ok := spec.Type.(*ast.StructType); ok {

@@ -2,8 +2,6 @@
 package mtab
 
 import (
-	"fmt"
-	"os"
 	"strconv"
 	"strings"
 )
@@ -18,16 +16,6 @@ type Mount struct {
 	Type         string
 	Source       string
 	SuperOptions string // of the file system
-}
-
-// Read lists the mounts that a process sees, in the order in which they were made; a later one on the same point covers
-// the earlier.
-func Read(pid string) ([]Mount, error) {
-	data, err := os.ReadFile("/proc/" + pid + "/mountinfo")
-	if err != nil {
-		return nil, fmt.Errorf("read the mount table: %w", err)
-	}
-	return Parse(string(data))
 }
 
 // Unescape reads the octal escapes of blanks, tabs, newlines and backslashes.

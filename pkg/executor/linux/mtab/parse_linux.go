@@ -2,6 +2,7 @@ package mtab
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/moby/sys/mountinfo"
@@ -9,6 +10,16 @@ import (
 
 // longLine is well below the 64 KiB at which the library gives up on the whole table.
 const longLine = 16 << 10
+
+// Read lists the mounts that a process sees, in the order in which they were made; a later one on the same point covers
+// the earlier.
+func Read(pid string) ([]Mount, error) {
+	data, err := os.ReadFile("/proc/" + pid + "/mountinfo")
+	if err != nil {
+		return nil, fmt.Errorf("read the mount table: %w", err)
+	}
+	return Parse(string(data))
+}
 
 // Parse reads the text of a mountinfo file.
 func Parse(text string) ([]Mount, error) {
