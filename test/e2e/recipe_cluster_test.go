@@ -171,7 +171,7 @@ func (s *recipeCluster) logFailure() {
 	}
 	for _, m := range s.nodes {
 		s.t.Logf("%s:\n%s", m.name, m.hw.Journal("-n", "40", "-o", "short-precise", "-u", s.unit))
-		log, _ := m.try("tail", "-n", "40", "/var/log/holdfast/clstrmgrd.log") // none if it is off
+		log, _ := m.try("tail", "-n", "40", "/var/log/holdfast/log/clstrmgr.debug") // none if it is off
 		s.t.Log(log)
 	}
 }

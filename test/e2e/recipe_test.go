@@ -149,28 +149,22 @@ func (s *recipeCluster) settled(after string, holder *machine) {
 	s.t.Logf("all is well on %s after %s", holder.name, after)
 }
 
-// killServer kills the unit's main process. The cluster must notice it, and must not call the service well until it
-// runs again.
+// killServer kills the unit's main process. Its next start is held up until every node has reported the failure.
 func (s *recipeCluster) killServer(m *machine) {
 	s.t.Helper()
-	failures := m.eventCount("server_restart")
+	dropIn := "/run/systemd/system/" + s.unit + ".service.d/hold.conf"
+	m.write(dropIn, "[Service]\nExecStartPre=+/bin/sh -c 'while [ -e "+dropIn+" ]; do sleep 0.1; done'\n")
+	m.must("systemctl", "daemon-reload")
 	m.must("systemctl", "kill", "--kill-whom=main", "--signal=KILL", s.unit)
-	m.await("the cluster notices the kill", func() string {
-		if m.eventCount("server_restart") == failures {
-			return "no new event server_restart"
-		}
-		return ""
-	})
-	m.await("the server runs again", func() string {
-		out, status := m.checkStatus()
-		if status != 0 {
-			return out
-		}
-		if has := s.resourcesOn(m); !strings.Contains(has, "server") {
-			s.t.Fatalf("the cluster knows that the server has failed, but clmgr check says: %s", out)
-		}
-		return ""
-	})
+	for _, asked := range s.nodes {
+		asked.await("clmgr check reports the failure", func() string {
+			if out, status := asked.checkStatus(); status != 1 && status != 2 || !strings.Contains(out, s.group+"_app") {
+				return "clmgr check: " + out
+			}
+			return ""
+		})
+	}
+	m.must("rm", dropIn)
 }
 
 // takenOver waits until the survivor serves, and warns of the dead node.
