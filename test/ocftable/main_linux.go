@@ -1,5 +1,4 @@
-// Ocftable asks every OCF agent of the distribution whether it could run on this machine, and prints docs/ocf-agents.md: what each says
-// of itself, and what its validate-all says with nothing but its defaults.
+// Ocftable prints docs/ocf-agents.md: the OCF agents of the distribution that the tests run, and those that Holdfast refuses.
 //
 //	make agents-table        (or: go run ./test/ocftable > docs/ocf-agents.md)
 //
@@ -17,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -83,7 +83,7 @@ func agentsThatRun(ctx context.Context) ([]string, error) {
 	return ran, nil
 }
 
-// table asks all agents.
+// table asks all agents, and returns the page.
 func table(ctx context.Context, ran []string) (string, error) {
 	version, err := exec.CommandContext(ctx, "dpkg-query", "-W", "-f", "${Version}", "resource-agents").Output()
 	if err != nil {
@@ -103,82 +103,46 @@ func table(ctx context.Context, ran []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	a := asker{ocf.NewAgents(ocf.AgentOptions{Runner: runner}), runner, map[string]bool{}}
-	for _, name := range ran {
-		a.ran[name] = true
-	}
-	var lines []string
-	count := map[string]int{}
+	agents := ocf.NewAgents(ocf.AgentOptions{Runner: runner})
+	var rows, refused []string
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), ".") {
+		name := e.Name()
+		if strings.HasPrefix(name, ".") {
 			continue
 		}
-		line, kind := a.row(ctx, e.Name())
-		lines = append(lines, line)
-		count[kind]++
+		agent := "ocf:heartbeat:" + name
+		if slices.Contains(ran, name) {
+			m, err := ocf.Describe(ctx, runner, "", agent)
+			if err != nil {
+				return "", fmt.Errorf("describe %s: %w", agent, err)
+			}
+			rows = append(rows, fmt.Sprintf("| %s | %s | %s |", name, m.Short, required(m)))
+			continue
+		}
+		app := &cluster.ApplicationController{Name: "table", Agent: agent}
+		err := agents.Validate(ctx, executor.Resource{Kind: executor.KindOCF, Name: "table", Group: "rg", App: app})
+		if err != nil && strings.Contains(err.Error(), "is a promotable agent") {
+			refused = append(refused, name)
+		}
 	}
-	return fmt.Sprintf(head, version, count["runs"], count["valid"], count["needs parameters"], count["not here"], count["refused"]) +
-		strings.Join(lines, "\n") + "\n", nil
+	return fmt.Sprintf(page, version, strings.Join(rows, "\n"), strings.Join(refused, ", ")), nil
 }
 
-const head = `# OCF resource agents
+const page = `# Tested OCF agents
 
-Each agent of Debian's package resource-agents %s, and whether it would run on the machine where this table was made. ` + "`make agents-table`" + ` writes
-this page: it asks each agent for its description, and lets it check its default settings. How to use an agent: [applications run by agents](resource-types.md).
+The tests start, watch, adopt and stop these agents of Debian's resource-agents %s.
+See [how to use an agent](resource-types.md). ` + "`make agents-table`" + ` writes this page.
 
-| State | Agents | Meaning |
+| Agent | Purpose | Required parameters |
 |---|---|---|
-| runs | %d | the tests have started, watched, adopted and stopped it, twice |
-| valid | %d | it accepts its default settings |
-| needs parameters | %d | only you know their values |
-| not here | %d | its program, a file or a device is missing on this machine |
-| refused | %d | it is promotable |
+%s
 
-| agent | what for | must be given | start / stop / monitor | here |
-|---|---|---|---|---|
+These are refused, because they are promotable: %s.
+
+The package's other agents are accepted, but were not run.
 `
 
-type asker struct {
-	agents *ocf.Applications
-	runner *executor.Runner
-	ran    map[string]bool
-}
-
-// row is an agent's line of the table, with the kind of its verdict.
-func (a asker) row(ctx context.Context, name string) (line, kind string) {
-	m, err := ocf.Describe(ctx, a.runner, "", "ocf:heartbeat:"+name)
-	if err != nil {
-		return fmt.Sprintf("| %s | | | | cannot be read: %s |", name, cell(err.Error())), "cannot be read"
-	}
-	verdict := a.verdict(ctx, name, m)
-	kind, _, _ = strings.Cut(verdict, ":")
-	times := fmt.Sprintf("%v / %v / %v", m.Timeout("start", 0), m.Timeout("stop", 0), m.Timeout("monitor", 0))
-	return fmt.Sprintf("| %s | %s | %s | %s | %s |", name, cell(m.Short), cell(required(m)), times, cell(verdict)), kind
-}
-
-func (a asker) verdict(ctx context.Context, name string, m *ocf.Meta) string {
-	if a.ran[name] {
-		return "runs"
-	}
-	r := executor.Resource{Kind: executor.KindOCF, Name: "table", Group: "rg", App: &cluster.ApplicationController{Name: "table", Agent: "ocf:heartbeat:" + name}}
-	err := a.agents.Validate(ctx, r)
-	switch {
-	case err == nil && m.Has("validate-all"):
-		return "valid"
-	case err == nil:
-		return "valid: it offers no validate-all"
-	case strings.Contains(err.Error(), "is a promotable agent"):
-		return "refused: promotable"
-	case required(m) != "" && strings.Contains(err.Error(), "is missing"):
-		return "needs parameters"
-	}
-	_, says, _ := strings.Cut(err.Error(), "the agent's validate-all ")
-	if _, quoted, ok := strings.Cut(says, ": "); ok {
-		says = quoted
-	}
-	return "not here: " + strings.TrimPrefix(strings.Trim(says, `"`), "ocf-exit-reason:")
-}
-
+// required lists the parameters that have no default and must be given.
 func required(m *ocf.Meta) string {
 	var out []string
 	for _, p := range m.Parameters {
@@ -187,14 +151,4 @@ func required(m *ocf.Meta) string {
 		}
 	}
 	return strings.Join(out, " ")
-}
-
-// cell is text in a table: without the marks of time that agents print, and without what would end the cell.
-func cell(s string) string {
-	for _, mark := range []string{"ERROR: ", "WARNING: "} {
-		if _, after, ok := strings.Cut(s, mark); ok {
-			s = after
-		}
-	}
-	return strings.NewReplacer("|", "/", "\n", " ", "<", "&lt;").Replace(s)
 }
