@@ -103,6 +103,9 @@ docs: ## write the pages, manuals and completion files that are made from the ta
 	$(GO) test ./pkg/server -run "^TestDescriptionIsUpToDate$$" -count=1 -args -update
 	$(GO) test ./test/arch -run "^TestMapIsUpToDate$$" -count=1 -args -update
 
+pictures: build ## take the pictures of docs/console.md anew (root, chromium)
+	@./test/chromium/pictures.sh
+
 lint: $(GOLANGCI) ## gofmt, vet, linters
 	@out=$$(gofmt -l cmd deploy pkg test); [ -z "$$out" ] || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
@@ -172,4 +175,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages release vuln nfpm package-built docs demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
+.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean

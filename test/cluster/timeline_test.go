@@ -119,12 +119,14 @@ func TestTimelineOfAnIsolatedNodeEndsUnknown(t *testing.T) {
 	})
 }
 
-func TestLastVerificationIsKnownOnEveryNode(t *testing.T) {
+func TestLastVerificationOutlivesItsNode(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
-		r.machines["n3"].crash()
+		r.machines["n3"].crash() // so that there is a finding
 		time.Sleep(20 * time.Second)
 		report, err := ask(context.Background(), r.machines["n1"].agent(), api.CallVerify, operator, api.VerifyRequest{})
 		must(t, err)
+		time.Sleep(time.Second)
+		r.machines["n1"].kill9()
 		for _, role := range []api.Role{api.RoleView, api.RoleOperate} {
 			last, err := ask(context.Background(), r.machines["n2"].agent(), api.CallLastVerification, api.Caller{Role: role}, api.Nothing{})
 			if err != nil || last.Time.Before(report.Time) || last.Errors+last.Warnings == 0 || (len(last.Findings) > 0) != (role == api.RoleOperate) {

@@ -56,6 +56,7 @@ func (m *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyReq
 		m.askForLook(&report)
 		if report.Subject == activeDefinition && !r.NoDefaultChecks {
 			m.remember(&report)
+			m.Go(m.exchangeLast)
 		}
 	}
 	return report, err
