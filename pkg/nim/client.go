@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Client finds a machine that NIM can install.
@@ -251,7 +253,7 @@ func (m *Machine) await(ctx context.Context, client string) error {
 			said = now
 			m.o.Tell(client + ": " + now)
 		}
-		pause(ctx, m.o.Pace)
+		_ = sleep.For(ctx, m.o.Pace) // the next command reports a cancellation
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Kinds of errors. Where nothing else is said, something was tried and has failed.
@@ -210,21 +211,9 @@ func (m *Machine) patiently(ctx context.Context, name string, args ...string) er
 			return t
 		}
 		m.o.Tell("waiting for another NIM operation: " + t.Text)
-		if !pause(waiting, m.o.Pace) {
+		if sleep.For(waiting, m.o.Pace) != nil {
 			return t
 		}
-	}
-}
-
-// pause waits; false: the context has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

@@ -95,11 +95,11 @@ func TestCheck(t *testing.T) {
 func TestSettings(t *testing.T) {
 	r := record()
 	r.Node = "it's"
-	text := r.Settings("/usr/sbin/clstrmgrd", "/var/tmp/iso", "MIGRATION_MODE=false EXCLUDE_VG=( own )")
+	text := r.Settings("/usr/sbin/clworker", "/var/tmp/iso", "MIGRATION_MODE=false EXCLUDE_VG=( own )")
 	script := "set -eu; COPY_AS_IS=() COPY_AS_IS_EXCLUDE=() REQUIRED_PROGS=() PROGS=() EXCLUDE_COMPONENTS=()\n" + text +
 		`printf '%s|' "$MIGRATION_MODE" "$ISO_PREFIX" "${EXCLUDE_VG[@]}" "${EXCLUDE_COMPONENTS[@]}" "${#EXTERNAL_IGNORE_ERRORS[@]}" "${USER_INPUT_LAYOUT_CODE_RUN-}" "${PRE_RECOVERY_SCRIPT[@]}"`
 	out, err := exec.Command("bash", "-c", script).CombinedOutput()
-	want := "TRUE|it's|own|datavg|/dev/sdb|/dev/sdc|0||/usr/sbin/clstrmgrd rescue disk 1>&7 2>&8 || Error "
+	want := "TRUE|it's|own|datavg|/dev/sdb|/dev/sdc|0||/usr/sbin/clworker rescue disk 1>&7 2>&8 || Error "
 	if err != nil || !strings.HasPrefix(string(out), want) {
 		t.Errorf("%v\n%s\nwant %s", err, out, want)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// A bench has a store and files, and does orders as `clstrmgrd backup` does.
+// A bench has a store and files, and carries out orders as `clworker backup` does.
 type bench struct {
 	*testing.T
 	dir string
@@ -68,7 +68,7 @@ func (b bench) images(node string) (numbers []uint64) {
 	return numbers
 }
 
-// The scripts that administrators have for this report SUCCESS in each of these cases, or delete good images. The first column is what they do.
+// In each of these cases, typical home-made backup scripts report success or delete good images.
 func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("the images' owners can be kept only by root")
@@ -150,7 +150,7 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 	}
 }
 
-// A copy ends with status 0, and the share has something else on its disk.
+// The write succeeds, but the store holds other bytes.
 func TestImageCorruptedInTransitIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	s, err := archive.Create(t.Context(), dir, "c")

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
@@ -289,7 +290,7 @@ func TestTheLastImageOfAPathOutlastsAChangeOfFiles(t *testing.T) {
 	}
 }
 
-// A file stands in for the kernel's table of mounts. The files below the mount point look like the real ones.
+// The test replaces the kernel's mount table. The files below the mount point look like the real ones.
 func TestUnmountedFileSystemIsNoticed(t *testing.T) {
 	for name, c := range map[string]struct {
 		stays, goes string // lines of the table; @ is the job's directory
@@ -307,9 +308,15 @@ func TestUnmountedFileSystemIsNoticed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, kernels := newSite(t, 1), mountTable
 			t.Cleanup(func() { mountTable = kernels })
-			mountTable = t.TempDir() + "/mounts"
 			mount := func(lines ...string) {
-				need(t, os.WriteFile(mountTable, []byte(strings.ReplaceAll(strings.Join(lines, "\n"), "@", s.data)), 0o600))
+				var table []mtab.Mount
+				for _, line := range lines {
+					if f := strings.Fields(line); len(f) == 3 {
+						point := strings.ReplaceAll(mtab.Unescape(f[1]), "@", s.data)
+						table = append(table, mtab.Mount{Source: f[0], Point: point, Type: f[2]})
+					}
+				}
+				mountTable = func() []mtab.Mount { return table }
 			}
 			s.put("my db/log/shm/a", "content")
 			s.order.Files, s.order.Shared = []string{s.data + "/my db"}, []string{orders.VolumePrefix("datavg")}

@@ -34,7 +34,7 @@ func (o *task) outside(ctx context.Context) (origin, error) {
 		if kind == "AIX" {
 			return o.aixImage("")
 		}
-		own, _ := mountsOf(table, nil)
+		own := disksOf(table)
 		if len(own) == 0 {
 			return origin{}, finalError{fmt.Errorf("node %s can only read FILES of %s: let a Linux node read the whole machine (NODES)", o.About.Node, o.Host)}
 		}
@@ -42,7 +42,7 @@ func (o *task) outside(ctx context.Context) (origin, error) {
 		files.Exclude = append(slices.Clip(files.Exclude), transient...)
 	}
 	o.explainExcludes(list)
-	// tar's command line is made for this machine. In an empty directory nothing of this machine is taken for a part of the other.
+	// tar's command line is made for this machine. An empty root keeps local files from affecting it.
 	empty, err := os.MkdirTemp("", "holdfast-outside-")
 	if err != nil {
 		return origin{}, err
@@ -74,7 +74,7 @@ func (o *task) listOutside(ctx context.Context) lister {
 	}
 }
 
-// ask asks a machine for its system, and Linux for its mounts.
+// ask returns the machine's operating system and, for Linux, its mount table.
 func (o *task) ask(ctx context.Context) (kind, table string, err error) {
 	var out strings.Builder
 	const system = "uname -s; cat /proc/self/mountinfo 2>/dev/null; true"
@@ -88,7 +88,7 @@ func (o *task) ask(ctx context.Context) (kind, table string, err error) {
 	return kind, table, nil
 }
 
-// limited refuses more than a machine can have to say.
+// limited fails when more than a given number of bytes are written.
 type limited struct {
 	to   io.Writer
 	left int
@@ -123,7 +123,7 @@ func (o *task) over(line string, judge func(int, *archive.Output) (archive.Repor
 	}}
 }
 
-// remedy says what to do about what ssh has said.
+// remedy returns advice for the common errors of ssh.
 func (o *task) remedy(said string) string {
 	for text, do := range map[string]string{
 		"Host key verification failed": "Its host key is not known there. Run \"ssh " + o.Host + "\" on node " + o.About.Node + " as root, compare the fingerprint, and accept it",

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/sshd"
 )
 
-// A machine outside the cluster is read over SSH into the store, and whatever goes wrong there or on the way is a failure that says what to do.
+// Uses the real ssh. Each failure must name its remedy.
 func TestBackupOfRemoteHost(t *testing.T) {
 	if _, err := exec.LookPath("ssh"); err != nil || os.Geteuid() != 0 {
 		t.Skip("it needs ssh, and root to restore owners")

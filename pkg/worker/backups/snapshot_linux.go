@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 // A frozen source reads snapshots of file systems. They are mounted below dir, in a mount namespace that only this source and its tar have. So the
@@ -98,16 +98,12 @@ var needed = []string{"/proc", "/dev", "/usr", "/opt", "/lib", "/lib64", "/bin"}
 
 // leaveOthers unmounts in the new namespace what tar does not need. A copy of a mount would keep a file system busy that somebody unmounts.
 func (f frozen) leaveOthers() error {
-	table, err := os.ReadFile("/proc/thread-self/mounts")
+	table, err := mtab.Read("thread-self")
 	if err != nil {
 		return err
 	}
-	for _, line := range slices.Backward(strings.Split(strings.TrimSpace(string(table)), "\n")) {
-		fields := strings.Fields(line)
-		if len(fields) < 2 {
-			continue
-		}
-		point := plain.Replace(fields[1])
+	for _, m := range slices.Backward(table) {
+		point := m.Point
 		if cluster.Below(f.dir, point) || slices.ContainsFunc(needed, func(dir string) bool { return cluster.Below(dir, point) || cluster.Below(point, dir) }) {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// The process reads a snapshot that nobody else sees, and the files have the names that they have on the node. Without a snapshot it reads the mounted ones.
+// Snapshots are mounted privately, and files keep their usual paths. Without a snapshot, the live files are read.
 func TestReadVolumes(t *testing.T) {
 	if _, err := os.Stat("/dev/loop-control"); err != nil || os.Geteuid() != 0 {
 		t.Skip("only root can mount snapshots")

@@ -13,6 +13,3 @@ type frozen struct {
 	dir  string
 	from []executor.Frozen
 }
-
-// mountsOf reads Linux's table, and only Linux nodes know how.
-func mountsOf(string, []string) (own, virtual []string) { return nil, nil }

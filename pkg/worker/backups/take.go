@@ -100,7 +100,7 @@ type origin struct {
 	opaque bool              // the stream is not tar
 	format string            // the end of the image's name; empty: tar
 	root   string            // the directory that the names in the image are relative to
-	end    func() error      // takes back what was made for the backup, such as a snapshot; may be nil
+	end    func() error      // removes what was made for the backup, such as a snapshot; may be nil
 }
 
 func (f origin) close() error {

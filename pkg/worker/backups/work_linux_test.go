@@ -12,10 +12,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
 	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// The process makes a store, an image and a list, and gives the files back; and it refuses what is not possible.
 func TestCreateTakeListAndRestore(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("tar restores owners only as root")
@@ -92,8 +92,8 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 	}
 }
 
-// Whole nodes are their own disks, each once, without those of the cluster's groups. Subvolumes of btrfs are on one device, and each has other files.
-func TestMounts(t *testing.T) {
+// Disks of resource groups are left out. Subvolumes of btrfs share a device, and each counts.
+func TestWholeNodeReadsEachOwnDiskOnce(t *testing.T) {
 	table := `22 1 8:1 / / rw - ext4 /dev/sda1 rw
 23 22 0:5 / /proc rw - proc proc rw
 24 22 8:2 / /boot rw shared:4 - ext4 /dev/sda2 rw
@@ -113,7 +113,9 @@ func TestMounts(t *testing.T) {
 38 22 0:53 / /queue rw - mqueue mqueue rw
 39 38 0:54 / /queue rw - tmpfs tmpfs rw
 `
-	own, virtual := mountsOf(table, []string{orders.VolumePrefix("data-vg"), "/shared files"})
+	mounts, err := mtab.Parse(table)
+	need(t, err)
+	own, virtual := classify(mounts, []string{orders.VolumePrefix("data-vg"), "/shared files"})
 	if !slices.Equal(own, []string{"/", "/boot", "/home", "/srv", "/tank"}) || !slices.Equal(virtual, []string{"/proc"}) {
 		t.Errorf("%q, %q", own, virtual)
 	}

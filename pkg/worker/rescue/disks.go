@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// A machine is where the system shows its disks: /sys, /dev and /proc below a directory, which is / but in tests.
+// A machine finds disks through /sys, /dev and /proc below a root directory. That is /, except in tests.
 type machine struct{ root string }
 
 func (m machine) path(elem ...string) string {

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	rules "github.com/holdfast-ha/holdfast/pkg/rebuild"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -186,19 +187,17 @@ func (r *session) askAdmission(ctx context.Context, targets []rules.Target, gone
 				r.say("No answer from the cluster yet: %v", err)
 			}
 		}
-		if err := r.sleep(ctx, r.pause); err != nil {
+		if err := r.wait(ctx, r.pause); err != nil {
 			return protocol.Answer{}, err
 		}
 	}
 }
 
-func (r *session) sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
+func (r *session) wait(ctx context.Context, d time.Duration) error {
+	if sleep.For(ctx, d) != nil {
 		return errors.New("the rebuild was interrupted")
-	case <-time.After(d):
-		return nil
 	}
+	return nil
 }
 
 // ask asks the cluster once.
@@ -232,11 +231,11 @@ func (r refusal) Error() string { return string(r) }
 
 // step brings a step into the cluster's log.
 func (r *session) step(ctx context.Context, step state.RebuildStep, sentence string) (protocol.Answer, error) {
-	return r.insist(ctx, protocol.Question{Secret: r.token.Secret[:], Step: step, Sentence: sentence})
+	return r.askUntilAnswered(ctx, protocol.Question{Secret: r.token.Secret[:], Step: step, Sentence: sentence})
 }
 
-// insist asks until there is an answer, however often the leader changes meanwhile.
-func (r *session) insist(ctx context.Context, q protocol.Question) (protocol.Answer, error) {
+// askUntilAnswered retries through changes of the leader, for at most stepLimit.
+func (r *session) askUntilAnswered(ctx context.Context, q protocol.Question) (protocol.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
 	for {
@@ -245,7 +244,7 @@ func (r *session) insist(ctx context.Context, q protocol.Question) (protocol.Ans
 		if err == nil || errors.As(err, &no) {
 			return a, err
 		}
-		if r.sleep(ctx, r.pause) != nil {
+		if r.wait(ctx, r.pause) != nil {
 			return a, fmt.Errorf("the cluster does not answer: %w", err)
 		}
 	}
@@ -280,7 +279,7 @@ func (r *session) restore(ctx context.Context) error {
 		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console has the reason
 		return err
 	}
-	a, err := r.insist(ctx, protocol.Question{}) // for the CA that signs now
+	a, err := r.askUntilAnswered(ctx, protocol.Question{}) // for the CA that signs now
 	if err == nil && a.CA != "" {
 		err = r.trust(a.CA)
 	}
@@ -307,8 +306,8 @@ func (r *session) warn(out archive.Restored) {
 	}
 }
 
-// hopeless reports whether another try would fail in the same way. What a member refuses arrives as text.
-func hopeless(err error) bool {
+// permanent reports whether another try would fail in the same way. What a member refuses arrives as text.
+func permanent(err error) bool {
 	return slices.ContainsFunc([]error{crypt.ErrKey, seal.ErrUntrusted, archive.ErrOpaque, archive.ErrMarked}, func(cause error) bool {
 		return strings.Contains(err.Error(), cause.Error())
 	})
@@ -345,11 +344,11 @@ func (r *session) fetch(ctx context.Context, what string, use func(*archive.Read
 		if err == nil {
 			return nil
 		}
-		if try == fetchTries || hopeless(err) {
+		if try == fetchTries || permanent(err) {
 			return fmt.Errorf("the image was not restored: %w", withKeyAdvice(err))
 		}
 		r.say("The image did not come completely, trying again: %v", err)
-		if err := r.sleep(ctx, r.pause*fetchPause/askPause); err != nil {
+		if err := r.wait(ctx, r.pause*fetchPause/askPause); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	rules "github.com/holdfast-ha/holdfast/pkg/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
@@ -50,21 +51,23 @@ func (m machine) systemDisks(s orders.Shared) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	mounts, err := mtab.Parse(string(table))
+	if err != nil {
+		return nil, err
+	}
 	root := false
 	var out []string
-	for line := range strings.Lines(string(table)) {
-		fields, after, _ := strings.Cut(line, " - ")
-		f, source := strings.Fields(fields), strings.Fields(after)
-		if len(f) < 5 || len(source) < 2 || !strings.HasPrefix(source[1], "/dev/") || source[0] == "iso9660" || source[0] == "squashfs" {
+	for _, mount := range mounts {
+		point, device := mount.Point, mount.Source
+		if !strings.HasPrefix(device, "/dev/") || mount.Type == "iso9660" || mount.Type == "squashfs" {
 			continue
 		}
-		point := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(f[4])
-		if slices.Contains(s.Points, point) || slices.Contains(s.Devices, source[1]) || slices.ContainsFunc(s.Groups, func(g string) bool {
-			return filepath.Base(filepath.Dir(source[1])) == "mapper" && strings.HasPrefix(filepath.Base(source[1]), strings.ReplaceAll(g, "-", "--")+"-")
+		if slices.Contains(s.Points, point) || slices.Contains(s.Devices, device) || slices.ContainsFunc(s.Groups, func(g string) bool {
+			return filepath.Base(filepath.Dir(device)) == "mapper" && strings.HasPrefix(filepath.Base(device), strings.ReplaceAll(g, "-", "--")+"-")
 		}) {
 			continue
 		}
-		below, err := m.below(source[1])
+		below, err := m.below(device)
 		if err != nil {
 			return nil, fmt.Errorf("find the disk of %s: %w", point, err)
 		}
