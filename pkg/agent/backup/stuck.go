@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
@@ -34,10 +36,8 @@ func (b *Backups) awaitStore(ctx context.Context, o *order) error {
 		if o.Do != "take" || b.Wall().Sub(p.since) > stuckWait {
 			return finalError{fmt.Errorf("the store %s does not answer since %s, and a process still waits for it", o.Store, moment(p.since))}
 		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(time.Second):
+		if err := sleep.For(ctx, time.Second); err != nil {
+			return err
 		}
 	}
 	return nil

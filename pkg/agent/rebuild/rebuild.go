@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -172,10 +173,8 @@ func (r *Rebuilds) Admit(ctx context.Context, who api.Caller, q api.RebuildNode)
 			r.Await(ctx, a.Index)
 			return a.Done, nil
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, leaderPause) != nil {
 			return api.NodeRebuild{}, api.Errorf(api.CodeUncertain, "the leader did not answer. You can safely run the command again")
-		case <-time.After(leaderPause):
 		}
 	}
 }
@@ -251,10 +250,8 @@ func (r *Rebuilds) await(ctx context.Context, node, code string) (string, error)
 		if key != "" {
 			return key, nil
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, leaderPause) != nil {
 			return "", api.Errorf(api.CodeRefused, "no rescue system of node %s shows the code %s. Compare it with the console of that node", node, protocol.FormatCode(code))
-		case <-time.After(leaderPause):
 		}
 	}
 }

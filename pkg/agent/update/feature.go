@@ -45,6 +45,11 @@ func (Feature) Open(env feature.Env) (feature.Instance, error) {
 		NIM: orders.NIM{CommandDir: env.Node.CommandDir}}), nil
 }
 
+// backupInstance is the instance of the backup feature.
+type backupInstance interface {
+	Fresh(node string) (covered bool, why string)
+}
+
 // backups asks the backup feature.
 type backups struct {
 	handle *feature.Handle
@@ -53,14 +58,11 @@ type backups struct {
 
 // Image implements Backups. If the backup feature has stopped, no image counts as good enough.
 func (b backups) Image(node string) (covered bool, why string) {
-	type source interface {
-		Fresh(node string) (covered bool, why string)
-	}
 	type verdict struct {
 		covered bool
 		why     string
 	}
-	v, err := feature.Use(b.member.Context(), b.handle, func(_ context.Context, s source) (v verdict, _ error) {
+	v, err := feature.Use(b.member.Context(), b.handle, func(_ context.Context, s backupInstance) (v verdict, _ error) {
 		v.covered, v.why = s.Fresh(node)
 		return v, nil
 	})
