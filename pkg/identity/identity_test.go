@@ -55,7 +55,7 @@ func joinListedAt(t testing.TB, member *Identity, node string, number, listed ui
 		t.Fatal(err)
 	}
 	req := j.Request()
-	if !SameHash(req.Hash(), hash) {
+	if req.Hash() != hash {
 		t.Fatal("the request's hash is not the token's")
 	}
 	reply, err := member.Admit(req, NewRaftID(node), number, listed, nil)

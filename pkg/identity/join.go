@@ -5,7 +5,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/subtle"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
@@ -65,9 +64,6 @@ func (t *Token) Text() string {
 
 // HashSecret is the hash under which a token is stored.
 func HashSecret(secret []byte) [32]byte { return sha256.Sum256(secret) }
-
-// SameHash compares two hashes in constant time.
-func SameHash(a, b [32]byte) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 1 }
 
 // ParseToken reads a token's text. Blanks and line breaks, as terminals add them, are ignored. Its errors never quote the
 // text, which is a secret.

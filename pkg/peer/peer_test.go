@@ -665,7 +665,7 @@ func TestJoin(t *testing.T) {
 		c.start("n1", func(cfg *Config) {
 			cfg.Join = func(_ context.Context, remote string, body []byte) ([]byte, error) {
 				asked++
-				if !identity.SameHash(identity.HashSecret(body), hash) {
+				if identity.HashSecret(body) != hash {
 					return nil, identity.ErrTokenUnknown
 				}
 				return []byte("welcome " + remote), nil

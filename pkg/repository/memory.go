@@ -217,16 +217,7 @@ func (y *memory) tailOf(ballot uint64) uint32 {
 	return tail
 }
 
-// term is the highest that was seen.
-func (y *memory) term() uint64 {
-	y.mu.Lock()
-	defer y.mu.Unlock()
-	var term uint64
-	for _, m := range y.m.Writers {
-		term = max(term, m.Term)
-	}
-	return term
-}
+
 
 // saveEvery is how old what is on the local disk may be, of what has no save of its own.
 const saveEvery = time.Second
