@@ -77,7 +77,7 @@ var foreign = []Foreign{
 		{"halt_with_fencing", noReserve}}},
 	{Scopes: []string{"cluster"}, Name: "CRITICAL_RG", Why: "the lease protects every group; use PRIORITY to order them"},
 	{Scopes: []string{"cluster"}, Name: "TEMP_HOSTNAME", Taken: true, Why: "a node has the name from the configuration, whatever its host name is"},
-	{Scopes: []string{"cluster"}, Name: "LPM_POLICY", Why: "Holdfast does not handle live migration; move the groups away first (clmgr offline node NODE MANAGE=move)"},
+	{Scopes: []string{"cluster"}, Name: "LPM_POLICY", Why: "announce a live migration with clmgr start migration NODE; on AIX each migration does so by itself"},
 	{Scopes: []string{"cluster"}, Name: "CAA_AUTO_START_DR", Taken: true, Why: "there is no CAA to start"},
 	{Scopes: []string{"cluster"}, Name: "CAA_CONFIG_TIMEOUT", Taken: true, Why: "there is no CAA to configure"},
 	{Scopes: []string{"cluster"}, Name: "CAA_REPOS_MODE", Taken: true, Values: []string{"event"}, Why: "a node never stops because of a lost repository"},
