@@ -31,7 +31,9 @@ func pages(t *testing.T) map[string]string {
 		}
 		all[path] = string(b)
 	}
-	add("README.md")
+	for _, path := range []string{"README.md", "CONTRIBUTING.md", "SECURITY.md", "pkg/README.md"} {
+		add(path)
+	}
 	err := fs.WalkDir(os.DirFS(root), "docs", func(path string, _ fs.DirEntry, err error) error {
 		if err == nil && strings.HasSuffix(path, ".md") {
 			add(path)
