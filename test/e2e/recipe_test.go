@@ -119,6 +119,7 @@ func testRecipe(t *testing.T, r recipe) {
 	node2.shell(s.reinstall)
 	s.settled("a reinstall on the node that serves", node2)
 
+	t.Log(node2.must("clmgr", "verify", "cluster"))
 	s.verifyRows()
 	for _, m := range s.nodes {
 		if m.wasReset() > 0 {
