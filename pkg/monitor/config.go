@@ -81,7 +81,7 @@ const (
 	Own
 )
 
-// Config says what to watch, and with whose hands. Run, Cleanup, Restart and Report may be called from several goroutines, but
+// Config says what to watch, and how to act on it. Run, Cleanup, Restart and Report may be called from several goroutines, but
 // Cleanup and Restart never at the same time.
 type Config struct {
 	App      cluster.ApplicationController
@@ -94,6 +94,8 @@ type Config struct {
 	Whose func(ctx context.Context, pid int, started uint64) Claim
 	// Own lists the processes that the application has of its own now; nil: nobody knows.
 	Own func(ctx context.Context) []int
+	// MainProcess asks the application's service manager, as executor.Supervisor describes; nil: it has none.
+	MainProcess func(ctx context.Context) (pid int, failed bool)
 	// Look asks the application's agent once, at a depth; for monitors of type agent.
 	Look func(ctx context.Context, depth int) (State, string)
 	// Cleanup ends what is left of the application, by the method if it is not empty, else by the stop script; Restart starts

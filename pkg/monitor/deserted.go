@@ -70,9 +70,10 @@ func oldestOf(pids []int) (process, bool) {
 
 // healthWatch is what watchHealth knows of the application's processes.
 type healthWatch struct {
-	c     Config
-	gone  <-chan struct{}
-	alarm bool // no process was left, and that was told
+	c       Config
+	gone    <-chan struct{}
+	crashed <-chan struct{} // see watchCrashes
+	alarm   bool            // no process was left, and that was told
 }
 
 // well tells what it means that the method is content.
@@ -96,7 +97,7 @@ func (h *healthWatch) well(ctx context.Context, m *cluster.ApplicationMonitor, d
 	}
 }
 
-// sleepUntil waits for the next look, which comes at once when the last process ends.
+// sleepUntil waits for the next look, which comes at once when the last process ends or the main one crashes.
 func (h *healthWatch) sleepUntil(ctx context.Context, next time.Time) bool {
 	gone := h.gone
 	select {
@@ -110,6 +111,7 @@ func (h *healthWatch) sleepUntil(ctx context.Context, next time.Time) bool {
 	case <-ctx.Done():
 		return false
 	case <-gone:
+	case <-h.crashed:
 	case <-t.C:
 	}
 	return true

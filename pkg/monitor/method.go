@@ -19,6 +19,11 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 	starting, up := stall.WithTimeout(ctx, time.Until(patience))
 	defer up()
 	processes := healthWatch{c: w.c, gone: lastDeath(ctx, w.c, patience)}
+	if m.Type == TypeAgent {
+		watching, stop := context.WithCancel(ctx)
+		defer stop()
+		processes.crashed = watchCrashes(watching, w.c)
+	}
 	for {
 		began := time.Now()
 		kind, detail := ask(ctx, w.c, m, interval(m))

@@ -1,0 +1,54 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+)
+
+// A service manager needs a moment to clean up after a process, so it is asked again after growing pauses.
+const (
+	firstCrashPause = 25 * time.Millisecond
+	lastCrashPause  = time.Minute
+)
+
+// watchCrashes signals each time that the application's main process has ended and its service manager calls that a
+// failure, so that the agent is asked at once. The end of the process alone is not enough: it also ends when an
+// administrator or a package restarts the application, and the cluster must not get in their way.
+func watchCrashes(ctx context.Context, c Config) <-chan struct{} {
+	if c.MainProcess == nil {
+		return nil
+	}
+	crashed := make(chan struct{}, 1)
+	go func() {
+		pause := lastCrashPause // an application may have no main process at all
+		for {
+			pid, failed := c.MainProcess(ctx)
+			if failed && pause < lastCrashPause {
+				pause = lastCrashPause
+				select {
+				case crashed <- struct{}{}:
+				default:
+				}
+			} else if pid > 0 && awaitEnd(ctx, pid) {
+				pause = firstCrashPause
+			}
+			if sleep.For(ctx, pause) != nil {
+				return
+			}
+			pause = min(pause*3/2, lastCrashPause)
+		}
+	}()
+	return crashed
+}
+
+// awaitEnd waits for the end of a process, and reports whether it has seen it.
+func awaitEnd(ctx context.Context, pid int) bool {
+	p, ok := processOf(pid)
+	if !ok {
+		return false
+	}
+	_, err := awaitDeath(ctx, []process{p})
+	return err == nil
+}
