@@ -212,7 +212,8 @@ func (m *Machine) kill(isReset bool) {
 		if isReset {
 			m.resets++
 		}
-		_ = ip(m.room.Hub(), "link set "+l.port+" down") // the port is gone if the machine has just ended by itself
+		// The link stays up until the processes are dead, or they would report its loss on a shared disk.
+		_ = ip(m.room.Hub(), "link set "+l.port+" nomaster") // the port is gone if the machine has just ended by itself
 		mounts := m.openMounts(l.cmd.Process.Pid)
 		_ = l.cmd.Process.Kill()
 		for _, f := range mounts {
