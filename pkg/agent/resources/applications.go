@@ -48,6 +48,9 @@ func (m *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gener
 				return x.Restart(ctx, r, method)
 			})
 		}}
+	if x, ok := m.needs.Executors[r.Kind].(executor.Supervisor); ok {
+		c.MainProcess = func(ctx context.Context) (int, bool) { return x.MainProcess(ctx, r) }
+	}
 	c.Monitors = d.MonitorsOf(r.App)
 	c.Data = stall.New(stall.DataLimit, func() { stall.Touch(m.mountPoints(d, r.Group)) })
 	return c
