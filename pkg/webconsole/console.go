@@ -42,7 +42,7 @@ func Run(ctx context.Context, cfg Config) error {
 	c := newConsole(ctx, cfg)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	defer c.desk.end()
+	defer c.dispatcher.end()
 	defer cancel()
 	for i := range cfg.Clusters {
 		wg.Go(func() { c.board.follow(ctx, i, cfg.Clusters[i].Client) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
@@ -71,7 +72,7 @@ func (b *board) follow(ctx context.Context, i int, c *client.Client) {
 			last = nil
 			c.Close() // a new connection goes to whichever node answers
 			b.change(i, func(n *news) { n.err = err })
-			pause(ctx, retryPause)
+			_ = sleep.For(ctx, retryPause)
 			continue
 		}
 		if last == nil || last.Instance != st.Instance {
@@ -84,7 +85,7 @@ func (b *board) follow(ctx context.Context, i int, c *client.Client) {
 			newest = b.hear(ctx, i, c, newest)
 		}
 		if st.Cluster.Stale() { // a node that has lost the cluster answers at once, or other nodes are asked each time
-			pause(ctx, 2*retryPause)
+			_ = sleep.For(ctx, 2*retryPause)
 		}
 	}
 }
@@ -143,13 +144,4 @@ func (b *board) hear(ctx context.Context, i int, c *client.Client, newest uint64
 		n.events = n.events[max(0, len(n.events)-keptEvents):]
 	})
 	return list.Events[len(list.Events)-1].ID
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }

@@ -34,7 +34,7 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(),
 		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", o.orders(o.groupOrders(g)),
 		"tables", []table{resources, {Heading: "Nodes", Rows: nodes}, policy}, "why", why, "day", day,
-		"events", o.happenings(shortHistory, func(e *api.Event) bool { return e.Group == name }))
+		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 
 // candidates says why a group is where it is, and of each node whether it could run the group.

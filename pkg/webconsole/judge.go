@@ -231,8 +231,8 @@ func capital(s string) string {
 	return s
 }
 
-// A happening is an event as the page shows it.
-type happening struct {
+// An eventRow is an event as the page shows it.
+type eventRow struct {
 	ID       uint64
 	Sign     sign
 	Time     string
@@ -240,16 +240,16 @@ type happening struct {
 	Advice   string
 }
 
-// happenings are the newest events that are wanted, the newest first.
-func (o *one) happenings(most int, wanted func(*api.Event) bool) []happening {
-	var out []happening
+// eventRows are the newest events that are wanted, the newest first.
+func (o *one) eventRows(most int, wanted func(*api.Event) bool) []eventRow {
+	var out []eventRow
 	for i := range slices.Backward(o.events) {
 		e := &o.events[i]
 		if len(out) == most {
 			break
 		}
 		if wanted(e) {
-			out = append(out, happening{e.ID, signOf(cmp.Or(e.Severity, api.SeverityInfo)), o.clock(e.Time), e.Sentence, e.Advice})
+			out = append(out, eventRow{e.ID, signOf(cmp.Or(e.Severity, api.SeverityInfo)), o.clock(e.Time), e.Sentence, e.Advice})
 		}
 	}
 	return out

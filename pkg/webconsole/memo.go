@@ -95,8 +95,8 @@ func (m *memo[A]) refresh(o *one, q question[A]) (*memoEntry[A], <-chan struct{}
 	}
 	done := make(chan struct{})
 	e.pending = done
-	c.desk.run(func() {
-		ctx, cancel := context.WithTimeout(c.desk.ctx, askLimit)
+	c.dispatcher.run(func() {
+		ctx, cancel := context.WithTimeout(c.dispatcher.ctx, askLimit)
 		defer cancel()
 		answer, err := q.ask(ctx, c.client(o.index))
 		m.mu.Lock()
@@ -105,7 +105,7 @@ func (m *memo[A]) refresh(o *one, q question[A]) (*memoEntry[A], <-chan struct{}
 		m.mu.Unlock()
 		close(done)
 		if missed {
-			c.desk.wake()
+			c.dispatcher.wake()
 		}
 	})
 	return e, done

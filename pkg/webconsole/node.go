@@ -24,7 +24,7 @@ func (c *console) node(r *http.Request, o *one) (*page, error) {
 	tables := []table{{Heading: "Groups", Rows: o.groupsOn(name)}, {Heading: "Addresses", Rows: o.addressRows(n)}, o.nodeProtection(n)}
 	return o.page(name).addAll("subject", o.nodeRow(n), "seen", o.seenBy(), "problems", o.allCards(problems), "why", why,
 		"orders", o.orders(o.nodeOrders(n)), "tables", tables,
-		"events", o.happenings(shortHistory, func(e *api.Event) bool { return e.Node == name }))
+		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Node == name }))
 }
 
 // groupsOn are the groups that a node can run. One that is not there is shown where it is.

@@ -70,7 +70,7 @@ func (c *console) do(r *http.Request, o *one) (*page, error) {
 
 func (c *console) offerPage(o *one, p *proposal, seen string) (*page, error) {
 	if p.Not == "" {
-		p.ID = c.desk.issue(o.index, p.order, seen).id
+		p.ID = c.dispatcher.issue(o.index, p.order, seen).id
 	}
 	out := o.page(p.Title())
 	out.Still = true
@@ -93,7 +93,7 @@ func (c *console) order(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	o := c.one(i, all[i])
-	t := c.desk.find(i, r.PostForm.Get("id"))
+	t := c.dispatcher.find(i, r.PostForm.Get("id"))
 	by := orderOf(o.status, r.URL.Query())
 	if t != nil {
 		by = t.order
@@ -104,7 +104,7 @@ func (c *console) order(w http.ResponseWriter, r *http.Request) {
 	}
 	notice := "This form is too old, so nothing was done. This is what would happen now."
 	if t != nil {
-		at, _, _ := c.desk.state(t)
+		at, _, _ := c.dispatcher.state(t)
 		notice = c.objection(r, o, t, at)
 	}
 	if notice != "" {
@@ -113,7 +113,7 @@ func (c *console) order(w http.ResponseWriter, r *http.Request) {
 		c.write(w, http.StatusConflict, page, err)
 		return
 	}
-	c.desk.begin(t, func(ctx context.Context) { c.carryOut(ctx, t) })
+	c.dispatcher.begin(t, func(ctx context.Context) { c.carryOut(ctx, t) })
 	w.Header().Set("Location", "result?id="+t.id)
 	w.WriteHeader(http.StatusSeeOther)
 }
@@ -123,10 +123,10 @@ func (c *console) objection(r *http.Request, o *one, t *ticket, at stage) string
 	if at != isOpen {
 		return ""
 	}
-	if t.order.Sworn && strings.TrimSpace(r.PostForm.Get("name")) != t.order.Object {
+	if t.order.Destructive && strings.TrimSpace(r.PostForm.Get("name")) != t.order.Object {
 		return fmt.Sprintf("Nothing was done, because the name that you typed is not %s.", t.order.Object)
 	}
-	if t.order.Sworn && r.PostForm.Get("sure") != "yes" {
+	if t.order.Destructive && r.PostForm.Get("sure") != "yes" {
 		return fmt.Sprintf("Nothing was done, because you have not confirmed that you have seen that %s is off.", t.order.Object)
 	}
 	if _, seen := c.propose(r.Context(), o, t.order, ""); seen != t.seen {
@@ -146,11 +146,11 @@ type outcome struct {
 
 // result follows an operation that was started.
 func (c *console) result(r *http.Request, o *one) (*page, error) {
-	t := c.desk.find(o.index, r.URL.Query().Get("id"))
+	t := c.dispatcher.find(o.index, r.URL.Query().Get("id"))
 	if t == nil {
 		return nil, errNoPage
 	}
-	at, text, waits := c.desk.state(t)
+	at, text, waits := c.dispatcher.state(t)
 	out := outcome{order: t.order, Text: waits}
 	if text != "" {
 		out.Text = []string{capital(text)}

@@ -24,9 +24,9 @@ var pages = template.Must(template.ParseFS(files, "web/*.html"))
 // A console has the pages of all clusters.
 type console struct {
 	Config
-	board *board
-	now   func() time.Time
-	desk  *desk
+	board      *board
+	now        func() time.Time
+	dispatcher *dispatcher
 
 	explanations  memo[api.Explanation]
 	settings      memo[api.Settings]
@@ -34,9 +34,9 @@ type console struct {
 	backups       memo[api.BackupList]
 	verifications memo[api.LastVerification]
 
-	mu     sync.Mutex
-	seen   map[string]*sight // by address
-	sights uint64
+	mu         sync.Mutex
+	seen       map[string]*rendering // by address
+	renderings uint64
 }
 
 func newConsole(ctx context.Context, cfg Config) *console {
@@ -44,8 +44,8 @@ func newConsole(ctx context.Context, cfg Config) *console {
 		cfg.Location = time.Local
 	}
 	b := newBoard(len(cfg.Clusters))
-	return &console{Config: cfg, board: b, now: time.Now, seen: map[string]*sight{},
-		desk: &desk{ctx: ctx, wake: func() { b.change(0, func(*news) {}) }}}
+	return &console{Config: cfg, board: b, now: time.Now, seen: map[string]*rendering{},
+		dispatcher: &dispatcher{ctx: ctx, wake: func() { b.change(0, func(*news) {}) }}}
 }
 
 // A page is what one address shows now.

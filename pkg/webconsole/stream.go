@@ -9,18 +9,19 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 const (
 	signOfLife  = 2 * time.Second
 	streamLimit = 10 * time.Second // for a browser to take a message
 	// together is how long changes are collected: a failover has many, and nobody reads faster.
-	together = 100 * time.Millisecond
-	keptSeen = 200
+	together       = 100 * time.Millisecond
+	keptRenderings = 200
 )
 
-// A sight is a page as it is at one moment. It is made once for all browsers that show it, and so is the message that brings them there.
-type sight struct {
+// A rendering is a page as it is at one moment. It is made once for all browsers that show it, and so is the message that brings them there.
+type rendering struct {
 	changed <-chan struct{} // closed when there is a newer one
 	number  uint64
 	once    sync.Once
@@ -28,27 +29,27 @@ type sight struct {
 	parts   map[string]template.HTML
 
 	mu       sync.Mutex
-	messages map[uint64][]byte // by the sight that a browser has
+	messages map[uint64][]byte // by the rendering that a browser has
 }
 
 // see is what a page shows now.
-func (c *console) see(r *http.Request, v view) *sight {
+func (c *console) see(r *http.Request, v view) *rendering {
 	all, changed := c.board.read()
 	key := r.URL.Path + "?" + r.URL.RawQuery
 	c.mu.Lock()
 	s := c.seen[key]
 	if s == nil || s.changed != changed {
-		if len(c.seen) >= keptSeen {
+		if len(c.seen) >= keptRenderings {
 			clear(c.seen)
 		}
-		c.sights++
-		s = &sight{changed: changed, number: c.sights, parts: map[string]template.HTML{}, messages: map[uint64][]byte{}}
+		c.renderings++
+		s = &rendering{changed: changed, number: c.renderings, parts: map[string]template.HTML{}, messages: map[uint64][]byte{}}
 		c.seen[key] = s
 	}
 	c.mu.Unlock()
 	s.once.Do(func() {
-		p, err := v(r.WithContext(c.desk.ctx), all) // the others wait for it when this browser has gone
-		if err != nil {                             // the group or node was removed: the browser loads the page again and is told
+		p, err := v(r.WithContext(c.dispatcher.ctx), all) // the others wait for it when this browser has gone
+		if err != nil {                                   // the group or node was removed: the browser loads the page again and is told
 			return
 		}
 		s.title = api.Printable(p.Title)
@@ -59,8 +60,8 @@ func (c *console) see(r *http.Request, v view) *sight {
 	return s
 }
 
-// since is the message for a browser that has an earlier sight; nil: none.
-func (s *sight) since(last *sight) []byte {
+// since is the message for a browser that has an earlier rendering; nil: none.
+func (s *rendering) since(last *rendering) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var from uint64
@@ -93,7 +94,7 @@ func (c *console) stream(w http.ResponseWriter, r *http.Request, v view) {
 	alive := time.NewTimer(signOfLife)
 	defer alive.Stop()
 	to := http.NewResponseController(w)
-	var last *sight
+	var last *rendering
 	for {
 		now := c.see(r, v)
 		message := now.since(last)
@@ -106,7 +107,7 @@ func (c *console) stream(w http.ResponseWriter, r *http.Request, v view) {
 			alive.Reset(signOfLife)
 			select {
 			case <-now.changed:
-				pause(r.Context(), together)
+				_ = sleep.For(r.Context(), together)
 				again = true
 			case <-alive.C:
 				message = []byte("{}")

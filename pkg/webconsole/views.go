@@ -60,7 +60,7 @@ func (c *console) current(r *http.Request, o *one) (*page, error) {
 	for i := range o.status.Nodes {
 		nodes = append(nodes, o.nodeRow(&o.status.Nodes[i]))
 	}
-	events := o.happenings(shortHistory, func(e *api.Event) bool {
+	events := o.eventRows(shortHistory, func(e *api.Event) bool {
 		return e.Group != "" || cmp.Or(e.Severity, api.SeverityInfo) != api.SeverityInfo
 	})
 	// The groups come before the problems, so that they are on the first screen of a phone.
@@ -92,7 +92,7 @@ func (c *console) history(r *http.Request, o *one) (*page, error) {
 		f.Nodes = append(f.Nodes, o.status.Nodes[i].Name)
 	}
 	severities := map[string][]api.Severity{"warning": {api.SeverityWarning, api.SeverityError}, "error": {api.SeverityError}}[f.Severity]
-	events := o.happenings(keptEvents, func(e *api.Event) bool {
+	events := o.eventRows(keptEvents, func(e *api.Event) bool {
 		return (f.Group == "" || e.Group == f.Group) && (f.Node == "" || e.Node == f.Node) && (severities == nil || slices.Contains(severities, e.Severity))
 	})
 	p := o.page("events")

@@ -58,7 +58,7 @@ func (all *visits) begin(secret string) *visit {
 	all.open[secret] = v
 	all.work.Go(func() {
 		c.board.follow(ctx, 0, cluster.Client)
-		c.desk.end()
+		c.dispatcher.end()
 		cluster.Client.Close()
 	})
 	all.work.Go(func() {

@@ -8,20 +8,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A deed is an operation that the pages offer. In the texts @ stands for the object, and > for the node that a group goes to.
-type deed struct {
-	name   string // in addresses
-	op     api.Op
-	manage string
-	group  bool   // it is about a group, and not about a node
-	title  string // verb, object and target, as on the button
-	line   string // the same by hand
-	effect string // what the steps of its plan do not say
-	Red    bool   // it stops a service on purpose
-	Sworn  bool   // it destroys data if it is not true, so the node's name must be typed
+// An action is an operation that the pages offer. In the texts @ stands for the object, and > for the node that a group goes to.
+type action struct {
+	name        string // in addresses
+	op          api.Op
+	manage      string
+	group       bool   // it is about a group, and not about a node
+	title       string // verb, object and target, as on the button
+	line        string // the same by hand
+	effect      string // what the steps of its plan do not say
+	Red         bool   // it stops a service on purpose
+	Destructive bool   // it destroys data if it is not true, so the node's name must be typed
 }
 
-var deeds = []deed{
+var actions = []action{
 	{name: "move", op: api.OpMove, group: true, title: "Move @ to >", line: "clmgr move resource_group @ NODE=>"},
 	{name: "online", op: api.OpOnline, group: true, title: "Start @", line: "clmgr online resource_group @"},
 	{name: "clear", op: api.OpClear, group: true, title: "Clear the error of @", line: "clmgr clear resource_group @"},
@@ -37,12 +37,12 @@ var deeds = []deed{
 	{name: "leave", op: api.OpStop, manage: api.ManageMove, title: "Stop cluster services on @ and move its groups", line: "clmgr offline node @ MANAGE=move"},
 	{name: "unmanage", op: api.OpStop, manage: api.ManageUnmanage, title: "Stop cluster services on @ and let its groups run", line: "clmgr offline node @ MANAGE=unmanage"},
 	{name: "stop", op: api.OpStop, manage: api.ManageOffline, title: "Stop cluster services on @ with its groups", line: "clmgr offline node @ MANAGE=offline", Red: true},
-	{name: "confirm", op: api.OpConfirmDown, title: "Confirm that @ is off", line: "clmgr confirm node_down @", Red: true, Sworn: true},
+	{name: "confirm", op: api.OpConfirmDown, title: "Confirm that @ is off", line: "clmgr confirm node_down @", Red: true, Destructive: true},
 }
 
-// An order is a deed with its object.
+// An order is an action with its object.
 type order struct {
-	deed
+	action
 	Object, To string
 }
 
@@ -92,11 +92,11 @@ func (o *order) preview() api.PreviewRequest {
 
 // orderOf finds what an address asks for; nil: nothing that there is.
 func orderOf(st *api.Status, q url.Values) *order {
-	i := slices.IndexFunc(deeds, func(d deed) bool { return d.name == q.Get("op") })
+	i := slices.IndexFunc(actions, func(d action) bool { return d.name == q.Get("op") })
 	if i < 0 {
 		return nil
 	}
-	o := &order{deeds[i], q.Get("n"), q.Get("to")}
+	o := &order{actions[i], q.Get("n"), q.Get("to")}
 	if o.group && st.Group(o.Object) == nil || !o.group && st.Node(o.Object) == nil || (o.op == api.OpMove) != (o.To != "") || o.To != "" && st.Node(o.To) == nil {
 		return nil
 	}
@@ -166,7 +166,7 @@ func (o *one) remedy(command string) *order {
 	if len(words) < 4 {
 		return nil
 	}
-	for _, d := range deeds {
+	for _, d := range actions {
 		if r := o.order(d.name, words[3]); r != nil && r.Line() == command {
 			return r
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A Progress is how far an operation is that the cluster has accepted.
@@ -25,7 +26,7 @@ type ticket struct {
 	order   *order
 	seen    string // what the preview has shown
 
-	// The rest belongs to the desk's lock.
+	// The rest belongs to the dispatcher's lock.
 	stage stage
 	text  string
 	waits []string
@@ -43,8 +44,8 @@ const (
 	isUnknown // nobody can say whether it was accepted
 )
 
-// A desk has the newest tickets, and carries them out.
-type desk struct {
+// A dispatcher has the newest tickets, and carries them out.
+type dispatcher struct {
 	ctx  context.Context // of the console: an operation goes on when its page is closed
 	wake func()          // tells the pages that a ticket has changed
 
@@ -55,7 +56,7 @@ type desk struct {
 }
 
 // run runs f beside the pages, unless the console ends.
-func (d *desk) run(f func()) {
+func (d *dispatcher) run(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.ended {
@@ -64,7 +65,7 @@ func (d *desk) run(f func()) {
 }
 
 // end waits for what runs.
-func (d *desk) end() {
+func (d *dispatcher) end() {
 	d.mu.Lock()
 	d.ended = true
 	d.mu.Unlock()
@@ -73,7 +74,7 @@ func (d *desk) end() {
 
 const keptTickets = 1000
 
-func (d *desk) issue(cluster int, o *order, seen string) *ticket {
+func (d *dispatcher) issue(cluster int, o *order, seen string) *ticket {
 	t := &ticket{id: client.NewID(), cluster: cluster, order: o, seen: seen}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -82,7 +83,7 @@ func (d *desk) issue(cluster int, o *order, seen string) *ticket {
 	return t
 }
 
-func (d *desk) find(cluster int, id string) *ticket {
+func (d *dispatcher) find(cluster int, id string) *ticket {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := slices.IndexFunc(d.tickets, func(t *ticket) bool { return t.id == id && t.cluster == cluster })
@@ -93,13 +94,13 @@ func (d *desk) find(cluster int, id string) *ticket {
 }
 
 // state is a copy of what changes.
-func (d *desk) state(t *ticket) (at stage, text string, waits []string) {
+func (d *dispatcher) state(t *ticket) (at stage, text string, waits []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return t.stage, t.text, t.waits
 }
 
-func (d *desk) set(t *ticket, at stage, text string, waits []string) {
+func (d *dispatcher) set(t *ticket, at stage, text string, waits []string) {
 	d.mu.Lock()
 	same := t.stage == at && t.text == text && slices.Equal(t.waits, waits)
 	t.stage, t.text, t.waits = at, text, waits
@@ -110,7 +111,7 @@ func (d *desk) set(t *ticket, at stage, text string, waits []string) {
 }
 
 // begin carries a ticket out, unless that has begun already.
-func (d *desk) begin(t *ticket, carryOut func(context.Context)) {
+func (d *dispatcher) begin(t *ticket, carryOut func(context.Context)) {
 	d.mu.Lock()
 	begun := t.stage != isOpen && t.stage != isUnknown
 	if !begun {
@@ -140,35 +141,35 @@ func (c *console) carryOut(ctx context.Context, t *ticket) {
 	reply, sent, err := c.offer(ctx, t, r)
 	switch {
 	case err != nil && sent:
-		c.desk.set(t, isUnknown, err.Error(), nil)
+		c.dispatcher.set(t, isUnknown, err.Error(), nil)
 		return
 	case err != nil:
-		c.desk.set(t, isRefused, err.Error(), nil)
+		c.dispatcher.set(t, isRefused, err.Error(), nil)
 		return
 	case reply.Refused != "":
-		c.desk.set(t, isRefused, reply.Refused, nil)
+		c.dispatcher.set(t, isRefused, reply.Refused, nil)
 		return
 	}
-	c.desk.set(t, isAccepted, "", nil)
+	c.dispatcher.set(t, isAccepted, "", nil)
 	if c.Track == nil || before[t.cluster].status == nil {
 		return
 	}
 	look := c.Track(r, before[t.cluster].status, reply)
-	for end := time.Now().Add(trackLimit); ctx.Err() == nil && time.Now().Before(end); pause(ctx, trackPause) {
+	for end := time.Now().Add(trackLimit); ctx.Err() == nil && time.Now().Before(end); _ = sleep.For(ctx, trackPause) {
 		all, _ := c.board.read()
 		if all[t.cluster].err != nil {
-			c.desk.set(t, isAccepted, "", []string{"waiting for the cluster to answer"})
+			c.dispatcher.set(t, isAccepted, "", []string{"waiting for the cluster to answer"})
 			continue
 		}
 		switch p := look(all[t.cluster].status); {
 		case p.Done != "":
-			c.desk.set(t, isDone, p.Done, nil)
+			c.dispatcher.set(t, isDone, p.Done, nil)
 			return
 		case p.Failed != "":
-			c.desk.set(t, isFailed, p.Failed, nil)
+			c.dispatcher.set(t, isFailed, p.Failed, nil)
 			return
 		default:
-			c.desk.set(t, isAccepted, "", p.Waits)
+			c.dispatcher.set(t, isAccepted, "", p.Waits)
 		}
 	}
 }
@@ -191,6 +192,6 @@ func (c *console) offer(ctx context.Context, t *ticket, r api.Request) (reply ap
 		if !sent && api.CodeOf(now) != api.CodeUnavailable || ctx.Err() != nil {
 			return reply, sent, err
 		}
-		pause(ctx, retryPause)
+		_ = sleep.For(ctx, retryPause)
 	}
 }
