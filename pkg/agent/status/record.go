@@ -79,7 +79,7 @@ func (r *record) silentSince(online api.Span, s sample) time.Time {
 	from := online.From
 	for _, node := range online.Nodes {
 		heard := s.heard(node)
-		if heard.IsZero() {
+		if r.since.Sub(heard) > 2*s.maxGap { // longer than an election: the node may have served while this one was away
 			heard = r.since
 		}
 		if heard.After(from) {

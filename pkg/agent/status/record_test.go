@@ -56,6 +56,8 @@ func TestRecordMakesOneSpanOfEachInterruption(t *testing.T) {
 		{"a stop without a plan", "111^22", "1-3 online n1, 3-4 outage, 4-5 online n2"},
 		{"nodes are switched off after a stop", "111--00^11", "1-3 online n1, 3-8 stopped, 8-9 online n1"},
 		{"the last node fails", "111000", "1-3 online n1, 3-5 outage"},
+		{"a crash of the leader leaves no gap", "111...???22", "1-2 online n1, 2-9 outage, 9-10 online n2"},
+		{"a long gap is no outage", "111........???22", "1-2 online n1, 11-14 outage, 14-15 online n2"},
 		{"a gap stays a gap, and the replayed log is skipped", "111....1222", "1-2 online n1, 8-10 online n2"},
 	} {
 		if got := describe(play(nil, 0, tc.script).Groups["g"]); got != tc.want {
