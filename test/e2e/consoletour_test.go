@@ -4,11 +4,9 @@ package e2e
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 	"github.com/holdfast-ha/holdfast/test/chromium"
 )
@@ -97,9 +95,10 @@ func TestConsoleTour(t *testing.T) {
 	w.must("node2", "umount", "/run/vault") // the lab cannot end a node whose loop device others use
 	w.must("node1", "umount", "/run/vault")
 	check(t, w.Crash(w.ctx(), "node1"))
-	w.await("node2 misses node1 on the repository disk too", func() string {
-		st, err := w.status("node2")
-		return lacks(err == nil && slices.Contains([]string{api.NodeSilent, api.NodeDead}, st.Node("node1").State), "it does not")
+	c.Load(c.home)
+	w.await("node1 is missed on the repository disk too", func() string {
+		text := c.Eval("document.body.innerText")
+		return lacks(strings.Contains(text, "node1 does not answer") || strings.Contains(text, "node1 is down"), text+".")
 	})
 	c.visit("", "crash", "1 of 2 nodes up", "passed at")
 	w.elsewhere("node1")
