@@ -78,10 +78,11 @@ func TestConsoleTour(t *testing.T) {
 	w.share("vault", 64)
 	w.clmgr("node1", "add", "backup", "conf", "STORE=/run/vault", "FILES=/etc/hosts", "RETRY=0")
 	w.clmgr("node1", "start", "backup", "conf")
-	w.run("node1", "clmgr", "verify", "cluster") // the console shows whatever it finds
+	w.run("node1", "clmgr", "verify", "cluster")
 
+	const verified = "ed at " // passed or failed, depending on the machine
 	c.open("node2")
-	c.visit("", "well", "3 of 3 groups online", "3 of 3 answer", "Repository disk votes, hosted by node", "Backups up to date", "passed at")
+	c.visit("", "well", "3 of 3 groups online", "3 of 3 answer", "Repository disk votes, hosted by node", "Backups up to date", verified)
 	c.visit("group?n="+group, "group", "MOUNT_POINT", "/app", "STARTSCRIPT", service)
 	c.visit("node?n=node2", "node", group+" runs on node1")
 	c.visit("protection", "protection", "conf of node1 last good image", volume)
@@ -100,7 +101,7 @@ func TestConsoleTour(t *testing.T) {
 		text := c.Eval("document.body.innerText")
 		return lacks(strings.Contains(text, "node1 does not answer") || strings.Contains(text, "node1 is down"), text+".")
 	})
-	c.visit("", "crash", "1 of 2 nodes up", "passed at")
+	c.visit("", "crash", "1 of 2 nodes up", verified)
 	w.elsewhere("node1")
 	c.visit("", "down", "3 of 3 groups online", "node1 is down", "No node could take over: "+group+", mail_rg, web_rg")
 	if cards := c.Eval("[...document.querySelectorAll('article')].filter(e => /is down|vote/.test(e.innerText)).length"); cards != "1" {
@@ -110,7 +111,7 @@ func TestConsoleTour(t *testing.T) {
 	check(t, w.Boot(w.ctx(), "node1"))
 	w.whole()
 	c.open("node1") // it was down, and has the past from node2
-	c.visit("timeline?last=hour", "timeline", "planned interruption for", "then on node2")
+	c.visit("timeline?last=hour", "timeline", "outage for", "node1 stopped answering")
 	check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
 	c.visit("", "isolated", "The state is not known")
 	if marks := c.Eval("document.querySelectorAll('i.ok').length"); marks != "0" {

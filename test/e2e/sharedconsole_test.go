@@ -138,6 +138,10 @@ func TestSharedConsole(t *testing.T) {
 	}
 	w.expect("the list", w.run("node3", "clmgr", "query", "client", "alice"), 0, `LOGIN="used"`)
 
+	pages := &tour{Window: page, w: w, home: url + "/1/"}
+	pages.visit("group?n="+group, "shared-group", "MOUNT_POINT", "on record")
+	pages.visit("protection", "shared-protection", "None are defined", "To verify now")
+
 	page.Load(url)
 	page.Until("document.querySelector('#nodes')")
 	check(t, w.Crash(w.ctx(), "node1"))
