@@ -217,8 +217,6 @@ func (y *memory) tailOf(ballot uint64) uint32 {
 	return tail
 }
 
-
-
 // saveEvery is how old what is on the local disk may be, of what has no save of its own.
 const saveEvery = time.Second
 
