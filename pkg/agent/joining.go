@@ -93,5 +93,5 @@ func (l lifecycle) SetLogAside() (bool, error) {
 // openAdmission wires the package joining for a member.
 func (m *member) openAdmission() {
 	m.admission = joining.NewAdmission(m.Member, joining.AdmissionNeeds{Identity: m.id, Port: m.addresses.Port(),
-		Servers: m.voters, Recovery: m.recovery})
+		Servers: m.voters, Recovery: m.recovery, Local: localActivity{m}})
 }

@@ -159,7 +159,7 @@ var foreign = []Foreign{
 	{Scopes: []string{"move", "online", "offline"}, Name: "SITE", Why: noSites},
 	{Scopes: []string{"move", "online", "offline"}, Name: "SECONDARY", Why: noSites},
 	{Scopes: []string{"move"}, Name: "STATE", Taken: true, Values: []string{"online"}, Why: alwaysThat},
-	{Scopes: []string{"delete"}, Name: "NODES", Why: "run clmgr delete cluster on each node, with -f on the last one"},
+	{Scopes: []string{"delete"}, Name: "NODES", Why: "run clmgr delete cluster on each node, after clmgr offline cluster"},
 	{Scopes: []string{"event_command"}, Name: "COMMAND", Why: "the work of an event cannot be replaced; use PRECOMMAND and POSTCOMMAND to run commands before and after it"},
 	{Scopes: []string{"event_command"}, Name: "FILE", Why: "use PRECOMMAND=/path and so on; for your own event add a user_event with CONDITION=/path"},
 	{Scopes: []string{"user", "group"}, Name: "REGISTRY", Taken: true, Values: []string{"local", "files"}, Why: "Holdfast keeps users in the nodes' own files"},

@@ -38,7 +38,8 @@ func clusterCommands() commands {
 		},
 		"delete": {
 			{Class: "cluster", Usage: "[NAME]", Names: grammar.NamesOptional, Run: define.DeleteCluster,
-				Doc: "remove this node from its cluster. On the last node, this deletes the cluster (needs -f)"},
+				Doc: "remove this node from its cluster (asks, or needs -f). To remove the whole cluster, run clmgr offline cluster, " +
+					"and then this command on each node. See docs/remove.md"},
 		},
 		"online": {
 			{Class: "cluster", Usage: "[NAME]", Names: grammar.NamesOptional, Run: startServices, Doc: "start cluster services on all nodes",

@@ -38,6 +38,7 @@ type AdmissionNeeds struct {
 	Port     string // of the links
 	Servers  Servers
 	Recovery Recovery
+	Local    Local
 }
 
 // Recovery knows the epoch of the cluster.

@@ -107,7 +107,10 @@ type machine struct {
 	beginning Beginning
 	fails     error // of Begin
 	aside     bool  // what SetLogAside answers
+	activity  Activity
 }
+
+func (m *machine) Activity() Activity { return m.activity }
 
 func (w *world) machine(name string) *machine {
 	m := &machine{w: w, name: name, node: config.Node{Name: name, StateDir: w.t.TempDir()}, log: -1}
@@ -353,47 +356,69 @@ func TestCreateCluster(t *testing.T) {
 }
 
 func TestLeave(t *testing.T) {
+	three := []string{"n1", "n2", "n3"}
+	on := func(s *state.State) { s.Nodes["n2"].Services = state.ServicesOn }
+	heldOn := func(node string) func(*state.State) {
+		return func(s *state.State) {
+			s.Definition.ResourceGroups = []cluster.ResourceGroup{{Name: "g"}}
+			s.Groups = map[string]*state.Group{"g": {Name: "g", Instances: map[string]*state.Instance{node: {Held: true}}}}
+		}
+	}
 	for _, tc := range []struct {
 		name   string
 		nodes  []string
 		others error // what the others answer n1
-		holds  bool  // a group is held here
+		view   func(*state.State)
+		local  Activity
 		want   string
 	}{
-		{"the last node", []string{"n1"}, nil, false, ""},
-		{"a node that the others still count as a member", []string{"n1", "n2", "n3"}, nil, false, "still in the definition"},
-		{"a node that the others do not let in", []string{"n1", "n2", "n3"}, peer.ErrRefused, false, ""},
-		{"a node that reaches nobody", []string{"n1", "n2", "n3"}, peer.ErrUnreachable, false, "n2, n3 did not answer"},
-		{"a node with a group", []string{"n1"}, nil, true, "bring it offline first"},
+		{name: "the last node", nodes: three[:1]},
+		{name: "a stopped cluster", nodes: three},
+		{name: "a stopped cluster that the others have left", nodes: three, others: peer.ErrUnreachable},
+		{name: "a running cluster", nodes: three, view: on, want: "first run: clmgr offline cluster"},
+		{name: "a group on another node", nodes: three, view: heldOn("n2"), want: "still in the definition"},
+		{name: "a removed node", nodes: three, view: on, others: peer.ErrRefused},
+		{name: "a node that reaches nobody", nodes: three, view: on, others: peer.ErrUnreachable, want: "n2, n3 did not answer"},
+		{name: "one of three is dead", nodes: three,
+			view: func(s *state.State) { on(s); s.Nodes["n2"].Dead = &state.Death{} }},
+		{name: "a silent node with a group", nodes: three, want: "clmgr confirm node_down n2",
+			view: func(s *state.State) { heldOn("n2")(s); s.Nodes["n2"].Lost = &state.Loss{} }},
+		{name: "one of two is dead", nodes: three[:2], others: peer.ErrUnreachable, want: "clmgr -f delete node n2",
+			view: func(s *state.State) { on(s); s.Nodes["n2"].Dead = &state.Death{} }},
+		{name: "a group in the log", nodes: three[:1], view: heldOn("n1"), want: "bring it offline first"},
+		{name: "a group that the log does not show", nodes: three[:1], local: Activity{Groups: []string{"g"}}, want: "bring it offline first"},
+		{name: "groups not probed yet", nodes: three[:1], local: Activity{Probing: true}, want: "still checking"},
+		{name: "an armed deadman", nodes: three, others: peer.ErrRefused, local: Activity{Armed: true}, want: "watchdog of this node is armed"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := &world{t: t, c: membertest.New(t, tc.nodes...), lan: fake.NewLAN()}
-			w.c.Intercept = func(string, string, string, []byte, func() ([]byte, error)) ([]byte, error) { return nil, tc.others }
-			w.c.Found(membertest.Definition(tc.nodes...))
-			n1 := w.machine("n1")
-			n1.put("identity/key")
-			n1.put("raft/identity.json")
-			if err := n1.needs.Daemon.Begin(t.Context(), nil, OwnLog); err != nil {
-				t.Fatal(err)
-			}
-			if tc.holds {
-				held, d := *w.c.Member("n1").View(), membertest.Definition(tc.nodes...)
-				d.ResourceGroups = []cluster.ResourceGroup{{Name: "g"}}
-				held.Definition = d
-				held.Groups = map[string]*state.Group{"g": {Name: "g", Instances: map[string]*state.Instance{"n1": {Held: true}}}}
-				w.c.Show(&held)
-			}
-			release, _ := n1.Hold()
-			_, err := n1.Leave(t.Context(), api.Caller{})
-			wants(t, err, "already joining or leaving")
-			release()
-			_, err = n1.Leave(t.Context(), api.Caller{})
-			if tc.want != "" {
-				wants(t, err, tc.want)
-			}
-			if left := !n1.has("identity") && !n1.has("raft") && n1.now == nil; left != (tc.want == "") || left != (err == nil) {
-				t.Errorf("it has left: %v, error %v", left, err)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				w := &world{t: t, c: membertest.New(t, tc.nodes...), lan: fake.NewLAN()}
+				w.c.Intercept = func(string, string, string, []byte, func() ([]byte, error)) ([]byte, error) { return nil, tc.others }
+				w.c.Found(membertest.Definition(tc.nodes...))
+				n1 := w.machine("n1")
+				n1.activity = tc.local
+				n1.put("identity/key")
+				n1.put("raft/identity.json")
+				if err := n1.needs.Daemon.Begin(t.Context(), nil, OwnLog); err != nil {
+					t.Fatal(err)
+				}
+				if tc.view != nil {
+					view := *w.c.Member("n1").View()
+					tc.view(&view)
+					w.c.Show(&view)
+				}
+				release, _ := n1.Hold()
+				_, err := n1.Leave(t.Context(), api.Caller{})
+				wants(t, err, "already joining or leaving")
+				release()
+				_, err = n1.Leave(t.Context(), api.Caller{})
+				if tc.want != "" {
+					wants(t, err, tc.want)
+				}
+				if left := !n1.has("identity") && !n1.has("raft") && n1.now == nil; left != (tc.want == "") || left != (err == nil) {
+					t.Errorf("it has left: %v, error %v", left, err)
+				}
+			})
 		})
 	}
 }
@@ -424,7 +449,7 @@ func (d fakeDaemon) Begin(_ context.Context, id *identity.Identity, log Log) err
 		m.aside = true
 	}
 	if m.fails == nil {
-		m.now = NewAdmission(m.w.c.Member(m.name), AdmissionNeeds{Identity: id, Port: port, Servers: &m.w.servers, Recovery: epoch(1)})
+		m.now = NewAdmission(m.w.c.Member(m.name), AdmissionNeeds{Identity: id, Port: port, Servers: &m.w.servers, Recovery: epoch(1), Local: m})
 	}
 	return m.fails
 }

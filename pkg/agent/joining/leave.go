@@ -1,19 +1,36 @@
 package joining
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Leave takes this node out of its cluster: a node that the definition no longer has, or the last one.
+// Leaving cannot let two nodes hold a group. The node that leaves runs nothing and deletes its identity with its log,
+// so the others see a server that stays silent. It comes back only by joining, under a new id.
+
+// Local reports what this node is doing, whatever the log says. Its method is called on the loop.
+type Local interface {
+	Activity() Activity
+}
+
+// An Activity is what would be left behind if this node left now.
+type Activity struct {
+	Groups  []string // that may be running here
+	Probing bool     // a check of what runs here is under way
+	Armed   bool     // the deadman resets this node unless its lease is renewed
+}
+
+// Leave takes this node out of its cluster. It refuses while anything runs here, or while the cluster needs this node.
 func (m *Membership) Leave(ctx context.Context, _ api.Caller) (api.Reply, error) {
 	release, ok := m.Hold()
 	if !ok {
@@ -24,58 +41,171 @@ func (m *Membership) Leave(ctx context.Context, _ api.Caller) (api.Reply, error)
 	if err != nil {
 		return api.Reply{}, err
 	}
-	view := now.View()
-	d := view.Definition
-	last := d != nil && len(d.Nodes) == 1
-	for _, name := range view.GroupNames() {
-		if i := view.Groups[name].Instances[now.Name()]; i != nil && i.Held {
-			return api.Reply{}, api.Errorf(api.CodeRefused, "group %s is %s here: bring it offline first", name, i.State)
-		}
+	if err := now.idle(ctx); err != nil {
+		return api.Reply{}, err
 	}
-	if d != nil && d.Node(now.Name()) != nil && !last {
-		if err := now.removed(ctx, d); err != nil {
-			return api.Reply{}, err
-		}
+	if err := now.dispensable(ctx); err != nil {
+		return api.Reply{}, err
+	}
+	if err := now.idle(ctx); err != nil { // asking the others took time
+		return api.Reply{}, err
 	}
 	m.withdraw()
 	return api.Reply{Sentence: "this node no longer belongs to a cluster"}, nil
 }
 
-// leavePatience is how long each member has to answer a node that wants to leave.
+// leavePatience is how long a node that wants to leave waits for its deadman, and for each member's answer.
 const leavePatience = 3 * time.Second
+
+// idle refuses if a group may run here, or if the deadman is armed: without a cluster it would reset the node.
+func (m *Admission) idle(ctx context.Context) error {
+	stop := stopCluster + ", or for this node alone: clmgr offline node " + m.Name() + " MANAGE=move"
+	if m.Leader() == "" {
+		stop += ". Without a quorum, reboot this node instead"
+	}
+	// The deadman is disarmed a moment after the last group has stopped.
+	for deadline := time.Now().Add(leavePatience); ; time.Sleep(100 * time.Millisecond) {
+		view := m.View()
+		here, err := m.activity(ctx)
+		if err != nil {
+			return err
+		}
+		// A log that does not know this boot yet tells what an earlier boot held.
+		if m.Incarnation(view) != 0 {
+			here.Groups = append(here.Groups, heldBy(view, m.Name())...)
+		}
+		switch n := view.Node(m.Name()); {
+		case len(here.Groups) > 0 && n != nil && n.Services == state.ServicesUnmanaged:
+			return api.Errorf(api.CodeRefused, "group %s runs here unmanaged: bring it offline first. Run: clmgr online cluster; clmgr offline cluster",
+				here.Groups[0])
+		case len(here.Groups) > 0:
+			return api.Errorf(api.CodeRefused, "group %s may be running here: bring it offline first. Run: %s", here.Groups[0], stop)
+		case !here.Armed && !here.Probing:
+			return nil
+		case time.Now().Before(deadline):
+		case here.Armed:
+			return api.Errorf(api.CodeRefused, "the watchdog of this node is armed, and would reset it. Stop cluster services first: %s", stop)
+		default:
+			return api.Errorf(api.CodeUnavailable, "this node is still checking which groups run here; try again")
+		}
+	}
+}
+
+func (m *Admission) activity(ctx context.Context) (Activity, error) {
+	answer := make(chan Activity, 1)
+	m.OnLoop(func() { answer <- m.needs.Local.Activity() })
+	select {
+	case a := <-answer:
+		return a, nil
+	case <-ctx.Done():
+		return Activity{}, ctx.Err()
+	case <-m.Context().Done():
+		return Activity{}, context.Cause(m.Context())
+	}
+}
+
+func heldBy(view *state.State, node string) []string {
+	return slices.DeleteFunc(slices.Clone(view.GroupNames()), func(group string) bool {
+		i := view.Groups[group].Instances[node]
+		return i == nil || !i.Held
+	})
+}
+
+// dispensable refuses if the cluster may still need this node's vote.
+func (m *Admission) dispensable(ctx context.Context) error {
+	view := m.View()
+	others := m.otherMembers(view)
+	if d := view.Definition; len(others) == 0 || d != nil && d.Node(m.Name()) == nil {
+		return nil
+	}
+	steps := m.stepsToStop(view)
+	if view.Definition != nil && len(steps) == 0 {
+		return nil
+	}
+	accepted, refused := m.askMembers(ctx, others)
+	someDown := slices.ContainsFunc(others, func(name string) bool { return !view.Node(name).Alive() })
+	switch {
+	case refused && !accepted:
+		return nil
+	case accepted || someDown && m.Leader() != "":
+		return api.Errorf(api.CodeRefused, "node %[1]s is still in the definition of a cluster that is in use.\n"+
+			"To remove only this node, run on another node: clmgr delete node %[1]s\n"+
+			"To remove the whole cluster, first run: %[2]s", m.Name(), cmp.Or(strings.Join(steps, "; "), stopCluster))
+	case m.Incarnation(view) == 0 && m.Leader() == "":
+		return nil // it has reached nobody since it started: the cluster was deleted while it was down
+	}
+	return api.Errorf(api.CodeUnavailable, "cannot find out whether the cluster still needs node %s, because %s did not answer. Repair the "+
+		"network and try again. If the cluster was deleted on the other nodes, reboot this one and try again", m.Name(), strings.Join(others, ", "))
+}
+
+// otherMembers lists the other nodes. The log is not replayed without a leader, but its servers are known even then.
+func (m *Admission) otherMembers(view *state.State) []string {
+	var names []string
+	if view.Definition != nil {
+		for _, n := range view.Definition.Nodes {
+			names = append(names, n.Name)
+		}
+	} else {
+		for _, s := range m.Servers() {
+			if !member.IsRepository(s.ID) {
+				names = append(names, member.NodeOf(s.ID))
+			}
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == m.Name() })
+}
+
+const stopCluster = "clmgr offline cluster"
+
+// stepsToStop returns the commands that are still needed before the whole cluster may be deleted.
+func (m *Admission) stepsToStop(view *state.State) []string {
+	var steps, down []string
+	running := false
+	for _, name := range append(m.otherMembers(view), m.Name()) {
+		n, holds := view.Node(name), len(heldBy(view, name)) > 0
+		switch {
+		case n == nil || !holds && (n.Services == "" || n.Services == state.ServicesOff):
+		case n.Alive():
+			running = true
+		case holds:
+			steps, running = append(steps, "see that "+name+" is off, and clmgr confirm node_down "+name), true
+			fallthrough
+		default:
+			down = append(down, name)
+		}
+	}
+	if running {
+		steps = append(steps, stopCluster)
+	}
+	// Nodes that are down could not be stopped. With the repository's vote they might start the groups when they return.
+	servers, votes, theirs := m.Servers(), 0, 0
+	for _, s := range servers {
+		if member.Votes(servers, s.ID) {
+			votes++
+			if member.IsRepository(s.ID) || slices.Contains(down, member.NodeOf(s.ID)) {
+				theirs++
+			}
+		}
+	}
+	if len(down) > 0 && 2*theirs >= votes {
+		steps = append(steps, "clmgr -f delete node "+strings.Join(down, ","))
+	}
+	return steps
+}
 
 // methodPing asks a node for a sign of life. It answers only members.
 const methodPing = "ping"
 
-// removed asks the members whether this node is still one of them; nil: it is not. Its own definition cannot say so:
-// the others close its connections when they remove it, and the log that tells of its removal never arrives. One member
-// that lets it in is enough to keep it.
-func (m *Admission) removed(ctx context.Context, d *cluster.Definition) error {
+// askMembers reports whether any of the nodes accepts this one as a member, and whether any refuses it. A removed
+// node cannot tell from its own definition: the others close its connections before that change reaches it.
+func (m *Admission) askMembers(ctx context.Context, nodes []string) (accepted, refused bool) {
 	ctx, cancel := context.WithTimeout(ctx, leavePatience)
 	defer cancel()
-	answers := make([]error, len(d.Nodes))
+	answers := make([]error, len(nodes))
 	var wg sync.WaitGroup
-	for i, n := range d.Nodes {
-		if n.Name != m.Name() {
-			wg.Go(func() { _, answers[i] = member.Ask[[]byte](ctx, m.Member, n.Name, methodPing, nil) })
-		}
+	for i, node := range nodes {
+		wg.Go(func() { _, answers[i] = member.Ask[[]byte](ctx, m.Member, node, methodPing, nil) })
 	}
 	wg.Wait()
-	refused, silent := 0, []string(nil)
-	for i, n := range d.Nodes {
-		switch err := answers[i]; {
-		case n.Name == m.Name():
-		case err == nil:
-			return api.Errorf(api.CodeRefused, "node %s is still in the definition. Remove it first, on another node: clmgr delete node %s", m.Name(), m.Name())
-		case errors.Is(err, peer.ErrRefused):
-			refused++
-		default:
-			silent = append(silent, n.Name)
-		}
-	}
-	if refused == 0 {
-		return api.Errorf(api.CodeUnavailable, "cannot find out whether node %s was removed from the cluster, because %s did not answer. Repair the network and "+
-			"try again", m.Name(), strings.Join(silent, ", "))
-	}
-	return nil
+	return slices.Contains(answers, nil), slices.ContainsFunc(answers, func(err error) bool { return errors.Is(err, peer.ErrRefused) })
 }

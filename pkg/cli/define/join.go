@@ -370,34 +370,3 @@ func token(s *session.Session) (string, error) {
 	}
 	return v, nil
 }
-
-// DeleteCluster takes this node out of its cluster.
-func DeleteCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	st, err := s.Look(ctx, nil, nil)
-	if err != nil {
-		return err
-	}
-	if t.Name() != "" && t.Name() != st.Cluster.Name {
-		return exit.Fail(exit.NotFound, "this node does not belong to the cluster %q, but to %q", t.Name(), st.Cluster.Name)
-	}
-	if err := s.Sure(fmt.Sprintf("This removes %s from the cluster %s. The node deletes its identity and its copies of the state and the definition.",
-		st.Cluster.LocalNode, st.Cluster.Name), t.What()); err != nil {
-		return err
-	}
-	ctx, cancel := s.Limited(ctx)
-	defer cancel()
-	reply, err := s.Client.Leave(ctx)
-	if err != nil {
-		return err
-	}
-	reply.Index = 0 // of the log that this node no longer has
-	return s.Finish(ctx, t.What(), reply, goal.Goal{
-		Missing: func(st *api.Status) []string {
-			if st.Cluster.State != api.ClusterNotConfigured {
-				return []string{"waiting for this node to leave"}
-			}
-			return nil
-		},
-		Done: func(*api.Status) string { return "this node does not belong to a cluster any more" },
-	})
-}
