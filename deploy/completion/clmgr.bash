@@ -23,7 +23,7 @@ _clmgr() {
     case $word in
       '') continue ;;
       :files) files=yes; continue ;;
-      *=) open=yes ;;
+      *[=:@]) open=yes ;;
     esac
     COMPREPLY[${#COMPREPLY[@]}]=${word#"$cut"}
   done < <("$program" __complete "${ask[@]}" 2>/dev/null)

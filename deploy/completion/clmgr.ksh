@@ -32,7 +32,7 @@ case ${KSH_VERSION:-} in
     [[ -n $files ]] && (( n == 0 )) && return 0
     rest=${common#"$cur"}
     [[ $common == "$cur"* ]] || rest=
-    (( n == 1 )) && [[ $common != *= ]] && rest="$rest "
+    (( n == 1 )) && [[ $common != *[=:@] ]] && rest="$rest "
     .sh.edchar=$rest
     return 0
   }
