@@ -14,6 +14,7 @@ var (
 	typedLine    = regexp.MustCompile("(?m)^ *(?:node\\d# |[$#] )?(clmgr [^\n]*)$")
 	typedCode    = regexp.MustCompile("`(clmgr [^`]*)`")
 	remark       = regexp.MustCompile(`\s+#\s.*$|\s{3,}.*$`)
+	continued    = regexp.MustCompile(` *\\\n *`)
 	substitution = regexp.MustCompile(`\$\([^)]*\)`)
 	redirect     = regexp.MustCompile(`\s+[<>]\s*\S+$`)
 )
@@ -26,7 +27,7 @@ func TestPagesShowCommandsThatExist(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := string(page)
+		text := continued.ReplaceAllString(string(page), " ")
 		for _, m := range append(typedLine.FindAllStringSubmatch(text, -1), typedCode.FindAllStringSubmatch(text, -1)...) {
 			line, _, _ := strings.Cut(remark.ReplaceAllString(strings.ReplaceAll(m[1], "\n", " "), ""), ";")
 			line = substitution.ReplaceAllString(redirect.ReplaceAllString(line, ""), "x")
