@@ -47,7 +47,7 @@ func startWriter(t testing.TB, room *hardware.Room, r recipe) *writing {
 func (c *writing) session(ctx context.Context, room *hardware.Room, r recipe) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "nsenter", "-t", strconv.Itoa(room.Hub()), "-n", "sh", "-c", "exec "+r.client)
+	cmd := exec.CommandContext(ctx, "nsenter", "-t", strconv.Itoa(room.Hub()), "-n", "sh", "-c", "exec 2>&1 "+r.client) // redis-cli goes on after an error
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	requests, err := cmd.StdinPipe()
