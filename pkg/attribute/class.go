@@ -101,8 +101,8 @@ type Attribute struct {
 	isMap bool
 	// emptyMeansAll says that a list without elements stands for all that it could have.
 	emptyMeansAll bool
-	// normalize writes a typed element as the list shows it.
-	normalize func(d *cluster.Definition, element string) string
+	// normalise writes a typed element as the list shows it.
+	normalise func(d *cluster.Definition, element string) string
 
 	// noDefault says of which objects Default is not true.
 	noDefault func(d *cluster.Definition, name string) bool

@@ -117,8 +117,8 @@ func (e *listEdit) apply(d *cluster.Definition, s Assignment) error {
 		return because(ErrMissing, "%s: %s%s= needs an element", e.object, a.Name, s.Op)
 	}
 	for _, element := range given {
-		if a.normalize != nil {
-			element = a.normalize(d, element)
+		if a.normalise != nil {
+			element = a.normalise(d, element)
 		}
 		at := slices.IndexFunc(e.now, func(x string) bool { return a.key(x) == a.key(element) })
 		if s.Op == OpRemove {

@@ -35,7 +35,7 @@ func nodeClass() Class {
 				}
 				return setAddress(n, network, v)
 			}},
-		field[cluster.Node]{Attribute{Name: "ADDRESSES", Aliases: []string{"ADDRESS"}, Kind: KindPairs, Refers: "network", isMap: true, normalize: withNetwork,
+		field[cluster.Node]{Attribute{Name: "ADDRESSES", Aliases: []string{"ADDRESS"}, Kind: KindPairs, Refers: "network", isMap: true, normalise: withNetwork,
 			Doc: "the node's own address on each network, for example net1:10.1.1.1/24,net2:10.2.2.1/24"},
 			func(_ *cluster.Definition, n *cluster.Node) string {
 				var out []string
