@@ -139,7 +139,7 @@ See [how to use an agent](resource-types.md). ` + "`make agents-table`" + ` writ
 
 These are refused, because they are promotable: %s.
 
-The package's other agents are accepted, but were not run.
+The other agents were not run. ` + "`clmgr describe agent NAME`" + ` shows the parameters of one, and whether Holdfast can use it.
 `
 
 // required lists the parameters that have no default and must be given.
