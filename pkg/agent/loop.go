@@ -192,7 +192,7 @@ func (m *member) putIntoEffect(view *state.State) {
 	}
 	m.Shared.Defined = view.DefinitionVersion
 	m.Detector(func(d *detector.Detector) { d.Watch(view.NodeNames(), m.Now()) })
-	m.rings.Tend(view.Definition)
+	m.rings.Reconcile(view.Definition)
 	m.links.CheckMembers()
 	m.addresses.Follow(view.Definition)
 	m.links.SetRelays(m.addresses.Members())

@@ -44,8 +44,8 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	if !n.recovered {
 		return // nothing may be probed, reported or done before the orphans are ended (attack A8)
 	}
-	m.watchdog.Tend(view, now)
-	m.watchdog.TendNote(now)
+	m.watchdog.Reconcile(view, now)
+	m.watchdog.ReconcileNote(now)
 	if n.renewing {
 		return // nothing runs here, and nothing may begin under the life that ends
 	}
@@ -60,18 +60,18 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		return // it probes and stops by itself; one action per group at a time
 	}
 	m.recovery.Pass(view, m.Shared.Incarnation != 0)
-	m.groups.TendWatches(view)
-	m.groups.TendHandovers(view)
+	m.groups.ReconcileWatches(view)
+	m.groups.ReconcileHandovers(view)
 	m.groups.Prepare(view)
-	m.fencing.TendRegistration(view, now)
+	m.fencing.ReconcileRegistration(view, now)
 	grant, _, _ := m.watchdog.Lease()
 	m.Shared.CaughtUp = m.Shared.CaughtUp || scheduler.CaughtUp(view, grant)
 	for _, a := range scheduler.Local(view, m.Name(), grant, m.localView(view, now)) {
 		m.doLocal(view, a)
 	}
-	m.groups.Changes.Tend(view, now)
-	m.groups.TendApplications(view)
-	m.groups.TendSwaps(view, now)
+	m.groups.Changes.Reconcile(view, now)
+	m.groups.ReconcileApplications(view)
+	m.groups.ReconcileSwaps(view, now)
 	if m.shown.SeeGroups(m.groups.Standing(view)) {
 		m.Shared.StatusChanged()
 	}

@@ -132,13 +132,13 @@ func (p *votePlan) demote(m *Member, format string, args ...any) {
 // replaceDead moves votes from the dead to the living: the new voter first, so that there are never fewer.
 func (p *votePlan) replaceDead() {
 	for p.count(isVoter) > 1 {
-		dead, heir := p.last(deadVoter), p.first(fit)
-		if dead == nil || heir == nil {
+		dead, crossSigned := p.last(deadVoter), p.first(fit)
+		if dead == nil || crossSigned == nil {
 			return
 		}
-		p.promote(heir, "%s takes the vote of %s, which is dead", heir.ID, dead.ID)
+		p.promote(crossSigned, "%s takes the vote of %s, which is dead", crossSigned.ID, dead.ID)
 		if p.count(isVoter) > 3 {
-			p.demote(dead, "%s is dead, so %s votes in its place", dead.ID, heir.ID)
+			p.demote(dead, "%s is dead, so %s votes in its place", dead.ID, crossSigned.ID)
 		}
 	}
 }

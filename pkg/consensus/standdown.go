@@ -66,7 +66,7 @@ func (t *transport) askToStand(id string) {
 }
 
 // heir reports whether the follower, which has just answered, is to be asked to stand. It is called with the lock.
-func (t *transport) heir(id string) bool {
+func (t *transport) crossSigned(id string) bool {
 	if t.stand != id {
 		return false
 	}

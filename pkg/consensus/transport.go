@@ -266,9 +266,9 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, req *raft.Appe
 		close(back)
 		delete(t.away, string(id))
 	}
-	heir := t.heir(string(id))
+	crossSigned := t.crossSigned(string(id))
 	t.mu.Unlock()
-	if heir {
+	if crossSigned {
 		t.sendStand(id, to, req.RPCHeader)
 	}
 	return nil

@@ -120,7 +120,7 @@ func (n *Node) handOver(ctx context.Context) {
 	})
 	defer end.Stop()
 	for ctx.Err() == nil {
-		if to := n.heir(); to != "" {
+		if to := n.crossSigned(); to != "" {
 			if err := n.TransferLeadership(ctx, to); err != nil {
 				n.log.Debug("hand the leadership over", "to", to, "error", err)
 			}
@@ -132,7 +132,7 @@ func (n *Node) handOver(ctx context.Context) {
 }
 
 // heir is the voter that answers and whose log is the longest, "" while none answers.
-func (n *Node) heir() string {
+func (n *Node) crossSigned() string {
 	best, longest := "", uint64(0)
 	followers := n.trans.followers()
 	for _, id := range voters(n.Configuration()) {

@@ -52,9 +52,9 @@ type Terms struct {
 	// At is how far the log was read when it said so. Less of it says nothing: a log that is read again tells of CAs that are gone.
 	At uint64 `json:"at,omitempty"`
 	// Cards are digests of members' cards that are good although the CA that has signed them may be forgotten, sorted.
-	Cards []string `json:"cards,omitempty"`
+	MemberCerts []string `json:"cards,omitempty"`
 	// Heirs are certificates of CAs, each as the one before it has signed it (DER), oldest first.
-	Heirs [][]byte `json:"heirs,omitempty"`
+	CrossSignedChain [][]byte `json:"heirs,omitempty"`
 }
 
 // ErrNoAuthority says that the node has not the key of the CA that makes the cluster's certificates.
@@ -118,7 +118,7 @@ func (id *Identity) CACertificates(names ...string) string {
 func (id *Identity) SigningCA() string { return id.signer().name }
 
 // CardDigest is the SHA-256 of this node's card, in hexadecimal.
-func (id *Identity) CardDigest() string { return nameOfCA(id.cert.Raw) }
+func (id *Identity) MemberCertDigest() string { return nameOfCA(id.cert.Raw) }
 
 // TrustTurn counts the changes of whom this node trusts.
 func (id *Identity) TrustTurn() uint64 { return id.trusts().turn }
@@ -139,7 +139,7 @@ func (n *NewCA) Name() string { return nameOfCA(n.CA) }
 
 // NextCA makes another CA for this cluster. heir is its certificate as the CA in force signs it (DER), and former the name of that: by the
 // heir, who knows only the one in force finds out about the next. Nothing is stored.
-func (id *Identity) NextCA() (next *NewCA, heir []byte, former string, err error) {
+func (id *Identity) NextCA() (next *NewCA, crossSigned []byte, former string, err error) {
 	ca, key, err := newCA(id.ClusterName, id.ClusterUUID)
 	if err != nil {
 		return nil, nil, "", err
@@ -151,10 +151,10 @@ func (id *Identity) NextCA() (next *NewCA, heir []byte, former string, err error
 	now := id.signer()
 	t := *ca
 	t.SerialNumber = serial()
-	if heir, err = x509.CreateCertificate(rand.Reader, &t, now.ca, &key.PublicKey, now.key); err != nil {
+	if crossSigned, err = x509.CreateCertificate(rand.Reader, &t, now.ca, &key.PublicKey, now.key); err != nil {
 		return nil, nil, "", fmt.Errorf("sign the new CA's certificate: %w", err)
 	}
-	return &NewCA{CA: ca.Raw, Key: der}, heir, now.name, nil
+	return &NewCA{CA: ca.Raw, Key: der}, crossSigned, now.name, nil
 }
 
 // GiveCA is a CA that this node holds, for another member.
@@ -249,10 +249,10 @@ func (id *Identity) following(t Terms) (*trusted, error) {
 		}
 	}
 	same := func(a, b authority) bool { return a.name == b.name }
-	if slices.EqualFunc(list, now.list, same) && slices.Equal(t.Cards, now.terms.Cards) && slices.EqualFunc(t.Heirs, now.terms.Heirs, bytes.Equal) {
+	if slices.EqualFunc(list, now.list, same) && slices.Equal(t.MemberCerts, now.terms.MemberCerts) && slices.EqualFunc(t.CrossSignedChain, now.terms.CrossSignedChain, bytes.Equal) {
 		return nil, nil
 	}
-	return newTrusted(list, Terms{At: t.At, Cards: t.Cards, Heirs: t.Heirs}, now.turn+1), nil
+	return newTrusted(list, Terms{At: t.At, MemberCerts: t.MemberCerts, CrossSignedChain: t.CrossSignedChain}, now.turn+1), nil
 }
 
 // changeTrust stores it, and then goes by it.

@@ -16,7 +16,7 @@ func TestCAIsReplaced(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")
 	thief := n1.clone()
-	sealed, err := n1.Seal(n2.Card(), []byte("secret"))
+	sealed, err := n1.Seal(n2.MemberCert(), []byte("secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,15 +36,15 @@ func TestCAIsReplaced(t *testing.T) {
 			}
 		}
 	}
-	next, heir, former, err := n1.NextCA()
+	next, crossSigned, former, err := n1.NextCA()
 	if err != nil || former != n1.SigningCA() {
 		t.Fatalf("%v, in the place of %s", err, former)
 	}
-	cards := []string{n1.CardDigest(), n2.CardDigest()}
-	slices.Sort(cards)
+	memberCerts := []string{n1.MemberCertDigest(), n2.MemberCertDigest()}
+	slices.Sort(memberCerts)
 	terms := []Terms{{Signs: former, Trusted: []string{former, next.Name()}, At: 10},
-		{Signs: next.Name(), Trusted: []string{next.Name(), former}, At: 20, Heirs: [][]byte{heir}},
-		{Signs: next.Name(), Trusted: []string{next.Name()}, At: 30, Heirs: [][]byte{heir}, Cards: cards}}
+		{Signs: next.Name(), Trusted: []string{next.Name(), former}, At: 20, CrossSignedChain: [][]byte{crossSigned}},
+		{Signs: next.Name(), Trusted: []string{next.Name()}, At: 30, CrossSignedChain: [][]byte{crossSigned}, MemberCerts: memberCerts}}
 	if err := n2.Follow(terms[1]); !errors.Is(err, ErrNoAuthority) || n2.SigningCA() != former {
 		t.Errorf("without the key it follows: %v", err)
 	}
@@ -91,13 +91,13 @@ func TestCAIsReplaced(t *testing.T) {
 	if got, err := n2.Open(sealed); err != nil || string(got) != "secret" {
 		t.Errorf("what was sealed before: %q, %v", got, err)
 	}
-	if err := n1.Verify("n2", n2.Card(), []byte("word"), signature); err != nil {
+	if err := n1.Verify("n2", n2.MemberCert(), []byte("word"), signature); err != nil {
 		t.Errorf("what was signed before: %v", err)
 	}
 	if _, err := n1.Seal(thief.shown().cert.Raw, []byte("x")); err == nil {
 		t.Error("a secret is sealed to the thief's new card")
 	}
-	ca, err := x509.ParseCertificate(heir)
+	ca, err := x509.ParseCertificate(crossSigned)
 	if err != nil || ca.CheckSignatureFrom(thief.ca) != nil || n2.shown().cert.CheckSignatureFrom(ca) != nil {
 		t.Errorf("the old CA does not lead to the new one: %v", err)
 	}

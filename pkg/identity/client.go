@@ -114,7 +114,7 @@ func (id *Identity) ClientDoorTLS(good func(Client) error) *tls.Config {
 		cert, err := show(hello)
 		if err == nil {
 			// A client may know only a CA that was replaced since: by these it finds out about the one in force.
-			cert.Certificate = append(cert.Certificate, id.trusts().terms.Heirs...)
+			cert.Certificate = append(cert.Certificate, id.trusts().terms.CrossSignedChain...)
 		}
 		return cert, err
 	}

@@ -49,7 +49,7 @@ func TestClientCertificates(t *testing.T) {
 	if _, err := PeerNode(shown(cert)); !errors.Is(err, ErrOtherKind) {
 		t.Errorf("as a node: %v", err)
 	}
-	if _, _, err := id.readCard(cert.Raw); err == nil {
+	if _, _, err := id.readMemberCert(cert.Raw); err == nil {
 		t.Error("it is a member's card")
 	}
 	node, _ := id.Certificates()

@@ -13,16 +13,16 @@ import (
 func TestRenew(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")
-	card, before := n2.Card(), n2.shown()
+	memberCert, before := n2.MemberCert(), n2.shown()
 	server := n2.ServerTLS(func(string) bool { return true }) // made before, as a listener's is
-	sealed, err := n1.Seal(card, []byte("secret"))
+	sealed, err := n1.Seal(memberCert, []byte("secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := n2.Renew(12); err != nil {
 		t.Fatal(err)
 	}
-	if got := n2.shown(); got.key.Equal(before.key) || n2.Number() != 12 || !bytes.Equal(n2.Card(), card) {
+	if got := n2.shown(); got.key.Equal(before.key) || n2.Number() != 12 || !bytes.Equal(n2.MemberCert(), memberCert) {
 		t.Errorf("number %d, the same key: %v", n2.Number(), got.key.Equal(before.key))
 	}
 	if err := n2.Renew(11); err != nil || n2.Number() != 12 {

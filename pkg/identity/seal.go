@@ -16,7 +16,7 @@ import (
 
 // Card is what other members need to know of this node to seal a secret for it and to check its signatures: its certificate. The
 // caller must not change it.
-func (id *Identity) Card() []byte { return id.cert.Raw }
+func (id *Identity) MemberCert() []byte { return id.cert.Raw }
 
 // Sign signs a message as this node. Use a distinct message prefix for each purpose.
 func (id *Identity) Sign(message []byte) ([]byte, error) {
@@ -25,8 +25,8 @@ func (id *Identity) Sign(message []byte) ([]byte, error) {
 }
 
 // Verify checks that the card is the named node's, of this cluster, and that the signature is its.
-func (id *Identity) Verify(node string, card, message, signature []byte) error {
-	key, name, err := id.readCard(card)
+func (id *Identity) Verify(node string, memberCert, message, signature []byte) error {
+	key, name, err := id.readMemberCert(memberCert)
 	if err != nil {
 		return err
 	}
@@ -41,13 +41,13 @@ func (id *Identity) Verify(node string, card, message, signature []byte) error {
 }
 
 // readCard checks a certificate against the cluster's CA.
-func (id *Identity) readCard(card []byte) (*ecdsa.PublicKey, string, error) {
-	cert, err := x509.ParseCertificate(card)
+func (id *Identity) readMemberCert(memberCert []byte) (*ecdsa.PublicKey, string, error) {
+	cert, err := x509.ParseCertificate(memberCert)
 	if err != nil {
 		return nil, "", fmt.Errorf("read the certificate: %w", err)
 	}
 	node, err := id.verify(cert, x509.ExtKeyUsageServerAuth)
-	if errors.Is(err, ErrOtherCA) && slices.Contains(id.trusts().terms.Cards, nameOfCA(card)) {
+	if errors.Is(err, ErrOtherCA) && slices.Contains(id.trusts().terms.MemberCerts, nameOfCA(memberCert)) {
 		_, node, err = nameOf(cert) // the log lists it by its digest, so it does not matter whose signature is on it
 	}
 	if err != nil {
@@ -81,8 +81,8 @@ func sealer(shared, ephemeral, recipient []byte) (cipher.AEAD, error) {
 
 // Seal encrypts a short secret so that only the owner of the card can open it: a new P-256 key, ECDH with the card's, HKDF-SHA256,
 // AES-256-GCM. It does not say who sealed.
-func (id *Identity) Seal(card, secret []byte) ([]byte, error) {
-	public, _, err := id.readCard(card)
+func (id *Identity) Seal(memberCert, secret []byte) ([]byte, error) {
+	public, _, err := id.readMemberCert(memberCert)
 	if err != nil {
 		return nil, err
 	}

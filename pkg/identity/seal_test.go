@@ -16,7 +16,7 @@ func TestSealAndSign(t *testing.T) {
 		t.Fatal(err)
 	}
 	secret, message := []byte("0123456789abcdef0123456789abcdef"), []byte("a message")
-	sealed, err := a.Seal(a.Card(), secret)
+	sealed, err := a.Seal(a.MemberCert(), secret)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,20 +36,20 @@ func TestSealAndSign(t *testing.T) {
 			t.Fatalf("a change of byte %d was not noticed", i)
 		}
 	}
-	if _, err := a.Seal(other.Card(), secret); err == nil {
+	if _, err := a.Seal(other.MemberCert(), secret); err == nil {
 		t.Fatal("sealed for a node of another cluster")
 	}
 	sig, err := a.Sign(message)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Verify("a", a.Card(), message, sig); err != nil {
+	if err := a.Verify("a", a.MemberCert(), message, sig); err != nil {
 		t.Fatal(err)
 	}
 	for name, bad := range map[string]error{
-		"another name":    a.Verify("b", a.Card(), message, sig),
-		"another message": a.Verify("a", a.Card(), []byte("b message"), sig),
-		"another cluster": a.Verify("a", other.Card(), message, sig),
+		"another name":    a.Verify("b", a.MemberCert(), message, sig),
+		"another message": a.Verify("a", a.MemberCert(), []byte("b message"), sig),
+		"another cluster": a.Verify("a", other.MemberCert(), message, sig),
 		"no card":         a.Verify("a", nil, message, sig),
 	} {
 		if bad == nil {

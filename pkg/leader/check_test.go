@@ -150,7 +150,7 @@ func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
 	d.FenceDevices = []cluster.FenceDevice{{Name: "pr", Agent: "/f", Nodes: []string{"n2"}, Storage: true}}
 	w.must(state.Command{SetDefinition: &state.SetDefinition{Base: w.s.DefinitionVersion, Definition: d}})
 	w.pass(time.Second, "n2", "n3")
-	w.book.Granted(n2(1), w.now)
+	w.grantor.Granted(n2(1), w.now)
 	granted := w.now
 	w.pass(5*time.Second, "n3")
 	w.commit(w.want("lost n2"))
@@ -165,13 +165,13 @@ func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
 	at(granted.Add(expiry))
 	w.want("shot n2 pr")
 	w.d.disks.Fired(n2(1))
-	if w.book.MayGrant(n2(1)) {
+	if w.grantor.MayGrant(n2(1)) {
 		t.Error("it may be granted while its disks are taken")
 	}
 	w.want()
 	w.d.disks.Fenced(n2(1), FenceFailed, "", w.now)
 	w.want()
-	if !w.book.MayGrant(n2(1)) {
+	if !w.grantor.MayGrant(n2(1)) {
 		t.Error("it cannot come back although it has its disks")
 	}
 	if r := w.apply(&state.Command{Proof: &state.Proof{Node: "n2", Incarnation: 1, Kind: state.ProofTime, Time: &lease.TimeProof{T0: granted, Now: w.now}}}); r.Refused == "" {
@@ -194,7 +194,7 @@ func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
 	d.FenceDevices = append(d.FenceDevices, cluster.FenceDevice{Name: "pr", Agent: "/f", Nodes: []string{"n2"}, Storage: true})
 	w.must(state.Command{SetDefinition: &state.SetDefinition{Base: w.s.DefinitionVersion, Definition: d}})
 	w.pass(time.Second, "n2", "n3")
-	w.book.Granted(n2(1), w.now)
+	w.grantor.Granted(n2(1), w.now)
 	w.pass(5*time.Second, "n3")
 	w.commit(w.want("lost n2"))
 	w.want("shot n2 f1")
@@ -206,7 +206,7 @@ func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
 	w.d.disks.Fired(n2(1))
 	w.d.disks.Fenced(n2(1), FenceFailed, "", w.now)
 	w.want()
-	if w.book.MayGrant(n2(1)) {
+	if w.grantor.MayGrant(n2(1)) {
 		t.Error("it may be granted, and be dead a moment later")
 	}
 }

@@ -79,10 +79,10 @@ func (d *Duties) withoutDisks(s lease.Subject, p *state.Proof, l Look) (ready bo
 		return false, nil
 	}
 	if a := d.attempts[s]; a == nil || !a.proposed { // else the proof that its power is off has an unknown outcome, and may yet come
-		d.book.Spare(s)
+		d.grantor.Spare(s)
 	}
 	if all := f.aim([][]*cluster.FenceDevice{devices}, l.Now); all != nil {
-		d.book.Doom(s)
+		d.grantor.Doom(s)
 		shots = []Shot{{Subject: s, Devices: all, Disks: true}}
 	}
 	return false, shots
@@ -123,7 +123,7 @@ func (d *Duties) HandsOver(l Look, s lease.Subject) bool {
 	if len(l.View.Holds(s.Node, s.Incarnation)) == 0 {
 		return true // there is nothing to free
 	}
-	t0 := d.book.T0(s)
+	t0 := d.grantor.T0(s)
 	return t0 == 0 || l.Now.Sub(t0) < state.Timings(l.View, s.Node).Hard
 }
 

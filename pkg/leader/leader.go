@@ -17,8 +17,8 @@ const refusedPause = 300 * time.Millisecond
 
 // Duties are what one node has to do in one term of its leadership. They are not safe for concurrent use.
 type Duties struct {
-	self string
-	book *lease.Grantor
+	self    string
+	grantor *lease.Grantor
 
 	began       lease.Instant                   // the first look of the term
 	attempts                                    // at the power of silent nodes
@@ -31,8 +31,8 @@ type Duties struct {
 }
 
 // New begins a term of the node's leadership, with the term's book of grants.
-func New(self string, book *lease.Grantor) *Duties {
-	return &Duties{self: self, book: book, attempts: attempts{}, disks: attempts{}, lockless: map[lease.Subject]lease.Instant{}}
+func New(self string, grantor *lease.Grantor) *Duties {
+	return &Duties{self: self, grantor: grantor, attempts: attempts{}, disks: attempts{}, lockless: map[lease.Subject]lease.Instant{}}
 }
 
 // A Look is what the leader knows at one moment.
@@ -116,7 +116,7 @@ func (l *Look) isolatedFor(node string) time.Duration {
 	return l.Now.Sub(since)
 }
 
-func (d *Duties) doomed(s lease.Subject) bool { return d.book.Ready() && !d.book.MayGrant(s) }
+func (d *Duties) doomed(s lease.Subject) bool { return d.grantor.Ready() && !d.grantor.MayGrant(s) }
 
 // proofs looks for a proof of death of each silent incarnation: none armed, time, fence. The first that holds is proposed.
 func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
@@ -162,7 +162,7 @@ func (d *Duties) withoutFencing(s lease.Subject, n *state.Node, now lease.Instan
 		return state.Proof{Kind: state.ProofNeverArmed,
 			Sentence: "node " + s.Node + " gave no sign of life and held no group"}, true
 	}
-	proof, _, ok := d.book.Expired(s, *n.Armed, now)
+	proof, _, ok := d.grantor.Expired(s, *n.Armed, now)
 	if !ok {
 		return state.Proof{}, false
 	}
@@ -173,7 +173,7 @@ func (d *Duties) withoutFencing(s lease.Subject, n *state.Node, now lease.Instan
 
 // doom stops grants to the subject and makes the proposal of a proof against it.
 func (d *Duties) doom(s lease.Subject, p state.Proof) Proposal {
-	d.book.Doom(s)
+	d.grantor.Doom(s)
 	p.Node, p.Incarnation = s.Node, s.Incarnation
 	return Proposal{Command: &state.Command{Proof: &p}, Doomed: s}
 }
@@ -185,7 +185,7 @@ func (d *Duties) Answered(p Proposal, refused bool, now lease.Instant) {
 	}
 	d.plansAfter = now.Add(refusedPause)
 	if p.Doomed != (lease.Subject{}) {
-		d.book.Spare(p.Doomed)
+		d.grantor.Spare(p.Doomed)
 		delete(d.disks, p.Doomed) // it may be granted again, and then takes its disks back
 		d.proofsAfter = now.Add(refusedPause)
 	}

@@ -18,15 +18,15 @@ var wall = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
 // A world is a leader n1 with n2 and n3, whose clock the test moves. What it proposes is put to the real state.
 type world struct {
-	t      *testing.T
-	s      *state.State
-	index  uint64
-	now    lease.Instant
-	det    *detector.Detector
-	book   *lease.Grantor
-	d      *Duties
-	params lease.Params
-	shots  []Shot // of the last look that had any
+	t       *testing.T
+	s       *state.State
+	index   uint64
+	now     lease.Instant
+	det     *detector.Detector
+	grantor *lease.Grantor
+	d       *Duties
+	params  lease.Params
+	shots   []Shot // of the last look that had any
 }
 
 // newWorld has nodes that have booted, and whose deadmen are armed but for n3's. Fence devices are given as the levels of n2.
@@ -37,7 +37,7 @@ func newWorld(t *testing.T, levels ...int) *world {
 		t.Fatal(err)
 	}
 	p.Silence = time.Second // the steps of these tests are made for it
-	w := &world{t: t, s: state.New(), now: origin, params: p, det: detector.New(detector.ParamsFor(p), origin), book: lease.NewGrantor(1)}
+	w := &world{t: t, s: state.New(), now: origin, params: p, det: detector.New(detector.ParamsFor(p), origin), grantor: lease.NewGrantor(1)}
 	def := &cluster.Definition{Name: "demo", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
 	for i, l := range levels {
 		def.FenceDevices = append(def.FenceDevices, cluster.FenceDevice{Name: fmt.Sprintf("f%d", i+1), Agent: "/f", Nodes: []string{"n2"}, Levels: []int{l}})
@@ -50,9 +50,9 @@ func newWorld(t *testing.T, levels ...int) *world {
 		Watchdog: 10 * time.Second, MaxAge: time.Second}}})
 	w.det.Watch([]string{"n2", "n3"}, w.now)
 	w.det.Lead("", w.now)
-	w.book.SetVoters([]string{"n1", "n2", "n3"})
-	w.book.Committed(w.now)
-	w.d = New("n1", w.book)
+	w.grantor.SetVoters([]string{"n1", "n2", "n3"})
+	w.grantor.Committed(w.now)
+	w.d = New("n1", w.grantor)
 	return w
 }
 
@@ -101,7 +101,7 @@ func (w *world) want(want ...string) []Proposal {
 			if c.Proof.Sentence == "" || p.Doomed != (lease.Subject{Node: c.Proof.Node, Incarnation: c.Proof.Incarnation}) {
 				w.t.Errorf("%+v, doomed %v", c.Proof, p.Doomed)
 			}
-			if w.book.MayGrant(p.Doomed) {
+			if w.grantor.MayGrant(p.Doomed) {
 				w.t.Errorf("%v may be granted with a proof against it under way", p.Doomed)
 			}
 		}
@@ -137,7 +137,7 @@ func n2(incarnation uint64) lease.Subject { return lease.Subject{Node: "n2", Inc
 func TestSilentNodes(t *testing.T) {
 	w := newWorld(t)
 	w.pass(2*time.Second, "n2", "n3")
-	w.book.Granted(n2(1), w.now)
+	w.grantor.Granted(n2(1), w.now)
 	granted := w.now
 	w.want()
 	w.pass(5 * time.Second)
@@ -200,7 +200,7 @@ func TestRefusedProofSpares(t *testing.T) {
 	w.must(state.Command{Armed: &state.Armed{Arming: "y", Fact: lease.Armed{Node: "n3", Incarnation: 1, Class: lease.Process, Mode: lease.ModeReset,
 		Watchdog: time.Second, MaxAge: time.Second}}})
 	w.commit(list)
-	if s := (lease.Subject{Node: "n3", Incarnation: 1}); !w.book.MayGrant(s) {
+	if s := (lease.Subject{Node: "n3", Incarnation: 1}); !w.grantor.MayGrant(s) {
 		t.Error("n3 is doomed by a proof that was refused")
 	}
 	if _, ok := w.d.Plan(w.s, w.now, wall); ok {
@@ -278,7 +278,7 @@ func TestIsolatedNodes(t *testing.T) {
 	w.s.Definition.ResourceGroups = []cluster.ResourceGroup{{Name: "g", Nodes: []string{"n2"}}}
 	w.s.Groups = map[string]*state.Group{"g": {Instances: map[string]*state.Instance{"n2": {State: state.Online, Held: true, Incarnation: 1, Generation: 3}}}}
 	w.pass(2*time.Second, "n2", "n3")
-	w.book.Granted(n2(1), w.now)
+	w.grantor.Granted(n2(1), w.now)
 	granted, since := w.now, lease.Instant(0)
 	look := func(want string) []Proposal {
 		t.Helper()
@@ -334,7 +334,7 @@ func TestLockEnds(t *testing.T) {
 		}
 	}
 	w.pass(2*time.Second, "n2", "n3")
-	w.book.Granted(n2(1), w.now)
+	w.grantor.Granted(n2(1), w.now)
 	w.pass(5*time.Second, "n2")
 	w.commit(w.want("lost n3"))
 	w.commit(w.want("proof n3 never-armed"))

@@ -41,7 +41,7 @@ func (d *Duties) bears(l Look, s lease.Subject, n *state.Node) bool {
 }
 
 func (d *Duties) leaseOver(l Look, s lease.Subject, length time.Duration) bool {
-	t0 := d.book.T0(s)
+	t0 := d.grantor.T0(s)
 	return t0 != 0 && l.Now.Sub(t0) >= length
 }
 

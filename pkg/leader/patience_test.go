@@ -20,8 +20,8 @@ func patient(t *testing.T, levels ...int) *world {
 		Watchdog: 38 * time.Second, MaxAge: time.Second}}})
 	w.want()
 	w.pass(10*time.Second, "n2", "n3")
-	w.book.Granted(n2(1), w.now)
-	w.book.Granted(lease.Subject{Node: "n3", Incarnation: 1}, w.now)
+	w.grantor.Granted(n2(1), w.now)
+	w.grantor.Granted(lease.Subject{Node: "n3", Incarnation: 1}, w.now)
 	return w
 }
 
@@ -101,9 +101,9 @@ func TestTheToleranceCountsFromTheTermAfterABlackout(t *testing.T) {
 		w.det.Observe("n2", detector.PathRaft, w.now)
 		w.det.Follow()
 		w.pass(c.silentBefore, "n3")
-		w.book = lease.NewGrantor(2)
-		w.book.Committed(w.now)
-		w.d = New("n1", w.book)
+		w.grantor = lease.NewGrantor(2)
+		w.grantor.Committed(w.now)
+		w.d = New("n1", w.grantor)
 		w.det.Lead("n2", w.now)
 		w.commit(w.want("lost n2"))
 		w.want("ask n2 f1")
@@ -148,7 +148,7 @@ func TestAFenceProofIsRepeatedUntilTheLogAnswers(t *testing.T) {
 		found := w.want("proof n2 fenced")
 		w.want()
 		w.d.Unanswered(found[0])
-		if w.book.MayGrant(n2(1)) {
+		if w.grantor.MayGrant(n2(1)) {
 			t.Fatal("the node may be granted while its proof may still be committed")
 		}
 	}
@@ -163,7 +163,7 @@ func TestNoSwitchIsUsedDuringAMigrationBeforeTheLeaseIsOver(t *testing.T) {
 	w := patient(t, 1)
 	w.must(state.Command{Migrate: &state.Migrate{Node: "n2"}})
 	w.lose()
-	for w.now.Sub(w.book.T0(n2(1))) < w.s.Node("n2").Armed.Expiry() {
+	for w.now.Sub(w.grantor.T0(n2(1))) < w.s.Node("n2").Armed.Expiry() {
 		w.want()
 		w.pass(time.Second, "n3")
 	}

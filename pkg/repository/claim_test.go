@@ -28,7 +28,7 @@ func unhurried(t *testing.T) {
 func members(names ...string) []Member {
 	var out []Member
 	for _, n := range names {
-		out = append(out, Member{Name: n, Card: repositorytest.Authority(n).Card()})
+		out = append(out, Member{Name: n, MemberCert: repositorytest.Authority(n).MemberCert()})
 	}
 	return out
 }

@@ -134,7 +134,7 @@ func prepareFormat(o *FormatOptions) (*header, *codec, layout, Device, error) {
 		h.Format = concealedFormat
 	}
 	for i, m := range o.Members {
-		h.Members = append(h.Members, Member{Index: i, Name: m.Name, Card: m.Card})
+		h.Members = append(h.Members, Member{Index: i, Name: m.Name, MemberCert: m.MemberCert})
 	}
 	if err := h.check(l); err != nil {
 		dev.Close()

@@ -13,13 +13,13 @@ import (
 // for it and to check its signatures: its certificate. Methods are called by several goroutines.
 type Authority interface {
 	// Card is this node's own.
-	Card() []byte
+	MemberCert() []byte
 	// Sign signs as this node.
 	Sign(message []byte) ([]byte, error)
 	// Verify checks that the card belongs to the named member of this cluster and that the signature is its own.
-	Verify(node string, card, message, signature []byte) error
+	Verify(node string, memberCert, message, signature []byte) error
 	// Seal encrypts a short secret so that only the card's owner can open it.
-	Seal(card, secret []byte) ([]byte, error)
+	Seal(memberCert, secret []byte) ([]byte, error)
 	// Open opens what was sealed for this node.
 	Open(sealed []byte) ([]byte, error)
 }
@@ -51,9 +51,9 @@ func TimingsFor(host time.Duration) Timings {
 
 // A Member is a node that uses the volume.
 type Member struct {
-	Index int    `json:"index"` // of its slot, for as long as it is a member
-	Name  string `json:"name"`
-	Card  []byte `json:"card"`
+	Index      int    `json:"index"` // of its slot, for as long as it is a member
+	Name       string `json:"name"`
+	MemberCert []byte `json:"card"`
 	// Sealed are the volume's keys by their id, each sealed to this member.
 	Sealed map[uint32][]byte `json:"sealed"`
 }
@@ -98,9 +98,9 @@ func (h *header) check(l layout) error {
 
 // A signedHeader is what lies on the volume.
 type signedHeader struct {
-	Header    json.RawMessage `json:"header"`
-	Card      []byte          `json:"card"`
-	Signature []byte          `json:"signature"`
+	Header     json.RawMessage `json:"header"`
+	MemberCert []byte          `json:"card"`
+	Signature  []byte          `json:"signature"`
 }
 
 // signedWords keeps a signature of a header from being taken for anything else.
@@ -121,7 +121,7 @@ func (c *codec) encodeHeader(h *header, a Authority, l layout, index, copyNo int
 	if err != nil {
 		return nil, fmt.Errorf("sign the volume's header: %w", err)
 	}
-	whole, err := json.Marshal(signedHeader{Header: text, Card: a.Card(), Signature: sig})
+	whole, err := json.Marshal(signedHeader{Header: text, MemberCert: a.MemberCert(), Signature: sig})
 	if err != nil {
 		return nil, fmt.Errorf("encode the volume's header: %w", err)
 	}
@@ -165,7 +165,7 @@ func (c *codec) decodeHeader(b []byte, a Authority, l layout, index, copyNo int)
 	if err := readJSON(s.Header, &h); err != nil {
 		return nil, err
 	}
-	if err := a.Verify(h.Writer, s.Card, c.toSign(s.Header), s.Signature); err != nil {
+	if err := a.Verify(h.Writer, s.MemberCert, c.toSign(s.Header), s.Signature); err != nil {
 		return nil, fmt.Errorf("%w: %w", errForged, err)
 	}
 	if h.Format > concealedFormat {
@@ -231,7 +231,7 @@ func (h *header) seal(ring *keyring, a Authority) error {
 		m := &h.Members[i]
 		m.Sealed = map[uint32][]byte{}
 		for id, key := range ring.keys {
-			s, err := a.Seal(m.Card, key)
+			s, err := a.Seal(m.MemberCert, key)
 			if err != nil {
 				return fmt.Errorf("seal key %d of the volume to %s: %w", id, m.Name, err)
 			}

@@ -188,7 +188,7 @@ func (v *Volume) newMembers(now *header, c Change, bs []ballot) ([]Member, error
 	taken, left := map[int]bool{}, map[int]bool{}
 	for _, m := range now.Members {
 		if !slices.Contains(c.Remove, m.Name) {
-			out = append(out, Member{Index: m.Index, Name: m.Name, Card: m.Card})
+			out = append(out, Member{Index: m.Index, Name: m.Name, MemberCert: m.MemberCert})
 			taken[m.Index] = true
 			continue
 		}
@@ -223,7 +223,7 @@ func (v *Volume) newMembers(now *header, c Change, bs []ballot) ([]Member, error
 			return nil, fmt.Errorf("the volume was made for %d nodes and has no place for %s", v.layout.nodes, n.Name)
 		}
 		taken[place] = true
-		out = append(out, Member{Index: place, Name: n.Name, Card: n.Card})
+		out = append(out, Member{Index: place, Name: n.Name, MemberCert: n.MemberCert})
 	}
 	return out, nil
 }
@@ -284,7 +284,7 @@ func (v *Volume) keysInUse(next *header, r *frontRead, known map[uint32][]byte) 
 // on above the former ones, or those who saw these would take the volume for an older copy.
 func (v *Volume) prepareSlots(now, next *header, bs []ballot, r *frontRead) error {
 	for _, m := range next.Members {
-		if was := now.member(m.Name); was != nil && was.Index == m.Index && bytes.Equal(was.Card, m.Card) {
+		if was := now.member(m.Name); was != nil && was.Index == m.Index && bytes.Equal(was.MemberCert, m.MemberCert) {
 			continue
 		}
 		old := v.memory.of(m.Index)

@@ -15,11 +15,11 @@ import (
 // rebuilt is a node under a new certificate of the same name.
 type rebuilt struct{ repositorytest.Authority }
 
-func (r rebuilt) Card() []byte { return []byte("new card of " + string(r.Authority)) }
+func (r rebuilt) MemberCert() []byte { return []byte("new card of " + string(r.Authority)) }
 
 func (r rebuilt) Open(sealed []byte) ([]byte, error) {
 	if n := len(sealed) - keySize; n > 0 {
-		if again, err := r.Seal(r.Card(), sealed[n:]); err == nil && bytes.Equal(again, sealed) {
+		if again, err := r.Seal(r.MemberCert(), sealed[n:]); err == nil && bytes.Equal(again, sealed) {
 			return sealed[n:], nil
 		}
 	}
@@ -51,7 +51,7 @@ func TestARebuiltNodeGetsAPlaceOfItsOwn(t *testing.T) {
 		t.Fatal("the rebuilt node opened the volume before it was sealed to it")
 	}
 	keeper := openDisk(t, d, dir, "a", RoleKeeper)
-	again := Member{Name: "b", Card: rebuilt{"b"}.Card()}
+	again := Member{Name: "b", MemberCert: rebuilt{"b"}.MemberCert()}
 	if err := keeper.Change(Change{Add: []Member{again}}); err == nil {
 		t.Fatal("a member's card was exchanged in its place")
 	}
@@ -84,7 +84,7 @@ func TestARebuiltNodeGetsAPlaceOfItsOwn(t *testing.T) {
 	wantRecords(t, a, "one", "two")
 	for range 2 {
 		before := keeper.head.Load().member("b").Index
-		for _, who := range []Member{{Name: "b", Card: repositorytest.Authority("b").Card()}, again} {
+		for _, who := range []Member{{Name: "b", MemberCert: repositorytest.Authority("b").MemberCert()}, again} {
 			if err := keeper.Change(Change{Add: []Member{who}, Remove: []string{"b"}, Term: 3}); err != nil {
 				t.Fatal(err)
 			}
@@ -113,11 +113,11 @@ type nth struct {
 	n byte
 }
 
-func (r nth) Card() []byte { return append([]byte{r.n}, r.Authority.Card()...) }
+func (r nth) MemberCert() []byte { return append([]byte{r.n}, r.Authority.MemberCert()...) }
 
 func (r nth) Open(sealed []byte) ([]byte, error) {
 	if n := len(sealed) - keySize; n > 0 {
-		if again, err := r.Seal(r.Card(), sealed[n:]); err == nil && bytes.Equal(again, sealed) {
+		if again, err := r.Seal(r.MemberCert(), sealed[n:]); err == nil && bytes.Equal(again, sealed) {
 			return sealed[n:], nil
 		}
 	}
@@ -135,7 +135,7 @@ func TestRebuiltAgainAndAgain(t *testing.T) {
 		var want [][]byte
 		rewritten, failed := 0, error(nil)
 		for i := range 40 {
-			if failed = keeper.Change(Change{Add: []Member{{Name: "b", Card: nth{"b", byte(i)}.Card()}}, Remove: []string{"b"}, Term: 3}); failed != nil {
+			if failed = keeper.Change(Change{Add: []Member{{Name: "b", MemberCert: nth{"b", byte(i)}.MemberCert()}}, Remove: []string{"b"}, Term: 3}); failed != nil {
 				t.Logf("rebuild %d: %v", i, failed)
 				break
 			}

@@ -40,7 +40,7 @@ func TestHeadersOfNewerVersions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		whole, err := json.Marshal(signedHeader{Header: text, Card: a.Card(), Signature: sig})
+		whole, err := json.Marshal(signedHeader{Header: text, MemberCert: a.MemberCert(), Signature: sig})
 		if err != nil {
 			t.Fatal(err)
 		}

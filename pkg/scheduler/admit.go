@@ -166,7 +166,7 @@ func (m *model) admitPlace(g *group, k int) Admission {
 	}
 	for _, i := range members {
 		if o := &m.groups[i]; booked(o) {
-			m.unbook(o, o.holder)
+			m.unreserve(o, o.holder)
 		}
 	}
 	kept := make([]*state.Group, len(members))
@@ -179,7 +179,7 @@ func (m *model) admitPlace(g *group, k int) Admission {
 	for x, i := range members {
 		g := &m.groups[i]
 		if g.st = kept[x]; booked(g) {
-			m.book(g, g.holder)
+			m.reserve(g, g.holder)
 		}
 	}
 	if o.bar != barNone {

@@ -268,9 +268,9 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 	here := m.nodes[g.holder].name
 	var out []string
 	members := []int{g.index}
-	m.unbook(g, g.holder)
+	m.unreserve(g, g.holder)
 	c := m.choose(members, intent{phase: state.PhaseRecover, fallover: g.def.Fallover, lead: g, displace: true}, g.holder)
-	m.book(g, g.holder)
+	m.reserve(g, g.holder)
 	if lack := m.votes.Without(here); lack != "" {
 		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+then(m.votes.Remedy))
 	} else if lack := missingFirst(m, g); lack != "" {

@@ -175,7 +175,7 @@ func (m *model) leader(u *unit) *group {
 func (m *model) gather(p parts, at int) {
 	for _, i := range p.staying {
 		if g := &m.groups[i]; g.holder != at && g.status == online {
-			m.unbook(g, g.holder)
+			m.unreserve(g, g.holder)
 			g.leave = leaving{cause: state.CauseSameNode, to: at, why: "its same-node set is on " + m.nodes[at].name}
 		}
 	}
@@ -219,12 +219,12 @@ func (m *model) placeLeaving(u *unit, p parts, at int) []int {
 		case g.status == free:
 			g.wait = "the groups of its same-node set are being moved"
 		case g.leave.cause == "":
-			m.unbook(g, g.holder)
+			m.unreserve(g, g.holder)
 			g.leave = leaving{cause: state.CauseSameNode, to: c.node, why: first.def.Name + " must leave this node, and their same-node set moves together"}
 		default:
 			g.leave.to = c.node
 		}
-		m.book(g, c.node)
+		m.reserve(g, c.node)
 	}
 	return m.displace(c)
 }
@@ -285,14 +285,14 @@ func (m *model) goOn(p parts, failed *group, at int) ([]int, bool) {
 	}
 	for _, i := range p.staying {
 		g := &m.groups[i]
-		m.unbook(g, at)
+		m.unreserve(g, at)
 		g.leave = leaving{cause: state.CauseSameNode, to: c.node,
 			why: failed.def.Name + " failed on " + m.nodes[at].name + ", so their same-node set moves to " + m.nodes[c.node].name}
-		m.book(g, c.node)
+		m.reserve(g, c.node)
 	}
 	for _, i := range p.wanted {
 		m.groups[i].wait = "the groups of its same-node set are being moved"
-		m.book(&m.groups[i], c.node)
+		m.reserve(&m.groups[i], c.node)
 	}
 	return m.displace(c), true
 }
@@ -318,14 +318,14 @@ func (m *model) goesOn(u *unit, p parts, at int) ([]int, bool) {
 		for _, j := range p.staying {
 			o := &m.groups[j]
 			if o.leave.cause == "" {
-				m.unbook(o, at)
+				m.unreserve(o, at)
 				o.leave = leaving{cause: state.CauseSameNode, to: k, why: g.def.Name + " moves to " + m.nodes[k].name + ", and their same-node set moves together"}
 			}
-			m.book(o, k)
+			m.reserve(o, k)
 		}
 		for _, j := range p.wanted {
 			m.groups[j].wait = "the groups of its same-node set are being moved"
-			m.book(&m.groups[j], k)
+			m.reserve(&m.groups[j], k)
 		}
 		return m.displace(choice{node: k, members: all}), true
 	}
@@ -341,7 +341,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	}
 	lead := m.leader(u)
 	for _, i := range p.staying {
-		m.unbook(&m.groups[i], at)
+		m.unreserve(&m.groups[i], at)
 	}
 	all := p.staying
 	if len(p.wanted) > 0 { // they must start together with those that run: a node that cannot take them is no better one
@@ -357,14 +357,14 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	}
 	if cause == "" {
 		for _, i := range p.staying {
-			m.book(&m.groups[i], at)
+			m.reserve(&m.groups[i], at)
 		}
 		return false, nil
 	}
 	for _, i := range p.staying {
 		g := &m.groups[i]
 		g.leave = leaving{cause: cause, to: c.node, why: why, voluntary: cause == state.CauseFallback || cause == state.CauseNetwork, timer: timer}
-		m.book(g, c.node)
+		m.reserve(g, c.node)
 	}
 	for _, i := range p.wanted {
 		m.groups[i].wait = "the groups of its same-node set are being moved"

@@ -259,10 +259,10 @@ func (m *model) settling(g *group) string {
 // settle books a group on a node.
 func (m *model) settle(g *group, k int, why string) {
 	g.target, g.why = k, why
-	m.book(g, k)
+	m.reserve(g, k)
 }
 
-func (m *model) book(g *group, k int) {
+func (m *model) reserve(g *group, k int) {
 	n := &m.nodes[k]
 	n.load += g.def.Weight
 	if g.def.Startup == cluster.OnlineUsingDistribution {
@@ -273,7 +273,7 @@ func (m *model) book(g *group, k int) {
 	}
 }
 
-func (m *model) unbook(g *group, k int) {
+func (m *model) unreserve(g *group, k int) {
 	n := &m.nodes[k]
 	n.load -= g.def.Weight
 	if g.def.Startup == cluster.OnlineUsingDistribution {
@@ -300,7 +300,7 @@ func (m *model) occupy() {
 			continue
 		}
 		if g.holder >= 0 && g.inst.Held && g.status != releasing && g.leave.cause == "" {
-			m.book(g, g.holder)
+			m.reserve(g, g.holder)
 		}
 	}
 }
@@ -653,7 +653,7 @@ func (m *model) evict(low *group, k int, high *group) {
 		if !m.plannedOn(o, k) {
 			continue
 		}
-		m.unbook(o, k)
+		m.unreserve(o, k)
 		o.target = -1
 		if o.holder == k {
 			o.leave = leaving{cause: state.CauseDisplaced, to: -1, dueTo: state.DueToFallover,

@@ -73,19 +73,19 @@ func (m *model) ring(first *group) (ring, to []int) {
 // fits reports whether each could run where it would get, with all the others of the ring in their new places.
 func (m *model) fits(ring, to []int) bool {
 	for _, i := range ring {
-		m.unbook(&m.groups[i], m.groups[i].holder)
+		m.unreserve(&m.groups[i], m.groups[i].holder)
 	}
 	well := true
 	for x, i := range ring {
 		o, _ := m.obstacle([]int{i}, to[x], situation{leaving: -1, fallback: true})
 		well = well && o.bar == barNone && !m.anyMark([]int{i}, to[x]) && !m.tooDear(&m.groups[i])
-		m.book(&m.groups[i], to[x])
+		m.reserve(&m.groups[i], to[x])
 	}
 	for x, i := range ring {
-		m.unbook(&m.groups[i], to[x])
+		m.unreserve(&m.groups[i], to[x])
 	}
 	for _, i := range ring {
-		m.book(&m.groups[i], m.groups[i].holder)
+		m.reserve(&m.groups[i], m.groups[i].holder)
 	}
 	return well
 }
@@ -93,12 +93,12 @@ func (m *model) fits(ring, to []int) bool {
 // exchange lets the groups of a ring leave for their new nodes.
 func (m *model) exchange(ring, to []int) {
 	for _, i := range ring {
-		m.unbook(&m.groups[i], m.groups[i].holder)
+		m.unreserve(&m.groups[i], m.groups[i].holder)
 	}
 	for x, i := range ring {
 		g, next := &m.groups[i], &m.groups[ring[(x+1)%len(ring)]]
 		g.leave = leaving{cause: state.CauseFallback, to: to[x], voluntary: true, timer: g.def.FallbackAt,
 			why: m.nodes[to[x]].name + " comes before " + m.nodes[g.holder].name + " in its list, and " + next.def.Name + " leaves it for a better node of its own"}
-		m.book(g, to[x])
+		m.reserve(g, to[x])
 	}
 }

@@ -47,7 +47,7 @@ func BenchmarkCrowd(b *testing.B) {
 					s.turnstile.all, s.turnstile.viewers = math.MinInt/2, math.MinInt/2
 					s.turnstile.heavy["uid 1001"] = math.MinInt / 2
 				}
-				d := desk{s: s}
+				d := limitedServer{s: s}
 				stop := make(chan struct{})
 				var calls atomic.Int64
 				var wg sync.WaitGroup

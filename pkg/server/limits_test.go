@@ -31,12 +31,12 @@ var (
 )
 
 // A desk calls a server as whoever it likes.
-type desk struct {
+type limitedServer struct {
 	t *testing.T
 	s *Server
 }
 
-func newDesk(t *testing.T, cfg Config) desk {
+func newLimitedServer(t *testing.T, cfg Config) limitedServer {
 	t.Helper()
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -46,10 +46,10 @@ func newDesk(t *testing.T, cfg Config) desk {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
-	return desk{t, s}
+	return limitedServer{t, s}
 }
 
-func (d desk) call(who api.Caller, call *api.Call, body io.Reader) *httptest.ResponseRecorder {
+func (d limitedServer) call(who api.Caller, call *api.Call, body io.Reader) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	h := d.s.handler(func(*http.Request) (api.Caller, error) { return who, nil })
 	h.ServeHTTP(w, httptest.NewRequestWithContext(context.Background(), call.Method, call.Path, body))
@@ -61,7 +61,7 @@ func (d desk) call(who api.Caller, call *api.Call, body io.Reader) *httptest.Res
 func TestRefusalsDoNotWashTheRecordAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		d := newDesk(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
+		d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
 		d.call(root, api.CallLeave.Call, nil)
 		for range 10_000 {
 			if w := d.call(mary, api.CallLeave.Call, nil); w.Code != http.StatusForbidden {
@@ -108,7 +108,7 @@ func TestNoChangeHidesBehindRefusals(t *testing.T) {
 	b := servertest.New(api.Status{})
 	answer, failure := api.Reply{}, error(nil)
 	b.Own = []api.Answer{api.CallRequest.By(func(context.Context, api.Caller, api.Request) (api.Reply, error) { return answer, failure })}
-	d := newDesk(t, Config{Backend: b, Audit: slog.New(slog.NewJSONHandler(&log, nil))})
+	d := newLimitedServer(t, Config{Backend: b, Audit: slog.New(slog.NewJSONHandler(&log, nil))})
 	long := `{"id":"0123456789abcdef","command":{"argv":["` + strings.Repeat("x", 30_000) + `"]}}`
 	for uid := range 500 {
 		if w := d.call(api.Caller{User: "x", UID: 100_000 + uid, Role: api.RoleView}, api.CallRemote.Call, strings.NewReader(long)); w.Code != http.StatusForbidden {
@@ -149,7 +149,7 @@ func TestNoChangeHidesBehindRefusals(t *testing.T) {
 // A stopping daemon counts what it has not written yet, and what an administrator is refused is never left out.
 func TestRefusalsAreCountedAtTheEnd(t *testing.T) {
 	var log bytes.Buffer
-	d := newDesk(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
+	d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
 	for range refusalLines + 5 {
 		d.call(mary, api.CallJoin.Call, nil)
 		d.call(root, api.CallJoin.Call, strings.NewReader("{}"))
@@ -195,7 +195,7 @@ func TestHeavyCallsAreBounded(t *testing.T) {
 			mu.Unlock()
 			return api.CheckReport{}, nil
 		})}
-		d := newDesk(t, Config{Backend: b})
+		d := newLimitedServer(t, Config{Backend: b})
 		var wg sync.WaitGroup
 		var busy, read atomic.Int64
 		for i := range 300 {
@@ -237,7 +237,7 @@ func TestHeavyCallsAreBounded(t *testing.T) {
 // A confirmed event stream counts as a heavy call only until it is confirmed: the same user can still ask for the status.
 func TestConfirmedStreamsEndBeingHeavy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDesk(t, Config{Backend: servertest.New(api.Status{})})
+		d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{})})
 		h := d.s.handler(func(*http.Request) (api.Caller, error) { return mary, nil })
 		ctx, cancel := context.WithCancel(t.Context())
 		get := func(url string) int {
@@ -270,7 +270,7 @@ func TestShortCallsTakeTurns(t *testing.T) {
 			<-goOn
 			return api.Health{}, nil
 		})}
-		d := newDesk(t, Config{Backend: b})
+		d := newLimitedServer(t, Config{Backend: b})
 		var wg sync.WaitGroup
 		for range 50 {
 			wg.Go(func() {
@@ -310,7 +310,7 @@ func TestMetricsWaitForTheirPort(t *testing.T) {
 	defer taken.Close()
 	warned := make(chan string, 10)
 	log := slog.New(slog.NewTextHandler(writerFunc(func(b []byte) { warned <- string(b) }), nil))
-	d := newDesk(t, Config{Backend: servertest.New(api.Status{}), Log: log})
+	d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{}), Log: log})
 	done := make(chan error, 1)
 	go func() {
 		done <- d.s.ServeMetricsAt(taken.Addr().String(), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "up 1\n") }))

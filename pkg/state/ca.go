@@ -26,18 +26,18 @@ type CA struct {
 	Next *NextCA `json:"next,omitempty"`
 	// Heirs are the certificates of CAs, each as the one before it has signed it, oldest first: by them a client that knows an old CA finds
 	// out about the new one.
-	Heirs [][]byte `json:"heirs,omitempty"`
+	CrossSignedChain [][]byte `json:"heirs,omitempty"`
 	// Cards are digests of the certificates by which members are known on repository volumes, by node. They stay good when the CA that
 	// has signed them is forgotten.
-	Cards map[string]string `json:"cards,omitempty"`
+	MemberCerts map[string]string `json:"cards,omitempty"`
 	// Left are the members that were left out of a rotation: they must join anew.
 	Left map[string]bool `json:"left,omitempty"`
 }
 
 // NextCA is a CA on its way.
 type NextCA struct {
-	Name string `json:"name,omitempty"` // empty: it is not made yet
-	Heir []byte `json:"heir,omitempty"` // its certificate, signed by the CA in force (DER)
+	Name        string `json:"name,omitempty"` // empty: it is not made yet
+	CrossSigned []byte `json:"heir,omitempty"` // its certificate, signed by the CA in force (DER)
 	// Held are the members that have stored its key, with the digests of their cards.
 	Held map[string]string `json:"held,omitempty"`
 	// Without are members that the operator leaves out.
@@ -64,19 +64,19 @@ type CAStep struct {
 	Step CAStepName `json:"step"`
 	Name string     `json:"name,omitempty"` // of the next CA; not of begin and without
 	// Former and Heir are offer's: the name of the CA in force, and the next one's certificate as that has signed it.
-	Former string `json:"former,omitempty"`
-	Heir   []byte `json:"heir,omitempty"`
+	Former      string `json:"former,omitempty"`
+	CrossSigned []byte `json:"heir,omitempty"`
 	// Node and Card are hold's: who has the key, and the digest of its card.
-	Node string `json:"node,omitempty"`
-	Card string `json:"card,omitempty"`
+	Node       string `json:"node,omitempty"`
+	MemberCert string `json:"card,omitempty"`
 	// Nodes are without's.
 	Nodes []string `json:"nodes,omitempty"`
 }
 
 const (
-	maxHeirs  = 8
-	maxHeir   = 4 << 10
-	digestLen = 64
+	maxCrossSignedChain = 8
+	maxCrossSignedSize  = 4 << 10
+	digestLen           = 64
 )
 
 // NextCA is the CA that takes the place of the one in force; nil: none does.
@@ -198,7 +198,7 @@ func (t *tx) caOffer(c *CAStep, next *NextCA) {
 	case next.Used != 0:
 		t.refuse("the new CA is in use already")
 		return
-	case len(c.Name) != digestLen || len(c.Former) != digestLen || len(c.Heir) == 0 || len(c.Heir) > maxHeir || c.Name == c.Former:
+	case len(c.Name) != digestLen || len(c.Former) != digestLen || len(c.CrossSigned) == 0 || len(c.CrossSigned) > maxCrossSignedSize || c.Name == c.Former:
 		t.refuse("the new CA is not well named")
 		return
 	case t.s.CA.Name != "" && t.s.CA.Name != c.Former:
@@ -207,7 +207,7 @@ func (t *tx) caOffer(c *CAStep, next *NextCA) {
 	}
 	w := t.ca()
 	w.Name = c.Former
-	w.Next.Name, w.Next.Heir, w.Next.Held = c.Name, c.Heir, map[string]string{}
+	w.Next.Name, w.Next.CrossSigned, w.Next.Held = c.Name, c.CrossSigned, map[string]string{}
 }
 
 func (t *tx) caHold(c *CAStep, next *NextCA) {
@@ -215,14 +215,14 @@ func (t *tx) caHold(c *CAStep, next *NextCA) {
 	case t.s.Nodes[c.Node] == nil:
 		t.refuse("there is no node %s in the definition", c.Node)
 		return
-	case len(c.Card) != digestLen:
+	case len(c.MemberCert) != digestLen:
 		t.refuse("the digest of a certificate has %d hexadecimal digits", digestLen)
 		return
-	case next.Held[c.Node] == c.Card:
+	case next.Held[c.Node] == c.MemberCert:
 		return
 	}
 	w := t.ca().Next
-	w.Held[c.Node] = c.Card
+	w.Held[c.Node] = c.MemberCert
 	if w.Used == 0 {
 		delete(w.Without, c.Node) // it is back in time
 	}
@@ -275,9 +275,9 @@ func (t *tx) caForget(next *NextCA) {
 	w := t.ca()
 	n := w.Next
 	w.Name, w.Since, w.Next = n.Name, n.Used, nil
-	w.Heirs = append(slices.Clone(w.Heirs), n.Heir)
-	w.Heirs = w.Heirs[max(0, len(w.Heirs)-maxHeirs):]
-	w.Cards, w.Left = n.Held, copyMap(w.Left)
+	w.CrossSignedChain = append(slices.Clone(w.CrossSignedChain), n.CrossSigned)
+	w.CrossSignedChain = w.CrossSignedChain[max(0, len(w.CrossSignedChain)-maxCrossSignedChain):]
+	w.MemberCerts, w.Left = n.Held, copyMap(w.Left)
 	for name := range n.Without {
 		if t.s.CertFloor(name) < n.Used { // else it came back in time
 			w.Left[name] = true

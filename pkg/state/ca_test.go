@@ -72,13 +72,13 @@ func (l *caLog) signs(want string, trusted ...string) {
 }
 
 func (l *caLog) hold(node, name string) Command {
-	return Command{CA: &CAStep{Step: CAHold, Name: digest(name), Node: node, Card: digest("e")}}
+	return Command{CA: &CAStep{Step: CAHold, Name: digest(name), Node: node, MemberCert: digest("e")}}
 }
 
 func step(s CAStepName, name string) Command {
 	c := &CAStep{Step: s, Name: digest(name)}
 	if s == CAOffer {
-		c.Former, c.Heir = digest("0"), []byte("heir")
+		c.Former, c.CrossSigned = digest("0"), []byte("heir")
 	}
 	return Command{CA: c}
 }
@@ -128,7 +128,7 @@ func TestCASteps(t *testing.T) {
 	l.must(Command{GossipKey: l.s.NextGossipStep()})
 	l.must(step(CAForget, "2"))
 	l.signs(digest("2"), digest("2"))
-	if ca := l.s.CA; ca.Next != nil || ca.Since != used || len(ca.Heirs) != 1 || ca.Cards["c"] != digest("e") || len(ca.Left) != 0 || l.s.GossipKeyCA(used) != digest("2") {
+	if ca := l.s.CA; ca.Next != nil || ca.Since != used || len(ca.CrossSignedChain) != 1 || ca.MemberCerts["c"] != digest("e") || len(ca.Left) != 0 || l.s.GossipKeyCA(used) != digest("2") {
 		t.Errorf("at the end: %+v", ca)
 	}
 	l.must(Command{SetMember: &SetMember{Node: "never", RaftID: "n-1"}})

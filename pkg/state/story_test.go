@@ -286,9 +286,9 @@ func storyCommands() map[string][]func(*State) Command {
 		"ca": with(
 			do(Command{CA: &CAStep{Step: CAOffer}}), do(Command{SetMember: &SetMember{Node: "n1", RaftID: "n1-a"}}), do(Command{SetMember: &SetMember{Node: "n2", RaftID: "n2-a"}}),
 			do(Command{By: "root", CA: &CAStep{Step: CABegin}}), do(Command{By: "root", CA: &CAStep{Step: CABegin}}),
-			do(Command{Term: 1, CA: &CAStep{Step: CAOffer, Name: digest("1"), Former: digest("1"), Heir: []byte("heir")}}), do(step(CAOffer, "1")),
-			do(Command{CA: &CAStep{Step: CAHold, Name: digest("1"), Node: "n9", Card: digest("e")}}), do(Command{CA: &CAStep{Step: CAHold, Name: digest("1"), Node: "n1"}}),
-			do(Command{CA: &CAStep{Step: CAHold, Name: digest("1"), Node: "n1", Card: digest("e")}}), do(step(CAUse, "1")), do(step(CAForget, "1")), do(step("burn", "1")),
+			do(Command{Term: 1, CA: &CAStep{Step: CAOffer, Name: digest("1"), Former: digest("1"), CrossSigned: []byte("heir")}}), do(step(CAOffer, "1")),
+			do(Command{CA: &CAStep{Step: CAHold, Name: digest("1"), Node: "n9", MemberCert: digest("e")}}), do(Command{CA: &CAStep{Step: CAHold, Name: digest("1"), Node: "n1"}}),
+			do(Command{CA: &CAStep{Step: CAHold, Name: digest("1"), Node: "n1", MemberCert: digest("e")}}), do(step(CAUse, "1")), do(step(CAForget, "1")), do(step("burn", "1")),
 			do(Command{NodeLost: &NodeLost{Node: "n2", Incarnation: 1, Sentence: "silent"}}),
 			do(Command{By: "root", CA: &CAStep{Step: CAWithout, Nodes: []string{"n1"}}}), do(Command{By: "root", CA: &CAStep{Step: CAWithout, Nodes: []string{"n2"}}}),
 			do(step(CAUse, "1")), do(Command{SetMember: &SetMember{Node: "n2", RaftID: "n2-b"}}), do(Command{CertInUse: &CertInUse{Node: "n1", Number: 27}}), do(step(CAForget, "1")),

@@ -82,7 +82,7 @@ func TestA10KilledAgentsAreNotTakenForCopies(t *testing.T) {
 				if (i+k)%2 == 0 {
 					time.Sleep(time.Duration(r.random(300)) * time.Millisecond)
 				}
-				r.tend()
+				r.reconcile()
 				time.Sleep(time.Duration(r.random(400)) * time.Millisecond)
 			}
 		}

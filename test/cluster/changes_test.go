@@ -166,7 +166,7 @@ func (h *changeHistory) run(d time.Duration) {
 	for end := begin.Add(d); time.Now().Before(end); {
 		h.fault()
 		time.Sleep(time.Duration(r.random(6000)) * time.Millisecond)
-		r.tend()
+		r.reconcile()
 		if r.random(2) == 0 {
 			r.lan.Heal()
 		}
@@ -181,7 +181,7 @@ func (h *changeHistory) run(d time.Duration) {
 	})
 	h.moved = r.movesSince(h.since)
 	r.await(90*time.Second, "both groups are served again", func() bool {
-		r.tend()
+		r.reconcile()
 		reply, err := r.try(api.Request{Op: api.OpResume, Groups: []string{"g2"}})
 		return err == nil && reply.Refused == "" && r.holder("g1") != "" && r.holder("g2") != ""
 	})
@@ -227,7 +227,7 @@ func (h *changeHistory) fault() {
 	case 4:
 		r.machines[v].kill9()
 		time.Sleep(time.Duration(r.random(1500)) * time.Millisecond)
-		r.tend()
+		r.reconcile()
 	case 5:
 		r.machines[v].freeze(r.random(2) == 0)
 		time.Sleep(time.Duration(r.random(4000)) * time.Millisecond)
@@ -247,7 +247,7 @@ func (r *rig) recoverSuspended(limit time.Duration) {
 	}
 	r.lan.Heal()
 	r.await(limit, "all machines are there again", func() bool {
-		r.tend()
+		r.reconcile()
 		r.startStopped()
 		r.clearQuarantined()
 		return r.leader() != "" && r.allUp()

@@ -65,7 +65,7 @@ func (r *rig) rejoin(on string, names ...string) {
 	defer cancel()
 	for _, n := range names {
 		r.await(20*time.Second, n+" knows that it belongs to no cluster", func() bool {
-			r.tend()
+			r.reconcile()
 			a := r.machines[n].agent()
 			_, err := os.Stat(filepath.Join(r.machines[n].dir, "state", "identity"))
 			return a != nil && os.IsNotExist(err) && a.Status().Cluster.State == api.ClusterNotConfigured
@@ -158,10 +158,10 @@ func aliveBehindTheCut(t *testing.T, naive bool) {
 			t.Errorf("g1 is served by %q: the old majority lives", h)
 		}
 		r.lan.Heal("n1")
-		r.await(60*time.Second, "the old epoch lets go", func() bool { r.tend(); return len(r.ledger.holding("n4")) == 0 })
+		r.await(60*time.Second, "the old epoch lets go", func() bool { r.reconcile(); return len(r.ledger.holding("n4")) == 0 })
 		r.rejoin("n1", "n2", "n3", "n4")
 		r.await(90*time.Second, "all is served in the new epoch", func() bool {
-			r.tend()
+			r.reconcile()
 			return r.allUp() && r.settled()
 		})
 	})
@@ -253,7 +253,7 @@ func TestA12VolumeThatWorksIsNotLost(t *testing.T) {
 				}
 			}
 			time.Sleep(100 * time.Millisecond)
-			r.tend()
+			r.reconcile()
 			if r.machines["n2"].isOn() {
 				r.machines["n2"].crash()
 			}
@@ -307,7 +307,7 @@ func TestA12KilledWhileForcing(t *testing.T) {
 		must(t, os.Remove(file)) // the log knows better
 		m.startAgent()
 		r.await(20*time.Second, "it ends, and begins in its log's epoch", func() bool {
-			r.tend()
+			r.reconcile()
 			b, err := os.ReadFile(file)
 			return err == nil && strings.TrimSpace(string(b)) == `{"format":1,"epoch":2}` && r.exits.Load() > exits && m.agent() != nil
 		})

@@ -145,14 +145,14 @@ func (h *lockHistory) disturb(d time.Duration) {
 		case 3:
 			r.machines[v].kill9()
 			time.Sleep(time.Duration(r.random(1500)) * time.Millisecond)
-			r.tend()
+			r.reconcile()
 		case 4:
 			if l := r.leader(); l != "" {
 				r.lan.Isolate(l)
 			}
 		}
 		time.Sleep(time.Duration(r.random(7000)) * time.Millisecond)
-		r.tend()
+		r.reconcile()
 		if r.random(2) == 0 {
 			r.lan.Heal()
 		}

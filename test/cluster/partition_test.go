@@ -124,7 +124,7 @@ func TestFlapping(t *testing.T) {
 			r.lan.Heal()
 			for range 10 {
 				time.Sleep(time.Second)
-				r.tend()
+				r.reconcile()
 			}
 		}
 		r.recover(60 * time.Second)

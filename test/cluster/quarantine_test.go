@@ -46,7 +46,11 @@ func TestThreeResetsQuarantineANode(t *testing.T) {
 			inBubble(t, options{seed: 401, fence: c.fence}, func(r *rig) {
 				v := r.others(r.leader())[0]
 				for i := range 3 {
-					r.await(30*time.Second, v+" takes part", func() bool { r.tend(); s := r.status(); return s.Node(v) != nil && s.Node(v).State == api.NodeNormal })
+					r.await(30*time.Second, v+" takes part", func() bool {
+						r.reconcile()
+						s := r.status()
+						return s.Node(v) != nil && s.Node(v).State == api.NodeNormal
+					})
 					if r.ledger.holding(v) == nil { // it is armed only while it holds something
 						r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: v})
 					}
@@ -55,7 +59,7 @@ func TestThreeResetsQuarantineANode(t *testing.T) {
 					r.await(30*time.Second, "what it held runs elsewhere", r.settledBut(v))
 					boots := r.machines[v].boots
 					r.await(30*time.Second, v+" has booted and is known", func() bool {
-						r.tend()
+						r.reconcile()
 						s := r.status()
 						n := s.Node(v)
 						return r.machines[v].boots > boots && n != nil && n.Incarnation == uint64(i+2) && (n.State == api.NodeNormal || n.State == api.NodeQuarantined)

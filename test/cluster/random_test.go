@@ -37,7 +37,7 @@ func TestRandomFaults(t *testing.T) {
 						faults++
 						time.Sleep(time.Duration(r.random(4000)) * time.Millisecond)
 						if r.random(2) == 0 {
-							r.tend()
+							r.reconcile()
 						}
 					}
 					healed := time.Now()
@@ -79,7 +79,7 @@ func TestRandomFaultsWithVolume(t *testing.T) {
 						faults++
 						time.Sleep(time.Duration(r.random(6000)) * time.Millisecond)
 						if r.random(2) == 0 {
-							r.tend()
+							r.reconcile()
 						}
 						blind.blind.Store(false)
 						better()
@@ -146,7 +146,7 @@ func (r *rig) fault() string {
 		what = "kill the agent of " + v
 		m.kill9()
 		time.Sleep(ms(1500))
-		r.tend()
+		r.reconcile()
 	case 6:
 		what = "freeze " + v
 		m.freeze(r.random(2) == 0)

@@ -566,7 +566,7 @@ func (r *rig) expiry() time.Duration {
 }
 
 // tend does what the world around the cluster does: machines that were reset boot again, agents that ended are started again.
-func (r *rig) tend() {
+func (r *rig) reconcile() {
 	for _, n := range r.names {
 		m := r.machines[n]
 		m.mu.Lock()
@@ -593,7 +593,7 @@ func (r *rig) recover(limit time.Duration) {
 	r.lan.Heal()
 	r.fenceBroken.Store(false)
 	r.await(limit, "the cluster serves everything again after the end of all faults", func() bool {
-		r.tend()
+		r.reconcile()
 		r.startStopped()
 		r.clearQuarantined()
 		return r.allUp() && r.settled()

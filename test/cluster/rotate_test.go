@@ -87,7 +87,7 @@ func TestRotationUnderFaults(t *testing.T) {
 							counts[r.rotationFault()]++
 						} else {
 							r.await(30*time.Second, string(step)+" is taken", func() bool {
-								r.tend()
+								r.reconcile()
 								reply, err := r.try(api.Request{Op: step})
 								return err == nil && (reply.Refused == "" || strings.Contains(reply.Refused, "under way"))
 							})
@@ -95,7 +95,7 @@ func TestRotationUnderFaults(t *testing.T) {
 						time.Sleep(time.Duration(r.random(3000)) * time.Millisecond)
 					}
 					r.recover(60 * time.Second)
-					r.await(60*time.Second, "certificates and gossip key are rotated everywhere", func() bool { r.tend(); return r.rotated(before) })
+					r.await(60*time.Second, "certificates and gossip key are rotated everywhere", func() bool { r.reconcile(); return r.rotated(before) })
 				}
 			})
 		})

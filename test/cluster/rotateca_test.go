@@ -173,7 +173,7 @@ func TestCARotationUnderFaults(t *testing.T) {
 					}
 					time.Sleep(time.Duration(r.random(3000)) * time.Millisecond)
 					r.recover(60 * time.Second)
-					r.await(60*time.Second, "the CA is replaced everywhere", func() bool { r.tend(); return r.caRotated(before)() })
+					r.await(60*time.Second, "the CA is replaced everywhere", func() bool { r.reconcile(); return r.caRotated(before)() })
 				}
 			})
 		})

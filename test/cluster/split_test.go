@@ -44,10 +44,10 @@ func (r *rig) arrange(hosts, leads bool) string {
 		holder = r.others(holder)[0]
 	}
 	if host := r.host(); (host == holder) != hosts {
-		heir := r.others(host)[0]
+		crossSigned := r.others(host)[0]
 		voters := r.machines[host].process().voters
-		voters[len(voters)-1].HandOver(heir)
-		r.await(time.Minute, heir+" hosts the vote", func() bool { return r.host() == heir && r.allVote() })
+		voters[len(voters)-1].HandOver(crossSigned)
+		r.await(time.Minute, crossSigned+" hosts the vote", func() bool { return r.host() == crossSigned && r.allVote() })
 	}
 	if r.holder("g1") != holder {
 		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: holder})

@@ -391,7 +391,7 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 	if !a.recovered {
 		return
 	}
-	a.tendDeadman(v)
+	a.reconcileDeadman(v)
 	if inc := a.knownIncarnation(v); inc != 0 {
 		if a.incarnation = inc; v.Node(a.name).Format != a.n.format {
 			a.once("version", &state.Command{NodeBoot: &state.NodeBoot{Node: a.name, BootID: a.m.bootID, Life: a.life, Format: a.n.format}})

@@ -26,7 +26,7 @@ type ledger struct {
 	lastGen  uint64
 	versions map[string][]version // of a group's holders
 	def      *cluster.Definition
-	locks    lockBook
+	locks    lockLedger
 	staged   *cluster.Definition // waits for an activation
 	online   map[hold]bool       // group on node, generation
 

@@ -318,7 +318,7 @@ func (a *agent) leadPass(l *leadership, v *state.State, now lease.Instant) {
 	a.lookAtSuspects(now)
 	if now.Sub(l.voters) > time.Second {
 		l.voters = now
-		a.tendVoters(l, v)
+		a.reconcileVoters(l, v)
 	}
 	if l.proposing || v.Definition == nil {
 		return
@@ -479,7 +479,7 @@ func (a *agent) shoot(l *leadership, device string, s lease.Subject, done func(p
 }
 
 // tendVoters makes the right members vote, one change at a time, as the daemon's tendVoters does.
-func (a *agent) tendVoters(l *leadership, v *state.State) {
+func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 	if a.changingVoters || v.Definition == nil {
 		return
 	}

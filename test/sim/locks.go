@@ -69,12 +69,12 @@ func (k *lockClients) choose(a *agent) *state.Command {
 }
 
 // lockBook is the checkers' own notion of the locks: who holds what, and which token was the last.
-type lockBook struct {
+type lockLedger struct {
 	token uint64
 }
 
 // check judges what an entry has done to the locks.
-func (k *lockBook) check(b *ledger, e *entry, before *state.State) {
+func (k *lockLedger) check(b *ledger, e *entry, before *state.State) {
 	if e.after.Locks == nil {
 		return
 	}
@@ -106,7 +106,7 @@ func (k *lockBook) check(b *ledger, e *entry, before *state.State) {
 }
 
 // ended: a session ends by its own node's word, or with a proof of its node's end, and by nothing else.
-func (k *lockBook) ended(b *ledger, e *entry, before *state.State) {
+func (k *lockLedger) ended(b *ledger, e *entry, before *state.State) {
 	if before.Locks == nil {
 		return
 	}

@@ -70,7 +70,7 @@ func (a *agent) setArmed(arm bool) {
 	kind := wire.Disarm
 	if arm {
 		kind = wire.Arm
-		a.tendDeadman(a.view())
+		a.reconcileDeadman(a.view())
 	}
 	if l := a.dm; l != nil && !a.dmBusy {
 		a.dmBusy = true
@@ -82,7 +82,7 @@ func (a *agent) setArmed(arm bool) {
 }
 
 // tendDeadman makes one step towards the cluster's timings, in the order that the product's lease.Pacer says.
-func (a *agent) tendDeadman(v *state.State) {
+func (a *agent) reconcileDeadman(v *state.State) {
 	if a.dm == nil || a.dmBusy {
 		return
 	}

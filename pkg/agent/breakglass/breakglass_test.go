@@ -492,7 +492,7 @@ func volumePair(t *testing.T) (a *repository.Volume, handle *repositorytest.Hand
 	d := repositorytest.NewDisk(repository.MinLabSize)
 	var members []repository.Member
 	for _, n := range []string{"a", "b"} {
-		members = append(members, repository.Member{Name: n, Card: repositorytest.Authority(n).Card()})
+		members = append(members, repository.Member{Name: n, MemberCert: repositorytest.Authority(n).MemberCert()})
 	}
 	if _, err := repository.Format(repository.FormatOptions{Device: d.Open(), Size: d.Size(), Cluster: testVolumeCluster, Node: "a",
 		Members: members, Authority: repositorytest.Authority("a"), Timings: repository.TimingsFor(1500 * time.Millisecond), Lab: true}); err != nil {

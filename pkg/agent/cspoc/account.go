@@ -483,26 +483,26 @@ func (m *Operations) lookHere(ctx context.Context, q accountLookAsk) (*accountLo
 		}
 		return l, nil
 	}
-	book, err := m.accounts.Read(ctx)
+	db, err := m.accounts.Read(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("this node's users cannot be read: %w", err)
 	}
 	l := &accountLook{System: m.accounts.System(), Own: m.accounts.OwnGroup(), Shell: m.accounts.DefaultShell()}
-	if l.Refused = m.mayChange(ctx, q.Who, q.Change, &book); l.Refused != "" {
+	if l.Refused = m.mayChange(ctx, q.Who, q.Change, &db); l.Refused != "" {
 		return l, nil
 	}
 	if q.Change.Op == api.AccountQuery {
-		l.query(q.Change, &book)
+		l.query(q.Change, &db)
 		return l, nil
 	}
 	l.Users, l.Groups = map[string]int{}, map[string]int{}
-	for i := range book.Users {
-		l.Users[book.Users[i].Name] = book.Users[i].ID
+	for i := range db.Users {
+		l.Users[db.Users[i].Name] = db.Users[i].ID
 	}
-	for i := range book.Groups {
-		l.Groups[book.Groups[i].Name] = book.Groups[i].ID
+	for i := range db.Groups {
+		l.Groups[db.Groups[i].Name] = db.Groups[i].ID
 	}
-	if u := book.User(q.Change.Name); u != nil {
+	if u := db.User(q.Change.Name); u != nil {
 		known := *u
 		if q.Change.Op != api.AccountAdd || q.Change.Group || known.ID < systemAccounts {
 			known.Hash = "" // only a node that lacks the user needs it, and never that of root
@@ -513,17 +513,17 @@ func (m *Operations) lookHere(ctx context.Context, q accountLookAsk) (*accountLo
 }
 
 // query lists what is asked for; without a name all that are no part of the system.
-func (l *accountLook) query(c *api.AccountChange, book *account.Book) {
+func (l *accountLook) query(c *api.AccountChange, db *account.Database) {
 	mine := func(name string, id int) bool {
 		return name == c.Name || c.Name == "" && id >= firstAccount && id <= lastAccount
 	}
-	for i := range book.Groups {
-		if g := &book.Groups[i]; c.Group && mine(g.Name, g.ID) {
+	for i := range db.Groups {
+		if g := &db.Groups[i]; c.Group && mine(g.Name, g.ID) {
 			l.Found = append(l.Found, api.Account{Name: g.Name, State: api.AccountThere, Number: g.ID, Users: g.Users})
 		}
 	}
-	for i := range book.Users {
-		if u := &book.Users[i]; !c.Group && mine(u.Name, u.ID) {
+	for i := range db.Users {
+		if u := &db.Users[i]; !c.Group && mine(u.Name, u.ID) {
 			l.Found = append(l.Found, accountOf(u, api.AccountThere, ""))
 			mark := ""
 			if u.Hash != "" { // without the salt nobody can try passwords on it
@@ -548,7 +548,7 @@ func accountOf(u *account.User, state, detail string) api.Account {
 }
 
 // mayChange is this node's own judgement, before anything is done and again when it is.
-func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.AccountChange, book *account.Book) string {
+func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.AccountChange, db *account.Database) string {
 	need := api.RoleAdmin
 	if c.Op == api.AccountQuery {
 		need = api.RoleOperate
@@ -560,7 +560,7 @@ func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.Accou
 	if err := r.Check(); err != nil {
 		return err.Error()
 	}
-	u, g := book.User(c.Name), book.Group(c.Name)
+	u, g := db.User(c.Name), db.Group(c.Name)
 	id := lastAccount
 	switch {
 	case c.Group && g != nil:
@@ -573,8 +573,8 @@ func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.Accou
 		return "the user " + c.Name + " has the number 0: it is not locked"
 	case id < systemAccounts && (c.Op == api.AccountDelete || c.Number != 0 && c.Number != id):
 		return fmt.Sprintf("%s has the number %d, and those below %d are the system's own: it is not removed, and keeps its number", c.Name, id, systemAccounts)
-	case c.Group && c.Op == api.AccountDelete && book.PrimaryOf(c.Name) != "":
-		return fmt.Sprintf("the group %s is the primary group of the user %s", c.Name, book.PrimaryOf(c.Name))
+	case c.Group && c.Op == api.AccountDelete && db.PrimaryOf(c.Name) != "":
+		return fmt.Sprintf("the group %s is the primary group of the user %s", c.Name, db.PrimaryOf(c.Name))
 	}
 	if c.Op == api.AccountAdd || c.Op == api.AccountModify {
 		if c.Shell != "" {
@@ -619,11 +619,11 @@ func (m *Operations) changeAccount(q accountAsk) api.RemoteResult {
 	m.users.Lock() // the system's commands lock each other out, and some of them give up at once
 	defer m.users.Unlock()
 	r := api.RemoteResult{State: api.RemoteRefused, Exit: -1}
-	book, err := m.accounts.Read(ctx)
+	db, err := m.accounts.Read(ctx)
 	if err != nil {
 		r.Detail = "this node's users cannot be read: " + err.Error()
-	} else if r.Detail = m.mayChange(ctx, q.Who, q.asWanted(), &book); r.Detail == "" {
-		r = m.makeAccount(ctx, q, &book)
+	} else if r.Detail = m.mayChange(ctx, q.Who, q.asWanted(), &db); r.Detail == "" {
+		r = m.makeAccount(ctx, q, &db)
 	}
 	detail := r.Detail
 	if len(r.Accounts) > 0 {
@@ -642,7 +642,7 @@ func (q *accountAsk) asWanted() *api.AccountChange {
 	return &c
 }
 
-func (m *Operations) makeAccount(ctx context.Context, q accountAsk, before *account.Book) api.RemoteResult {
+func (m *Operations) makeAccount(ctx context.Context, q accountAsk, before *account.Database) api.RemoteResult {
 	name := q.Wanted.Name
 	var made, changed, gone bool
 	var what []string
@@ -676,10 +676,10 @@ func (m *Operations) makeAccount(ctx context.Context, q accountAsk, before *acco
 		}
 	}
 	out := api.Account{Name: name, State: state}
-	if book, err := m.accounts.Read(ctx); err == nil {
-		if u := book.User(name); u != nil && !q.Wanted.Group {
+	if db, err := m.accounts.Read(ctx); err == nil {
+		if u := db.User(name); u != nil && !q.Wanted.Group {
 			out = accountOf(u, state, "")
-		} else if g := book.Group(name); g != nil && q.Wanted.Group {
+		} else if g := db.Group(name); g != nil && q.Wanted.Group {
 			out.Number, out.Users = g.ID, g.Users
 		}
 	}

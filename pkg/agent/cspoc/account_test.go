@@ -14,7 +14,7 @@ import (
 )
 
 // people gives each node users of its own.
-func (w *desks) people() map[string]*fake.Users {
+func (w *testNodes) people() map[string]*fake.Users {
 	out := map[string]*fake.Users{}
 	for n, d := range w.all {
 		u, err := fake.NewUsers(w.t.TempDir())
@@ -29,7 +29,7 @@ func (w *desks) people() map[string]*fake.Users {
 
 var accountRequests int
 
-func (w *desks) account(c api.AccountChange, nodes ...string) string {
+func (w *testNodes) account(c api.AccountChange, nodes ...string) string {
 	w.t.Helper()
 	accountRequests++
 	op := w.do("a", api.RemoteRequest{ID: fmt.Sprintf("%032d", accountRequests), Account: &c, Nodes: nodes})
@@ -60,7 +60,7 @@ func wants(t *testing.T, what, got, want string) {
 // A user gets one number that is nobody's on any node, neither in its files nor in its directory service; a node that
 // was away gets the same later, with the same password; and none of it is done twice.
 func TestUserIsTheSameEverywhere(t *testing.T) {
-	w := newDesks(t, "a", "b", "c")
+	w := newTestNodes(t, "a", "b", "c")
 	p := w.people()
 	run := func(node string, c api.AccountChange) {
 		wants(t, "a user of one node", w.account(c, node), node+" done created "+fmt.Sprint(c.Number))
@@ -92,7 +92,7 @@ c unreachable the node cannot be reached: nothing was done there`)
 
 // What one node would refuse is done on none, and says where it stands.
 func TestUserThatCannotBe(t *testing.T) {
-	w := newDesks(t, "a", "b")
+	w := newTestNodes(t, "a", "b")
 	p := w.people()
 	yes := true
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "dba", Group: true, Number: 1500}, "a")
@@ -142,7 +142,7 @@ func TestUserThatCannotBe(t *testing.T) {
 // A user that is made where it was missing stays as it is where it was: locked there, with a locked password, and
 // another home.
 func TestAddLeavesTheOthers(t *testing.T) {
-	w := newDesks(t, "a", "b", "c")
+	w := newTestNodes(t, "a", "b", "c")
 	p := w.people()
 	yes := true
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "bob", Number: 1600, Primary: "staff", Password: hashOne}, "a", "b")
@@ -157,7 +157,7 @@ func TestAddLeavesTheOthers(t *testing.T) {
 
 // One node's command fails: that node is named, the others are done, and the next attempt does the rest.
 func TestUserChangesWhereItDiffers(t *testing.T) {
-	w := newDesks(t, "a", "b")
+	w := newTestNodes(t, "a", "b")
 	p := w.people()
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "bob", Number: 1600, Primary: "staff", Password: hashOne})
 	change := api.AccountChange{Op: api.AccountModify, Name: "bob", Home: "/data/bob", Password: hashTwo}
@@ -176,7 +176,7 @@ func TestUserChangesWhereItDiffers(t *testing.T) {
 
 // Each node judges who asks for itself.
 func TestUserNeedsTheRole(t *testing.T) {
-	w := newDesks(t, "a", "b")
+	w := newTestNodes(t, "a", "b")
 	w.people()
 	who := api.Caller{User: "op", UID: 7, Role: api.RoleOperate}
 	body := []byte(`{"id":"x","who":{"user":"op","uid":7,"role":"operate"},"timeout":5,"wanted":{"op":"delete","name":"staff","group":true},"change":{}}`)
@@ -193,7 +193,7 @@ func TestUserNeedsTheRole(t *testing.T) {
 // The hash of a user's password leaves a node only for a node that gets the user, never root's, and each time there is
 // a record.
 func TestPasswordHashesStayWhereTheyAre(t *testing.T) {
-	w := newDesks(t, "a", "b")
+	w := newTestNodes(t, "a", "b")
 	w.people()
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "db", Password: hashOne, Number: 5000}, "b")
 	look := func(op api.AccountOp, name string) string {

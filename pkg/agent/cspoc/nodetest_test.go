@@ -15,7 +15,7 @@ import (
 // administrator's.
 func TestNodeTestsNeedAnAdministrator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b")
+		w := newTestNodes(t, "a", "b")
 		var did []string
 		for n, d := range w.all {
 			d.test = func(_ context.Context, _ api.Caller, q *api.NodeTest) api.RemoteResult {
@@ -53,7 +53,7 @@ func TestNodeTestsNeedAnAdministrator(t *testing.T) {
 // Three nodes that are asked at once would each find two others alive, and all be reset.
 func TestNodeTestsBreakOneNodeAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b", "c")
+		w := newTestNodes(t, "a", "b", "c")
 		for _, d := range w.all {
 			d.test = func(context.Context, api.Caller, *api.NodeTest) api.RemoteResult {
 				t.Error("it was done")
@@ -80,7 +80,7 @@ func TestGuardAsksAgainForWhatIsRefused(t *testing.T) {
 			done = append(done, r.ID)
 			return api.Reply{}, nil
 		}
-		newDesks(t, "a").all["a"].Guard(do, boss, &api.NodeTest{Action: api.TestGuard, Guard: "t", Seconds: 1, Undo: []api.Request{{ID: "child"}, {ID: "parent"}}})
+		newTestNodes(t, "a").all["a"].Guard(do, boss, &api.NodeTest{Action: api.TestGuard, Guard: "t", Seconds: 1, Undo: []api.Request{{ID: "child"}, {ID: "parent"}}})
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if !slices.Equal(done, []string{"parent", "child"}) {
@@ -92,7 +92,7 @@ func TestGuardAsksAgainForWhatIsRefused(t *testing.T) {
 // What a test has stopped is started by the nodes when nobody calls the guard off, and only then.
 func TestGuardOfATest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a")
+		w := newTestNodes(t, "a")
 		d := w.all["a"]
 		var done []string
 		fails := 2

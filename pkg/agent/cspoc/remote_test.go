@@ -26,7 +26,7 @@ import (
 )
 
 // desks are the remote desks of some nodes, connected by function calls that can fail.
-type desks struct {
+type testNodes struct {
 	t    *testing.T
 	def  *cluster.Definition
 	dirs map[string]string // each node's root: /etc/hosts of node a is dirs[a]/etc/hosts
@@ -45,20 +45,20 @@ type desks struct {
 	command func(node string, c executor.Command) executor.Outcome
 }
 
-func newDesks(t *testing.T, names ...string) *desks {
-	w := &desks{t: t, def: &cluster.Definition{Name: "c"}, dirs: map[string]string{}, all: map[string]*Operations{}, down: map[string]bool{}, asked: map[string]int{}, lost: map[string]int{},
+func newTestNodes(t *testing.T, names ...string) *testNodes {
+	w := &testNodes{t: t, def: &cluster.Definition{Name: "c"}, dirs: map[string]string{}, all: map[string]*Operations{}, down: map[string]bool{}, asked: map[string]int{}, lost: map[string]int{},
 		runs: map[string][]executor.Command{}}
 	w.def.Settings.FreeCommands = true
 	w.c = membertest.New(t, names...)
 	w.c.Intercept = w.between
 	for _, n := range names {
 		w.def.Nodes = append(w.def.Nodes, cluster.Node{Name: n})
-		w.all[n] = w.desk(n, "life 1 of "+n)
+		w.all[n] = w.operations(n, "life 1 of "+n)
 	}
 	return w
 }
 
-type lockedWriter struct{ w *desks }
+type lockedWriter struct{ w *testNodes }
 
 func (l lockedWriter) Write(b []byte) (int, error) {
 	l.w.mu.Lock()
@@ -66,7 +66,7 @@ func (l lockedWriter) Write(b []byte) (int, error) {
 	return l.w.audit.Write(b)
 }
 
-func (w *desks) desk(name, life string) *Operations {
+func (w *testNodes) operations(name, life string) *Operations {
 	d := New(w.c.Member(name), Needs{Life: life, Record: func(*api.RemoteOperation) {}, Backups: filepath.Join(w.t.TempDir(), "backup"),
 		Audit: func() *slog.Logger { return slog.New(slog.NewJSONHandler(lockedWriter{w}, nil)) }})
 	w.t.Cleanup(func() { d.Close(errors.New("the test is over")) })
@@ -91,7 +91,7 @@ func (w *desks) desk(name, life string) *Operations {
 }
 
 // files gives each node a directory of its own, in which the path of a collected file is looked for.
-func (w *desks) files() {
+func (w *testNodes) files() {
 	for n, d := range w.all {
 		root := executortest.ScriptDir(w.t)
 		w.dirs[n] = root
@@ -103,7 +103,7 @@ func (w *desks) files() {
 	}
 }
 
-func (w *desks) write(node, path, content string, mode os.FileMode) {
+func (w *testNodes) write(node, path, content string, mode os.FileMode) {
 	w.t.Helper()
 	p := filepath.Join(w.dirs[node], path)
 	if err := os.WriteFile(p, []byte(content), mode); err != nil {
@@ -114,7 +114,7 @@ func (w *desks) write(node, path, content string, mode os.FileMode) {
 	}
 }
 
-func (w *desks) read(node, path string) string {
+func (w *testNodes) read(node, path string) string {
 	b, err := os.ReadFile(filepath.Join(w.dirs[node], path))
 	if err != nil {
 		return "[" + errors.Unwrap(err).Error() + "]"
@@ -123,7 +123,7 @@ func (w *desks) read(node, path string) string {
 }
 
 // between is the network.
-func (w *desks) between(_, to, method string, body []byte, call func() ([]byte, error)) ([]byte, error) {
+func (w *testNodes) between(_, to, method string, body []byte, call func() ([]byte, error)) ([]byte, error) {
 	w.mu.Lock()
 	down := w.down[to]
 	w.asked[to]++
@@ -142,13 +142,13 @@ func (w *desks) between(_, to, method string, body []byte, call func() ([]byte, 
 }
 
 // raw is a question of node a to node b, as it is.
-func (w *desks) raw(method string, body []byte) ([]byte, error) {
+func (w *testNodes) raw(method string, body []byte) ([]byte, error) {
 	return member.Ask[[]byte](w.t.Context(), w.c.Member("a"), "b", method, body)
 }
 
 var boss = api.Caller{User: "root", UID: 0, Role: api.RoleAdmin, Command: true}
 
-func (w *desks) do(node string, r api.RemoteRequest) api.RemoteOperation {
+func (w *testNodes) do(node string, r api.RemoteRequest) api.RemoteOperation {
 	w.t.Helper()
 	w.mu.Lock()
 	d := w.all[node]
@@ -179,7 +179,7 @@ func command(id string, argv ...string) api.RemoteRequest {
 // are done.
 func TestCommandOnNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b", "c", "d")
+		w := newTestNodes(t, "a", "b", "c", "d")
 		w.down["b"] = true
 		w.all["c"].check = func(string) error { return fmt.Errorf("%w: /x can be written by everybody", executor.ErrUnsafe) }
 		w.command = func(node string, c executor.Command) executor.Outcome {
@@ -219,7 +219,7 @@ func TestCommandOnNodes(t *testing.T) {
 // Words arrive at the program as they were typed, whatever they hold: nothing on the way is a shell. The real runner, a
 // real process.
 func TestNoWordReachesAShell(t *testing.T) {
-	w := newDesks(t, "a")
+	w := newTestNodes(t, "a")
 	dir := executortest.ScriptDir(t)
 	words := executortest.Script(t, dir, "words", `for w; do printf '[%s]' "$w"; done`)
 	runner := executortest.Runner(t, "none")
@@ -253,7 +253,7 @@ func TestNoWordReachesAShell(t *testing.T) {
 // A broken connection runs nothing twice; nor does the operator who repeats the command under its id.
 func TestCommandRunsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b")
+		w := newTestNodes(t, "a", "b")
 		w.lost["b"] = 3
 		op := w.do("a", command("once", "/x"))
 		if got := states(&op); got != "a=done b=done" {
@@ -282,9 +282,9 @@ func TestCommandRunsOnce(t *testing.T) {
 // unknown.
 func TestCommandAndRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b")
+		w := newTestNodes(t, "a", "b")
 		w.all["b"].check = func(string) error { // it agrees, and is another one by the next question
-			next := w.desk("b", "life 2 of b")
+			next := w.operations("b", "life 2 of b")
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.all["b"] = next
@@ -303,7 +303,7 @@ func TestCommandAndRestart(t *testing.T) {
 // A node that falls silent while its command runs is unknown, and the operation ends.
 func TestCommandAndSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b")
+		w := newTestNodes(t, "a", "b")
 		hold := make(chan struct{})
 		w.command = func(node string, _ executor.Command) executor.Outcome {
 			if node == "b" {
@@ -325,7 +325,7 @@ func TestCommandAndSilence(t *testing.T) {
 // Each node judges by itself: the setting, the caller's right, the words, and how many there are.
 func TestCommandRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a", "b")
+		w := newTestNodes(t, "a", "b")
 		ask := func(change func(*commandAsk)) api.RemoteResult {
 			q := commandAsk{ID: "direct" + strings.Repeat("0", 16), Life: "life 1 of b", Who: boss, Timeout: 5, Command: &api.FreeCommand{Argv: []string{"/x"}}}
 			change(&q)
@@ -380,7 +380,7 @@ func TestCommandRefused(t *testing.T) {
 // What is remembered is bounded, and somebody else's output is nobody's.
 func TestOperationsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDesks(t, "a")
+		w := newTestNodes(t, "a")
 		w.command = func(string, executor.Command) executor.Outcome {
 			return executor.Outcome{Executed: true, Output: strings.Repeat("x", 2*api.MaxRemoteOutput)}
 		}
@@ -417,7 +417,7 @@ func fileStates(op *api.RemoteOperation) string {
 }
 
 func TestFileCollection(t *testing.T) {
-	w := newDesks(t, "a", "b", "c", "d")
+	w := newTestNodes(t, "a", "b", "c", "d")
 	w.files()
 	w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/hosts", "/etc/new"}, Nodes: []string{"a", "b", "c"}}}
 	w.write("a", "etc/hosts", "right\n", 0o644)
@@ -473,7 +473,7 @@ func TestFileCollection(t *testing.T) {
 // A node that is down is named, one whose directory others can write to refuses, and the third has the file all the
 // same.
 func TestFileCollectionInPart(t *testing.T) {
-	w := newDesks(t, "a", "b", "c", "d")
+	w := newTestNodes(t, "a", "b", "c", "d")
 	w.files()
 	w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/hosts"}, Source: "a"}}
 	w.write("a", "etc/hosts", "right\n", 0o644)
@@ -498,23 +498,23 @@ func TestFileCollectionInPart(t *testing.T) {
 // What the source has decides whether anything is sent at all.
 func TestNotSent(t *testing.T) {
 	for name, tc := range map[string]struct {
-		make func(w *desks, path string)
+		make func(w *testNodes, path string)
 		want string
 	}{
-		"missing": {func(*desks, string) {}, "missing there"},
-		"empty":   {func(w *desks, _ string) { w.write("a", "etc/f", "", 0o644) }, "an empty file is not sent"},
-		"too large": {func(w *desks, _ string) {
+		"missing": {func(*testNodes, string) {}, "missing there"},
+		"empty":   {func(w *testNodes, _ string) { w.write("a", "etc/f", "", 0o644) }, "an empty file is not sent"},
+		"too large": {func(w *testNodes, _ string) {
 			w.write("a", "etc/f", strings.Repeat("x", cluster.MaxCollectionFile+1), 0o644)
 		}, "more than 512 KiB"},
-		"a link": {func(w *desks, p string) {
+		"a link": {func(w *testNodes, p string) {
 			w.write("a", "etc/secret", "secret", 0o600)
 			_ = os.Symlink("secret", p)
 		}, "not a regular file"},
-		"a directory": {func(_ *desks, p string) { _ = os.Mkdir(p, 0o755) }, "not a regular file"},
-		"setuid":      {func(w *desks, _ string) { w.write("a", "etc/f", "x", 0o755|os.ModeSetuid) }, "another user's rights"},
+		"a directory": {func(_ *testNodes, p string) { _ = os.Mkdir(p, 0o755) }, "not a regular file"},
+		"setuid":      {func(w *testNodes, _ string) { w.write("a", "etc/f", "x", 0o755|os.ModeSetuid) }, "another user's rights"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newDesks(t, "a", "b")
+			w := newTestNodes(t, "a", "b")
 			w.files()
 			w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/f"}, Source: "a"}}
 			w.write("b", "etc/f", "old", 0o644)
@@ -530,7 +530,7 @@ func TestNotSent(t *testing.T) {
 // A copy that is larger than any collected file is replaced without being read, and kept; one that is too large to be
 // kept stays.
 func TestLargeFormerCopy(t *testing.T) {
-	w := newDesks(t, "a", "b", "c")
+	w := newTestNodes(t, "a", "b", "c")
 	w.files()
 	w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/f"}, Source: "a"}}
 	w.write("a", "etc/f", "right", 0o644)
@@ -573,7 +573,7 @@ func TestLargestCollectedFile(t *testing.T) {
 // A member cannot make another write what no collection lists, nor the product's own files, nor something else than it
 // announced.
 func TestPutFileIsClosed(t *testing.T) {
-	w := newDesks(t, "a", "b")
+	w := newTestNodes(t, "a", "b")
 	w.files()
 	own := "/var/lib/holdfast/identity/ca-key.pem"
 	w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/f", own, "/link/ca-key.pem"}, Source: "a"}}
@@ -639,7 +639,7 @@ func FuzzRemoteQuestions(f *testing.F) {
 
 // A node that could not be reached for one file is not asked again for each of the others.
 func TestAbsentNodeIsAskedOnce(t *testing.T) {
-	w := newDesks(t, "a", "b")
+	w := newTestNodes(t, "a", "b")
 	w.files()
 	w.down["b"] = true
 	c := cluster.FileCollection{Name: "fc", Source: "a"}

@@ -69,7 +69,7 @@ func (m *Fencing) registration(view *state.State) string {
 }
 
 // TendRegistration registers this node with its disks, once in each incarnation, as soon as nothing runs here.
-func (m *Fencing) TendRegistration(view *state.State, now lease.Instant) {
+func (m *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
 	u := &m.registered
 	grant, requested, soft := m.needs.Watchdog.Lease()
 	if view.Definition == nil {

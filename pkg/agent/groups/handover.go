@@ -22,7 +22,7 @@ func (m *Groups) startedHere(i state.Instance) bool {
 }
 
 // TendHandovers looks once at each group that runs here and was resumed since the last pass.
-func (m *Groups) TendHandovers(view *state.State) {
+func (m *Groups) ReconcileHandovers(view *state.State) {
 	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
 		g := m.groups[name]
 		switch now := suspended(view, name); {

@@ -81,7 +81,7 @@ func (m *Changes) Follow(view *state.State, old *cluster.Definition) {
 }
 
 // Tend does what the log says that groups here have lost and gained, and reports what became of it.
-func (m *Changes) Tend(view *state.State, now lease.Instant) {
+func (m *Changes) Reconcile(view *state.State, now lease.Instant) {
 	for _, name := range m.groups.Names() {
 		g, i := m.groups.Get(name), view.Instance(name, m.Name())
 		if len(i.Changes) == 0 {
@@ -183,7 +183,7 @@ func (m *Changes) begin(view *state.State, name string, plan rework.Plan, change
 	resolved, err := resources.Resolve(plan, name, m.Name())
 	if err != nil {
 		m.Log().Error("cannot change a group", "group", name, "error", err)
-		g.change.book(changes, nil, failure{why: err.Error()}, m.Now())
+		g.change.record(changes, nil, failure{why: err.Error()}, m.Now())
 		return
 	}
 	j := &changeJob{Rework: resolved, needs: m.needs, survey: g.change.survey, down: map[string]bool{},
@@ -213,7 +213,7 @@ func (m *Changes) begin(view *state.State, name string, plan rework.Plan, change
 }
 
 // book notes what became of changes; other is for those of which nothing is said.
-func (s *changeState) book(changes []state.Change, results map[string]failure, other failure, now lease.Instant) {
+func (s *changeState) record(changes []state.Change, results map[string]failure, other failure, now lease.Instant) {
 	if s.results == nil {
 		s.results = map[string]changeResult{}
 	}
@@ -237,7 +237,7 @@ func (m *Changes) finish(g *Group, d Finished) {
 	g.change.down, g.change.started = j.down, map[string]bool{}
 	if !j.interrupted {
 		g.change.survey = false
-		g.change.book(j.changes, j.results(), failure{why: "node " + m.Name() + " does not know the definition that has it"}, m.Now())
+		g.change.record(j.changes, j.results(), failure{why: "node " + m.Name() + " does not know the definition that has it"}, m.Now())
 	}
 	for _, p := range j.Parts {
 		g.change.started[p.Key] = p.Fate != rework.Gone && j.done[p]

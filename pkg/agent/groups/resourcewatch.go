@@ -84,7 +84,7 @@ type ResourceBoard struct {
 
 	// Of the loop alone.
 	taken uint64
-	books map[string]*lossBook
+	books map[string]*lossRecord
 	told  map[string]bool
 }
 

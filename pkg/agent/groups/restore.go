@@ -41,7 +41,7 @@ const (
 )
 
 // A lossBook is what was done about the losses of one group at one generation, or of one persistent address.
-type lossBook struct {
+type lossRecord struct {
 	generation uint64
 	back       []lease.Instant // when something was put back
 	since      lease.Instant   // since when that fails; 0: it does not
@@ -62,7 +62,7 @@ const (
 )
 
 // remedyFor decides about all findings on one group that runs here. The reason is that of doGiveUp.
-func (b *lossBook) remedyFor(list []Finding, now lease.Instant) (remedy, string) {
+func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, string) {
 	limit, below := restoreLimit, -1
 	for i, f := range list {
 		switch {
@@ -100,7 +100,7 @@ func (b *lossBook) remedyFor(list []Finding, now lease.Instant) (remedy, string)
 
 // restored is what became of work on a loss.
 type restored struct {
-	book       string
+	record     string
 	generation uint64
 	anew       bool
 	err        error
@@ -113,13 +113,13 @@ func (b *ResourceBoard) finish(r restored) {
 }
 
 // bookOf is the book of a group's generation, or of a persistent address.
-func (b *ResourceBoard) bookOf(name string, generation uint64) *lossBook {
+func (b *ResourceBoard) recordOf(name string, generation uint64) *lossRecord {
 	if b.books == nil {
-		b.books, b.told = map[string]*lossBook{}, map[string]bool{}
+		b.books, b.told = map[string]*lossRecord{}, map[string]bool{}
 	}
 	k := b.books[name]
 	if k == nil || k.generation != generation {
-		k = &lossBook{generation: generation}
+		k = &lossRecord{generation: generation}
 		b.books[name] = k
 	}
 	return k
@@ -132,7 +132,7 @@ func (b *ResourceBoard) takeDone(now lease.Instant) {
 	b.done = nil
 	b.mu.Unlock()
 	for _, r := range done {
-		k := b.bookOf(r.book, r.generation)
+		k := b.recordOf(r.record, r.generation)
 		k.busy, k.anew = false, k.anew || r.anew
 		if r.err == nil {
 			k.since, k.failed = 0, ""
@@ -147,7 +147,7 @@ func (b *ResourceBoard) takeDone(now lease.Instant) {
 }
 
 // Tend does what is to be done about the newest findings.
-func (m *Losses) Tend(view *state.State, now lease.Instant) {
+func (m *Losses) Reconcile(view *state.State, now lease.Instant) {
 	b := &m.found
 	b.takeDone(now)
 	list, turn := b.Newest()
@@ -180,12 +180,12 @@ func (m *Losses) Tend(view *state.State, now lease.Instant) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		m.tendLosses(view, name, groups[name], now)
+		m.reconcileLosses(view, name, groups[name], now)
 	}
 }
 
 // tendLosses deals with what a group that runs here has lost.
-func (m *Losses) tendLosses(view *state.State, name string, list []Finding, now lease.Instant) {
+func (m *Losses) reconcileLosses(view *state.State, name string, list []Finding, now lease.Instant) {
 	g, i := m.groups.Get(name), view.Instance(name, m.Name())
 	if !i.Held || i.State != state.Online || i.Failed || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving ||
 		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff() {
@@ -200,8 +200,8 @@ func (m *Losses) tendLosses(view *state.State, name string, list []Finding, now 
 		m.found.Wake(kindsOf(list)...) // something was done with the group since
 		return
 	}
-	book := m.found.bookOf(name, i.Generation)
-	what, why := book.remedyFor(list, now)
+	record := m.found.recordOf(name, i.Generation)
+	what, why := record.remedyFor(list, now)
 	switch what {
 	case doGiveUp:
 		m.Log().Error("a group keeps losing a resource; moving it away from this node", "group", name, "why", why)
@@ -255,7 +255,7 @@ func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 			m.noteRestored(name, list, anew, m.Now().Sub(list[0].seen))
 		}
 		if ctx.Err() == nil {
-			m.found.finish(restored{book: name, generation: t.Generation, anew: anew, err: err})
+			m.found.finish(restored{record: name, generation: t.Generation, anew: anew, err: err})
 		}
 		m.groups.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, rewatch: anew})
 		m.found.Wake(kindsOf(list)...)
@@ -325,7 +325,7 @@ func SayResource(r executor.Resource) string {
 // restorePersistent puts a persistent address of this node back, for as long as it takes: it has no other place.
 func (m *Losses) restorePersistent(f Finding, now lease.Instant) {
 	b := &m.found
-	k := b.bookOf(f.key(), 0)
+	k := b.recordOf(f.key(), 0)
 	if f.Is != IsGone || k.busy || now < k.retry {
 		return
 	}
@@ -339,7 +339,7 @@ func (m *Losses) restorePersistent(f Finding, now lease.Instant) {
 	tell := k.since == 0
 	m.Go(func(context.Context) {
 		err := m.putPersistentBack(f, tell)
-		b.finish(restored{book: f.key(), err: err})
+		b.finish(restored{record: f.key(), err: err})
 		b.Wake(f.R.Kind)
 	})
 }
@@ -380,7 +380,7 @@ func (m *Losses) persistentStill(r executor.Resource) bool {
 // seeForeign lets the node's own rule look at a group that another node has, and of which something is here.
 func (m *Losses) seeForeign(view *state.State, f Finding, now lease.Instant) {
 	g := m.groups.Get(f.R.Group)
-	k := m.found.bookOf(f.R.Group, 0)
+	k := m.found.recordOf(f.R.Group, 0)
 	if g.Job != "" || g.Known.Started != 0 || view.Instance(f.R.Group, m.Name()).Held || f.seen <= g.SeenAt || now < k.retry {
 		return
 	}
@@ -393,7 +393,7 @@ func (m *Losses) seeForeign(view *state.State, f Finding, now lease.Instant) {
 // tellTaken tells once that a stranger answers for an address of this node.
 func (m *Losses) tellTaken(f Finding) {
 	b := &m.found
-	b.bookOf(f.key(), 0) // makes the maps
+	b.recordOf(f.key(), 0) // makes the maps
 	if b.told[f.key()] {
 		return
 	}

@@ -24,7 +24,7 @@ var (
 // What is put back, what makes the group start anew, and what makes it leave.
 func TestRemedies(t *testing.T) {
 	const second = lease.Instant(time.Second)
-	ask := func(b *lossBook, now lease.Instant, list ...Finding) remedy {
+	ask := func(b *lossRecord, now lease.Instant, list ...Finding) remedy {
 		t.Helper()
 		what, why := b.remedyFor(list, now)
 		if (what == doGiveUp) != (why != "") {
@@ -38,7 +38,7 @@ func TestRemedies(t *testing.T) {
 			t.Errorf("%s: remedy %d, want %d", what, got, want)
 		}
 	}
-	b := &lossBook{}
+	b := &lossRecord{}
 	is("an address", ask(b, 100*second, gone(lostIP)), doPutBack)
 	is("a file system, and an address too", ask(b, 100*second, gone(lostIP), gone(lostFS)), doStartAnew)
 	is("something odd", ask(b, 100*second, Finding{R: lostFS, Is: isOdd, Why: "x"}), doNothing)
@@ -56,13 +56,13 @@ func TestRemedies(t *testing.T) {
 		now := 1000 * second
 		tries := 0
 		for ; tries < 1000; tries++ {
-			b := board.bookOf("g", 7)
+			b := board.recordOf("g", 7)
 			what := ask(b, now, gone(c.r))
 			if what == doGiveUp {
 				break
 			}
 			is("a try", what, doPutBack)
-			board.finish(restored{book: "g", generation: 7, err: errors.New("no")})
+			board.finish(restored{record: "g", generation: 7, err: errors.New("no")})
 			board.takeDone(now)
 			is("at once again", ask(b, now, gone(c.r)), doNothing)
 			now = now.Add(restorePause)
@@ -70,21 +70,21 @@ func TestRemedies(t *testing.T) {
 		if took := now.Sub(1000 * second); took < c.limit || took > c.limit+restorePause {
 			t.Errorf("%s: given up after %v, not %v", c.r.Kind, took, c.limit)
 		}
-		is("much later", ask(board.bookOf("g", 7), now.Add(time.Minute), gone(c.r)), doPutBack)
+		is("much later", ask(board.recordOf("g", 7), now.Add(time.Minute), gone(c.r)), doPutBack)
 	}
 
 	// Put back again and again.
 	board := &ResourceBoard{}
 	now := 5000 * second
 	for range restoresMany {
-		is("taken away again", ask(board.bookOf("g", 7), now, gone(lostIP)), doPutBack)
-		board.finish(restored{book: "g", generation: 7})
+		is("taken away again", ask(board.recordOf("g", 7), now, gone(lostIP)), doPutBack)
+		board.finish(restored{record: "g", generation: 7})
 		board.takeDone(now)
 		now += second
 	}
-	is("too often", ask(board.bookOf("g", 7), now, gone(lostIP)), doGiveUp)
-	is("the next generation", ask(board.bookOf("g", 8), now, gone(lostIP)), doPutBack)
-	is("not within a minute", ask(board.bookOf("g", 8), now.Add(restoresWithin), gone(lostIP)), doPutBack)
+	is("too often", ask(board.recordOf("g", 7), now, gone(lostIP)), doGiveUp)
+	is("the next generation", ask(board.recordOf("g", 8), now, gone(lostIP)), doPutBack)
+	is("not within a minute", ask(board.recordOf("g", 8), now.Add(restoresWithin), gone(lostIP)), doPutBack)
 }
 
 // One look proves most, but not that a persistent address which never was here is lost, and not that a path to a disk is. A look that saw

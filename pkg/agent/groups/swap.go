@@ -44,7 +44,7 @@ const swapPause = time.Second
 // TendSwaps lets the addresses of groups that run here leave interfaces that have failed. It is an act of this node alone, and needs
 // nobody's leave: only what this node holds is moved, under the lease and the generation under which it holds it. One action per
 // group at a time: a start or a stop under way goes first, and a stop finds the address wherever it is.
-func (m *Groups) TendSwaps(view *state.State, now lease.Instant) {
+func (m *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {
 	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
 		g := m.groups[name]
 		if g.SwapSince != 0 && g.Extending { // it may last for minutes, and the address is not served meanwhile
@@ -63,7 +63,7 @@ func (m *Groups) TendSwaps(view *state.State, now lease.Instant) {
 		}
 		m.beginSwap(view, name, g, now)
 	}
-	m.Losses.Tend(view, now) // after this: an address that leaves its interface is not lost
+	m.Losses.Reconcile(view, now) // after this: an address that leaves its interface is not lost
 }
 
 func (m *Groups) beginSwap(view *state.State, name string, g *Group, now lease.Instant) {

@@ -54,7 +54,7 @@ func (g *Group) Heard(e monitor.Event) {
 }
 
 // TendApplications brings what is wrong with the applications here, and the end of a restart, into the log. It is repeated until the log shows it.
-func (m *Groups) TendApplications(view *state.State) {
+func (m *Groups) ReconcileApplications(view *state.State) {
 	if len(view.BehindFormat(9)) > 0 {
 		return
 	}

@@ -157,7 +157,7 @@ func (w *watch) take(wanted func(key string) bool) []watcher {
 
 // TendWatches ends the monitors of groups that the operator has suspended, and begins them again when they are resumed and the node has
 // looked at what the operator has started meanwhile (TendHandovers).
-func (m *Groups) TendWatches(view *state.State) {
+func (m *Groups) ReconcileWatches(view *state.State) {
 	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
 		g := m.groups[name]
 		if g.Watch == nil || g.Watch.suspended == suspended(view, name) || g.Watch.suspended && (g.Known.Suspended || g.Known.Resumed) {

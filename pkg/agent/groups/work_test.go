@@ -66,15 +66,15 @@ func newNode(t *testing.T, view *state.State, app executor.Executor) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	desk, err := scripts.New(own, scripts.Needs{Cluster: "c1", Boot: "b1", StateDir: t.TempDir(), LogDir: t.TempDir(),
+	events, err := scripts.New(own, scripts.Needs{Cluster: "c1", Boot: "b1", StateDir: t.TempDir(), LogDir: t.TempDir(),
 		Run: n.commands.Play, Unfinished: n.commands.Unfinished, Ran: func(bool) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	registry, met := executor.Registry{executor.KindApplication: app}, metrics.New("test")
 	worker := resources.New(own, resources.Needs{Executors: registry, Runner: runner, Tombstones: n.tombstones,
-		Metrics: met, Scripts: desk})
-	n.Groups = New(own, Needs{Worker: worker, Scripts: desk, Executors: registry, Metrics: met,
+		Metrics: met, Scripts: events})
+	n.Groups = New(own, Needs{Worker: worker, Scripts: events, Executors: registry, Metrics: met,
 		Tombstones: n.tombstones, TellSystem: func(string) {}, Watchdog: fakeWatchdog{&n.leaseOver}})
 	return n
 }
@@ -136,7 +136,7 @@ func whatAnOperatorGivesBack(t *testing.T) {
 		h.handover = nil
 		m.OnLoop(func() {
 			change()
-			m.TendHandovers(view)
+			m.ReconcileHandovers(view)
 		})
 		synctest.Wait()
 		if len(h.handover) != want {
@@ -225,7 +225,7 @@ func TestAnExtensionGivesWayToAFailedInterface(t *testing.T) {
 		ended, view := false, oneGroup()
 		m := newNode(t, view, &hand{})
 		*m.Get("rg") = Group{Job: resources.JobChange, Extending: extending, Cancel: func() { ended = true }, SwapSince: 1}
-		m.TendSwaps(view, 5)
+		m.ReconcileSwaps(view, 5)
 		if ended != extending {
 			t.Errorf("a change that is an extension (%v) was broken off (%v)", extending, ended)
 		}

@@ -72,7 +72,7 @@ func (m *Rings) gotEvent(e gossip.Event) {
 }
 
 // Tend makes the gossip rings those of the definition: one for each network on which this node has an address. Of the loop.
-func (m *Rings) Tend(d *cluster.Definition) {
+func (m *Rings) Reconcile(d *cluster.Definition) {
 	var rings []gossip.Ring
 	if self := d.Node(m.Name()); self != nil {
 		for _, w := range d.Networks {

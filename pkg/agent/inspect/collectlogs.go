@@ -49,7 +49,7 @@ const (
 )
 
 // logsDesk has the newest archive of this node.
-type logsDesk struct {
+type logCollection struct {
 	mu    sync.Mutex // held while an archive is made: one at a time
 	id    string
 	file  *os.File
@@ -128,7 +128,7 @@ func (h *Host) nameIn(m *Inspection) string {
 }
 
 // drop forgets the archive. The file has no name: its space is free then.
-func (d *logsDesk) drop() {
+func (d *logCollection) drop() {
 	if d.timer != nil {
 		d.timer.Stop()
 	}
@@ -139,7 +139,7 @@ func (d *logsDesk) drop() {
 }
 
 // makeLogs makes the archive in a file without a name, which vanishes with the process.
-func (h *Host) makeLogs(ctx context.Context, m *Inspection, d *logsDesk, id string) error {
+func (h *Host) makeLogs(ctx context.Context, m *Inspection, d *logCollection, id string) error {
 	d.drop()
 	f, err := os.CreateTemp(h.Node.LogDir, ".logs-*") // mode 0600
 	if err != nil {

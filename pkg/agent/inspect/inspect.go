@@ -51,7 +51,7 @@ type Host struct {
 	auditMu  sync.Mutex
 	audit    *logfile.Queue // opened once, under auditMu
 	auditLog *slog.Logger   // writes to audit, and is made with it
-	logs     logsDesk       // under its own lock
+	logs     logCollection  // under its own lock
 }
 
 // Needs is what an inspection needs of the rest of the daemon.

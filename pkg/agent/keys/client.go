@@ -210,7 +210,7 @@ func (m *Keys) loadClientUses() {
 }
 
 // tendClients ends what void certificates have open, warns of those that expire, and stores the last uses. Of the loop.
-func (m *Keys) tendClients(view *state.State, now time.Time) {
+func (m *Keys) reconcileClients(view *state.State, now time.Time) {
 	m.needs.Links.CheckClients()
 	m.Concerns.RaiseForCluster("clients", expiring(view, now))
 	d := &m.clients

@@ -48,7 +48,7 @@ func (d *daemons) understand(now lease.Instant) bool {
 }
 
 // tendDaemons asks the living members for their formats until the log has a key. Of the leader's loop.
-func (m *Keys) tendDaemons(t *member.Term, view *state.State, now lease.Instant) {
+func (m *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.Instant) {
 	d, pause := m.daemons, askDaemons
 	if len(view.BehindFormat(keysFormat)) > 0 {
 		pause = askOlder

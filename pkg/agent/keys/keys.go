@@ -73,7 +73,7 @@ type Log interface {
 // Rings runs gossip. Its methods are called only from the loop.
 type Rings interface {
 	// Tend starts the rings that the definition needs.
-	Tend(*cluster.Definition)
+	Reconcile(*cluster.Definition)
 	// SetKeys puts keys in force. The first one signs.
 	SetKeys(keys [][]byte) error
 }
@@ -104,9 +104,9 @@ func (m *Keys) Lead(t *member.Term, volume VolumeMembers, view *state.State, now
 	if m.term != t {
 		m.term, m.gossipKey, m.ca, m.daemons = t, &gossipRotation{}, &caRotation{}, &daemons{}
 	}
-	m.tendDaemons(t, view, now)
-	m.tendGossipRotation(t, view, now)
-	m.tendCARotation(t, volume, view, now)
+	m.reconcileDaemons(t, view, now)
+	m.reconcileGossipRotation(t, view, now)
+	m.reconcileCARotation(t, volume, view, now)
 }
 
 // PostponeRings returns true while the log is replayed up to the entry that this node already trusts. Pass starts the

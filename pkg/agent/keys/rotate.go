@@ -54,20 +54,20 @@ func (m *Keys) Pass(view *state.State, now lease.Instant) {
 	}
 	if m.ringsLater {
 		m.ringsLater = false
-		m.needs.Rings.Tend(view.Definition)
+		m.needs.Rings.Reconcile(view.Definition)
 	}
 	if numbers := view.GossipKeyNumbers(); m.gossip != nil && !slices.Equal(numbers, m.gossip) {
 		m.changeGossipKeys(numbers)
 	}
 	if now.Sub(m.checked) >= checkCerts {
 		m.checked = now
-		m.tendClients(view, m.Wall())
+		m.reconcileClients(view, m.Wall())
 		if view.Certs != nil {
 			m.needs.Links.CheckCertificates()
 		}
 	}
 	if view.CA != nil {
-		m.tendTrust(view, now)
+		m.reconcileTrust(view, now)
 	}
 	m.followMemberKeys(view)
 	own := m.id.Number()
@@ -167,7 +167,7 @@ type gossipRotation struct {
 }
 
 // tendGossipRotation takes the next step of a rotation when every living node has the one before. Of the leader's loop.
-func (m *Keys) tendGossipRotation(led *member.Term, view *state.State, now lease.Instant) {
+func (m *Keys) reconcileGossipRotation(led *member.Term, view *state.State, now lease.Instant) {
 	r := m.gossipKey
 	next := view.NextGossipStep()
 	switch {

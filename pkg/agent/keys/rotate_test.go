@@ -296,7 +296,7 @@ func TestCARotation(t *testing.T) {
 }
 
 func (l ringLinks) Followers() map[string]consensus.Follower { return l.r.applied() }
-func (ringLinks) Tend(*cluster.Definition)                   {}
+func (ringLinks) Reconcile(*cluster.Definition)              {}
 
 func (l ringLinks) SetKeys(keys [][]byte) error {
 	l.r.gossip[l.node] += fmt.Sprintf("%d ", len(keys))

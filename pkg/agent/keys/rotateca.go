@@ -46,12 +46,12 @@ func (t *trustState) follows(view *state.State) bool { return view.CA == nil || 
 
 func termsOf(view *state.State) identity.Terms {
 	signs, trusted := view.SigningCA()
-	t := identity.Terms{Signs: signs, Trusted: trusted, At: view.Index, Heirs: view.CA.Heirs}
+	t := identity.Terms{Signs: signs, Trusted: trusted, At: view.Index, CrossSignedChain: view.CA.CrossSignedChain}
 	if next := view.NextCA(); next != nil && next.Used != 0 {
-		t.Heirs = append(slices.Clip(t.Heirs), next.Heir)
+		t.CrossSignedChain = append(slices.Clip(t.CrossSignedChain), next.CrossSigned)
 	}
-	for _, node := range slices.Sorted(maps.Keys(view.CA.Cards)) {
-		t.Cards = append(t.Cards, view.CA.Cards[node])
+	for _, node := range slices.Sorted(maps.Keys(view.CA.MemberCerts)) {
+		t.MemberCerts = append(t.MemberCerts, view.CA.MemberCerts[node])
 	}
 	return t
 }
@@ -63,7 +63,7 @@ func (m *Keys) TrustsAhead(view *state.State) bool {
 }
 
 // tendTrust makes this node trust whom the log says, and tells the log when it holds the next CA. Of the loop.
-func (m *Keys) tendTrust(view *state.State, now lease.Instant) {
+func (m *Keys) reconcileTrust(view *state.State, now lease.Instant) {
 	k := &m.trust
 	if k.busy || now < k.retry {
 		return
@@ -85,7 +85,7 @@ func (m *Keys) tendTrust(view *state.State, now lease.Instant) {
 		return
 	}
 	k.said = now
-	m.Submit(&state.Command{CA: &state.CAStep{Step: state.CAHold, Name: next.Name, Node: m.Name(), Card: m.id.CardDigest()}})
+	m.Submit(&state.Command{CA: &state.CAStep{Step: state.CAHold, Name: next.Name, Node: m.Name(), MemberCert: m.id.MemberCertDigest()}})
 }
 
 func (m *Keys) gotFollowed(ca *state.CA, err error) {
@@ -118,7 +118,7 @@ type caRotation struct {
 }
 
 // tendCARotation does what the rotation of the CA needs next. Of the leader's loop.
-func (m *Keys) tendCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
+func (m *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	r := m.ca
 	next := view.NextCA()
 	if next == nil || r.busy.Load() {
@@ -177,12 +177,12 @@ func (m *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) (
 		if made := r.made; made != nil && made.Name() == name {
 			return nil, m.id.TakeCA(made, view.Index)
 		}
-		made, heir, former, err := m.id.NextCA()
+		made, crossSigned, former, err := m.id.NextCA()
 		if err != nil {
 			return nil, err
 		}
 		r.made = made
-		return &state.CAStep{Step: state.CAOffer, Name: made.Name(), Former: former, Heir: heir}, nil
+		return &state.CAStep{Step: state.CAOffer, Name: made.Name(), Former: former, CrossSigned: crossSigned}, nil
 	}
 	ca, err := m.id.GiveCA(name)
 	if err != nil {

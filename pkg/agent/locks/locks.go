@@ -123,7 +123,7 @@ func (m *Locks) keepLocks(ctx context.Context) {
 	idle := true
 	for {
 		news := m.news.Wait()
-		busy := m.tendLocks(ctx)
+		busy := m.reconcileLocks(ctx)
 		switch {
 		case busy && idle:
 			tick.Reset(lockPace)
@@ -141,7 +141,7 @@ func (m *Locks) keepLocks(ctx context.Context) {
 }
 
 // tendLocks is one look at all sessions. It reports whether there are any.
-func (m *Locks) tendLocks(ctx context.Context) bool {
+func (m *Locks) reconcileLocks(ctx context.Context) bool {
 	view, now := m.View(), m.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -58,13 +58,13 @@ func TestLockNeedsAGrant(t *testing.T) {
 			if err != nil || got.Held != c.held || len(s.held) > 0 != c.held {
 				t.Errorf("%+v %v, want held %v", got, err, c.held)
 			}
-			m.tendLocks(t.Context())
+			m.reconcileLocks(t.Context())
 			if s.lost != "" {
 				t.Errorf("lost: %s", s.lost)
 			}
 			if c.held { // and is told when the grant grows old
 				m.Shared.Lease.Store(&member.Lease{Requested: now.Add(-soft), Soft: soft})
-				m.tendLocks(t.Context())
+				m.reconcileLocks(t.Context())
 				if _, err := m.taken(s, "other", 8, index); s.lost == "" || api.CodeOf(err) != api.CodeNotFound {
 					t.Errorf("a holder without a grant: lost %q, %v", s.lost, err)
 				}

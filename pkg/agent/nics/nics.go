@@ -230,7 +230,7 @@ func (w *netWatcher) take(r nicRound) {
 	if n == nil {
 		return
 	}
-	book(n.nics, r.answered)
+	record(n.nics, r.answered)
 }
 
 // leadAround makes routes avoid the failed interfaces of networks that have others. It reports whether that is done.

@@ -180,7 +180,7 @@ func (m *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r *
 			}
 		}
 	}
-	r.book(f)
+	r.record(f)
 }
 
 // othersLive reports whether any other node may be running.

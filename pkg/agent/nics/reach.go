@@ -100,7 +100,7 @@ type finding struct {
 
 // book takes a finding. A network is lost only if another node was better off at both ends of the patience, and this
 // node had no answer in between. It is back after hitLimit good rounds.
-func (r *reach) book(f finding) {
+func (r *reach) record(f finding) {
 	switch {
 	case f.lack == lacksNothing, r.lost == lacksAnybody && f.asked && !f.elsewhere:
 		r.behind = 0

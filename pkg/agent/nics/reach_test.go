@@ -58,7 +58,7 @@ func TestANetworkIsLostOnlyWhileAnotherNodeIsBetterOff(t *testing.T) {
 	} {
 		var r reach
 		for _, f := range c.rounds {
-			r.book(f)
+			r.record(f)
 		}
 		if r.lost != c.lost || r.behind != c.behind {
 			t.Errorf("%s: lost %q, behind since %d; want %q and %d", c.name, r.lost, r.behind, c.lost, c.behind)

@@ -39,7 +39,7 @@ type nic struct {
 
 // book takes the outcome of one question on each interface; one that was not asked is missing in it. While nobody is answered
 // anywhere no interface falls behind the others: when all come back together the first answer proves nothing against the rest.
-func book(nics []*nic, answered map[string]bool) {
+func record(nics []*nic, answered map[string]bool) {
 	some := anyTrue(answered)
 	for _, n := range nics {
 		yes, asked := answered[n.name]

@@ -193,7 +193,7 @@ func TestJudge(t *testing.T) {
 					answered[x.name] = c.rounds[x.name][i] == 'y'
 				}
 			}
-			book(nics, answered)
+			record(nics, answered)
 			judge(nics, c.elsewhere && i == n-1)
 		}
 		judge(nics, false) // what was found stays found

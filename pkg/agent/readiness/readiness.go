@@ -149,7 +149,7 @@ func (m *Readiness) report(lane string, found []Finding) {
 	defer m.mu.Unlock()
 	m.findings[lane] = found
 	view := m.View()
-	list := m.tendStrays(view)
+	list := m.reconcileStrays(view)
 	for _, f := range slices.Concat(m.findings["quick"], m.findings["slow"]) {
 		held := view.Instance(f.Resource.Group, m.Name()).Held
 		c, shown := f.concern(m.Name(), held)

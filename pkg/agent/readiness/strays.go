@@ -154,7 +154,7 @@ func (m *Readiness) protected(view *state.State, group string) string {
 }
 
 // tendStrays has new strays stopped, and returns the concerns about those that stay. The caller holds the lock.
-func (m *Readiness) tendStrays(view *state.State) []concern.Concern {
+func (m *Readiness) reconcileStrays(view *state.State) []concern.Concern {
 	maps.DeleteFunc(m.sightings, func(k key, s sighting) bool {
 		app := view.Definition.ApplicationController(k.name)
 		return !m.standsBy(view, k.group) || app == nil || neighbourOf(app) != neighbourOf(s.r.App) ||

@@ -58,7 +58,7 @@ func BeginEpoch(dir string, epoch uint64) error {
 
 // tendEpoch ends a daemon whose links speak an older epoch than its log, because the file was lost: it would talk to
 // those that were left behind. The next one is right.
-func (m *Recovery) tendEpoch(view *state.State) {
+func (m *Recovery) reconcileEpoch(view *state.State) {
 	if view.Epoch <= m.epoch || m.epochTold {
 		return
 	}

@@ -293,7 +293,7 @@ func AnswerMemory(from string, body []byte, view *state.State, unapplied func(fu
 }
 
 // tendMemory brings this start's value into the log, and notes when it is there.
-func (m *Recovery) tendMemory(view *state.State, introduced bool) {
+func (m *Recovery) reconcileMemory(view *state.State, introduced bool) {
 	n := view.Node(m.Name())
 	if n == nil || !introduced {
 		return

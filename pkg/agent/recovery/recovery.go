@@ -104,6 +104,6 @@ func (m *Recovery) Epoch() uint64 { return m.epoch }
 
 // Pass is this part of a pass of the loop. introduced says that the log knows this boot.
 func (m *Recovery) Pass(view *state.State, introduced bool) {
-	m.tendEpoch(view)
-	m.tendMemory(view, introduced)
+	m.reconcileEpoch(view)
+	m.reconcileMemory(view, introduced)
 }

@@ -13,7 +13,7 @@ const settled = time.Second
 
 // tendNodeUp notes node_up_complete when this node's cluster services have started and its groups are where they are to be. Of the loop
 // alone.
-func (d *Scripts) tendNodeUp(view *state.State) {
+func (d *Scripts) reconcileNodeUp(view *state.State) {
 	if !d.rising {
 		return
 	}

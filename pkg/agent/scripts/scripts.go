@@ -178,7 +178,7 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 		d.begun, d.taken = true, d.readMark(view)
 		d.rising, d.quiet = d.risen(view), d.now()
 	}
-	d.tendNodeUp(view)
+	d.reconcileNodeUp(view)
 	if last == d.taken {
 		return
 	}

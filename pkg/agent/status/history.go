@@ -19,8 +19,8 @@ import (
 // file a day below adm/history. One goroutine at a time may write.
 type historyLog struct {
 	dir, node string
-	last      uint64   // newest event written
-	times     timeBook // used by any goroutine
+	last      uint64    // newest event written
+	times     timeIndex // used by any goroutine
 }
 
 func openHistory(logDir, node string) (*historyLog, error) {

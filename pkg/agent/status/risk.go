@@ -77,7 +77,7 @@ type riskTold struct {
 }
 
 // TendRisk brings a risk that lasts, and its end, into the history. Of the leader's loop.
-func (m *Board) TendRisk(led *member.Term, view *state.State, now lease.Instant) {
+func (m *Board) ReconcileRisk(led *member.Term, view *state.State, now lease.Instant) {
 	c := api.Cluster{Leader: m.Name()}
 	zero := 0.0
 	c.AgeSeconds = &zero

@@ -10,7 +10,7 @@ import (
 // A timeBook says when something became as it is. The replicated state says at which entry of the log, and the history
 // has the time of that entry. The history is bounded, so the times that are still asked for are kept here for as long
 // as the daemon runs.
-type timeBook struct {
+type timeIndex struct {
 	mu      sync.Mutex
 	last    uint64               // newest event read
 	newest  time.Time            // its time
@@ -23,7 +23,7 @@ type timeBook struct {
 const maxTimes = 8192
 
 // read takes what is new in the view's history.
-func (b *timeBook) read(view *state.State) {
+func (b *timeIndex) read(view *state.State) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	newest := view.LastEvent()
@@ -66,21 +66,21 @@ func referred(view *state.State, at map[uint64]time.Time) map[uint64]time.Time {
 }
 
 // of is the time of an entry; nil: not known.
-func (b *timeBook) of(index uint64) *time.Time {
+func (b *timeIndex) of(index uint64) *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return known(b.at[index])
 }
 
 // ofNewest is when the cluster last did anything.
-func (b *timeBook) ofNewest() *time.Time {
+func (b *timeIndex) ofNewest() *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return known(b.newest)
 }
 
 // ofVersion is since when the changes of a version of the definition are known to wait.
-func (b *timeBook) ofVersion(version uint64, now time.Time) *time.Time {
+func (b *timeIndex) ofVersion(version uint64, now time.Time) *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, ok := b.changed[version]; !ok {
@@ -93,7 +93,7 @@ func (b *timeBook) ofVersion(version uint64, now time.Time) *time.Time {
 }
 
 // ofNode is since when a node is in its state.
-func (b *timeBook) ofNode(n *state.Node) *time.Time {
+func (b *timeIndex) ofNode(n *state.Node) *time.Time {
 	switch {
 	case n.Dead != nil:
 		return known(n.Dead.At)

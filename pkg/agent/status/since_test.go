@@ -16,7 +16,7 @@ func TestAnOlderViewForgetsNoTimes(t *testing.T) {
 		return next
 	}
 	s := note(state.New())
-	first, b := s.Index, timeBook{}
+	first, b := s.Index, timeIndex{}
 	b.read(s)
 	older := s
 	for range 2000 {

@@ -340,7 +340,7 @@ func (m *Volume) keepDisk(ctx context.Context) {
 		}
 	}
 	for ctx.Err() == nil {
-		pause := tendInterval
+		pause := reconcileInterval
 		want := m.Used()
 		if want == nil {
 			m.disk.trouble.Store(nil)

@@ -49,7 +49,7 @@ func diskPair(t *testing.T) (a, b *diskNode, clock bubbleClock) {
 	d := repositorytest.NewDisk(repository.MinLabSize)
 	var members []repository.Member
 	for _, n := range []string{"a", "b"} {
-		members = append(members, repository.Member{Name: n, Card: repositorytest.Authority(n).Card()})
+		members = append(members, repository.Member{Name: n, MemberCert: repositorytest.Authority(n).MemberCert()})
 	}
 	timings := repository.TimingsFor(1500 * time.Millisecond)
 	if _, err := repository.Format(repository.FormatOptions{Device: d.Open(), Size: d.Size(), Cluster: testVolumeCluster, Node: "a",

@@ -64,14 +64,14 @@ type memberOrder struct {
 
 // A volumeMember is one node that belongs on the list. Without a card it stays as it is, if it is there.
 type volumeMember struct {
-	Name string `json:"name"`
-	Card []byte `json:"card,omitempty"`
+	Name       string `json:"name"`
+	MemberCert []byte `json:"card,omitempty"`
 }
 
 // An introduction is what a node says of itself: its certificate, and the server id under which it was made a member.
 type introduction struct {
-	RaftID string `json:"raft_id"`
-	Card   []byte `json:"card"`
+	RaftID     string `json:"raft_id"`
+	MemberCert []byte `json:"card"`
 }
 
 // volumeKept is the end of a comparison.
@@ -90,11 +90,11 @@ func (m *Members) Keep(led *Lead, view *state.State, now lease.Instant) {
 		return
 	}
 	for _, v := range append([]cluster.Repository{*d.Repository()}, d.SpareRepositories()...) {
-		m.tendMembersOf(led, view, v, now)
+		m.reconcileMembersOf(led, view, v, now)
 	}
 }
 
-func (m *Members) tendMembersOf(led *Lead, view *state.State, repo cluster.Repository, now lease.Instant) {
+func (m *Members) reconcileMembersOf(led *Lead, view *state.State, repo cluster.Repository, now lease.Instant) {
 	k := led.volumes[repo.UUID]
 	if k == nil {
 		k = &volumeKeeping{}
@@ -155,7 +155,7 @@ func (m *Members) compareMembers(ctx context.Context, order memberOrder, ids map
 	for i := range order.Members {
 		v := &order.Members[i]
 		if v.Name == m.Name() {
-			v.Card = m.needs.Identity.Card()
+			v.MemberCert = m.needs.Identity.MemberCert()
 			continue
 		}
 		if !alive[v.Name] {
@@ -170,7 +170,7 @@ func (m *Members) compareMembers(ctx context.Context, order memberOrder, ids map
 			unasked = errors.Join(unasked, fmt.Errorf("ask node %s for its certificate: %w", v.Name, err))
 			continue
 		}
-		v.Card = in.Card
+		v.MemberCert = in.MemberCert
 	}
 	return errors.Join(m.haveMembersKept(ctx, order, alive), unasked)
 }
@@ -195,7 +195,7 @@ func (m *Members) haveMembersKept(ctx context.Context, order memberOrder, alive 
 }
 
 func (m *Members) serveIntroduce(context.Context, string, []byte) (introduction, error) {
-	return introduction{RaftID: m.needs.Identity.RaftID, Card: m.needs.Identity.Card()}, nil
+	return introduction{RaftID: m.needs.Identity.RaftID, MemberCert: m.needs.Identity.MemberCert()}, nil
 }
 
 // serveKeepMembers does it for a leader that has no place on the volume, or does not reach it.
@@ -253,27 +253,27 @@ func (m *Members) keepMembersNow(order memberOrder) error {
 // membersChange is what makes the list as wanted; what is empty if nothing is to be done.
 func membersChange(now []repository.Member, want []volumeMember) (c repository.Change, what string) {
 	var words []string
-	cards := map[string][]byte{}
+	memberCerts := map[string][]byte{}
 	for _, w := range want {
-		cards[w.Name] = w.Card
+		memberCerts[w.Name] = w.MemberCert
 	}
 	there := map[string]bool{}
 	for _, h := range now {
-		card, wanted := cards[h.Name]
+		memberCert, wanted := memberCerts[h.Name]
 		there[h.Name] = true
 		switch {
 		case !wanted:
 			c.Remove = append(c.Remove, h.Name)
 			words = append(words, h.Name+" is no member any more")
-		case card != nil && !bytes.Equal(card, h.Card):
+		case memberCert != nil && !bytes.Equal(memberCert, h.MemberCert):
 			c.Remove = append(c.Remove, h.Name)
-			c.Add = append(c.Add, repository.Member{Name: h.Name, Card: card})
+			c.Add = append(c.Add, repository.Member{Name: h.Name, MemberCert: memberCert})
 			words = append(words, h.Name+" has a new certificate")
 		}
 	}
 	for _, w := range want {
-		if !there[w.Name] && w.Card != nil {
-			c.Add = append(c.Add, repository.Member{Name: w.Name, Card: w.Card})
+		if !there[w.Name] && w.MemberCert != nil {
+			c.Add = append(c.Add, repository.Member{Name: w.Name, MemberCert: w.MemberCert})
 			words = append(words, w.Name+" is a new member")
 		}
 	}

@@ -11,12 +11,12 @@ import (
 )
 
 // heirs is a voter's process that notes to whom it was handed over.
-type heirs struct {
+type crossSignedChain struct {
 	voter.Proc
 	names []string
 }
 
-func (h *heirs) HandOver(node string) { h.names = append(h.names, node) }
+func (h *crossSignedChain) HandOver(node string) { h.names = append(h.names, node) }
 
 // twoNodes is a cluster with two networks, in which n2 is dead.
 func twoNodes() *state.State {
@@ -49,7 +49,7 @@ func TestVoterGoesToANodeThatAsksForIt(t *testing.T) {
 			for _, b := range c.beats {
 				m.sawBeat("n2", b, m.Now().Add(-c.age))
 			}
-			proc := &heirs{}
+			proc := &crossSignedChain{}
 			run := &voterRun{proc: proc}
 			run.report.Store(&voter.Report{State: voter.Running})
 			moved := (&mover{Volume: m.Volume, downAt: m.Now().Add(-time.Minute)}).move(run, c.rested)

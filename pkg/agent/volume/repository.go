@@ -92,17 +92,17 @@ type voterPacer struct {
 }
 
 const (
-	tendInterval  = 200 * time.Millisecond
-	tendSeldom    = time.Second            // while all processes run and no network is lost
-	voterPause    = 500 * time.Millisecond // before a process that has ended is started again
-	voterPauseMax = 8 * time.Second        // and again, as long as none finds the volume in order for
-	voterSteady   = 10 * time.Second       // this long
-	voterEndLimit = 2 * time.Second
+	reconcileInterval = 200 * time.Millisecond
+	quietInterval     = time.Second            // while all processes run and no network is lost
+	voterPause        = 500 * time.Millisecond // before a process that has ended is started again
+	voterPauseMax     = 8 * time.Second        // and again, as long as none finds the volume in order for
+	voterSteady       = 10 * time.Second       // this long
+	voterEndLimit     = 2 * time.Second
 )
 
 // keepVoter keeps the processes of the volumes that vote running, until ctx ends.
 func (m *Volume) keepVoter(ctx context.Context) {
-	tick := time.NewTicker(tendInterval)
+	tick := time.NewTicker(reconcileInterval)
 	defer tick.Stop()
 	moves := &mover{Volume: m}
 	pacers := map[string]*voterPacer{}
@@ -120,9 +120,9 @@ func (m *Volume) keepVoter(ctx context.Context) {
 			continue
 		}
 		if moves.noteLoss(); moves.downAt == 0 && len(running) == len(want) {
-			tick.Reset(tendSeldom)
+			tick.Reset(quietInterval)
 		} else {
-			tick.Reset(tendInterval)
+			tick.Reset(reconcileInterval)
 		}
 		for uuid, run := range running {
 			if !slices.Contains(want, run.volume) {
@@ -135,14 +135,14 @@ func (m *Volume) keepVoter(ctx context.Context) {
 			continue
 		}
 		for _, v := range want {
-			m.tendVoter(ctx, v, running[v.UUID], pacers)
+			m.reconcileVoter(ctx, v, running[v.UUID], pacers)
 		}
 		moves.look(running)
 	}
 }
 
 // tendVoter starts the volume's process if it does not run and its pause is over.
-func (m *Volume) tendVoter(ctx context.Context, v cluster.Repository, run *voterRun, pacers map[string]*voterPacer) {
+func (m *Volume) reconcileVoter(ctx context.Context, v cluster.Repository, run *voterRun, pacers map[string]*voterPacer) {
 	p := pacers[v.UUID]
 	if p == nil {
 		p = &voterPacer{pause: voterPause}
@@ -327,8 +327,8 @@ func (m *Volume) Alive(server string) bool {
 // Formatting. It is its own step, never done by itself, and destroys what is on the device.
 
 // serveCard gives this node's certificate, to which the volume's key is sealed.
-func (m *Volume) serveCard(context.Context, string, []byte) ([]byte, error) {
-	return m.needs.Identity.Card(), nil
+func (m *Volume) serveMemberCert(context.Context, string, []byte) ([]byte, error) {
+	return m.needs.Identity.MemberCert(), nil
 }
 
 // What a volume must be able to keep, by the size of the state when it is formatted: its snapshot, the log behind it,
@@ -378,10 +378,10 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 	}
 	members := []repository.Member{}
 	for i := range d.Nodes {
-		card := m.needs.Identity.Card()
+		memberCert := m.needs.Identity.MemberCert()
 		if name := d.Nodes[i].Name; name != m.Name() {
 			var err error
-			if card, err = member.Ask[[]byte](ctx, m.Member, name, rpcCard, nil); err != nil {
+			if memberCert, err = member.Ask[[]byte](ctx, m.Member, name, rpcMemberCert, nil); err != nil {
 				joined := "Start its daemon, or repair the network"
 				if n := view.Node(name); n == nil || n.Incarnation == 0 {
 					joined = "It has not joined the cluster yet: run clmgr join cluster there"
@@ -389,7 +389,7 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 				return api.Reply{Refused: fmt.Sprintf("node %s must be reachable when a repository is formatted. %s (%v)", name, joined, err)}, nil
 			}
 		}
-		members = append(members, repository.Member{Name: d.Nodes[i].Name, Card: card})
+		members = append(members, repository.Member{Name: d.Nodes[i].Name, MemberCert: memberCert})
 		// On AIX only the node that has imported a volume group knows that the disk belongs to it.
 		if name := d.Nodes[i].Name; name != m.Name() {
 			why, err := member.Ask[string](ctx, m.Member, name, rpcDiskFits, repo.Device)

@@ -23,7 +23,7 @@ import (
 
 // Calls between nodes.
 const (
-	rpcCard        = "card"
+	rpcMemberCert  = "card"
 	rpcIntroduce   = "introduce"
 	rpcKeepMembers = "keep-members"
 	rpcDiskFits    = "disk-fits"
@@ -133,7 +133,7 @@ func New(own *member.Member, needs Needs) *Volume {
 	m.cut.Volume = m
 	m.Members, m.Spares = &Members{Member: own, needs: &m.needs}, &Spares{Member: own, needs: &m.needs, volume: m}
 	m.loadVolume()
-	member.Serve(own, rpcCard, m.serveCard)
+	member.Serve(own, rpcMemberCert, m.serveMemberCert)
 	member.Serve(own, rpcIntroduce, m.Members.serveIntroduce)
 	member.Serve(own, rpcKeepMembers, m.Members.serveKeepMembers)
 	member.Serve(own, rpcDiskFits, serveDiskFits)

@@ -139,13 +139,13 @@ func Run(ctx context.Context, o Options, needs Needs) (err error) {
 
 type voterProcess struct {
 	Options
-	needs  Needs
-	id     *identity.Identity
-	vol    *repository.Volume
-	log    *slog.Logger
-	cancel context.CancelCauseFunc
-	heir   atomic.Pointer[string] // to whom the voter is given
-	ends   atomic.Pointer[voterEnds]
+	needs       Needs
+	id          *identity.Identity
+	vol         *repository.Volume
+	log         *slog.Logger
+	cancel      context.CancelCauseFunc
+	crossSigned atomic.Pointer[string] // to whom the voter is given
+	ends        atomic.Pointer[voterEnds]
 }
 
 // voterEnds are the voter's ends of the links, and as whom it speaks there.
@@ -196,7 +196,7 @@ func (p *voterProcess) takeOrders(ctx context.Context) {
 			p.vol.Hurry()
 		}
 		if node, ok := strings.CutPrefix(lines.Text(), "handover "); ok {
-			p.heir.Store(&node)
+			p.crossSigned.Store(&node)
 			p.cancel(errHandedOver)
 			return
 		}
@@ -223,7 +223,7 @@ func (p *voterProcess) run(ctx context.Context) error {
 		}
 		return err
 	}
-	store := &givenStore{Voter: claim, heir: &p.heir}
+	store := &givenStore{Voter: claim, crossSigned: &p.crossSigned}
 	fsm := member.NewMachine(func() {}, func(why string) { p.Exit(why) })
 	links, err := p.openLinks(fsm)
 	if err != nil {
@@ -391,11 +391,11 @@ func voterAddrs(n *config.Node, port string) []string {
 // givenStore gives the claim up to the heir, if there is one.
 type givenStore struct {
 	*repository.Voter
-	heir *atomic.Pointer[string]
+	crossSigned *atomic.Pointer[string]
 }
 
 func (s *givenStore) Close() error {
-	if to := s.heir.Load(); to != nil {
+	if to := s.crossSigned.Load(); to != nil {
 		return s.HandOver(*to)
 	}
 	return s.Voter.Close()

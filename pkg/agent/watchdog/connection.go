@@ -92,7 +92,7 @@ func (m *Watchdog) lostDeadman(dm Deadman) {
 // SetArmed arms or disarms, beside the loop.
 func (m *Watchdog) SetArmed(arm bool) {
 	if arm {
-		m.Tend(m.View(), m.Now()) // other timings are quicker to give before the arming
+		m.Reconcile(m.View(), m.Now()) // other timings are quicker to give before the arming
 	}
 	if m.dm == nil || m.busy {
 		return

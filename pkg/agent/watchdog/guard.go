@@ -170,7 +170,7 @@ func (g *guard) end(now lease.Instant) {
 }
 
 // tendGuard lets go for a deadman that is gone: with it there, Disarm does. Of the loop.
-func (m *Watchdog) tendGuard() {
+func (m *Watchdog) reconcileGuard() {
 	if m.dm != nil || !m.guard.holding() || !m.needs.Groups.AllStopped(m.View()) {
 		return
 	}

@@ -130,8 +130,8 @@ func (m *Watchdog) FormerEnd() (bootID, why string, fired bool) {
 }
 
 // TendNote keeps the note about a reset that may come, and the guard. Of the loop.
-func (m *Watchdog) TendNote(now lease.Instant) {
-	m.tendGuard()
+func (m *Watchdog) ReconcileNote(now lease.Instant) {
+	m.reconcileGuard()
 	why := ""
 	switch {
 	case m.dm == nil: // nothing is known: what was noted stands

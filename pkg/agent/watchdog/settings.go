@@ -77,7 +77,7 @@ func (m *Watchdog) saveSettings(s deadman.Settings) error {
 
 // Tend takes over what the deadman has done by itself, and makes one step towards the cluster's timings and mode, if
 // there is one to make. Of the loop.
-func (m *Watchdog) Tend(view *state.State, now lease.Instant) {
+func (m *Watchdog) Reconcile(view *state.State, now lease.Instant) {
 	if m.dm == nil || m.busy {
 		return
 	}

@@ -43,13 +43,13 @@ type Group struct {
 }
 
 // A Book is what the node's own files have. Users and groups of a directory service are not in it.
-type Book struct {
+type Database struct {
 	Users  []User
 	Groups []Group
 }
 
 // User finds a user; nil: there is none.
-func (b *Book) User(name string) *User {
+func (b *Database) User(name string) *User {
 	i := slices.IndexFunc(b.Users, func(u User) bool { return u.Name == name })
 	if i < 0 {
 		return nil
@@ -58,7 +58,7 @@ func (b *Book) User(name string) *User {
 }
 
 // Group finds a group; nil: there is none.
-func (b *Book) Group(name string) *Group {
+func (b *Database) Group(name string) *Group {
 	i := slices.IndexFunc(b.Groups, func(g Group) bool { return g.Name == name })
 	if i < 0 {
 		return nil
@@ -67,7 +67,7 @@ func (b *Book) Group(name string) *Group {
 }
 
 // PrimaryOf is a user whose primary group that is; empty: nobody's.
-func (b *Book) PrimaryOf(group string) string {
+func (b *Database) PrimaryOf(group string) string {
 	i := slices.IndexFunc(b.Users, func(u User) bool { return u.Group == group })
 	if i < 0 {
 		return ""
@@ -177,7 +177,7 @@ type Keeper struct {
 
 // A system says in which files and by which commands it is done. Its methods that return commands look at nothing but their arguments.
 type system interface {
-	read(ctx context.Context, k *Keeper) (Book, error)
+	read(ctx context.Context, k *Keeper) (Database, error)
 	// own is the group that a user is in when none is said: empty, one of its own name.
 	own() string
 	shell(k *Keeper) string
@@ -223,7 +223,7 @@ func (k *Keeper) OwnGroup() string { return k.sys.own() }
 func (k *Keeper) DefaultShell() string { return k.sys.shell(k) }
 
 // Read reads the node's files.
-func (k *Keeper) Read(ctx context.Context) (Book, error) { return k.sys.read(ctx, k) }
+func (k *Keeper) Read(ctx context.Context) (Database, error) { return k.sys.read(ctx, k) }
 
 // Stranger is the name under which a directory service knows a user ("passwd") or group ("group") that the node's own files do not
 // have; empty: nobody has that name or number.
@@ -233,13 +233,13 @@ func (k *Keeper) Stranger(ctx context.Context, database, key string) (string, er
 
 // SetUser makes the user, or changes it to be so. made says that there was none. A primary group that is missing is made with groupID.
 func (k *Keeper) SetUser(ctx context.Context, name string, c Change, groupID int) (made bool, changed []string, err error) {
-	book, err := k.Read(ctx)
+	db, err := k.Read(ctx)
 	if err != nil {
 		return false, nil, err
 	}
-	now := book.User(name)
+	now := db.User(name)
 	if now == nil {
-		if book.Group(c.Group) == nil && groupID != 0 {
+		if db.Group(c.Group) == nil && groupID != 0 {
 			if err := k.do(ctx, k.sys.addGroup(Group{Name: c.Group, ID: groupID})); err != nil {
 				return false, nil, err
 			}
@@ -262,8 +262,8 @@ func (k *Keeper) SetUser(ctx context.Context, name string, c Change, groupID int
 
 // halfNumbered adds to an error what no second attempt mends: the user has its new number, and its files may have the old one.
 func (k *Keeper) halfNumbered(ctx context.Context, now, want User, err error) error {
-	book, unread := k.Read(ctx)
-	if u := book.User(want.Name); unread != nil || u == nil || u.ID == now.ID {
+	db, unread := k.Read(ctx)
+	if u := db.User(want.Name); unread != nil || u == nil || u.ID == now.ID {
 		return err
 	}
 	return fmt.Errorf("%w; the user now has the number %d, but files may still belong to %d: find %s -user %d -exec chown -h %d {} +", err, want.ID, now.ID, want.Home, now.ID, want.ID)
@@ -271,11 +271,11 @@ func (k *Keeper) halfNumbered(ctx context.Context, now, want User, err error) er
 
 // isSo looks whether the commands have done what they said.
 func (k *Keeper) isSo(ctx context.Context, want User) error {
-	book, err := k.Read(ctx)
+	db, err := k.Read(ctx)
 	if err != nil {
 		return err
 	}
-	u := book.User(want.Name)
+	u := db.User(want.Name)
 	if u == nil {
 		return errors.New("the commands succeeded, but the user does not exist")
 	}
@@ -287,14 +287,14 @@ func (k *Keeper) isSo(ctx context.Context, want User) error {
 
 // DeleteUser removes the user, and leaves its files. there says whether there was one.
 func (k *Keeper) DeleteUser(ctx context.Context, name string) (there bool, err error) {
-	book, err := k.Read(ctx)
-	if err != nil || book.User(name) == nil {
+	db, err := k.Read(ctx)
+	if err != nil || db.User(name) == nil {
 		return false, err
 	}
 	if err := k.do(ctx, k.sys.deleteUser(name)); err != nil {
 		return true, err
 	}
-	if book, err = k.Read(ctx); err == nil && book.User(name) != nil {
+	if db, err = k.Read(ctx); err == nil && db.User(name) != nil {
 		err = errors.New("the command succeeded, but the user still exists")
 	}
 	return true, err
@@ -302,11 +302,11 @@ func (k *Keeper) DeleteUser(ctx context.Context, name string) (there bool, err e
 
 // SetGroup makes the group, or gives it another number.
 func (k *Keeper) SetGroup(ctx context.Context, want Group) (made, changed bool, err error) {
-	book, err := k.Read(ctx)
+	db, err := k.Read(ctx)
 	if err != nil {
 		return false, false, err
 	}
-	now := book.Group(want.Name)
+	now := db.Group(want.Name)
 	switch {
 	case now == nil:
 		made, err = true, k.do(ctx, k.sys.addGroup(want))
@@ -318,10 +318,10 @@ func (k *Keeper) SetGroup(ctx context.Context, want Group) (made, changed bool, 
 	if err != nil {
 		return made, changed, err
 	}
-	if book, err = k.Read(ctx); err != nil {
+	if db, err = k.Read(ctx); err != nil {
 		return made, changed, err
 	}
-	if g := book.Group(want.Name); g == nil || g.ID != want.ID {
+	if g := db.Group(want.Name); g == nil || g.ID != want.ID {
 		return made, changed, errors.New("the command succeeded, but the group does not exist or has another number")
 	}
 	return made, changed, nil
@@ -329,17 +329,17 @@ func (k *Keeper) SetGroup(ctx context.Context, want Group) (made, changed bool, 
 
 // DeleteGroup removes the group. there says whether there was one.
 func (k *Keeper) DeleteGroup(ctx context.Context, name string) (there bool, err error) {
-	book, err := k.Read(ctx)
-	if err != nil || book.Group(name) == nil {
+	db, err := k.Read(ctx)
+	if err != nil || db.Group(name) == nil {
 		return false, err
 	}
-	if who := book.PrimaryOf(name); who != "" {
+	if who := db.PrimaryOf(name); who != "" {
 		return true, fmt.Errorf("nothing was changed because it is the primary group of user %s", who)
 	}
 	if err := k.do(ctx, k.sys.deleteGroup(name)); err != nil {
 		return true, err
 	}
-	if book, err = k.Read(ctx); err == nil && book.Group(name) != nil {
+	if db, err = k.Read(ctx); err == nil && db.Group(name) != nil {
 		err = errors.New("the command succeeded, but the group still exists")
 	}
 	return true, err
@@ -408,7 +408,7 @@ func (k *Keeper) lines(path string) ([]string, error) {
 }
 
 // settle gives users their groups: the primary by its name, and the others by the groups' lists.
-func (b *Book) settle() {
+func (b *Database) settle() {
 	member := map[string][]string{}
 	for _, g := range b.Groups {
 		for _, u := range g.Users {

@@ -119,14 +119,14 @@ func TestUserOnAIX(t *testing.T) {
 		}
 		return executor.Outcome{Executed: true, Output: out}
 	}})
-	book, err := k.Read(t.Context())
-	if err != nil || len(book.Users) != 2 {
-		t.Fatal(book, err)
+	db, err := k.Read(t.Context())
+	if err != nil || len(db.Users) != 2 {
+		t.Fatal(db, err)
 	}
-	if got := fmt.Sprint(*book.User("bob"), book.User("root").Hash); got != "{bob 205 staff [dba] /home/bob /usr/bin/ksh Bob: the DBA false }{ssha512}06$a$b" {
+	if got := fmt.Sprint(*db.User("bob"), db.User("root").Hash); got != "{bob 205 staff [dba] /home/bob /usr/bin/ksh Bob: the DBA false }{ssha512}06$a$b" {
 		t.Error(got)
 	}
-	now := *book.User("bob")
+	now := *db.User("bob")
 	_ = k.do(t.Context(), k.sys.changeUser(now, Change{Groups: []string{"system"}, Locked: ptr(true), Hash: "{ssha512}x"}.On(now)))
 	_ = k.do(t.Context(), k.sys.addUser(User{Name: "eve", ID: 1000, Group: "staff", Home: "/home/eve", Shell: "/usr/bin/ksh", Info: "a b"}))
 	_ = k.do(t.Context(), k.sys.deleteUser("eve"))

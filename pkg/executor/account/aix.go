@@ -13,8 +13,8 @@ type aixTools struct{}
 func (aixTools) own() string            { return "staff" }
 func (aixTools) shell(_ *Keeper) string { return "/usr/bin/ksh" }
 
-func (t aixTools) read(ctx context.Context, k *Keeper) (Book, error) {
-	var b Book
+func (t aixTools) read(ctx context.Context, k *Keeper) (Database, error) {
+	var b Database
 	groups, err := t.list(ctx, k, "lsgroup", "id", "users")
 	if err != nil {
 		return b, err

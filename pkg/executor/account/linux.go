@@ -24,8 +24,8 @@ func (linuxTools) shell(k *Keeper) string {
 }
 
 // read reads the files themselves: the name service would mix in what a directory has, and what a cache remembers.
-func (linuxTools) read(_ context.Context, k *Keeper) (Book, error) {
-	var b Book
+func (linuxTools) read(_ context.Context, k *Keeper) (Database, error) {
+	var b Database
 	var text [3][]string
 	for i, path := range []string{"etc/passwd", "etc/group", "etc/shadow"} {
 		var err error

@@ -91,27 +91,27 @@ func mac(key string, m []byte) []byte {
 }
 
 // Card names the node.
-func (a Authority) Card() []byte { return []byte("card of " + string(a)) }
+func (a Authority) MemberCert() []byte { return []byte("card of " + string(a)) }
 
 // Sign signs as the node.
 func (a Authority) Sign(m []byte) ([]byte, error) { return mac("sign"+string(a), m), nil }
 
 // Verify checks a signature that Sign made.
-func (Authority) Verify(node string, card, m, signature []byte) error {
-	if string(card) != "card of "+node || !hmac.Equal(signature, mac("sign"+node, m)) {
+func (Authority) Verify(node string, memberCert, m, signature []byte) error {
+	if string(memberCert) != "card of "+node || !hmac.Equal(signature, mac("sign"+node, m)) {
 		return errors.New("the signature is not the node's")
 	}
 	return nil
 }
 
 // Seal marks the secret for the card's owner; it hides nothing.
-func (Authority) Seal(card, secret []byte) ([]byte, error) {
-	return append(mac("seal"+string(card), secret), secret...), nil
+func (Authority) Seal(memberCert, secret []byte) ([]byte, error) {
+	return append(mac("seal"+string(memberCert), secret), secret...), nil
 }
 
 // Open gives what was sealed for the node.
 func (a Authority) Open(sealed []byte) ([]byte, error) {
-	if len(sealed) < sha256.Size || !hmac.Equal(sealed[:sha256.Size], mac("seal"+string(a.Card()), sealed[sha256.Size:])) {
+	if len(sealed) < sha256.Size || !hmac.Equal(sealed[:sha256.Size], mac("seal"+string(a.MemberCert()), sealed[sha256.Size:])) {
 		return nil, fmt.Errorf("it is not sealed for %s", string(a))
 	}
 	return sealed[sha256.Size:], nil

@@ -215,7 +215,7 @@ func Master(dir string) int {
 		if _, err := os.Stat(filepath.Join(dir, ConfigName)); err != nil {
 			return 0
 		}
-		if err := Change(cfg, func(w *World) { w.tend() }); err != nil {
+		if err := Change(cfg, func(w *World) { w.reconcile() }); err != nil {
 			fmt.Fprintln(os.Stderr, "srcmstr:", err)
 			return 1
 		}
@@ -223,7 +223,7 @@ func Master(dir string) int {
 	}
 }
 
-func (w *World) tend() {
+func (w *World) reconcile() {
 	for _, n := range keys(w.Run.Running) {
 		p := w.Run.Running[n]
 		if name, due := strings.CutPrefix(n, "#kill "); due {
