@@ -64,45 +64,45 @@ func Keep(dir string, list map[string][]string) error {
 }
 
 // Members are the names on the list, in order.
-func (m *Addresses) Members() []string { return slices.Sorted(maps.Keys(*m.kept.Load())) }
+func (ad *Addresses) Members() []string { return slices.Sorted(maps.Keys(*ad.kept.Load())) }
 
 // Follow takes the list from a new definition, and stores it beside the loop.
-func (m *Addresses) Follow(d *cluster.Definition) (stored <-chan struct{}) {
+func (ad *Addresses) Follow(d *cluster.Definition) (stored <-chan struct{}) {
 	list := map[string][]string{}
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
-		list[n.Name] = member.DialAddresses(d, n, m.Port())
+		list[n.Name] = member.DialAddresses(d, n, ad.Port())
 	}
-	m.kept.Store(&list)
-	return m.Save("members", func() {
-		if err := Keep(m.node.StateDir, list); err != nil {
-			m.Log().Warn("store the list of members", "error", err)
+	ad.kept.Store(&list)
+	return ad.Save("members", func() {
+		if err := Keep(ad.node.StateDir, list); err != nil {
+			ad.Log().Warn("store the list of members", "error", err)
 		}
 	})
 }
 
 // Of gives a member's addresses; not ok: it is none.
-func (m *Addresses) Of(node string) (list []string, ok bool) {
+func (ad *Addresses) Of(node string) (list []string, ok bool) {
 	if member.IsRepository(node) {
-		return m.ofVoter()
+		return ad.ofVoter()
 	}
-	if d := m.View().Definition; d != nil {
+	if d := ad.View().Definition; d != nil {
 		n := d.Node(node)
 		if n == nil {
 			return nil, false
 		}
-		return member.DialAddresses(d, n, m.Port()), true
+		return member.DialAddresses(d, n, ad.Port()), true
 	}
-	list, ok = (*m.kept.Load())[node]
+	list, ok = (*ad.kept.Load())[node]
 	return list, ok
 }
 
 // ofVoter is where a repository voter may be: on any node, at the first port or, while a volume is being replaced, at the second.
 // Only its present host accepts.
-func (m *Addresses) ofVoter() ([]string, bool) {
+func (ad *Addresses) ofVoter() ([]string, bool) {
 	var out []string
-	if d := m.View().Definition; d != nil {
-		for _, port := range m.voters {
+	if d := ad.View().Definition; d != nil {
+		for _, port := range ad.voters {
 			for i := range d.Nodes {
 				out = append(out, member.DialAddresses(d, &d.Nodes[i], port)...)
 			}
@@ -110,9 +110,9 @@ func (m *Addresses) ofVoter() ([]string, bool) {
 		return out, len(d.Repositories) > 0
 	}
 	// The log is not open yet, or behind: whoever proves to be the voter is one.
-	for _, port := range m.voters {
-		for _, name := range m.Members() {
-			for _, a := range (*m.kept.Load())[name] {
+	for _, port := range ad.voters {
+		for _, name := range ad.Members() {
+			for _, a := range (*ad.kept.Load())[name] {
 				if host, _, err := net.SplitHostPort(a); err == nil {
 					out = append(out, net.JoinHostPort(host, port))
 				}
@@ -123,16 +123,16 @@ func (m *Addresses) ofVoter() ([]string, bool) {
 }
 
 // Port is the one on which nodes talk to each other.
-func (m *Addresses) Port() string { return fmt.Sprint(m.node.Port) }
+func (ad *Addresses) Port() string { return fmt.Sprint(ad.node.Port) }
 
 // Listen is where this node is reached.
-func (m *Addresses) Listen() []string {
-	if len(m.node.Listen) > 0 {
+func (ad *Addresses) Listen() []string {
+	if len(ad.node.Listen) > 0 {
 		var out []string
-		for _, a := range m.node.Listen {
-			out = append(out, net.JoinHostPort(member.PlainAddress(a), m.Port()))
+		for _, a := range ad.node.Listen {
+			out = append(out, net.JoinHostPort(member.PlainAddress(a), ad.Port()))
 		}
 		return out
 	}
-	return []string{net.JoinHostPort("", m.Port())}
+	return []string{net.JoinHostPort("", ad.Port())}
 }

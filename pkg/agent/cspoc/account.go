@@ -80,40 +80,40 @@ type accountAsk struct {
 }
 
 // planAccount says what is done, where, and how.
-func (m *Operations) planAccount(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
+func (ops *Operations) planAccount(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	nodes := among(namesOf(def), r.Nodes)
 	return r.Account.String(), nodes, func(ctx context.Context, op *remoteOp) {
-		looks := m.lookAccounts(ctx, op, nodes, accountLookAsk{Who: who, Change: r.Account})
+		looks := ops.lookAccounts(ctx, op, nodes, accountLookAsk{Who: who, Change: r.Account})
 		if r.Account.Op == api.AccountQuery {
 			tellAccounts(op, nodes, looks)
 			return
 		}
-		q, why := m.agreeOnAccount(ctx, op, nodes, looks, accountAsk{ID: r.ID, Who: who, Timeout: r.Timeout, Wanted: r.Account})
+		q, why := ops.agreeOnAccount(ctx, op, nodes, looks, accountAsk{ID: r.ID, Who: who, Timeout: r.Timeout, Wanted: r.Account})
 		if why != "" {
 			for n := range looks {
 				op.set(n, func(res *api.RemoteResult) { res.State, res.Detail = api.RemoteRefused, why+"; nothing was done" })
 			}
 			return
 		}
-		m.onEach(op, nodes, func(node string) {
+		ops.onEach(op, nodes, func(node string) {
 			if looks[node] != nil {
 				op.set(node, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
-				m.awaitRun(ctx, op, node, rpcChangeAccount, q)
+				ops.awaitRun(ctx, op, node, rpcChangeAccount, q)
 			}
 		})
 	}, nil
 }
 
 // lookAccounts asks all nodes. Those that do not answer have their result with that, and are not in the answer.
-func (m *Operations) lookAccounts(ctx context.Context, op *remoteOp, nodes []string, q accountLookAsk) map[string]*accountLook {
+func (ops *Operations) lookAccounts(ctx context.Context, op *remoteOp, nodes []string, q accountLookAsk) map[string]*accountLook {
 	var mu sync.Mutex
 	looks := map[string]*accountLook{}
-	m.onAll(nodes, func(node string) {
-		limit := m.agree(node)
+	ops.onAll(nodes, func(node string) {
+		limit := ops.agree(node)
 		if limit > deadLimit {
 			limit = fileLimit // a directory service may be slow
 		}
-		l, err := ask[accountLook](ctx, m, node, rpcLookAccount, q, limit)
+		l, err := ask[accountLook](ctx, ops, node, rpcLookAccount, q, limit)
 		if err != nil {
 			op.set(node, func(res *api.RemoteResult) { notAsked(res, err) })
 			return
@@ -156,7 +156,7 @@ func tellAccounts(op *remoteOp, nodes []string, looks map[string]*accountLook) {
 }
 
 // agreeOnAccount finds what is to be the same on all nodes. why says what stands against it.
-func (m *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes []string, looks map[string]*accountLook, q accountAsk) (accountAsk, string) {
+func (ops *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes []string, looks map[string]*accountLook, q accountAsk) (accountAsk, string) {
 	a := &agreement{want: q.Wanted, looks: looks, q: q}
 	for _, n := range nodes {
 		if looks[n] != nil {
@@ -171,9 +171,9 @@ func (m *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes []s
 		}
 	}
 	if q.Wanted.Op == api.AccountAdd {
-		def, _ := m.definition()
+		def, _ := ops.definition()
 		rest := slices.DeleteFunc(namesOf(def), func(n string) bool { return slices.Contains(nodes, n) })
-		for n, l := range m.lookAccounts(ctx, op, rest, accountLookAsk{Who: q.Who, Change: q.Wanted}) {
+		for n, l := range ops.lookAccounts(ctx, op, rest, accountLookAsk{Who: q.Who, Change: q.Wanted}) {
 			if l.Users != nil { // it would do so
 				looks[n], a.others = l, append(a.others, n)
 			}
@@ -191,7 +191,7 @@ func (m *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes []s
 			return a.q, ""
 		}
 		taken := ""
-		owners := m.lookAccounts(ctx, op, a.nodes, accountLookAsk{Who: q.Who, Change: q.Wanted, Number: a.q.Change.ID, Databases: a.databases()})
+		owners := ops.lookAccounts(ctx, op, a.nodes, accountLookAsk{Who: q.Who, Change: q.Wanted, Number: a.q.Change.ID, Databases: a.databases()})
 		for _, n := range a.nodes {
 			l := owners[n]
 			if l == nil {
@@ -450,23 +450,23 @@ func (a *agreement) free() int {
 }
 
 // serveLookAccount answers what this node has.
-func (m *Operations) serveLookAccount(ctx context.Context, from string, q accountLookAsk) (*accountLook, error) {
+func (ops *Operations) serveLookAccount(ctx context.Context, from string, q accountLookAsk) (*accountLook, error) {
 	if q.Change == nil {
 		return nil, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
-	l, err := m.lookHere(ctx, q)
+	q.Who = ops.caller(q.Who, from)
+	l, err := ops.lookHere(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	if l.User != nil && l.User.Hash != "" {
-		m.auditRemote(q.Who, "add user "+l.User.Name, "asked", "its password's hash was given to node "+from, 0)
+		ops.auditRemote(q.Who, "add user "+l.User.Name, "asked", "its password's hash was given to node "+from, 0)
 	}
 	return l, nil
 }
 
-func (m *Operations) lookHere(ctx context.Context, q accountLookAsk) (*accountLook, error) {
-	if m.accounts == nil {
+func (ops *Operations) lookHere(ctx context.Context, q accountLookAsk) (*accountLook, error) {
+	if ops.accounts == nil {
 		return nil, errors.New("this daemon cannot manage users")
 	}
 	if q.Number != 0 {
@@ -475,7 +475,7 @@ func (m *Operations) lookHere(ctx context.Context, q accountLookAsk) (*accountLo
 			if database != "passwd" && database != "group" {
 				return nil, errUnreadable
 			}
-			name, err := m.accounts.Stranger(ctx, database, strconv.Itoa(q.Number))
+			name, err := ops.accounts.Stranger(ctx, database, strconv.Itoa(q.Number))
 			if err != nil {
 				return nil, err
 			}
@@ -483,12 +483,12 @@ func (m *Operations) lookHere(ctx context.Context, q accountLookAsk) (*accountLo
 		}
 		return l, nil
 	}
-	db, err := m.accounts.Read(ctx)
+	db, err := ops.accounts.Read(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("this node's users cannot be read: %w", err)
 	}
-	l := &accountLook{System: m.accounts.System(), Own: m.accounts.OwnGroup(), Shell: m.accounts.DefaultShell()}
-	if l.Refused = m.mayChange(ctx, q.Who, q.Change, &db); l.Refused != "" {
+	l := &accountLook{System: ops.accounts.System(), Own: ops.accounts.OwnGroup(), Shell: ops.accounts.DefaultShell()}
+	if l.Refused = ops.mayChange(ctx, q.Who, q.Change, &db); l.Refused != "" {
 		return l, nil
 	}
 	if q.Change.Op == api.AccountQuery {
@@ -548,7 +548,7 @@ func accountOf(u *account.User, state, detail string) api.Account {
 }
 
 // mayChange is this node's own judgement, before anything is done and again when it is.
-func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.AccountChange, db *account.Database) string {
+func (ops *Operations) mayChange(ctx context.Context, who api.Caller, c *api.AccountChange, db *account.Database) string {
 	need := api.RoleAdmin
 	if c.Op == api.AccountQuery {
 		need = api.RoleOperate
@@ -590,7 +590,7 @@ func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.Accou
 	if c.Op == api.AccountQuery || u != nil && !c.Group || c.Group && g != nil {
 		return ""
 	}
-	switch name, err := m.accounts.Stranger(ctx, database, c.Name); {
+	switch name, err := ops.accounts.Stranger(ctx, database, c.Name); {
 	case err != nil:
 		return "it is not known whether a directory service has that name: " + err.Error()
 	case name != "":
@@ -600,36 +600,36 @@ func (m *Operations) mayChange(ctx context.Context, who api.Caller, c *api.Accou
 }
 
 // serveChangeAccount makes it so here. Asked again under the same id it tells how that goes.
-func (m *Operations) serveChangeAccount(ctx context.Context, from string, q accountAsk) (commandAnswer, error) {
+func (ops *Operations) serveChangeAccount(ctx context.Context, from string, q accountAsk) (commandAnswer, error) {
 	if q.Wanted == nil || q.ID == "" {
 		return commandAnswer{}, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
-	if m.accounts == nil {
+	q.Who = ops.caller(q.Who, from)
+	if ops.accounts == nil {
 		return commandAnswer{}, errors.New("this daemon cannot manage users")
 	}
-	return m.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return m.changeAccount(q) })
+	return ops.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return ops.changeAccount(q) })
 }
 
 // changeAccount changes this node, and writes its record of it.
-func (m *Operations) changeAccount(q accountAsk) api.RemoteResult {
+func (ops *Operations) changeAccount(q accountAsk) api.RemoteResult {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(m.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
+	ctx, cancel := context.WithTimeout(ops.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
 	defer cancel()
-	m.users.Lock() // the system's commands lock each other out, and some of them give up at once
-	defer m.users.Unlock()
+	ops.users.Lock() // the system's commands lock each other out, and some of them give up at once
+	defer ops.users.Unlock()
 	r := api.RemoteResult{State: api.RemoteRefused, Exit: -1}
-	db, err := m.accounts.Read(ctx)
+	db, err := ops.accounts.Read(ctx)
 	if err != nil {
 		r.Detail = "this node's users cannot be read: " + err.Error()
-	} else if r.Detail = m.mayChange(ctx, q.Who, q.asWanted(), &db); r.Detail == "" {
-		r = m.makeAccount(ctx, q, &db)
+	} else if r.Detail = ops.mayChange(ctx, q.Who, q.asWanted(), &db); r.Detail == "" {
+		r = ops.makeAccount(ctx, q, &db)
 	}
 	detail := r.Detail
 	if len(r.Accounts) > 0 {
 		detail = strings.TrimSpace(r.Accounts[0].State + " " + r.Accounts[0].Detail + " " + detail)
 	}
-	m.auditRemote(q.Who, text.Bounded(q.Wanted.String(), 400), string(r.State), detail, time.Since(began))
+	ops.auditRemote(q.Who, text.Bounded(q.Wanted.String(), 400), string(r.State), detail, time.Since(began))
 	return r
 }
 
@@ -642,27 +642,27 @@ func (q *accountAsk) asWanted() *api.AccountChange {
 	return &c
 }
 
-func (m *Operations) makeAccount(ctx context.Context, q accountAsk, before *account.Database) api.RemoteResult {
+func (ops *Operations) makeAccount(ctx context.Context, q accountAsk, before *account.Database) api.RemoteResult {
 	name := q.Wanted.Name
 	var made, changed, gone bool
 	var what []string
 	var err error
 	switch {
 	case q.Wanted.Op == api.AccountDelete && q.Wanted.Group:
-		gone, err = m.accounts.DeleteGroup(ctx, name)
+		gone, err = ops.accounts.DeleteGroup(ctx, name)
 	case q.Wanted.Op == api.AccountDelete:
-		gone, err = m.accounts.DeleteUser(ctx, name)
+		gone, err = ops.accounts.DeleteUser(ctx, name)
 	case q.Wanted.Group:
-		made, changed, err = m.accounts.SetGroup(ctx, account.Group{Name: name, ID: q.Change.ID})
+		made, changed, err = ops.accounts.SetGroup(ctx, account.Group{Name: name, ID: q.Change.ID})
 	default:
 		c, u := q.Change, before.User(name)
 		if u != nil { // what was not said is filled in for those only that have no such user
 			c = saidOf(q.Wanted, q.Change.ID)
 		}
 		if u == nil || u.Hash == "" || q.Wanted.Op == api.AccountModify {
-			c.Hash = q.Hashes[m.accounts.System()]
+			c.Hash = q.Hashes[ops.accounts.System()]
 		}
-		made, what, err = m.accounts.SetUser(ctx, name, c, q.GroupID)
+		made, what, err = ops.accounts.SetUser(ctx, name, c, q.GroupID)
 		changed = len(what) > 0
 	}
 	if err != nil {
@@ -676,7 +676,7 @@ func (m *Operations) makeAccount(ctx context.Context, q accountAsk, before *acco
 		}
 	}
 	out := api.Account{Name: name, State: state}
-	if db, err := m.accounts.Read(ctx); err == nil {
+	if db, err := ops.accounts.Read(ctx); err == nil {
 		if u := db.User(name); u != nil && !q.Wanted.Group {
 			out = accountOf(u, state, "")
 		} else if g := db.Group(name); g != nil && q.Wanted.Group {

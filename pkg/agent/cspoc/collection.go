@@ -58,7 +58,7 @@ type fileAnswer struct {
 }
 
 // planCollections finds the collections, their sources and their nodes.
-func (m *Operations) planCollections(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
+func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	nothing := func(code api.Code, format string, args ...any) (string, []string, func(context.Context, *remoteOp), error) {
 		return "", nil, nil, api.Errorf(code, format+"; nothing was done", args...)
 	}
@@ -96,7 +96,7 @@ func (m *Operations) planCollections(def *cluster.Definition, who api.Caller, r 
 	return what, nodes, func(ctx context.Context, op *remoteOp) {
 		away := &absent{nodes: map[string]bool{}}
 		for _, c := range list {
-			m.bringInStep(ctx, op, def, c, who, r, away)
+			ops.bringInStep(ctx, op, def, c, who, r, away)
 		}
 		for _, n := range nodes {
 			op.set(n, settleFiles)
@@ -141,16 +141,16 @@ func (a *absent) note(node string, f api.FileResult) {
 }
 
 // bringInStep reads each file at the source and offers it to the others, file by file.
-func (m *Operations) bringInStep(ctx context.Context, op *remoteOp, def *cluster.Definition, c *cluster.FileCollection, who api.Caller, r api.RemoteRequest, away *absent) {
+func (ops *Operations) bringInStep(ctx context.Context, op *remoteOp, def *cluster.Definition, c *cluster.FileCollection, who api.Caller, r api.RemoteRequest, away *absent) {
 	source := orText(r.Collection.Source, c.Source)
 	targets := slices.DeleteFunc(among(c.On(def), r.Nodes), func(n string) bool { return n == source })
-	_, version := m.definition()
+	_, version := ops.definition()
 	for _, n := range append([]string{source}, targets...) {
 		op.set(n, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
 	}
 	for _, path := range c.Files {
 		q := fileAsk{Collection: c.Name, Path: path, Version: version, Who: who}
-		a := m.fetch(ctx, source, q, away)
+		a := ops.fetch(ctx, source, q, away)
 		if a.File.State != api.FileSame {
 			op.set(source, func(res *api.RemoteResult) { res.Files = append(res.Files, a.File) })
 			for _, n := range targets {
@@ -164,10 +164,10 @@ func (m *Operations) bringInStep(ctx context.Context, op *remoteOp, def *cluster
 			res.Files = append(res.Files, api.FileResult{Path: path, State: api.FileSame, Detail: "this copy wins"})
 		})
 		q.Facts = a.Facts
-		m.onAll(targets, func(node string) {
+		ops.onAll(targets, func(node string) {
 			got := api.FileResult{Path: path, State: api.FileFailed, Detail: unreachableDetail}
 			if !away.has(node) {
-				got = m.offer(ctx, node, q, a.Content, r.Collection.CompareOnly)
+				got = ops.offer(ctx, node, q, a.Content, r.Collection.CompareOnly)
 				away.note(node, got)
 			}
 			op.set(node, func(res *api.RemoteResult) { res.Files = append(res.Files, got) })
@@ -176,11 +176,11 @@ func (m *Operations) bringInStep(ctx context.Context, op *remoteOp, def *cluster
 }
 
 // fetch reads the winning copy at its node.
-func (m *Operations) fetch(ctx context.Context, source string, q fileAsk, away *absent) fileAnswer {
+func (ops *Operations) fetch(ctx context.Context, source string, q fileAsk, away *absent) fileAnswer {
 	if away.has(source) {
 		return fileAnswer{File: api.FileResult{Path: q.Path, State: api.FileFailed, Detail: unreachableDetail}}
 	}
-	a, err := ask[fileAnswer](ctx, m, source, rpcReadFile, q, min(fileLimit, 3*m.agree(source)))
+	a, err := ask[fileAnswer](ctx, ops, source, rpcReadFile, q, min(fileLimit, 3*ops.agree(source)))
 	if err != nil {
 		a = fileAnswer{File: unheard(q.Path, err)}
 		away.note(source, a.File)
@@ -188,7 +188,7 @@ func (m *Operations) fetch(ctx context.Context, source string, q fileAsk, away *
 	return a
 }
 
-func (m *Operations) onAll(nodes []string, do func(string)) {
+func (ops *Operations) onAll(nodes []string, do func(string)) {
 	done := make(chan struct{}, len(nodes))
 	for _, n := range nodes {
 		go func() {
@@ -202,11 +202,11 @@ func (m *Operations) onAll(nodes []string, do func(string)) {
 }
 
 // offer asks a node whether it has the file, and sends it if not.
-func (m *Operations) offer(ctx context.Context, node string, q fileAsk, content []byte, compare bool) api.FileResult {
-	a, err := ask[fileAnswer](ctx, m, node, rpcPutFile, q, m.agree(node))
+func (ops *Operations) offer(ctx context.Context, node string, q fileAsk, content []byte, compare bool) api.FileResult {
+	a, err := ask[fileAnswer](ctx, ops, node, rpcPutFile, q, ops.agree(node))
 	if err == nil && a.File.State == api.FileDiffers && !compare {
 		q.Content = content
-		a, err = ask[fileAnswer](ctx, m, node, rpcPutFile, q, fileLimit)
+		a, err = ask[fileAnswer](ctx, ops, node, rpcPutFile, q, fileLimit)
 		if err != nil {
 			return api.FileResult{Path: q.Path, State: api.FileFailed, Detail: "it was sent, and no answer came: the file is the old or the new one (" + member.PlainCause(err) + ")"}
 		}
@@ -259,13 +259,13 @@ func settleFiles(r *api.RemoteResult) {
 	}
 }
 
-func (m *Operations) serveReadFile(ctx context.Context, from string, q fileAsk) (fileAnswer, error) {
+func (ops *Operations) serveReadFile(ctx context.Context, from string, q fileAsk) (fileAnswer, error) {
 	if q.Path == "" {
 		return fileAnswer{}, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
+	q.Who = ops.caller(q.Who, from)
 	a := fileAnswer{File: api.FileResult{Path: q.Path, State: api.FileSame}}
-	path, err := m.collected(ctx, q)
+	path, err := ops.collected(ctx, q)
 	if err == nil {
 		a.Content, a.Facts, err = readCollected(path)
 	}
@@ -276,30 +276,30 @@ func (m *Operations) serveReadFile(ctx context.Context, from string, q fileAsk) 
 	return a, nil
 }
 
-func (m *Operations) servePutFile(ctx context.Context, from string, q fileAsk) (fileAnswer, error) {
+func (ops *Operations) servePutFile(ctx context.Context, from string, q fileAsk) (fileAnswer, error) {
 	if q.Path == "" {
 		return fileAnswer{}, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
-	return fileAnswer{File: m.putFile(ctx, q)}, nil
+	q.Who = ops.caller(q.Who, from)
+	return fileAnswer{File: ops.putFile(ctx, q)}, nil
 }
 
 // collected checks that the file is one that this node may hand out or take, and returns its path without links.
-func (m *Operations) collected(ctx context.Context, q fileAsk) (string, error) {
-	def := m.definitionAt(ctx, q.Version)
+func (ops *Operations) collected(ctx context.Context, q fileAsk) (string, error) {
+	def := ops.definitionAt(ctx, q.Version)
 	var c *cluster.FileCollection
 	if def != nil {
 		c = def.FileCollection(q.Collection)
 	}
-	if c == nil || !slices.Contains(c.Files, q.Path) || !slices.Contains(c.On(def), m.Name()) {
+	if c == nil || !slices.Contains(c.Files, q.Path) || !slices.Contains(c.On(def), ops.Name()) {
 		return "", fmt.Errorf("the definition that this node has does not list it in the file collection %s for this node", q.Collection)
 	}
-	dir, err := m.inside(filepath.Dir(q.Path))
+	dir, err := ops.inside(filepath.Dir(q.Path))
 	if err != nil {
 		return "", errors.New("its directory is not safe: " + strings.TrimPrefix(err.Error(), executor.ErrUnsafe.Error()+": "))
 	}
 	path := filepath.Join(dir, filepath.Base(q.Path))
-	for _, own := range m.own() {
+	for _, own := range ops.own() {
 		for _, dir := range []string{own, withoutLinks(own)} {
 			if dir != "" && dir != "." && (cluster.Below(path, dir) || cluster.Below(q.Path, dir)) {
 				return "", fmt.Errorf("%s belongs to Holdfast and has the keys of this node, so its files are never collected", dir)
@@ -424,17 +424,17 @@ func (f fileFacts) differs(here fileFacts) string {
 }
 
 // putFile compares, and with content brings this node's copy into step.
-func (m *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
+func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	out := api.FileResult{Path: q.Path}
 	began := time.Now()
-	path, err := m.collected(ctx, q)
+	path, err := ops.collected(ctx, q)
 	if err != nil {
 		out.State, out.Detail = api.FileRefused, err.Error()
-		m.auditRemote(q.Who, "take the file "+api.Printable(q.Path)+" of collection "+q.Collection, "refused", out.Detail, time.Since(began))
+		ops.auditRemote(q.Who, "take the file "+api.Printable(q.Path)+" of collection "+q.Collection, "refused", out.Detail, time.Since(began))
 		return out
 	}
-	m.files.Lock()
-	defer m.files.Unlock()
+	ops.files.Lock()
+	defer ops.files.Unlock()
 	here, err := hereNow(path)
 	if err != nil {
 		out.State, out.Detail = api.FileRefused, err.Error()
@@ -453,7 +453,7 @@ func (m *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	if here.Digest == "" {
 		out.State = api.FileCreated
 	}
-	former, err := m.replace(path, q, here)
+	former, err := ops.replace(path, q, here)
 	out.Detail = what
 	if former != "" {
 		out.Detail += "; the former copy is " + former
@@ -462,12 +462,12 @@ func (m *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	if err != nil {
 		out.State, out.Detail, result = api.FileFailed, err.Error(), "failed"
 	}
-	m.auditRemote(q.Who, "take the file "+api.Printable(q.Path)+" of collection "+q.Collection, result, out.Detail, time.Since(began))
+	ops.auditRemote(q.Who, "take the file "+api.Printable(q.Path)+" of collection "+q.Collection, result, out.Detail, time.Since(began))
 	return out
 }
 
 // replace puts the new copy where the old one is, in one step that a crash leaves done or not begun.
-func (m *Operations) replace(path string, q fileAsk, here fileFacts) (former string, err error) {
+func (ops *Operations) replace(path string, q fileAsk, here fileFacts) (former string, err error) {
 	sum := sha256.Sum256(q.Content)
 	if hex.EncodeToString(sum[:]) != q.Facts.Digest || len(q.Content) == 0 || len(q.Content) > cluster.MaxCollectionFile {
 		return "", errors.New("the file was damaged on its way here; nothing was changed")
@@ -477,7 +477,7 @@ func (m *Operations) replace(path string, q fileAsk, here fileFacts) (former str
 		return "", err
 	}
 	if here.Digest != "" && here.Digest != q.Facts.Digest {
-		if former, err = m.backup(path); err != nil {
+		if former, err = ops.backup(path); err != nil {
 			return "", fmt.Errorf("nothing was changed, because the former copy could not be kept: %w", err)
 		}
 	}
@@ -516,8 +516,8 @@ func (m *Operations) replace(path string, q fileAsk, here fileFacts) (former str
 const maxBackup = 64 << 20
 
 // backup copies the file to the directory of former copies, in place of what it had of it.
-func (m *Operations) backup(path string) (string, error) {
-	if err := os.MkdirAll(m.backups, 0o700); err != nil {
+func (ops *Operations) backup(path string) (string, error) {
+	if err := os.MkdirAll(ops.backups, 0o700); err != nil {
 		return "", err
 	}
 	from, info, err := openCollected(path)
@@ -528,8 +528,8 @@ func (m *Operations) backup(path string) (string, error) {
 	if info.Size() > maxBackup {
 		return "", fmt.Errorf("it has %d bytes, and at most %d are kept: move it away yourself", info.Size(), maxBackup)
 	}
-	to := filepath.Join(m.backups, backupName(path))
-	f, err := os.CreateTemp(m.backups, ".new-*")
+	to := filepath.Join(ops.backups, backupName(path))
+	f, err := os.CreateTemp(ops.backups, ".new-*")
 	if err != nil {
 		return "", err
 	}
@@ -541,7 +541,7 @@ func (m *Operations) backup(path string) (string, error) {
 		_ = os.Remove(f.Name())
 		return "", err
 	}
-	return to, durable.SyncDir(m.backups)
+	return to, durable.SyncDir(ops.backups)
 }
 
 // backupName is one name for one path: what could be taken for the separator is written as in a URL.
@@ -576,7 +576,7 @@ func idsOf(f fileFacts) (uid, gid int, err error) {
 
 // KeepCollections lets the leader bring into step what is to keep itself so. That two leaders do it at once for a
 // moment harms nothing: each node writes one file at a time, and all of them from the same source.
-func (m *Operations) KeepCollections(ctx context.Context) {
+func (ops *Operations) KeepCollections(ctx context.Context) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
 	last := time.Now()
@@ -586,14 +586,14 @@ func (m *Operations) KeepCollections(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		view, led := m.View(), m.Term()
+		view, led := ops.View(), ops.Term()
 		if view.Definition == nil || led == nil || !led.Ready() || time.Since(last) < view.Definition.Settings.ComparesEvery() {
 			continue
 		}
 		last = time.Now()
 		for i := range view.Definition.FileCollections {
 			if c := &view.Definition.FileCollections[i]; c.SyncWhenChanged {
-				m.byItself(led.Context, c.Name)
+				ops.byItself(led.Context, c.Name)
 			}
 		}
 	}
@@ -601,11 +601,11 @@ func (m *Operations) KeepCollections(ctx context.Context) {
 
 // byItself brings one collection into step for the cluster's own sake, and waits for it. What it cannot do is said
 // once, and again when it changes.
-func (m *Operations) byItself(ctx context.Context, name string) {
+func (ops *Operations) byItself(ctx context.Context, name string) {
 	who := api.Caller{User: "the cluster", UID: -1, Role: api.RoleAdmin}
-	op, err := m.Begin(ctx, who, api.RemoteRequest{ID: member.NewID(), Collection: &api.CollectionSync{Names: []string{name}}})
+	op, err := ops.Begin(ctx, who, api.RemoteRequest{ID: member.NewID(), Collection: &api.CollectionSync{Names: []string{name}}})
 	for err == nil && !op.Done && ctx.Err() == nil {
-		op, err = m.Follow(ctx, who, api.RemoteQuery{ID: op.ID, Since: op.Version, Wait: time.Minute})
+		op, err = ops.Follow(ctx, who, api.RemoteQuery{ID: op.ID, Since: op.Version, Wait: time.Minute})
 	}
 	if err != nil || !op.Done {
 		return
@@ -616,11 +616,11 @@ func (m *Operations) byItself(ctx context.Context, name string) {
 			wrong += r.Node + ": " + r.Detail + "; "
 		}
 	}
-	m.mu.Lock()
-	before := m.auto[name]
-	m.auto[name] = wrong
-	m.mu.Unlock()
+	ops.mu.Lock()
+	before := ops.auto[name]
+	ops.auto[name] = wrong
+	ops.mu.Unlock()
 	if wrong != before && wrong != "" && !anyChange(&op) {
-		m.tell("the file collection " + name + " is not in step: " + text.Bounded(wrong, 350))
+		ops.tell("the file collection " + name + " is not in step: " + text.Bounded(wrong, 350))
 	}
 }

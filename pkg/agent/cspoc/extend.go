@@ -117,7 +117,7 @@ func groupOfVolumes(def *cluster.Definition, volumes string) (*cluster.ResourceG
 }
 
 // planStorage finds the node that has the file system, or the volume group for a new one.
-func (m *Operations) planStorage(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
+func (ops *Operations) planStorage(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	q := storageAsk{ID: r.ID, Who: who, Timeout: r.Timeout, Storage: r.Storage, Make: r.Make, Destroy: r.Destroy}
 	g, err := q.where(def)
 	if err != nil {
@@ -127,7 +127,7 @@ func (m *Operations) planStorage(def *cluster.Definition, who api.Caller, r api.
 	if r.Storage != nil && r.Storage.FileSystem != "" {
 		method = rpcExtend
 	}
-	node := m.holder(g.Name)
+	node := ops.holder(g.Name)
 	if node == "" {
 		return "", nil, nil, api.Errorf(api.CodeRefused, "group %s is online nowhere, and this is done on the node where it is (clmgr online resource_group %s); "+
 			"nothing was done", g.Name, g.Name)
@@ -136,26 +136,26 @@ func (m *Operations) planStorage(def *cluster.Definition, who api.Caller, r api.
 		return "", nil, nil, api.Errorf(api.CodeRefused, "group %s is online on node %s, and this is done there; nothing was done", g.Name, node)
 	}
 	return q.what(), []string{node}, func(ctx context.Context, op *remoteOp) {
-		m.onEach(op, []string{node}, func(node string) {
+		ops.onEach(op, []string{node}, func(node string) {
 			op.set(node, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
-			m.awaitRun(ctx, op, node, method, q)
+			ops.awaitRun(ctx, op, node, method, q)
 		})
 	}, nil
 }
 
 // serveStorage extends or makes a file system here, once for each id.
-func (m *Operations) serveStorage(ctx context.Context, from string, q storageAsk) (commandAnswer, error) {
+func (ops *Operations) serveStorage(ctx context.Context, from string, q storageAsk) (commandAnswer, error) {
 	if q.ID == "" || q.Storage == nil && q.Make == nil && q.Destroy == nil {
 		return commandAnswer{}, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
-	return m.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return m.storageHere(q) })
+	q.Who = ops.caller(q.Who, from)
+	return ops.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return ops.storageHere(q) })
 }
 
 // storageHere judges for this node, and keeps the record.
-func (m *Operations) storageHere(q storageAsk) api.RemoteResult {
+func (ops *Operations) storageHere(q storageAsk) api.RemoteResult {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(m.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
+	ctx, cancel := context.WithTimeout(ops.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
 	defer cancel()
 	r := api.RemoteResult{State: api.RemoteRefused, Exit: -1}
 	if err := q.request().Check(); err != nil {
@@ -163,9 +163,9 @@ func (m *Operations) storageHere(q storageAsk) api.RemoteResult {
 	} else if !q.Who.Role.Allows(api.RoleAdmin) {
 		r.Detail = q.Who.String() + " does not have the role " + string(api.RoleAdmin)
 	} else {
-		r = m.storage(ctx, &q)
+		r = ops.storage(ctx, &q)
 	}
-	m.auditRemote(q.Who, q.what(), string(r.State), r.Detail, time.Since(began))
+	ops.auditRemote(q.Who, q.what(), string(r.State), r.Detail, time.Since(began))
 	return r
 }
 
@@ -188,9 +188,9 @@ func Refused(format string, args ...any) api.RemoteResult {
 
 // change does what is asked for with the disks of a group that is online here. It waits while something else is done
 // with the group.
-func (m *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
+func (st *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 	for {
-		def := m.View().Definition
+		def := st.View().Definition
 		if def == nil {
 			return Refused("this node has not received the definition yet")
 		}
@@ -199,8 +199,8 @@ func (m *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 			return Refused("%v", err)
 		}
 		j := groups.StorageJob{Group: g.Name, Until: ctx}
-		m.describeWork(def, q, &j)
-		if r := m.needs.Groups.StorageWork(j); r.State != api.RemoteWaiting {
+		st.describeWork(def, q, &j)
+		if r := st.needs.Groups.StorageWork(j); r.State != api.RemoteWaiting {
 			return r
 		}
 		select {
@@ -212,55 +212,55 @@ func (m *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 }
 
 // describeWork says what is to be done, and with which resource.
-func (m *storage) describeWork(def *cluster.Definition, q *storageAsk, j *groups.StorageJob) {
+func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *groups.StorageJob) {
 	volumes := func(name string) func(executor.Resource) bool {
 		return func(r executor.Resource) bool { return r.VolumeGroup != nil && r.Name == name }
 	}
 	switch {
 	case q.Make != nil:
-		j.Is, j.Work = volumes(q.Make.VolumeGroup), m.makeFileSystem(def, q.Make)
+		j.Is, j.Work = volumes(q.Make.VolumeGroup), st.makeFileSystem(def, q.Make)
 		if len(q.Make.Disks) > 0 {
 			name := q.Make.VolumeGroup
 			j.Fresh = &executor.Resource{Kind: executor.KindVolumeGroup, Name: name, Group: j.Group,
 				VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: name, Mode: cluster.VolumeGroupExclusive}}}
 		}
 	case q.Destroy != nil:
-		j.Is, j.Work = volumes(q.Destroy.VolumeGroup), m.destroyFileSystem(def, q.Destroy)
+		j.Is, j.Work = volumes(q.Destroy.VolumeGroup), st.destroyFileSystem(def, q.Destroy)
 	case q.Storage.VolumeGroup != "":
-		j.Is, j.Work = volumes(q.Storage.VolumeGroup), m.addDisks(def, q.Storage)
+		j.Is, j.Work = volumes(q.Storage.VolumeGroup), st.addDisks(def, q.Storage)
 	default:
 		f, _, _ := fileSystemToExtend(def, q.Storage.FileSystem) // where has found it
 		j.Is = func(r executor.Resource) bool { return r.FileSystem != nil && r.Name == f.Name }
-		j.Work = m.extendFileSystem(q.Storage)
+		j.Work = st.extendFileSystem(q.Storage)
 	}
 }
 
-func (m *storage) extendFileSystem(c *api.StorageChange) groups.StorageWork {
+func (st *storage) extendFileSystem(c *api.StorageChange) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		e, ok := x.(executor.Extender)
 		if !ok {
 			return Refused("file systems cannot be extended by this daemon")
 		}
 		size, err := e.Extend(ctx, r, executor.Growth{Bytes: c.Bytes, More: c.More})
-		res := m.storageDone(err, "a file system is to be extended", "file_system", r.Name, "before", size.Before, "after", size.After)
+		res := st.storageDone(err, "a file system is to be extended", "file_system", r.Name, "before", size.Before, "after", size.After)
 		res.Storage = &api.StorageSize{Before: size.Before, After: size.After}
 		return res
 	}
 }
 
 // storageDone is the result of work on storage, which the daemon's log has, too.
-func (m *storage) storageDone(err error, what string, about ...any) api.RemoteResult {
+func (st *storage) storageDone(err error, what string, about ...any) api.RemoteResult {
 	if err != nil {
-		m.Log().Warn(what+": failed", append(about, "error", err)...)
+		st.Log().Warn(what+": failed", append(about, "error", err)...)
 		return api.RemoteResult{State: api.RemoteFailed, Exit: -1, Detail: err.Error()}
 	}
-	m.Log().Info(what+": done", about...)
+	st.Log().Info(what+": done", about...)
 	return api.RemoteResult{State: api.RemoteDone}
 }
 
 const noMaker = "volume groups cannot be changed by this daemon"
 
-func (m *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) groups.StorageWork {
+func (st *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
@@ -269,23 +269,23 @@ func (m *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) 
 		if what := volumeBelongsTo(def, n.VolumeGroup, n.Name); what != "" { // an unfinished one that was taken in by hand
 			return Refused("the logical volume %s/%s is %s: nothing was done", n.VolumeGroup, n.Name, what)
 		}
-		if err := m.unusedDisks(ctx, def, def.Group(r.Group), n.Disks); err != nil {
+		if err := st.unusedDisks(ctx, def, def.Group(r.Group), n.Disks); err != nil {
 			return Refused("%v", err)
 		}
 		wanted := executor.NewFileSystem{Name: n.Name, Bytes: n.Bytes, Type: n.Type, MountPoint: n.MountPoint, Disks: n.Disks}
 		device, err := "", error(nil)
 		if _, shared := x.(executor.Sharer); shared && len(n.Disks) > 0 {
-			device, err = m.makeWithGroup(ctx, def, x, r, wanted)
+			device, err = st.makeWithGroup(ctx, def, x, r, wanted)
 		} else {
 			device, err = k.Make(ctx, r, wanted)
 		}
-		res := m.storageDone(err, "a file system is to be made", "logical_volume", n.Name, "volume_group", r.Name, "bytes", n.Bytes, "new_disks", n.Disks)
+		res := st.storageDone(err, "a file system is to be made", "logical_volume", n.Name, "volume_group", r.Name, "bytes", n.Bytes, "new_disks", n.Disks)
 		res.Device = device
 		return res
 	}
 }
 
-func (m *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSystem) groups.StorageWork {
+func (st *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSystem) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
@@ -300,19 +300,19 @@ func (m *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSyste
 		if what := volumeBelongsTo(def, o.VolumeGroup, o.Name); what != "" {
 			return Refused("the logical volume %s/%s is %s: it is not removed", o.VolumeGroup, o.Name, what)
 		}
-		return m.storageDone(k.Unmake(ctx, r, o.Name, o.MountPoint, false), "a file system is to be removed", "logical_volume", o.Name, "volume_group", r.Name)
+		return st.storageDone(k.Unmake(ctx, r, o.Name, o.MountPoint, false), "a file system is to be removed", "logical_volume", o.Name, "volume_group", r.Name)
 	}
 }
 
-func (m *storage) addDisks(def *cluster.Definition, c *api.StorageChange) groups.StorageWork {
+func (st *storage) addDisks(def *cluster.Definition, c *api.StorageChange) groups.StorageWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
 			return Refused(noMaker)
 		}
-		if err := m.unusedDisks(ctx, def, def.Group(r.Group), c.Disks); err != nil {
+		if err := st.unusedDisks(ctx, def, def.Group(r.Group), c.Disks); err != nil {
 			return Refused("%v", err)
 		}
-		return m.storageDone(k.AddDisks(ctx, r, c.Disks), "a volume group is to get disks", "volume_group", r.Name, "disks", c.Disks)
+		return st.storageDone(k.AddDisks(ctx, r, c.Disks), "a volume group is to get disks", "volume_group", r.Name, "disks", c.Disks)
 	}
 }

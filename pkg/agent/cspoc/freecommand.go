@@ -67,10 +67,10 @@ func freeCommandsOff(def *cluster.Definition, who api.Caller) string {
 }
 
 // commandOn brings a command to one node.
-func (m *Operations) commandOn(ctx context.Context, op *remoteOp, node string, who api.Caller, r api.RemoteRequest) {
-	_, version := m.definition()
+func (ops *Operations) commandOn(ctx context.Context, op *remoteOp, node string, who api.Caller, r api.RemoteRequest) {
+	_, version := ops.definition()
 	q := commandAsk{ID: r.ID, Who: who, Version: version, Timeout: r.Timeout, Command: r.Command}
-	a, err := ask[commandAnswer](ctx, m, node, rpcCommand, q, m.agree(node))
+	a, err := ask[commandAnswer](ctx, ops, node, rpcCommand, q, ops.agree(node))
 	if err != nil {
 		op.set(node, func(res *api.RemoteResult) { notAsked(res, err) })
 		return
@@ -81,15 +81,15 @@ func (m *Operations) commandOn(ctx context.Context, op *remoteOp, node string, w
 	}
 	q.Life = a.Life
 	op.set(node, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
-	m.awaitRun(ctx, op, node, rpcCommand, q)
+	ops.awaitRun(ctx, op, node, rpcCommand, q)
 }
 
 // awaitRun tells the node to do its part until it says how that ended, or nothing more is to be heard.
-func (m *Operations) awaitRun(ctx context.Context, op *remoteOp, node, method string, q any) {
+func (ops *Operations) awaitRun(ctx context.Context, op *remoteOp, node, method string, q any) {
 	heard := time.Now()
 	sent := false // it may have begun
 	for {
-		a, err := ask[commandAnswer](ctx, m, node, method, q, askLimit)
+		a, err := ask[commandAnswer](ctx, ops, node, method, q, askLimit)
 		switch {
 		case err == nil && a.Result.State.Ended():
 			op.set(node, func(res *api.RemoteResult) { take(res, &a.Result) })
@@ -129,32 +129,32 @@ func take(to, from *api.RemoteResult) {
 }
 
 // serveCommand is this node's side. It answers when the command has ended, or after hangLimit as it then is.
-func (m *Operations) serveCommand(ctx context.Context, from string, q commandAsk) (commandAnswer, error) {
+func (ops *Operations) serveCommand(ctx context.Context, from string, q commandAsk) (commandAnswer, error) {
 	if q.Command == nil {
 		return commandAnswer{}, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
-	return commandAnswer{Life: m.life, Result: m.commandHere(ctx, from, q)}, nil
+	q.Who = ops.caller(q.Who, from)
+	return commandAnswer{Life: ops.life, Result: ops.commandHere(ctx, from, q)}, nil
 }
 
-func (m *Operations) commandHere(ctx context.Context, from string, q commandAsk) api.RemoteResult {
-	m.mu.Lock()
-	run := m.runs[q.ID]
-	m.mu.Unlock()
+func (ops *Operations) commandHere(ctx context.Context, from string, q commandAsk) api.RemoteResult {
+	ops.mu.Lock()
+	run := ops.runs[q.ID]
+	ops.mu.Unlock()
 	if run == nil {
-		path, refused := m.mayRun(ctx, q)
+		path, refused := ops.mayRun(ctx, q)
 		if refused != "" {
-			m.auditRemote(q.Who, "free command "+q.Command.String(), "refused", refused, 0)
+			ops.auditRemote(q.Who, "free command "+q.Command.String(), "refused", refused, 0)
 			return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: refused}
 		}
 		if q.Life == "" {
 			return api.RemoteResult{State: api.RemoteWaiting, Exit: -1}
 		}
-		if q.Life != m.life {
+		if q.Life != ops.life {
 			return api.RemoteResult{State: api.RemoteUnknown, Exit: -1, Detail: "the daemon was restarted meanwhile; if the command had begun, it ended with the daemon"}
 		}
 		var why string
-		if run, why = m.beginCommand(from, path, q); run == nil {
+		if run, why = ops.beginCommand(from, path, q); run == nil {
 			return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: why}
 		}
 	} else if !run.is(from, q.Who, q.Command.Argv) {
@@ -184,15 +184,15 @@ func (run *commandRun) await(ctx context.Context) api.RemoteResult {
 }
 
 // mayRun judges by this node's own copy of the definition, and finds the program.
-func (m *Operations) mayRun(ctx context.Context, q commandAsk) (path, refused string) {
-	if why := freeCommandsOff(m.definitionAt(ctx, q.Version), q.Who); why != "" {
+func (ops *Operations) mayRun(ctx context.Context, q commandAsk) (path, refused string) {
+	if why := freeCommandsOff(ops.definitionAt(ctx, q.Version), q.Who); why != "" {
 		return "", why
 	}
 	r := api.RemoteRequest{Command: q.Command, Timeout: q.Timeout}
 	if err := r.Check(); err != nil {
 		return "", err.Error()
 	}
-	if m.run == nil {
+	if ops.run == nil {
 		return "", "this daemon runs no commands"
 	}
 	path = q.Command.Argv[0]
@@ -201,7 +201,7 @@ func (m *Operations) mayRun(ctx context.Context, q commandAsk) (path, refused st
 			return "", fmt.Sprintf("there is no program %s in %s", api.Printable(q.Command.Argv[0]), strings.Join(commandPath, ", "))
 		}
 	}
-	if err := m.check(path); err != nil {
+	if err := ops.check(path); err != nil {
 		return "", err.Error() + "; nothing was run"
 	}
 	return path, ""
@@ -218,9 +218,9 @@ func findCommand(name string) string {
 }
 
 // definitionAt is this node's definition; it waits a moment for one that is at least as new as the asking node's.
-func (m *Operations) definitionAt(ctx context.Context, version uint64) *cluster.Definition {
+func (ops *Operations) definitionAt(ctx context.Context, version uint64) *cluster.Definition {
 	for range 20 {
-		if _, v := m.definition(); v >= version {
+		if _, v := ops.definition(); v >= version {
 			break
 		}
 		select {
@@ -228,25 +228,25 @@ func (m *Operations) definitionAt(ctx context.Context, version uint64) *cluster.
 		case <-ctx.Done():
 		}
 	}
-	def, _ := m.definition()
+	def, _ := ops.definition()
 	return def
 }
 
-func (m *Operations) beginCommand(from, path string, q commandAsk) (*commandRun, string) {
+func (ops *Operations) beginCommand(from, path string, q commandAsk) (*commandRun, string) {
 	run := &commandRun{from: from, uid: q.Who.UID, argv: q.Command.Argv, done: make(chan struct{})}
-	return m.beginRun(q.ID, run, func() { m.runCommand(run, path, q) })
+	return ops.beginRun(q.ID, run, func() { ops.runCommand(run, path, q) })
 }
 
 // beginRun starts it beside the caller, unless there is one of that id.
-func (m *Operations) beginRun(id string, run *commandRun, do func()) (*commandRun, string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if run := m.runs[id]; run != nil {
+func (ops *Operations) beginRun(id string, run *commandRun, do func()) (*commandRun, string) {
+	ops.mu.Lock()
+	defer ops.mu.Unlock()
+	if run := ops.runs[id]; run != nil {
 		return run, ""
 	}
 	running := 0
 	var over []string
-	for id, r := range m.runs {
+	for id, r := range ops.runs {
 		if r.ended.IsZero() {
 			running++
 		} else {
@@ -256,22 +256,22 @@ func (m *Operations) beginRun(id string, run *commandRun, do func()) (*commandRu
 	if running >= commandsHere {
 		return nil, fmt.Sprintf("this node already runs %d operations; nothing was run", running)
 	}
-	slices.SortFunc(over, func(a, b string) int { return m.runs[a].ended.Compare(m.runs[b].ended) })
+	slices.SortFunc(over, func(a, b string) int { return ops.runs[a].ended.Compare(ops.runs[b].ended) })
 	for i, id := range over {
-		if len(over)-i < remoteKept && time.Since(m.runs[id].ended) < remoteKeep {
+		if len(over)-i < remoteKept && time.Since(ops.runs[id].ended) < remoteKeep {
 			break
 		}
-		delete(m.runs, id)
+		delete(ops.runs, id)
 	}
-	m.runs[id] = run
-	m.Go(func(context.Context) { do() })
+	ops.runs[id] = run
+	ops.Go(func(context.Context) { do() })
 	return run, ""
 }
 
 // runOnce does this node's part of an operation, beside the caller and once for each id, and answers how it goes.
 // Another question under the same id is refused.
-func (m *Operations) runOnce(ctx context.Context, from string, who api.Caller, id string, question any, do func() api.RemoteResult) (commandAnswer, error) {
-	answer := commandAnswer{Life: m.life}
+func (ops *Operations) runOnce(ctx context.Context, from string, who api.Caller, id string, question any, do func() api.RemoteResult) (commandAnswer, error) {
+	answer := commandAnswer{Life: ops.life}
 	asked, err := json.Marshal(question)
 	if err != nil {
 		return answer, err
@@ -279,7 +279,7 @@ func (m *Operations) runOnce(ctx context.Context, from string, who api.Caller, i
 	sum := sha256.Sum256(asked)
 	argv := []string{"question", hex.EncodeToString(sum[:])}
 	mine := &commandRun{from: from, uid: who.UID, argv: argv, done: make(chan struct{})}
-	run, why := m.beginRun(id, mine, func() { m.endRun(mine, do()) })
+	run, why := ops.beginRun(id, mine, func() { ops.endRun(mine, do()) })
 	switch {
 	case run == nil:
 		answer.Result = api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: why}
@@ -291,20 +291,20 @@ func (m *Operations) runOnce(ctx context.Context, from string, who api.Caller, i
 	return answer, nil
 }
 
-func (m *Operations) endRun(run *commandRun, result api.RemoteResult) {
-	m.mu.Lock()
+func (ops *Operations) endRun(run *commandRun, result api.RemoteResult) {
+	ops.mu.Lock()
 	run.result, run.ended = result, time.Now()
-	m.mu.Unlock()
+	ops.mu.Unlock()
 	close(run.done)
 }
 
 // runCommand runs it, with a record of its begin and one of its end.
-func (m *Operations) runCommand(run *commandRun, path string, q commandAsk) {
+func (ops *Operations) runCommand(run *commandRun, path string, q commandAsk) {
 	what := "free command " + q.Command.String()
-	m.auditRemote(q.Who, what, "begun", "", 0)
-	def, _ := m.definition()
-	out := m.run(m.ctx, executor.Command{Scope: executor.Scope{Kind: "free", Name: q.ID}, Op: "command", Path: path, Args: q.Command.Argv[1:],
-		Env:     []string{"HOLDFAST_NODE=" + m.Name(), "HOLDFAST_CLUSTER=" + def.Name},
+	ops.auditRemote(q.Who, what, "begun", "", 0)
+	def, _ := ops.definition()
+	out := ops.run(ops.ctx, executor.Command{Scope: executor.Scope{Kind: "free", Name: q.ID}, Op: "command", Path: path, Args: q.Command.Argv[1:],
+		Env:     []string{"HOLDFAST_NODE=" + ops.Name(), "HOLDFAST_CLUSTER=" + def.Name},
 		Timeout: time.Duration(q.Timeout) * time.Second, KillSignal: int(syscall.SIGTERM), OutputLimit: api.MaxRemoteOutput - 256,
 		Warn: func(executor.Command, time.Duration) {}, // how long it may take was said by who runs it
 		// No record that would keep what it wrote: that goes to who asked. What an earlier daemon left of it is ended
@@ -315,8 +315,8 @@ func (m *Operations) runCommand(run *commandRun, path string, q commandAsk) {
 	if detail == "" {
 		detail = fmt.Sprintf("exit status %d", res.Exit)
 	}
-	m.auditRemote(q.Who, what, string(res.State), detail, out.Duration)
-	m.endRun(run, res)
+	ops.auditRemote(q.Who, what, string(res.State), detail, out.Duration)
+	ops.endRun(run, res)
 }
 
 func commandResult(out executor.Outcome) api.RemoteResult {

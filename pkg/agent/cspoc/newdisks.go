@@ -46,14 +46,14 @@ type diskAnswer struct {
 	Use  string `json:"use,omitempty"` // who uses it, or why that cannot be said; empty: nobody
 }
 
-func (m *storage) serveDisks(ctx context.Context, _ string, q disksRequest) (any, error) {
+func (st *storage) serveDisks(ctx context.Context, _ string, q disksRequest) (any, error) {
 	switch {
 	case q.List:
-		list, err := m.ownDisks(ctx)
+		list, err := st.ownDisks(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if def := m.View().Definition; def != nil { // by whatever name the definition has the disk: only the node itself sees that both are one
+		if def := st.View().Definition; def != nil { // by whatever name the definition has the disk: only the node itself sees that both are one
 			for i := range list {
 				if what := belongsTo(def, list[i].Path); what != "" {
 					list[i].Use = what
@@ -62,16 +62,16 @@ func (m *storage) serveDisks(ctx context.Context, _ string, q disksRequest) (any
 		}
 		return list, nil
 	case q.Learn != nil:
-		return m.learnGroup(ctx, q.Learn), nil
+		return st.learnGroup(ctx, q.Learn), nil
 	case len(q.Disks) == 0:
 		return nil, errors.New("the disks that are asked for cannot be read")
 	}
-	return m.lookAtDisks(ctx, q.Disks), nil
+	return st.lookAtDisks(ctx, q.Disks), nil
 }
 
 // deviceOf finds the device of a disk on this node, and what the node's tables say of it; empty: the node does not see
 // it.
-func (m *storage) deviceOf(ctx context.Context, disk string) (device, use string, err error) {
+func (st *storage) deviceOf(ctx context.Context, disk string) (device, use string, err error) {
 	if !api.IsPVID(disk) {
 		device, err = filepath.EvalSymlinks(disk)
 		if err != nil {
@@ -79,7 +79,7 @@ func (m *storage) deviceOf(ctx context.Context, disk string) (device, use string
 		}
 		return device, "", nil
 	}
-	list, err := m.ownDisks(ctx)
+	list, err := st.ownDisks(ctx)
 	if err != nil {
 		return "", "", err
 	}
@@ -95,10 +95,10 @@ func (m *storage) deviceOf(ctx context.Context, disk string) (device, use string
 	return "", "", nil
 }
 
-func (m *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer {
+func (st *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer {
 	out := make([]diskAnswer, len(disks))
 	for i, d := range disks {
-		device, use, err := m.deviceOf(ctx, d)
+		device, use, err := st.deviceOf(ctx, d)
 		if err != nil {
 			use = err.Error()
 		}
@@ -109,7 +109,7 @@ func (m *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer 
 			continue
 		}
 		const name = "new-disk" // of no resource: only who uses the disk is asked
-		status, sentence := m.needs.Worker.Probe(ctx, executor.Resource{Kind: executor.KindRawDisk, Name: name, Disk: &cluster.RawDisk{Name: name, Device: d}})
+		status, sentence := st.needs.Worker.Probe(ctx, executor.Resource{Kind: executor.KindRawDisk, Name: name, Disk: &cluster.RawDisk{Name: name, Device: d}})
 		if status != executor.Stopped {
 			out[i].Use = sentence
 		}
@@ -118,7 +118,7 @@ func (m *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer 
 }
 
 // unusedDisks says why disks must not be taken; nil: they are nobody's, and all nodes of the group see them.
-func (m *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *cluster.ResourceGroup, disks []string) error {
+func (st *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *cluster.ResourceGroup, disks []string) error {
 	if len(disks) == 0 {
 		return nil
 	}
@@ -126,12 +126,12 @@ func (m *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *c
 		if what := belongsTo(def, d); what != "" {
 			return fmt.Errorf("%s is %s: nothing was done", d, what)
 		}
-		device, use, err := m.deviceOf(ctx, d)
+		device, use, err := st.deviceOf(ctx, d)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%w; nothing was done", err)
 		case device == "":
-			return fmt.Errorf("node %s does not see the disk %s: nothing was done", m.Name(), d)
+			return fmt.Errorf("node %s does not see the disk %s: nothing was done", st.Name(), d)
 		case use != "":
 			return fmt.Errorf("%s: nothing was done", use)
 		}
@@ -148,7 +148,7 @@ func (m *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *c
 	}
 	ctx, cancel := context.WithTimeout(ctx, disksLimit)
 	defer cancel()
-	view := m.View()
+	view := st.View()
 	var mu sync.Mutex
 	var errs []error
 	var asked sync.WaitGroup
@@ -158,7 +158,7 @@ func (m *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *c
 			continue
 		}
 		asked.Go(func() {
-			answers, err := member.Ask[[]diskAnswer](ctx, m.Member, name, rpcDisks, disksRequest{Disks: disks})
+			answers, err := member.Ask[[]diskAnswer](ctx, st.Member, name, rpcDisks, disksRequest{Disks: disks})
 			err = judgeDisks(name, slices.Contains(g.Nodes, name), disks, answers, err)
 			mu.Lock()
 			defer mu.Unlock()

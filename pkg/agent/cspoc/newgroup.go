@@ -47,19 +47,19 @@ func (q *learnGroup) resource() executor.Resource {
 }
 
 // learnGroup is the other node's side.
-func (m *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
+func (st *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	ctx, cancel := context.WithTimeout(ctx, learnLimit)
 	defer cancel()
 	r := q.resource()
-	k, ok := m.needs.VolumeGroups.(executor.Sharer)
-	def := m.View().Definition
+	k, ok := st.needs.VolumeGroups.(executor.Sharer)
+	def := st.View().Definition
 	switch {
 	case !ok:
 		return learnAnswer{Error: "this system has to learn of no volume group"}
 	case def == nil || def.VolumeGroup(q.VolumeGroup) != nil:
 		return learnAnswer{Error: fmt.Sprintf("the definition has a volume group %s: it is not touched", q.VolumeGroup)}
 	}
-	err := m.needs.Worker.Blocked(r)
+	err := st.needs.Worker.Blocked(r)
 	switch {
 	case err != nil:
 	case q.Forget:
@@ -67,11 +67,11 @@ func (m *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	default:
 		err = k.Learn(ctx, r)
 	}
-	m.Log().Info("a volume group that another node has made is imported or forgotten", "volume_group", q.VolumeGroup, "forget", q.Forget, "error", err)
+	st.Log().Info("a volume group that another node has made is imported or forgotten", "volume_group", q.VolumeGroup, "forget", q.Forget, "error", err)
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), learnWait-learnLimit)
 		defer cancel()
-		status, _ := m.needs.Worker.Probe(after, r)
+		status, _ := st.needs.Worker.Probe(after, r)
 		return learnAnswer{Error: err.Error(), On: status != executor.Stopped}
 	}
 	return learnAnswer{}
@@ -130,7 +130,7 @@ func (g *newGroup) undo(ctx context.Context) error {
 }
 
 // makeWithGroup makes a file system in a new volume group.
-func (m *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x executor.Executor, r executor.Resource, n executor.NewFileSystem) (string, error) {
+func (st *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x executor.Executor, r executor.Resource, n executor.NewFileSystem) (string, error) {
 	k, ok := x.(executor.Maker)
 	s, shared := x.(executor.Sharer)
 	if !ok || !shared {
@@ -139,9 +139,9 @@ func (m *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x 
 	volumes := *r.VolumeGroup
 	volumes.PhysicalVolumes = n.Disks
 	r.VolumeGroup = &volumes
-	g := newGroup{executor: x, sharer: s, resource: r, disks: n.Disks, ask: m.askToLearn}
+	g := newGroup{executor: x, sharer: s, resource: r, disks: n.Disks, ask: st.askToLearn}
 	for _, node := range def.Group(r.Group).Nodes {
-		if v := m.View().Node(node); node != m.Name() && (v == nil || v.Dead == nil) { // a dead one learns when it takes the group over (vg_auto_import)
+		if v := st.View().Node(node); node != st.Name() && (v == nil || v.Dead == nil) { // a dead one learns when it takes the group over (vg_auto_import)
 			g.others = append(g.others, node)
 		}
 	}
@@ -157,11 +157,11 @@ func (m *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x 
 }
 
 // askToLearn asks one node. off: the volume group is certainly not varied on there.
-func (m *storage) askToLearn(ctx context.Context, node string, q learnGroup) (off bool, err error) {
+func (st *storage) askToLearn(ctx context.Context, node string, q learnGroup) (off bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, learnWait)
 	defer cancel()
 	var a learnAnswer
-	if a, err = member.Ask[learnAnswer](ctx, m.Member, node, rpcDisks, disksRequest{Learn: &q}); err != nil {
+	if a, err = member.Ask[learnAnswer](ctx, st.Member, node, rpcDisks, disksRequest{Learn: &q}); err != nil {
 		remote := (*peer.RemoteError)(nil) // the question was not understood, or did not arrive
 		return errors.As(err, &remote) || errors.Is(err, peer.ErrUnreachable) || errors.Is(err, peer.ErrUnknownMethod), err
 	}
@@ -172,8 +172,8 @@ func (m *storage) askToLearn(ctx context.Context, node string, q learnGroup) (of
 }
 
 // ownDisks lists the disks of this node.
-func (m *storage) ownDisks(ctx context.Context) ([]executor.Disk, error) {
-	k, ok := m.needs.VolumeGroups.(executor.DiskLister)
+func (st *storage) ownDisks(ctx context.Context) ([]executor.Disk, error) {
+	k, ok := st.needs.VolumeGroups.(executor.DiskLister)
 	if !ok {
 		return nil, errors.New("this daemon cannot list disks")
 	}

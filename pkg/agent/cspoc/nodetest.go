@@ -47,12 +47,12 @@ func quietTest(t *api.NodeTest) bool {
 }
 
 // testOn asks one node, once: a question whose answer is lost is not repeated.
-func (m *Operations) testOn(ctx context.Context, op *remoteOp, node string, who api.Caller, t *api.NodeTest) {
+func (ops *Operations) testOn(ctx context.Context, op *remoteOp, node string, who api.Caller, t *api.NodeTest) {
 	limit := TestLimit
-	if m.dead(node) {
+	if ops.dead(node) {
 		limit = deadLimit
 	}
-	a, err := ask[api.RemoteResult](ctx, m, node, rpcNodeTest, testAsk{Who: who, Test: t}, limit)
+	a, err := ask[api.RemoteResult](ctx, ops, node, rpcNodeTest, testAsk{Who: who, Test: t}, limit)
 	op.set(node, func(res *api.RemoteResult) {
 		if err == nil {
 			take(res, &a)
@@ -66,11 +66,11 @@ func (m *Operations) testOn(ctx context.Context, op *remoteOp, node string, who 
 }
 
 // serveTest is this node's side. It judges for itself whether the caller may.
-func (m *Operations) serveTest(_ context.Context, from string, q testAsk) (api.RemoteResult, error) {
+func (ops *Operations) serveTest(_ context.Context, from string, q testAsk) (api.RemoteResult, error) {
 	if q.Test == nil {
 		return api.RemoteResult{}, errUnreadable
 	}
-	q.Who = m.caller(q.Who, from)
+	q.Who = ops.caller(q.Who, from)
 	need, began := api.RoleAdmin, time.Now()
 	if q.Test.Action == api.TestLook {
 		need = api.RoleOperate
@@ -81,10 +81,10 @@ func (m *Operations) serveTest(_ context.Context, from string, q testAsk) (api.R
 	} else if !q.Who.Role.Allows(need) {
 		r = Refused("%s may not ask for this: it needs the role %s", q.Who, need)
 	} else {
-		r = m.test(m.ctx, q.Who, q.Test)
+		r = ops.test(ops.ctx, q.Who, q.Test)
 	}
 	if !quietTest(q.Test) || r.State != api.RemoteDone {
-		m.auditRemote(q.Who, testWords(q.Test), string(r.State), r.Detail, time.Since(began))
+		ops.auditRemote(q.Who, testWords(q.Test), string(r.State), r.Detail, time.Since(began))
 	}
 	return r, nil
 }
@@ -96,38 +96,38 @@ func Done(format string, args ...any) api.RemoteResult {
 
 // Guard makes requests for the caller unless it is called off in time: whoever leads a test may be killed. Every node
 // has the same guard with the same ids, so that each request is done once.
-func (m *Operations) Guard(do func(context.Context, api.Caller, api.Request) (api.Reply, error), who api.Caller, t *api.NodeTest) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if old := m.guards[t.Guard]; old != nil {
+func (ops *Operations) Guard(do func(context.Context, api.Caller, api.Request) (api.Reply, error), who api.Caller, t *api.NodeTest) {
+	ops.mu.Lock()
+	defer ops.mu.Unlock()
+	if old := ops.guards[t.Guard]; old != nil {
 		old.Stop()
-		delete(m.guards, t.Guard)
+		delete(ops.guards, t.Guard)
 	}
 	if t.Seconds == 0 {
 		return
 	}
-	m.guards[t.Guard] = time.AfterFunc(time.Duration(t.Seconds)*time.Second, func() {
-		m.mu.Lock()
-		delete(m.guards, t.Guard)
-		m.mu.Unlock()
-		m.Log().Warn("nobody leads the test any more, so this node starts what the test has stopped", "test", t.Guard, "by", who.String())
-		m.undo(do, who, slices.Clone(t.Undo))
+	ops.guards[t.Guard] = time.AfterFunc(time.Duration(t.Seconds)*time.Second, func() {
+		ops.mu.Lock()
+		delete(ops.guards, t.Guard)
+		ops.mu.Unlock()
+		ops.Log().Warn("nobody leads the test any more, so this node starts what the test has stopped", "test", t.Guard, "by", who.String())
+		ops.undo(do, who, slices.Clone(t.Undo))
 	})
 }
 
 // undo makes the requests until each is taken: one may need a leader, or a group the one that it stands on.
-func (m *Operations) undo(do func(context.Context, api.Caller, api.Request) (api.Reply, error), who api.Caller, left []api.Request) {
+func (ops *Operations) undo(do func(context.Context, api.Caller, api.Request) (api.Reply, error), who api.Caller, left []api.Request) {
 	for range undoTries {
 		left = slices.DeleteFunc(left, func(r api.Request) bool {
-			reply, err := do(m.ctx, who, r)
+			reply, err := do(ops.ctx, who, r)
 			if err == nil && reply.Refused != "" {
 				err = errors.New(reply.Refused)
 			}
 			if err != nil {
-				m.Log().Warn("a test's leftover is not undone yet", "op", r.Op, "groups", r.Groups, "error", err)
+				ops.Log().Warn("a test's leftover is not undone yet", "op", r.Op, "groups", r.Groups, "error", err)
 				return false
 			}
-			m.Log().Info("undone for a test", "op", r.Op, "groups", r.Groups, "already", reply.Already)
+			ops.Log().Info("undone for a test", "op", r.Op, "groups", r.Groups, "already", reply.Already)
 			return true
 		})
 		if len(left) == 0 {
@@ -135,7 +135,7 @@ func (m *Operations) undo(do func(context.Context, api.Caller, api.Request) (api
 		}
 		select {
 		case <-time.After(undoPause):
-		case <-m.ctx.Done():
+		case <-ops.ctx.Done():
 			return
 		}
 	}

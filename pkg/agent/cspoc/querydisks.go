@@ -10,7 +10,7 @@ import (
 )
 
 // planDisks asks the nodes which disks they see (clmgr query physical_volume). It changes nothing.
-func (m *Operations) planDisks(def *cluster.Definition, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
+func (ops *Operations) planDisks(def *cluster.Definition, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	for _, n := range r.Nodes {
 		if !slices.Contains(namesOf(def), n) {
 			return "", nil, nil, api.Errorf(api.CodeNotFound, "there is no node %s", api.Printable(n))
@@ -18,12 +18,12 @@ func (m *Operations) planDisks(def *cluster.Definition, r api.RemoteRequest) (st
 	}
 	nodes := among(namesOf(def), r.Nodes)
 	return "query physical_volume", nodes, func(ctx context.Context, op *remoteOp) {
-		m.onEach(op, nodes, func(node string) {
+		ops.onEach(op, nodes, func(node string) {
 			limit := disksLimit
-			if m.dead(node) {
+			if ops.dead(node) {
 				limit = deadLimit
 			}
-			list, err := ask[[]executor.Disk](ctx, m, node, rpcDisks, disksRequest{List: true}, limit)
+			list, err := ask[[]executor.Disk](ctx, ops, node, rpcDisks, disksRequest{List: true}, limit)
 			op.set(node, func(res *api.RemoteResult) {
 				if err != nil {
 					notAsked(res, err)

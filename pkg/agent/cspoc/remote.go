@@ -90,10 +90,10 @@ type Operations struct {
 	auto  map[string]string
 }
 
-func (m *Operations) init() {
-	m.ops, m.runs, m.auto = map[string]*remoteOp{}, map[string]*commandRun{}, map[string]string{}
-	m.guards = map[string]*time.Timer{}
-	m.ctx, m.stop = context.WithCancelCause(context.Background())
+func (ops *Operations) init() {
+	ops.ops, ops.runs, ops.auto = map[string]*remoteOp{}, map[string]*commandRun{}, map[string]string{}
+	ops.guards = map[string]*time.Timer{}
+	ops.ctx, ops.stop = context.WithCancelCause(context.Background())
 }
 
 // Needs are what operations need of the rest of the daemon.
@@ -159,14 +159,14 @@ func New(own *member.Member, needs Needs) *Operations {
 }
 
 // dead reports whether the cluster takes the node for dead.
-func (m *Operations) dead(node string) bool {
-	n := m.View().Node(node)
+func (ops *Operations) dead(node string) bool {
+	n := ops.View().Node(node)
 	return n != nil && !n.Alive()
 }
 
 // holder is the node on which the group is online; empty: none.
-func (m *Operations) holder(group string) string {
-	g := m.View().Group(group)
+func (ops *Operations) holder(group string) string {
+	g := ops.View().Group(group)
 	if g == nil {
 		return ""
 	}
@@ -178,7 +178,7 @@ func (m *Operations) holder(group string) string {
 }
 
 // Close ends what this node leads or does.
-func (m *Operations) Close(why error) { m.stop(why) }
+func (ops *Operations) Close(why error) { ops.stop(why) }
 
 // A remoteOp is an operation that this node leads.
 type remoteOp struct {
@@ -243,11 +243,11 @@ func (o *remoteOp) size() (ended time.Time, bytes int) {
 }
 
 // Begin starts an operation, or finds it.
-func (m *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequest) (api.RemoteOperation, error) {
+func (ops *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequest) (api.RemoteOperation, error) {
 	if err := r.Check(); err != nil {
 		return api.RemoteOperation{}, err
 	}
-	def, _ := m.definition()
+	def, _ := ops.definition()
 	if def == nil {
 		return api.RemoteOperation{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet; nothing was done")
 	}
@@ -255,13 +255,13 @@ func (m *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteReques
 	if err != nil {
 		return api.RemoteOperation{}, fmt.Errorf("keep the request: %w", err)
 	}
-	m.mu.Lock()
-	old := m.ops[r.ID]
-	m.mu.Unlock()
+	ops.mu.Lock()
+	old := ops.ops[r.ID]
+	ops.mu.Unlock()
 	if old != nil {
 		return old.again(who, request)
 	}
-	what, nodes, do, err := m.plan(def, who, r)
+	what, nodes, do, err := ops.plan(def, who, r)
 	if err != nil {
 		return api.RemoteOperation{}, err
 	}
@@ -270,24 +270,24 @@ func (m *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteReques
 	for _, n := range nodes {
 		op.state.Nodes = append(op.state.Nodes, api.RemoteResult{Node: n, State: api.RemoteWaiting, Exit: -1})
 	}
-	if old, err := m.keep(r.ID, op); err != nil || old != nil {
+	if old, err := ops.keep(r.ID, op); err != nil || old != nil {
 		if err != nil {
 			return api.RemoteOperation{}, err
 		}
 		return old.again(who, request)
 	}
-	m.Go(func(context.Context) {
-		do(m.ctx, op)
+	ops.Go(func(context.Context) {
+		do(ops.ctx, op)
 		op.end(time.Now())
 		s, _ := op.look()
 		byItself := who.UID < 0 && who.Node == "" && !who.Remote()
 		if (byItself || quietTest(r.Test)) && len(s.Failed()) == 0 && !anyChange(&s) || r.Account != nil && r.Account.Op == api.AccountQuery || r.Disks != nil {
 			return // all is as it should be, or somebody has looked: nothing to tell
 		}
-		m.Log().Info("an operation on nodes has ended", "id", s.ID, "by", s.By, "what", s.What, "failed", strings.Join(s.Failed(), ","))
-		m.record(&s)
+		ops.Log().Info("an operation on nodes has ended", "id", s.ID, "by", s.By, "what", s.What, "failed", strings.Join(s.Failed(), ","))
+		ops.record(&s)
 		if !byItself || anyChange(&s) {
-			m.tell(summary(&s))
+			ops.tell(summary(&s))
 		}
 	})
 	s, _ := op.look()
@@ -304,10 +304,10 @@ func (o *remoteOp) again(who api.Caller, request []byte) (api.RemoteOperation, e
 }
 
 // keep remembers an operation, unless there is one of that id, or too many.
-func (m *Operations) keep(id string, op *remoteOp) (old *remoteOp, err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if o := m.ops[id]; o != nil {
+func (ops *Operations) keep(id string, op *remoteOp) (old *remoteOp, err error) {
+	ops.mu.Lock()
+	defer ops.mu.Unlock()
+	if o := ops.ops[id]; o != nil {
 		return o, nil
 	}
 	type known struct {
@@ -317,7 +317,7 @@ func (m *Operations) keep(id string, op *remoteOp) (old *remoteOp, err error) {
 	}
 	var over []known
 	running, total := 0, 0
-	for k, o := range m.ops {
+	for k, o := range ops.ops {
 		ended, n := o.size()
 		if ended.IsZero() {
 			running++
@@ -327,28 +327,28 @@ func (m *Operations) keep(id string, op *remoteOp) (old *remoteOp, err error) {
 		total += n
 	}
 	if running >= remoteAtOnce {
-		return nil, api.Errorf(api.CodeRefused, "%d operations on nodes are under way on %s already: wait for one of them; nothing was done", running, m.Name())
+		return nil, api.Errorf(api.CodeRefused, "%d operations on nodes are under way on %s already: wait for one of them; nothing was done", running, ops.Name())
 	}
 	slices.SortFunc(over, func(a, b known) int { return a.ended.Compare(b.ended) })
 	for i, k := range over {
 		if len(over)-i < remoteKept && total <= remoteMemory && time.Since(k.ended) < remoteKeep {
 			break
 		}
-		delete(m.ops, k.id)
+		delete(ops.ops, k.id)
 		total -= k.bytes
 	}
-	m.ops[id] = op
+	ops.ops[id] = op
 	return nil, nil
 }
 
 // Follow waits for news of an operation.
-func (m *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQuery) (api.RemoteOperation, error) {
-	m.mu.Lock()
-	op := m.ops[q.ID]
-	m.mu.Unlock()
+func (ops *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQuery) (api.RemoteOperation, error) {
+	ops.mu.Lock()
+	op := ops.ops[q.ID]
+	ops.mu.Unlock()
 	if op == nil || !op.who.Same(who) && !who.Role.Allows(api.RoleAdmin) {
 		return api.RemoteOperation{}, api.Errorf(api.CodeNotFound, "node %s knows no operation %s of yours: it was begun on another node, or before the daemon "+
-			"was restarted, or has been forgotten (after an hour, or earlier when there were many)", m.Name(), q.ID)
+			"was restarted, or has been forgotten (after an hour, or earlier when there were many)", ops.Name(), q.ID)
 	}
 	timer := time.NewTimer(q.Wait)
 	defer timer.Stop()
@@ -369,7 +369,7 @@ func (m *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQue
 
 // plan says what a request comes to: its name, its nodes, and how it is done. What cannot be done on any node is
 // refused here.
-func (m *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
+func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	for _, n := range r.Nodes {
 		if def.Node(n) == nil {
 			return "", nil, nil, api.Errorf(api.CodeNotFound, "no node %q; there are: %s; nothing was done", n, text.ListOr(namesOf(def), "none"))
@@ -384,17 +384,17 @@ func (m *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteR
 		}
 		nodes := among(namesOf(def), r.Nodes)
 		return "free command " + r.Command.String(), nodes, func(ctx context.Context, op *remoteOp) {
-			m.onEach(op, nodes, func(node string) { m.commandOn(ctx, op, node, who, r) })
+			ops.onEach(op, nodes, func(node string) { ops.commandOn(ctx, op, node, who, r) })
 		}, nil
 	}
 	if r.Account != nil {
-		return m.planAccount(def, who, r)
+		return ops.planAccount(def, who, r)
 	}
 	if r.Disks != nil {
-		return m.planDisks(def, r)
+		return ops.planDisks(def, r)
 	}
 	if r.Storage != nil || r.Make != nil || r.Destroy != nil {
-		return m.planStorage(def, who, r)
+		return ops.planStorage(def, who, r)
 	}
 	if r.Test != nil {
 		// Each node judges for itself whether the cluster can do without it: all at once, they all would.
@@ -403,14 +403,14 @@ func (m *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteR
 		}
 		nodes := among(namesOf(def), r.Nodes)
 		return testWords(r.Test), nodes, func(ctx context.Context, op *remoteOp) {
-			m.onEach(op, nodes, func(node string) { m.testOn(ctx, op, node, who, r.Test) })
+			ops.onEach(op, nodes, func(node string) { ops.testOn(ctx, op, node, who, r.Test) })
 		}, nil
 	}
-	return m.planCollections(def, who, r)
+	return ops.planCollections(def, who, r)
 }
 
 // onEach does something for each node, side by side, and sees to it that each has a result.
-func (m *Operations) onEach(op *remoteOp, nodes []string, do func(node string)) {
+func (ops *Operations) onEach(op *remoteOp, nodes []string, do func(node string)) {
 	var wg sync.WaitGroup
 	for _, n := range nodes {
 		wg.Go(func() {
@@ -454,17 +454,17 @@ func ask[T any](ctx context.Context, d *Operations, node, method string, questio
 }
 
 // caller is who asks, as this node sees it: who comes by another node is named with that one, whatever the question says.
-func (m *Operations) caller(who api.Caller, from string) api.Caller {
+func (ops *Operations) caller(who api.Caller, from string) api.Caller {
 	who.Node = ""
-	if from != m.Name() {
+	if from != ops.Name() {
 		who.Node = from
 	}
 	return who
 }
 
 // agree is how long a node gets for a first answer.
-func (m *Operations) agree(node string) time.Duration {
-	if m.dead(node) {
+func (ops *Operations) agree(node string) time.Duration {
+	if ops.dead(node) {
 		return deadLimit
 	}
 	return agreeLimit
@@ -485,10 +485,10 @@ func notAsked(r *api.RemoteResult, err error) {
 }
 
 // auditRemote writes this node's own record of what it was asked to do.
-func (m *Operations) auditRemote(who api.Caller, what, result, detail string, took time.Duration) {
-	m.audit().LogAttrs(context.Background(), slog.LevelInfo, "audit",
+func (ops *Operations) auditRemote(who api.Caller, what, result, detail string, took time.Duration) {
+	ops.audit().LogAttrs(context.Background(), slog.LevelInfo, "audit",
 		slog.String("user", who.String()), slog.Int("uid", who.UID), slog.String("role", string(who.Role)),
-		slog.String("call", "operation on node "+m.Name()), slog.String("what", what), slog.String("result", result),
+		slog.String("call", "operation on node "+ops.Name()), slog.String("what", what), slog.String("result", result),
 		slog.String("detail", text.Bounded(api.Printable(detail), 500)), slog.Uint64("index", 0), slog.Duration("took", took))
 }
 

@@ -53,65 +53,65 @@ type phaseTime struct{ lost, proven lease.Instant }
 func New(own *member.Member, needs Needs) *Decisions { return &Decisions{Member: own, needs: needs} }
 
 // NewLead is what a term that begins on this node decides.
-func (m *Decisions) NewLead(t *member.Term) *Lead {
-	return &Lead{Term: t, Duties: leader.New(m.Name(), t.Grants), noted: map[string]bool{}, timing: map[lease.Subject]*phaseTime{}}
+func (ds *Decisions) NewLead(t *member.Term) *Lead {
+	return &Lead{Term: t, Duties: leader.New(ds.Name(), t.Grants), noted: map[string]bool{}, timing: map[lease.Subject]*phaseTime{}}
 }
 
 // Pass proposes first what package leader finds (facts, then proofs), then the plan. It never waits: while a batch is under way nothing is
 // planned, because it would be planned on a state that is about to change. Fence is called for each node that must be switched off. Of the
 // loop.
-func (m *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence func(leader.Shot)) {
+func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence func(leader.Shot)) {
 	if led.proposing || view.Definition == nil {
 		return
 	}
-	batch, shots := m.findings(led, view, now)
+	batch, shots := ds.findings(led, view, now)
 	for _, s := range shots {
 		fence(s)
 	}
 	if len(batch) == 0 {
-		batch = m.plan(led, view, now)
+		batch = ds.plan(led, view, now)
 	}
 	if len(batch) > 0 {
-		m.propose(led, batch)
+		ds.propose(led, batch)
 	}
 }
 
 // findings proposes what package leader finds, and names the nodes that must be switched off. The book is locked over the whole of it, so that no
 // grant comes between a look at the book and the doom (attack A9).
-func (m *Decisions) findings(led *Lead, view *state.State, now lease.Instant) (found []leader.Proposal, shots []leader.Shot) {
-	look := leader.Look{Now: now, View: view, Params: m.Params(), Incarnation: m.Incarnation(view),
-		Why: m.needs.Heartbeats.Why(), Isolated: m.needs.Heartbeats.Isolated()}
+func (ds *Decisions) findings(led *Lead, view *state.State, now lease.Instant) (found []leader.Proposal, shots []leader.Shot) {
+	look := leader.Look{Now: now, View: view, Params: ds.Params(), Incarnation: ds.Incarnation(view),
+		Why: ds.needs.Heartbeats.Why(), Isolated: ds.needs.Heartbeats.Isolated()}
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
-	m.Detector(func(d *detector.Detector) {
+	ds.Detector(func(d *detector.Detector) {
 		look.Detector = d
 		found, shots = led.Duties.Findings(look)
-		m.noteLosses(led, d, found, now)
+		ds.noteLosses(led, d, found, now)
 	})
 	return found, shots
 }
 
 // noteLosses begins the breakdown of a failover. Called with the detector locked.
-func (m *Decisions) noteLosses(led *Lead, d *detector.Detector, found []leader.Proposal, now lease.Instant) {
+func (ds *Decisions) noteLosses(led *Lead, d *detector.Detector, found []leader.Proposal, now lease.Instant) {
 	for _, p := range found {
 		if c := p.Command.NodeLost; c != nil && d.Verdict(c.Node, now) == detector.Lost {
 			led.timing[lease.Subject{Node: c.Node, Incarnation: c.Incarnation}] = &phaseTime{lost: now}
 			silent, _ := d.Silent(c.Node, now)
-			m.needs.Metrics.Phase("detect", silent)
+			ds.needs.Metrics.Phase("detect", silent)
 		}
 	}
 }
 
 // plan asks the scheduler, when something has changed since it was last asked.
-func (m *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []leader.Proposal {
-	res, ok := led.Duties.Plan(view, now, m.Wall())
+func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []leader.Proposal {
+	res, ok := led.Duties.Plan(view, now, ds.Wall())
 	if !ok {
 		return nil
 	}
 	for _, n := range res.Notes {
 		if text := n.Sentence; !led.noted[text] {
 			led.noted[text] = true
-			m.Log().Info(text)
+			ds.Log().Info(text)
 		}
 	}
 	var out []leader.Proposal
@@ -119,7 +119,7 @@ func (m *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []lead
 		d := res.Decisions[i]
 		c := d.Command()
 		view.SetAnew(&c)
-		m.Log().Info("decision", "op", d.Op, "group", d.Group, "node", d.Node, "reason", d.Reason)
+		ds.Log().Info("decision", "op", d.Op, "group", d.Group, "node", d.Node, "reason", d.Reason)
 		out = append(out, leader.Proposal{Command: &c})
 	}
 	return out
@@ -135,25 +135,25 @@ func pauseAfterRefusal(ctx context.Context) {
 }
 
 // propose sends a batch into the log, all at once so that it becomes one write, and tells the loop when all are in.
-func (m *Decisions) propose(led *Lead, batch []leader.Proposal) {
+func (ds *Decisions) propose(led *Lead, batch []leader.Proposal) {
 	led.proposing = true
-	began := m.Now()
-	m.Go(func(context.Context) {
+	began := ds.Now()
+	ds.Go(func(context.Context) {
 		results := make([]proposed, len(batch))
 		var wg sync.WaitGroup
 		for i, p := range batch {
 			wg.Go(func() {
 				p.Command.Term = led.Number
-				r, err := m.Commit(led.Context, p.Command)
+				r, err := ds.Commit(led.Context, p.Command)
 				results[i] = proposed{p, r, err}
 			})
 		}
 		wg.Wait()
-		m.needs.Metrics.Phase("commit", m.Now().Sub(began))
+		ds.needs.Metrics.Phase("commit", ds.Now().Sub(began))
 		if slices.ContainsFunc(results, func(p proposed) bool { return p.err != nil }) {
 			pauseAfterRefusal(led.Context)
 		}
-		m.OnLoop(func() { m.finishBatch(led, results) })
+		ds.OnLoop(func() { ds.finishBatch(led, results) })
 	})
 }
 
@@ -163,25 +163,25 @@ type proposed struct {
 	err    error
 }
 
-func (m *Decisions) finishBatch(led *Lead, results []proposed) {
+func (ds *Decisions) finishBatch(led *Lead, results []proposed) {
 	led.proposing = false
-	now := m.Now()
+	now := ds.Now()
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
 	for _, p := range results {
 		if p.err != nil {
 			if led.Context.Err() == nil {
-				m.Log().Warn("a proposal could not be committed", "error", p.err)
+				ds.Log().Warn("a proposal could not be committed", "error", p.err)
 			}
 			led.Duties.Unanswered(p.Proposal)
 			continue
 		}
 		led.Duties.Answered(p.Proposal, p.result.Refused != "", now)
 		if p.result.Refused != "" {
-			m.Log().Info("a proposal was refused", "proposal", p.Command.Kind(), "why", p.result.Refused)
+			ds.Log().Info("a proposal was refused", "proposal", p.Command.Kind(), "why", p.result.Refused)
 		} else if t := led.timing[p.Doomed]; t != nil {
 			t.proven = now
-			m.needs.Metrics.Phase("prove", t.proven.Sub(t.lost))
+			ds.needs.Metrics.Phase("prove", t.proven.Sub(t.lost))
 		}
 	}
 	led.Duties.Replan()

@@ -14,21 +14,21 @@ import (
 )
 
 // Change replaces the definition.
-func (m *Definitions) Change(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
+func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
 	d, err := Decode(c.File, c.YAML)
 	if err != nil {
 		return api.Reply{}, err
 	}
 	// One view for all that is asked of it: with a newer one after the first question, this very change, asked before and applied in
 	// between, would look like somebody else's.
-	view := m.View()
+	view := defs.View()
 	if applied(view, c.ID) { // asked again: the first answer holds, whatever has changed since
-		return m.firstAnswer(ctx, who, c, d)
+		return defs.firstAnswer(ctx, who, c, d)
 	}
-	if err := m.needs.KeepVolumeIDs(view.Definition, d); err != nil {
+	if err := defs.needs.KeepVolumeIDs(view.Definition, d); err != nil {
 		return api.Reply{}, err
 	}
-	if err := m.admissible(view, d); err != nil {
+	if err := defs.admissible(view, d); err != nil {
 		return api.Reply{}, err
 	}
 	if c.BaseVersion != view.DefinitionVersion {
@@ -36,38 +36,38 @@ func (m *Definitions) Change(ctx context.Context, who api.Caller, c api.Definiti
 			view.DefinitionVersion, c.BaseVersion)
 	}
 	if c.Stage {
-		return m.stage(ctx, who, c, d, view)
+		return defs.stage(ctx, who, c, d, view)
 	}
 	if view.Definition.Equal(d) {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing changes"}, nil
 	}
-	if err := m.feasible(ctx, view, d); err != nil {
+	if err := defs.feasible(ctx, view, d); err != nil {
 		return api.Reply{}, err
 	}
-	res, err := m.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}
-	return api.Reply{Index: res.Index, Refused: explainRefusal(view.Definition, d, res.Refused), DefinitionVersion: m.versionAfter(res)}, nil
+	return api.Reply{Index: res.Index, Refused: explainRefusal(view.Definition, d, res.Refused), DefinitionVersion: defs.versionAfter(res)}, nil
 }
 
 // firstAnswer has the log answer as it did to the same command before.
-func (m *Definitions) firstAnswer(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition) (api.Reply, error) {
+func (defs *Definitions) firstAnswer(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition) (api.Reply, error) {
 	command := &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d}}
 	if c.Stage {
 		command = &state.Command{ID: c.ID, By: who.String(), Stage: &state.Stage{Version: c.StagedVersion, Definition: d}}
 	}
-	res, err := m.Commit(ctx, command)
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, err
+	res, err := defs.Commit(ctx, command)
+	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
 // versionAfter is the definition's version that a change has made; the present one if it made none, or the log does not
 // remember.
-func (m *Definitions) versionAfter(res state.Result) uint64 {
+func (defs *Definitions) versionAfter(res state.Result) uint64 {
 	if res.DefinitionVersion != 0 {
 		return res.DefinitionVersion
 	}
-	return m.View().DefinitionVersion
+	return defs.View().DefinitionVersion
 }
 
 // LastStandingSentence refuses a promise that nothing keeps (docs/design/0009-forced-configuration.md).
@@ -75,7 +75,7 @@ const LastStandingSentence = "LAST_STANDING=true is not possible in this version
 	"nothing here makes that safe. Use a repository volume, which votes when two nodes are left, or tell the last node: clmgr confirm quorum_lost"
 
 // admissible refuses what a valid definition may say and this version cannot keep safe.
-func (m *Definitions) admissible(view *state.State, d *cluster.Definition) error {
+func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) error {
 	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // one that has it already loads
 		return api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
 	}
@@ -90,7 +90,7 @@ func (m *Definitions) admissible(view *state.State, d *cluster.Definition) error
 		return api.Errorf(api.CodeRefused, "two nodes need a repository volume that is in use before the third goes: format it first (clmgr format repository)")
 	}
 	if len(d.Nodes) == 2 {
-		for _, s := range m.Servers() {
+		for _, s := range defs.Servers() {
 			kept := slices.ContainsFunc(d.Repositories, func(r cluster.Repository) bool { return member.RepositoryPrefix+r.UUID == s.ID })
 			if member.IsRepository(s.ID) && s.Voter && !kept {
 				// Its voter needs its device for as long as it votes.

@@ -13,8 +13,8 @@ import (
 )
 
 // Show answers api.CallDefinition: with the definition in force, or with the staged one.
-func (m *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQuery) (api.Definition, error) {
-	view := m.View()
+func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQuery) (api.Definition, error) {
+	view := defs.View()
 	if view.Definition == nil {
 		return api.Definition{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")
 	}
@@ -31,8 +31,8 @@ func (m *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQuer
 
 // Diff says what a text would change. Of the secrets in it only an administrator learns whether they are those in use:
 // anybody else could find them out by trying.
-func (m *Definitions) Diff(_ context.Context, who api.Caller, text api.DefinitionText) (api.Diff, error) {
-	view := m.View()
+func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.DefinitionText) (api.Diff, error) {
+	view := defs.View()
 	var d *cluster.Definition
 	if text.Staged {
 		if view.Staged == nil {
@@ -48,10 +48,10 @@ func (m *Definitions) Diff(_ context.Context, who api.Caller, text api.Definitio
 	if view.Definition == nil {
 		return api.Diff{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")
 	}
-	return m.diffFor(who, view, d), nil
+	return defs.diffFor(who, view, d), nil
 }
 
-func (m *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Definition) api.Diff {
+func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Definition) api.Diff {
 	if !who.Role.Allows(api.RoleAdmin) {
 		d = withSecretsOf(d, view.Definition)
 	}
@@ -62,8 +62,8 @@ func (m *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Defi
 	out.Same = len(out.Changes) == 0
 	out.Effects, out.Disruptive = effectsOf(view, d)
 	fresh := d.Clone()
-	if m.needs.KeepVolumeIDs(view.Definition, fresh) == nil { // a file need not have them
-		out.Disruptive = append(out.Disruptive, MovesBy(view, fresh, m.Wall())...)
+	if defs.needs.KeepVolumeIDs(view.Definition, fresh) == nil { // a file need not have them
+		out.Disruptive = append(out.Disruptive, MovesBy(view, fresh, defs.Wall())...)
 	}
 	return out
 }

@@ -26,9 +26,9 @@ func nodes(t *testing.T) (*membertest.Cluster, map[string]*Definitions) {
 }
 
 // with is the present definition with one more network, as a client sends it.
-func (m *Definitions) with(t *testing.T, network string) string {
+func (defs *Definitions) with(t *testing.T, network string) string {
 	t.Helper()
-	d := m.View().Definition.Clone()
+	d := defs.View().Definition.Clone()
 	d.Networks = append(d.Networks, cluster.Network{Name: network})
 	b, err := config.EncodeCluster(d)
 	if err != nil {

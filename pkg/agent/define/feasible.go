@@ -29,17 +29,17 @@ type feasibleAnswer struct {
 	Faults []string `json:"faults,omitempty"`
 }
 
-func (m *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleRequest) (feasibleAnswer, error) {
-	view := m.View()
+func (defs *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleRequest) (feasibleAnswer, error) {
+	view := defs.View()
 	old := view.Definition
 	if old == nil || q.Definition == nil || old.Group(q.Group) == nil || q.Definition.Group(q.Group) == nil {
 		return feasibleAnswer{}, nil
 	}
-	plan := planOf(view, withDefinition(view, q.Definition, time.Time{}), q.Definition, q.Group, m.Name())
-	w, err := resources.Resolve(plan, q.Group, m.Name())
+	plan := planOf(view, withDefinition(view, q.Definition, time.Time{}), q.Definition, q.Group, defs.Name())
+	w, err := resources.Resolve(plan, q.Group, defs.Name())
 	if err == nil {
-		err = errors.Join(w.Check(ctx, m.needs.Executors), w.CheckNewDisks(ctx, m.needs.Executors),
-			resources.CheckNextMounts(ctx, m.needs.Executors, resources.Remounted(old, q.Definition, q.Group)))
+		err = errors.Join(w.Check(ctx, defs.needs.Executors), w.CheckNewDisks(ctx, defs.needs.Executors),
+			resources.CheckNextMounts(ctx, defs.needs.Executors, resources.Remounted(old, q.Definition, q.Group)))
 	}
 	if err == nil || ctx.Err() != nil {
 		return feasibleAnswer{}, nil
@@ -49,7 +49,7 @@ func (m *Definitions) serveFeasible(ctx context.Context, _ string, q feasibleReq
 
 // feasible refuses a definition that would stop something of a running group for a replacement that cannot start, or by which
 // its file systems could not be mounted again. A suspended group is not asked about: what it needs may be there by the time it is resumed.
-func (m *Definitions) feasible(ctx context.Context, view *state.State, d *cluster.Definition) error {
+func (defs *Definitions) feasible(ctx context.Context, view *state.State, d *cluster.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
 	var mu sync.Mutex
@@ -67,9 +67,9 @@ func (m *Definitions) feasible(ctx context.Context, view *state.State, d *cluste
 				continue
 			}
 			wg.Go(func() {
-				answer, err := member.Ask[feasibleAnswer](ctx, m.Member, node, rpcFeasible, feasibleRequest{Group: name, Definition: d})
+				answer, err := member.Ask[feasibleAnswer](ctx, defs.Member, node, rpcFeasible, feasibleRequest{Group: name, Definition: d})
 				if err != nil {
-					m.Log().Info("a node did not say whether it could change a group", "node", node, "group", name, "error", err)
+					defs.Log().Info("a node did not say whether it could change a group", "node", node, "group", name, "error", err)
 				}
 				mu.Lock()
 				defer mu.Unlock()

@@ -135,22 +135,22 @@ func newFor(node string, before, d *cluster.Definition) fitRequest {
 }
 
 // Fits says why the nodes cannot use a new definition. One that was changed already is not judged again.
-func (m *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error {
+func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error {
 	d, err := Decode(c.File, c.YAML)
-	if err != nil || m.Applied(c.ID) {
+	if err != nil || defs.Applied(c.ID) {
 		return err
 	}
 	// The leader reads the text again. If it is the older daemon, it would call a new attribute a typing mistake.
 	change := state.Command{SetDefinition: &state.SetDefinition{Definition: d}}
-	if behind := m.View().BehindFormat(change.Needs()); len(behind) > 0 {
+	if behind := defs.View().BehindFormat(change.Needs()); len(behind) > 0 {
 		return api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this definition: upgrade it first",
 			strings.Join(behind, ", "))
 	}
-	return m.fits(ctx, m.View().Definition, d, c.File)
+	return defs.fits(ctx, defs.View().Definition, d, c.File)
 }
 
 // fits asks this node and the other members. Each fault is told with all nodes that find it.
-func (m *Definitions) fits(ctx context.Context, before, d *cluster.Definition, file string) error {
+func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
 	var mu sync.Mutex
@@ -164,7 +164,7 @@ func (m *Definitions) fits(ctx context.Context, before, d *cluster.Definition, f
 			faults[name][text] = append(faults[name][text], node)
 		}
 	}
-	view := m.View()
+	view := defs.View()
 	lacks := map[string]map[string]string{} // node -> application -> why
 	for _, node := range view.NodeNames() {
 		q := newFor(node, before, d)
@@ -173,9 +173,9 @@ func (m *Definitions) fits(ctx context.Context, before, d *cluster.Definition, f
 		}
 		q.Definition, q.Node, q.Running = d, node, readiness.Running(view, node)
 		wg.Go(func() {
-			answer, err := member.Ask[fitAnswer](ctx, m.Member, node, rpcFit, q)
+			answer, err := member.Ask[fitAnswer](ctx, defs.Member, node, rpcFit, q)
 			if err != nil {
-				m.Log().Info("a node did not say whether it could run the applications of the new definition", "node", node, "error", err)
+				defs.Log().Info("a node did not say whether it could run the applications of the new definition", "node", node, "error", err)
 				return
 			}
 			mu.Lock()

@@ -7,10 +7,10 @@ import (
 )
 
 // Preflight answers api.CallPreflight.
-func (m *Definitions) Preflight(ctx context.Context, _ api.Caller, q api.PreflightRequest) (api.Preflight, error) {
+func (defs *Definitions) Preflight(ctx context.Context, _ api.Caller, q api.PreflightRequest) (api.Preflight, error) {
 	d, err := Decode("", q.YAML)
 	if err != nil {
 		return api.Preflight{}, err
 	}
-	return m.preflight.Run(ctx, d, q.Group, q.Stage)
+	return defs.preflight.Run(ctx, d, q.Group, q.Stage)
 }

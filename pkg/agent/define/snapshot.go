@@ -34,85 +34,85 @@ const (
 func autoName(version uint64) string { return fmt.Sprintf("%s%d", autoPrefix, version) }
 
 // snapshotFile refuses names that would be another path.
-func (m *Definitions) snapshotFile(name string) (string, error) {
+func (defs *Definitions) snapshotFile(name string) (string, error) {
 	if err := cluster.CheckName(name); err != nil {
 		return "", api.Errorf(api.CodeInvalid, "a snapshot cannot be called %q: %v", name, err)
 	}
-	return filepath.Join(m.needs.SnapshotDir, name+".yaml"), nil
+	return filepath.Join(defs.needs.SnapshotDir, name+".yaml"), nil
 }
 
 // KeepOld keeps the definition that has just been replaced, unless the sync that replaced it has.
-func (m *Definitions) KeepOld(d *cluster.Definition, version uint64) {
+func (defs *Definitions) KeepOld(d *cluster.Definition, version uint64) {
 	name := autoName(version)
-	if f, err := m.snapshotFile(name); err == nil {
+	if f, err := defs.snapshotFile(name); err == nil {
 		if _, err := os.Stat(f); err == nil {
 			return
 		}
 	}
-	if err := m.keepSnapshot(name, "before the definition was changed", "the cluster", d, version); err != nil {
-		m.Log().Warn("the old definition was not kept as a snapshot", "version", version, "error", err)
+	if err := defs.keepSnapshot(name, "before the definition was changed", "the cluster", d, version); err != nil {
+		defs.Log().Warn("the old definition was not kept as a snapshot", "version", version, "error", err)
 	}
 }
 
-func (m *Definitions) keepSnapshot(name, description, by string, d *cluster.Definition, version uint64) error {
-	b, err := config.EncodeSnapshot(&config.Snapshot{Name: name, Description: description, Cluster: m.needs.ClusterName, Version: version, Taken: m.Wall(), By: by, Definition: d})
+func (defs *Definitions) keepSnapshot(name, description, by string, d *cluster.Definition, version uint64) error {
+	b, err := config.EncodeSnapshot(&config.Snapshot{Name: name, Description: description, Cluster: defs.needs.ClusterName, Version: version, Taken: defs.Wall(), By: by, Definition: d})
 	if err != nil {
 		return err
 	}
-	return m.storeSnapshot(name, b)
+	return defs.storeSnapshot(name, b)
 }
 
-func (m *Definitions) storeSnapshot(name string, b []byte) error {
-	file, err := m.snapshotFile(name)
+func (defs *Definitions) storeSnapshot(name string, b []byte) error {
+	file, err := defs.snapshotFile(name)
 	if err != nil {
 		return err
 	}
 	if len(b) > maxSnapshot {
 		return fmt.Errorf("the snapshot has %d bytes, at most %d can be kept", len(b), maxSnapshot)
 	}
-	if err := os.MkdirAll(m.needs.SnapshotDir, 0o700); err != nil {
+	if err := os.MkdirAll(defs.needs.SnapshotDir, 0o700); err != nil {
 		return err
 	}
 	if err := durable.Write(file, b, 0o600); err != nil {
 		return err
 	}
 	if strings.HasPrefix(name, autoPrefix) {
-		m.trimAuto()
+		defs.trimAuto()
 	}
 	return nil
 }
 
 // trimAuto keeps the newest of those that the cluster took by itself.
-func (m *Definitions) trimAuto() {
-	list := slices.DeleteFunc(m.localSnapshots(), func(s api.Snapshot) bool { return !s.Auto })
+func (defs *Definitions) trimAuto() {
+	list := slices.DeleteFunc(defs.localSnapshots(), func(s api.Snapshot) bool { return !s.Auto })
 	slices.SortFunc(list, func(a, b api.Snapshot) int { return b.Taken.Compare(a.Taken) })
 	for _, s := range list[min(autoKeep, len(list)):] {
-		if f, err := m.snapshotFile(s.Name); err == nil {
+		if f, err := defs.snapshotFile(s.Name); err == nil {
 			_ = os.Remove(f) // the next one tries again
 		}
 	}
 }
 
 // localSnapshots lists what is here, damaged ones too.
-func (m *Definitions) localSnapshots() []api.Snapshot {
-	files, err := filepath.Glob(filepath.Join(m.needs.SnapshotDir, "*.yaml"))
+func (defs *Definitions) localSnapshots() []api.Snapshot {
+	files, err := filepath.Glob(filepath.Join(defs.needs.SnapshotDir, "*.yaml"))
 	if err != nil {
 		return nil
 	}
 	nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), ".yaml") }
 	files = slices.DeleteFunc(files, func(f string) bool { return cluster.CheckName(nameOf(f)) != nil })
-	return m.heads.list(files, func(file string) (api.Snapshot, error) {
-		t, err := m.readLocal(nameOf(file))
+	return defs.heads.list(files, func(file string) (api.Snapshot, error) {
+		t, err := defs.readLocal(nameOf(file))
 		if err != nil {
-			t.Damaged = fmt.Sprintf("on node %s: %v", m.Name(), err)
+			t.Damaged = fmt.Sprintf("on node %s: %v", defs.Name(), err)
 		}
 		return t.Snapshot, err
 	})
 }
 
-func (m *Definitions) readLocal(name string) (api.SnapshotText, error) {
-	out := api.SnapshotText{Snapshot: api.Snapshot{Name: name, Auto: strings.HasPrefix(name, autoPrefix), Nodes: []string{m.Name()}}}
-	file, err := m.snapshotFile(name)
+func (defs *Definitions) readLocal(name string) (api.SnapshotText, error) {
+	out := api.SnapshotText{Snapshot: api.Snapshot{Name: name, Auto: strings.HasPrefix(name, autoPrefix), Nodes: []string{defs.Name()}}}
+	file, err := defs.snapshotFile(name)
 	if err != nil {
 		return out, err
 	}
@@ -150,24 +150,24 @@ type keptReply struct {
 	Error *api.Error        `json:"error,omitempty"`
 }
 
-func (m *Definitions) kept(r keptRequest) keptReply {
+func (defs *Definitions) kept(r keptRequest) keptReply {
 	var out keptReply
 	var err error
 	switch r.Op {
 	case "list":
-		out.List = m.localSnapshots()
+		out.List = defs.localSnapshots()
 	case "read":
 		var t api.SnapshotText
-		if t, err = m.readLocal(r.Name); err == nil {
+		if t, err = defs.readLocal(r.Name); err == nil {
 			out.Text = &t
 		}
 	case "store":
 		if _, err = config.DecodeSnapshot(r.Name, []byte(r.Text)); err == nil {
-			err = m.storeSnapshot(r.Name, []byte(r.Text))
+			err = defs.storeSnapshot(r.Name, []byte(r.Text))
 		}
 	case "delete":
 		var file string
-		if file, err = m.snapshotFile(r.Name); err == nil {
+		if file, err = defs.snapshotFile(r.Name); err == nil {
 			if err = os.Remove(file); errors.Is(err, fs.ErrNotExist) {
 				err = api.Errorf(api.CodeNotFound, "there is no snapshot %q", r.Name)
 			}
@@ -180,26 +180,26 @@ func (m *Definitions) kept(r keptRequest) keptReply {
 }
 
 // askKept asks all nodes at once.
-func (m *Definitions) askKept(ctx context.Context, r keptRequest) (answers map[string]keptReply, silent map[string]string) {
+func (defs *Definitions) askKept(ctx context.Context, r keptRequest) (answers map[string]keptReply, silent map[string]string) {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
-	return member.AskAll[keptReply](ctx, m.Member, m.View().NodeNames(), rpcKept, r)
+	return member.AskAll[keptReply](ctx, defs.Member, defs.View().NodeNames(), rpcKept, r)
 }
 
 // Snapshots answers api.CallSnapshots.
-func (m *Definitions) Snapshots(ctx context.Context, _ api.Caller, q api.SnapshotsQuery) (any, error) {
+func (defs *Definitions) Snapshots(ctx context.Context, _ api.Caller, q api.SnapshotsQuery) (any, error) {
 	if q.Name == "" {
-		return m.ListSnapshots(ctx)
+		return defs.ListSnapshots(ctx)
 	}
-	return m.ReadSnapshot(ctx, q.Name)
+	return defs.ReadSnapshot(ctx, q.Name)
 }
 
 // ListSnapshots lists the snapshots of all nodes that answer.
-func (m *Definitions) ListSnapshots(ctx context.Context) (api.SnapshotList, error) {
-	answers, silent := m.askKept(ctx, keptRequest{Op: "list"})
+func (defs *Definitions) ListSnapshots(ctx context.Context) (api.SnapshotList, error) {
+	answers, silent := defs.askKept(ctx, keptRequest{Op: "list"})
 	out := api.SnapshotList{Snapshots: []api.Snapshot{}, Silent: silent}
 	at := map[string]int{}
-	for _, node := range m.View().NodeNames() {
+	for _, node := range defs.View().NodeNames() {
 		for _, s := range answers[node].List {
 			i, ok := at[s.Name]
 			if !ok {
@@ -225,13 +225,13 @@ func (m *Definitions) ListSnapshots(ctx context.Context) (api.SnapshotList, erro
 }
 
 // ReadSnapshot reads one from any node that has it.
-func (m *Definitions) ReadSnapshot(ctx context.Context, name string) (api.SnapshotText, error) {
-	t, err := m.readLocal(name)
+func (defs *Definitions) ReadSnapshot(ctx context.Context, name string) (api.SnapshotText, error) {
+	t, err := defs.readLocal(name)
 	if err == nil || api.CodeOf(err) == api.CodeInvalid {
 		return t, err
 	}
-	answers, _ := m.askKept(ctx, keptRequest{Op: "read", Name: name})
-	for _, node := range m.View().NodeNames() {
+	answers, _ := defs.askKept(ctx, keptRequest{Op: "read", Name: name})
+	for _, node := range defs.View().NodeNames() {
 		if r := answers[node]; r.Text != nil {
 			return *r.Text, nil
 		}
@@ -240,14 +240,14 @@ func (m *Definitions) ReadSnapshot(ctx context.Context, name string) (api.Snapsh
 }
 
 // AddSnapshot is that of server.Snapshots.
-func (m *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.NewSnapshot) (api.SnapshotReply, error) {
-	if _, err := m.snapshotFile(s.Name); err != nil {
+func (defs *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.NewSnapshot) (api.SnapshotReply, error) {
+	if _, err := defs.snapshotFile(s.Name); err != nil {
 		return api.SnapshotReply{}, err
 	}
 	if strings.HasPrefix(s.Name, autoPrefix) {
 		return api.SnapshotReply{}, api.Errorf(api.CodeInvalid, "names that begin with %q are the cluster's own", autoPrefix)
 	}
-	list, err := m.ListSnapshots(ctx)
+	list, err := defs.ListSnapshots(ctx)
 	if err != nil {
 		return api.SnapshotReply{}, err
 	}
@@ -257,8 +257,8 @@ func (m *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.New
 	if len(list.Snapshots) >= maxNamed {
 		return api.SnapshotReply{}, api.Errorf(api.CodeTooLarge, "there are %d snapshots already: delete some", len(list.Snapshots))
 	}
-	view := m.View()
-	keep := &config.Snapshot{Name: s.Name, Description: s.Description, Cluster: m.needs.ClusterName, Version: view.DefinitionVersion, Taken: m.Wall(), By: who.String(),
+	view := defs.View()
+	keep := &config.Snapshot{Name: s.Name, Description: s.Description, Cluster: defs.needs.ClusterName, Version: view.DefinitionVersion, Taken: defs.Wall(), By: who.String(),
 		Definition: view.Definition}
 	if s.YAML != "" {
 		if keep.Definition, err = Decode(s.Name, s.YAML); err != nil {
@@ -270,23 +270,23 @@ func (m *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.New
 	if err != nil {
 		return api.SnapshotReply{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
-	return m.everywhere(ctx, keptRequest{Op: "store", Name: s.Name, Text: string(b)})
+	return defs.everywhere(ctx, keptRequest{Op: "store", Name: s.Name, Text: string(b)})
 }
 
 // DeleteSnapshot answers api.CallDeleteSnapshot.
-func (m *Definitions) DeleteSnapshot(ctx context.Context, _ api.Caller, s api.OldSnapshot) (api.SnapshotReply, error) {
-	if _, err := m.snapshotFile(s.Name); err != nil {
+func (defs *Definitions) DeleteSnapshot(ctx context.Context, _ api.Caller, s api.OldSnapshot) (api.SnapshotReply, error) {
+	if _, err := defs.snapshotFile(s.Name); err != nil {
 		return api.SnapshotReply{}, err
 	}
-	return m.everywhere(ctx, keptRequest{Op: "delete", Name: s.Name})
+	return defs.everywhere(ctx, keptRequest{Op: "delete", Name: s.Name})
 }
 
 // everywhere does something with a snapshot on all nodes, and is an error only if it was done on none.
-func (m *Definitions) everywhere(ctx context.Context, r keptRequest) (api.SnapshotReply, error) {
-	answers, silent := m.askKept(ctx, r)
+func (defs *Definitions) everywhere(ctx context.Context, r keptRequest) (api.SnapshotReply, error) {
+	answers, silent := defs.askKept(ctx, r)
 	out := api.SnapshotReply{Nodes: []string{}, Failed: silent}
 	var first *api.Error
-	for _, node := range m.View().NodeNames() {
+	for _, node := range defs.View().NodeNames() {
 		a, ok := answers[node]
 		switch {
 		case !ok:

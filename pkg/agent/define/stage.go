@@ -16,7 +16,7 @@ import (
 const stageBaseFormat = 6
 
 // stage keeps a definition until a sync.
-func (m *Definitions) stage(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition, view *state.State) (api.Reply, error) {
+func (defs *Definitions) stage(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition, view *state.State) (api.Reply, error) {
 	switch {
 	case c.StagedVersion != view.StagedVersion:
 		return api.Reply{}, api.Errorf(api.CodeConflict, "what is staged has changed meanwhile: it is version %d, the change was made from %d; read it again",
@@ -28,17 +28,17 @@ func (m *Definitions) stage(ctx context.Context, who api.Caller, c api.Definitio
 	if len(view.BehindFormat(stageBaseFormat)) == 0 {
 		change.Base = c.BaseVersion
 	} // else a live change that comes between the check above and this entry is not noticed: the daemons before had that gap
-	res, err := m.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), Stage: change})
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, err
+	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), Stage: change})
+	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
 // Sync makes what is staged active, in one entry.
-func (m *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
+func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
 	command := &state.Command{ID: r.ID, By: who.String(), Activate: &state.Activate{Version: r.Version}}
-	view := m.View()
+	view := defs.View()
 	if applied(view, r.ID) {
-		res, err := m.Commit(ctx, command)
-		return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, err
+		res, err := defs.Commit(ctx, command)
+		return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 	}
 	if view.Staged == nil {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing is staged"}, nil
@@ -46,42 +46,42 @@ func (m *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequ
 	if view.StagedVersion == r.Version { // else Apply refuses, whatever else could be said of it
 		// A volume that was formatted meanwhile is not in what was staged before, and one that was replaced still is.
 		fresh := view.Staged.Definition.Clone()
-		if err := m.needs.KeepVolumeIDs(view.Definition, fresh); err != nil {
+		if err := defs.needs.KeepVolumeIDs(view.Definition, fresh); err != nil {
 			return api.Reply{}, err
 		}
 		if !fresh.Equal(view.Staged.Definition) {
 			return api.Reply{}, api.Errorf(api.CodeConflict, "a repository was formatted or lost since the changes were staged: undo them, and make them again")
 		}
-		if err := m.admissible(view, fresh); err != nil {
+		if err := defs.admissible(view, fresh); err != nil {
 			return api.Reply{}, err
 		}
-		if err := m.feasible(ctx, view, fresh); err != nil {
+		if err := defs.feasible(ctx, view, fresh); err != nil {
 			return api.Reply{}, err
 		}
-		if err := m.keepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
+		if err := defs.keepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
 			return api.Reply{}, api.Errorf(api.CodeRefused, "the snapshot before the sync could not be kept, nothing was activated: %v", err)
 		}
 	}
 	command.Activate.Keep = member.KeepsChanges(view)
-	res, err := m.Commit(ctx, command)
+	res, err := defs.Commit(ctx, command)
 	if view.Staged != nil {
 		res.Refused = explainRefusal(view.Definition, view.Staged.Definition, res.Refused)
 	}
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.versionAfter(res)}, err
+	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
 // Undo drops what is staged.
-func (m *Definitions) Undo(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
-	view := m.View()
+func (defs *Definitions) Undo(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
+	view := defs.View()
 	if view.Staged == nil && !applied(view, r.ID) {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing is staged"}, nil
 	}
-	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), Stage: &state.Stage{Version: r.Version}})
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.View().DefinitionVersion}, err
+	res, err := defs.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), Stage: &state.Stage{Version: r.Version}})
+	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.View().DefinitionVersion}, err
 }
 
 // Applied reports whether a command of this id was taken before: asking again must then give the first answer, which
 // the log has, and not what would be said of the same command now.
-func (m *Definitions) Applied(id string) bool { return applied(m.View(), id) }
+func (defs *Definitions) Applied(id string) bool { return applied(defs.View(), id) }
 
 func applied(view *state.State, id string) bool { return id != "" && view.Applied(id) }

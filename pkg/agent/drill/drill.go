@@ -75,35 +75,35 @@ type Networks interface {
 func New(own *member.Member, needs Needs) *Drill { return &Drill{Member: own, needs: needs} }
 
 // Do does one action on this node.
-func (m *Drill) Do(ctx context.Context, who api.Caller, t *api.NodeTest) api.RemoteResult {
-	if m.View().Definition == nil {
+func (d *Drill) Do(ctx context.Context, who api.Caller, t *api.NodeTest) api.RemoteResult {
+	if d.View().Definition == nil {
 		return cspoc.Refused("this node has not received the definition yet")
 	}
 	switch t.Action {
 	case api.TestLook:
-		return answer(m.deadmanReport())
+		return answer(d.deadmanReport())
 	case api.TestMeasure:
-		return answer(m.needs.Inspection.Measure(ctx))
+		return answer(d.needs.Inspection.Measure(ctx))
 	case api.TestKillDaemon:
-		m.Log().Warn("this daemon ends itself with signal 9, for a test", "by", who.String())
+		d.Log().Warn("this daemon ends itself with signal 9, for a test", "by", who.String())
 		time.AfterFunc(pause, func() { _ = syscall.Kill(os.Getpid(), syscall.SIGKILL) })
 		return cspoc.Done("the daemon ends itself in %v", pause)
 	case api.TestKillApplication:
-		return m.killApplication(ctx, t.Object)
+		return d.killApplication(ctx, t.Object)
 	case api.TestNetworkDown, api.TestNetworkUp:
-		if m.View().Definition.Network(t.Object) == nil {
+		if d.View().Definition.Network(t.Object) == nil {
 			return cspoc.Refused("there is no network %s", api.Printable(t.Object))
 		}
 		var until lease.Instant
 		if t.Action == api.TestNetworkDown {
-			until = m.Now().Add(time.Duration(t.Seconds) * time.Second)
+			until = d.Now().Add(time.Duration(t.Seconds) * time.Second)
 		}
-		m.OnLoop(func() { m.needs.Networks.Pretend(t.Object, until) })
+		d.OnLoop(func() { d.needs.Networks.Pretend(t.Object, until) })
 		return cspoc.Done("")
 	case api.TestReset:
-		return m.testReset(who, t.WithGroups)
+		return d.testReset(who, t.WithGroups)
 	case api.TestGuard:
-		m.needs.CSPOC.Guard(m.needs.Operator.Do, who, t)
+		d.needs.CSPOC.Guard(d.needs.Operator.Do, who, t)
 		return cspoc.Done("")
 	}
 	return cspoc.Refused("this node does not know the test %s", t.Action)
@@ -119,23 +119,23 @@ func answer(v any) api.RemoteResult {
 }
 
 // killApplication ends all processes of an application that is online here. The cluster is not told: that is the test.
-func (m *Drill) killApplication(ctx context.Context, name string) api.RemoteResult {
-	view := m.View()
+func (d *Drill) killApplication(ctx context.Context, name string) api.RemoteResult {
+	view := d.View()
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
 		if !slices.Contains(g.Applications, name) {
 			continue
 		}
-		if view.Shown(g.Name, m.Name()).State != state.Online {
+		if view.Shown(g.Name, d.Name()).State != state.Online {
 			return cspoc.Refused("group %s is not online here, so there is nothing to kill", g.Name)
 		}
 		s := executor.ScopeOf(executor.Resource{Kind: executor.KindOf(view.Definition.ApplicationController(name)), Name: name, Group: g.Name})
-		if alive, err := m.needs.Runner.Alive(s); err != nil || !alive {
+		if alive, err := d.needs.Runner.Alive(s); err != nil || !alive {
 			return cspoc.Refused("the cluster does not know a process of application %s, because a service manager runs it, or because it runs elsewhere", name)
 		}
 		ctx, cancel := context.WithTimeout(ctx, cspoc.TestLimit/2)
 		defer cancel()
-		if err := m.needs.Runner.EndScope(ctx, s, 0, 0); err != nil {
+		if err := d.needs.Runner.EndScope(ctx, s, 0, 0); err != nil {
 			return api.RemoteResult{State: api.RemoteFailed, Exit: -1, Detail: err.Error()}
 		}
 		return cspoc.Done("all processes of application %s were killed", name)
@@ -144,35 +144,35 @@ func (m *Drill) killApplication(ctx context.Context, name string) api.RemoteResu
 }
 
 // testReset asks the deadman for a reset, unless that would cost more than this node.
-func (m *Drill) testReset(who api.Caller, withGroups bool) api.RemoteResult {
-	r := m.deadmanReport()
-	q := m.needs.Board.Status().Cluster.Quorum
+func (d *Drill) testReset(who api.Caller, withGroups bool) api.RemoteResult {
+	r := d.deadmanReport()
+	q := d.needs.Board.Status().Cluster.Quorum
 	switch {
 	case !r.CanReset:
 		return cspoc.Refused("the deadman cannot reset the node: %s", strings.Join(r.Against, "; "))
 	case q.Alive-1 < q.Needed:
 		return cspoc.Refused("%d of %d votes would be left and %d are needed: the cluster would stop", q.Alive-1, q.Voters, q.Needed)
 	}
-	if held := m.heldHere(m.View()); !withGroups && len(held) > 0 {
+	if held := d.heldHere(d.View()); !withGroups && len(held) > 0 {
 		return cspoc.Refused("%s is on this node; move it away first", strings.Join(held, ", "))
 	}
-	time.AfterFunc(pause, func() { m.OnLoop(func() { m.resetNow("a test asked for by "+who.String(), withGroups) }) })
+	time.AfterFunc(pause, func() { d.OnLoop(func() { d.resetNow("a test asked for by "+who.String(), withGroups) }) })
 	return cspoc.Done("the deadman resets the node in %v", pause)
 }
 
-func (m *Drill) resetNow(reason string, withGroups bool) {
-	if held := m.heldHere(m.View()); !withGroups && len(held) > 0 {
-		m.Log().Warn("the test does not reset this node, because groups have moved here", "groups", held)
+func (d *Drill) resetNow(reason string, withGroups bool) {
+	if held := d.heldHere(d.View()); !withGroups && len(held) > 0 {
+		d.Log().Warn("the test does not reset this node, because groups have moved here", "groups", held)
 		return
 	}
-	m.needs.Watchdog.Reset(reason)
+	d.needs.Watchdog.Reset(reason)
 }
 
 // heldHere lists the groups that this node has or may have, UNMANAGED ones too.
-func (m *Drill) heldHere(view *state.State) []string {
+func (d *Drill) heldHere(view *state.State) []string {
 	var out []string
 	for _, g := range view.GroupNames() {
-		if view.Instance(g, m.Name()).Held {
+		if view.Instance(g, d.Name()).Held {
 			out = append(out, g)
 		}
 	}
@@ -180,14 +180,14 @@ func (m *Drill) heldHere(view *state.State) []string {
 }
 
 // deadmanReport is what can be known of the deadman without a reset.
-func (m *Drill) deadmanReport() api.DeadmanReport {
-	r := api.DeadmanReport{Node: m.Name(), Daemon: m.needs.Instance, Backend: m.needs.Backend, Device: m.needs.Device}
-	i, s, warnings, ok := m.needs.Watchdog.Seen()
+func (d *Drill) deadmanReport() api.DeadmanReport {
+	r := api.DeadmanReport{Node: d.Name(), Daemon: d.needs.Instance, Backend: d.needs.Backend, Device: d.needs.Device}
+	i, s, warnings, ok := d.needs.Watchdog.Seen()
 	if !ok {
 		r.Against = []string{"the daemon cannot reach its deadman, so this node cannot run groups"}
 		return r
 	}
-	p := m.Params()
+	p := d.Params()
 	r.Connected, r.Class, r.Mode, r.Armed = true, string(i.Class), string(i.Mode), i.Armed
 	r.Watchdog, r.Counted = i.Device.Seconds(), i.Watchdog.Seconds()
 	r.Bound = lease.Armed{Watchdog: i.Watchdog, MaxAge: p.MaxAge, Residue: p.Residue, Margin: p.Margin}.Expiry().Seconds()

@@ -14,26 +14,26 @@ import (
 
 // askSwitches asks the switches of one level whether a silent node is off. That changes nothing, so it needs no entry in
 // the log.
-func (m *Fencing) askSwitches(led *Lead, aim leader.Shot) {
-	m.Go(func(context.Context) {
-		power, err := m.powerBy(led.Context, aim.Devices, aim.Subject.Node)
-		m.Log().Debug("asked for the power of a silent node", "node", aim.Subject.Node, "device", nameDevices(aim), "power", power, "error", err)
-		off := power == fence.Off && !slices.ContainsFunc(aim.Devices, func(d cluster.FenceDevice) bool { return m.lies(&d) })
-		m.OnLoop(func() {
+func (fe *Fencing) askSwitches(led *Lead, aim leader.Shot) {
+	fe.Go(func(context.Context) {
+		power, err := fe.powerBy(led.Context, aim.Devices, aim.Subject.Node)
+		fe.Log().Debug("asked for the power of a silent node", "node", aim.Subject.Node, "device", nameDevices(aim), "power", power, "error", err)
+		off := power == fence.Off && !slices.ContainsFunc(aim.Devices, func(d cluster.FenceDevice) bool { return fe.lies(&d) })
+		fe.OnLoop(func() {
 			led.Mu.Lock()
 			defer led.Mu.Unlock()
-			led.duties.Told(aim, off, m.Now())
+			led.duties.Told(aim, off, fe.Now())
 		})
 	})
 }
 
 // powerBy is On if one of the switches says so, and Off if all do. A fencing ends the question.
-func (m *Fencing) powerBy(ctx context.Context, switches []cluster.FenceDevice, node string) (fence.Power, error) {
-	ask, ok := m.needs.Fencer.(Asker)
+func (fe *Fencing) powerBy(ctx context.Context, switches []cluster.FenceDevice, node string) (fence.Power, error) {
+	ask, ok := fe.needs.Fencer.(Asker)
 	if !ok {
 		return "", errors.New("the fence devices cannot be asked")
 	}
-	ctx, end := m.looks.begin(ctx)
+	ctx, end := fe.looks.begin(ctx)
 	defer end()
 	powers, errs := make([]fence.Power, len(switches)), make([]error, len(switches))
 	var wg sync.WaitGroup
@@ -57,7 +57,7 @@ func (m *Fencing) powerBy(ctx context.Context, switches []cluster.FenceDevice, n
 
 // PowerOf asks each power switch of a node for its status. It is On only if all say so, and empty without an error if the
 // node has no switch.
-func (m *Fencing) PowerOf(ctx context.Context, def *cluster.Definition, node string) (fence.Power, error) {
+func (fe *Fencing) PowerOf(ctx context.Context, def *cluster.Definition, node string) (fence.Power, error) {
 	var power fence.Power
 	for i := range def.FenceDevices {
 		d := &def.FenceDevices[i]
@@ -65,7 +65,7 @@ func (m *Fencing) PowerOf(ctx context.Context, def *cluster.Definition, node str
 			continue
 		}
 		var err error
-		if power, err = m.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On {
+		if power, err = fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On {
 			return power, err
 		}
 	}

@@ -98,9 +98,9 @@ func (d *precedence) begin(ctx context.Context) (context.Context, func()) {
 }
 
 // Off lets a device switch the node off, or take its disks from it. It has the right of way.
-func (m *Fencing) Off(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (string, error) {
-	defer m.looks.fence()()
-	return m.needs.Fencer.Off(ctx, d, node, still)
+func (fe *Fencing) Off(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (string, error) {
+	defer fe.looks.fence()()
+	return fe.needs.Fencer.Off(ctx, d, node, still)
 }
 
 // fenceQuestion asks for a look; fenceAnswer is what came of it.
@@ -122,21 +122,21 @@ type fenceChecked struct {
 }
 
 // CheckDevices begins a look when one is due. Of the leader's loop.
-func (m *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant) {
-	if _, ok := m.needs.Fencer.(Asker); !ok || view.Definition == nil || len(view.Definition.FenceDevices) == 0 {
+func (fe *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant) {
+	if _, ok := fe.needs.Fencer.(Asker); !ok || view.Definition == nil || len(view.Definition.FenceDevices) == 0 {
 		return
 	}
 	news := state.Command{FenceCheck: &state.FenceCheck{}}
 	if len(view.BehindFormat(news.Needs())) > 0 {
 		return // nobody could be told
 	}
-	look := led.checks.Due(view, m.Name(), now)
+	look := led.checks.Due(view, fe.Name(), now)
 	if look == nil {
 		return
 	}
-	m.Go(func(context.Context) {
+	fe.Go(func(context.Context) {
 		ask := func(c *leader.Check) fenceAnswer {
-			a, err := member.Ask[fenceAnswer](led.Context, m.Member, c.By, rpcFenceCheck, fenceQuestion{Device: c.Device.Name, Nodes: c.Nodes})
+			a, err := member.Ask[fenceAnswer](led.Context, fe.Member, c.By, rpcFenceCheck, fenceQuestion{Device: c.Device.Name, Nodes: c.Nodes})
 			if err != nil {
 				return fenceAnswer{Void: err.Error()}
 			}
@@ -146,35 +146,35 @@ func (m *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant) 
 		if a == (fenceAnswer{}) && look.Then != nil {
 			a = ask(look.Then)
 		}
-		m.OnLoop(func() { m.gotFenceCheck(fenceChecked{led, look, a}) })
+		fe.OnLoop(func() { fe.gotFenceCheck(fenceChecked{led, look, a}) })
 	})
 }
 
-func (m *Fencing) gotFenceCheck(e fenceChecked) {
+func (fe *Fencing) gotFenceCheck(e fenceChecked) {
 	if e.led.Context.Err() != nil {
 		return
 	}
 	if e.answer.Void != "" {
-		m.Log().Debug("a check of a fence device gave no result", "device", e.look.Device.Name, "asked_by", e.look.By, "why", e.answer.Void)
+		fe.Log().Debug("a check of a fence device gave no result", "device", e.look.Device.Name, "asked_by", e.look.By, "why", e.answer.Void)
 	}
-	c := e.led.checks.Answered(m.View(), e.look, e.answer.Failed, e.answer.Void != "", m.Now())
+	c := e.led.checks.Answered(fe.View(), e.look, e.answer.Failed, e.answer.Void != "", fe.Now())
 	if c == nil {
 		return
 	}
 	if e.answer.Failed != "" {
-		m.Log().Warn("a fence device does not answer", "device", e.look.Device.Name, "asked_by", e.look.By, "why", e.answer.Failed)
+		fe.Log().Warn("a fence device does not answer", "device", e.look.Device.Name, "asked_by", e.look.By, "why", e.answer.Failed)
 	}
-	m.Submit(c)
+	fe.Submit(c)
 }
 
 // lookAtFence asks a device of the definition about nodes, one after another, until it fails.
-func (m *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer {
-	ask, ok := m.needs.Fencer.(Asker)
-	d := m.View().Definition
+func (fe *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer {
+	ask, ok := fe.needs.Fencer.(Asker)
+	d := fe.View().Definition
 	if !ok || d == nil || d.FenceDevice(q.Device) == nil {
-		return fenceAnswer{Void: "node " + m.Name() + " has no fence device " + q.Device}
+		return fenceAnswer{Void: "node " + fe.Name() + " has no fence device " + q.Device}
 	}
-	ctx, end := m.looks.begin(ctx)
+	ctx, end := fe.looks.begin(ctx)
 	defer end()
 	device := d.FenceDevice(q.Device)
 	for _, node := range q.Nodes {
@@ -190,8 +190,8 @@ func (m *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer 
 		case ctx.Err() != nil:
 			return fenceAnswer{Void: context.Cause(ctx).Error()}
 		case err != nil:
-			return fenceAnswer{Failed: text.ForLog(text.OneLine(fmt.Sprintf("node %s asked for the power state of node %s: %v", m.Name(), node, err)))}
-		case power == fence.Off && !m.answersNow(node):
+			return fenceAnswer{Failed: text.ForLog(text.OneLine(fmt.Sprintf("node %s asked for the power state of node %s: %v", fe.Name(), node, err)))}
+		case power == fence.Off && !fe.answersNow(node):
 		case power == fence.Off && device.Storage:
 			return fenceAnswer{Failed: fmt.Sprintf("node %s is up but no longer registered with its shared disks: it can neither write to them "+
 				"nor fence another node. Move its groups away "+
@@ -204,10 +204,10 @@ func (m *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer 
 }
 
 // answersNow asks the node itself.
-func (m *Fencing) answersNow(node string) bool {
-	ctx, cancel := context.WithTimeout(m.Context(), time.Second)
+func (fe *Fencing) answersNow(node string) bool {
+	ctx, cancel := context.WithTimeout(fe.Context(), time.Second)
 	defer cancel()
-	_, err := member.Ask[[]byte](ctx, m.Member, node, "ping", nil)
+	_, err := member.Ask[[]byte](ctx, fe.Member, node, "ping", nil)
 	return err == nil
 }
 

@@ -28,10 +28,10 @@ type unconfirmed map[lease.Subject]*struct {
 }
 
 // AskForConfirmation tells of nodes whose groups wait for the operator's word. Of the leader's loop.
-func (m *Fencing) AskForConfirmation(led *Lead, view *state.State, now lease.Instant) {
+func (fe *Fencing) AskForConfirmation(led *Lead, view *state.State, now lease.Instant) {
 	for _, note := range led.unconfirmed.due(view, now) {
-		m.Log().Warn(note.Sentence, "event", note.Event)
-		m.Submit(&state.Command{Note: &note})
+		fe.Log().Warn(note.Sentence, "event", note.Event)
+		fe.Submit(&state.Command{Note: &note})
 	}
 }
 

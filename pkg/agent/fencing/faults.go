@@ -63,8 +63,8 @@ func (q fitQuestion) unchanged(device string) bool {
 
 // Fits says why the nodes cannot use the fence devices of a new definition. A node that does not answer refuses nothing,
 // because a cluster can be changed while a node is down; it reports its faults when it is back.
-func (m *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string) error {
-	view := m.View()
+func (fe *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string) error {
+	view := fe.View()
 	q := fitQuestion{After: d.FenceDevices}
 	if view.Definition != nil {
 		q.Before = view.Definition.FenceDevices
@@ -74,7 +74,7 @@ func (m *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
-	answers, _ := member.AskAll[[]fence.Fault](ctx, m.Member, view.NodeNames(), rpcFenceFit, q)
+	answers, _ := member.AskAll[[]fence.Fault](ctx, fe.Member, view.NodeNames(), rpcFenceFit, q)
 	return refusal(d, file, view.NodeNames(), answers)
 }
 
@@ -117,8 +117,8 @@ const (
 
 // watchFaults keeps this node's concerns about fence devices up to date. It also makes the fencer learn the agents and
 // the devices' addresses before a fencing has to wait for them: the node that leads after a crash may never have run one.
-func (m *Fencing) watchFaults(ctx context.Context) {
-	judge, ok := m.needs.Fencer.(Judge)
+func (fe *Fencing) watchFaults(ctx context.Context) {
+	judge, ok := fe.needs.Fencer.(Judge)
 	if !ok {
 		return
 	}
@@ -134,19 +134,19 @@ func (m *Fencing) watchFaults(ctx context.Context) {
 			return
 		case <-time.After(glanceEvery):
 		}
-		d := m.View().Definition
+		d := fe.View().Definition
 		if d == nil {
 			continue
 		}
 		if now := agentFiles(d); now != files || !reflect.DeepEqual(devices, d.FenceDevices) || time.Now().After(due) {
-			devices, files, faults = d.FenceDevices, now, judge.Faults(ctx, d.FenceDevices, m.Name())
+			devices, files, faults = d.FenceDevices, now, judge.Faults(ctx, d.FenceDevices, fe.Name())
 			if due = time.Now().Add(judgeEvery); len(faults) > 0 {
 				due = time.Now().Add(rejudgeEvery)
 			}
 		}
-		own, common := concernsOf(m.View(), m.Name(), faults)
-		m.Concerns.Raise(concernSource, own)
-		m.Concerns.RaiseForCluster(concernSource, common)
+		own, common := concernsOf(fe.View(), fe.Name(), faults)
+		fe.Concerns.Raise(concernSource, own)
+		fe.Concerns.RaiseForCluster(concernSource, common)
 	}
 }
 

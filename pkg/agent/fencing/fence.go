@@ -63,9 +63,9 @@ type fenced struct {
 
 // Fence begins to switch the silent incarnation off. Only a leader does this, after the intent is in the log, and after
 // its term was confirmed once more just before the fencing.
-func (m *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease.Instant) {
+func (fe *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease.Instant) {
 	if aim.Ask != nil {
-		m.askSwitches(led, aim)
+		fe.askSwitches(led, aim)
 		return
 	}
 	s, key := aim.Subject, attemptKey(aim)
@@ -73,7 +73,7 @@ func (m *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease
 	n := view.Node(s.Node)
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
-	if m.whyNot(led, view, s) != "" || led.attempts[key] != nil { // which is one against an older incarnation that has not ended yet
+	if fe.whyNot(led, view, s) != "" || led.attempts[key] != nil { // which is one against an older incarnation that has not ended yet
 		cancel(nil)
 		led.duties.Of(aim).Held(s, now)
 		return
@@ -81,8 +81,8 @@ func (m *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease
 	led.attempts[key] = &attempt{subject: s, key: member.BootKey(n.BootID, n.Life), cancel: cancel,
 		powerOn: slices.ContainsFunc(aim.Devices, func(d cluster.FenceDevice) bool { return d.PowerOn })}
 	led.duties.Of(aim).Fired(s)
-	m.Go(func(context.Context) {
-		proof, err := m.switchOff(ctx, led, aim)
+	fe.Go(func(context.Context) {
+		proof, err := fe.switchOff(ctx, led, aim)
 		if cause := context.Cause(ctx); cause != nil && err != nil {
 			err = cause
 		}
@@ -90,7 +90,7 @@ func (m *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease
 		led.Mu.Lock()
 		delete(led.attempts, key)
 		led.Mu.Unlock()
-		m.OnLoop(func() { m.finishFence(fenced{led: led, aim: aim, proof: proof, err: err}) })
+		fe.OnLoop(func() { fe.finishFence(fenced{led: led, aim: aim, proof: proof, err: err}) })
 	})
 }
 
@@ -120,9 +120,9 @@ func nameDevices(aim leader.Shot) string {
 //
 // A node's disks are taken by all devices that can, and by a node that is registered with its own: the agent needs
 // that, and where nobody is registered the disks take writes from anybody.
-func (m *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (string, error) {
+func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (string, error) {
 	s := aim.Subject
-	r, err := m.Commit(ctx, &state.Command{Term: led.Number, Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: nameDevices(aim)}})
+	r, err := fe.Commit(ctx, &state.Command{Term: led.Number, Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: nameDevices(aim)}})
 	if err != nil { // a stalled log is no failure of the devices: they keep their turn
 		return "", calledOff("the intent could not be committed: " + err.Error())
 	}
@@ -130,7 +130,7 @@ func (m *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (st
 		return "", errors.New(r.Refused)
 	}
 	if aim.Disks {
-		if err := m.mayFenceDisks(ctx); err != nil {
+		if err := fe.mayFenceDisks(ctx); err != nil {
 			return "", err
 		}
 	}
@@ -143,19 +143,19 @@ func (m *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (st
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if why := m.whyNot(led, m.View(), s); why != "" {
+		if why := fe.whyNot(led, fe.View(), s); why != "" {
 			return calledOff(why)
 		}
 		return nil
 	}
-	return m.useLevel(ctx, m.View().Definition, aim.Devices, s.Node, func(d *cluster.FenceDevice) (string, error) {
-		m.needs.Metrics.ExecutorRun("fence")
-		proof, err := m.Off(ctx, d, s.Node, still)
+	return fe.useLevel(ctx, fe.View().Definition, aim.Devices, s.Node, func(d *cluster.FenceDevice) (string, error) {
+		fe.needs.Metrics.ExecutorRun("fence")
+		proof, err := fe.Off(ctx, d, s.Node, still)
 		if _, off := errors.AsType[calledOff](err); err != nil && !off && ctx.Err() == nil {
-			m.needs.Metrics.ExecutorFailed("fence")
+			fe.needs.Metrics.ExecutorFailed("fence")
 		}
 		if err == nil && d.PowerOn && !fence.FoundOff(proof) {
-			led.noteSwitchedOff(s, d.Name, m.Now())
+			led.noteSwitchedOff(s, d.Name, fe.Now())
 		}
 		return proof, err
 	})
@@ -168,7 +168,7 @@ func (c calledOff) Error() string { return string(c) }
 
 // whyNot says why the incarnation is not, or no longer, to be fenced; empty: it is. Called with led.Mu held, by any
 // goroutine.
-func (m *Fencing) whyNot(led *Lead, view *state.State, s lease.Subject) string {
+func (fe *Fencing) whyNot(led *Lead, view *state.State, s lease.Subject) string {
 	n := view.Node(s.Node)
 	switch {
 	case n == nil:
@@ -180,18 +180,18 @@ func (m *Fencing) whyNot(led *Lead, view *state.State, s lease.Subject) string {
 	case n.Lost == nil:
 		return "node " + s.Node + " sends heartbeats again"
 	}
-	now := m.Now()
+	now := fe.Now()
 	var verdict detector.State
 	heard := false
-	m.Detector(func(d *detector.Detector) {
+	fe.Detector(func(d *detector.Detector) {
 		verdict = d.Verdict(s.Node, now)
 		silent, ok := d.Silent(s.Node, now)
-		heard = ok && silent < m.Params().Silence
+		heard = ok && silent < fe.Params().Silence
 	})
 	if c := led.newBoots[s.Node]; c != nil && c.key != member.BootKey(n.BootID, n.Life) && heard && now.Sub(c.since) < returnPatience {
 		return "node " + s.Node + " has come back and is joining again"
 	}
-	if m.handsOver(led, view, s, now) {
+	if fe.handsOver(led, view, s, now) {
 		return "node " + s.Node + " is isolated and is handing over its groups"
 	}
 	if heard && verdict != detector.Lost && verdict != detector.Isolated {
@@ -201,9 +201,9 @@ func (m *Fencing) whyNot(led *Lead, view *state.State, s lease.Subject) string {
 }
 
 // handsOver reports whether a silent node is to be left to hand its groups over by itself. Called with led.Mu held.
-func (m *Fencing) handsOver(led *Lead, view *state.State, s lease.Subject, now lease.Instant) (yes bool) {
-	m.Detector(func(d *detector.Detector) {
-		yes = led.duties.HandsOver(leader.Look{Now: now, View: view, Detector: d, Params: m.Params()}, s)
+func (fe *Fencing) handsOver(led *Lead, view *state.State, s lease.Subject, now lease.Instant) (yes bool) {
+	fe.Detector(func(d *detector.Detector) {
+		yes = led.duties.HandsOver(leader.Look{Now: now, View: view, Detector: d, Params: fe.Params()}, s)
 	})
 	return yes
 }
@@ -211,7 +211,7 @@ func (m *Fencing) handsOver(led *Lead, view *state.State, s lease.Subject, now l
 // ComesBack takes the hello of a boot or life that the log does not know: its predecessor is no longer there to be
 // fenced. It reports whether a fencing is still under way, for the hello to be answered later. A platform that may run a
 // second copy of a node does not say so: the first may run on.
-func (m *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life string) (wait bool) {
+func (fe *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life string) (wait bool) {
 	n := view.Node(node)
 	if n == nil || n.Incarnation == 0 {
 		return false
@@ -219,7 +219,7 @@ func (m *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life str
 	if d := view.Definition.Node(node); d != nil && d.PlatformRestart && bootID != n.BootID {
 		return false
 	}
-	key, now := member.BootKey(bootID, life), m.Now()
+	key, now := member.BootKey(bootID, life), fe.Now()
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
 	if c := led.newBoots[node]; c == nil || c.key != key {
@@ -227,7 +227,7 @@ func (m *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life str
 	}
 	for _, t := range []*attempt{led.attempts[node], led.attempts[node+disksKey]} {
 		if t != nil && t.key != key {
-			m.cancelAttempt(t, "node "+node+" has booted again by itself")
+			fe.cancelAttempt(t, "node "+node+" has booted again by itself")
 			wait = wait || now.Sub(t.called) < returnPatience // an agent that cannot be killed is not waited for
 		}
 	}
@@ -235,15 +235,15 @@ func (m *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life str
 }
 
 // cancelAttempt ends a fencing. Called with led.Mu held.
-func (m *Fencing) cancelAttempt(t *attempt, why string) {
+func (fe *Fencing) cancelAttempt(t *attempt, why string) {
 	if t.called == 0 {
-		t.called = m.Now()
+		t.called = fe.Now()
 		t.cancel(calledOff(why))
 	}
 }
 
 // CallOff calls off what is no longer to be fenced.
-func (m *Fencing) CallOff(led *Lead, view *state.State) {
+func (fe *Fencing) CallOff(led *Lead, view *state.State) {
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(led.attempts)) {
@@ -254,30 +254,30 @@ func (m *Fencing) CallOff(led *Lead, view *state.State) {
 		if t.powerOn && provenDead(view, t.subject) {
 			continue // the lease ran out first; only the agent's answer tells whether there is something to switch on
 		}
-		if why := m.whyNot(led, view, t.subject); why != "" {
-			m.cancelAttempt(t, why)
+		if why := fe.whyNot(led, view, t.subject); why != "" {
+			fe.cancelAttempt(t, why)
 		}
 	}
 }
 
-func (m *Fencing) finishFence(e fenced) {
+func (fe *Fencing) finishFence(e fenced) {
 	s, device := e.aim.Subject, nameDevices(e.aim)
 	end := leader.FenceOff
 	if _, off := errors.AsType[calledOff](e.err); off {
 		end = leader.FenceCalledOff
-		m.Log().Info("fencing cancelled", "node", s.Node, "device", device, "why", e.err)
+		fe.Log().Info("fencing cancelled", "node", s.Node, "device", device, "why", e.err)
 		e.err = fmt.Errorf("%w. An order that the device had already taken may still be carried out", e.err)
 	} else if e.err != nil {
 		end = leader.FenceFailed
-		m.Log().Error("fencing failed", "node", s.Node, "device", device, "error", e.err)
+		fe.Log().Error("fencing failed", "node", s.Node, "device", device, "error", e.err)
 		for _, d := range e.aim.Devices {
 			e.led.checks.Doubt(d)
 		}
 	}
 	e.led.Mu.Lock()
-	e.led.duties.Of(e.aim).Fenced(s, end, e.proof, m.Now())
+	e.led.duties.Of(e.aim).Fenced(s, end, e.proof, fe.Now())
 	e.led.Mu.Unlock()
 	if e.err != nil && e.led.Context.Err() == nil {
-		m.Submit(&state.Command{Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: device, Failed: e.err.Error()}})
+		fe.Submit(&state.Command{Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: device, Failed: e.err.Error()}})
 	}
 }

@@ -81,7 +81,7 @@ func New(own *member.Member, needs Needs) *Fencing {
 }
 
 // Start begins to watch the fence devices for faults.
-func (m *Fencing) Start() { m.Go(m.watchFaults) }
+func (fe *Fencing) Start() { fe.Go(fe.watchFaults) }
 
 // NewLead is the fencing of a term that begins. The duties are under the term's Mu.
 func NewLead(t *member.Term, duties *leader.Duties) *Lead {
@@ -90,10 +90,10 @@ func NewLead(t *member.Term, duties *leader.Duties) *Lead {
 }
 
 // Trouble says why this node is not registered with its disks; empty: nothing failed. Called by the loop.
-func (m *Fencing) Trouble() string { return m.registered.why }
+func (fe *Fencing) Trouble() string { return fe.registered.why }
 
 // Look is the context of a look at fence devices: it is over at once when a node has to be fenced. Call end after the
 // look.
-func (m *Fencing) Look(ctx context.Context) (look context.Context, end func()) {
-	return m.looks.begin(ctx)
+func (fe *Fencing) Look(ctx context.Context) (look context.Context, end func()) {
+	return fe.looks.begin(ctx)
 }

@@ -20,8 +20,8 @@ type arranger interface {
 var _ arranger = (*fence.Fencer)(nil)
 
 // OffByLevel switches the node off by the devices of one level, without the checks of a leader.
-func (m *Fencing) OffByLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (string, error) {
-	return m.useLevel(ctx, def, devices, node, func(d *cluster.FenceDevice) (string, error) { return m.Off(ctx, d, node, nil) })
+func (fe *Fencing) OffByLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (string, error) {
+	return fe.useLevel(ctx, def, devices, node, func(d *cluster.FenceDevice) (string, error) { return fe.Off(ctx, d, node, nil) })
 }
 
 // useLevel calls off for the devices of one level, if its heuristics agree and none of its ports is another node's.
@@ -29,17 +29,17 @@ func (m *Fencing) OffByLevel(ctx context.Context, def *cluster.Definition, devic
 // The node is off when each switch has said so after the last of them was switched: a node with two power supplies runs
 // on while one of them feeds it, and what one device said before the other's order went out says nothing of that moment.
 // So all but the last are asked once more.
-func (m *Fencing) useLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string,
+func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string,
 	off func(*cluster.FenceDevice) (proof string, err error)) (string, error) {
-	level, err := m.admit(ctx, def, devices, node)
+	level, err := fe.admit(ctx, def, devices, node)
 	if err != nil {
 		return "", err
 	}
 	for _, d := range level.Switches {
-		if !m.lies(d) {
+		if !fe.lies(d) {
 			continue
 		}
-		if power, _ := m.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On { // no answer is no "on" either
+		if power, _ := fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On { // no answer is no "on" either
 			return "", fmt.Errorf("fence device %s has called a running node off, so its \"off\" proves nothing. Correct the device; "+
 				"if you know that the node is off, run: clmgr confirm node_down %s", d.Name, node)
 		}
@@ -64,13 +64,13 @@ func (m *Fencing) useLevel(ctx context.Context, def *cluster.Definition, devices
 
 // lies reports whether the device's last check found it looking at the wrong machine, as after a migration or a remote
 // restart. It counts again when it sees the node on.
-func (m *Fencing) lies(d *cluster.FenceDevice) bool {
-	return leader.Lies(m.View().FenceChecks[d.Name].Failed)
+func (fe *Fencing) lies(d *cluster.FenceDevice) bool {
+	return leader.Lies(fe.View().FenceChecks[d.Name].Failed)
 }
 
 // admit arranges a level and runs its heuristics.
-func (m *Fencing) admit(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (fence.Level, error) {
-	f, ok := m.needs.Fencer.(arranger)
+func (fe *Fencing) admit(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (fence.Level, error) {
+	f, ok := fe.needs.Fencer.(arranger)
 	if !ok {
 		var level fence.Level
 		for i := range devices {

@@ -65,7 +65,7 @@ func provenDead(view *state.State, s lease.Subject) bool {
 }
 
 // PowerOn switches fenced nodes on when that is due. Of the leader's loop.
-func (m *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
+func (fe *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
 	for s, off := range led.switched {
@@ -78,15 +78,15 @@ func (m *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
 		if !provenDead(view, s) {
 			continue
 		}
-		if m.recentPowerOns(view, s.Node) >= maxPowerOns {
-			m.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node, Sentence: fmt.Sprintf(
+		if fe.recentPowerOns(view, s.Node) >= maxPowerOns {
+			fe.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node, Sentence: fmt.Sprintf(
 				"node %s stays off, because it was fenced and switched on again %d times in the last 24 hours", s.Node, maxPowerOns)})
 			continue
 		}
-		m.poweredOn[s.Node] = append(m.poweredOn[s.Node], m.Wall())
-		m.Go(func(context.Context) {
-			if err := m.switchOn(led, s, off.devices); err != nil {
-				m.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node,
+		fe.poweredOn[s.Node] = append(fe.poweredOn[s.Node], fe.Wall())
+		fe.Go(func(context.Context) {
+			if err := fe.switchOn(led, s, off.devices); err != nil {
+				fe.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node,
 					Sentence: text.ForLog(text.OneLine(fmt.Sprintf("node %s was not switched on again: %v", s.Node, err)))})
 			}
 		})
@@ -95,21 +95,21 @@ func (m *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
 
 // recentPowerOns counts by the history, which outlives a change of the leader, and by this daemon's memory, which
 // outlives a flood of events.
-func (m *Fencing) recentPowerOns(view *state.State, node string) int {
-	old := func(at time.Time) bool { return m.Wall().Sub(at) >= powerOnWindow }
-	m.poweredOn[node] = slices.DeleteFunc(m.poweredOn[node], old)
+func (fe *Fencing) recentPowerOns(view *state.State, node string) int {
+	old := func(at time.Time) bool { return fe.Wall().Sub(at) >= powerOnWindow }
+	fe.poweredOn[node] = slices.DeleteFunc(fe.poweredOn[node], old)
 	count := 0
 	for _, e := range view.Events(0) {
 		if e.Name == eventPowerOn && e.Node == node && !old(e.At) {
 			count++
 		}
 	}
-	return max(count, len(m.poweredOn[node]))
+	return max(count, len(fe.poweredOn[node]))
 }
 
 // switchOn commits the event first: that counts the try, and shows that this node still leads.
-func (m *Fencing) switchOn(led *Lead, s lease.Subject, devices []string) error {
-	r, err := m.Commit(led.Context, &state.Command{Term: led.Number, Note: &state.Note{Event: eventPowerOn, Node: s.Node,
+func (fe *Fencing) switchOn(led *Lead, s lease.Subject, devices []string) error {
+	r, err := fe.Commit(led.Context, &state.Command{Term: led.Number, Note: &state.Note{Event: eventPowerOn, Node: s.Node,
 		Sentence: "node " + s.Node + " is being switched on again by " + strings.Join(devices, " and ")}})
 	if err != nil {
 		return err
@@ -119,14 +119,14 @@ func (m *Fencing) switchOn(led *Lead, s lease.Subject, devices []string) error {
 	}
 	var errs []error
 	for _, name := range devices {
-		errs = append(errs, m.switchOnBy(led.Context, name, s.Node))
+		errs = append(errs, fe.switchOnBy(led.Context, name, s.Node))
 	}
 	return errors.Join(errs...)
 }
 
-func (m *Fencing) switchOnBy(ctx context.Context, device, node string) error {
+func (fe *Fencing) switchOnBy(ctx context.Context, device, node string) error {
 	for try := 1; ; try++ {
-		view := m.View()
+		view := fe.View()
 		d, n := view.Definition.FenceDevice(device), view.Node(node)
 		switch {
 		case d == nil || n == nil || !d.PowerOn || !slices.Contains(d.Nodes, node):
@@ -134,7 +134,7 @@ func (m *Fencing) switchOnBy(ctx context.Context, device, node string) error {
 		case n.Lost != nil && n.Dead == nil:
 			return errors.New("it is silent again")
 		}
-		err := m.orderOn(ctx, d, node)
+		err := fe.orderOn(ctx, d, node)
 		if err == nil || try == powerOnTries {
 			return err
 		}
@@ -147,12 +147,12 @@ func (m *Fencing) switchOnBy(ctx context.Context, device, node string) error {
 }
 
 // orderOn gives one order, and checks its effect.
-func (m *Fencing) orderOn(ctx context.Context, d *cluster.FenceDevice, node string) error {
-	f, ok := m.needs.Fencer.(registrar)
+func (fe *Fencing) orderOn(ctx context.Context, d *cluster.FenceDevice, node string) error {
+	f, ok := fe.needs.Fencer.(registrar)
 	if !ok {
 		return errors.New("this daemon cannot switch nodes on")
 	}
-	ctx, end := m.looks.begin(ctx)
+	ctx, end := fe.looks.begin(ctx)
 	defer end()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

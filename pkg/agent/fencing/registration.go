@@ -56,8 +56,8 @@ type registrar interface {
 }
 
 // registration names what a node has to be registered for; empty: it has no such device.
-func (m *Fencing) registration(view *state.State) string {
-	devices := view.Definition.StorageFencesOf(m.Name())
+func (fe *Fencing) registration(view *state.State) string {
+	devices := view.Definition.StorageFencesOf(fe.Name())
 	if len(devices) == 0 {
 		return ""
 	}
@@ -65,17 +65,17 @@ func (m *Fencing) registration(view *state.State) string {
 	if err != nil {
 		return "?"
 	}
-	return fmt.Sprintf("%d %s", m.Shared.Incarnation, text)
+	return fmt.Sprintf("%d %s", fe.Shared.Incarnation, text)
 }
 
 // TendRegistration registers this node with its disks, once in each incarnation, as soon as nothing runs here.
-func (m *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
-	u := &m.registered
-	grant, requested, soft := m.needs.Watchdog.Lease()
+func (fe *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
+	u := &fe.registered
+	grant, requested, soft := fe.needs.Watchdog.Lease()
 	if view.Definition == nil {
 		return
 	}
-	about := m.registration(view)
+	about := fe.registration(view)
 	if about == "" {
 		*u = registrationState{busy: u.busy}
 		return
@@ -84,23 +84,23 @@ func (m *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
 		u.done = "" // the disks may have been taken: who has no lease asks again when he has one
 		return
 	}
-	self := view.Node(m.Name())
-	if u.busy || u.done == about || now < u.retryAt || !self.Alive() || self.Incarnation != m.Shared.Incarnation ||
+	self := view.Node(fe.Name())
+	if u.busy || u.done == about || now < u.retryAt || !self.Alive() || self.Incarnation != fe.Shared.Incarnation ||
 		!scheduler.CaughtUp(view, grant) {
 		return
 	}
-	idle, known := m.needs.Groups.NothingRuns(view)
+	idle, known := fe.needs.Groups.NothingRuns(view)
 	if !known {
 		return
 	}
 	u.busy = true
 	var devices []cluster.FenceDevice
-	for _, d := range view.Definition.StorageFencesOf(m.Name()) {
+	for _, d := range view.Definition.StorageFencesOf(fe.Name()) {
 		devices = append(devices, *d)
 	}
-	m.Go(func(ctx context.Context) {
-		err := Register(ctx, m.needs.Fencer, m.needs.Runner, m.Name(), devices, idle)
-		m.OnLoop(func() { m.gotRegistration(registrationEnd{about, err}) })
+	fe.Go(func(ctx context.Context) {
+		err := Register(ctx, fe.needs.Fencer, fe.needs.Runner, fe.Name(), devices, idle)
+		fe.OnLoop(func() { fe.gotRegistration(registrationEnd{about, err}) })
 	})
 }
 
@@ -132,19 +132,19 @@ func Register(ctx context.Context, fencer Fencer, runner *executor.Runner, own s
 }
 
 // mayFenceDisks says whether this node is registered with its disks, nil if it is.
-func (m *Fencing) mayFenceDisks(ctx context.Context) error {
-	f, ok := m.needs.Fencer.(Asker)
-	devices := m.View().Definition.StorageFencesOf(m.Name())
+func (fe *Fencing) mayFenceDisks(ctx context.Context) error {
+	f, ok := fe.needs.Fencer.(Asker)
+	devices := fe.View().Definition.StorageFencesOf(fe.Name())
 	if !ok || len(devices) == 0 {
-		return fmt.Errorf("node %s leads but has no fence device with STORAGE=yes, so it cannot take disks from another node", m.Name())
+		return fmt.Errorf("node %s leads but has no fence device with STORAGE=yes, so it cannot take disks from another node", fe.Name())
 	}
 	for _, d := range devices {
-		power, err := f.Check(ctx, d, m.Name())
+		power, err := f.Check(ctx, d, fe.Name())
 		if err != nil {
 			return err
 		}
 		if power != fence.On {
-			return fmt.Errorf("node %s leads, but device %s reports that this node is not registered with the disks", m.Name(), d.Name)
+			return fmt.Errorf("node %s leads, but device %s reports that this node is not registered with the disks", fe.Name(), d.Name)
 		}
 	}
 	return nil
@@ -161,39 +161,39 @@ func registeringStill(runner *executor.Runner, d *cluster.FenceDevice) error {
 	return runner.Blocked(fence.ScopeOf(d))
 }
 
-func (m *Fencing) gotRegistration(e registrationEnd) {
-	u, now := &m.registered, m.Now()
+func (fe *Fencing) gotRegistration(e registrationEnd) {
+	u, now := &fe.registered, fe.Now()
 	u.busy = false
-	m.Shared.StatusChanged()
+	fe.Shared.StatusChanged()
 	if e.err != nil {
 		u.why, u.retryAt = text.OneLine(e.err.Error()), now.Add(registrationRetry)
-		m.Log().Error("this node starts no groups, because it is not registered with its disks", "error", e.err)
+		fe.Log().Error("this node starts no groups, because it is not registered with its disks", "error", e.err)
 		return
 	}
-	if view := m.View(); view.Definition != nil && e.about == m.registration(view) {
+	if view := fe.View(); view.Definition != nil && e.about == fe.registration(view) {
 		u.done, u.at, u.why = e.about, now, ""
-		m.Log().Info("this node is registered with its shared disks")
+		fe.Log().Info("this node is registered with its shared disks")
 	}
 }
 
 // MayWrite reports whether a group may be started here as far as the disks go; if it cannot be, why. While neither
 // holds it is waited.
-func (m *Fencing) MayWrite(view *state.State) (ready bool, why string) {
-	about := m.registration(view)
+func (fe *Fencing) MayWrite(view *state.State) (ready bool, why string) {
+	about := fe.registration(view)
 	switch {
 	case about == "":
 		return true, ""
-	case m.registered.done != about:
-		return false, m.registered.why
-	case !m.grantedSince(m.registered.at):
-		m.needs.Watchdog.AskForGrant()
+	case fe.registered.done != about:
+		return false, fe.registered.why
+	case !fe.grantedSince(fe.registered.at):
+		fe.needs.Watchdog.AskForGrant()
 		return false, ""
 	}
 	return true, ""
 }
 
 // grantedSince reports whether this node has a grant that it requested after the given time.
-func (m *Fencing) grantedSince(at lease.Instant) bool {
-	_, requested, _ := m.needs.Watchdog.Lease()
+func (fe *Fencing) grantedSince(at lease.Instant) bool {
+	_, requested, _ := fe.needs.Watchdog.Lease()
 	return requested > at
 }

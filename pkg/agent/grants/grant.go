@@ -74,37 +74,37 @@ func New(own *member.Member, needs Needs) *Granter {
 }
 
 // gatherer brings the requests of one term together.
-func (m *Granter) gatherer(t *member.Term) *gatherer {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.term != t {
-		m.term, m.gathering = t, &gatherer{}
+func (gr *Granter) gatherer(t *member.Term) *gatherer {
+	gr.mu.Lock()
+	defer gr.mu.Unlock()
+	if gr.term != t {
+		gr.term, gr.gathering = t, &gatherer{}
 	}
-	return m.gathering
+	return gr.gathering
 }
 
 // Grant decides about one request. The order matters: the round that confirms the term begins after the request has
 // arrived; then, under the book's lock, the leader reads its own state, notes the grant and makes the list, so that a proof
 // against the incarnation is either not yet proposed, and counts from this grant, or prevents it (attacks A1, A9, A11).
-func (m *Granter) Grant(ctx context.Context, from string, req lease.Request) Answer {
-	if m.Term() != nil && req.Node == from {
-		m.Heard(from, detector.PathLease)
+func (gr *Granter) Grant(ctx context.Context, from string, req lease.Request) Answer {
+	if gr.Term() != nil && req.Node == from {
+		gr.Heard(from, detector.PathLease)
 	}
-	return m.grant(ctx, from, req, false)
+	return gr.grant(ctx, from, req, false)
 }
 
 // GrantByMail decides about a request that came by the repository volume: by the same rules, in the same order, and in addition only
 // for a node that is isolated, and for nothing but stopping. That such a request was read is no sign of life on a path that a leader
 // relies on: mail stays where it is.
-func (m *Granter) GrantByMail(ctx context.Context, from string, req lease.Request) Answer {
+func (gr *Granter) GrantByMail(ctx context.Context, from string, req lease.Request) Answer {
 	req.Urgent = true // nobody else asks with it
-	return m.grant(ctx, from, req, true)
+	return gr.grant(ctx, from, req, true)
 }
 
-func (m *Granter) grant(ctx context.Context, from string, req lease.Request, mail bool) Answer {
-	lead := m.Term()
+func (gr *Granter) grant(ctx context.Context, from string, req lease.Request, mail bool) Answer {
+	lead := gr.Term()
 	if lead == nil {
-		if node := m.Leader(); node != "" && node != m.Name() {
+		if node := gr.Leader(); node != "" && node != gr.Name() {
 			return Answer{Leader: node}
 		}
 		return Answer{Leader: "?"}
@@ -112,17 +112,17 @@ func (m *Granter) grant(ctx context.Context, from string, req lease.Request, mai
 	if req.Node != from {
 		return Answer{Wait: "the request names another node than the one that sent it"}
 	}
-	if why := m.unfitToGrant(lead); why != "" {
+	if why := gr.unfitToGrant(lead); why != "" {
 		return Answer{Wait: why}
 	}
-	if a, ok := knowsBoot(m.View(), req); !ok {
+	if a, ok := knowsBoot(gr.View(), req); !ok {
 		return a
 	}
 	confirm := lead.Confirm
 	if !req.Urgent {
 		confirm = func(ctx context.Context) error {
-			return m.gatherer(lead).confirm(ctx, askers(m.View()), func() error {
-				ctx, cancel := context.WithTimeout(lead.Context, m.Params().MaxAge)
+			return gr.gatherer(lead).confirm(ctx, askers(gr.View()), func() error {
+				ctx, cancel := context.WithTimeout(lead.Context, gr.Params().MaxAge)
 				defer cancel()
 				return lead.Confirm(ctx)
 			})
@@ -136,7 +136,7 @@ func (m *Granter) grant(ctx context.Context, from string, req lease.Request, mai
 	if lead.Context.Err() != nil {
 		return Answer{Leader: "?"}
 	}
-	view := m.View()
+	view := gr.View()
 	if a, ok := knowsBoot(view, req); !ok {
 		return a
 	}
@@ -145,12 +145,12 @@ func (m *Granter) grant(ctx context.Context, from string, req lease.Request, mai
 	if !lead.Grants.MayGrant(s) {
 		return Answer{Wait: "a proof of the node's death is being committed"}
 	}
-	now := m.Now()
+	now := gr.Now()
 	g := &lease.Grant{
-		Nonce: req.Nonce, Node: req.Node, Incarnation: s.Incarnation, Leader: m.Name(), Term: lead.Number, Applied: view.Index,
-		LeaderBoot: m.needs.BootID, LeaderTime: now, Hold: view.Holds(req.Node, s.Incarnation), Next: nextBeat(m.Params(), now),
+		Nonce: req.Nonce, Node: req.Node, Incarnation: s.Incarnation, Leader: gr.Name(), Term: lead.Number, Applied: view.Index,
+		LeaderBoot: gr.needs.BootID, LeaderTime: now, Hold: view.Holds(req.Node, s.Incarnation), Next: nextBeat(gr.Params(), now),
 	}
-	if mail && !m.needs.Volume.ForMail(view, g) {
+	if mail && !gr.needs.Volume.ForMail(view, g) {
 		return Answer{Wait: "node " + from + " is not known to be isolated"}
 	}
 	lead.Grants.Granted(s, now)
@@ -187,9 +187,9 @@ func knowsBoot(view *state.State, req lease.Request) (Answer, bool) {
 //
 // That the log stands still is no reason. A grant rests on the term's first commit and on a round of confirmation, and
 // a proof of death that is on its way into the log dooms its subject before it is proposed, however long it then takes.
-func (m *Granter) unfitToGrant(lead *member.Term) string {
+func (gr *Granter) unfitToGrant(lead *member.Term) string {
 	switch {
-	case !m.needs.Loop.Alive():
+	case !gr.needs.Loop.Alive():
 		return "the leader's loop does not run"
 	case !lead.Ready():
 		return "the leader has not applied an entry of its own term yet"

@@ -69,10 +69,10 @@ func NewRequests(own *member.Member, needs RequestNeeds) *Requests {
 }
 
 // Urgent lets the leader serve the next request without waiting for those of others.
-func (m *Requests) Urgent() { m.urgent.Store(true) }
+func (rq *Requests) Urgent() { rq.urgent.Store(true) }
 
 // Carry passes the deadman's requests to the leader until ctx ends.
-func (m *Requests) Carry(ctx context.Context, dm Deadman) {
+func (rq *Requests) Carry(ctx context.Context, dm Deadman) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -83,20 +83,20 @@ func (m *Requests) Carry(ctx context.Context, dm Deadman) {
 			if !ok {
 				return
 			}
-			if !m.needs.Loop.Alive() {
-				m.Log().Error("the daemon's loop does not run, so it does not send the lease request", "limit", ProgressLimit)
-				m.needs.Outcomes.Refused()
+			if !rq.needs.Loop.Alive() {
+				rq.Log().Error("the daemon's loop does not run, so it does not send the lease request", "limit", ProgressLimit)
+				rq.needs.Outcomes.Refused()
 				continue
 			}
-			m.Go(func(context.Context) {
+			rq.Go(func(context.Context) {
 				var taken atomic.Bool // a grant by mail arrives on another goroutine
-				m.carry(ctx, r, func(g *lease.Grant) {
-					if m.takeGrant(dm, r, g) {
+				rq.carry(ctx, r, func(g *lease.Grant) {
+					if rq.takeGrant(dm, r, g) {
 						taken.Store(true)
 					}
 				})
 				if !taken.Load() && ctx.Err() == nil {
-					m.needs.Outcomes.Refused()
+					rq.needs.Outcomes.Refused()
 				}
 			})
 		}
@@ -104,18 +104,18 @@ func (m *Requests) Carry(ctx context.Context, dm Deadman) {
 }
 
 // carry asks until there is a grant, a clear no, or the request is too old to be of use.
-func (m *Requests) carry(ctx context.Context, r deadman.Request, take func(*lease.Grant)) {
-	ctx, cancel := context.WithTimeout(ctx, m.Params().MaxAge)
+func (rq *Requests) carry(ctx context.Context, r deadman.Request, take func(*lease.Grant)) {
+	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge)
 	defer cancel()
-	req := lease.Request{Nonce: r.Nonce, Node: m.Name(), BootID: m.BootKey(), Urgent: m.urgent.Swap(false)}
+	req := lease.Request{Nonce: r.Nonce, Node: rq.Name(), BootID: rq.BootKey(), Urgent: rq.urgent.Swap(false)}
 	mailed := false
 	for {
-		view := m.View()
-		req.Incarnation, req.Applied = m.Incarnation(view), view.Index
+		view := rq.View()
+		req.Incarnation, req.Applied = rq.Incarnation(view), view.Index
 		if !mailed {
-			mailed = m.needs.Volume.AskByMail(req, take)
+			mailed = rq.needs.Volume.AskByMail(req, take)
 		}
-		a, err := m.askLease(ctx, req)
+		a, err := rq.askLease(ctx, req)
 		switch {
 		case err != nil || a.Leader != "":
 			// No leader, or not reachable: the request lives on for as long as a grant for it could be taken.
@@ -123,13 +123,13 @@ func (m *Requests) carry(ctx context.Context, r deadman.Request, take func(*leas
 			take(a.Grant)
 			return
 		case a.Dead != "":
-			m.needs.Outcomes.Dead(req.Incarnation, a.Dead)
+			rq.needs.Outcomes.Dead(req.Incarnation, a.Dead)
 			return
 		case a.Boot:
-			m.needs.Outcomes.Unknown()
+			rq.needs.Outcomes.Unknown()
 			return
 		default:
-			m.Log().Debug("no grant now", "why", a.Wait)
+			rq.Log().Debug("no grant now", "why", a.Wait)
 		}
 		select {
 		case <-ctx.Done():
@@ -140,21 +140,21 @@ func (m *Requests) carry(ctx context.Context, r deadman.Request, take func(*leas
 }
 
 // takeGrant hands a grant to the deadman, and reports whether it has taken it.
-func (m *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) bool {
-	if g.Nonce != r.Nonce || g.Node != m.Name() {
-		m.Log().Error("the leader's grant answers another request; ignored", "leader", g.Leader)
+func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) bool {
+	if g.Nonce != r.Nonce || g.Node != rq.Name() {
+		rq.Log().Error("the leader's grant answers another request; ignored", "leader", g.Leader)
 		return false
 	}
-	now := m.Now()
+	now := rq.Now()
 	if err := dm.Grant(g.Nonce, g.LeaderBoot, g.LeaderTime, g.Next); err != nil {
 		level := slog.LevelWarn
 		if g.Isolated { // the networks were faster, or it lay there too long: both are usual
 			level = slog.LevelDebug
 		}
-		m.Log().Log(context.Background(), level, "the deadman did not accept the grant", "error", err)
+		rq.Log().Log(context.Background(), level, "the deadman did not accept the grant", "error", err)
 		return false
 	}
-	m.needs.Outcomes.Taken(g, r.At, now)
+	rq.needs.Outcomes.Taken(g, r.At, now)
 	return true
 }
 
@@ -162,16 +162,16 @@ func (m *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) bool
 //
 // The log's word on who leads may be old: raft learns nothing while its store stalls. So after a failure there, the
 // other members are asked too.
-func (m *Requests) askLease(ctx context.Context, req lease.Request) (Answer, error) {
-	named := m.Leader()
+func (rq *Requests) askLease(ctx context.Context, req lease.Request) (Answer, error) {
+	named := rq.Leader()
 	node := named
-	if d := m.doubted.Swap(nil); named == "" || d != nil && *d == named {
-		node = m.whomToAsk()
+	if d := rq.doubted.Swap(nil); named == "" || d != nil && *d == named {
+		node = rq.whomToAsk()
 	}
 	if node == "" {
 		return Answer{Leader: "?"}, nil
 	}
-	a, err := m.ask(ctx, node, req)
+	a, err := rq.ask(ctx, node, req)
 	var hint *string
 	switch {
 	case err != nil, a.Leader == "?", a.Wait != "":
@@ -180,36 +180,36 @@ func (m *Requests) askLease(ctx context.Context, req lease.Request) (Answer, err
 	case node != named:
 		hint = &node
 	default:
-		m.leaderHint.Store(nil)
+		rq.leaderHint.Store(nil)
 		return a, nil
 	}
-	m.leaderHint.Store(hint)
+	rq.leaderHint.Store(hint)
 	if node == named || hint != nil { // after another member has failed too, the named one has the next turn
-		m.doubted.Store(&named)
+		rq.doubted.Store(&named)
 	}
 	return a, err
 }
 
 // ask asks one node.
-func (m *Requests) ask(ctx context.Context, node string, req lease.Request) (Answer, error) {
-	if node == m.Name() {
-		return m.needs.Granter.Grant(ctx, m.Name(), req), nil
+func (rq *Requests) ask(ctx context.Context, node string, req lease.Request) (Answer, error) {
+	if node == rq.Name() {
+		return rq.needs.Granter.Grant(ctx, rq.Name(), req), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.Params().MaxAge/2) // one that is gone must not use the request up
+	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge/2) // one that is gone must not use the request up
 	defer cancel()
-	return member.Ask[Answer](ctx, m.Member, node, Method, req)
+	return member.Ask[Answer](ctx, rq.Member, node, Method, req)
 }
 
 // whomToAsk is for a node that does not know who leads, or doubts it: whom another one named last, or who granted
 // last, or each other member in turn. A lease must not wait until the log has found this node again.
-func (m *Requests) whomToAsk() string {
-	if p := m.leaderHint.Load(); p != nil {
+func (rq *Requests) whomToAsk() string {
+	if p := rq.leaderHint.Load(); p != nil {
 		return *p
 	}
-	names := m.needs.Addresses.Members()
+	names := rq.needs.Addresses.Members()
 	for range names {
-		n := names[int(m.askNo.Add(1))%len(names)]
-		if n != m.Name() {
+		n := names[int(rq.askNo.Add(1))%len(names)]
+		if n != rq.Name() {
 			return n
 		}
 	}

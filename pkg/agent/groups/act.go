@@ -31,45 +31,45 @@ type Finished struct {
 }
 
 // done brings the end of work to the loop.
-func (m *Groups) done(d Finished) { m.OnLoop(func() { m.finishWork(d) }) }
+func (gs *Groups) done(d Finished) { gs.OnLoop(func() { gs.finishWork(d) }) }
 
 // BeginJob starts a piece of work on a group, unless one is under way.
-func (m *Groups) BeginJob(view *state.State, group string, generation uint64, j resources.Job) {
-	g := m.Get(group)
+func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j resources.Job) {
+	g := gs.Get(group)
 	if g.Job != "" {
 		return
 	}
-	t, err := m.needs.Worker.Target(view.Definition, group, generation)
+	t, err := gs.needs.Worker.Target(view.Definition, group, generation)
 	if err != nil {
-		m.Log().Error("cannot work on a group", "group", group, "error", err)
+		gs.Log().Error("cannot work on a group", "group", group, "error", err)
 		return
 	}
-	t.Leftovers = m.Changes.leftovers(view, group)
+	t.Leftovers = gs.Changes.leftovers(view, group)
 	if s := view.Group(group); s != nil {
 		t.Proof = lastHolderGone(s)
 	}
-	ctx, cancel := context.WithCancel(m.Context())
-	if i := view.Instance(group, m.Name()); handedOver(i) || g.Known.Resumed || j == resources.JobProbe && m.startedHere(i) {
+	ctx, cancel := context.WithCancel(gs.Context())
+	if i := view.Instance(group, gs.Name()); handedOver(i) || g.Known.Resumed || j == resources.JobProbe && gs.startedHere(i) {
 		ctx = executor.WithHandover(ctx)
 	}
-	g.Job, g.Cancel, g.jobBegan = j, cancel, m.Now()
+	g.Job, g.Cancel, g.jobBegan = j, cancel, gs.Now()
 	if j != resources.JobProbe {
 		g.Generation = generation
-		m.Log().Info("work begins", "job", j, "group", group, "generation", generation)
+		gs.Log().Info("work begins", "job", j, "group", group, "generation", generation)
 	}
 	var watchers []watcher
 	if j == resources.JobStop {
 		watchers = g.takeWatchers()
 	}
-	ranBefore := m.startedHere(view.Instance(group, m.Name()))
+	ranBefore := gs.startedHere(view.Instance(group, gs.Name()))
 	silent := g.hush()
-	dm := m.needs.Watchdog.Deadman()
+	dm := gs.needs.Watchdog.Deadman()
 	if j != resources.JobProbe {
-		g.Events = m.needs.Scripts.Group(m.Context(), t.Definition, group)
+		g.Events = gs.needs.Scripts.Group(gs.Context(), t.Definition, group)
 		t.Events = g.Events
-		m.HurryEvents(m.Now())
+		gs.HurryEvents(gs.Now())
 	}
-	m.Go(func(context.Context) {
+	gs.Go(func(context.Context) {
 		defer cancel()
 		for _, w := range watchers {
 			w.Stop()
@@ -79,23 +79,23 @@ func (m *Groups) BeginJob(view *state.State, group string, generation uint64, j 
 		switch j {
 		case resources.JobStart:
 			if ranBefore {
-				m.noteMissing(ctx, t)
+				gs.noteMissing(ctx, t)
 			}
-			d = m.startHeld(ctx, dm, t)
+			d = gs.startHeld(ctx, dm, t)
 		case resources.JobStop:
 			// A release, once begun, is finished: the daemon's own end does not cut it short.
-			d = m.needs.Worker.StopGroup(context.WithoutCancel(ctx), t)
+			d = gs.needs.Worker.StopGroup(context.WithoutCancel(ctx), t)
 		default:
-			d = m.needs.Worker.ProbeGroup(ctx, t)
+			d = gs.needs.Worker.ProbeGroup(ctx, t)
 		}
 		d.Definition = t.Definition
-		m.done(Finished{Done: d})
+		gs.done(Finished{Done: d})
 	})
 }
 
 // noteMissing tells what a group that is online here has lost while no daemon watched it, before that is started again.
-func (m *Groups) noteMissing(ctx context.Context, t resources.Target) {
-	seen := resources.SideBySide(t.Resources, func(r executor.Resource) executor.Result { return m.needs.Worker.Step(ctx, r, resources.JobProbe) })
+func (gs *Groups) noteMissing(ctx context.Context, t resources.Target) {
+	seen := resources.SideBySide(t.Resources, func(r executor.Resource) executor.Result { return gs.needs.Worker.Step(ctx, r, resources.JobProbe) })
 	for i, r := range t.Resources {
 		if seen[i].Status != executor.Stopped && seen[i].Status != executor.Degraded {
 			continue
@@ -104,33 +104,33 @@ func (m *Groups) noteMissing(ctx context.Context, t resources.Target) {
 		if r.App != nil {
 			event = "server_restart"
 		}
-		m.Submit(&state.Command{Note: &state.Note{Event: event, Node: m.Name(), Group: t.Group, Sentence: fmt.Sprintf(
-			"%s failed while the daemon of node %s was not running, and is started again: %s", SayResource(r), m.Name(), resources.SentenceOf(seen[i]))}})
+		gs.Submit(&state.Command{Note: &state.Note{Event: event, Node: gs.Name(), Group: t.Group, Sentence: fmt.Sprintf(
+			"%s failed while the daemon of node %s was not running, and is started again: %s", SayResource(r), gs.Name(), resources.SentenceOf(seen[i]))}})
 	}
 }
 
 // HurryEvents lets no work on a group wait for commands once this node must let go.
-func (m *Groups) HurryEvents(now lease.Instant) {
-	if !m.needs.Watchdog.LeaseEnds(now, 0) && m.Shared.Poison == "" {
+func (gs *Groups) HurryEvents(now lease.Instant) {
+	if !gs.needs.Watchdog.LeaseEnds(now, 0) && gs.Shared.Poison == "" {
 		return
 	}
-	for _, g := range m.groups {
+	for _, g := range gs.groups {
 		g.Events.Hurry()
 	}
 }
 
 // startHeld tells the deadman that this node holds something before the first step of a start: from then on it resets the
 // node instead of disarming itself.
-func (m *Groups) startHeld(ctx context.Context, dm Holder, t resources.Target) resources.Done {
+func (gs *Groups) startHeld(ctx context.Context, dm Holder, t resources.Target) resources.Done {
 	err := errNoDeadman
 	if dm != nil {
 		err = dm.HoldsSomething(true)
 	}
 	if err == nil {
-		return m.needs.Worker.StartGroup(ctx, t)
+		return gs.needs.Worker.StartGroup(ctx, t)
 	}
 	t.Cleanup = true
-	d := m.needs.Worker.StopGroup(context.WithoutCancel(ctx), t)
+	d := gs.needs.Worker.StopGroup(context.WithoutCancel(ctx), t)
 	d.Job = resources.JobStart
 	if d.Outcome == state.OutcomeReleased {
 		d.Outcome = state.OutcomeAcquireFailed
@@ -143,17 +143,17 @@ func (m *Groups) startHeld(ctx context.Context, dm Holder, t resources.Target) r
 var errNoDeadman = errors.New("there is no connection to the deadman")
 
 // cancelJob ends a start under way: it cleans up and reports as a failed acquisition. Or a change: what it has not done stays to be done.
-func (m *Groups) cancelJob(group string) {
-	if g := m.groups[group]; g != nil && (g.Job == resources.JobStart || g.Job == resources.JobChange) && g.Cancel != nil {
+func (gs *Groups) cancelJob(group string) {
+	if g := gs.groups[group]; g != nil && (g.Job == resources.JobStart || g.Job == resources.JobChange) && g.Cancel != nil {
 		g.Cancel()
 	}
 }
 
-func (m *Groups) finishWork(d Finished) {
-	g := m.Get(d.Group)
+func (gs *Groups) finishWork(d Finished) {
+	g := gs.Get(d.Group)
 	g.Job, g.Cancel, g.Events, g.Extending = "", nil, nil, false
-	g.Status, g.SeenAt = d.Status, m.Now()
-	if d.Definition != nil && resources.ThingsDiffer(d.Definition, m.View().Definition, d.Group) {
+	g.Status, g.SeenAt = d.Status, gs.Now()
+	if d.Definition != nil && resources.ThingsDiffer(d.Definition, gs.View().Definition, d.Group) {
 		g.SeenAt = 0 // the group consists of other things by now
 	}
 	if d.Sentence != "" {
@@ -162,59 +162,59 @@ func (m *Groups) finishWork(d Finished) {
 	switch d.Job {
 	case resources.JobProbe:
 		g.Known.Resumed = false
-		if i := m.View().Instance(d.Group, m.Name()); i.Held && i.State == state.Error && g.Known.Releases.Count == 0 {
-			g.Known.Releases = g.Known.Releases.Failed(m.Now()) // the release of an earlier daemon has failed
+		if i := gs.View().Instance(d.Group, gs.Name()); i.Held && i.State == state.Error && g.Known.Releases.Count == 0 {
+			g.Known.Releases = g.Known.Releases.Failed(gs.Now()) // the release of an earlier daemon has failed
 		}
 		return
 	case resources.JobChange:
 		if d.restarted != nil {
-			m.finishRestart(g, d)
+			gs.finishRestart(g, d)
 		}
 		if d.change != nil {
-			m.Changes.finish(g, d)
+			gs.Changes.finish(g, d)
 		}
 		if d.rewatch && g.Known.Started == d.Generation {
-			m.beginWatch(m.View(), d.Group, d.Generation, false)
+			gs.beginWatch(gs.View(), d.Group, d.Generation, false)
 		}
 		for _, net := range d.stuck {
-			if _, lost := m.needs.Networks.Lost()[net]; !lost && g.Known.Started == d.Generation && g.SwapSince == 0 {
-				g.SwapSince = m.Now()
+			if _, lost := gs.needs.Networks.Lost()[net]; !lost && g.Known.Started == d.Generation && g.SwapSince == 0 {
+				g.SwapSince = gs.Now()
 				g.swapAt = g.SwapSince.Add(swapPause) // with no interface left there would be nothing to try: the group moves
 			}
 		}
 		return
 	case resources.JobStart:
-		m.needs.Metrics.Phase("acquire", d.Took)
-		m.finishStart(g, d.Done)
+		gs.needs.Metrics.Phase("acquire", d.Took)
+		gs.finishStart(g, d.Done)
 	case resources.JobStop:
-		m.needs.Metrics.Phase("release", d.Took)
-		m.finishStop(g, d.Done)
+		gs.needs.Metrics.Phase("release", d.Took)
+		gs.finishStop(g, d.Done)
 	}
-	m.Log().Info("work done", "job", d.Job, "group", d.Group, "outcome", d.Outcome, "took", d.Took, "sentence", d.Sentence)
+	gs.Log().Info("work done", "job", d.Job, "group", d.Group, "outcome", d.Outcome, "took", d.Took, "sentence", d.Sentence)
 }
 
-func (m *Groups) finishStart(g *Group, d resources.Done) {
+func (gs *Groups) finishStart(g *Group, d resources.Done) {
 	if d.Outcome == state.OutcomeOnline {
 		g.Known.Started, g.Known.StopFailed, g.Known.Leaving, g.Known.Releases = d.Generation, false, false, scheduler.ReleaseTries{}
 		g.Apps, g.restarted, g.memories, g.change = nil, nil, nil, changeState{}
-		m.AnnounceSoon()
-		m.beginWatch(m.View(), d.Group, d.Generation, false)
+		gs.AnnounceSoon()
+		gs.beginWatch(gs.View(), d.Group, d.Generation, false)
 		return
 	}
-	m.needs.TellSystem("group " + d.Group + " could not be acquired on node " + m.Name() + ": " + d.Sentence)
+	gs.needs.TellSystem("group " + d.Group + " could not be acquired on node " + gs.Name() + ": " + d.Sentence)
 	g.Known.StartFailed, g.Known.StartWhy, g.Known.Started = d.Generation, d.Cause, 0
 	if d.Cause == "" {
 		g.Known.StartWhy = d.Sentence
 	}
 }
 
-func (m *Groups) finishStop(g *Group, d resources.Done) {
+func (gs *Groups) finishStop(g *Group, d resources.Done) {
 	if d.Outcome == state.OutcomeReleased {
 		g.Known = scheduler.LocalGroup{StartFailed: g.Known.StartFailed, StartWhy: g.Known.StartWhy, Foreign: g.Known.Foreign}
 		return
 	}
-	if g.Known.Releases = g.Known.Releases.Failed(m.Now()); g.Known.Releases.Count == 1 {
-		m.needs.TellSystem("group " + d.Group + " could not be released on node " + m.Name() + ": " + d.Sentence)
+	if g.Known.Releases = g.Known.Releases.Failed(gs.Now()); g.Known.Releases.Count == 1 {
+		gs.needs.TellSystem("group " + d.Group + " could not be released on node " + gs.Name() + ": " + d.Sentence)
 	}
 	first := g.Known.StopFor
 	if g.Known.StartFailed == d.Generation {
@@ -244,40 +244,40 @@ func (g *Group) hush() (wait func()) {
 }
 
 // Announce tells the networks again where the addresses held here are.
-func (m *Groups) Announce(view *state.State, now lease.Instant) {
+func (gs *Groups) Announce(view *state.State, now lease.Instant) {
 	due := false
-	for len(m.announceAt) > 0 && m.announceAt[0] <= now {
-		m.announceAt, due = m.announceAt[1:], true
+	for len(gs.announceAt) > 0 && gs.announceAt[0] <= now {
+		gs.announceAt, due = gs.announceAt[1:], true
 	}
 	if !due || view.Definition == nil {
 		return
 	}
 	for _, name := range view.GroupNames() {
-		g := m.groups[name]
-		if g == nil || g.Job != "" || view.Instance(name, m.Name()).State != state.Online {
+		g := gs.groups[name]
+		if g == nil || g.Job != "" || view.Instance(name, gs.Name()).State != state.Online {
 			continue
 		}
-		t, err := m.needs.Worker.Target(view.Definition, name, 0)
+		t, err := gs.needs.Worker.Target(view.Definition, name, 0)
 		if err != nil {
 			continue
 		}
 		if g.announcing == nil {
 			g.announcing = &announcing{}
-			g.announcing.ctx, g.announcing.cancel = context.WithCancel(m.Context())
+			g.announcing.ctx, g.announcing.cancel = context.WithCancel(gs.Context())
 		}
 		under := g.announcing
 		for _, r := range t.Resources {
-			a, ok := m.needs.Executors[r.Kind].(executor.Announcer)
+			a, ok := gs.needs.Executors[r.Kind].(executor.Announcer)
 			if !ok {
 				continue
 			}
 			under.work.Add(1)
-			m.Go(func(context.Context) {
+			gs.Go(func(context.Context) {
 				defer under.work.Done()
 				ctx, cancel := context.WithTimeout(under.ctx, 5*time.Second)
 				defer cancel()
 				if err := a.Announce(ctx, r); err != nil && under.ctx.Err() == nil {
-					m.Log().Warn("announce the address again", "resource", r.Name, "error", err)
+					gs.Log().Warn("announce the address again", "resource", r.Name, "error", err)
 				}
 			})
 		}
@@ -300,7 +300,7 @@ type Boot struct {
 //
 // What this boot runs UNMANAGED runs on, though the cluster has taken the node for dead meanwhile: people patch machines so. Nobody else can
 // have such a group: the log has it held here until a proof that the machine itself has ended, or the operator's word.
-func (m *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bool {
+func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bool {
 	ctx, cancel := stall.WithTimeout(ctx, BootStop)
 	defer cancel()
 	var all atomic.Bool
@@ -309,13 +309,13 @@ func (m *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) boo
 	slots := make(chan struct{}, resources.MaxAtOnce)
 	for i := range h.Definition.ResourceGroups {
 		g := &h.Definition.ResourceGroups[i]
-		if !g.Has(m.Name()) || slices.Contains(h.Outside, g.Name) || slices.Contains(busy, g.Name) {
+		if !g.Has(gs.Name()) || slices.Contains(h.Outside, g.Name) || slices.Contains(busy, g.Name) {
 			continue
 		}
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			if !m.stopAtBoot(ctx, h, g.Name) {
+			if !gs.stopAtBoot(ctx, h, g.Name) {
 				all.Store(false)
 			}
 		})
@@ -325,20 +325,20 @@ func (m *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) boo
 }
 
 // stopAtBoot does so for one group.
-func (m *Groups) stopAtBoot(ctx context.Context, h *Boot, group string) bool {
-	t, err := m.needs.Worker.Target(h.Definition, group, h.Generations[group])
+func (gs *Groups) stopAtBoot(ctx context.Context, h *Boot, group string) bool {
+	t, err := gs.needs.Worker.Target(h.Definition, group, h.Generations[group])
 	if err != nil {
-		m.Log().Error("cannot check a group", "group", group, "error", err)
+		gs.Log().Error("cannot check a group", "group", group, "error", err)
 		return false
 	}
-	t.Leftovers = m.Changes.leftovers(m.View(), group)
-	if m.needs.Worker.ProbeGroup(ctx, t).Status == executor.Stopped {
+	t.Leftovers = gs.Changes.leftovers(gs.View(), group)
+	if gs.needs.Worker.ProbeGroup(ctx, t).Status == executor.Stopped {
 		return true
 	}
-	m.Log().Warn("the group was running at boot; stopping it", "group", group)
-	w := m.needs.Worker.StopGroup(ctx, t)
+	gs.Log().Warn("the group was running at boot; stopping it", "group", group)
+	w := gs.needs.Worker.StopGroup(ctx, t)
 	if w.Outcome != state.OutcomeReleased {
-		m.Log().Error("cannot stop what was running at boot", "group", group, "why", w.Sentence)
+		gs.Log().Error("cannot stop what was running at boot", "group", group, "why", w.Sentence)
 	}
 	return w.Outcome == state.OutcomeReleased
 }

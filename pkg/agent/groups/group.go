@@ -40,11 +40,11 @@ type Group struct {
 }
 
 // Get is what this node knows of a group.
-func (m *Groups) Get(name string) *Group {
-	g := m.groups[name]
+func (gs *Groups) Get(name string) *Group {
+	g := gs.groups[name]
 	if g == nil {
 		g = &Group{Status: executor.Unknown}
-		m.groups[name] = g
+		gs.groups[name] = g
 	}
 	return g
 }
@@ -60,9 +60,9 @@ func announcePlan(now lease.Instant) []lease.Instant {
 }
 
 // Working lists the groups on which work is under way.
-func (m *Groups) Working() []string {
+func (gs *Groups) Working() []string {
 	var out []string
-	for name, g := range m.groups {
+	for name, g := range gs.groups {
 		if g.Job != "" {
 			out = append(out, name)
 		}
@@ -99,11 +99,11 @@ func (g *Group) Seen() scheduler.Seen {
 }
 
 // StopLocal stops a group, or first cancels its start.
-func (m *Groups) StopLocal(view *state.State, a scheduler.LocalAction) {
-	g := m.Get(a.Group)
+func (gs *Groups) StopLocal(view *state.State, a scheduler.LocalAction) {
+	g := gs.Get(a.Group)
 	switch g.Job {
 	case resources.JobStart, resources.JobChange:
-		m.cancelJob(a.Group)
+		gs.cancelJob(a.Group)
 		return
 	case "":
 	default:
@@ -111,44 +111,44 @@ func (m *Groups) StopLocal(view *state.State, a scheduler.LocalAction) {
 	}
 	if a.Foreign {
 		news := false
-		if g.Known.Foreign, news = g.Known.Foreign.Again(m.Now()); news {
-			m.Log().Error(a.Reason, "group", a.Group, "what", g.sentence)
-			m.Submit(&state.Command{Note: &state.Note{Event: state.EventForeignResource, Node: m.Name(), Group: a.Group, Sentence: a.Reason + text.Colon(g.sentence)}})
+		if g.Known.Foreign, news = g.Known.Foreign.Again(gs.Now()); news {
+			gs.Log().Error(a.Reason, "group", a.Group, "what", g.sentence)
+			gs.Submit(&state.Command{Note: &state.Note{Event: state.EventForeignResource, Node: gs.Name(), Group: a.Group, Sentence: a.Reason + text.Colon(g.sentence)}})
 		}
 	}
 	g.stopSince, g.Known.StopFor = a.Since, ""
-	if view.Instance(a.Group, m.Name()).Cause == state.CauseFailure {
+	if view.Instance(a.Group, gs.Name()).Cause == state.CauseFailure {
 		g.Known.StopFor = a.Reason
 	}
 	if a.Since == 0 && !a.Foreign { // what is foreign now may be given to this node in a moment
 		g.Known.Leaving = true
 	}
-	m.BeginJob(view, a.Group, a.Generation, resources.JobStop)
+	gs.BeginJob(view, a.Group, a.Generation, resources.JobStop)
 }
 
 // Adopt takes what runs here as started: its monitors begin.
-func (m *Groups) Adopt(view *state.State, group string, generation uint64) {
-	g := m.Get(group)
+func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
+	g := gs.Get(group)
 	if g.Job != "" {
 		return
 	}
-	m.Log().Info("adopted", "group", group, "generation", generation)
+	gs.Log().Info("adopted", "group", group, "generation", generation)
 	g.Known.Started = generation
-	i := view.Instance(group, m.Name())
+	i := view.Instance(group, gs.Name())
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}
-	if len(m.Shared.Failed()) > 0 {
-		g.SwapSince = m.Now() // while nobody looked an interface has failed
+	if len(gs.Shared.Failed()) > 0 {
+		g.SwapSince = gs.Now() // while nobody looked an interface has failed
 	}
-	m.beginWatch(view, group, generation, true)
-	m.AnnounceSoon()
-	m.holds()
+	gs.beginWatch(view, group, generation, true)
+	gs.AnnounceSoon()
+	gs.holds()
 }
 
 // LetRun ends the care for a group that was taken out of the cluster's hands.
-func (m *Groups) LetRun(group string) {
-	g := m.Get(group)
-	m.endWatch(g)
+func (gs *Groups) LetRun(group string) {
+	g := gs.Get(group)
+	gs.endWatch(g)
 	g.Known.Started, g.SeenAt = 0, 0
 }
 

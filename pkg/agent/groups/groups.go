@@ -84,18 +84,18 @@ func New(own *member.Member, needs Needs) *Groups {
 }
 
 // Known is what this node knows of a group; nil: nothing.
-func (m *Groups) Known(name string) *Group { return m.groups[name] }
+func (gs *Groups) Known(name string) *Group { return gs.groups[name] }
 
 // Names are those of the groups of which anything is known, in order.
-func (m *Groups) Names() []string { return slices.Sorted(maps.Keys(m.groups)) }
+func (gs *Groups) Names() []string { return slices.Sorted(maps.Keys(gs.groups)) }
 
 // Local is what the node's own rule gets to see of the groups here.
-func (m *Groups) Local(view *state.State) map[string]scheduler.LocalGroup {
+func (gs *Groups) Local(view *state.State) map[string]scheduler.LocalGroup {
 	out := map[string]scheduler.LocalGroup{}
-	for name, generation := range m.needs.Tombstones.Highest() {
+	for name, generation := range gs.needs.Tombstones.Highest() {
 		out[name] = scheduler.LocalGroup{Tombstone: generation}
 	}
-	for name, g := range m.groups {
+	for name, g := range gs.groups {
 		l := g.Known
 		l.Seen, l.Busy, l.Tombstone = g.Seen(), busyOf(g.Job), out[name].Tombstone
 		if d := view.Definition; d != nil && d.Group(name) != nil {
@@ -110,51 +110,51 @@ func (m *Groups) Local(view *state.State) map[string]scheduler.LocalGroup {
 }
 
 // Forbid stores the promise never to start the generation here again.
-func (m *Groups) Forbid(group string, generation uint64) {
-	if m.forbidding[group] {
+func (gs *Groups) Forbid(group string, generation uint64) {
+	if gs.forbidding[group] {
 		return
 	}
-	m.forbidding[group] = true
-	m.Go(func(context.Context) {
-		if err := m.needs.Tombstones.Write(group, generation); err != nil {
-			m.Log().Error("cannot store that a group must not start here again", "group", group, "error", err)
+	gs.forbidding[group] = true
+	gs.Go(func(context.Context) {
+		if err := gs.needs.Tombstones.Write(group, generation); err != nil {
+			gs.Log().Error("cannot store that a group must not start here again", "group", group, "error", err)
 		}
-		m.OnLoop(func() { delete(m.forbidding, group) })
+		gs.OnLoop(func() { delete(gs.forbidding, group) })
 	})
 }
 
 // NewLife forgets what this process has done with the groups: the boot comes back as another incarnation.
-func (m *Groups) NewLife() {
-	for _, g := range m.groups {
+func (gs *Groups) NewLife() {
+	for _, g := range gs.groups {
 		g.Known = scheduler.LocalGroup{}
 	}
 }
 
 // AnnounceSoon has the addresses that are held here announced again: at once, and some times after.
-func (m *Groups) AnnounceSoon() { m.announceAt = announcePlan(m.Now()) }
+func (gs *Groups) AnnounceSoon() { gs.announceAt = announcePlan(gs.Now()) }
 
 // Announces reports whether announcements are due or will be soon.
-func (m *Groups) Announces() bool { return len(m.announceAt) > 0 }
+func (gs *Groups) Announces() bool { return len(gs.announceAt) > 0 }
 
 // holds tells the deadman that this node holds something, beside the loop.
-func (m *Groups) holds() {
-	dm := m.needs.Watchdog.Deadman()
+func (gs *Groups) holds() {
+	dm := gs.needs.Watchdog.Deadman()
 	if dm == nil {
 		return
 	}
-	m.Go(func(context.Context) {
+	gs.Go(func(context.Context) {
 		if err := dm.HoldsSomething(true); err != nil {
-			m.Log().Warn("the deadman did not confirm that this node holds groups", "error", err)
+			gs.Log().Warn("the deadman did not confirm that this node holds groups", "error", err)
 		}
 	})
 }
 
 // Start begins to look at what must be here, and must not.
-func (m *Groups) Start() { m.Go(m.Losses.watch) }
+func (gs *Groups) Start() { gs.Go(gs.Losses.watch) }
 
 // Applications fills in how the monitored applications are.
-func (m *Groups) Applications(out map[string]AppStatus) {
-	for _, g := range m.groups {
+func (gs *Groups) Applications(out map[string]AppStatus) {
+	for _, g := range gs.groups {
 		if g.Watch != nil {
 			g.Watch.Fill(out)
 		}
@@ -162,9 +162,9 @@ func (m *Groups) Applications(out map[string]AppStatus) {
 }
 
 // Close ends the monitors. What is being released is finished and waits for no command: nobody is left who would see the lease run out.
-func (m *Groups) Close() {
-	for _, g := range m.groups {
-		m.endWatch(g)
+func (gs *Groups) Close() {
+	for _, g := range gs.groups {
+		gs.endWatch(g)
 		g.Events.Hurry()
 	}
 }

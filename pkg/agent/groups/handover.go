@@ -17,14 +17,14 @@ func handedOver(i state.Instance) bool { return i.Held && i.Outside }
 
 // startedHere reports whether the log says that this node has started the instance in this boot. A daemon that was started again believes it
 // where its own record is missing: the released version made none of an application that it found at work.
-func (m *Groups) startedHere(i state.Instance) bool {
-	return i.Held && i.State == state.Online && m.Shared.Incarnation != 0 && i.Incarnation == m.Shared.Incarnation
+func (gs *Groups) startedHere(i state.Instance) bool {
+	return i.Held && i.State == state.Online && gs.Shared.Incarnation != 0 && i.Incarnation == gs.Shared.Incarnation
 }
 
 // TendHandovers looks once at each group that runs here and was resumed since the last pass.
-func (m *Groups) ReconcileHandovers(view *state.State) {
-	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
-		g := m.groups[name]
+func (gs *Groups) ReconcileHandovers(view *state.State) {
+	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
+		g := gs.groups[name]
 		switch now := suspended(view, name); {
 		case now:
 			g.Known.Suspended = true
@@ -32,7 +32,7 @@ func (m *Groups) ReconcileHandovers(view *state.State) {
 			g.Known.Suspended, g.Known.Resumed = false, g.Known.Started != 0
 		}
 		if g.Known.Resumed && g.Job == "" {
-			m.BeginJob(view, name, g.Known.Started, resources.JobProbe)
+			gs.BeginJob(view, name, g.Known.Started, resources.JobProbe)
 		}
 	}
 }

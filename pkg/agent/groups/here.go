@@ -13,9 +13,9 @@ import (
 // runs, and who kills must not spare a node of which nothing is known.
 
 // AllStopped reports whether each group was seen stopped here, and nothing works on it.
-func (m *Groups) AllStopped(view *state.State) bool {
+func (gs *Groups) AllStopped(view *state.State) bool {
 	for _, name := range view.GroupNames() {
-		g := m.groups[name]
+		g := gs.groups[name]
 		if g == nil || g.Job != "" || g.Known.Started != 0 || g.SeenAt == 0 || g.Status != executor.Stopped {
 			return false
 		}
@@ -24,10 +24,10 @@ func (m *Groups) AllStopped(view *state.State) bool {
 }
 
 // NothingRuns reports whether each group was seen stopped here, and whether that is known.
-func (m *Groups) NothingRuns(view *state.State) (idle, known bool) {
+func (gs *Groups) NothingRuns(view *state.State) (idle, known bool) {
 	idle = true
 	for _, name := range view.GroupNames() {
-		switch g := m.Get(name); {
+		switch g := gs.Get(name); {
 		case g.Known.Started != 0 || g.Job == resources.JobStart || g.Job == resources.JobStop || g.Job == resources.JobChange:
 			idle = false
 		case g.Job != "" || g.SeenAt == 0:
@@ -40,11 +40,11 @@ func (m *Groups) NothingRuns(view *state.State) (idle, known bool) {
 }
 
 // MayRun reports whether something of a group may run here.
-func (m *Groups) MayRun(view *state.State) bool {
-	names := slices.Concat(view.GroupNames(), m.Names())
+func (gs *Groups) MayRun(view *state.State) bool {
+	names := slices.Concat(view.GroupNames(), gs.Names())
 	runs := len(names) == 0 // this process knows nothing yet
 	for _, name := range names {
-		g := m.groups[name]
+		g := gs.groups[name]
 		runs = runs || g == nil || g.Known.Started != 0 || g.Seen() != scheduler.SeenStopped
 	}
 	return runs
@@ -57,10 +57,10 @@ type Held struct {
 }
 
 // Held lists the groups that this node may have running.
-func (m *Groups) Held() []Held {
+func (gs *Groups) Held() []Held {
 	var out []Held
-	for _, name := range m.Names() {
-		g := m.groups[name]
+	for _, name := range gs.Names() {
+		g := gs.groups[name]
 		seen := g.Seen()
 		switch {
 		case g.Job == resources.JobStart || g.Job == resources.JobStop || g.Known.Started != 0:
@@ -73,11 +73,11 @@ func (m *Groups) Held() []Held {
 }
 
 // Standing is how each group of this node stands here, for the status.
-func (m *Groups) Standing(view *state.State) map[string]string {
+func (gs *Groups) Standing(view *state.State) map[string]string {
 	out := map[string]string{}
 	for _, name := range view.GroupNames() {
-		if g := m.groups[name]; g != nil && view.Definition.Group(name).Has(m.Name()) {
-			out[name] = g.Stands(view.Instance(name, m.Name()))
+		if g := gs.groups[name]; g != nil && view.Definition.Group(name).Has(gs.Name()) {
+			out[name] = g.Stands(view.Instance(name, gs.Name()))
 		}
 	}
 	return out

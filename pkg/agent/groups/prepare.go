@@ -22,28 +22,28 @@ type occasion struct {
 const prepareLimit = 2 * time.Second
 
 // Prepare looks for groups that are on their way here, or may soon be, on the loop.
-func (m *Groups) Prepare(view *state.State) {
+func (gs *Groups) Prepare(view *state.State) {
 	if view.Definition == nil {
 		return
 	}
 	for _, name := range view.GroupNames() {
-		why := m.occasionOf(view, name)
+		why := gs.occasionOf(view, name)
 		if why == (occasion{}) {
 			continue
 		}
-		g := m.Get(name)
+		g := gs.Get(name)
 		if g.prepared == why || g.Job != "" {
 			continue
 		}
 		g.prepared = why
-		t, err := m.needs.Worker.Target(view.Definition, name, 0)
+		t, err := gs.needs.Worker.Target(view.Definition, name, 0)
 		if err != nil {
 			continue // the start will say so
 		}
 		for _, r := range t.Resources {
-			if p, ok := m.needs.Executors[r.Kind].(executor.Preparer); ok {
-				m.Go(func(context.Context) {
-					ctx, cancel := context.WithTimeout(m.Context(), prepareLimit)
+			if p, ok := gs.needs.Executors[r.Kind].(executor.Preparer); ok {
+				gs.Go(func(context.Context) {
+					ctx, cancel := context.WithTimeout(gs.Context(), prepareLimit)
 					defer cancel()
 					p.Prepare(ctx, r)
 				})
@@ -53,15 +53,15 @@ func (m *Groups) Prepare(view *state.State) {
 }
 
 // occasionOf says why the group may be started here soon; the zero occasion: it will not.
-func (m *Groups) occasionOf(view *state.State, group string) occasion {
-	if i := view.Instance(group, m.Name()); i.Held {
+func (gs *Groups) occasionOf(view *state.State, group string) occasion {
+	if i := view.Instance(group, gs.Name()); i.Held {
 		if i.State == state.Acquiring {
 			return occasion{generation: i.Generation}
 		}
 		return occasion{}
 	}
 	g := view.Definition.Group(group)
-	if g == nil || !g.Has(m.Name()) {
+	if g == nil || !g.Has(gs.Name()) {
 		return occasion{}
 	}
 	for _, node := range g.Nodes {

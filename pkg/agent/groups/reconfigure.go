@@ -60,30 +60,30 @@ type changeEnd struct {
 }
 
 // Follow makes what the node has seen of changed groups void, and brings monitors into line.
-func (m *Changes) Follow(view *state.State, old *cluster.Definition) {
+func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 	fresh := view.Definition
-	for _, name := range m.groups.Names() {
-		g := m.groups.Get(name)
+	for _, name := range cs.groups.Names() {
+		g := cs.groups.Get(name)
 		if old == nil || old.Group(name) == nil || fresh.Group(name) == nil {
 			continue
 		}
 		if resources.ThingsDiffer(old, fresh, name) {
 			g.SeenAt = 0 // it was about other things
 			if g.Known.Started != 0 && g.Job == "" && view.KeptVersion != view.DefinitionVersion && !suspended(view, name) {
-				m.begin(view, name, rework.Between(old, fresh, name), nil)
+				cs.begin(view, name, rework.Between(old, fresh, name), nil)
 			}
 		}
 		if g.Known.Started != 0 && g.Watch != nil { // monitors may have changed as well
-			m.groups.fitWatch(view, name, nothingStarted)
+			cs.groups.fitWatch(view, name, nothingStarted)
 		}
 	}
-	m.followPersistentIPs(old, fresh)
+	cs.followPersistentIPs(old, fresh)
 }
 
 // Tend does what the log says that groups here have lost and gained, and reports what became of it.
-func (m *Changes) Reconcile(view *state.State, now lease.Instant) {
-	for _, name := range m.groups.Names() {
-		g, i := m.groups.Get(name), view.Instance(name, m.Name())
+func (cs *Changes) Reconcile(view *state.State, now lease.Instant) {
+	for _, name := range cs.groups.Names() {
+		g, i := cs.groups.Get(name), view.Instance(name, cs.Name())
 		if len(i.Changes) == 0 {
 			g.change.results = nil
 			continue
@@ -92,8 +92,8 @@ func (m *Changes) Reconcile(view *state.State, now lease.Instant) {
 			continue
 		}
 		g.change.follow(i.Changes)
-		m.sayChanges(view, name, g, i)
-		if g.Job != "" || g.Known.Leaving || i.State != state.Online || suspended(view, name) || m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff() {
+		cs.sayChanges(view, name, g, i)
+		if g.Job != "" || g.Known.Leaving || i.State != state.Online || suspended(view, name) || cs.needs.Watchdog.LeaseEnds(now, 0) || cs.needs.Watchdog.CutOff() {
 			continue
 		}
 		untried := g.change.untried(i.Changes)
@@ -101,9 +101,9 @@ func (m *Changes) Reconcile(view *state.State, now lease.Instant) {
 			continue
 		}
 		// Only an operator may have a service stopped once more for a release that has failed before.
-		plan := rework.Pending(view, name, m.Name())
+		plan := rework.Pending(view, name, cs.Name())
 		if untried || !slices.ContainsFunc(plan.Stop, func(p *rework.Part) bool { return p.Fate == rework.Kept && !g.change.down[p.Key] }) {
-			m.begin(view, name, plan, i.Changes)
+			cs.begin(view, name, plan, i.Changes)
 		}
 	}
 }
@@ -145,8 +145,8 @@ func (s *changeState) worthRetry(list []state.Change, now lease.Instant) bool {
 
 // comeFirst reports whether the operator's restart waits for changes of the group. Those that have failed are tried again for it, unless
 // it is only about applications that they do not keep from running.
-func (m *Changes) comeFirst(view *state.State, group string, wish *state.Restart) bool {
-	g, list := m.groups.Get(group), view.Instance(group, m.Name()).Changes
+func (cs *Changes) comeFirst(view *state.State, group string, wish *state.Restart) bool {
+	g, list := cs.groups.Get(group), view.Instance(group, cs.Name()).Changes
 	if len(list) == 0 {
 		return false
 	}
@@ -160,33 +160,33 @@ func (m *Changes) comeFirst(view *state.State, group string, wish *state.Restart
 
 // sayChanges reports results until the log shows them. What they mean for the applications goes first, so that nobody takes a change for
 // ended while the applications are still shown as before.
-func (m *Changes) sayChanges(view *state.State, name string, g *Group, i state.Instance) {
+func (cs *Changes) sayChanges(view *state.State, name string, g *Group, i state.Instance) {
 	if i.State == state.Online && len(view.BehindFormat(9)) == 0 && slices.ContainsFunc(view.Definition.Group(name).Applications, func(app string) bool {
 		return (g.Apps[app] != nil) != (i.Apps[app] != nil)
 	}) {
 		return
 	}
-	c := &state.Changed{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: name, Generation: i.Generation}
+	c := &state.Changed{Node: cs.Name(), Incarnation: cs.Shared.Incarnation, Group: name, Generation: i.Generation}
 	for _, x := range i.Changes {
 		if r, ok := g.change.result(x); ok && (r.why == "" || r.why != x.Failed) {
 			c.Done = append(c.Done, state.ChangeState{Thing: x.Thing, Version: x.Version, Failed: r.why})
 		}
 	}
 	if len(c.Done) > 0 {
-		m.Once("changed/"+name, &state.Command{Changed: c})
+		cs.Once("changed/"+name, &state.Command{Changed: c})
 	}
 }
 
 // begin carries a plan out beside the loop. changes are those of the log that it is for; nil: the log keeps none.
-func (m *Changes) begin(view *state.State, name string, plan rework.Plan, changes []state.Change) {
-	g := m.groups.Get(name)
-	resolved, err := resources.Resolve(plan, name, m.Name())
+func (cs *Changes) begin(view *state.State, name string, plan rework.Plan, changes []state.Change) {
+	g := cs.groups.Get(name)
+	resolved, err := resources.Resolve(plan, name, cs.Name())
 	if err != nil {
-		m.Log().Error("cannot change a group", "group", name, "error", err)
-		g.change.record(changes, nil, failure{why: err.Error()}, m.Now())
+		cs.Log().Error("cannot change a group", "group", name, "error", err)
+		g.change.record(changes, nil, failure{why: err.Error()}, cs.Now())
 		return
 	}
-	j := &changeJob{Rework: resolved, needs: m.needs, survey: g.change.survey, down: map[string]bool{},
+	j := &changeJob{Rework: resolved, needs: cs.needs, survey: g.change.survey, down: map[string]bool{},
 		target: resources.Target{Group: name, Generation: g.Known.Started, Definition: view.Definition}}
 	for _, p := range plan.Parts {
 		if p.Fate == rework.Kept && g.change.down[p.Key] {
@@ -198,16 +198,16 @@ func (m *Changes) begin(view *state.State, name string, plan rework.Plan, change
 		g.change.down[p.Key] = true
 	}
 	watchers, silent := g.Watch.take(func(key string) bool { return g.change.down[key] }), g.hush()
-	ctx, cancel := context.WithCancel(m.Context())
-	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, m.Now()
-	m.Go(func(context.Context) {
+	ctx, cancel := context.WithCancel(cs.Context())
+	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, cs.Now()
+	cs.Go(func(context.Context) {
 		defer cancel()
 		silent()
 		for _, w := range watchers {
 			w.Stop()
 		}
 		j.run(executor.WithGeneration(ctx, j.target.Generation))
-		m.groups.done(Finished{Done: resources.Done{Group: name, Generation: j.target.Generation, Job: resources.JobChange, Status: executor.Running},
+		cs.groups.done(Finished{Done: resources.Done{Group: name, Generation: j.target.Generation, Job: resources.JobChange, Status: executor.Running},
 			change: &changeEnd{j, changes}})
 	})
 }
@@ -229,7 +229,7 @@ func (s *changeState) record(changes []state.Change, results map[string]failure,
 
 // finish takes in what became of a change, and lets the monitors of what runs now begin. A job that was broken off has no result: the
 // group leaves, or the change is begun again.
-func (m *Changes) finish(g *Group, d Finished) {
+func (cs *Changes) finish(g *Group, d Finished) {
 	if g.Known.Started != d.Generation {
 		return
 	}
@@ -237,24 +237,24 @@ func (m *Changes) finish(g *Group, d Finished) {
 	g.change.down, g.change.started = j.down, map[string]bool{}
 	if !j.interrupted {
 		g.change.survey = false
-		g.change.record(j.changes, j.results(), failure{why: "node " + m.Name() + " does not know the definition that has it"}, m.Now())
+		g.change.record(j.changes, j.results(), failure{why: "node " + cs.Name() + " does not know the definition that has it"}, cs.Now())
 	}
 	for _, p := range j.Parts {
 		g.change.started[p.Key] = p.Fate != rework.Gone && j.done[p]
-		m.notePart(g, j, p)
+		cs.notePart(g, j, p)
 	}
 	if g.Watch != nil {
-		m.groups.fitWatch(m.View(), d.Group, func(r executor.Resource) bool { return g.change.started[resources.Key(r)] })
+		cs.groups.fitWatch(cs.View(), d.Group, func(r executor.Resource) bool { return g.change.started[resources.Key(r)] })
 	}
-	m.Shared.StatusChanged()
+	cs.Shared.StatusChanged()
 }
 
 // notePart makes known what a job has done with a part, as far as the log's own changes do not say it.
-func (m *Changes) notePart(g *Group, j *changeEnd, p *rework.Part) {
+func (cs *Changes) notePart(g *Group, j *changeEnd, p *rework.Part) {
 	r := j.Resource[p]
 	f, failed := j.faults[p]
 	note := func(event, sentence string) {
-		m.Submit(&state.Command{Note: &state.Note{Event: event, Node: m.Name(), Group: r.Group, Sentence: text.ForLog(sentence)}})
+		cs.Submit(&state.Command{Note: &state.Note{Event: event, Node: cs.Name(), Group: r.Group, Sentence: text.ForLog(sentence)}})
 	}
 	switch {
 	case p.Fate == rework.Kept && j.done[p]:
@@ -282,29 +282,29 @@ func (m *Changes) notePart(g *Group, j *changeEnd, p *rework.Part) {
 }
 
 // resourceOf finds one thing of a group in a definition.
-func (m *Changes) resourceOf(d *cluster.Definition, group, thing string) (executor.Resource, error) {
+func (cs *Changes) resourceOf(d *cluster.Definition, group, thing string) (executor.Resource, error) {
 	if d == nil || d.Group(group) == nil {
-		return executor.Resource{}, fmt.Errorf("node %s does not know the definition that has it", m.Name())
+		return executor.Resource{}, fmt.Errorf("node %s does not know the definition that has it", cs.Name())
 	}
-	list, err := resources.Of(d, d.Group(group), m.Name())
+	list, err := resources.Of(d, d.Group(group), cs.Name())
 	if err != nil {
 		return executor.Resource{}, err
 	}
 	k := slices.IndexFunc(list, func(r executor.Resource) bool { return resources.Key(r) == thing })
 	if k < 0 {
-		return executor.Resource{}, fmt.Errorf("the new definition on node %s does not have it", m.Name())
+		return executor.Resource{}, fmt.Errorf("the new definition on node %s does not have it", cs.Name())
 	}
-	return m.needs.Worker.WithFailed(list[k]), nil
+	return cs.needs.Worker.WithFailed(list[k]), nil
 }
 
 // leftovers are the resources that the group has lost and that this node may still have.
-func (m *Changes) leftovers(view *state.State, group string) []executor.Resource {
+func (cs *Changes) leftovers(view *state.State, group string) []executor.Resource {
 	var out []executor.Resource
-	for _, c := range view.Instance(group, m.Name()).Changes {
+	for _, c := range view.Instance(group, cs.Name()).Changes {
 		if !c.Gone {
 			continue
 		}
-		r, err := m.resourceOf(view.Formers[c.From], group, c.Thing)
+		r, err := cs.resourceOf(view.Formers[c.From], group, c.Thing)
 		if err != nil { // it cannot be looked at: the group is not to be taken for stopped
 			r = executor.Resource{Kind: executor.Kind(c.Name), Name: c.Name, Group: group}
 		}
@@ -314,30 +314,30 @@ func (m *Changes) leftovers(view *state.State, group string) []executor.Resource
 }
 
 // awaited reports whether a resource of a group that runs here is a change's to start: nobody is to take it for failed, or start it.
-func (m *Changes) awaited(view *state.State, group string, r executor.Resource) bool {
-	s, key := &m.groups.Get(group).change, resources.Key(r)
-	return s.survey || s.down[key] || slices.ContainsFunc(view.Instance(group, m.Name()).Changes, func(c state.Change) bool {
+func (cs *Changes) awaited(view *state.State, group string, r executor.Resource) bool {
+	s, key := &cs.groups.Get(group).change, resources.Key(r)
+	return s.survey || s.down[key] || slices.ContainsFunc(view.Instance(group, cs.Name()).Changes, func(c state.Change) bool {
 		x, ok := s.result(c)
 		return !c.Gone && c.Thing == key && (!ok || x.why != "" && !s.started[key])
 	})
 }
 
 // followPersistentIPs takes the persistent addresses that this node has gained, and drops those that it has lost.
-func (m *Changes) followPersistentIPs(old, fresh *cluster.Definition) {
-	after, err := resources.PersistentIPsOf(fresh, m.Name())
+func (cs *Changes) followPersistentIPs(old, fresh *cluster.Definition) {
+	after, err := resources.PersistentIPsOf(fresh, cs.Name())
 	if err != nil {
-		m.Log().Error("persistent addresses", "error", err)
+		cs.Log().Error("persistent addresses", "error", err)
 		return
 	}
 	var before []executor.Resource
 	if old != nil {
-		before, _ = resources.PersistentIPsOf(old, m.Name())
+		before, _ = resources.PersistentIPsOf(old, cs.Name())
 	}
 	for _, r := range resources.Differ(before, after) {
-		m.Go(func(context.Context) { m.needs.Worker.Step(m.Context(), r, resources.JobStop) })
+		cs.Go(func(context.Context) { cs.needs.Worker.Step(cs.Context(), r, resources.JobStop) })
 	}
 	for _, r := range after {
-		r = m.needs.Worker.WithFailed(r)
-		m.Go(func(context.Context) { m.needs.Worker.Step(m.Context(), r, resources.JobStart) })
+		r = cs.needs.Worker.WithFailed(r)
+		cs.Go(func(context.Context) { cs.needs.Worker.Step(cs.Context(), r, resources.JobStart) })
 	}
 }

@@ -147,21 +147,21 @@ type Losses struct {
 }
 
 // LookAgain has resources of these kinds looked at now. Any goroutine.
-func (m *Losses) LookAgain(kinds ...executor.Kind) { m.found.Wake(kinds...) }
+func (l *Losses) LookAgain(kinds ...executor.Kind) { l.found.Wake(kinds...) }
 
 // FoundRunning lets the node's own rule stop an application that runs here although another node has its group. Any goroutine.
-func (m *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Instant) {
-	m.OnLoop(func() {
-		g := m.groups.Get(r.Group)
-		if m.seeForeign(m.View(), Finding{R: r, Is: isForeign, Why: detail, seen: seen}, m.Now()); g.SeenAt == 0 {
+func (l *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Instant) {
+	l.OnLoop(func() {
+		g := l.groups.Get(r.Group)
+		if l.seeForeign(l.View(), Finding{R: r, Is: isForeign, Why: detail, seen: seen}, l.Now()); g.SeenAt == 0 {
 			g.sentence = detail // for the event
 		}
 	})
 }
 
 // Found is what the newest look found wrong. Any goroutine.
-func (m *Losses) Found() []Finding {
-	list, _ := m.found.Newest()
+func (l *Losses) Found() []Finding {
+	list, _ := l.found.Newest()
 	return list
 }
 
@@ -174,11 +174,11 @@ type resourceWatcher struct {
 }
 
 // watch looks until the context ends.
-func (m *Losses) watch(ctx context.Context) {
-	w := resourceWatcher{m: m, known: map[string]Finding{}, had: map[string]bool{}, doubt: map[string]bool{}}
-	again := m.found.open()
-	m.Go(func(context.Context) { w.hearChanges(ctx, executor.KindFileSystem, executor.KindAllFileSystems) })
-	m.Go(func(context.Context) { w.hearChanges(ctx, executor.KindNFSExport) })
+func (l *Losses) watch(ctx context.Context) {
+	w := resourceWatcher{m: l, known: map[string]Finding{}, had: map[string]bool{}, doubt: map[string]bool{}}
+	again := l.found.open()
+	l.Go(func(context.Context) { w.hearChanges(ctx, executor.KindFileSystem, executor.KindAllFileSystems) })
+	l.Go(func(context.Context) { w.hearChanges(ctx, executor.KindNFSExport) })
 	timer := time.NewTimer(lookEvery)
 	defer timer.Stop()
 	pause, turn := lookEvery, 0
@@ -188,13 +188,13 @@ func (m *Losses) watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-again:
-			kinds = m.found.asked()
+			kinds = l.found.asked()
 		case <-timer.C:
 			turn++
 		}
-		w.look(ctx, m.View(), kinds, kinds == nil && turn%rareLooks == 0)
+		w.look(ctx, l.View(), kinds, kinds == nil && turn%rareLooks == 0)
 		list := w.findings()
-		fresh := m.found.show(list)
+		fresh := l.found.show(list)
 		switch {
 		case fresh, kinds != nil && len(list) > 0, len(w.doubt) > 0:
 			pause = lookAgain
@@ -204,7 +204,7 @@ func (m *Losses) watch(ctx context.Context) {
 			pause = lookEvery
 		}
 		if fresh || len(list) > 0 {
-			m.OnLoop(func() {})
+			l.OnLoop(func() {})
 		}
 		timer.Reset(pause)
 	}

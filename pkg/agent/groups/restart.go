@@ -29,14 +29,14 @@ type restartEnd struct {
 }
 
 // BeginRestart stops the applications and starts them again, beside the loop.
-func (m *Groups) BeginRestart(view *state.State, group string) {
-	g, wish := m.Get(group), view.Instance(group, m.Name()).Restart
-	if g.Job != "" || wish == nil || m.Changes.comeFirst(view, group, wish) {
+func (gs *Groups) BeginRestart(view *state.State, group string) {
+	g, wish := gs.Get(group), view.Instance(group, gs.Name()).Restart
+	if g.Job != "" || wish == nil || gs.Changes.comeFirst(view, group, wish) {
 		return
 	}
-	t, err := m.needs.Worker.Target(view.Definition, group, g.Known.Started)
+	t, err := gs.needs.Worker.Target(view.Definition, group, g.Known.Started)
 	if err != nil {
-		m.Log().Error("cannot work on a group", "group", group, "error", err)
+		gs.Log().Error("cannot work on a group", "group", group, "error", err)
 		return
 	}
 	var apps []executor.Resource // in the order in which they start
@@ -45,7 +45,7 @@ func (m *Groups) BeginRestart(view *state.State, group string) {
 	for _, r := range slices.Concat(t.Stages()...) {
 		switch {
 		case r.App == nil || len(wish.Applications) > 0 && !slices.Contains(wish.Applications, r.Name):
-		case m.Changes.awaited(view, group, r): // it is the change's to start, with what it needs
+		case gs.Changes.awaited(view, group, r): // it is the change's to start, with what it needs
 			end.failed[r.Name] = "a change of the group has failed"
 			if trouble := g.Apps[r.Name]; trouble != nil {
 				end.failed[r.Name] = trouble.why
@@ -61,10 +61,10 @@ func (m *Groups) BeginRestart(view *state.State, group string) {
 		gone[name] = t.Deserted
 	}
 	watchers := g.takeWatchers()
-	ctx, cancel := context.WithCancel(m.Context())
-	g.Job, g.Cancel, g.jobBegan, g.Known.Restarted = resources.JobChange, cancel, m.Now(), wish.Number
-	m.Log().Info("starting the applications of a group again", "group", group, "by", wish.By)
-	m.Go(func(context.Context) {
+	ctx, cancel := context.WithCancel(gs.Context())
+	g.Job, g.Cancel, g.jobBegan, g.Known.Restarted = resources.JobChange, cancel, gs.Now(), wish.Number
+	gs.Log().Info("starting the applications of a group again", "group", group, "by", wish.By)
+	gs.Go(func(context.Context) {
 		defer cancel()
 		for _, w := range watchers {
 			w.Stop()
@@ -73,32 +73,32 @@ func (m *Groups) BeginRestart(view *state.State, group string) {
 		var runs []string
 		if wish.IfFailed {
 			apps = slices.DeleteFunc(apps, func(r executor.Resource) bool {
-				well := !gone[r.Name] && m.isWell(ctx, t, r)
+				well := !gone[r.Name] && gs.isWell(ctx, t, r)
 				if well {
 					runs = append(runs, r.Name)
 				}
 				return well
 			})
 		}
-		m.restartApps(ctx, t, apps, end)
-		end.say(m.Name(), runs)
-		m.done(Finished{Done: resources.Done{Group: group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, restarted: end})
+		gs.restartApps(ctx, t, apps, end)
+		end.say(gs.Name(), runs)
+		gs.done(Finished{Done: resources.Done{Group: group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, restarted: end})
 	})
 }
 
 // isWell reports whether the monitors of an application are content with it: somebody may have repaired and started it by hand.
-func (m *Groups) isWell(ctx context.Context, t resources.Target, r executor.Resource) bool {
+func (gs *Groups) isWell(ctx context.Context, t resources.Target, r executor.Resource) bool {
 	if len(t.Definition.MonitorsOf(r.App)) == 0 {
 		return false
 	}
-	is, _ := monitor.Look(ctx, m.needs.Worker.MonitorConfig(t.Definition, r, t.Generation, true))
+	is, _ := monitor.Look(ctx, gs.needs.Worker.MonitorConfig(t.Definition, r, t.Generation, true))
 	return is == monitor.StateRunning
 }
 
 // restartApps stops all, in reverse order, and starts those that were seen to have stopped.
-func (m *Groups) restartApps(ctx context.Context, t resources.Target, apps []executor.Resource, end *restartEnd) {
+func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []executor.Resource, end *restartEnd) {
 	for _, r := range slices.Backward(apps) {
-		if res := m.needs.Worker.Step(ctx, r, resources.JobStop); res.Status != executor.Stopped {
+		if res := gs.needs.Worker.Step(ctx, r, resources.JobStop); res.Status != executor.Stopped {
 			end.failed[r.Name] = "it could not be stopped: " + resources.SentenceOf(res)
 		}
 	}
@@ -108,7 +108,7 @@ func (m *Groups) restartApps(ctx context.Context, t resources.Target, apps []exe
 		}
 		err := ctx.Err()
 		if err == nil {
-			res := m.needs.Worker.StartResource(ctx, t, r)
+			res := gs.needs.Worker.StartResource(ctx, t, r)
 			if err = res.Err; err == nil && res.Status != executor.Running {
 				err = errors.New(resources.SentenceOf(res))
 			}
@@ -137,7 +137,7 @@ func (e *restartEnd) say(node string, runs []string) {
 }
 
 // finishRestart lets the monitors begin again. One that watches an application which did not start deals with it as with any failure.
-func (m *Groups) finishRestart(g *Group, d Finished) {
+func (gs *Groups) finishRestart(g *Group, d Finished) {
 	if g.Known.Started != d.Generation || g.Known.Leaving {
 		return
 	}
@@ -150,7 +150,7 @@ func (m *Groups) finishRestart(g *Group, d Finished) {
 			g.trouble(name, appTrouble{Is: state.TroubleFailed, why: "it could not be started again: " + why})
 		}
 	}
-	m.endWatch(g)
-	m.beginWatch(m.View(), d.Group, d.Generation, len(d.restarted.failed) > 0)
-	m.Shared.StatusChanged()
+	gs.endWatch(g)
+	gs.beginWatch(gs.View(), d.Group, d.Generation, len(d.restarted.failed) > 0)
+	gs.Shared.StatusChanged()
 }

@@ -147,27 +147,27 @@ func (b *ResourceBoard) takeDone(now lease.Instant) {
 }
 
 // Tend does what is to be done about the newest findings.
-func (m *Losses) Reconcile(view *state.State, now lease.Instant) {
-	b := &m.found
+func (l *Losses) Reconcile(view *state.State, now lease.Instant) {
+	b := &l.found
 	b.takeDone(now)
 	list, turn := b.Newest()
 	if turn != b.taken {
 		b.taken = turn
-		m.Shared.StatusChanged()
+		l.Shared.StatusChanged()
 	}
 	groups, taken := map[string][]Finding{}, map[string]bool{}
 	for _, f := range list {
 		switch {
 		case f.Is == IsTaken:
 			taken[f.key()] = true
-			m.tellTaken(f)
+			l.tellTaken(f)
 		case f.R.Group == "":
-			m.restorePersistent(f, now)
+			l.restorePersistent(f, now)
 		case f.Is == isForeign:
-			m.seeForeign(view, f, now)
+			l.seeForeign(view, f, now)
 		default:
 			if f.R.IP != nil {
-				if _, down := m.needs.Networks.Down(f.R.IP.Network, now); down {
+				if _, down := l.needs.Networks.Down(f.R.IP.Network, now); down {
 					continue // that moves the group, if there is a better place
 				}
 			}
@@ -180,42 +180,42 @@ func (m *Losses) Reconcile(view *state.State, now lease.Instant) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		m.reconcileLosses(view, name, groups[name], now)
+		l.reconcileLosses(view, name, groups[name], now)
 	}
 }
 
 // tendLosses deals with what a group that runs here has lost.
-func (m *Losses) reconcileLosses(view *state.State, name string, list []Finding, now lease.Instant) {
-	g, i := m.groups.Get(name), view.Instance(name, m.Name())
+func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding, now lease.Instant) {
+	g, i := l.groups.Get(name), view.Instance(name, l.Name())
 	if !i.Held || i.State != state.Online || i.Failed || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving ||
-		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff() {
+		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || l.needs.Watchdog.LeaseEnds(now, 0) || l.needs.Watchdog.CutOff() {
 		return
 	}
 	// What a change has stopped is not lost.
-	list = slices.DeleteFunc(list, func(f Finding) bool { return m.groups.Changes.awaited(view, name, f.R) })
+	list = slices.DeleteFunc(list, func(f Finding) bool { return l.groups.Changes.awaited(view, name, f.R) })
 	if len(list) == 0 || g.Job != "" || g.SwapSince != 0 {
 		return // the watcher looks again
 	}
 	if slices.ContainsFunc(list, func(f Finding) bool { return f.seen <= g.SeenAt || f.seen <= g.jobBegan }) {
-		m.found.Wake(kindsOf(list)...) // something was done with the group since
+		l.found.Wake(kindsOf(list)...) // something was done with the group since
 		return
 	}
-	record := m.found.recordOf(name, i.Generation)
+	record := l.found.recordOf(name, i.Generation)
 	what, why := record.remedyFor(list, now)
 	switch what {
 	case doGiveUp:
-		m.Log().Error("a group keeps losing a resource; moving it away from this node", "group", name, "why", why)
+		l.Log().Error("a group keeps losing a resource; moving it away from this node", "group", name, "why", why)
 		g.Watch.Failed = why // the report makes the group move, and the event
-		m.OnLoop(func() {})
+		l.OnLoop(func() {})
 	case doPutBack, doStartAnew:
 		list = slices.DeleteFunc(slices.Clone(list), func(f Finding) bool { return f.Is != IsGone })
-		m.beginRestore(view, name, g, list, what == doStartAnew, now)
+		l.beginRestore(view, name, g, list, what == doStartAnew, now)
 	}
 }
 
 // beginRestore puts back what a group has lost. Anew: with everything that was acquired after the first of it.
-func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []Finding, anew bool, now lease.Instant) {
-	t, err := m.needs.Worker.Target(view.Definition, name, g.Known.Started)
+func (l *Losses) beginRestore(view *state.State, name string, g *Group, list []Finding, anew bool, now lease.Instant) {
+	t, err := l.needs.Worker.Target(view.Definition, name, g.Known.Started)
 	if err != nil {
 		return
 	}
@@ -229,55 +229,55 @@ func (m *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 	} else {
 		t.Resources = slices.DeleteFunc(t.Resources, func(r executor.Resource) bool { return !lost(r) })
 	}
-	t.Resources = slices.DeleteFunc(t.Resources, func(r executor.Resource) bool { return m.groups.Changes.awaited(view, name, r) })
+	t.Resources = slices.DeleteFunc(t.Resources, func(r executor.Resource) bool { return l.groups.Changes.awaited(view, name, r) })
 	if len(t.Resources) == 0 {
 		return // of an older definition
 	}
-	m.Log().Warn("a group has lost a resource", "group", name, "what", sayFindings(list), "anew", anew)
-	ctx, cancel := context.WithCancel(m.Context())
+	l.Log().Warn("a group has lost a resource", "group", name, "what", sayFindings(list), "anew", anew)
+	ctx, cancel := context.WithCancel(l.Context())
 	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, now
-	g.Events = m.needs.Scripts.Group(m.Context(), t.Definition, name)
+	g.Events = l.needs.Scripts.Group(l.Context(), t.Definition, name)
 	t.Events = g.Events
 	var watchers []watcher
 	if anew {
 		watchers = g.takeWatchers() // what is stopped has not failed
 	}
 	silent := g.hush()
-	m.Go(func(context.Context) {
+	l.Go(func(context.Context) {
 		defer cancel()
 		for _, w := range watchers {
 			w.Stop()
 		}
 		silent()
 		ctx := executor.WithGeneration(ctx, t.Generation)
-		err := m.restore(ctx, t, anew)
+		err := l.restore(ctx, t, anew)
 		if err == nil {
-			m.noteRestored(name, list, anew, m.Now().Sub(list[0].seen))
+			l.noteRestored(name, list, anew, l.Now().Sub(list[0].seen))
 		}
 		if ctx.Err() == nil {
-			m.found.finish(restored{record: name, generation: t.Generation, anew: anew, err: err})
+			l.found.finish(restored{record: name, generation: t.Generation, anew: anew, err: err})
 		}
-		m.groups.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, rewatch: anew})
-		m.found.Wake(kindsOf(list)...)
+		l.groups.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, rewatch: anew})
+		l.found.Wake(kindsOf(list)...)
 	})
 }
 
 // restore acquires the target's resources. What runs is stopped before only when it starts anew, and a stop once begun is finished: if
 // the work is broken off, a release follows.
-func (m *Losses) restore(ctx context.Context, t resources.Target, anew bool) error {
-	if why := m.needs.Volume.HeldByGlass(ctx.Done(), t.Group); why != "" {
+func (l *Losses) restore(ctx context.Context, t resources.Target, anew bool) error {
+	if why := l.needs.Volume.HeldByGlass(ctx.Done(), t.Group); why != "" {
 		return fmt.Errorf("it is not put back: %s", why)
 	}
 	if anew {
 		var status executor.Status
-		if err := m.needs.Worker.ReleaseStages(context.WithoutCancel(ctx), t, &status); err != nil {
+		if err := l.needs.Worker.ReleaseStages(context.WithoutCancel(ctx), t, &status); err != nil {
 			return err
 		}
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return m.needs.Worker.AcquireStages(ctx, t)
+	return l.needs.Worker.AcquireStages(ctx, t)
 }
 
 func kindsOf(list []Finding) []executor.Kind {
@@ -288,13 +288,13 @@ func kindsOf(list []Finding) []executor.Kind {
 	return out
 }
 
-func (m *Losses) noteRestored(group string, list []Finding, anew bool, took time.Duration) {
+func (l *Losses) noteRestored(group string, list []Finding, anew bool, took time.Duration) {
 	how := "put it back after"
 	if anew {
 		how = "stopped the resources that use it, put it back and started them again, all within"
 	}
-	m.Note(state.Note{Event: eventResourceRestored, Node: m.Name(), Group: group,
-		Sentence: fmt.Sprintf("node %s lost %s; the cluster %s %d ms", m.Name(), sayFindings(list), how, took.Milliseconds())})
+	l.Note(state.Note{Event: eventResourceRestored, Node: l.Name(), Group: group,
+		Sentence: fmt.Sprintf("node %s lost %s; the cluster %s %d ms", l.Name(), sayFindings(list), how, took.Milliseconds())})
 }
 
 func sayFindings(list []Finding) string {
@@ -323,13 +323,13 @@ func SayResource(r executor.Resource) string {
 }
 
 // restorePersistent puts a persistent address of this node back, for as long as it takes: it has no other place.
-func (m *Losses) restorePersistent(f Finding, now lease.Instant) {
-	b := &m.found
+func (l *Losses) restorePersistent(f Finding, now lease.Instant) {
+	b := &l.found
 	k := b.recordOf(f.key(), 0)
 	if f.Is != IsGone || k.busy || now < k.retry {
 		return
 	}
-	if _, down := m.needs.Networks.Down(f.R.IP.Network, now); down {
+	if _, down := l.needs.Networks.Down(f.R.IP.Network, now); down {
 		return
 	}
 	if len(k.back) > 0 && now.Sub(k.back[len(k.back)-1]) < restorePause {
@@ -337,68 +337,68 @@ func (m *Losses) restorePersistent(f Finding, now lease.Instant) {
 	}
 	k.busy = true
 	tell := k.since == 0
-	m.Go(func(context.Context) {
-		err := m.putPersistentBack(f, tell)
+	l.Go(func(context.Context) {
+		err := l.putPersistentBack(f, tell)
 		b.finish(restored{record: f.key(), err: err})
 		b.Wake(f.R.Kind)
 	})
 }
 
-func (m *Losses) putPersistentBack(f Finding, tell bool) error {
-	ctx := m.Context()
+func (l *Losses) putPersistentBack(f Finding, tell bool) error {
+	ctx := l.Context()
 	select { // it may be on its way from one interface to another
 	case <-time.After(restorePause / 2):
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if m.needs.Worker.Step(ctx, f.R, resources.JobProbe).Status == executor.Running {
+	if l.needs.Worker.Step(ctx, f.R, resources.JobProbe).Status == executor.Running {
 		return nil
 	}
-	res := m.needs.Worker.Step(ctx, m.needs.Worker.WithFailed(f.R), resources.JobStart)
-	if !m.persistentStill(f.R) { // the definition has changed meanwhile
-		m.needs.Worker.Step(ctx, f.R, resources.JobStop)
+	res := l.needs.Worker.Step(ctx, l.needs.Worker.WithFailed(f.R), resources.JobStart)
+	if !l.persistentStill(f.R) { // the definition has changed meanwhile
+		l.needs.Worker.Step(ctx, f.R, resources.JobStop)
 		return nil
 	}
-	took := m.Now().Sub(f.seen).Milliseconds()
+	took := l.Now().Sub(f.seen).Milliseconds()
 	switch {
 	case res.Err == nil:
-		m.Note(state.Note{Event: eventResourceRestored, Node: m.Name(),
-			Sentence: fmt.Sprintf("node %s lost %s; the cluster put it back after %d ms", m.Name(), SayResource(f.R), took)})
+		l.Note(state.Note{Event: eventResourceRestored, Node: l.Name(),
+			Sentence: fmt.Sprintf("node %s lost %s; the cluster put it back after %d ms", l.Name(), SayResource(f.R), took)})
 	case tell:
-		m.Log().Warn("this node has lost a persistent address and cannot put it back yet", "address", f.R.IP.Address, "error", res.Err)
+		l.Log().Warn("this node has lost a persistent address and cannot put it back yet", "address", f.R.IP.Address, "error", res.Err)
 	}
 	return res.Err
 }
 
-func (m *Losses) persistentStill(r executor.Resource) bool {
-	d := m.View().Definition
+func (l *Losses) persistentStill(r executor.Resource) bool {
+	d := l.View().Definition
 	return d != nil && slices.ContainsFunc(d.PersistentIPs, func(p cluster.PersistentIP) bool {
-		return p.Node == m.Name() && p.Name == r.Name && p.Address == r.IP.Address
+		return p.Node == l.Name() && p.Name == r.Name && p.Address == r.IP.Address
 	})
 }
 
 // seeForeign lets the node's own rule look at a group that another node has, and of which something is here.
-func (m *Losses) seeForeign(view *state.State, f Finding, now lease.Instant) {
-	g := m.groups.Get(f.R.Group)
-	k := m.found.recordOf(f.R.Group, 0)
-	if g.Job != "" || g.Known.Started != 0 || view.Instance(f.R.Group, m.Name()).Held || f.seen <= g.SeenAt || now < k.retry {
+func (l *Losses) seeForeign(view *state.State, f Finding, now lease.Instant) {
+	g := l.groups.Get(f.R.Group)
+	k := l.found.recordOf(f.R.Group, 0)
+	if g.Job != "" || g.Known.Started != 0 || view.Instance(f.R.Group, l.Name()).Held || f.seen <= g.SeenAt || now < k.retry {
 		return
 	}
 	k.retry = now.Add(foreignPause)
-	m.Log().Warn("a resource is here, but its group is on another node", "group", f.R.Group, "resource", f.R.Name, "detail", f.Why)
+	l.Log().Warn("a resource is here, but its group is on another node", "group", f.R.Group, "resource", f.R.Name, "detail", f.Why)
 	g.SeenAt = 0
-	m.OnLoop(func() {})
+	l.OnLoop(func() {})
 }
 
 // tellTaken tells once that a stranger answers for an address of this node.
-func (m *Losses) tellTaken(f Finding) {
-	b := &m.found
+func (l *Losses) tellTaken(f Finding) {
+	b := &l.found
 	b.recordOf(f.key(), 0) // makes the maps
 	if b.told[f.key()] {
 		return
 	}
 	b.told[f.key()] = true
-	m.Note(state.Note{Event: eventAddressTaken, Node: m.Name(), Group: f.R.Group, Sentence: TakenSentence(f, m.Name())})
+	l.Note(state.Note{Event: eventAddressTaken, Node: l.Name(), Group: f.R.Group, Sentence: TakenSentence(f, l.Name())})
 }
 
 // TakenSentence says what was found instead of a resource, for the history.

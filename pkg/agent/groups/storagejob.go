@@ -30,36 +30,36 @@ func refused(format string, args ...any) api.RemoteResult {
 }
 
 // StorageWork lets the work begin, and awaits its result. Waiting: not now.
-func (m *Groups) StorageWork(j StorageJob) api.RemoteResult {
+func (gs *Groups) StorageWork(j StorageJob) api.RemoteResult {
 	j.answer = make(chan api.RemoteResult, 1)
-	m.OnLoop(func() { m.gotStorageJob(j) })
+	gs.OnLoop(func() { gs.gotStorageJob(j) })
 	select {
 	case r := <-j.answer:
 		return r
-	case <-m.Context().Done():
+	case <-gs.Context().Done():
 		return api.RemoteResult{State: api.RemoteUnknown, Exit: -1, Detail: "this daemon stops"}
 	}
 }
 
 // gotStorageJob begins the work, or says why not. Waiting: not now.
-func (m *Groups) gotStorageJob(j StorageJob) {
-	view, now := m.View(), m.Now()
-	g, i := m.Get(j.Group), view.Instance(j.Group, m.Name())
+func (gs *Groups) gotStorageJob(j StorageJob) {
+	view, now := gs.View(), gs.Now()
+	g, i := gs.Get(j.Group), view.Instance(j.Group, gs.Name())
 	switch {
 	case i.State == state.Unmanaged:
-		j.answer <- refused("group %s is UNMANAGED on node %s, so the cluster does not change it", j.Group, m.Name())
+		j.answer <- refused("group %s is UNMANAGED on node %s, so the cluster does not change it", j.Group, gs.Name())
 		return
 	case !i.Held || i.State != state.Online || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving:
-		j.answer <- refused("group %s is not online on node %s", j.Group, m.Name())
+		j.answer <- refused("group %s is not online on node %s", j.Group, gs.Name())
 		return
-	case m.needs.Watchdog.LeaseEnds(now, 0) || m.needs.Watchdog.CutOff():
-		j.answer <- refused("node %s has no lease to write to the disks of group %s", m.Name(), j.Group)
+	case gs.needs.Watchdog.LeaseEnds(now, 0) || gs.needs.Watchdog.CutOff():
+		j.answer <- refused("node %s has no lease to write to the disks of group %s", gs.Name(), j.Group)
 		return
 	case g.Job != "" || len(i.Changes) > 0:
 		j.answer <- api.RemoteResult{State: api.RemoteWaiting}
 		return
 	}
-	t, err := m.needs.Worker.Target(view.Definition, j.Group, g.Known.Started)
+	t, err := gs.needs.Worker.Target(view.Definition, j.Group, g.Known.Started)
 	at := -1
 	if j.Fresh == nil {
 		at = slices.IndexFunc(t.Resources, j.Is)
@@ -72,22 +72,22 @@ func (m *Groups) gotStorageJob(j StorageJob) {
 	if r == nil {
 		r = &t.Resources[at]
 	}
-	ctx, cancel := context.WithCancel(m.Context())
+	ctx, cancel := context.WithCancel(gs.Context())
 	stop := context.AfterFunc(j.Until, cancel)
 	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, now
-	m.Go(func(context.Context) {
+	gs.Go(func(context.Context) {
 		defer cancel()
 		defer stop()
 		var res api.RemoteResult
-		if err := m.needs.Worker.Blocked(*r); err != nil {
+		if err := gs.needs.Worker.Blocked(*r); err != nil {
 			res = refused("%v", err)
 		} else {
-			res = j.Work(executor.WithGeneration(ctx, t.Generation), m.needs.Executors[r.Kind], *r)
+			res = j.Work(executor.WithGeneration(ctx, t.Generation), gs.needs.Executors[r.Kind], *r)
 		}
 		if ctx.Err() != nil && res.State == api.RemoteFailed {
 			res.Detail = "it was interrupted, because its time ran out or the group had to leave. Repeat the command to finish it: " + res.Detail
 		}
-		m.done(Finished{Done: resources.Done{Group: j.Group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}})
+		gs.done(Finished{Done: resources.Done{Group: j.Group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}})
 		j.answer <- res
 	})
 }

@@ -19,23 +19,23 @@ import (
 // Interfaces of one network among several.
 
 // InterfaceChanged takes the failure or return of one interface: an event, and addresses that must leave it are moved.
-func (m *Groups) InterfaceChanged(network, name, failed string, at lease.Instant) {
-	m.Shared.StatusChanged()
+func (gs *Groups) InterfaceChanged(network, name, failed string, at lease.Instant) {
+	gs.Shared.StatusChanged()
 	if failed == "" {
-		m.Log().Info("interface", "network", network, "interface", name, "up", true)
-		m.Note(state.Note{Event: state.EventJoinInterface, Node: m.Name(),
-			Sentence: fmt.Sprintf("interface %s of node %s on network %s works again", name, m.Name(), network)})
+		gs.Log().Info("interface", "network", network, "interface", name, "up", true)
+		gs.Note(state.Note{Event: state.EventJoinInterface, Node: gs.Name(),
+			Sentence: fmt.Sprintf("interface %s of node %s on network %s works again", name, gs.Name(), network)})
 	} else {
-		m.Log().Warn("interface", "network", network, "interface", name, "up", false, "why", failed)
-		m.Note(state.Note{Event: state.EventFailInterface, Node: m.Name(),
-			Sentence: fmt.Sprintf("interface %s of node %s on network %s has failed: %s", name, m.Name(), network, failed)})
+		gs.Log().Warn("interface", "network", network, "interface", name, "up", false, "why", failed)
+		gs.Note(state.Note{Event: state.EventFailInterface, Node: gs.Name(),
+			Sentence: fmt.Sprintf("interface %s of node %s on network %s has failed: %s", name, gs.Name(), network, failed)})
 	}
-	for _, g := range m.groups {
+	for _, g := range gs.groups {
 		if g.Known.Started != 0 || g.Job == resources.JobStart {
 			g.SwapSince = max(at, 1)
 		}
 	}
-	m.swapPersistent(network, at)
+	gs.swapPersistent(network, at)
 }
 
 // swapPause is the time between two tries to move an address.
@@ -44,37 +44,37 @@ const swapPause = time.Second
 // TendSwaps lets the addresses of groups that run here leave interfaces that have failed. It is an act of this node alone, and needs
 // nobody's leave: only what this node holds is moved, under the lease and the generation under which it holds it. One action per
 // group at a time: a start or a stop under way goes first, and a stop finds the address wherever it is.
-func (m *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {
-	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
-		g := m.groups[name]
+func (gs *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {
+	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
+		g := gs.groups[name]
 		if g.SwapSince != 0 && g.Extending { // it may last for minutes, and the address is not served meanwhile
-			m.cancelJob(name)
+			gs.cancelJob(name)
 		}
 		if g.SwapSince == 0 || g.Job != "" || now < g.swapAt {
 			continue
 		}
-		i := view.Instance(name, m.Name())
+		i := view.Instance(name, gs.Name())
 		if !i.Held || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving || suspended(view, name) ||
-			m.needs.Watchdog.LeaseEnds(now, 0) {
+			gs.needs.Watchdog.LeaseEnds(now, 0) {
 			if g.Known.Started == 0 {
 				g.SwapSince = 0
 			}
 			continue
 		}
-		m.beginSwap(view, name, g, now)
+		gs.beginSwap(view, name, g, now)
 	}
-	m.Losses.Reconcile(view, now) // after this: an address that leaves its interface is not lost
+	gs.Losses.Reconcile(view, now) // after this: an address that leaves its interface is not lost
 }
 
-func (m *Groups) beginSwap(view *state.State, name string, g *Group, now lease.Instant) {
-	t, err := m.needs.Worker.Target(view.Definition, name, g.Known.Started)
+func (gs *Groups) beginSwap(view *state.State, name string, g *Group, now lease.Instant) {
+	t, err := gs.needs.Worker.Target(view.Definition, name, g.Known.Started)
 	if err != nil {
 		g.SwapSince = 0
 		return
 	}
 	var list []executor.Resource
 	for _, r := range t.Resources {
-		if _, ok := m.needs.Executors[r.Kind].(executor.Mover); ok && r.IP != nil {
+		if _, ok := gs.needs.Executors[r.Kind].(executor.Mover); ok && r.IP != nil {
 			list = append(list, r)
 		}
 	}
@@ -83,10 +83,10 @@ func (m *Groups) beginSwap(view *state.State, name string, g *Group, now lease.I
 	if len(list) == 0 {
 		return
 	}
-	ctx, cancel := context.WithCancel(m.Context())
+	ctx, cancel := context.WithCancel(gs.Context())
 	g.Job, g.Cancel, g.jobBegan = resources.JobChange, cancel, now
 	silent := g.hush()
-	m.Go(func(context.Context) {
+	gs.Go(func(context.Context) {
 		defer cancel()
 		silent()
 		ctx := executor.WithGeneration(ctx, t.Generation)
@@ -94,25 +94,25 @@ func (m *Groups) beginSwap(view *state.State, name string, g *Group, now lease.I
 		var wg sync.WaitGroup
 		for i, r := range list {
 			wg.Go(func() {
-				if !m.swap(ctx, r, since) {
+				if !gs.swap(ctx, r, since) {
 					stuck[i] = r.IP.Network
 				}
 			})
 		}
 		wg.Wait()
-		m.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running},
+		gs.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running},
 			stuck: slices.DeleteFunc(stuck, func(s string) bool { return s == "" })})
 	})
 }
 
 // swap moves one address away from a failed interface, if it is on one. It reports false when it should be tried again.
-func (m *Groups) swap(ctx context.Context, r executor.Resource, since lease.Instant) bool {
+func (gs *Groups) swap(ctx context.Context, r executor.Resource, since lease.Instant) bool {
 	ctx, cancel := stall.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if err := m.needs.Worker.Blocked(r); err != nil {
+	if err := gs.needs.Worker.Blocked(r); err != nil {
 		return false
 	}
-	moved, err := m.needs.Executors[r.Kind].(executor.Mover).Relocate(ctx, r)
+	moved, err := gs.needs.Executors[r.Kind].(executor.Mover).Relocate(ctx, r)
 	what := fmt.Sprintf("address %s (%s)", r.Name, r.IP.Address)
 	if r.Group != "" {
 		what += " of group " + r.Group
@@ -121,41 +121,41 @@ func (m *Groups) swap(ctx context.Context, r executor.Resource, since lease.Inst
 	case errors.Is(err, context.Canceled):
 		return true
 	case err != nil:
-		m.Log().Warn("cannot move an address to another interface of this node", "address", r.IP.Address, "error", err)
+		gs.Log().Warn("cannot move an address to another interface of this node", "address", r.IP.Address, "error", err)
 		return false
 	case !moved.Moved:
 		return true
 	}
-	took := m.Now().Sub(since).Round(time.Millisecond)
+	took := gs.Now().Sub(since).Round(time.Millisecond)
 	from := moved.From
 	if from == "" {
 		from = "an interface that has lost it"
 	}
-	m.Log().Info("swap_adapter", "address", r.IP.Address, "group", r.Group, "from", from, "to", moved.To, "took", took, "why", moved.Why)
-	m.Note(
-		state.Note{Event: state.EventSwapAdapter, Node: m.Name(), Group: r.Group,
-			Sentence: fmt.Sprintf("%s leaves %s for %s on node %s: %s", what, from, moved.To, m.Name(), moved.Why)},
-		state.Note{Event: state.EventSwapAdapterComplete, Node: m.Name(), Group: r.Group,
-			Sentence: fmt.Sprintf("%s is on %s of node %s, %d ms after the failure was seen", what, moved.To, m.Name(), took.Milliseconds())})
+	gs.Log().Info("swap_adapter", "address", r.IP.Address, "group", r.Group, "from", from, "to", moved.To, "took", took, "why", moved.Why)
+	gs.Note(
+		state.Note{Event: state.EventSwapAdapter, Node: gs.Name(), Group: r.Group,
+			Sentence: fmt.Sprintf("%s leaves %s for %s on node %s: %s", what, from, moved.To, gs.Name(), moved.Why)},
+		state.Note{Event: state.EventSwapAdapterComplete, Node: gs.Name(), Group: r.Group,
+			Sentence: fmt.Sprintf("%s is on %s of node %s, %d ms after the failure was seen", what, moved.To, gs.Name(), took.Milliseconds())})
 	return true
 }
 
 // swapPersistent moves this node's persistent addresses away from failed interfaces. They are this node's, whatever its lease: no
 // other node ever has them.
-func (m *Groups) swapPersistent(network string, at lease.Instant) {
-	view := m.View()
+func (gs *Groups) swapPersistent(network string, at lease.Instant) {
+	view := gs.View()
 	if view.Definition == nil {
 		return
 	}
-	list, err := resources.PersistentIPsOf(view.Definition, m.Name())
+	list, err := resources.PersistentIPsOf(view.Definition, gs.Name())
 	if err != nil {
 		return
 	}
 	for _, r := range list {
-		if _, ok := m.needs.Executors[r.Kind].(executor.Mover); !ok || r.IP.Network != network {
+		if _, ok := gs.needs.Executors[r.Kind].(executor.Mover); !ok || r.IP.Network != network {
 			continue
 		}
-		r = m.needs.Worker.WithFailed(r)
-		m.Go(func(context.Context) { m.swap(m.Context(), r, at) })
+		r = gs.needs.Worker.WithFailed(r)
+		gs.Go(func(context.Context) { gs.swap(gs.Context(), r, at) })
 	}
 }

@@ -54,24 +54,24 @@ func (g *Group) Heard(e monitor.Event) {
 }
 
 // TendApplications brings what is wrong with the applications here, and the end of a restart, into the log. It is repeated until the log shows it.
-func (m *Groups) ReconcileApplications(view *state.State) {
+func (gs *Groups) ReconcileApplications(view *state.State) {
 	if len(view.BehindFormat(9)) > 0 {
 		return
 	}
-	for _, group := range slices.Sorted(maps.Keys(m.groups)) {
-		g, i := m.groups[group], view.Instance(group, m.Name())
-		if view.Definition.Group(group) == nil || i.State != state.Online || !i.Held || i.Incarnation != m.Shared.Incarnation || g.Known.Started != i.Generation {
+	for _, group := range slices.Sorted(maps.Keys(gs.groups)) {
+		g, i := gs.groups[group], view.Instance(group, gs.Name())
+		if view.Definition.Group(group) == nil || i.State != state.Online || !i.Held || i.Incarnation != gs.Shared.Incarnation || g.Known.Started != i.Generation {
 			continue
 		}
-		m.sayTroubles(view, group, g, i)
+		gs.sayTroubles(view, group, g, i)
 		if r := g.restarted; r != nil && i.Restart != nil && i.Restart.Number == r.number {
-			m.Once("restarted/"+group, &state.Command{Restarted: &state.Restarted{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: group,
+			gs.Once("restarted/"+group, &state.Command{Restarted: &state.Restarted{Node: gs.Name(), Incarnation: gs.Shared.Incarnation, Group: group,
 				Generation: i.Generation, Number: r.number, Sentence: r.sentence, Failed: len(r.failed) > 0}})
 		}
 	}
 }
 
-func (m *Groups) sayTroubles(view *state.State, group string, g *Group, i state.Instance) {
+func (gs *Groups) sayTroubles(view *state.State, group string, g *Group, i state.Instance) {
 	names := slices.Clone(view.Definition.Group(group).Applications)
 	for app := range i.Apps {
 		if !slices.Contains(names, app) { // the group has lost it
@@ -87,7 +87,7 @@ func (m *Groups) sayTroubles(view *state.State, group string, g *Group, i state.
 		if old := i.Apps[app]; old == nil && t.Is == "" || old != nil && old.Trouble == t.Is && old.Sentence == t.why {
 			continue
 		}
-		m.Once("application/"+group+"/"+app, &state.Command{AppReport: &state.AppReport{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: group,
+		gs.Once("application/"+group+"/"+app, &state.Command{AppReport: &state.AppReport{Node: gs.Name(), Incarnation: gs.Shared.Incarnation, Group: group,
 			Generation: i.Generation, Application: app, Trouble: t.Is, Sentence: t.why}})
 	}
 }

@@ -90,14 +90,14 @@ func (w *vgWatcher) Stop() {
 }
 
 // watchVolumeGroup begins to look at a volume group; nil: its executor has no more to say than a probe.
-func (m *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWatcher {
-	x, ok := m.needs.Executors[r.Kind].(executor.Watcher)
+func (gs *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWatcher {
+	x, ok := gs.needs.Executors[r.Kind].(executor.Watcher)
 	if !ok {
 		return nil
 	}
-	ctx, cancel := context.WithCancel(m.Context())
+	ctx, cancel := context.WithCancel(gs.Context())
 	w := &vgWatcher{cancel: cancel, done: make(chan struct{})}
-	m.Go(func(context.Context) {
+	gs.Go(func(context.Context) {
 		defer close(w.done)
 		var watch vgWatch
 		pause := vgLookEvery
@@ -109,7 +109,7 @@ func (m *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWat
 				return
 			case <-timer.C:
 			}
-			if m.needs.Worker.Blocked(r) != nil {
+			if gs.needs.Worker.Blocked(r) != nil {
 				continue
 			}
 			look, end := stall.WithTimeout(ctx, vgLookLimit)
@@ -118,7 +118,7 @@ func (m *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWat
 			if ctx.Err() != nil {
 				return
 			}
-			m.needs.Metrics.ExecutorRun("method")
+			gs.needs.Metrics.ExecutorRun("method")
 			pause = vgLookEvery
 			is, fresh := watch.judge(res)
 			if watch.doubt == 1 {
@@ -126,7 +126,7 @@ func (m *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWat
 			}
 			if fresh {
 				e := vgEvent{group: r.Group, generation: generation, vg: r.VolumeGroup.VolumeGroup, is: is, sentence: resources.SentenceOf(res)}
-				m.OnLoop(func() { m.gotVGEvent(e) })
+				gs.OnLoop(func() { gs.gotVGEvent(e) })
 			}
 		}
 	})
@@ -134,21 +134,21 @@ func (m *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWat
 }
 
 // gotVGEvent puts it into the history, and does what is to be done about a loss.
-func (m *Groups) gotVGEvent(e vgEvent) {
-	g := m.Get(e.group)
+func (gs *Groups) gotVGEvent(e vgEvent) {
+	g := gs.Get(e.group)
 	w := g.Watch
 	if w == nil || w.Generation != e.generation || w.suspended {
 		return
 	}
-	m.Shared.StatusChanged()
+	gs.Shared.StatusChanged()
 	event, reset, then := vgConsequence(&e.vg, e.is)
-	text := fmt.Sprintf("volume group %s of group %s on node %s: %s%s", e.vg.Name, e.group, m.Name(), e.sentence, then)
-	m.Log().Warn(event, "group", e.group, "volume_group", e.vg.Name, "detail", e.sentence)
-	m.Submit(&state.Command{Note: &state.Note{Event: event, Node: m.Name(), Group: e.group, Sentence: text}})
+	text := fmt.Sprintf("volume group %s of group %s on node %s: %s%s", e.vg.Name, e.group, gs.Name(), e.sentence, then)
+	gs.Log().Warn(event, "group", e.group, "volume_group", e.vg.Name, "detail", e.sentence)
+	gs.Submit(&state.Command{Note: &state.Note{Event: event, Node: gs.Name(), Group: e.group, Sentence: text}})
 	switch {
 	case e.is != vgLost:
 	case reset:
-		time.AfterFunc(vgResetPause, func() { m.OnLoop(func() { m.gotVGReset(e) }) })
+		time.AfterFunc(vgResetPause, func() { gs.OnLoop(func() { gs.gotVGReset(e) }) })
 	case !e.vg.Critical:
 		w.Failed = e.sentence // the report makes the group move
 	}
@@ -170,8 +170,8 @@ func vgConsequence(g *cluster.VolumeGroup, is vgHealth) (event string, reset boo
 }
 
 // gotVGReset resets the node for a critical volume group's loss, of which the history has heard by now, if the group is still here.
-func (m *Groups) gotVGReset(e vgEvent) {
-	if w := m.Get(e.group).Watch; w != nil && w.Generation == e.generation {
-		m.needs.Watchdog.Reset("critical " + e.sentence)
+func (gs *Groups) gotVGReset(e vgEvent) {
+	if w := gs.Get(e.group).Watch; w != nil && w.Generation == e.generation {
+		gs.needs.Watchdog.Reset("critical " + e.sentence)
 	}
 }

@@ -47,30 +47,30 @@ type appEvent struct {
 }
 
 // beginWatch starts the monitors of a group that was started or adopted here.
-func (m *Groups) beginWatch(view *state.State, group string, generation uint64, running bool) {
-	g := m.Get(group)
+func (gs *Groups) beginWatch(view *state.State, group string, generation uint64, running bool) {
+	g := gs.Get(group)
 	if g.Watch != nil && g.Watch.Generation == generation {
 		return
 	}
-	m.endWatch(g)
+	gs.endWatch(g)
 	g.Watch = &watch{Generation: generation, suspended: suspended(view, group), apps: map[string]AppStatus{}, posts: map[string]*post{}}
-	m.fitWatch(view, group, func(executor.Resource) bool { return !running })
+	gs.fitWatch(view, group, func(executor.Resource) bool { return !running })
 }
 
 // fitWatch brings the watchers of a group into line with the definition. One whose resource and monitors are unchanged goes on undisturbed,
 // with its count of restarts and with a restart that is under way. started says which resources have just been started.
-func (m *Groups) fitWatch(view *state.State, group string, started func(executor.Resource) bool) {
-	g := m.Get(group)
+func (gs *Groups) fitWatch(view *state.State, group string, started func(executor.Resource) bool) {
+	g := gs.Get(group)
 	w := g.Watch
-	t, err := m.needs.Worker.Target(view.Definition, group, w.Generation)
+	t, err := gs.needs.Worker.Target(view.Definition, group, w.Generation)
 	if err != nil {
-		m.Log().Error("cannot start the monitors of a group", "group", group, "error", err)
+		gs.Log().Error("cannot start the monitors of a group", "group", group, "error", err)
 		return
 	}
 	old, before := w.posts, w.apps
 	w.posts, w.apps = map[string]*post{}, map[string]AppStatus{}
 	for _, r := range t.Resources {
-		if r.App == nil && r.VolumeGroup == nil || m.Changes.awaited(view, group, r) {
+		if r.App == nil && r.VolumeGroup == nil || gs.Changes.awaited(view, group, r) {
 			continue
 		}
 		key, p := resources.Key(r), &post{resource: r}
@@ -92,33 +92,33 @@ func (m *Groups) fitWatch(view *state.State, group string, started func(executor
 			}
 		case r.App != nil:
 			w.apps[r.Name] = AppStatus{Group: group, State: api.AppMonitored}
-			p.watcher, w.posts[key] = m.watchApplication(view, g, p, !started(r)), p
+			p.watcher, w.posts[key] = gs.watchApplication(view, g, p, !started(r)), p
 		default:
-			if x := m.watchVolumeGroup(r, w.Generation); x != nil {
+			if x := gs.watchVolumeGroup(r, w.Generation); x != nil {
 				p.watcher, w.posts[key] = x, p
 			}
 		}
 	}
 	for _, p := range old {
 		w.ending = append(w.ending, p.watcher)
-		m.Go(func(context.Context) { p.Stop() })
+		gs.Go(func(context.Context) { p.Stop() })
 	}
 }
 
 func nothingStarted(executor.Resource) bool { return false }
 
-func (m *Groups) watchApplication(view *state.State, g *Group, p *post, running bool) watcher {
+func (gs *Groups) watchApplication(view *state.State, g *Group, p *post, running bool) watcher {
 	w, r, key := g.Watch, p.resource, resources.Key(p.resource)
-	c := g.suspicious(m.needs.Worker.MonitorConfig(view.Definition, r, w.Generation, running))
+	c := g.suspicious(gs.needs.Worker.MonitorConfig(view.Definition, r, w.Generation, running))
 	c.Memory = g.memoryOf(key)
 	c.Report = func(e monitor.Event) {
-		m.OnLoop(func() {
+		gs.OnLoop(func() {
 			if g.Watch == w && w.posts[key] == p { // else it has been replaced since
-				m.gotAppEvent(appEvent{group: r.Group, generation: w.Generation, event: e})
+				gs.gotAppEvent(appEvent{group: r.Group, generation: w.Generation, event: e})
 			}
 		})
 	}
-	return monitor.Watch(m.Context(), c)
+	return monitor.Watch(gs.Context(), c)
 }
 
 func (g *Group) memoryOf(key string) *monitor.Memory {
@@ -157,16 +157,16 @@ func (w *watch) take(wanted func(key string) bool) []watcher {
 
 // TendWatches ends the monitors of groups that the operator has suspended, and begins them again when they are resumed and the node has
 // looked at what the operator has started meanwhile (TendHandovers).
-func (m *Groups) ReconcileWatches(view *state.State) {
-	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
-		g := m.groups[name]
+func (gs *Groups) ReconcileWatches(view *state.State) {
+	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
+		g := gs.groups[name]
 		if g.Watch == nil || g.Watch.suspended == suspended(view, name) || g.Watch.suspended && (g.Known.Suspended || g.Known.Resumed) {
 			continue
 		}
 		generation := g.Watch.Generation
-		m.endWatch(g)
-		m.beginWatch(view, name, generation, true)
-		m.Shared.StatusChanged()
+		gs.endWatch(g)
+		gs.beginWatch(view, name, generation, true)
+		gs.Shared.StatusChanged()
 	}
 }
 
@@ -176,13 +176,13 @@ func suspended(view *state.State, group string) bool {
 }
 
 // gotAppEvent takes what a monitor has seen: into the history, and where the restarts are used up, into the log as a failure.
-func (m *Groups) gotAppEvent(e appEvent) {
-	g := m.Get(e.group)
+func (gs *Groups) gotAppEvent(e appEvent) {
+	g := gs.Get(e.group)
 	w := g.Watch
 	if w == nil || w.Generation != e.generation || w.suspended {
 		return
 	}
-	m.Shared.StatusChanged()
+	gs.Shared.StatusChanged()
 	g.Heard(e.event)
 	s := w.apps[e.event.App]
 	s.Group, s.Reason = e.group, e.event.Detail
@@ -202,17 +202,17 @@ func (m *Groups) gotAppEvent(e appEvent) {
 		s.State = api.AppFailed
 	}
 	w.apps[e.event.App] = s
-	m.Log().Info("monitor", "group", e.group, "application", e.event.App, "monitor", e.event.Monitor, "kind", e.event.Kind, "detail", e.event.Detail)
+	gs.Log().Info("monitor", "group", e.group, "application", e.event.App, "monitor", e.event.Monitor, "kind", e.event.Kind, "detail", e.event.Detail)
 	if note != "" {
-		m.Submit(&state.Command{Note: &state.Note{Event: note, Node: m.Name(), Group: e.group,
+		gs.Submit(&state.Command{Note: &state.Note{Event: note, Node: gs.Name(), Group: e.group,
 			Sentence: fmt.Sprintf("application %s: %s", e.event.App, e.event.Detail)}})
 	}
 }
 
 // endWatch stops the monitors, beside the loop: a restart that is at work is ended first.
-func (m *Groups) endWatch(g *Group) {
+func (gs *Groups) endWatch(g *Group) {
 	for _, watcher := range g.takeWatchers() {
-		m.Go(func(context.Context) { watcher.Stop() })
+		gs.Go(func(context.Context) { watcher.Stop() })
 	}
 }
 

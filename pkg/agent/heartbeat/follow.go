@@ -11,43 +11,43 @@ import (
 
 // Follow watches the leader. A voter that has it silent on all paths, and hears from enough others that it is silent there too, may hurry
 // one election per suspicion; raft's rules decide about the outcome.
-func (m *Heartbeats) Follow(now lease.Instant) {
-	ago, ok := m.LastContact()
-	leader := m.Leader()
-	if leader != "" && leader != m.Name() {
-		m.lastLeader.Store(&leader)
+func (h *Heartbeats) Follow(now lease.Instant) {
+	ago, ok := h.LastContact()
+	leader := h.Leader()
+	if leader != "" && leader != h.Name() {
+		h.lastLeader.Store(&leader)
 	}
-	if !ok || leader == "" || !m.needs.Log.Voter() || ago < HurryAfter(m.Params()) {
-		m.suspectLeader, m.hurried, m.leaderGone = 0, false, false
+	if !ok || leader == "" || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) {
+		h.suspectLeader, h.hurried, h.leaderGone = 0, false, false
 		return
 	}
-	if m.suspectLeader == 0 {
-		m.suspectLeader = now
-		m.look(leader)
+	if h.suspectLeader == 0 {
+		h.suspectLeader = now
+		h.look(leader)
 	}
-	if !m.leaderGone && !m.asking && now >= m.askAgain {
-		m.askJudges(leader) // while this voter waits for its turn, so that the question costs no time
+	if !h.leaderGone && !h.asking && now >= h.askAgain {
+		h.askJudges(leader) // while this voter waits for its turn, so that the question costs no time
 	}
 	// Staggered by rank, so that two followers do not split the vote.
-	if m.hurried || !m.leaderGone || now.Sub(m.suspectLeader) < stagger(m.Servers(), member.NodeOf(leader), m.Name()) {
+	if h.hurried || !h.leaderGone || now.Sub(h.suspectLeader) < stagger(h.Servers(), member.NodeOf(leader), h.Name()) {
 		return
 	}
 	var silent time.Duration
 	var known bool
-	m.Detector(func(d *detector.Detector) { silent, known = d.Silent(leader, now) })
-	if known && silent < HurryAfter(m.Params()) {
+	h.Detector(func(d *detector.Detector) { silent, known = d.Silent(leader, now) })
+	if known && silent < HurryAfter(h.Params()) {
 		return // it still speaks on another path
 	}
-	m.hurried = true
-	m.Log().Info("the leader is silent on all paths; starting an election early", "leader", leader, "silent", ago)
-	if err := m.needs.Log.Hurry(); err != nil {
-		m.Log().Debug("hurry the election", "error", err)
+	h.hurried = true
+	h.Log().Info("the leader is silent on all paths; starting an election early", "leader", leader, "silent", ago)
+	if err := h.needs.Log.Hurry(); err != nil {
+		h.Log().Debug("hurry the election", "error", err)
 	}
 }
 
 // previousLeader is the node that led before this one, as far as it knows.
-func (m *Heartbeats) previousLeader() string {
-	if p := m.lastLeader.Load(); p != nil {
+func (h *Heartbeats) previousLeader() string {
+	if p := h.lastLeader.Load(); p != nil {
 		return *p
 	}
 	return ""

@@ -28,9 +28,9 @@ type hearingReply struct {
 const askAgainAfter = 50 * time.Millisecond
 
 // serveHearing never blocks.
-func (m *Heartbeats) serveHearing(context.Context, string, []byte) (hearingReply, error) {
-	r := hearingReply{Leader: m.Leader()}
-	if ago, ok := m.LastContact(); ok && r.Leader != "" {
+func (h *Heartbeats) serveHearing(context.Context, string, []byte) (hearingReply, error) {
+	r := hearingReply{Leader: h.Leader()}
+	if ago, ok := h.LastContact(); ok && r.Leader != "" {
 		r.SilentMS = ago.Milliseconds()
 	} else {
 		r.Leader = ""
@@ -64,16 +64,16 @@ func judges(servers []consensus.Server, leader, own string) (ask []string, need 
 }
 
 // askJudges asks the other voters, beside the loop.
-func (m *Heartbeats) askJudges(leader string) {
-	m.asking = true
-	ask, need := judges(m.Servers(), leader, m.Name())
-	p, suspected := m.Params(), m.suspectLeader
-	m.Go(func(ctx context.Context) {
+func (h *Heartbeats) askJudges(leader string) {
+	h.asking = true
+	ask, need := judges(h.Servers(), leader, h.Name())
+	p, suspected := h.Params(), h.suspectLeader
+	h.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, p.Silence/4)
 		defer cancel()
 		silent := make(chan bool, len(ask))
 		for _, node := range ask {
-			m.Go(func(context.Context) { silent <- m.silentAt(ctx, node, p) })
+			h.Go(func(context.Context) { silent <- h.silentAt(ctx, node, p) })
 		}
 		for range ask {
 			if need == 0 {
@@ -83,14 +83,14 @@ func (m *Heartbeats) askJudges(leader string) {
 				need--
 			}
 		}
-		m.OnLoop(func() { m.gotLeaderGone(suspected, need == 0) })
+		h.OnLoop(func() { h.gotLeaderGone(suspected, need == 0) })
 	})
 }
 
 // silentAt reports whether a voter does not hear the leader. One that is too old to say so does not speak for the leader; one that
 // cannot be reached could not vote either.
-func (m *Heartbeats) silentAt(ctx context.Context, node string, p lease.Params) bool {
-	r, err := member.Ask[hearingReply](ctx, m.Member, node, rpcHearing, nil)
+func (h *Heartbeats) silentAt(ctx context.Context, node string, p lease.Params) bool {
+	r, err := member.Ask[hearingReply](ctx, h.Member, node, rpcHearing, nil)
 	if err != nil {
 		return errors.Is(err, peer.ErrUnknownMethod)
 	}
@@ -98,9 +98,9 @@ func (m *Heartbeats) silentAt(ctx context.Context, node string, p lease.Params) 
 }
 
 // gotLeaderGone takes the answer of the others about one suspicion.
-func (m *Heartbeats) gotLeaderGone(suspected lease.Instant, gone bool) {
-	m.asking, m.askAgain = false, m.Now().Add(askAgainAfter)
-	if suspected == m.suspectLeader {
-		m.leaderGone = gone
+func (h *Heartbeats) gotLeaderGone(suspected lease.Instant, gone bool) {
+	h.asking, h.askAgain = false, h.Now().Add(askAgainAfter)
+	if suspected == h.suspectLeader {
+		h.leaderGone = gone
 	}
 }

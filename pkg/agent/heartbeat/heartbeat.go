@@ -64,32 +64,32 @@ func New(own *member.Member, needs Needs) *Heartbeats {
 }
 
 // Lead begins to judge the other nodes: this one leads since then.
-func (m *Heartbeats) Lead(since lease.Instant) {
-	m.Detector(func(d *detector.Detector) { d.Lead(m.previousLeader(), since) })
+func (h *Heartbeats) Lead(since lease.Instant) {
+	h.Detector(func(d *detector.Detector) { d.Lead(h.previousLeader(), since) })
 }
 
 // LeaderSilent is how long the leader before this one has been silent.
-func (m *Heartbeats) LeaderSilent() (silent time.Duration, ok bool) {
-	m.Detector(func(d *detector.Detector) { silent, ok = d.Silent(m.previousLeader(), m.Now()) })
+func (h *Heartbeats) LeaderSilent() (silent time.Duration, ok bool) {
+	h.Detector(func(d *detector.Detector) { silent, ok = d.Silent(h.previousLeader(), h.Now()) })
 	return silent, ok
 }
 
 // Why has the detector's newest sentence about each node, and Isolated since when it calls a node isolated. Of the loop.
-func (m *Heartbeats) Why() map[string]string { return m.why }
+func (h *Heartbeats) Why() map[string]string { return h.why }
 
 // Isolated is described at Why.
-func (m *Heartbeats) Isolated() map[string]lease.Instant { return m.isolated }
+func (h *Heartbeats) Isolated() map[string]lease.Instant { return h.isolated }
 
 // Suspects reports whether the last change was for the worse, so that probes may be due. Of the loop.
-func (m *Heartbeats) Suspects() bool { return m.suspects }
+func (h *Heartbeats) Suspects() bool { return h.suspects }
 
 // Tick feeds the detector with what the log knows, and notes the reasons of its changes. It ends a pass of the detector.
-func (m *Heartbeats) Tick(now lease.Instant) (news bool) {
-	leader := m.Leader()
-	ago, heard := m.LastContact()
-	followers := m.needs.Log.Followers()
-	m.Detector(func(d *detector.Detector) {
-		if heard && leader != "" && leader != m.Name() {
+func (h *Heartbeats) Tick(now lease.Instant) (news bool) {
+	leader := h.Leader()
+	ago, heard := h.LastContact()
+	followers := h.needs.Log.Followers()
+	h.Detector(func(d *detector.Detector) {
+		if heard && leader != "" && leader != h.Name() {
 			d.Observe(leader, detector.PathRaft, now.Add(-ago))
 		}
 		for id, f := range followers {
@@ -98,44 +98,44 @@ func (m *Heartbeats) Tick(now lease.Instant) (news bool) {
 			}
 		}
 		for _, silence := range d.Ended() {
-			if silence.Node != m.Name() { // it asks itself for a lease and sends itself nothing else
-				m.needs.Metrics.Silence(silence.For)
+			if silence.Node != h.Name() { // it asks itself for a lease and sends itself nothing else
+				h.needs.Metrics.Silence(silence.For)
 			}
 		}
 		for _, c := range d.Changes(now) {
 			news = true
-			m.why[c.Node] = c.Why
-			m.Log().Debug("detector", "node", c.Node, "from", c.From.String(), "to", c.To.String(), "why", c.Why)
-			m.suspects = c.To == detector.Suspect || c.To == detector.Lost || c.To == detector.Isolated
-			delete(m.isolated, c.Node)
+			h.why[c.Node] = c.Why
+			h.Log().Debug("detector", "node", c.Node, "from", c.From.String(), "to", c.To.String(), "why", c.Why)
+			h.suspects = c.To == detector.Suspect || c.To == detector.Lost || c.To == detector.Isolated
+			delete(h.isolated, c.Node)
 			if c.To == detector.Isolated {
-				m.isolated[c.Node] = now
+				h.isolated[c.Node] = now
 			}
 		}
 	})
-	return news || m.suspects
+	return news || h.suspects
 }
 
 // LookAtSuspects sends a direct look to each node of which the detector wants one.
-func (m *Heartbeats) LookAtSuspects(now lease.Instant) {
+func (h *Heartbeats) LookAtSuspects(now lease.Instant) {
 	var due []string
-	m.Detector(func(d *detector.Detector) { due = d.ProbesDue(now) })
+	h.Detector(func(d *detector.Detector) { due = d.ProbesDue(now) })
 	for _, node := range due {
-		m.look(node)
+		h.look(node)
 	}
 }
 
 // look asks a node directly whether it is there, beside the loop. One look at a time per node.
-func (m *Heartbeats) look(node string) {
-	if node == m.Name() || m.probing[node] {
+func (h *Heartbeats) look(node string) {
+	if node == h.Name() || h.probing[node] {
 		return
 	}
-	m.probing[node] = true
-	limit := m.Params().Silence / 4
-	m.Go(func(ctx context.Context) {
+	h.probing[node] = true
+	limit := h.Params().Silence / 4
+	h.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		_, err := member.Ask[[]byte](ctx, m.Member, node, Ping, nil)
+		_, err := member.Ask[[]byte](ctx, h.Member, node, Ping, nil)
 		answer := detector.Answered
 		switch {
 		case errors.Is(err, syscall.ECONNREFUSED):
@@ -143,7 +143,7 @@ func (m *Heartbeats) look(node string) {
 		case err != nil:
 			answer = detector.TimedOut
 		}
-		m.Detector(func(d *detector.Detector) { d.Probe(node, answer, m.Now()) })
-		m.OnLoop(func() { delete(m.probing, node) })
+		h.Detector(func(d *detector.Detector) { d.Probe(node, answer, h.Now()) })
+		h.OnLoop(func() { delete(h.probing, node) })
 	})
 }

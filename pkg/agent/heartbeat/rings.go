@@ -45,95 +45,95 @@ type Groups interface{ AnnounceSoon() }
 func NewRings(own *member.Member, needs RingNeeds) *Rings { return &Rings{Member: own, needs: needs} }
 
 // Gossip is what runs now, nil if nothing does.
-func (m *Rings) Gossip() *gossip.Gossip { return m.running.Load() }
+func (r *Rings) Gossip() *gossip.Gossip { return r.running.Load() }
 
 // SetKeys puts gossip keys in force, if gossip runs. The first one signs.
-func (m *Rings) SetKeys(keys [][]byte) error {
-	if g := m.Gossip(); g != nil {
+func (r *Rings) SetKeys(keys [][]byte) error {
+	if g := r.Gossip(); g != nil {
 		return g.SetKeys(keys)
 	}
 	return nil
 }
 
 // Close ends gossip.
-func (m *Rings) Close() {
-	if g := m.running.Load(); g != nil {
+func (r *Rings) Close() {
+	if g := r.running.Load(); g != nil {
 		g.Close()
 	}
 }
 
-func (m *Rings) gotEvent(e gossip.Event) {
-	now := m.Now()
-	m.Detector(func(d *detector.Detector) { d.Hint(e.Node, e.Network, e.Up, now) })
+func (r *Rings) gotEvent(e gossip.Event) {
+	now := r.Now()
+	r.Detector(func(d *detector.Detector) { d.Hint(e.Node, e.Network, e.Up, now) })
 	if e.Up {
-		m.needs.Groups.AnnounceSoon()
+		r.needs.Groups.AnnounceSoon()
 	}
-	m.Log().Debug("gossip", "network", e.Network, "node", e.Node, "up", e.Up)
+	r.Log().Debug("gossip", "network", e.Network, "node", e.Node, "up", e.Up)
 }
 
 // Tend makes the gossip rings those of the definition: one for each network on which this node has an address. Of the loop.
-func (m *Rings) Reconcile(d *cluster.Definition) {
+func (r *Rings) Reconcile(d *cluster.Definition) {
 	var rings []gossip.Ring
-	if self := d.Node(m.Name()); self != nil {
+	if self := d.Node(r.Name()); self != nil {
 		for _, w := range d.Networks {
 			if a := self.Addresses[w.Name]; a != "" {
-				rings = append(rings, gossip.Ring{Network: w.Name, Address: m.address(a)})
+				rings = append(rings, gossip.Ring{Network: w.Name, Address: r.address(a)})
 			}
 		}
 	}
-	running := m.running.Load()
-	if running != nil && m.profile == m.Params().Profile {
+	running := r.running.Load()
+	if running != nil && r.profile == r.Params().Profile {
 		if err := running.SetRings(rings); err != nil {
-			m.Log().Warn("change the gossip rings", "error", err)
+			r.Log().Warn("change the gossip rings", "error", err)
 		}
 		running.Refresh()
 		return
 	}
-	if m.needs.Keys.PostponeRings() {
+	if r.needs.Keys.PostponeRings() {
 		return
 	}
 	if running != nil { // another profile has other times
-		m.running.Store(nil)
+		r.running.Store(nil)
 		running.Close()
 	}
-	cfg := m.needs.Config
-	cfg.Node, cfg.ClusterUUID, cfg.Rings, cfg.Logger = m.Name(), m.needs.ClusterUUID, rings, m.Log()
-	cfg.Members = m.members
-	cfg.OnHeard = func(network, node string) { m.Heard(node, detector.GossipOn(network)) }
+	cfg := r.needs.Config
+	cfg.Node, cfg.ClusterUUID, cfg.Rings, cfg.Logger = r.Name(), r.needs.ClusterUUID, rings, r.Log()
+	cfg.Members = r.members
+	cfg.OnHeard = func(network, node string) { r.Heard(node, detector.GossipOn(network)) }
 	var g *gossip.Gossip
-	keys, err := m.needs.Keys.GossipKeys()
+	keys, err := r.needs.Keys.GossipKeys()
 	if err != nil {
-		m.Log().Error("gossip does not run; heartbeats run on the other paths", "error", err)
+		r.Log().Error("gossip does not run; heartbeats run on the other paths", "error", err)
 		return
 	}
 	cfg.Key, cfg.OtherKeys = keys[0], keys[1:]
-	if cfg.Timing, err = gossip.TimingFor(m.Params().Profile); err == nil {
+	if cfg.Timing, err = gossip.TimingFor(r.Params().Profile); err == nil {
 		g, err = gossip.New(cfg)
 	}
 	if err != nil {
-		m.Log().Warn("gossip does not run; heartbeats run on the other paths", "error", err)
+		r.Log().Warn("gossip does not run; heartbeats run on the other paths", "error", err)
 		return
 	}
-	m.profile = m.Params().Profile
-	m.running.Store(g)
-	m.Go(func(context.Context) {
+	r.profile = r.Params().Profile
+	r.running.Store(g)
+	r.Go(func(context.Context) {
 		for e := range g.Events() {
-			m.OnLoop(func() { m.gotEvent(e) })
+			r.OnLoop(func() { r.gotEvent(e) })
 		}
 	})
 }
 
-func (m *Rings) address(a string) string {
-	return net.JoinHostPort(member.PlainAddress(a), strconv.Itoa(m.needs.Port))
+func (r *Rings) address(a string) string {
+	return net.JoinHostPort(member.PlainAddress(a), strconv.Itoa(r.needs.Port))
 }
 
 // members lists who may be on a network's ring, by the newest definition.
-func (m *Rings) members(network string) map[string]string {
+func (r *Rings) members(network string) map[string]string {
 	out := map[string]string{}
-	if d := m.View().Definition; d != nil {
+	if d := r.View().Definition; d != nil {
 		for i := range d.Nodes {
 			if a := d.Nodes[i].Addresses[network]; a != "" {
-				out[d.Nodes[i].Name] = m.address(a)
+				out[d.Nodes[i].Name] = r.address(a)
 			}
 		}
 	}

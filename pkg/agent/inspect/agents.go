@@ -15,13 +15,13 @@ import (
 const agentsLimit = 6 * time.Second
 
 // inspectAgents begins to check the agents and units of this node. The function that it returns adds the result.
-func (m *Inspection) inspectAgents(ctx context.Context, ask inspectRequest, d *cluster.Definition) (addTo func(*verify.Facts)) {
+func (ins *Inspection) inspectAgents(ctx context.Context, ask inspectRequest, d *cluster.Definition) (addTo func(*verify.Facts)) {
 	ctx, cancel := context.WithTimeout(ctx, agentsLimit)
 	// An agent validates its parameters as root, so those of a definition that is not active need an administrator.
 	validate := !ask.Quick || ask.YAML == "" && !ask.Staged
 	done := make(chan []readiness.Finding, 1)
 	go func() {
-		c := readiness.NewChecker(ctx, d, m.Name(), m.needs.Executors, readiness.Running(m.View(), m.Name()))
+		c := readiness.NewChecker(ctx, d, ins.Name(), ins.needs.Executors, readiness.Running(ins.View(), ins.Name()))
 		done <- c.Agents(ctx, validate, func(string) bool { return true })
 	}()
 	giveUp := time.After(agentsLimit + time.Second)

@@ -65,11 +65,11 @@ func (h *Host) AuditLog() *slog.Logger {
 }
 
 // Audit is what was asked of all nodes.
-func (m *Inspection) Audit(ctx context.Context, limit int) (api.AuditList, error) {
+func (ins *Inspection) Audit(ctx context.Context, limit int) (api.AuditList, error) {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
-	nodes := m.View().NodeNames()
-	lists, silent := member.AskAll[[]api.AuditRecord](ctx, m.Member, nodes, rpcAudit, limit)
+	nodes := ins.View().NodeNames()
+	lists, silent := member.AskAll[[]api.AuditRecord](ctx, ins.Member, nodes, rpcAudit, limit)
 	out := api.AuditList{Records: []api.AuditRecord{}, Silent: silent}
 	for _, node := range nodes {
 		for _, r := range lists[node] {
@@ -83,10 +83,10 @@ func (m *Inspection) Audit(ctx context.Context, limit int) (api.AuditList, error
 }
 
 // auditHere is bounded by what fits into a message between nodes.
-func (m *Inspection) auditHere(limit int) []api.AuditRecord {
-	list, err := m.host.Audit(limit)
+func (ins *Inspection) auditHere(limit int) []api.AuditRecord {
+	list, err := ins.host.Audit(limit)
 	if err != nil {
-		m.Log().Warn("cannot read the record of changes", "error", err)
+		ins.Log().Warn("cannot read the record of changes", "error", err)
 	}
 	for {
 		b, err := json.Marshal(list)

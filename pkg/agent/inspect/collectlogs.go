@@ -58,14 +58,14 @@ type logCollection struct {
 }
 
 // CollectLogs gives out a part of the archive of any node.
-func (m *Inspection) CollectLogs(ctx context.Context, r api.LogsRequest) (api.LogsPart, error) {
-	if r.Node == "" || r.Node == m.Name() {
-		return m.host.logsPart(ctx, m, r)
+func (ins *Inspection) CollectLogs(ctx context.Context, r api.LogsRequest) (api.LogsPart, error) {
+	if r.Node == "" || r.Node == ins.Name() {
+		return ins.host.logsPart(ctx, ins, r)
 	}
-	if m.View().Node(r.Node) == nil {
-		return api.LogsPart{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", r.Node, text.ListOr(m.View().NodeNames(), "none"))
+	if ins.View().Node(r.Node) == nil {
+		return api.LogsPart{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", r.Node, text.ListOr(ins.View().NodeNames(), "none"))
 	}
-	out, err := member.Ask[logsReply](ctx, m.Member, r.Node, rpcLogs, r)
+	out, err := member.Ask[logsReply](ctx, ins.Member, r.Node, rpcLogs, r)
 	if err != nil {
 		return api.LogsPart{}, api.Errorf(api.CodeUnavailable, "node %s: %s", r.Node, member.PlainCause(err))
 	}

@@ -25,7 +25,7 @@ const (
 )
 
 // KeepVerifying looks for drift while this node leads, until the context ends.
-func (m *Inspection) KeepVerifying(ctx context.Context) {
+func (ins *Inspection) KeepVerifying(ctx context.Context) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
 	var last time.Time
@@ -37,13 +37,13 @@ func (m *Inspection) KeepVerifying(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		view, led, now := m.View(), m.Term(), m.Wall()
+		view, led, now := ins.View(), ins.Term(), ins.Wall()
 		if view.Definition == nil || led == nil || !led.Ready() {
 			continue
 		}
 		if led != term { // what an earlier leader or term has found is checked again soon
-			if term = led; len(m.standing.errors) > 0 || len(view.Concerns.From("", concernSource)) > 0 {
-				m.inherit()
+			if term = led; len(ins.standing.errors) > 0 || len(view.Concerns.From("", concernSource)) > 0 {
+				ins.inherit()
 			}
 		}
 		if last.IsZero() {
@@ -54,26 +54,26 @@ func (m *Inspection) KeepVerifying(ctx context.Context) {
 		switch daily := !set.NoDailyVerification && now.Hour() == set.VerificationHour && lastDay != day; {
 		case daily && now.Sub(last) > time.Minute:
 			lastDay, last = day, now
-			m.verifyByItself(led.Context, "daily", api.VerifyRequest{Active: true})
-			m.shareVerification(led.Context)
-		case m.standing.due(last, now) || now.Sub(last) >= set.LooksEvery():
+			ins.verifyByItself(led.Context, "daily", api.VerifyRequest{Active: true})
+			ins.shareVerification(led.Context)
+		case ins.standing.due(last, now) || now.Sub(last) >= set.LooksEvery():
 			last = now
-			m.verifyByItself(led.Context, "drift", api.VerifyRequest{Active: true, Quick: true})
-			m.shareVerification(led.Context)
+			ins.verifyByItself(led.Context, "drift", api.VerifyRequest{Active: true, Quick: true})
+			ins.shareVerification(led.Context)
 		}
 	}
 }
 
 // verifyByItself compares with the last look of the same kind. What only the whole verification sees (fence devices,
 // methods) is kept from the last whole one.
-func (m *Inspection) verifyByItself(ctx context.Context, why string, r api.VerifyRequest) {
-	m.verifying.Lock()
-	defer m.verifying.Unlock()
-	report, err := m.verify(ctx, r)
+func (ins *Inspection) verifyByItself(ctx context.Context, why string, r api.VerifyRequest) {
+	ins.verifying.Lock()
+	defer ins.verifying.Unlock()
+	report, err := ins.verify(ctx, r)
 	if err != nil || ctx.Err() != nil {
 		return
 	}
-	before := m.verified
+	before := ins.verified
 	if r.Quick {
 		for _, f := range before.Findings {
 			if onlyWhole(f.Check) {
@@ -82,28 +82,28 @@ func (m *Inspection) verifyByItself(ctx context.Context, why string, r api.Verif
 		}
 	}
 	first := before.Time.IsZero()
-	m.verified = report
-	m.remember(&report)
-	m.Concerns.RaiseForCluster(concernSource, m.standing.take(&report, m.Wall()))
+	ins.verified = report
+	ins.remember(&report)
+	ins.Concerns.RaiseForCluster(concernSource, ins.standing.take(&report, ins.Wall()))
 	fresh, gone := verify.Compare(&before, &report)
 	if why == "daily" {
-		m.logVerification("log/autoverify.log", "the daily verification", &report)
+		ins.logVerification("log/autoverify.log", "the daily verification", &report)
 	} else if first || len(fresh)+len(gone) > 0 {
-		m.logVerification("clverify/clverify.log", "the check for drift", &report)
+		ins.logVerification("clverify/clverify.log", "the check for drift", &report)
 	}
 	if first {
 		return // nothing to compare with: no leader has looked since this daemon started
 	}
-	m.noteFindings("new", fresh)
-	m.noteFindings("gone", gone)
+	ins.noteFindings("new", fresh)
+	ins.noteFindings("gone", gone)
 }
 
 // inherit takes the errors of the last shared report as seen once, and asks for the look that confirms or ends them.
-func (m *Inspection) inherit() {
-	m.verifying.Lock()
-	defer m.verifying.Unlock()
-	m.standing.errors = errorsOf(&m.verified)
-	m.standing.asked.Store(true)
+func (ins *Inspection) inherit() {
+	ins.verifying.Lock()
+	defer ins.verifying.Unlock()
+	ins.standing.errors = errorsOf(&ins.verified)
+	ins.standing.asked.Store(true)
 }
 
 // shareLimit is how long the other nodes may take to accept the report of a look.
@@ -111,28 +111,28 @@ const shareLimit = 3 * time.Second
 
 // shareVerification gives the other members the newest report, so that the next leader knows what was there before, and
 // tells what has changed meanwhile. It decides nothing, so a member that misses it costs at most a line of the history.
-func (m *Inspection) shareVerification(ctx context.Context) {
-	m.verifying.Lock()
-	report := m.verified
-	m.verifying.Unlock()
+func (ins *Inspection) shareVerification(ctx context.Context) {
+	ins.verifying.Lock()
+	report := ins.verified
+	ins.verifying.Unlock()
 	if report.Time.IsZero() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, shareLimit)
 	defer cancel()
-	others := slices.DeleteFunc(m.View().NodeNames(), func(node string) bool { return node == m.Name() })
-	_, silent := member.AskAll[struct{}](ctx, m.Member, others, rpcVerified, &report)
+	others := slices.DeleteFunc(ins.View().NodeNames(), func(node string) bool { return node == ins.Name() })
+	_, silent := member.AskAll[struct{}](ctx, ins.Member, others, rpcVerified, &report)
 	for node, why := range silent {
-		m.Log().Debug("a node has not accepted the report of a verification", "node", node, "error", why)
+		ins.Log().Debug("a node has not accepted the report of a verification", "node", node, "error", why)
 	}
 }
 
 // takeVerified takes the leader's newest report. One that looks itself keeps its own.
-func (m *Inspection) takeVerified(_ context.Context, from string, report api.VerifyReport) (struct{}, error) {
-	if m.Term() == nil && from == m.Leader() && m.verifying.TryLock() {
-		m.verified = report
-		m.remember(&report)
-		m.verifying.Unlock()
+func (ins *Inspection) takeVerified(_ context.Context, from string, report api.VerifyReport) (struct{}, error) {
+	if ins.Term() == nil && from == ins.Leader() && ins.verifying.TryLock() {
+		ins.verified = report
+		ins.remember(&report)
+		ins.verifying.Unlock()
 	}
 	return struct{}{}, nil
 }
@@ -142,7 +142,7 @@ func onlyWhole(check string) bool {
 	return check == "V2009" || check == "V2010" || check == "V2701"
 }
 
-func (m *Inspection) noteFindings(what string, list []api.Finding) {
+func (ins *Inspection) noteFindings(what string, list []api.Finding) {
 	n := 0
 	for _, f := range list {
 		if f.Severity == api.SeverityInfo {
@@ -153,23 +153,23 @@ func (m *Inspection) noteFindings(what string, list []api.Finding) {
 		}
 		node := f.Node
 		if node == "" {
-			node = m.Name()
+			node = ins.Name()
 		}
 		text := fmt.Sprintf("verification, %s: %s %s %s: %s", what, f.Severity, f.Check, f.Object, f.Saw)
-		m.Submit(&state.Command{Note: &state.Note{Event: state.EventVerification, Node: node, Sentence: text}})
+		ins.Submit(&state.Command{Note: &state.Note{Event: state.EventVerification, Node: node, Sentence: text}})
 	}
 }
 
 // logVerification appends a report to one of the verification's logs: each line by itself says what it is about.
-func (m *Inspection) logVerification(name, by string, r *api.VerifyReport) {
-	l, err := logfile.Open(filepath.Join(m.host.Node.LogDir, name), verifyLogLimit, verifyLogKeep)
+func (ins *Inspection) logVerification(name, by string, r *api.VerifyReport) {
+	l, err := logfile.Open(filepath.Join(ins.host.Node.LogDir, name), verifyLogLimit, verifyLogKeep)
 	if err != nil {
-		m.Log().Warn("cannot write the verification's log", "error", err)
+		ins.Log().Warn("cannot write the verification's log", "error", err)
 		return
 	}
 	defer func() { _ = l.Close() }()
-	if _, err := l.Write([]byte(verificationText(m.Name(), by, r))); err != nil {
-		m.Log().Warn("cannot write the verification's log", "error", err)
+	if _, err := l.Write([]byte(verificationText(ins.Name(), by, r))); err != nil {
+		ins.Log().Warn("cannot write the verification's log", "error", err)
 	}
 }
 

@@ -29,18 +29,18 @@ const (
 )
 
 // Measure answers api.TestMeasure.
-func (m *Inspection) Measure(ctx context.Context) api.NodeMeasures {
+func (ins *Inspection) Measure(ctx context.Context) api.NodeMeasures {
 	ctx, cancel := context.WithTimeout(ctx, measureFor)
 	defer cancel()
-	out := api.NodeMeasures{Node: m.Name()}
+	out := api.NodeMeasures{Node: ins.Name()}
 	var all sync.WaitGroup
-	all.Go(func() { out.Flush = timed(ctx, m.flushOnce) })
-	if d := m.View().Definition; d != nil && d.Repository() != nil && d.Repository().UUID != "" {
+	all.Go(func() { out.Flush = timed(ctx, ins.flushOnce) })
+	if d := ins.View().Definition; d != nil && d.Repository() != nil && d.Repository().UUID != "" {
 		device := d.Repository().Device
-		all.Go(func() { out.Volume = new(m.readVolume(ctx, device)) })
+		all.Go(func() { out.Volume = new(ins.readVolume(ctx, device)) })
 	}
 	var links []api.Link
-	if g := m.needs.Rings.Gossip(); g != nil {
+	if g := ins.needs.Rings.Gossip(); g != nil {
 		for _, s := range g.Status() {
 			links = append(links, api.Link{Network: s.Network, To: s.Node})
 		}
@@ -60,7 +60,7 @@ func (m *Inspection) Measure(ctx context.Context) api.NodeMeasures {
 			})
 		}
 	}
-	all.Go(func() { out.Check, out.CheckStatus = m.ownCheck(ctx) })
+	all.Go(func() { out.Check, out.CheckStatus = ins.ownCheck(ctx) })
 	all.Wait()
 	out.Links = links
 	return out
@@ -109,8 +109,8 @@ func timed(ctx context.Context, once func() (time.Duration, error)) api.Latency 
 }
 
 // flushOnce writes a block to the disk with the state directory, as the log does for each entry.
-func (m *Inspection) flushOnce() (time.Duration, error) {
-	f, err := os.CreateTemp(m.host.Node.StateDir, ".measure-*")
+func (ins *Inspection) flushOnce() (time.Duration, error) {
+	f, err := os.CreateTemp(ins.host.Node.StateDir, ".measure-*")
 	if err != nil {
 		return 0, err
 	}
@@ -123,15 +123,15 @@ func (m *Inspection) flushOnce() (time.Duration, error) {
 }
 
 // readVolume reads the head of the repository volume, past all caches, and writes nothing.
-func (m *Inspection) readVolume(ctx context.Context, device string) api.Latency {
+func (ins *Inspection) readVolume(ctx context.Context, device string) api.Latency {
 	type opened struct {
 		vol *repository.Volume
 		err error
 	}
 	ready := make(chan opened, 1)
 	go func() {
-		vol, err := m.needs.OpenVolume(repository.Options{Path: device, Cluster: m.needs.Identity.ClusterUUID, Node: m.Name(), Authority: m.needs.Identity,
-			Role: repository.RoleReader, Lab: m.host.Node.Deadman.Backend == config.BackendLab})
+		vol, err := ins.needs.OpenVolume(repository.Options{Path: device, Cluster: ins.needs.Identity.ClusterUUID, Node: ins.Name(), Authority: ins.needs.Identity,
+			Role: repository.RoleReader, Lab: ins.host.Node.Deadman.Backend == config.BackendLab})
 		ready <- opened{vol, err}
 	}()
 	select {
@@ -156,14 +156,14 @@ func (m *Inspection) readVolume(ctx context.Context, device string) api.Latency 
 }
 
 // ownCheck runs the daemon's own check of the node (clstrmgrd --check).
-func (m *Inspection) ownCheck(ctx context.Context) (string, int) {
+func (ins *Inspection) ownCheck(ctx context.Context) (string, int) {
 	self, err := host.Program()
 	if err != nil || !strings.HasPrefix(filepath.Base(self), "clstrmgrd") {
 		return "", 0 // another program plays the daemon
 	}
 	args := []string{"-check"}
-	if m.host.NodeFile != "" {
-		args = append(args, "-config", m.host.NodeFile)
+	if ins.host.NodeFile != "" {
+		args = append(args, "-config", ins.host.NodeFile)
 	}
 	cmd := exec.Command(self, args...)
 	text, err := host.CombinedOutput(ctx, cmd)

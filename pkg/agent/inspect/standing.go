@@ -70,15 +70,15 @@ func (s *standing) take(r *api.VerifyReport, now time.Time) (list []concern.Conc
 }
 
 // askForLook has the leader repeat a verification whose result differs from what the status shows.
-func (m *Inspection) askForLook(r *api.VerifyReport) {
-	leader := m.Leader()
-	if leader == "" || len(errorsOf(r))+len(m.View().Concerns.From("", concernSource)) == 0 {
+func (ins *Inspection) askForLook(r *api.VerifyReport) {
+	leader := ins.Leader()
+	if leader == "" || len(errorsOf(r))+len(ins.View().Concerns.From("", concernSource)) == 0 {
 		return
 	}
-	m.Go(func(ctx context.Context) {
+	ins.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, shareLimit)
 		defer cancel()
-		_, _ = member.Ask[struct{}](ctx, m.Member, leader, rpcLookAgain, struct{}{}) // the regular look finds it too
+		_, _ = member.Ask[struct{}](ctx, ins.Member, leader, rpcLookAgain, struct{}{}) // the regular look finds it too
 	})
 }
 

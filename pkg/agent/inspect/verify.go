@@ -48,15 +48,15 @@ type inspectRequest struct {
 }
 
 // Verify makes a verification that somebody has asked for.
-func (m *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyRequest) (api.VerifyReport, error) {
-	r.Quick = r.Quick || !mayTryStaged(who, r, m.View().Staged != nil)
-	report, err := m.verify(ctx, r)
+func (ins *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyRequest) (api.VerifyReport, error) {
+	r.Quick = r.Quick || !mayTryStaged(who, r, ins.View().Staged != nil)
+	report, err := ins.verify(ctx, r)
 	if err == nil {
-		m.logVerification("clverify/clverify.log", who.String(), &report)
-		m.askForLook(&report)
+		ins.logVerification("clverify/clverify.log", who.String(), &report)
+		ins.askForLook(&report)
 		if report.Subject == activeDefinition && !r.NoDefaultChecks {
-			m.remember(&report)
-			m.Go(m.exchangeLast)
+			ins.remember(&report)
+			ins.Go(ins.exchangeLast)
 		}
 	}
 	return report, err
@@ -69,18 +69,18 @@ func mayTryStaged(who api.Caller, r api.VerifyRequest, staged bool) bool {
 }
 
 // verify makes one whole verification, and with Fix a second one after the repairs.
-func (m *Inspection) verify(ctx context.Context, r api.VerifyRequest) (api.VerifyReport, error) {
+func (ins *Inspection) verify(ctx context.Context, r api.VerifyRequest) (api.VerifyReport, error) {
 	began := time.Now()
-	in, subject, err := m.verifyInput(r)
+	in, subject, err := ins.verifyInput(r)
 	if err != nil {
 		return api.VerifyReport{}, err
 	}
 	ask := inspectRequest{YAML: r.YAML, Staged: subject.staged, Quick: r.Quick, Methods: r.Methods}
-	m.inspectAll(ctx, ask, in)
+	ins.inspectAll(ctx, ask, in)
 	var fixed []string
 	if r.Fix {
-		fixed = m.repairAll(ctx, ask, in)
-		m.inspectAll(ctx, ask, in)
+		fixed = ins.repairAll(ctx, ask, in)
+		ins.inspectAll(ctx, ask, in)
 	}
 	if r.NoDefaultChecks {
 		in.Only = func(id string) bool { return id == "V2701" || id == "V0201" }
@@ -104,9 +104,9 @@ type subject struct {
 	staged  bool
 }
 
-func (m *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, error) {
-	view := m.View()
-	in := &verify.Input{Now: m.Wall()}
+func (ins *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, error) {
+	view := ins.View()
+	in := &verify.Input{Now: ins.Wall()}
 	sub := subject{name: activeDefinition, version: view.DefinitionVersion}
 	d := view.Definition
 	switch {
@@ -137,15 +137,15 @@ func (m *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject, e
 		in.Unsynced = view.Staged.Since
 	}
 	_, in.KeysMissing = view.MemberKeys()
-	st := m.needs.Board.Status()
+	st := ins.needs.Board.Status()
 	in.Status, in.Active = &st, r.YAML == "" && !sub.staged
 	addTimings(in, view)
 	return in, sub, nil
 }
 
 // inspectAll asks all nodes at once, those of the definition and those that are members now.
-func (m *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *verify.Input) {
-	nodes := m.View().NodeNames()
+func (ins *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *verify.Input) {
+	nodes := ins.View().NodeNames()
 	limit := inspectLimit
 	if !ask.Quick {
 		limit += slowest(in.Definition)
@@ -158,7 +158,7 @@ func (m *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *ver
 	for _, node := range nodes {
 		wg.Go(func() {
 			sent := time.Now()
-			f, err := member.Ask[verify.Facts](ctx, m.Member, node, rpcInspect, ask)
+			f, err := member.Ask[verify.Facts](ctx, ins.Member, node, rpcInspect, ask)
 			back := time.Now()
 			mu.Lock()
 			defer mu.Unlock()
@@ -179,8 +179,8 @@ func (m *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *ver
 }
 
 // Facts asks nodes for a quick look at themselves. It leaves out the nodes that do not answer.
-func (m *Inspection) Facts(ctx context.Context, nodes []string) map[string]verify.Facts {
-	answers, _ := member.AskAll[verify.Facts](ctx, m.Member, nodes, rpcInspect, inspectRequest{Quick: true})
+func (ins *Inspection) Facts(ctx context.Context, nodes []string) map[string]verify.Facts {
+	answers, _ := member.AskAll[verify.Facts](ctx, ins.Member, nodes, rpcInspect, inspectRequest{Quick: true})
 	return answers
 }
 
@@ -211,9 +211,9 @@ func slowest(d *cluster.Definition) time.Duration {
 }
 
 // lookedAt is the definition with which this node looks. Methods are run only from the cluster's own.
-func (m *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
-	d := m.View().Definition
-	if s := m.View().Staged; ask.Staged && s != nil {
+func (ins *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
+	d := ins.View().Definition
+	if s := ins.View().Staged; ask.Staged && s != nil {
 		d = s.Definition
 	}
 	if ask.YAML != "" {
@@ -230,36 +230,36 @@ func (m *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 }
 
 // inspect looks at this node.
-func (m *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Facts {
-	d := m.lookedAt(ask)
-	node := m.host.Node
-	id := m.host.IdentityDir
+func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Facts {
+	d := ins.lookedAt(ask)
+	node := ins.host.Node
+	id := ins.host.IdentityDir
 	began := time.Now()
-	addAgents := m.inspectAgents(ctx, ask, d)
-	f := m.needs.Look(ctx, collect.Options{Node: m.Name(), Definition: d,
+	addAgents := ins.inspectAgents(ctx, ask, d)
+	f := ins.needs.Look(ctx, collect.Options{Node: ins.Name(), Definition: d,
 		Places: []collect.Place{{Path: node.StateDir, Purpose: "the daemon's state", NeedMiB: 64}, {Path: node.LogDir, Purpose: "the logs", NeedMiB: 32},
 			{Path: node.RunDir, Purpose: "the run directory", NeedMiB: 1}},
 		Keys:  []string{id, filepath.Join(id, "ca-key.pem"), filepath.Join(id, "node-key.pem"), filepath.Join(id, "gossip.key")},
 		Units: []string{"holdfast.service", "holdfast-deadman.service"}})
-	view := m.View()
-	f.Node, f.Version, f.Format, f.Definition = m.Name(), m.host.Version, state.Format, view.DefinitionVersion
+	view := ins.View()
+	f.Node, f.Version, f.Format, f.Definition = ins.Name(), ins.host.Version, state.Format, view.DefinitionVersion
 	f.Daemon.Port, f.Daemon.GossipPort, f.Daemon.Metrics = node.Port, node.GossipPort, node.Metrics
 	f.Daemon.ListensAnywhere = len(node.Listen) == 0
-	m.inspectDeadman(f)
-	m.inspectIdentity(f)
+	ins.inspectDeadman(f)
+	ins.inspectIdentity(f)
 	inspectSecrets(d, f)
-	m.inspectReach(ctx, d, f)
-	m.inspectResources(ctx, d, f)
+	ins.inspectReach(ctx, d, f)
+	ins.inspectResources(ctx, d, f)
 	addAgents(f)
 	if !ask.Quick {
-		if judge, ok := m.needs.Fencer.(fencing.Judge); ok {
-			for _, x := range judge.Faults(ctx, d.FenceDevices, m.Name()) {
+		if judge, ok := ins.needs.Fencer.(fencing.Judge); ok {
+			for _, x := range judge.Faults(ctx, d.FenceDevices, ins.Name()) {
 				f.FenceFaults = append(f.FenceFaults, verify.FenceFault{Device: x.Device, Kind: string(x.Kind), Text: x.Text})
 			}
 		}
-		m.inspectPower(ctx, d, f)
+		ins.inspectPower(ctx, d, f)
 		if ask.YAML == "" {
-			m.runMethods(ctx, d, ask.Methods, f)
+			ins.runMethods(ctx, d, ask.Methods, f)
 		} else if f.Missed = orMap(f.Missed); len(d.Methods) > 0 {
 			f.Missed["methods"] = "methods are run only when they are part of the cluster's own definition"
 		}
@@ -274,14 +274,14 @@ const resourcesLimit = 4 * time.Second
 // inspectResources lets the executors say what hinders a volume group, its file systems, a raw disk or an export of a
 // group that may run here. What they look at is the node's own: whether LVM has a system id, whether the disks are
 // seen, whether the NFS server runs.
-func (m *Inspection) inspectResources(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
+func (ins *Inspection) inspectResources(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
 	ctx, cancel := context.WithTimeout(ctx, resourcesLimit)
 	defer cancel()
 	inspectRepositoryDisks(ctx, d, f)
 	var rs []executor.Resource
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		if !g.Has(m.Name()) {
+		if !g.Has(ins.Name()) {
 			continue
 		}
 		vgs, err1 := resources.VolumeGroupsOf(d, g)
@@ -292,7 +292,7 @@ func (m *Inspection) inspectResources(ctx context.Context, d *cluster.Definition
 		}
 	}
 	for i, res := range resources.SideBySide(rs, func(r executor.Resource) executor.Result {
-		x := m.needs.Executors[r.Kind]
+		x := ins.needs.Executors[r.Kind]
 		if x == nil {
 			return executor.Result{Err: fmt.Errorf("this system does not support a %s", r.Kind)}
 		}
@@ -344,9 +344,9 @@ func inspectSecrets(d *cluster.Definition, f *verify.Facts) {
 	}
 }
 
-func (m *Inspection) inspectDeadman(f *verify.Facts) {
-	f.Deadman = verify.Deadman{Backend: m.host.Node.Deadman.Backend, Device: m.host.Node.Deadman.Device}
-	i, s, warnings, ok := m.needs.Watchdog.Seen()
+func (ins *Inspection) inspectDeadman(f *verify.Facts) {
+	f.Deadman = verify.Deadman{Backend: ins.host.Node.Deadman.Backend, Device: ins.host.Node.Deadman.Device}
+	i, s, warnings, ok := ins.needs.Watchdog.Seen()
 	if !ok {
 		return
 	}
@@ -359,28 +359,28 @@ func (m *Inspection) inspectDeadman(f *verify.Facts) {
 	f.Deadman.WorstMargin = s.MinMargin
 }
 
-func (m *Inspection) inspectIdentity(f *verify.Facts) {
-	own, ca := m.needs.Identity.Certificates()
+func (ins *Inspection) inspectIdentity(f *verify.Facts) {
+	own, ca := ins.needs.Identity.Certificates()
 	f.Certs = []verify.Cert{{What: "the node's certificate", NotBefore: own.NotBefore, NotAfter: own.NotAfter},
 		{What: "the cluster's CA", NotBefore: ca.NotBefore, NotAfter: ca.NotAfter}}
-	f.CA = m.needs.Identity.CAFingerprint().String()
+	f.CA = ins.needs.Identity.CAFingerprint().String()
 }
 
 // inspectReach tries to reach every other member on every network that both have: by TCP at its own address there, and
 // by what the ring says of UDP.
-func (m *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
-	self := d.Node(m.Name())
-	active := m.View().Definition
+func (ins *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
+	self := d.Node(ins.Name())
+	active := ins.View().Definition
 	if self == nil || active == nil {
 		return
 	}
-	quiet := m.silentOnRings()
+	quiet := ins.silentOnRings()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	limit := make(chan struct{}, 16)
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
-		if n.Name == m.Name() || active.Node(n.Name) == nil {
+		if n.Name == ins.Name() || active.Node(n.Name) == nil {
 			continue // a node that is not a member yet answers nobody
 		}
 		for _, w := range d.Networks {
@@ -391,7 +391,7 @@ func (m *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, f 
 			wg.Go(func() {
 				limit <- struct{}{}
 				defer func() { <-limit }()
-				r := m.reach(ctx, n.Name, w.Name, member.PlainAddress(address))
+				r := ins.reach(ctx, n.Name, w.Name, member.PlainAddress(address))
 				if r.Error == "" && quiet[w.Name+"/"+n.Name] {
 					r.Error = "TCP works, but gossip (UDP) gets no answer"
 				}
@@ -405,12 +405,12 @@ func (m *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, f 
 	slices.SortFunc(f.Reach, func(a, b verify.Reach) int { return strings.Compare(a.Network+" "+a.Node, b.Network+" "+b.Node) })
 }
 
-func (m *Inspection) reach(ctx context.Context, node, network, address string) verify.Reach {
+func (ins *Inspection) reach(ctx context.Context, node, network, address string) verify.Reach {
 	r := verify.Reach{Node: node, Network: network, Address: address}
 	ctx, cancel := context.WithTimeout(ctx, reachLimit)
 	defer cancel()
 	began := time.Now()
-	c, err := m.needs.Dial(ctx, net.JoinHostPort(address, strconv.Itoa(m.host.Node.Port)))
+	c, err := ins.needs.Dial(ctx, net.JoinHostPort(address, strconv.Itoa(ins.host.Node.Port)))
 	r.Took = time.Since(began)
 	if err != nil {
 		r.Error = member.PlainCause(err)
@@ -421,14 +421,14 @@ func (m *Inspection) reach(ctx context.Context, node, network, address string) v
 }
 
 // silentOnRings lists network/node of those that the rings have not heard.
-func (m *Inspection) silentOnRings() map[string]bool {
+func (ins *Inspection) silentOnRings() map[string]bool {
 	out := map[string]bool{}
-	g := m.needs.Rings.Gossip()
+	g := ins.needs.Rings.Gossip()
 	if g == nil {
 		return out
 	}
 	for _, s := range g.Status() {
-		if !s.Up && s.Node != m.Name() {
+		if !s.Up && s.Node != ins.Name() {
 			out[s.Network+"/"+s.Node] = true
 		}
 	}
@@ -437,18 +437,18 @@ func (m *Inspection) silentOnRings() map[string]bool {
 
 // inspectPower asks each device for the power of the node that follows this one in the definition: so every device is
 // asked for every node, and every node proves that it can talk to every device that it might need.
-func (m *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
-	asker, ok := m.needs.Fencer.(fencing.Asker)
+func (ins *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
+	asker, ok := ins.needs.Fencer.(fencing.Asker)
 	if !ok || len(d.FenceDevices) == 0 {
 		return
 	}
 	next := ""
 	for i := range d.Nodes {
-		if d.Nodes[i].Name == m.Name() {
+		if d.Nodes[i].Name == ins.Name() {
 			next = d.Nodes[(i+1)%len(d.Nodes)].Name
 		}
 	}
-	ctx, end := m.needs.Fencing.Look(ctx)
+	ctx, end := ins.needs.Fencing.Look(ctx)
 	defer end()
 	f.Power = map[string]verify.Power{}
 	var mu sync.Mutex
@@ -473,17 +473,17 @@ func (m *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f 
 }
 
 // runMethods runs the administrator's own checks, one after another.
-func (m *Inspection) runMethods(ctx context.Context, d *cluster.Definition, only []string, f *verify.Facts) {
+func (ins *Inspection) runMethods(ctx context.Context, d *cluster.Definition, only []string, f *verify.Facts) {
 	for i := range d.Methods {
 		x := &d.Methods[i]
-		if x.Type != cluster.MethodVerify || len(x.Nodes) > 0 && !slices.Contains(x.Nodes, m.Name()) || len(only) > 0 && !slices.Contains(only, x.Name) {
+		if x.Type != cluster.MethodVerify || len(x.Nodes) > 0 && !slices.Contains(x.Nodes, ins.Name()) || len(only) > 0 && !slices.Contains(only, x.Name) {
 			continue
 		}
 		if f.Methods == nil {
 			f.Methods = map[string]verify.MethodRun{}
 		}
-		out := m.needs.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "verify", Name: x.Name}, Op: "verify", Path: x.File,
-			Env: []string{"HOLDFAST_NODE=" + m.Name(), "HOLDFAST_CLUSTER=" + d.Name, "HOLDFAST_METHOD=" + x.Name}, Timeout: x.Timeout, Unrecorded: true})
+		out := ins.needs.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "verify", Name: x.Name}, Op: "verify", Path: x.File,
+			Env: []string{"HOLDFAST_NODE=" + ins.Name(), "HOLDFAST_CLUSTER=" + d.Name, "HOLDFAST_METHOD=" + x.Name}, Timeout: x.Timeout, Unrecorded: true})
 		run := verify.MethodRun{Exit: out.Exit, Output: text.Bounded(out.Output, maxOutput), Took: out.Duration}
 		if out.Err != nil && out.Exit <= 0 {
 			run.Error = out.Err.Error()
@@ -493,15 +493,15 @@ func (m *Inspection) runMethods(ctx context.Context, d *cluster.Definition, only
 }
 
 // repairAll lets every node repair what is safe. The node looks again and decides itself what that is.
-func (m *Inspection) repairAll(ctx context.Context, ask inspectRequest, in *verify.Input) []string {
+func (ins *Inspection) repairAll(ctx context.Context, ask inspectRequest, in *verify.Input) []string {
 	ctx, cancel := context.WithTimeout(ctx, 2*inspectLimit)
 	defer cancel()
 	var out []string
-	for _, node := range m.View().NodeNames() {
+	for _, node := range ins.View().NodeNames() {
 		if in.Nodes[node] == nil {
 			continue
 		}
-		done, err := member.Ask[[]string](ctx, m.Member, node, rpcRepair, ask)
+		done, err := member.Ask[[]string](ctx, ins.Member, node, rpcRepair, ask)
 		if err != nil {
 			done = []string{"nothing, or it is not known: " + member.PlainCause(err)}
 		}
@@ -512,30 +512,30 @@ func (m *Inspection) repairAll(ctx context.Context, ask inspectRequest, in *veri
 	return out
 }
 
-func (m *Inspection) serveRepair(ctx context.Context, from string, ask inspectRequest) ([]string, error) {
+func (ins *Inspection) serveRepair(ctx context.Context, from string, ask inspectRequest) ([]string, error) {
 	if ask.YAML != "" {
 		return nil, errors.New("the request to repair cannot be used")
 	}
-	m.Log().Info("node " + from + " asks for repairs after a verification")
-	return m.repair(ctx, ask), nil
+	ins.Log().Info("node " + from + " asks for repairs after a verification")
+	return ins.repair(ctx, ask), nil
 }
 
 // repair does what this node's own look finds repairable. What the asking node has seen counts for nothing here.
-func (m *Inspection) repair(ctx context.Context, ask inspectRequest) []string {
+func (ins *Inspection) repair(ctx context.Context, ask inspectRequest) []string {
 	ask.Quick = true
-	in, _, err := m.verifyInput(api.VerifyRequest{Active: !ask.Staged})
+	in, _, err := ins.verifyInput(api.VerifyRequest{Active: !ask.Staged})
 	if err != nil {
 		return []string{"nothing: " + err.Error()}
 	}
-	in.Nodes = map[string]*verify.Facts{m.Name(): m.inspect(ctx, ask)}
+	in.Nodes = map[string]*verify.Facts{ins.Name(): ins.inspect(ctx, ask)}
 	out := []string{}
-	for _, a := range verify.Actions(in, m.Name()) {
+	for _, a := range verify.Actions(in, ins.Name()) {
 		did, err := collect.Repair(a)
 		switch {
 		case err != nil:
 			out = append(out, fmt.Sprintf("%s %s was not repaired: %v", a.For.Check, a.For.Object, err))
 		case did != "":
-			m.Log().Info("repaired after a verification", "check", a.For.Check, "what", did)
+			ins.Log().Info("repaired after a verification", "check", a.For.Check, "what", did)
 			out = append(out, fmt.Sprintf("%s %s: %s", a.For.Check, a.For.Object, did))
 		}
 	}

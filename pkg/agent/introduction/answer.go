@@ -50,16 +50,16 @@ type FormerEnd struct {
 	Fired bool       `json:"fired,omitempty"`      // the watchdog device says that it has ended the machine
 }
 
-func (m *Introduction) hello(from string, req helloRequest) helloReply {
-	led := m.Term()
+func (i *Introduction) hello(from string, req helloRequest) helloReply {
+	led := i.Term()
 	if led == nil {
-		return helloReply{Leader: m.OtherLeader()}
+		return helloReply{Leader: i.OtherLeader()}
 	}
 	if !led.Ready() {
 		return helloReply{Leader: "?"}
 	}
-	m.Heard(from, detector.PathPeer)
-	view := m.View()
+	i.Heard(from, detector.PathPeer)
+	view := i.View()
 	n := view.Node(from)
 	r := helloReply{Cluster: Cluster{Definition: view.Definition, Generations: map[string]uint64{}}}
 	for name, g := range view.Groups {
@@ -72,33 +72,33 @@ func (m *Introduction) hello(from string, req helloRequest) helloReply {
 			r.Outside = view.RunsOutside(from, n.Incarnation)
 		}
 	}
-	if !r.Known && m.needs.Leader.ComesBack(led, view, from, req.BootID, req.Life) {
+	if !r.Known && i.needs.Leader.ComesBack(led, view, from, req.BootID, req.Life) {
 		return helloReply{Leader: "?"} // a shot at its predecessor is being called off: it asks again
 	}
 	r.Nonce = member.NewID()
-	m.mu.Lock()
-	m.nonces[from] = question{led, r.Nonce} // an older one is void from now on
-	m.mu.Unlock()
+	i.mu.Lock()
+	i.nonces[from] = question{led, r.Nonce} // an older one is void from now on
+	i.mu.Unlock()
 	return r
 }
 
-func (m *Introduction) boot(ctx context.Context, from string, req bootRequest) bootReply {
-	led := m.Term()
+func (i *Introduction) boot(ctx context.Context, from string, req bootRequest) bootReply {
+	led := i.Term()
 	if led == nil {
-		return bootReply{Leader: m.OtherLeader()}
+		return bootReply{Leader: i.OtherLeader()}
 	}
-	m.mu.Lock()
-	ok := req.Nonce != "" && m.nonces[from] == question{led, req.Nonce}
-	delete(m.nonces, from)
-	m.mu.Unlock()
+	i.mu.Lock()
+	ok := req.Nonce != "" && i.nonces[from] == question{led, req.Nonce}
+	delete(i.nonces, from)
+	i.mu.Unlock()
 	if !ok {
 		return bootReply{Refused: "the boot message does not answer a current question of the leader"}
 	}
 	// A boot message is as good a sign of life as a lease request: the new incarnation must not inherit the old one's
 	// silence.
-	m.Heard(from, detector.PathLease)
-	r, err := m.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life,
-		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(m.View().Node(from), req), Format: max(req.Format, 1),
+	i.Heard(from, detector.PathLease)
+	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life,
+		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(i.View().Node(from), req), Format: max(req.Format, 1),
 		Version: req.Version}})
 	switch {
 	case err != nil:

@@ -82,41 +82,41 @@ func New(own *member.Member, needs Needs) *Introduction {
 }
 
 // UnderWay reports whether this boot is being introduced: it probes and stops by itself. Of the loop.
-func (m *Introduction) UnderWay() bool { return m.underWay }
+func (i *Introduction) UnderWay() bool { return i.underWay }
 
 // Begin makes the log know this boot. Of the loop, which calls it until the log does.
-func (m *Introduction) Begin() {
-	if m.underWay || m.Now() < m.retryAt {
+func (i *Introduction) Begin() {
+	if i.underWay || i.Now() < i.retryAt {
 		return
 	}
-	former, ok := m.needs.Newcomer.FormerEnd()
+	former, ok := i.needs.Newcomer.FormerEnd()
 	if !ok {
 		return
 	}
-	m.underWay = true
-	stop := m.needs.Newcomer.StopAll()
-	m.Go(func(ctx context.Context) {
+	i.underWay = true
+	stop := i.needs.Newcomer.StopAll()
+	i.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
-		err := m.introduce(ctx, former, stop)
-		m.OnLoop(func() { m.end(err) })
+		err := i.introduce(ctx, former, stop)
+		i.OnLoop(func() { i.end(err) })
 	})
 }
 
-func (m *Introduction) end(err error) {
-	m.underWay = false
-	m.retryAt = m.Now().Add(100 * time.Millisecond)
+func (i *Introduction) end(err error) {
+	i.underWay = false
+	i.retryAt = i.Now().Add(100 * time.Millisecond)
 	if err != nil {
-		m.Log().Debug("the cluster does not know this boot yet", "error", err)
+		i.Log().Debug("the cluster does not know this boot yet", "error", err)
 		return
 	}
-	m.needs.Newcomer.Known()
+	i.needs.Newcomer.Known()
 }
 
 // introduce makes the log know this boot. It is repeated until it succeeds. stopAll stops what the definition could
 // give this node and says whether all of it was seen stopped.
-func (m *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll func(context.Context, *Cluster) bool) error {
-	leader, h, answer, err := m.greet(ctx)
+func (i *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll func(context.Context, *Cluster) bool) error {
+	leader, h, answer, err := i.greet(ctx)
 	if err != nil {
 		return err
 	}
@@ -127,22 +127,22 @@ func (m *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll 
 		return errors.New("the cluster has no definition yet")
 	}
 	answer.AllStopped, answer.FormerEnd = stopAll(ctx, &h.Cluster), former
-	return m.answer(ctx, leader, answer)
+	return i.answer(ctx, leader, answer)
 }
 
 // greet says hello to the leader, and begins the answer to the question that it gets.
-func (m *Introduction) greet(ctx context.Context) (leader string, h helloReply, answer bootRequest, err error) {
-	hello := m.needs.Life.hello()
-	leader, h, err = member.AskLeader[helloReply](ctx, m.Member, methodHello, hello)
+func (i *Introduction) greet(ctx context.Context) (leader string, h helloReply, answer bootRequest, err error) {
+	hello := i.needs.Life.hello()
+	leader, h, err = member.AskLeader[helloReply](ctx, i.Member, methodHello, hello)
 	if err == nil && h.Leader != "" {
 		err = member.ErrNoLeader
 	}
-	return leader, h, bootRequest{Nonce: h.Nonce, BootID: hello.BootID, Life: hello.Life, Replaces: h.Replaces, Version: m.needs.Version, Format: state.Format}, err
+	return leader, h, bootRequest{Nonce: h.Nonce, BootID: hello.BootID, Life: hello.Life, Replaces: h.Replaces, Version: i.needs.Version, Format: state.Format}, err
 }
 
 // answer sends the answer to the node that has asked.
-func (m *Introduction) answer(ctx context.Context, leader string, answer bootRequest) error {
-	r, err := member.Ask[bootReply](ctx, m.Member, leader, methodBoot, answer)
+func (i *Introduction) answer(ctx context.Context, leader string, answer bootRequest) error {
+	r, err := member.Ask[bootReply](ctx, i.Member, leader, methodBoot, answer)
 	switch {
 	case err != nil:
 		return err

@@ -14,18 +14,18 @@ import (
 // takes these two facts from the message and nothing else.
 
 // TellVersion makes the log know the version of this daemon. The loop calls it in each pass, and it works once.
-func (m *Introduction) TellVersion() {
-	if m.versionTold {
+func (i *Introduction) TellVersion() {
+	if i.versionTold {
 		return
 	}
-	m.versionTold = true
-	m.Go(func(ctx context.Context) {
+	i.versionTold = true
+	i.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			if w := m.View().Node(m.Name()); w != nil && w.Version == m.needs.Version && w.Format == state.Format {
+			if w := i.View().Node(i.Name()); w != nil && w.Version == i.needs.Version && w.Format == state.Format {
 				return
 			}
-			if err := m.sendVersion(ctx); err != nil {
-				m.Log().Debug("the log does not know the version of this daemon yet", "error", err)
+			if err := i.sendVersion(ctx); err != nil {
+				i.Log().Debug("the log does not know the version of this daemon yet", "error", err)
 			}
 			select {
 			case <-ctx.Done():
@@ -35,15 +35,15 @@ func (m *Introduction) TellVersion() {
 	})
 }
 
-func (m *Introduction) sendVersion(ctx context.Context) error {
+func (i *Introduction) sendVersion(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	leader, h, answer, err := m.greet(ctx)
+	leader, h, answer, err := i.greet(ctx)
 	if err != nil {
 		return err
 	}
 	if !h.Known {
 		return errors.New("this boot is not introduced yet") // its introduction says the version too
 	}
-	return m.answer(ctx, leader, answer)
+	return i.answer(ctx, leader, answer)
 }

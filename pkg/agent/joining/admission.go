@@ -63,15 +63,15 @@ func NewAdmission(own *member.Member, needs AdmissionNeeds) *Admission {
 }
 
 // found commits the first entries of a new cluster.
-func (m *Admission) found(ctx context.Context, who api.Caller, d *cluster.Definition) error {
-	id := m.needs.Identity
+func (adm *Admission) found(ctx context.Context, who api.Caller, d *cluster.Definition) error {
+	id := adm.needs.Identity
 	for _, c := range []*state.Command{
 		{Create: &state.Create{ClusterID: id.ClusterUUID, Definition: d}},
-		{SetMember: &state.SetMember{Node: m.Name(), RaftID: id.RaftID, Key: id.KeyDigest()}},
+		{SetMember: &state.SetMember{Node: adm.Name(), RaftID: id.RaftID, Key: id.KeyDigest()}},
 	} {
 		c.By = who.String()
 		for {
-			r, err := m.Commit(ctx, c)
+			r, err := adm.Commit(ctx, c)
 			if err == nil && r.Refused != "" {
 				return errors.New(r.Refused)
 			}
@@ -90,15 +90,15 @@ func (m *Admission) found(ctx context.Context, who api.Caller, d *cluster.Defini
 
 // Token makes a one-time token for a node of the definition, on the leader. It answers with the token's place in the
 // log, too.
-func (m *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken) (*api.JoinToken, uint64, error) {
-	view, id := m.View(), m.needs.Identity
+func (adm *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken) (*api.JoinToken, uint64, error) {
+	view, id := adm.View(), adm.needs.Identity
 	if view.Definition == nil || view.Definition.Node(t.Node) == nil {
 		return nil, 0, api.Errorf(api.CodeNotFound, "node %q is not in the definition: add it there first (an odd number of nodes, or more than two)", t.Node)
 	}
-	addresses := m.addressesFor(view, t.Node)
+	addresses := adm.addressesFor(view, t.Node)
 	if len(addresses) == 0 {
 		return nil, 0, api.Errorf(api.CodeDependency, "no token was made, because it would not work: no member that is up has an address in the "+
-			"definition. Give this node one: clmgr modify node %s ADDRESSES=network:address/prefix", m.Name())
+			"definition. Give this node one: clmgr modify node %s ADDRESSES=network:address/prefix", adm.Name())
 	}
 	if signs, _ := view.SigningCA(); signs != "" && signs != id.SigningCA() {
 		return nil, 0, api.Errorf(api.CodeUnavailable, "the cluster's CA was just replaced; run the command again")
@@ -109,10 +109,10 @@ func (m *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken) (
 	}
 	ttl = min(ttl, maxTokenTTL)
 	text, hash := identity.NewToken(id.ClusterName, id.ClusterUUID, id.CAFingerprint(), addresses, t.Node)
-	add := &state.TokenAdd{Hash: hex.EncodeToString(hash[:]), Node: t.Node, Expires: m.Wall().Add(ttl), Sole: true}
+	add := &state.TokenAdd{Hash: hex.EncodeToString(hash[:]), Node: t.Node, Expires: adm.Wall().Add(ttl), Sole: true}
 	command := &state.Command{By: who.String(), TokenAdd: add}
 	add.Sole = len(view.BehindFormat(command.Needs())) == 0
-	r, err := m.Commit(ctx, command)
+	r, err := adm.Commit(ctx, command)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -123,12 +123,12 @@ func (m *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken) (
 }
 
 // addressesFor are those at which a newcomer finds a member: this one, and the others that are up.
-func (m *Admission) addressesFor(view *state.State, newcomer string) []string {
+func (adm *Admission) addressesFor(view *state.State, newcomer string) []string {
 	var out []string
 	for i := range view.Definition.Nodes {
 		n := &view.Definition.Nodes[i]
-		if n.Name == m.Name() || n.Name != newcomer && view.Node(n.Name).Alive() {
-			out = append(out, member.DialAddresses(view.Definition, n, m.needs.Port)...)
+		if n.Name == adm.Name() || n.Name != newcomer && view.Node(n.Name).Alive() {
+			out = append(out, member.DialAddresses(view.Definition, n, adm.needs.Port)...)
 		}
 	}
 	return out
@@ -146,8 +146,8 @@ type admissionReply struct {
 }
 
 // ServeJoin answers a newcomer, through the leader.
-func (m *Admission) ServeJoin(ctx context.Context, remote string, body []byte) ([]byte, error) {
-	_, r, err := member.AskLeader[admissionReply](ctx, m.Member, methodAdmit, admission{Remote: remote, Body: body})
+func (adm *Admission) ServeJoin(ctx context.Context, remote string, body []byte) ([]byte, error) {
+	_, r, err := member.AskLeader[admissionReply](ctx, adm.Member, methodAdmit, admission{Remote: remote, Body: body})
 	switch {
 	case err != nil:
 		return nil, err
@@ -160,50 +160,50 @@ func (m *Admission) ServeJoin(ctx context.Context, remote string, body []byte) (
 }
 
 // admit takes a newcomer in: the token is used up first, so that it can never admit two.
-func (m *Admission) admit(ctx context.Context, ad admission) admissionReply {
-	led := m.Term()
+func (adm *Admission) admit(ctx context.Context, ad admission) admissionReply {
+	led := adm.Term()
 	if led == nil || !led.Ready() {
-		return admissionReply{Leader: m.OtherLeader()}
+		return admissionReply{Leader: adm.OtherLeader()}
 	}
-	answer, err := m.admitNode(ctx, ad.Body)
+	answer, err := adm.admitNode(ctx, ad.Body)
 	if err != nil {
-		m.Log().Warn("a node was not admitted", "remote", ad.Remote, "error", err)
+		adm.Log().Warn("a node was not admitted", "remote", ad.Remote, "error", err)
 		return admissionReply{Error: err.Error()}
 	}
 	return admissionReply{Answer: answer}
 }
 
-func (m *Admission) admitNode(ctx context.Context, body []byte) ([]byte, error) {
+func (adm *Admission) admitNode(ctx context.Context, body []byte) ([]byte, error) {
 	req, err := identity.DecodeJoinRequest(body)
 	if err != nil {
 		return nil, err
 	}
-	if req.Node == m.Name() {
+	if req.Node == adm.Name() {
 		return nil, fmt.Errorf("node %s is a member and leads the cluster", req.Node)
 	}
 	key, err := req.Key()
 	if err != nil {
 		return nil, err
 	}
-	used, err := m.useToken(ctx, req)
+	used, err := adm.useToken(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	server, listed, err := m.addServer(ctx, req.Node, key, used)
+	server, listed, err := adm.addServer(ctx, req.Node, key, used)
 	if err != nil {
 		return nil, err
 	}
-	d := m.View().Definition
+	d := adm.View().Definition
 	members := map[string][]string{}
 	for i := range d.Nodes {
-		members[d.Nodes[i].Name] = member.DialAddresses(d, &d.Nodes[i], m.needs.Port)
+		members[d.Nodes[i].Name] = member.DialAddresses(d, &d.Nodes[i], adm.needs.Port)
 	}
-	reply, err := m.needs.Identity.Admit(req, server, used, listed, members)
+	reply, err := adm.needs.Identity.Admit(req, server, used, listed, members)
 	if err != nil {
 		return nil, err
 	}
-	reply.Epoch, reply.TrustedAt, reply.Keys = m.needs.Recovery.Epoch(), listed, m.needs.Identity.Keyring()
-	if reply.Timings, err = json.Marshal(m.Params()); err != nil {
+	reply.Epoch, reply.TrustedAt, reply.Keys = adm.needs.Recovery.Epoch(), listed, adm.needs.Identity.Keyring()
+	if reply.Timings, err = json.Marshal(adm.Params()); err != nil {
 		return nil, err
 	}
 	return json.Marshal(reply)
@@ -211,48 +211,48 @@ func (m *Admission) admitNode(ctx context.Context, body []byte) ([]byte, error) 
 
 // useToken uses the newcomer's token up, and answers with the index of that entry. It is newer than every certificate
 // that was made for the node's name before, so it is the number of the newcomer's: from here on the others are void.
-func (m *Admission) useToken(ctx context.Context, req *identity.JoinRequest) (uint64, error) {
+func (adm *Admission) useToken(ctx context.Context, req *identity.JoinRequest) (uint64, error) {
 	hash := req.Hash()
 	use := &state.TokenUse{Hash: hex.EncodeToString(hash[:]), Node: req.Node}
-	if why := m.View().RefusesToken(use, m.Wall()); why != "" {
+	if why := adm.View().RefusesToken(use, adm.Wall()); why != "" {
 		return 0, errors.New(why) // without an entry, which anybody could cause
 	}
-	return m.commit(ctx, &state.Command{By: req.Node, TokenUse: use})
+	return adm.commit(ctx, &state.Command{By: req.Node, TokenUse: use})
 }
 
 // addServer makes the newcomer a member that receives the log, under a new server id. It answers with the entry that
 // lists the member.
-func (m *Admission) addServer(ctx context.Context, node, key string, number uint64) (server string, listed uint64, err error) {
-	unlock, err := m.needs.Servers.Lock(ctx)
+func (adm *Admission) addServer(ctx context.Context, node, key string, number uint64) (server string, listed uint64, err error) {
+	unlock, err := adm.needs.Servers.Lock(ctx)
 	if err != nil {
 		return "", 0, fmt.Errorf("wait for another change of the members: %w", err)
 	}
 	defer unlock()
 	// A node that has lost its log may have voted for what it no longer knows: its old server must not vote again.
-	if err := m.needs.Servers.RemoveNode(ctx, node); err != nil {
+	if err := adm.needs.Servers.RemoveNode(ctx, node); err != nil {
 		return "", 0, fmt.Errorf("remove the node's old server id: %w", err)
 	}
 	server = identity.NewRaftID(node)
 	set := &state.SetMember{Node: node, RaftID: server, Cert: number, Key: key}
-	behind := func() bool { return len(m.View().BehindFormat((&state.Command{SetMember: set}).Needs())) > 0 }
-	if keys, _ := m.View().MemberKeys(); keys == nil || behind() {
+	behind := func() bool { return len(adm.View().BehindFormat((&state.Command{SetMember: set}).Needs())) > 0 }
+	if keys, _ := adm.View().MemberKeys(); keys == nil || behind() {
 		set.Key = "" // an older daemon would not understand it; the node says it itself when all do
 	}
 	if behind() {
 		set.Cert = 0 // likewise
 	}
-	if listed, err = m.commit(ctx, &state.Command{SetMember: set}); err != nil {
+	if listed, err = adm.commit(ctx, &state.Command{SetMember: set}); err != nil {
 		return "", 0, err
 	}
-	if err := m.needs.Servers.AddNonvoter(ctx, server); err != nil {
+	if err := adm.needs.Servers.AddNonvoter(ctx, server); err != nil {
 		return "", 0, fmt.Errorf("add the node to the log: %w", err)
 	}
 	return server, listed, nil
 }
 
 // commit makes an error of a refusal.
-func (m *Admission) commit(ctx context.Context, c *state.Command) (index uint64, err error) {
-	r, err := m.Commit(ctx, c)
+func (adm *Admission) commit(ctx context.Context, c *state.Command) (index uint64, err error) {
+	r, err := adm.Commit(ctx, c)
 	if err == nil && r.Refused != "" {
 		err = errors.New(r.Refused)
 	}

@@ -58,23 +58,23 @@ func (m *Membership) Leave(ctx context.Context, _ api.Caller) (api.Reply, error)
 const leavePatience = 3 * time.Second
 
 // idle refuses if a group may run here, or if the deadman is armed: without a cluster it would reset the node.
-func (m *Admission) idle(ctx context.Context) error {
-	stop := stopCluster + ", or for this node alone: clmgr offline node " + m.Name() + " MANAGE=move"
-	if m.Leader() == "" {
+func (adm *Admission) idle(ctx context.Context) error {
+	stop := stopCluster + ", or for this node alone: clmgr offline node " + adm.Name() + " MANAGE=move"
+	if adm.Leader() == "" {
 		stop += ". Without a quorum, reboot this node instead"
 	}
 	// The deadman is disarmed a moment after the last group has stopped.
 	for deadline := time.Now().Add(leavePatience); ; time.Sleep(100 * time.Millisecond) {
-		view := m.View()
-		here, err := m.activity(ctx)
+		view := adm.View()
+		here, err := adm.activity(ctx)
 		if err != nil {
 			return err
 		}
 		// A log that does not know this boot yet tells what an earlier boot held.
-		if m.Incarnation(view) != 0 {
-			here.Groups = append(here.Groups, heldBy(view, m.Name())...)
+		if adm.Incarnation(view) != 0 {
+			here.Groups = append(here.Groups, heldBy(view, adm.Name())...)
 		}
-		switch n := view.Node(m.Name()); {
+		switch n := view.Node(adm.Name()); {
 		case len(here.Groups) > 0 && n != nil && n.Services == state.ServicesUnmanaged:
 			return api.Errorf(api.CodeRefused, "group %s runs here unmanaged: bring it offline first. Run: clmgr online cluster; clmgr offline cluster",
 				here.Groups[0])
@@ -91,16 +91,16 @@ func (m *Admission) idle(ctx context.Context) error {
 	}
 }
 
-func (m *Admission) activity(ctx context.Context) (Activity, error) {
+func (adm *Admission) activity(ctx context.Context) (Activity, error) {
 	answer := make(chan Activity, 1)
-	m.OnLoop(func() { answer <- m.needs.Local.Activity() })
+	adm.OnLoop(func() { answer <- adm.needs.Local.Activity() })
 	select {
 	case a := <-answer:
 		return a, nil
 	case <-ctx.Done():
 		return Activity{}, ctx.Err()
-	case <-m.Context().Done():
-		return Activity{}, context.Cause(m.Context())
+	case <-adm.Context().Done():
+		return Activity{}, context.Cause(adm.Context())
 	}
 }
 
@@ -112,56 +112,56 @@ func heldBy(view *state.State, node string) []string {
 }
 
 // dispensable refuses if the cluster may still need this node's vote.
-func (m *Admission) dispensable(ctx context.Context) error {
-	view := m.View()
-	others := m.otherMembers(view)
-	if d := view.Definition; len(others) == 0 || d != nil && d.Node(m.Name()) == nil {
+func (adm *Admission) dispensable(ctx context.Context) error {
+	view := adm.View()
+	others := adm.otherMembers(view)
+	if d := view.Definition; len(others) == 0 || d != nil && d.Node(adm.Name()) == nil {
 		return nil
 	}
-	steps := m.stepsToStop(view)
+	steps := adm.stepsToStop(view)
 	if view.Definition != nil && len(steps) == 0 {
 		return nil
 	}
-	accepted, refused := m.askMembers(ctx, others)
+	accepted, refused := adm.askMembers(ctx, others)
 	someDown := slices.ContainsFunc(others, func(name string) bool { return !view.Node(name).Alive() })
 	switch {
 	case refused && !accepted:
 		return nil
-	case accepted || someDown && m.Leader() != "":
+	case accepted || someDown && adm.Leader() != "":
 		return api.Errorf(api.CodeRefused, "node %[1]s is still in the definition of a cluster that is in use.\n"+
 			"To remove only this node, run on another node: clmgr delete node %[1]s\n"+
-			"To remove the whole cluster, first run: %[2]s", m.Name(), cmp.Or(strings.Join(steps, "; "), stopCluster))
-	case m.Incarnation(view) == 0 && m.Leader() == "":
+			"To remove the whole cluster, first run: %[2]s", adm.Name(), cmp.Or(strings.Join(steps, "; "), stopCluster))
+	case adm.Incarnation(view) == 0 && adm.Leader() == "":
 		return nil // it has reached nobody since it started: the cluster was deleted while it was down
 	}
 	return api.Errorf(api.CodeUnavailable, "cannot find out whether the cluster still needs node %s, because %s did not answer. Repair the "+
-		"network and try again. If the cluster was deleted on the other nodes, reboot this one and try again", m.Name(), strings.Join(others, ", "))
+		"network and try again. If the cluster was deleted on the other nodes, reboot this one and try again", adm.Name(), strings.Join(others, ", "))
 }
 
 // otherMembers lists the other nodes. The log is not replayed without a leader, but its servers are known even then.
-func (m *Admission) otherMembers(view *state.State) []string {
+func (adm *Admission) otherMembers(view *state.State) []string {
 	var names []string
 	if view.Definition != nil {
 		for _, n := range view.Definition.Nodes {
 			names = append(names, n.Name)
 		}
 	} else {
-		for _, s := range m.Servers() {
+		for _, s := range adm.Servers() {
 			if !member.IsRepository(s.ID) {
 				names = append(names, member.NodeOf(s.ID))
 			}
 		}
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == m.Name() })
+	return slices.DeleteFunc(names, func(name string) bool { return name == adm.Name() })
 }
 
 const stopCluster = "clmgr offline cluster"
 
 // stepsToStop returns the commands that are still needed before the whole cluster may be deleted.
-func (m *Admission) stepsToStop(view *state.State) []string {
+func (adm *Admission) stepsToStop(view *state.State) []string {
 	var steps, down []string
 	running := false
-	for _, name := range append(m.otherMembers(view), m.Name()) {
+	for _, name := range append(adm.otherMembers(view), adm.Name()) {
 		n, holds := view.Node(name), len(heldBy(view, name)) > 0
 		switch {
 		case n == nil || !holds && (n.Services == "" || n.Services == state.ServicesOff):
@@ -178,7 +178,7 @@ func (m *Admission) stepsToStop(view *state.State) []string {
 		steps = append(steps, stopCluster)
 	}
 	// Nodes that are down could not be stopped. With the repository's vote they might start the groups when they return.
-	servers, votes, theirs := m.Servers(), 0, 0
+	servers, votes, theirs := adm.Servers(), 0, 0
 	for _, s := range servers {
 		if member.Votes(servers, s.ID) {
 			votes++
@@ -198,13 +198,13 @@ const methodPing = "ping"
 
 // askMembers reports whether any of the nodes accepts this one as a member, and whether any refuses it. A removed
 // node cannot tell from its own definition: the others close its connections before that change reaches it.
-func (m *Admission) askMembers(ctx context.Context, nodes []string) (accepted, refused bool) {
+func (adm *Admission) askMembers(ctx context.Context, nodes []string) (accepted, refused bool) {
 	ctx, cancel := context.WithTimeout(ctx, leavePatience)
 	defer cancel()
 	answers := make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
-		wg.Go(func() { _, answers[i] = member.Ask[[]byte](ctx, m.Member, node, methodPing, nil) })
+		wg.Go(func() { _, answers[i] = member.Ask[[]byte](ctx, adm.Member, node, methodPing, nil) })
 	}
 	wg.Wait()
 	return slices.Contains(answers, nil), slices.ContainsFunc(answers, func(err error) bool { return errors.Is(err, peer.ErrRefused) })

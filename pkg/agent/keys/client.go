@@ -50,43 +50,43 @@ type clientUses struct {
 }
 
 // GoodClient says why a client's certificate is not good now. Any goroutine.
-func (m *Keys) GoodClient(c identity.Client) error {
-	known := m.View().Client(c.Name)
-	if known == nil || known.Login != "" || known.Number != c.Number || known.Key != c.Key || !known.Good(m.Wall()) {
+func (ks *Keys) GoodClient(c identity.Client) error {
+	known := ks.View().Client(c.Name)
+	if known == nil || known.Login != "" || known.Number != c.Number || known.Key != c.Key || !known.Good(ks.Wall()) {
 		return identity.ErrClientVoid
 	}
 	return nil
 }
 
 // ClientCaller is who calls on a connection, with the role that the log gives.
-func (m *Keys) ClientCaller(cs tls.ConnectionState, from string) (api.Caller, error) {
+func (ks *Keys) ClientCaller(cs tls.ConnectionState, from string) (api.Caller, error) {
 	c, err := identity.ClientOf(cs)
 	if err == nil {
-		err = m.GoodClient(c)
+		err = ks.GoodClient(c)
 	}
 	if err != nil {
 		return api.Caller{}, err
 	}
-	known := m.View().Client(c.Name)
+	known := ks.View().Client(c.Name)
 	if known == nil { // deleted this moment
 		return api.Caller{}, identity.ErrClientVoid
 	}
-	m.clients.called(c.Name, c.Number, from, m.Wall())
+	ks.clients.called(c.Name, c.Number, from, ks.Wall())
 	return api.Caller{User: "client:" + c.Name, UID: -1, Role: api.Role(known.Role)}, nil
 }
 
 // ListClients asks all nodes when they heard of the clients last.
-func (m *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
+func (ks *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
-	view := m.View()
+	view := ks.View()
 	out := api.ClientList{Clients: []api.Client{}, Silent: map[string]string{}}
 	uses := map[string]map[string]clientUse{} // by node
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, node := range view.NodeNames() {
 		wg.Go(func() {
-			got, err := member.Ask[map[string]clientUse](ctx, m.Member, node, rpcClients, struct{}{})
+			got, err := member.Ask[map[string]clientUse](ctx, ks.Member, node, rpcClients, struct{}{})
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -97,7 +97,7 @@ func (m *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
 		})
 	}
 	wg.Wait()
-	now := m.Wall()
+	now := ks.Wall()
 	for _, name := range view.ClientNames() {
 		c := view.Client(name)
 		one := api.Client{Name: name, Role: api.Role(c.Role), Certificate: c.Number, Since: c.Since, Expires: c.End(),
@@ -115,7 +115,7 @@ func (m *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
 
 // AddClient is done by the leader: the entry first, and then the certificate with its index as the number. An answer
 // that is lost leaves an entry for a key that nobody has a certificate for; the same request again gets it.
-func (m *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (*api.ClientAccess, api.Reply, error) {
+func (ks *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (*api.ClientAccess, api.Reply, error) {
 	bad := func(err error) (*api.ClientAccess, api.Reply, error) {
 		return nil, api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
@@ -130,8 +130,8 @@ func (m *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (
 	if ttl <= 0 {
 		ttl = api.DefaultClientTTL
 	}
-	expires := m.Wall().Add(min(ttl, api.MaxClientTTL)).Truncate(time.Second)
-	r, err := m.Commit(ctx, &state.Command{ID: n.ID, By: who.String(),
+	expires := ks.Wall().Add(min(ttl, api.MaxClientTTL)).Truncate(time.Second)
+	r, err := ks.Commit(ctx, &state.Command{ID: n.ID, By: who.String(),
 		ClientAdd: &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: key, Expires: expires, URL: n.URL}})
 	if err != nil {
 		return nil, api.Reply{}, err
@@ -140,43 +140,43 @@ func (m *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (
 	if r.Refused != "" {
 		return nil, reply, nil
 	}
-	view := m.View()
+	view := ks.View()
 	known := view.Client(n.Name)
 	if known == nil || known.Number != r.Index || known.Key != key {
 		reply.Refused = fmt.Sprintf("the certificate of client %s was deleted in the meantime", n.Name)
 		return nil, reply, nil
 	}
-	cert, err := m.id.SignClient(n.CSR, known.Name, known.Role, known.Number, known.Expires)
+	cert, err := ks.id.SignClient(n.CSR, known.Name, known.Role, known.Number, known.Expires)
 	if err != nil {
 		return nil, reply, err
 	}
-	news := m.accessNews(view)
+	news := ks.accessNews(view)
 	return &api.ClientAccess{Name: known.Name, Role: api.Role(known.Role), Expires: known.Expires, Certificate: identity.EncodeCertificate(cert),
-		CA: news.CA, Cluster: m.id.ClusterName, UUID: m.id.ClusterUUID, Nodes: news.Nodes}, reply, nil
+		CA: news.CA, Cluster: ks.id.ClusterName, UUID: ks.id.ClusterUUID, Nodes: news.Nodes}, reply, nil
 }
 
 // accessNews is what an access file has of the cluster: each node, and the CAs by which their certificates may be
 // signed now.
-func (m *Keys) accessNews(view *state.State) api.AccessNews {
+func (ks *Keys) accessNews(view *state.State) api.AccessNews {
 	signs, trusted := view.SigningCA()
 	if next := view.NextCA(); next == nil || next.Used == 0 {
 		trusted = nil
 	}
-	out := api.AccessNews{CA: m.id.CACertificates(append([]string{signs}, trusted...)...), Nodes: []api.ClientNode{}}
+	out := api.AccessNews{CA: ks.id.CACertificates(append([]string{signs}, trusted...)...), Nodes: []api.ClientNode{}}
 	for i := range view.Definition.Nodes {
 		d := &view.Definition.Nodes[i]
-		out.Nodes = append(out.Nodes, api.ClientNode{Name: d.Name, Addresses: member.DialAddresses(view.Definition, d, m.needs.Port), Certificate: view.CertFloor(d.Name)})
+		out.Nodes = append(out.Nodes, api.ClientNode{Name: d.Name, Addresses: member.DialAddresses(view.Definition, d, ks.needs.Port), Certificate: view.CertFloor(d.Name)})
 	}
 	return out
 }
 
 // AccessNews is what an access file has of the cluster now.
-func (m *Keys) AccessNews() (api.AccessNews, error) {
-	view := m.View()
-	if view.Definition == nil || m.TrustsAhead(view) {
+func (ks *Keys) AccessNews() (api.AccessNews, error) {
+	view := ks.View()
+	if view.Definition == nil || ks.TrustsAhead(view) {
 		return api.AccessNews{}, api.Errorf(api.CodeUnavailable, "this node has just started and does not know the cluster yet")
 	}
-	return m.accessNews(view), nil
+	return ks.accessNews(view), nil
 }
 
 // called notes a client's call.
@@ -193,27 +193,27 @@ func (d *clientUses) all() map[string]clientUse {
 	return maps.Clone(d.uses)
 }
 
-func (m *Keys) clientsFile() string { return filepath.Join(m.needs.StateDir, "clients.json") }
+func (ks *Keys) clientsFile() string { return filepath.Join(ks.needs.StateDir, "clients.json") }
 
-func (m *Keys) loadClientUses() {
-	m.clients.uses = map[string]clientUse{}
-	b, err := os.ReadFile(m.clientsFile())
+func (ks *Keys) loadClientUses() {
+	ks.clients.uses = map[string]clientUse{}
+	b, err := os.ReadFile(ks.clientsFile())
 	if err == nil {
-		err = json.Unmarshal(b, &m.clients.uses)
+		err = json.Unmarshal(b, &ks.clients.uses)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		m.Log().Warn("cannot read when clients last called; this node records it anew", "error", err)
+		ks.Log().Warn("cannot read when clients last called; this node records it anew", "error", err)
 	}
-	if m.clients.uses == nil {
-		m.clients.uses = map[string]clientUse{}
+	if ks.clients.uses == nil {
+		ks.clients.uses = map[string]clientUse{}
 	}
 }
 
 // tendClients ends what void certificates have open, warns of those that expire, and stores the last uses. Of the loop.
-func (m *Keys) reconcileClients(view *state.State, now time.Time) {
-	m.needs.Links.CheckClients()
-	m.Concerns.RaiseForCluster("clients", expiring(view, now))
-	d := &m.clients
+func (ks *Keys) reconcileClients(view *state.State, now time.Time) {
+	ks.needs.Links.CheckClients()
+	ks.Concerns.RaiseForCluster("clients", expiring(view, now))
+	d := &ks.clients
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.dirty || now.Sub(d.kept) < keepUse {
@@ -229,9 +229,9 @@ func (m *Keys) reconcileClients(view *state.State, now time.Time) {
 		return
 	}
 	d.dirty, d.kept = false, now
-	m.Go(func(context.Context) {
-		if err := durable.Write(m.clientsFile(), b, 0o600); err != nil {
-			m.Log().Warn("cannot store when clients last called", "error", err)
+	ks.Go(func(context.Context) {
+		if err := durable.Write(ks.clientsFile(), b, 0o600); err != nil {
+			ks.Log().Warn("cannot store when clients last called", "error", err)
 		}
 	})
 }

@@ -48,8 +48,8 @@ func (d *daemons) understand(now lease.Instant) bool {
 }
 
 // tendDaemons asks the living members for their formats until the log has a key. Of the leader's loop.
-func (m *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.Instant) {
-	d, pause := m.daemons, askDaemons
+func (ks *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.Instant) {
+	d, pause := ks.daemons, askDaemons
 	if len(view.BehindFormat(keysFormat)) > 0 {
 		pause = askOlder
 	}
@@ -57,26 +57,26 @@ func (m *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.Ins
 		return
 	}
 	d.busy, d.ready = true, false
-	m.Go(func(context.Context) {
+	ks.Go(func(context.Context) {
 		ctx, cancel := context.WithTimeout(t.Context, askLimit)
 		defer cancel()
-		ready := m.askDaemons(ctx, t, view)
-		m.OnLoop(func() { d.busy, d.ready, d.asked = false, ready, m.Now() })
+		ready := ks.askDaemons(ctx, t, view)
+		ks.OnLoop(func() { d.busy, d.ready, d.asked = false, ready, ks.Now() })
 	})
 }
 
 // askDaemons makes one round, and corrects the log where a daemon is another than the log knows.
-func (m *Keys) askDaemons(ctx context.Context, t *member.Term, view *state.State) (ready bool) {
+func (ks *Keys) askDaemons(ctx context.Context, t *member.Term, view *state.State) (ready bool) {
 	var others []string
 	for _, name := range view.NodeNames() {
-		if name != m.Name() && view.Node(name).Alive() {
+		if name != ks.Name() && view.Node(name).Alive() {
 			others = append(others, name)
 		}
 	}
 	if len(others) == 0 {
 		return true
 	}
-	answers := m.needs.Survey.Daemons(ctx, others)
+	answers := ks.needs.Survey.Daemons(ctx, others)
 	ready = true
 	for _, name := range others {
 		is, answered := answers[name]
@@ -85,11 +85,11 @@ func (m *Keys) askDaemons(ctx context.Context, t *member.Term, view *state.State
 		if !answered || is.Format == n.Format && is.Version == n.Version {
 			continue
 		}
-		m.Log().Info("a node runs another daemon than the log knows: the log is corrected", "node", name, "version", is.Version, "format", is.Format)
-		r, err := m.Commit(ctx, &state.Command{Term: t.Number, By: m.Name(),
+		ks.Log().Info("a node runs another daemon than the log knows: the log is corrected", "node", name, "version", is.Version, "format", is.Format)
+		r, err := ks.Commit(ctx, &state.Command{Term: t.Number, By: ks.Name(),
 			NodeBoot: &state.NodeBoot{Node: name, BootID: n.BootID, Life: n.Life, Version: is.Version, Format: is.Format}})
 		if err != nil || r.Refused != "" {
-			m.Log().Warn("the log still has the wrong version of a node's daemon; it is asked again", "node", name, "refused", r.Refused, "error", err)
+			ks.Log().Warn("the log still has the wrong version of a node's daemon; it is asked again", "node", name, "refused", r.Refused, "error", err)
 		}
 	}
 	return ready

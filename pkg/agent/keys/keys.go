@@ -100,31 +100,31 @@ func New(own *member.Member, needs Needs) *Keys {
 }
 
 // Lead does what rotations need next of the leader. Of the leader's loop.
-func (m *Keys) Lead(t *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
-	if m.term != t {
-		m.term, m.gossipKey, m.ca, m.daemons = t, &gossipRotation{}, &caRotation{}, &daemons{}
+func (ks *Keys) Lead(t *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
+	if ks.term != t {
+		ks.term, ks.gossipKey, ks.ca, ks.daemons = t, &gossipRotation{}, &caRotation{}, &daemons{}
 	}
-	m.reconcileDaemons(t, view, now)
-	m.reconcileGossipRotation(t, view, now)
-	m.reconcileCARotation(t, volume, view, now)
+	ks.reconcileDaemons(t, view, now)
+	ks.reconcileGossipRotation(t, view, now)
+	ks.reconcileCARotation(t, volume, view, now)
 }
 
 // PostponeRings returns true while the log is replayed up to the entry that this node already trusts. Pass starts the
 // rings afterwards. Call it only from the loop.
-func (m *Keys) PostponeRings() bool {
-	if !m.TrustsAhead(m.View()) {
+func (ks *Keys) PostponeRings() bool {
+	if !ks.TrustsAhead(ks.View()) {
 		return false
 	}
-	m.ringsLater = true
+	ks.ringsLater = true
 	return true
 }
 
 // GossipKeys makes the keys that the log has now, for rings that begin. The first one signs. Of the loop.
-func (m *Keys) GossipKeys() ([][]byte, error) {
-	numbers := m.View().GossipKeyNumbers()
-	keys, err := m.gossipKeys(numbers)
+func (ks *Keys) GossipKeys() ([][]byte, error) {
+	numbers := ks.View().GossipKeyNumbers()
+	keys, err := ks.gossipKeys(numbers)
 	if err == nil {
-		m.gossip = numbers
+		ks.gossip = numbers
 	}
 	return keys, err
 }

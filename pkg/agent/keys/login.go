@@ -12,41 +12,41 @@ import (
 )
 
 // Login finds the person whose browser has the secret. Any goroutine.
-func (m *Keys) Login(secret, from string) (name string, role api.Role, ok bool) {
-	c := clients.List(m.View().Clients).Login(clients.InUse, api.LoginDigest(secret), m.Wall())
+func (ks *Keys) Login(secret, from string) (name string, role api.Role, ok bool) {
+	c := clients.List(ks.View().Clients).Login(clients.InUse, api.LoginDigest(secret), ks.Wall())
 	if c == nil {
 		return "", api.RoleNone, false
 	}
-	m.clients.called(c.Name, c.Number, from, m.Wall())
+	ks.clients.called(c.Name, c.Number, from, ks.Wall())
 	return c.Name, api.Role(c.Role), true
 }
 
 // AddLogin allows a link. Of the leader.
-func (m *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (api.Reply, error) {
+func (ks *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (api.Reply, error) {
 	if err := identity.CheckName("login", n.Name); err != nil {
 		return api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
 	ttl := cmp.Or(time.Duration(n.TTL*float64(time.Second)), api.DefaultLoginTTL)
-	add := &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: n.Digest, Expires: m.Wall().Add(ttl), Login: true}
-	r, err := m.Commit(ctx, &state.Command{ID: n.ID, By: who.String(), ClientAdd: add})
+	add := &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: n.Digest, Expires: ks.Wall().Add(ttl), Login: true}
+	r, err := ks.Commit(ctx, &state.Command{ID: n.ID, By: who.String(), ClientAdd: add})
 	return api.Reply{Index: r.Index, Refused: r.Refused}, err
 }
 
 // OpenLogin uses a link. Of the leader.
-func (m *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (api.Reply, error) {
+func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (api.Reply, error) {
 	open := &state.LoginOpen{Link: api.LoginDigest(q.Link), Key: q.Digest}
 	// Anybody who reaches a console can try links, so wrong ones must not get into the log.
-	_, refused := clients.List(m.View().Clients).Opened(open, m.Wall())
+	_, refused := clients.List(ks.View().Clients).Opened(open, ks.Wall())
 	if refused == "" {
-		r, err := m.Commit(ctx, &state.Command{By: who.String(), LoginOpen: open})
+		r, err := ks.Commit(ctx, &state.Command{By: who.String(), LoginOpen: open})
 		if err != nil {
 			return api.Reply{}, err
 		}
 		refused = r.Refused
 	}
 	// The list decides and not the refusal, because a browser sends its form again after a second tap or a lost answer.
-	view := m.View()
-	c := clients.List(view.Clients).Login(clients.InUse, q.Digest, m.Wall())
+	view := ks.View()
+	c := clients.List(view.Clients).Login(clients.InUse, q.Digest, ks.Wall())
 	if c == nil {
 		return api.Reply{Refused: cmp.Or(refused, "the login was deleted in the meantime")}, nil
 	}
@@ -54,13 +54,13 @@ func (m *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (
 }
 
 // CloseLogin deletes the login whose browser has the secret. Of the leader.
-func (m *Keys) CloseLogin(ctx context.Context, who api.Caller, q api.CloseLogin) (api.Reply, error) {
-	view := m.View()
-	c := clients.List(view.Clients).Login(clients.InUse, api.LoginDigest(q.Secret), m.Wall())
+func (ks *Keys) CloseLogin(ctx context.Context, who api.Caller, q api.CloseLogin) (api.Reply, error) {
+	view := ks.View()
+	c := clients.List(view.Clients).Login(clients.InUse, api.LoginDigest(q.Secret), ks.Wall())
 	if c == nil {
 		return api.Reply{Index: view.Index, Already: true, Sentence: "the login had ended"}, nil
 	}
 	gone := &state.ClientDelete{Names: []string{c.Name}}
-	r, err := m.Commit(ctx, &state.Command{By: "login:" + c.Name + " at " + who.String(), ClientDelete: gone})
+	r, err := ks.Commit(ctx, &state.Command{By: "login:" + c.Name + " at " + who.String(), ClientDelete: gone})
 	return api.Reply{Index: r.Index, Refused: r.Refused, Sentence: c.Name + " has logged out"}, err
 }

@@ -24,41 +24,41 @@ const (
 )
 
 // followMemberKeys makes this node go by the keys that the log lists. Of the loop.
-func (m *Keys) followMemberKeys(view *state.State) {
-	if view.Certs == m.certs {
+func (ks *Keys) followMemberKeys(view *state.State) {
+	if view.Certs == ks.certs {
 		return
 	}
-	if now := m.id.Keyring(); now != nil && view.Index < now.At {
+	if now := ks.id.Keyring(); now != nil && view.Index < now.At {
 		return // the log is being read again, or was cut by a forced configuration: this node follows it when it is as far
 	}
-	m.certs = view.Certs
+	ks.certs = view.Certs
 	keys, open := view.MemberKeys()
 	if keys == nil {
 		return
 	}
-	store := m.id.FollowKeys(&identity.Keyring{At: view.Index, Keys: keys, Open: open})
+	store := ks.id.FollowKeys(&identity.Keyring{At: view.Index, Keys: keys, Open: open})
 	if store == nil {
 		return
 	}
-	m.needs.Links.CheckCertificates()
-	m.Go(func(context.Context) {
+	ks.needs.Links.CheckCertificates()
+	ks.Go(func(context.Context) {
 		if err := store(); err != nil {
-			m.Log().Warn("cannot store the members' keys; this node learns them again after a restart", "error", err)
+			ks.Log().Warn("cannot store the members' keys; this node learns them again after a restart", "error", err)
 		}
 	})
 }
 
 // untold is what the log has yet to hear of this node's certificate; nil: nothing. Of the loop.
-func (m *Keys) untold(view *state.State, now lease.Instant) *state.Command {
-	c := &state.CertInUse{Node: m.Name(), Number: m.id.Number()}
-	newer := c.Number > view.CertFloor(m.Name())
-	if keys, _ := view.MemberKeys(); newer || keys[m.Name()] == "" {
-		settled := m.behind == 0 || now.Sub(m.behind) >= keysSettle*m.needs.VoterOutlives
+func (ks *Keys) untold(view *state.State, now lease.Instant) *state.Command {
+	c := &state.CertInUse{Node: ks.Name(), Number: ks.id.Number()}
+	newer := c.Number > view.CertFloor(ks.Name())
+	if keys, _ := view.MemberKeys(); newer || keys[ks.Name()] == "" {
+		settled := ks.behind == 0 || now.Sub(ks.behind) >= keysSettle*ks.needs.VoterOutlives
 		switch {
 		case len(view.BehindFormat(keysFormat)) > 0:
-			m.behind = now
-		case settled && (keys != nil || m.daemons.understand(now)):
-			c.Key = m.id.KeyDigest()
+			ks.behind = now
+		case settled && (keys != nil || ks.daemons.understand(now)):
+			c.Key = ks.id.KeyDigest()
 		}
 	}
 	command := &state.Command{CertInUse: c}

@@ -45,98 +45,98 @@ const (
 )
 
 // CertFloor is the lowest number of a node's certificate that is good, by the newest state here.
-func (m *Keys) CertFloor(node string) uint64 { return m.View().CertFloor(node) }
+func (ks *Keys) CertFloor(node string) uint64 { return ks.View().CertFloor(node) }
 
 // Pass makes this node follow what the log says of certificates and keys. Of the loop.
-func (m *Keys) Pass(view *state.State, now lease.Instant) {
-	if m.TrustsAhead(view) {
+func (ks *Keys) Pass(view *state.State, now lease.Instant) {
+	if ks.TrustsAhead(view) {
 		return
 	}
-	if m.ringsLater {
-		m.ringsLater = false
-		m.needs.Rings.Reconcile(view.Definition)
+	if ks.ringsLater {
+		ks.ringsLater = false
+		ks.needs.Rings.Reconcile(view.Definition)
 	}
-	if numbers := view.GossipKeyNumbers(); m.gossip != nil && !slices.Equal(numbers, m.gossip) {
-		m.changeGossipKeys(numbers)
+	if numbers := view.GossipKeyNumbers(); ks.gossip != nil && !slices.Equal(numbers, ks.gossip) {
+		ks.changeGossipKeys(numbers)
 	}
-	if now.Sub(m.checked) >= checkCerts {
-		m.checked = now
-		m.reconcileClients(view, m.Wall())
+	if now.Sub(ks.checked) >= checkCerts {
+		ks.checked = now
+		ks.reconcileClients(view, ks.Wall())
 		if view.Certs != nil {
-			m.needs.Links.CheckCertificates()
+			ks.needs.Links.CheckCertificates()
 		}
 	}
 	if view.CA != nil {
-		m.reconcileTrust(view, now)
+		ks.reconcileTrust(view, now)
 	}
-	m.followMemberKeys(view)
-	own := m.id.Number()
+	ks.followMemberKeys(view)
+	own := ks.id.Number()
 	switch {
-	case m.renewing || view.Node(m.Name()) == nil || !m.trust.follows(view):
-	case own < view.CertWanted(m.Name()):
-		m.renewInTurn(view, now)
-	case m.said == 0 || now.Sub(m.said) >= sayAgain:
-		if c := m.untold(view, now); c != nil {
-			m.said = now
-			m.Submit(c)
+	case ks.renewing || view.Node(ks.Name()) == nil || !ks.trust.follows(view):
+	case own < view.CertWanted(ks.Name()):
+		ks.renewInTurn(view, now)
+	case ks.said == 0 || now.Sub(ks.said) >= sayAgain:
+		if c := ks.untold(view, now); c != nil {
+			ks.said = now
+			ks.Submit(c)
 		}
 	}
 }
 
 // renewInTurn renews this node's certificate when the living nodes before it have theirs, so that one node's connections are
 // made anew at a time. It waits renewPatience for each of them: those that come after a silent one then keep their order.
-func (m *Keys) renewInTurn(view *state.State, now lease.Instant) {
-	number := view.CertWanted(m.Name())
-	if m.wanted != number {
-		m.wanted, m.since = number, now
+func (ks *Keys) renewInTurn(view *state.State, now lease.Instant) {
+	number := view.CertWanted(ks.Name())
+	if ks.wanted != number {
+		ks.wanted, ks.since = number, now
 	}
-	if now < m.retry {
+	if now < ks.retry {
 		return
 	}
 	before := 0
 	for _, name := range view.NodeNames() {
-		if name == m.Name() {
+		if name == ks.Name() {
 			break
 		}
 		if view.CertWanted(name) != 0 && view.Node(name).Alive() {
 			before++
 		}
 	}
-	if now.Sub(m.since) < time.Duration(before)*renewPatience {
+	if now.Sub(ks.since) < time.Duration(before)*renewPatience {
 		return
 	}
-	m.renewing = true
-	m.Go(func(context.Context) {
-		err := m.id.Renew(number)
+	ks.renewing = true
+	ks.Go(func(context.Context) {
+		err := ks.id.Renew(number)
 		if err == nil {
-			ctx, cancel := context.WithTimeout(m.Context(), renewLimit)
+			ctx, cancel := context.WithTimeout(ks.Context(), renewLimit)
 			defer cancel()
-			if left := m.needs.Links.Renewed(ctx); left != nil {
-				m.Log().Warn("some connections still use the old certificate; closing them", "error", left)
+			if left := ks.needs.Links.Renewed(ctx); left != nil {
+				ks.Log().Warn("some connections still use the old certificate; closing them", "error", left)
 			}
 		}
-		m.OnLoop(func() { m.gotRenewed(err) })
+		ks.OnLoop(func() { ks.gotRenewed(err) })
 	})
 }
 
-func (m *Keys) gotRenewed(err error) {
-	m.renewing = false
+func (ks *Keys) gotRenewed(err error) {
+	ks.renewing = false
 	if err != nil {
-		m.retry = m.Now().Add(renewPatience / 2)
-		m.Log().Error("cannot renew this node's certificate; the old one is still valid, and the node will try again", "error", err)
+		ks.retry = ks.Now().Add(renewPatience / 2)
+		ks.Log().Error("cannot renew this node's certificate; the old one is still valid, and the node will try again", "error", err)
 		return
 	}
-	m.said, m.trust.done = 0, nil // the CA of the certificate before may be forgotten now
-	if d := m.View().Definition; d != nil && d.Repository() != nil {
-		m.said = m.Now().Add(voterFollows - sayAgain)
+	ks.said, ks.trust.done = 0, nil // the CA of the certificate before may be forgotten now
+	if d := ks.View().Definition; d != nil && d.Repository() != nil {
+		ks.said = ks.Now().Add(voterFollows - sayAgain)
 	}
-	m.Log().Info("this node uses a renewed certificate", "number", m.id.Number())
+	ks.Log().Info("this node uses a renewed certificate", "number", ks.id.Number())
 }
 
-func (m *Keys) gossipKeys(numbers []uint64) ([][]byte, error) {
+func (ks *Keys) gossipKeys(numbers []uint64) ([][]byte, error) {
 	var out [][]byte
 	for _, n := range numbers {
-		k, err := m.id.GossipKeyNumber(n, m.View().GossipKeyCA(n))
+		k, err := ks.id.GossipKeyNumber(n, ks.View().GossipKeyCA(n))
 		if err != nil {
 			return nil, fmt.Errorf("make gossip key %d: %w", n, err)
 		}
@@ -145,17 +145,17 @@ func (m *Keys) gossipKeys(numbers []uint64) ([][]byte, error) {
 	return out, nil
 }
 
-func (m *Keys) changeGossipKeys(numbers []uint64) {
-	keys, err := m.gossipKeys(numbers)
+func (ks *Keys) changeGossipKeys(numbers []uint64) {
+	keys, err := ks.gossipKeys(numbers)
 	if err == nil {
-		err = m.needs.Rings.SetKeys(keys)
+		err = ks.needs.Rings.SetKeys(keys)
 	}
-	m.gossip = numbers
+	ks.gossip = numbers
 	if err != nil {
-		m.Log().Error("cannot change the gossip keys; heartbeats continue on the other paths", "error", err)
+		ks.Log().Error("cannot change the gossip keys; heartbeats continue on the other paths", "error", err)
 		return
 	}
-	m.Log().Info("changing the gossip keys", "sent_with", numbers[0], "understood", numbers)
+	ks.Log().Info("changing the gossip keys", "sent_with", numbers[0], "understood", numbers)
 }
 
 // gossipRotation is what a leader's loop knows of a rotation of the gossip key.
@@ -167,8 +167,8 @@ type gossipRotation struct {
 }
 
 // tendGossipRotation takes the next step of a rotation when every living node has the one before. Of the leader's loop.
-func (m *Keys) reconcileGossipRotation(led *member.Term, view *state.State, now lease.Instant) {
-	r := m.gossipKey
+func (ks *Keys) reconcileGossipRotation(led *member.Term, view *state.State, now lease.Instant) {
+	r := ks.gossipKey
 	next := view.NextGossipStep()
 	switch {
 	case next == nil:
@@ -180,19 +180,19 @@ func (m *Keys) reconcileGossipRotation(led *member.Term, view *state.State, now 
 	case now.Sub(r.since) < gossipSettle || r.busy.Load():
 		return
 	}
-	followers := m.needs.Log.Followers()
+	followers := ks.needs.Log.Followers()
 	for _, name := range view.NodeNames() {
-		if n := view.Node(name); name != m.Name() && n.Alive() && followers[n.RaftID].LastIndex < r.index {
+		if n := view.Node(name); name != ks.Name() && n.Alive() && followers[n.RaftID].LastIndex < r.index {
 			return
 		}
 	}
 	r.busy.Store(true)
-	m.Go(func(context.Context) {
+	ks.Go(func(context.Context) {
 		defer r.busy.Store(false)
 		ctx, cancel := context.WithTimeout(led.Context, 5*time.Second)
 		defer cancel()
-		if res, err := m.Commit(ctx, &state.Command{Term: led.Number, GossipKey: next}); err != nil || res.Refused != "" {
-			m.Log().Warn("a step of the gossip key's rotation failed; trying again", "step", next.Step, "refused", res.Refused, "error", err)
+		if res, err := ks.Commit(ctx, &state.Command{Term: led.Number, GossipKey: next}); err != nil || res.Refused != "" {
+			ks.Log().Warn("a step of the gossip key's rotation failed; trying again", "step", next.Step, "refused", res.Refused, "error", err)
 		}
 	})
 }

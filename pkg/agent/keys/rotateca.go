@@ -58,56 +58,56 @@ func termsOf(view *state.State) identity.Terms {
 
 // TrustsAhead reports whether this node goes by a newer entry than this state has: the log is being read again after a
 // start. What the state says of CAs and gossip keys is over then.
-func (m *Keys) TrustsAhead(view *state.State) bool {
-	return view.Index < m.id.TrustedAt()
+func (ks *Keys) TrustsAhead(view *state.State) bool {
+	return view.Index < ks.id.TrustedAt()
 }
 
 // tendTrust makes this node trust whom the log says, and tells the log when it holds the next CA. Of the loop.
-func (m *Keys) reconcileTrust(view *state.State, now lease.Instant) {
-	k := &m.trust
+func (ks *Keys) reconcileTrust(view *state.State, now lease.Instant) {
+	k := &ks.trust
 	if k.busy || now < k.retry {
 		return
 	}
 	if !k.follows(view) {
 		terms, ca := termsOf(view), view.CA
-		if !m.id.Follows(terms) {
+		if !ks.id.Follows(terms) {
 			k.busy = true
-			m.Go(func(context.Context) {
-				err := m.id.Follow(terms)
-				m.OnLoop(func() { m.gotFollowed(ca, err) })
+			ks.Go(func(context.Context) {
+				err := ks.id.Follow(terms)
+				ks.OnLoop(func() { ks.gotFollowed(ca, err) })
 			})
 			return
 		}
 		k.done = ca
 	}
 	next := view.NextCA()
-	if next == nil || next.Name == "" || next.Held[m.Name()] != "" || !m.id.HoldsCA(next.Name) || k.said != 0 && now.Sub(k.said) < sayAgain {
+	if next == nil || next.Name == "" || next.Held[ks.Name()] != "" || !ks.id.HoldsCA(next.Name) || k.said != 0 && now.Sub(k.said) < sayAgain {
 		return
 	}
 	k.said = now
-	m.Submit(&state.Command{CA: &state.CAStep{Step: state.CAHold, Name: next.Name, Node: m.Name(), MemberCert: m.id.MemberCertDigest()}})
+	ks.Submit(&state.Command{CA: &state.CAStep{Step: state.CAHold, Name: next.Name, Node: ks.Name(), MemberCert: ks.id.MemberCertDigest()}})
 }
 
-func (m *Keys) gotFollowed(ca *state.CA, err error) {
-	k := &m.trust
+func (ks *Keys) gotFollowed(ca *state.CA, err error) {
+	k := &ks.trust
 	k.busy = false
 	if err != nil {
-		k.retry = m.Now().Add(trustRetry)
-		m.Log().Error("cannot switch to the CA that the cluster uses", "error", err)
+		k.retry = ks.Now().Add(trustRetry)
+		ks.Log().Error("cannot switch to the CA that the cluster uses", "error", err)
 		return
 	}
 	k.done = ca
-	m.needs.Links.CheckCertificates()
-	m.Log().Info("the CAs that this node trusts have changed", "signs", m.id.SigningCA())
+	ks.needs.Links.CheckCertificates()
+	ks.Log().Info("the CAs that this node trusts have changed", "signs", ks.id.SigningCA())
 }
 
 // serveTakeCA takes the key of the next CA. Whoever sends it: it counts only if the log names it.
-func (m *Keys) serveTakeCA(_ context.Context, _ string, n identity.NewCA) ([]byte, error) {
-	view := m.View()
+func (ks *Keys) serveTakeCA(_ context.Context, _ string, n identity.NewCA) ([]byte, error) {
+	view := ks.View()
 	if next := view.NextCA(); next == nil || next.Name != n.Name() {
 		return nil, errors.New("this node's log does not name that CA yet")
 	}
-	return nil, m.id.TakeCA(&n, view.Index)
+	return nil, ks.id.TakeCA(&n, view.Index)
 }
 
 // caRotation is what a leader's loop knows of a rotation of the CA.
@@ -118,8 +118,8 @@ type caRotation struct {
 }
 
 // tendCARotation does what the rotation of the CA needs next. Of the leader's loop.
-func (m *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
-	r := m.ca
+func (ks *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
+	r := ks.ca
 	next := view.NextCA()
 	if next == nil || r.busy.Load() {
 		return
@@ -141,25 +141,25 @@ func (m *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view 
 		step = &state.CAStep{Step: state.CAUse, Name: next.Name}
 	}
 	r.busy.Store(true)
-	m.Go(func(context.Context) {
+	ks.Go(func(context.Context) {
 		defer r.busy.Store(false)
 		ctx, cancel := context.WithTimeout(led.Context, caLimit)
 		defer cancel()
 		var err error
 		if step == nil {
-			step, err = m.spreadCA(ctx, r, view)
+			step, err = ks.spreadCA(ctx, r, view)
 		}
 		if err == nil && step != nil {
-			err = m.proposeCAStep(ctx, led, step)
+			err = ks.proposeCAStep(ctx, led, step)
 		}
 		if err != nil && led.Context.Err() == nil {
-			m.Log().Warn("a step of the CA's rotation failed; trying again", "error", err)
+			ks.Log().Warn("a step of the CA's rotation failed; trying again", "error", err)
 		}
 	})
 }
 
-func (m *Keys) proposeCAStep(ctx context.Context, led *member.Term, step *state.CAStep) error {
-	res, err := m.Commit(ctx, &state.Command{Term: led.Number, CA: step})
+func (ks *Keys) proposeCAStep(ctx context.Context, led *member.Term, step *state.CAStep) error {
+	res, err := ks.Commit(ctx, &state.Command{Term: led.Number, CA: step})
 	if err == nil && res.Refused != "" {
 		err = errors.New(res.Refused)
 	}
@@ -171,33 +171,33 @@ func (m *Keys) proposeCAStep(ctx context.Context, led *member.Term, step *state.
 
 // spreadCA gives the next CA to the members that do not hold it. If this leader does not itself, it makes one, for the
 // log to name.
-func (m *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) (*state.CAStep, error) {
+func (ks *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) (*state.CAStep, error) {
 	name := view.NextCA().Name
-	if !m.id.HoldsCA(name) {
+	if !ks.id.HoldsCA(name) {
 		if made := r.made; made != nil && made.Name() == name {
-			return nil, m.id.TakeCA(made, view.Index)
+			return nil, ks.id.TakeCA(made, view.Index)
 		}
-		made, crossSigned, former, err := m.id.NextCA()
+		made, crossSigned, former, err := ks.id.NextCA()
 		if err != nil {
 			return nil, err
 		}
 		r.made = made
 		return &state.CAStep{Step: state.CAOffer, Name: made.Name(), Former: former, CrossSigned: crossSigned}, nil
 	}
-	ca, err := m.id.GiveCA(name)
+	ca, err := ks.id.GiveCA(name)
 	if err != nil {
 		return nil, err
 	}
 	var wg sync.WaitGroup
 	for _, node := range view.NodeNames() { // also to one that was left out and is back in time
-		if node == m.Name() || view.NextCA().Held[node] != "" || !view.Node(node).Alive() {
+		if node == ks.Name() || view.NextCA().Held[node] != "" || !view.Node(node).Alive() {
 			continue
 		}
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, giveLimit)
 			defer cancel()
-			if _, err := member.Ask[[]byte](ctx, m.Member, node, rpcTakeCA, ca); err != nil {
-				m.Log().Info("a node has not accepted the new CA yet; asking it again", "to", node, "error", err)
+			if _, err := member.Ask[[]byte](ctx, ks.Member, node, rpcTakeCA, ca); err != nil {
+				ks.Log().Info("a node has not accepted the new CA yet; asking it again", "to", node, "error", err)
 			}
 		})
 	}
@@ -206,11 +206,11 @@ func (m *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) (
 }
 
 // Authority is what the status says of the CA.
-func (m *Keys) Authority(view *state.State) api.Authority {
+func (ks *Keys) Authority(view *state.State) api.Authority {
 	name, _ := view.SigningCA()
 	a := api.Authority{Name: name, Waits: view.CAWaits()}
 	if name == "" {
-		a.Name = m.id.SigningCA()
+		a.Name = ks.id.SigningCA()
 	}
 	if next := view.NextCA(); next != nil && next.Used != 0 {
 		a.Step = api.AuthorityUse

@@ -34,9 +34,9 @@ func New(own *member.Member, run func(context.Context, executor.Command) executo
 }
 
 // Start begins to measure.
-func (m *Load) Start() { m.Go(m.keep) }
+func (lo *Load) Start() { lo.Go(lo.keep) }
 
-func (m *Load) keep(ctx context.Context) {
+func (lo *Load) keep(ctx context.Context) {
 	var reader monitor.LoadReader
 	told, silent := map[string]float64{}, map[string]string{}
 	tick := time.NewTicker(measureEvery)
@@ -47,18 +47,18 @@ func (m *Load) keep(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		view := m.View()
-		inc := m.Incarnation(view)
+		view := lo.View()
+		inc := lo.Incarnation(view)
 		if view.Definition == nil || inc == 0 {
 			continue
 		}
-		groups := dynamicGroups(view.Definition, m.Name())
+		groups := dynamicGroups(view.Definition, lo.Name())
 		if len(groups) == 0 {
 			continue
 		}
-		ms, news := m.measure(ctx, &reader, groups, told, silent)
+		ms, news := lo.measure(ctx, &reader, groups, told, silent)
 		if news {
-			m.Submit(&state.Command{Measure: &state.Measure{Node: m.Name(), Incarnation: inc, Measures: ms}})
+			lo.Submit(&state.Command{Measure: &state.Measure{Node: lo.Name(), Incarnation: inc, Measures: ms}})
 		}
 	}
 }
@@ -76,7 +76,7 @@ func dynamicGroups(d *cluster.Definition, node string) []*cluster.ResourceGroup 
 
 // measure reads what the groups want, and reports whether any of it has changed enough to be told. silent keeps why a group's script
 // has no answer, so that each cause is logged once and not every few seconds.
-func (m *Load) measure(ctx context.Context, r *monitor.LoadReader, groups []*cluster.ResourceGroup, told map[string]float64,
+func (lo *Load) measure(ctx context.Context, r *monitor.LoadReader, groups []*cluster.ResourceGroup, told map[string]float64,
 	silent map[string]string) (state.Measures, bool) {
 	var ms state.Measures
 	news := false
@@ -94,10 +94,10 @@ func (m *Load) measure(ctx context.Context, r *monitor.LoadReader, groups []*clu
 		if g.NodePriorityScript == "" {
 			continue
 		}
-		v, err := m.askScript(ctx, g)
+		v, err := lo.askScript(ctx, g)
 		if err != nil {
 			if silent[g.Name] != err.Error() {
-				m.Log().Warn("the script of the dynamic node priority gave no answer", "group", g.Name, "error", err)
+				lo.Log().Warn("the script of the dynamic node priority gave no answer", "group", g.Name, "error", err)
 			}
 			silent[g.Name] = err.Error()
 			continue
@@ -115,13 +115,13 @@ func (m *Load) measure(ctx context.Context, r *monitor.LoadReader, groups []*clu
 
 // askScript runs a group's own script. Its answer is the first number that it prints, or else its exit status, as PowerHA's
 // scripts give it.
-func (m *Load) askScript(ctx context.Context, g *cluster.ResourceGroup) (float64, error) {
+func (lo *Load) askScript(ctx context.Context, g *cluster.ResourceGroup) (float64, error) {
 	limit := g.NodePriorityTimeout
 	if limit <= 0 {
 		limit = scriptTimeout
 	}
-	o := m.run(ctx, executor.Command{Scope: executor.Scope{Group: g.Name, Name: "node_priority"}, Op: "monitor", Path: g.NodePriorityScript,
-		Timeout: limit, Unrecorded: true, Env: []string{"HOLDFAST_GROUP=" + g.Name, "HOLDFAST_NODE=" + m.Name()}})
+	o := lo.run(ctx, executor.Command{Scope: executor.Scope{Group: g.Name, Name: "node_priority"}, Op: "monitor", Path: g.NodePriorityScript,
+		Timeout: limit, Unrecorded: true, Env: []string{"HOLDFAST_GROUP=" + g.Name, "HOLDFAST_NODE=" + lo.Name()}})
 	if w := strings.Fields(o.Output); len(w) > 0 {
 		if v, err := strconv.ParseFloat(w[0], 64); err == nil {
 			return v, nil

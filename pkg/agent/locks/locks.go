@@ -96,16 +96,16 @@ func New(own *member.Member, needs Needs) *Locks {
 }
 
 // Start begins to watch the sessions, until ctx ends.
-func (m *Locks) Start(ctx context.Context) {
-	m.ctx = ctx
-	m.Go(func(context.Context) { m.keepLocks(ctx) })
+func (lk *Locks) Start(ctx context.Context) {
+	lk.ctx = ctx
+	lk.Go(func(context.Context) { lk.keepLocks(ctx) })
 }
 
 // LookForNews wakes those who wait for locks. It is called by the log after each entry.
-func (m *Locks) LookForNews(view *state.State) {
-	if c := view.LocksChanged(); c != m.seen {
-		m.seen = c
-		m.news.Fire()
+func (lk *Locks) LookForNews(view *state.State) {
+	if c := view.LocksChanged(); c != lk.seen {
+		lk.seen = c
+		lk.news.Fire()
 	}
 }
 
@@ -116,14 +116,14 @@ const forwardLimit = 6 * time.Second
 const lockPace = 250 * time.Millisecond
 
 // keepLocks watches the sessions of this node until ctx ends. It sleeps while there are none.
-func (m *Locks) keepLocks(ctx context.Context) {
+func (lk *Locks) keepLocks(ctx context.Context) {
 	tick := time.NewTicker(lockPace)
 	defer tick.Stop()
 	tick.Stop()
 	idle := true
 	for {
-		news := m.news.Wait()
-		busy := m.reconcileLocks(ctx)
+		news := lk.news.Wait()
+		busy := lk.reconcileLocks(ctx)
 		switch {
 		case busy && idle:
 			tick.Reset(lockPace)
@@ -141,44 +141,44 @@ func (m *Locks) keepLocks(ctx context.Context) {
 }
 
 // tendLocks is one look at all sessions. It reports whether there are any.
-func (m *Locks) reconcileLocks(ctx context.Context) bool {
-	view, now := m.View(), m.Now()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, s := range m.sessions {
-		switch isolated := m.withoutGrant(s, now); {
+func (lk *Locks) reconcileLocks(ctx context.Context) bool {
+	view, now := lk.View(), lk.Now()
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	for _, s := range lk.sessions {
+		switch isolated := lk.withoutGrant(s, now); {
 		case view.Index >= s.index && view.LockSession(s.id) == nil:
-			m.lose(s, "the cluster has ended it")
-			delete(m.sessions, s.id)
+			lk.lose(s, "the cluster has ended it")
+			delete(lk.sessions, s.id)
 		case isolated > 0 && len(s.held) > 0:
-			m.lose(s, fmt.Sprintf("node %s has not heard a leader for %.1f s, so others may get its locks", m.Name(), isolated.Seconds()))
+			lk.lose(s, fmt.Sprintf("node %s has not heard a leader for %.1f s, so others may get its locks", lk.Name(), isolated.Seconds()))
 		case s.keeps == 0 && now.Sub(s.heard) >= s.ttl:
-			m.lose(s, fmt.Sprintf("its client has been silent for %s", s.ttl))
+			lk.lose(s, fmt.Sprintf("its client has been silent for %s", s.ttl))
 		}
 		// Its client first: it is told, or has given up by itself.
-		if s.lost != "" && m.sessions[s.id] == s && (s.told || s.keeps == 0 && now.Sub(s.heard) >= s.ttl) {
-			m.end(s.id)
+		if s.lost != "" && lk.sessions[s.id] == s && (s.told || s.keeps == 0 && now.Sub(s.heard) >= s.ttl) {
+			lk.end(s.id)
 		}
 	}
-	m.claimStrays(view, now)
-	for id, busy := range m.ending {
+	lk.claimStrays(view, now)
+	for id, busy := range lk.ending {
 		if view.LockSession(id) == nil {
-			delete(m.ending, id)
-			if s := m.sessions[id]; s != nil && s.keeps == 0 {
-				delete(m.sessions, id)
+			delete(lk.ending, id)
+			if s := lk.sessions[id]; s != nil && s.keeps == 0 {
+				delete(lk.sessions, id)
 			}
 		} else if !busy {
-			m.ending[id] = true
-			m.Go(func(context.Context) { m.endLockSession(ctx, id) })
+			lk.ending[id] = true
+			lk.Go(func(context.Context) { lk.endLockSession(ctx, id) })
 		}
 	}
-	return len(m.sessions)+len(m.strays)+len(m.ending) > 0
+	return len(lk.sessions)+len(lk.strays)+len(lk.ending) > 0
 }
 
 // withoutGrant is for how long this node has had no grant, once that is too long; else 0.
-func (m *Locks) withoutGrant(s *session, now lease.Instant) time.Duration {
-	v, view := cmp.Or(m.Shared.Lease.Load(), &member.Lease{}), m.View()
-	soft := state.Timings(view, m.Name()).Soft // it is shortened before the deadman's is
+func (lk *Locks) withoutGrant(s *session, now lease.Instant) time.Duration {
+	v, view := cmp.Or(lk.Shared.Lease.Load(), &member.Lease{}), lk.View()
+	soft := state.Timings(view, lk.Name()).Soft // it is shortened before the deadman's is
 	if v.Soft != 0 {
 		soft = min(soft, v.Soft)
 	}
@@ -192,27 +192,27 @@ func (m *Locks) withoutGrant(s *session, now lease.Instant) time.Duration {
 }
 
 // claimStrays gives the clients of an earlier daemon of this node the TTL to come back; then their sessions end.
-func (m *Locks) claimStrays(view *state.State, now lease.Instant) {
+func (lk *Locks) claimStrays(view *state.State, now lease.Instant) {
 	found := map[string]bool{}
 	if view.Locks != nil {
 		for id, x := range view.Locks.Sessions {
-			if _, ending := m.ending[id]; x.Node != m.Name() || m.sessions[id] != nil || ending {
+			if _, ending := lk.ending[id]; x.Node != lk.Name() || lk.sessions[id] != nil || ending {
 				continue
 			}
 			found[id] = true
-			if since, ok := m.strays[id]; !ok {
-				m.strays[id] = now
+			if since, ok := lk.strays[id]; !ok {
+				lk.strays[id] = now
 			} else if now.Sub(since) >= x.TTL {
-				m.Log().Info("a lock session is ended: no client has claimed it since the daemon was started", "session", id, "who", x.Who)
-				m.ending[id] = false
+				lk.Log().Info("a lock session is ended: no client has claimed it since the daemon was started", "session", id, "who", x.Who)
+				lk.ending[id] = false
 			}
 		}
 	}
-	maps.DeleteFunc(m.strays, func(id string, _ lease.Instant) bool { return !found[id] })
+	maps.DeleteFunc(lk.strays, func(id string, _ lease.Instant) bool { return !found[id] })
 }
 
 // lose tells the session's client, now or when it asks.
-func (m *Locks) lose(s *session, why string) {
+func (lk *Locks) lose(s *session, why string) {
 	if s.lost == "" {
 		s.lost = why
 		close(s.done)
@@ -220,22 +220,22 @@ func (m *Locks) lose(s *session, why string) {
 }
 
 // endLockSession has the log end a session; if that does not succeed it is tried again by tendLocks.
-func (m *Locks) endLockSession(ctx context.Context, id string) {
-	_, err := m.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: id, Node: m.Name()}})
+func (lk *Locks) endLockSession(ctx context.Context, id string) {
+	_, err := lk.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: id, Node: lk.Name()}})
 	if err != nil {
-		m.Log().Debug("end a lock session", "session", id, "error", err)
+		lk.Log().Debug("end a lock session", "session", id, "error", err)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if _, ok := m.ending[id]; ok {
-		m.ending[id] = false
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	if _, ok := lk.ending[id]; ok {
+		lk.ending[id] = false
 	}
 }
 
 // proposeLock brings a command of a session into the log, and tries again while there is no leader: the command is one
 // that may be repeated. An error with api.CodeUncertain: it may have been done.
-func (m *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result, error) {
-	if behind := m.View().BehindFormat(c.Needs()); len(behind) > 0 {
+func (lk *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result, error) {
+	if behind := lk.View().BehindFormat(c.Needs()); len(behind) > 0 {
 		return state.Result{}, api.Errorf(api.CodeRefused, "the daemon of %s is too old for locks: upgrade it first", text.ListOr(behind, ""))
 	}
 	ctx, cancel := context.WithTimeout(ctx, forwardLimit)
@@ -243,7 +243,7 @@ func (m *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result
 	sent := false
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		one := *c
-		res, err := m.Report(ctx, &one)
+		res, err := lk.Report(ctx, &one)
 		if err == nil {
 			return res, nil
 		}
@@ -253,17 +253,17 @@ func (m *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result
 			if sent {
 				return res, api.Errorf(api.CodeUncertain, "the leader's answer did not come: it may have been done")
 			}
-			return res, m.needs.Board.NoLeader()
+			return res, lk.needs.Board.NoLeader()
 		case <-time.After(pause):
 		}
 	}
 }
 
 // lockSession finds a client's session.
-func (m *Locks) lockSession(who api.Caller, id string) (*session, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s := m.sessions[id]
+func (lk *Locks) lockSession(who api.Caller, id string) (*session, error) {
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	s := lk.sessions[id]
 	switch {
 	case s == nil:
 		return nil, api.Errorf(api.CodeNotFound, "this daemon has no such lock session: if it was restarted, open it again")
@@ -274,7 +274,7 @@ func (m *Locks) lockSession(who api.Caller, id string) (*session, error) {
 }
 
 // OpenSession is OpenLocks of server.Locker.
-func (m *Locks) OpenSession(ctx context.Context, who api.Caller, r api.LockOpen) (api.LockSession, error) {
+func (lk *Locks) OpenSession(ctx context.Context, who api.Caller, r api.LockOpen) (api.LockSession, error) {
 	ttl := time.Duration(r.TTLSeconds * float64(time.Second))
 	switch {
 	case r.TTLSeconds == 0:
@@ -285,42 +285,42 @@ func (m *Locks) OpenSession(ctx context.Context, who api.Caller, r api.LockOpen)
 	if r.Again != (r.Session != "") {
 		return api.LockSession{}, api.Errorf(api.CodeInvalid, "session and again are used together, to open a session again")
 	}
-	s := &session{id: r.Session, who: who.String(), ttl: ttl, confirmed: m.Now(), held: map[string]uint64{}, done: make(chan struct{})}
+	s := &session{id: r.Session, who: who.String(), ttl: ttl, confirmed: lk.Now(), held: map[string]uint64{}, done: make(chan struct{})}
 	s.heard = s.confirmed
 	var err error
 	if r.Again {
-		err = m.openAgain(ctx, s)
+		err = lk.openAgain(ctx, s)
 	} else {
 		s.id = member.NewID()
-		err = m.openSession(ctx, s)
+		err = lk.openSession(ctx, s)
 	}
 	if err != nil {
 		return api.LockSession{}, err
 	}
-	m.news.Fire() // there is something to watch
-	return api.LockSession{Session: s.id, TTLSeconds: s.ttl.Seconds(), Node: m.Name()}, nil
+	lk.news.Fire() // there is something to watch
+	return api.LockSession{Session: s.id, TTLSeconds: s.ttl.Seconds(), Node: lk.Name()}, nil
 }
 
 // openSession opens a new one. Its id is used for one proposal only: what becomes of an attempt whose answer did not
 // come is a stray.
-func (m *Locks) openSession(ctx context.Context, s *session) error {
-	inc := m.Incarnation(m.View())
+func (lk *Locks) openSession(ctx context.Context, s *session) error {
+	inc := lk.Incarnation(lk.View())
 	if inc == 0 {
-		return api.Errorf(api.CodeUnavailable, "the cluster does not know this boot of node %s yet: nothing was done", m.Name())
+		return api.Errorf(api.CodeUnavailable, "the cluster does not know this boot of node %s yet: nothing was done", lk.Name())
 	}
-	c := &state.Command{LockOpen: &state.LockOpen{Session: s.id, Node: m.Name(), Incarnation: inc, Who: s.who, TTL: s.ttl}}
-	if view := m.View(); state.NumbersFacts(view) {
+	c := &state.Command{LockOpen: &state.LockOpen{Session: s.id, Node: lk.Name(), Incarnation: inc, Who: s.who, TTL: s.ttl}}
+	if view := lk.View(); state.NumbersFacts(view) {
 		c.LockOpen.Soft = state.Timings(view, "").Soft
 	}
-	if behind := m.View().BehindFormat(c.Needs()); len(behind) > 0 {
+	if behind := lk.View().BehindFormat(c.Needs()); len(behind) > 0 {
 		return api.Errorf(api.CodeRefused, "the daemon of %s is too old for locks: upgrade it first", text.ListOr(behind, ""))
 	}
 	ctx, cancel := context.WithTimeout(ctx, forwardLimit)
 	defer cancel()
-	res, err := m.Report(ctx, c)
+	res, err := lk.Report(ctx, c)
 	for errors.Is(err, member.ErrNoLeader) && ctx.Err() == nil {
 		<-time.After(50 * time.Millisecond)
-		res, err = m.Report(ctx, c)
+		res, err = lk.Report(ctx, c)
 	}
 	switch {
 	case err != nil:
@@ -329,30 +329,30 @@ func (m *Locks) openSession(ctx context.Context, s *session) error {
 		return api.Errorf(api.CodeRefused, "%s", res.Refused)
 	}
 	s.index = res.Index
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.sessions[s.id] = s
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	lk.sessions[s.id] = s
 	return nil
 }
 
 // openAgain finds the session that the daemon before this one had.
-func (m *Locks) openAgain(ctx context.Context, s *session) error {
-	m.mu.Lock()
-	old := m.sessions[s.id]
-	_, ending := m.ending[s.id]
-	m.mu.Unlock()
+func (lk *Locks) openAgain(ctx context.Context, s *session) error {
+	lk.mu.Lock()
+	old := lk.sessions[s.id]
+	_, ending := lk.ending[s.id]
+	lk.mu.Unlock()
 	if old != nil && old.lost == "" && old.who == s.who {
 		*s = session{id: old.id, ttl: old.ttl}
 		return nil // the client has lost its connection, and not its daemon
 	}
-	inc := m.Incarnation(m.View())
+	inc := lk.Incarnation(lk.View())
 	if inc == 0 {
-		return api.Errorf(api.CodeUnavailable, "the cluster does not know this boot of node %s yet: nothing was done", m.Name())
+		return api.Errorf(api.CodeUnavailable, "the cluster does not know this boot of node %s yet: nothing was done", lk.Name())
 	}
 	if old != nil || ending {
 		return api.Errorf(api.CodeNotFound, "the lock session is lost")
 	}
-	res, err := m.proposeLock(ctx, &state.Command{LockOpen: &state.LockOpen{Session: s.id, Node: m.Name(), Incarnation: inc, Who: s.who,
+	res, err := lk.proposeLock(ctx, &state.Command{LockOpen: &state.LockOpen{Session: s.id, Node: lk.Name(), Incarnation: inc, Who: s.who,
 		TTL: s.ttl, Again: true}})
 	switch {
 	case err != nil:
@@ -360,12 +360,12 @@ func (m *Locks) openAgain(ctx context.Context, s *session) error {
 	case res.Refused != "":
 		return api.Errorf(api.CodeNotFound, "%s", res.Refused)
 	}
-	m.Await(ctx, res.Index)
-	view := m.View()
+	lk.Await(ctx, res.Index)
+	view := lk.View()
 	x := view.LockSession(s.id)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if _, ending := m.ending[s.id]; x == nil || ending {
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	if _, ending := lk.ending[s.id]; x == nil || ending {
 		return api.Errorf(api.CodeNotFound, "the lock session is lost")
 	}
 	s.ttl, s.index = x.TTL, res.Index
@@ -374,14 +374,14 @@ func (m *Locks) openAgain(ctx context.Context, s *session) error {
 			s.held[name] = res.Index
 		}
 	}
-	delete(m.strays, s.id)
-	m.sessions[s.id] = s
+	delete(lk.strays, s.id)
+	lk.sessions[s.id] = s
 	return nil
 }
 
 // KeepSession is KeepLocks of server.Locker.
-func (m *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep) (api.LockKept, error) {
-	s, err := m.lockSession(who, r.Session)
+func (lk *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep) (api.LockKept, error) {
+	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
 		return api.LockKept{}, err
 	}
@@ -389,19 +389,19 @@ func (m *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep)
 	if !(r.WaitSeconds > 0) {
 		wait = s.ttl / 3
 	}
-	m.mu.Lock()
+	lk.mu.Lock()
 	s.keeps++
-	m.mu.Unlock()
+	lk.mu.Unlock()
 	defer func() {
-		m.mu.Lock()
+		lk.mu.Lock()
 		s.keeps--
-		s.heard = m.Now()
-		m.mu.Unlock()
+		s.heard = lk.Now()
+		lk.mu.Unlock()
 	}()
 	end := time.After(wait)
 	for {
-		news := m.news.Wait()
-		if kept := m.lookAtSession(s); kept.Lost != "" || len(kept.Gone) > 0 {
+		news := lk.news.Wait()
+		if kept := lk.lookAtSession(s); kept.Lost != "" || len(kept.Gone) > 0 {
 			return kept, nil
 		}
 		select {
@@ -409,11 +409,11 @@ func (m *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep)
 			return api.LockKept{}, nil
 		case <-news:
 		case <-s.done:
-		case <-m.ctx.Done():
+		case <-lk.ctx.Done():
 			return api.LockKept{}, api.Errorf(api.CodeUnavailable, "the daemon stops")
 		case <-ctx.Done():
-			if !errors.Is(context.Cause(ctx), server.ErrClosed) && m.ctx.Err() == nil {
-				m.clientGone(s)
+			if !errors.Is(context.Cause(ctx), server.ErrClosed) && lk.ctx.Err() == nil {
+				lk.clientGone(s)
 			}
 			return api.LockKept{}, context.Cause(ctx)
 		}
@@ -421,10 +421,10 @@ func (m *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep)
 }
 
 // lookAtSession says what a session has lost.
-func (m *Locks) lookAtSession(s *session) api.LockKept {
-	view := m.View()
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (lk *Locks) lookAtSession(s *session) api.LockKept {
+	view := lk.View()
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
 	out := api.LockKept{Lost: s.lost}
 	s.told = s.lost != ""
 	for _, name := range slices.Sorted(maps.Keys(s.held)) {
@@ -437,34 +437,34 @@ func (m *Locks) lookAtSession(s *session) api.LockKept {
 }
 
 // End lets nothing more begin: calls of clients may outlast the daemon's other goroutines.
-func (m *Locks) End() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.closed = true
+func (lk *Locks) End() {
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	lk.closed = true
 }
 
 // end has the log end the session, if that is not under way. Called with the lock.
-func (m *Locks) end(id string) {
-	if _, ok := m.ending[id]; !ok {
-		m.ending[id] = false
+func (lk *Locks) end(id string) {
+	if _, ok := lk.ending[id]; !ok {
+		lk.ending[id] = false
 	}
 }
 
 // clientGone ends the session of a client that hung up.
-func (m *Locks) clientGone(s *session) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.sessions[s.id] != s {
+func (lk *Locks) clientGone(s *session) {
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	if lk.sessions[s.id] != s {
 		return
 	}
-	m.lose(s, "its client has gone")
-	m.end(s.id)
-	m.news.Fire()
+	lk.lose(s, "its client has gone")
+	lk.end(s.id)
+	lk.news.Fire()
 }
 
 // Take is TakeLock of server.Locker.
-func (m *Locks) Take(ctx context.Context, who api.Caller, r api.LockTake) (api.LockTaken, error) {
-	s, err := m.lockSession(who, r.Session)
+func (lk *Locks) Take(ctx context.Context, who api.Caller, r api.LockTake) (api.LockTaken, error) {
+	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
 		return api.LockTaken{}, err
 	}
@@ -481,24 +481,24 @@ func (m *Locks) Take(ctx context.Context, who api.Caller, r api.LockTake) (api.L
 	if r.Shared {
 		mode = state.LockShared
 	}
-	c := &state.LockAcquire{Session: s.id, Node: m.Name(), Seq: 2 * r.Seq, Name: r.Name, Mode: mode, Wait: r.Wait}
-	res, err := m.proposeLock(ctx, &state.Command{LockAcquire: c})
+	c := &state.LockAcquire{Session: s.id, Node: lk.Name(), Seq: 2 * r.Seq, Name: r.Name, Mode: mode, Wait: r.Wait}
+	res, err := lk.proposeLock(ctx, &state.Command{LockAcquire: c})
 	switch {
 	case err != nil:
-		m.dropTake(c)
+		lk.dropTake(c)
 		return api.LockTaken{}, err
 	case res.Busy:
 		return api.LockTaken{Busy: res.Refused}, nil
 	case res.Refused != "":
 		return api.LockTaken{Refused: res.Refused}, nil
 	case res.Token != 0:
-		if out, err := m.taken(s, r.Name, res.Token, res.Index); err != nil || out.Held {
+		if out, err := lk.taken(s, r.Name, res.Token, res.Index); err != nil || out.Held {
 			return out, err
 		}
 	}
-	out, err := m.awaitLock(ctx, s, r, res.Index)
+	out, err := lk.awaitLock(ctx, s, r, res.Index)
 	if err != nil || !out.Held {
-		m.dropTake(c)
+		lk.dropTake(c)
 	}
 	return out, err
 }
@@ -506,17 +506,17 @@ func (m *Locks) Take(ctx context.Context, who api.Caller, r api.LockTake) (api.L
 // taken notes a lock that the log gave to the session in the entry at index. It is not held, and the answer is empty,
 // while this node has no leader's grant, or none of the incarnation that its view knows: then the log may have gone on
 // without it, and given the lock to another.
-func (m *Locks) taken(s *session, name string, token, index uint64) (api.LockTaken, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (lk *Locks) taken(s *session, name string, token, index uint64) (api.LockTaken, error) {
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
 	if s.lost != "" {
 		return api.LockTaken{}, api.Errorf(api.CodeNotFound, "the lock session is lost: %s", s.lost)
 	}
 	// In this order: a grant of a later life of this boot is followed by a view that either does not know that life, or
 	// knows what became of the sessions before it.
-	granted := m.withoutGrant(s, m.Now()) == 0
-	view := m.View()
-	if !granted || m.Incarnation(view) == 0 || view.Index >= index && view.Lock(name).Holder(s.id) == nil {
+	granted := lk.withoutGrant(s, lk.Now()) == 0
+	view := lk.View()
+	if !granted || lk.Incarnation(view) == 0 || view.Index >= index && view.Lock(name).Holder(s.id) == nil {
 		return api.LockTaken{}, nil
 	}
 	s.held[name] = index
@@ -524,22 +524,22 @@ func (m *Locks) taken(s *session, name string, token, index uint64) (api.LockTak
 }
 
 // awaitLock waits for its turn, which comes with the log's state.
-func (m *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, index uint64) (api.LockTaken, error) {
+func (lk *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, index uint64) (api.LockTaken, error) {
 	var end <-chan time.Time
 	limit := time.Duration(r.WaitSeconds * float64(time.Second))
 	if !r.Wait { // the lock is its own, and only the leader's grant is missing
-		limit = m.Params().Stale()
+		limit = lk.Params().Stale()
 	}
 	if limit > 0 {
 		end = time.After(limit)
 	}
 	for {
-		news := m.news.Wait()
+		news := lk.news.Wait()
 		var again <-chan time.Time
-		if view := m.View(); view.Index >= index {
+		if view := lk.View(); view.Index >= index {
 			l := view.Lock(r.Name)
 			if h := l.Holder(s.id); h != nil {
-				if out, err := m.taken(s, r.Name, h.Token, view.Index); err != nil || out.Held {
+				if out, err := lk.taken(s, r.Name, h.Token, view.Index); err != nil || out.Held {
 					return out, err
 				}
 				again = time.After(lockPace) // no news tells of a grant
@@ -554,7 +554,7 @@ func (m *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, index
 			return api.LockTaken{}, api.Errorf(api.CodeNotFound, "the lock session is lost: %s", s.lost)
 		case <-end:
 			if again != nil {
-				return api.LockTaken{Busy: fmt.Sprintf("node %s hears no leader, so it does not know whether lock %s is free", m.Name(), r.Name)}, nil
+				return api.LockTaken{Busy: fmt.Sprintf("node %s hears no leader, so it does not know whether lock %s is free", lk.Name(), r.Name)}, nil
 			}
 			return api.LockTaken{Busy: fmt.Sprintf("lock %s was not free within %v", r.Name, limit)}, nil
 		case <-ctx.Done():
@@ -565,63 +565,63 @@ func (m *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, index
 
 // dropTake takes a request back whose caller does not wait any more, or has no answer. It comes after it by its number,
 // so that the request is late wherever it still is.
-func (m *Locks) dropTake(c *state.LockAcquire) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.closed { // nobody waits for what is begun now; the session ends with its client, or by its TTL
+func (lk *Locks) dropTake(c *state.LockAcquire) {
+	lk.mu.Lock()
+	defer lk.mu.Unlock()
+	if lk.closed { // nobody waits for what is begun now; the session ends with its client, or by its TTL
 		return
 	}
-	m.Go(func(context.Context) {
-		_, err := m.proposeLock(m.ctx, &state.Command{LockRelease: &state.LockRelease{Session: c.Session, Node: c.Node, Seq: c.Seq + 1, Name: c.Name}})
+	lk.Go(func(context.Context) {
+		_, err := lk.proposeLock(lk.ctx, &state.Command{LockRelease: &state.LockRelease{Session: c.Session, Node: c.Node, Seq: c.Seq + 1, Name: c.Name}})
 		if err != nil { // the caller was not told that it is held: it ends with the session
-			m.Log().Info("a request for a lock could not be taken back; it ends with its session", "lock", c.Name, "session", c.Session, "error", err)
+			lk.Log().Info("a request for a lock could not be taken back; it ends with its session", "lock", c.Name, "session", c.Session, "error", err)
 		}
 	})
 }
 
 // Give is GiveLock of server.Locker.
-func (m *Locks) Give(ctx context.Context, who api.Caller, r api.LockGive) (api.Reply, error) {
-	s, err := m.lockSession(who, r.Session)
+func (lk *Locks) Give(ctx context.Context, who api.Caller, r api.LockGive) (api.Reply, error) {
+	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
 		return api.Reply{}, err
 	}
 	if r.Seq == 0 || r.Seq > 1<<62 {
 		return api.Reply{}, api.Errorf(api.CodeMissing, "a session's calls are numbered: seq is missing")
 	}
-	m.mu.Lock()
+	lk.mu.Lock()
 	delete(s.held, r.Name)
-	m.mu.Unlock()
-	res, err := m.proposeLock(ctx, &state.Command{LockRelease: &state.LockRelease{Session: s.id, Node: m.Name(), Seq: 2 * r.Seq, Name: r.Name}})
+	lk.mu.Unlock()
+	res, err := lk.proposeLock(ctx, &state.Command{LockRelease: &state.LockRelease{Session: s.id, Node: lk.Name(), Seq: 2 * r.Seq, Name: r.Name}})
 	return api.Reply{Index: res.Index, Refused: res.Refused}, err
 }
 
 // CloseSession is CloseLocks of server.Locker.
-func (m *Locks) CloseSession(ctx context.Context, who api.Caller, r api.LockClose) (api.Reply, error) {
-	s, err := m.lockSession(who, r.Session)
+func (lk *Locks) CloseSession(ctx context.Context, who api.Caller, r api.LockClose) (api.Reply, error) {
+	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
 		return api.Reply{}, err
 	}
-	m.mu.Lock()
-	m.lose(s, "its client has closed it")
-	m.ending[s.id] = true
-	m.mu.Unlock()
-	res, err := m.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: s.id, Node: m.Name()}})
-	m.mu.Lock()
-	m.ending[s.id] = false // looked at again: it is forgotten when the log shows it ended
-	m.mu.Unlock()
-	m.news.Fire()
+	lk.mu.Lock()
+	lk.lose(s, "its client has closed it")
+	lk.ending[s.id] = true
+	lk.mu.Unlock()
+	res, err := lk.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: s.id, Node: lk.Name()}})
+	lk.mu.Lock()
+	lk.ending[s.id] = false // looked at again: it is forgotten when the log shows it ended
+	lk.mu.Unlock()
+	lk.news.Fire()
 	return api.Reply{Index: res.Index, Refused: res.Refused}, err
 }
 
 // List is Locks of server.Locker.
-func (m *Locks) List(ctx context.Context, _ api.Caller, q api.LocksQuery) (api.LockList, error) {
+func (lk *Locks) List(ctx context.Context, _ api.Caller, q api.LocksQuery) (api.LockList, error) {
 	var end <-chan time.Time
 	if q.Wait > 0 {
 		end = time.After(q.Wait)
 	}
 	for {
-		news := m.news.Wait()
-		view := m.View()
+		news := lk.news.Wait()
+		view := lk.View()
 		if end == nil || view.LocksChanged() != q.Since {
 			return lockList(view, q.Name), nil
 		}

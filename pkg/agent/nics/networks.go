@@ -38,49 +38,49 @@ func NewNetworks(own *member.Member, needs NetworkNeeds) *Networks {
 }
 
 // Changed takes how this node stands on a network.
-func (m *Networks) Changed(e Network) {
-	m.Log().Info("network", "network", e.Name, "up", e.Up, "detail", e.Detail)
+func (n *Networks) Changed(e Network) {
+	n.Log().Info("network", "network", e.Name, "up", e.Up, "detail", e.Detail)
 	if e.Up {
-		delete(m.lost, e.Name)
-		m.needs.Groups.AnnounceSoon()
+		delete(n.lost, e.Name)
+		n.needs.Groups.AnnounceSoon()
 	} else {
-		m.lost[e.Name] = e.Detail
+		n.lost[e.Name] = e.Detail
 	}
-	m.needs.Volume.NetworksLost(len(m.lost))
+	n.needs.Volume.NetworksLost(len(n.lost))
 }
 
 // Pretend makes this node say until then that it has lost a network, for a test; zero: no longer.
-func (m *Networks) Pretend(network string, until lease.Instant) {
+func (n *Networks) Pretend(network string, until lease.Instant) {
 	if until == 0 {
-		delete(m.tests, network)
+		delete(n.tests, network)
 		return
 	}
-	m.tests[network] = until
+	n.tests[network] = until
 }
 
 // Lost are the networks that this node has really lost, each with the reason.
-func (m *Networks) Lost() map[string]string { return m.lost }
+func (n *Networks) Lost() map[string]string { return n.lost }
 
 // Down is whether a network is lost here, and why. What a test says ends by itself.
-func (m *Networks) Down(name string, now lease.Instant) (why string, down bool) {
-	if why, down = m.lost[name]; down {
+func (n *Networks) Down(name string, now lease.Instant) (why string, down bool) {
+	if why, down = n.lost[name]; down {
 		return why, true
 	}
-	if until, ok := m.tests[name]; ok && now < until {
+	if until, ok := n.tests[name]; ok && now < until {
 		return testReason, true
 	}
-	delete(m.tests, name)
+	delete(n.tests, name)
 	return "", false
 }
 
 // Report brings the standing of this node's networks into the log, until it shows it.
-func (m *Networks) Report(view *state.State, now lease.Instant) {
-	self, inc := view.Node(m.Name()), m.Incarnation(view)
+func (n *Networks) Report(view *state.State, now lease.Instant) {
+	self, inc := view.Node(n.Name()), n.Incarnation(view)
 	if self == nil || inc == 0 || self.Dead != nil || view.Definition == nil {
 		return
 	}
 	for _, w := range view.Definition.Networks {
-		if why, down := m.Down(w.Name, now); down != self.NetworkDown(w.Name) {
+		if why, down := n.Down(w.Name, now); down != self.NetworkDown(w.Name) {
 			word := "works again"
 			if down {
 				word = "is lost on all interfaces"
@@ -88,8 +88,8 @@ func (m *Networks) Report(view *state.State, now lease.Instant) {
 					word += " (" + why + ")"
 				}
 			}
-			m.Once("network/"+w.Name, &state.Command{NetworkState: &state.NetworkState{Node: m.Name(), Incarnation: inc, Network: w.Name,
-				Up: !down, Sentence: fmt.Sprintf("network %s of node %s %s", w.Name, m.Name(), word)}})
+			n.Once("network/"+w.Name, &state.Command{NetworkState: &state.NetworkState{Node: n.Name(), Incarnation: inc, Network: w.Name,
+				Up: !down, Sentence: fmt.Sprintf("network %s of node %s %s", w.Name, n.Name(), word)}})
 		}
 	}
 }

@@ -111,27 +111,27 @@ func New(own *member.Member, needs Needs) *NICs {
 }
 
 // Start begins to watch.
-func (m *NICs) Start() {
-	m.Go(m.watch)
-	if m.needs.AskNeighbours != nil {
-		m.Go(m.probe)
+func (ni *NICs) Start() {
+	ni.Go(ni.watch)
+	if ni.needs.AskNeighbours != nil {
+		ni.Go(ni.probe)
 	}
 }
 
 // Defined says that another definition is in effect.
-func (m *NICs) Defined() { signal(m.defined) }
+func (ni *NICs) Defined() { signal(ni.defined) }
 
 // watch follows this node's interfaces until the context ends.
-func (m *NICs) watch(ctx context.Context) {
-	links, err := m.needs.WatchLinks(ctx)
+func (ni *NICs) watch(ctx context.Context) {
+	links, err := ni.needs.WatchLinks(ctx)
 	if err != nil {
-		m.Log().Info("cannot watch the interfaces; a lost network is noticed only when heartbeats stop", "why", err)
+		ni.Log().Info("cannot watch the interfaces; a lost network is noticed only when heartbeats stop", "why", err)
 		return
 	}
-	w := &netWatcher{m: m, table: newNICTable(m.Name(), m.Now()), up: map[string]bool{}, failed: map[string]string{},
+	w := &netWatcher{m: ni, table: newNICTable(ni.Name(), ni.Now()), up: map[string]bool{}, failed: map[string]string{},
 		asking: map[string]bool{}, rounds: make(chan nicRound, 8), asked: map[string]lease.Instant{},
 		source: true} // one before this one may have left something
-	w.table.stay = !m.needs.Moves
+	w.table.stay = !ni.needs.Moves
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -143,11 +143,11 @@ func (m *NICs) watch(ctx context.Context) {
 				return
 			}
 			w.table.see(e)
-			m.setPlugged(w.table.plugged())
+			ni.setPlugged(w.table.plugged())
 		case r := <-w.rounds:
 			w.take(r)
-		case <-m.defined:
-		case <-m.probes.news:
+		case <-ni.defined:
+		case <-ni.probes.news:
 		case <-timer.C:
 		}
 		timer.Stop()
@@ -377,45 +377,45 @@ type View struct {
 	senders    map[string][]netip.Prefix // interface -> the addresses from which it may probe
 }
 
-func (m *NICs) set(v View) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if v.definition != m.view.definition || !maps.EqualFunc(v.nics, m.view.nics, slices.Equal) {
-		defer m.probes.changed()
+func (ni *NICs) set(v View) {
+	ni.mu.Lock()
+	defer ni.mu.Unlock()
+	if v.definition != ni.view.definition || !maps.EqualFunc(v.nics, ni.view.nics, slices.Equal) {
+		defer ni.probes.changed()
 	}
-	m.view = v
-	m.Shared.FailedInterfaces.Store(&v.Failed)
+	ni.view = v
+	ni.Shared.FailedInterfaces.Store(&v.Failed)
 }
 
-func (m *NICs) setPlugged(addresses []netip.Addr) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.plugged = addresses
+func (ni *NICs) setPlugged(addresses []netip.Addr) {
+	ni.mu.Lock()
+	defer ni.mu.Unlock()
+	ni.plugged = addresses
 }
 
 // Plugged reports whether one of the addresses (host:port) is on an interface that is up and has a carrier. It needs no definition.
-func (m *NICs) Plugged(addresses []string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (ni *NICs) Plugged(addresses []string) bool {
+	ni.mu.Lock()
+	defer ni.mu.Unlock()
 	return slices.ContainsFunc(addresses, func(text string) bool {
 		a, err := netip.ParseAddrPort(text)
-		return err == nil && slices.Contains(m.plugged, a.Addr().WithZone(""))
+		return err == nil && slices.Contains(ni.plugged, a.Addr().WithZone(""))
 	})
 }
 
 // Get is how the interfaces stand. Nil NICs, of a node that does not watch, know of none.
-func (m *NICs) Get() View {
-	if m == nil {
+func (ni *NICs) Get() View {
+	if ni == nil {
 		return View{}
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.view
+	ni.mu.Lock()
+	defer ni.mu.Unlock()
+	return ni.view
 }
 
 // hears reports whether any other node was heard on the network's ring of late.
-func (m *NICs) hears(d *cluster.Definition, network string, now lease.Instant) (yes bool) {
-	m.Detector(func(det *detector.Detector) {
+func (ni *NICs) hears(d *cluster.Definition, network string, now lease.Instant) (yes bool) {
+	ni.Detector(func(det *detector.Detector) {
 		for i := range d.Nodes {
 			for _, h := range det.Heard(d.Nodes[i].Name, now) {
 				yes = yes || h.Path == detector.GossipOn(network) && h.Ago < askSeldom
@@ -426,15 +426,15 @@ func (m *NICs) hears(d *cluster.Definition, network string, now lease.Instant) (
 }
 
 // askOn asks the targets on each of the interfaces, side by side. An interface that cannot be asked is left out.
-func (m *NICs) askOn(ctx context.Context, names []string, targets []netip.Addr) map[string]bool {
+func (ni *NICs) askOn(ctx context.Context, names []string, targets []netip.Addr) map[string]bool {
 	out := map[string]bool{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, name := range names {
 		wg.Go(func() {
-			yes, err := m.needs.AskNeighbours(ctx, name, m.Get().senders[name], targets, askWait)
+			yes, err := ni.needs.AskNeighbours(ctx, name, ni.Get().senders[name], targets, askWait)
 			if err != nil {
-				m.Log().Debug("cannot send probes to the neighbours of an interface", "interface", name, "error", err)
+				ni.Log().Debug("cannot send probes to the neighbours of an interface", "interface", name, "error", err)
 				return
 			}
 			mu.Lock()
@@ -448,16 +448,16 @@ func (m *NICs) askOn(ctx context.Context, names []string, targets []netip.Addr) 
 
 // Lead adds to the history when a network is lost on all nodes, or comes back: PowerHA's network_down without a node. No
 // group moves for it, because nowhere would be better.
-func (m *NICs) Lead(t *member.Term, view *state.State) {
-	if m.term != t {
-		m.term, m.down = t, nil
+func (ni *NICs) Lead(t *member.Term, view *state.State) {
+	if ni.term != t {
+		ni.term, ni.down = t, nil
 	}
 	if view.Definition == nil {
 		return
 	}
-	first := m.down == nil
+	first := ni.down == nil
 	if first {
-		m.down = map[string]bool{}
+		ni.down = map[string]bool{}
 	}
 	for _, w := range view.Definition.Networks {
 		alive, lost := 0, 0
@@ -471,16 +471,16 @@ func (m *NICs) Lead(t *member.Term, view *state.State) {
 			}
 		}
 		down := alive > 1 && lost == alive
-		if was := m.down[w.Name]; was == down {
+		if was := ni.down[w.Name]; was == down {
 			continue
 		}
-		m.down[w.Name] = down
+		ni.down[w.Name] = down
 		switch {
 		case first: // an earlier leader has noted it
 		case down:
-			m.Note(state.Note{Event: state.EventNetworkDown, Sentence: "network " + w.Name + " is lost on all nodes, so no group moves because of it"})
+			ni.Note(state.Note{Event: state.EventNetworkDown, Sentence: "network " + w.Name + " is lost on all nodes, so no group moves because of it"})
 		default:
-			m.Note(state.Note{Event: state.EventNetworkUp, Sentence: "network " + w.Name + " is no longer lost on all nodes"})
+			ni.Note(state.Note{Event: state.EventNetworkUp, Sentence: "network " + w.Name + " is no longer lost on all nodes"})
 		}
 	}
 }

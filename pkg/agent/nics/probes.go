@@ -48,8 +48,8 @@ func signal(c chan struct{}) {
 
 // Apart says whether this node is one of two that hear each other only on the repository volume. While it is, the
 // targets are probed often.
-func (m *NICs) Apart(apart bool) {
-	p := &m.probes
+func (ni *NICs) Apart(apart bool) {
+	p := &ni.probes
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if apart && !p.apart {
@@ -62,8 +62,8 @@ func (m *NICs) Apart(apart bool) {
 }
 
 // ReachSince says for each network what its targets have done since the cut.
-func (m *NICs) ReachSince(cut lease.Instant) map[string]Reach {
-	p, now := &m.probes, m.Now()
+func (ni *NICs) ReachSince(cut lease.Instant) map[string]Reach {
+	p, now := &ni.probes, ni.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out := map[string]Reach{}
@@ -81,24 +81,24 @@ func (p *probes) lostBy(network string) lack {
 }
 
 // probe makes rounds until the context ends.
-func (m *NICs) probe(ctx context.Context) {
+func (ni *NICs) probe(ctx context.Context) {
 	for {
 		var next <-chan time.Time
-		if pause := m.probeAll(ctx); pause > 0 {
+		if pause := ni.probeAll(ctx); pause > 0 {
 			next = time.After(pause)
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.probes.wake:
+		case <-ni.probes.wake:
 		case <-next:
 		}
 	}
 }
 
 // probeAll makes one round on each network. It returns the pause before the next; 0: until something changes.
-func (m *NICs) probeAll(ctx context.Context) (pause time.Duration) {
-	v, p := m.Get(), &m.probes
+func (ni *NICs) probeAll(ctx context.Context) (pause time.Duration) {
+	v, p := ni.Get(), &ni.probes
 	if v.definition == nil {
 		return 0
 	}
@@ -112,10 +112,10 @@ func (m *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 	after := map[string]*reach{}
 	var all sync.WaitGroup
 	for i := range v.definition.Networks {
-		if w := &v.definition.Networks[i]; m.worthProbing(v.definition, w) {
+		if w := &v.definition.Networks[i]; ni.worthProbing(v.definition, w) {
 			r := before[w.Name]
 			after[w.Name] = &r
-			all.Go(func() { m.probeNetwork(ctx, v, w, &r, apart) })
+			all.Go(func() { ni.probeNetwork(ctx, v, w, &r, apart) })
 		}
 	}
 	all.Wait()
@@ -139,42 +139,42 @@ func (m *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 }
 
 // worthProbing reports whether anything could follow from probes on the network.
-func (m *NICs) worthProbing(d *cluster.Definition, w *cluster.Network) bool {
-	self := d.Node(m.Name())
+func (ni *NICs) worthProbing(d *cluster.Definition, w *cluster.Network) bool {
+	self := d.Node(ni.Name())
 	return len(d.Nodes) > 1 && self != nil && self.Addresses[w.Name] != "" &&
 		(len(w.ProbeTargets) > 0 || len(d.Networks) > 1 || d.Repository() != nil)
 }
 
 // probeNetwork makes one round on a network, and books it.
-func (m *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r *reach, apart bool) {
-	f := finding{began: m.Now()}
+func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r *reach, apart bool) {
+	f := finding{began: ni.Now()}
 	if apart || len(v.nics[w.Name]) == 0 { // nobody can be asked, or the system knows what is wrong
 		r.behind = 0
-		if targets := m.targets(v, w, false); len(targets) > 0 {
-			r.probed(f.began, m.answers(ctx, v, w.Name, targets))
+		if targets := ni.targets(v, w, false); len(targets) > 0 {
+			r.probed(f.began, ni.answers(ctx, v, w.Name, targets))
 		}
 		return
 	}
-	view := m.View()
-	if r.lost != lacksNothing && !othersLive(view, m.Name()) {
+	view := ni.View()
+	if r.lost != lacksNothing && !othersLive(view, ni.Name()) {
 		r.lost = lacksNothing // groups are better off here than nowhere
 	}
-	patience := max(state.Tolerance(view, m.Name()), minPatience)
-	f.lack = m.findLack(ctx, v, w, r)
-	if now := m.Now(); r.needsWitness(f.lack, now, patience) {
+	patience := max(state.Tolerance(view, ni.Name()), minPatience)
+	f.lack = ni.findLack(ctx, v, w, r)
+	if now := ni.Now(); r.needsWitness(f.lack, now, patience) {
 		method := rpcNetwork
 		if f.lack == lacksTargets {
 			method = rpcTargets
 		}
-		f.asked, f.elsewhere = true, m.worksElsewhere(ctx, v.definition, w.Name, method)
+		f.asked, f.elsewhere = true, ni.worksElsewhere(ctx, v.definition, w.Name, method)
 		if f.confirmed = f.elsewhere && r.due(now, patience); f.confirmed {
 			// What the others say is newer than our silence: the trouble may just have ended for all.
-			targets := m.targets(v, w, false)
+			targets := ni.targets(v, w, false)
 			if f.lack == lacksAnybody {
-				targets = m.neighbours(v, w, "")
+				targets = ni.neighbours(v, w, "")
 			}
 			for i := 0; i < askAgain && f.confirmed; i++ {
-				if m.answers(ctx, v, w.Name, targets) {
+				if ni.answers(ctx, v, w.Name, targets) {
 					f.lack, f.confirmed = lacksNothing, false
 				}
 			}
@@ -193,23 +193,23 @@ func othersLive(view *state.State, self string) bool {
 
 // findLack probes as little as it takes to say what this node lacks. A default gateway that does not answer is no lack
 // as long as another member does: nobody has said that the service needs it.
-func (m *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *reach) lack {
+func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *reach) lack {
 	d, named := v.definition, len(w.ProbeTargets) > 0
 	var targets []netip.Addr
-	if named || d.Repository() != nil && member.Votes(m.Servers(), member.RepositoryServer(d)) {
-		targets = m.targets(v, w, r.misses == 1)
+	if named || d.Repository() != nil && member.Votes(ni.Servers(), member.RepositoryServer(d)) {
+		targets = ni.targets(v, w, r.misses == 1)
 	}
 	if len(targets) > 0 {
-		began := m.Now()
-		if r.probed(began, m.answers(ctx, v, w.Name, targets)); r.misses == 0 {
+		began := ni.Now()
+		if r.probed(began, ni.answers(ctx, v, w.Name, targets)); r.misses == 0 {
 			return lacksNothing
 		}
 	} else {
 		r.answered, r.misses = 0, 0
 	}
 	// With one network nobody could be asked about a silence.
-	if len(d.Networks) > 1 && (len(targets) > 0 || !m.hears(d, w.Name, m.Now())) {
-		if all := m.neighbours(v, w, ""); len(all) > 0 && !m.answers(ctx, v, w.Name, all) {
+	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(d, w.Name, ni.Now())) {
+		if all := ni.neighbours(v, w, ""); len(all) > 0 && !ni.answers(ctx, v, w.Name, all) {
 			return lacksAnybody
 		}
 	}
@@ -221,27 +221,27 @@ func (m *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *reac
 
 // answers reports whether one of the targets answers on an interface of the network. If no probe can be sent at all,
 // none does.
-func (m *NICs) answers(ctx context.Context, v View, network string, targets []netip.Addr) bool {
-	return len(targets) > 0 && anyTrue(m.askOn(ctx, v.nics[network], targets))
+func (ni *NICs) answers(ctx context.Context, v View, network string, targets []netip.Addr) bool {
+	return len(targets) > 0 && anyTrue(ni.askOn(ctx, v.nics[network], targets))
 }
 
 // targets are the network's probe targets, or else the default gateways behind its interfaces. fresh reads the routing
 // table now.
-func (m *NICs) targets(v View, w *cluster.Network, fresh bool) []netip.Addr {
+func (ni *NICs) targets(v View, w *cluster.Network, fresh bool) []netip.Addr {
 	if len(w.ProbeTargets) > 0 {
 		return addressesIn(w.ProbeTargets)
 	}
-	if w.Private || m.needs.Gateways == nil {
+	if w.Private || ni.needs.Gateways == nil {
 		return nil
 	}
-	p, now := &m.probes, m.Now()
+	p, now := &ni.probes, ni.Now()
 	p.mu.Lock()
 	known, stale := p.gateways, p.gatewaysAt == 0 || now.Sub(p.gatewaysAt) >= gatewaysEvery
 	p.mu.Unlock()
 	if !stale && !fresh {
 		return known[w.Name]
 	}
-	byInterface, found := m.needs.Gateways(), map[string][]netip.Addr{}
+	byInterface, found := ni.needs.Gateways(), map[string][]netip.Addr{}
 	for _, network := range v.definition.Networks {
 		if len(v.nics[network.Name]) == 0 { // the routes may have gone with the link
 			found[network.Name] = known[network.Name]
@@ -265,28 +265,28 @@ func (p *probes) changed() {
 }
 
 // neighbours are all that may answer on a network: its targets, and the other members but one.
-func (m *NICs) neighbours(v View, w *cluster.Network, without string) []netip.Addr {
-	all := targetsOf(v.definition, w.Name, m.Name(), without)
+func (ni *NICs) neighbours(v View, w *cluster.Network, without string) []netip.Addr {
+	all := targetsOf(v.definition, w.Name, ni.Name(), without)
 	if len(w.ProbeTargets) == 0 {
-		all = append(all, m.targets(v, w, false)...)
+		all = append(all, ni.targets(v, w, false)...)
 	}
 	return all
 }
 
 // worksElsewhere asks the other nodes, over whatever network reaches them, and reports whether one says yes.
-func (m *NICs) worksElsewhere(ctx context.Context, d *cluster.Definition, network, method string) bool {
+func (ni *NICs) worksElsewhere(ctx context.Context, d *cluster.Definition, network, method string) bool {
 	ctx, cancel := context.WithTimeout(ctx, witnessWait)
 	defer cancel()
 	answers := make(chan bool, len(d.Nodes))
 	asked := 0
 	for i := range d.Nodes {
 		name := d.Nodes[i].Name
-		if name == m.Name() || d.Nodes[i].Addresses[network] == "" {
+		if name == ni.Name() || d.Nodes[i].Addresses[network] == "" {
 			continue
 		}
 		asked++
-		m.Go(func(context.Context) {
-			yes, err := member.Ask[bool](ctx, m.Member, name, method, []byte(network))
+		ni.Go(func(context.Context) {
+			yes, err := member.Ask[bool](ctx, ni.Member, name, method, []byte(network))
 			answers <- err == nil && yes
 		})
 	}
@@ -299,55 +299,55 @@ func (m *NICs) worksElsewhere(ctx context.Context, d *cluster.Definition, networ
 }
 
 // network is a network of the definition that this node can probe, or nil.
-func (m *NICs) network(v View, name string) *cluster.Network {
-	if v.definition == nil || m.needs.AskNeighbours == nil {
+func (ni *NICs) network(v View, name string) *cluster.Network {
+	if v.definition == nil || ni.needs.AskNeighbours == nil {
 		return nil
 	}
 	return v.definition.Network(name)
 }
 
 // serveNetwork answers rpcNetwork by a new probe.
-func (m *NICs) serveNetwork(ctx context.Context, from string, body []byte) (bool, error) {
-	v := m.Get()
-	w := m.network(v, string(body))
-	return w != nil && m.answers(ctx, v, w.Name, m.neighbours(v, w, from)), nil
+func (ni *NICs) serveNetwork(ctx context.Context, from string, body []byte) (bool, error) {
+	v := ni.Get()
+	w := ni.network(v, string(body))
+	return w != nil && ni.answers(ctx, v, w.Name, ni.neighbours(v, w, from)), nil
 }
 
 // serveTargets answers rpcTargets by a new probe.
-func (m *NICs) serveTargets(ctx context.Context, _ string, body []byte) (bool, error) {
-	v := m.Get()
-	w := m.network(v, string(body))
-	return w != nil && m.answers(ctx, v, w.Name, addressesIn(w.ProbeTargets)), nil
+func (ni *NICs) serveTargets(ctx context.Context, _ string, body []byte) (bool, error) {
+	v := ni.Get()
+	w := ni.network(v, string(body))
+	return w != nil && ni.answers(ctx, v, w.Name, addressesIn(w.ProbeTargets)), nil
 }
 
 // CheckTargets says for each network that is not private why no target answers there; "": one does.
-func (m *NICs) CheckTargets(ctx context.Context) map[string]string {
-	v, d := m.Get(), m.View().Definition
+func (ni *NICs) CheckTargets(ctx context.Context) map[string]string {
+	v, d := ni.Get(), ni.View().Definition
 	if d == nil {
 		return nil
 	}
 	out := map[string]string{}
 	for i := range d.Networks {
 		if w := &d.Networks[i]; !w.Private {
-			out[w.Name] = m.checkTargets(ctx, v, w)
+			out[w.Name] = ni.checkTargets(ctx, v, w)
 		}
 	}
 	return out
 }
 
-func (m *NICs) checkTargets(ctx context.Context, v View, w *cluster.Network) string {
-	if m.network(v, w.Name) == nil {
+func (ni *NICs) checkTargets(ctx context.Context, v View, w *cluster.Network) string {
+	if ni.network(v, w.Name) == nil {
 		return "probes cannot be sent on this system"
 	}
-	targets := m.targets(v, w, true)
+	targets := ni.targets(v, w, true)
 	if len(targets) == 0 {
 		return "there is no probe target, and no default gateway"
 	}
-	if m.ReachSince(m.Now().Add(-justBefore))[w.Name] == Reached {
+	if ni.ReachSince(ni.Now().Add(-justBefore))[w.Name] == Reached {
 		return ""
 	}
 	for range missLimit {
-		if m.answers(ctx, v, w.Name, targets) {
+		if ni.answers(ctx, v, w.Name, targets) {
 			return ""
 		}
 	}

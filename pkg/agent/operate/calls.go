@@ -7,35 +7,35 @@ import (
 )
 
 // Do answers api.CallRequest.
-func (m *Operations) Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	out, err := m.Run(ctx, Operation{Who: who, Request: &r})
+func (o *Operations) Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	out, err := o.Run(ctx, Operation{Who: who, Request: &r})
 	return out.Reply, err
 }
 
 // SetDefinition answers api.CallSetDefinition.
-func (m *Operations) SetDefinition(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
-	if err := m.needs.Fit.Fits(ctx, c); err != nil {
+func (o *Operations) SetDefinition(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
+	if err := o.needs.Fit.Fits(ctx, c); err != nil {
 		return api.Reply{}, err
 	}
-	out, err := m.Run(ctx, Operation{Who: who, Definition: &c})
+	out, err := o.Run(ctx, Operation{Who: who, Definition: &c})
 	return out.Reply, err
 }
 
 // Sync answers api.CallSync.
-func (m *Operations) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
-	out, err := m.Run(ctx, Operation{Who: who, Sync: &r})
+func (o *Operations) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
+	out, err := o.Run(ctx, Operation{Who: who, Sync: &r})
 	return out.Reply, err
 }
 
 // Undo answers api.CallUndo.
-func (m *Operations) Undo(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
-	out, err := m.Run(ctx, Operation{Who: who, Undo: &r})
+func (o *Operations) Undo(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
+	out, err := o.Run(ctx, Operation{Who: who, Undo: &r})
 	return out.Reply, err
 }
 
 // NewToken answers api.CallNewToken.
-func (m *Operations) NewToken(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error) {
-	r, err := m.Run(ctx, Operation{Who: who, Token: &t})
+func (o *Operations) NewToken(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error) {
+	r, err := o.Run(ctx, Operation{Who: who, Token: &t})
 	if err != nil {
 		return api.JoinToken{}, err
 	}
@@ -43,8 +43,8 @@ func (m *Operations) NewToken(ctx context.Context, who api.Caller, t api.NewToke
 }
 
 // AddClient answers api.CallAddClient.
-func (m *Operations) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (api.ClientAccess, error) {
-	r, err := m.Run(ctx, Operation{Who: who, Client: &n})
+func (o *Operations) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (api.ClientAccess, error) {
+	r, err := o.Run(ctx, Operation{Who: who, Client: &n})
 	if err != nil {
 		return api.ClientAccess{}, err
 	}
@@ -56,19 +56,19 @@ func (m *Operations) AddClient(ctx context.Context, who api.Caller, n api.NewCli
 }
 
 // AddLogin answers api.CallAddLogin.
-func (m *Operations) AddLogin(ctx context.Context, who api.Caller, q api.NewLogin) (api.Reply, error) {
-	out, err := m.Run(ctx, Operation{Who: who, Login: &q})
+func (o *Operations) AddLogin(ctx context.Context, who api.Caller, q api.NewLogin) (api.Reply, error) {
+	out, err := o.Run(ctx, Operation{Who: who, Login: &q})
 	return out.Reply, err
 }
 
 // OpenLogin answers api.CallOpenLogin.
-func (m *Operations) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (api.Reply, error) {
-	out, err := m.Run(ctx, Operation{Who: who, Open: &q})
+func (o *Operations) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (api.Reply, error) {
+	out, err := o.Run(ctx, Operation{Who: who, Open: &q})
 	return out.Reply, err
 }
 
 // CloseLogin answers api.CallCloseLogin.
-func (m *Operations) CloseLogin(ctx context.Context, who api.Caller, q api.CloseLogin) (api.Reply, error) {
-	out, err := m.Run(ctx, Operation{Who: who, Close: &q})
+func (o *Operations) CloseLogin(ctx context.Context, who api.Caller, q api.CloseLogin) (api.Reply, error) {
+	out, err := o.Run(ctx, Operation{Who: who, Close: &q})
 	return out.Reply, err
 }

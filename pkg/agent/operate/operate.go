@@ -118,18 +118,18 @@ func New(own *member.Member, needs Needs) *Operations {
 }
 
 // forward brings an operation to the leader, and tries again while there is none.
-func (m *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
+func (o *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, op.limit())
 	defer cancel()
 	sent := false // in any of the attempts: what one of them has sent may be done after a later one has found no leader
 	for {
-		r, away := m.once(ctx, op)
+		r, away := o.once(ctx, op)
 		sent = sent || away || r.Part
 		if r.Leader == "" {
 			if r.Error != nil {
 				return r, r.Error
 			}
-			m.Await(ctx, r.Reply.Index)
+			o.Await(ctx, r.Reply.Index)
 			return r, nil
 		}
 		select {
@@ -137,7 +137,7 @@ func (m *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
 			if sent {
 				return r, api.Errorf(api.CodeUncertain, "the leader did not answer, so the command may have taken effect. You can safely run it again")
 			}
-			return r, m.needs.Board.NoLeader()
+			return r, o.needs.Board.NoLeader()
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
@@ -155,16 +155,16 @@ func (op *Operation) limit() time.Duration {
 }
 
 // once asks once. sent says that the operation may have been done although there is no answer.
-func (m *Operations) once(ctx context.Context, op Operation) (Reply, bool) {
-	switch node := m.Leader(); node {
+func (o *Operations) once(ctx context.Context, op Operation) (Reply, bool) {
+	switch node := o.Leader(); node {
 	case "":
 		return Reply{Leader: "?"}, false
-	case m.Name():
-		return m.here(ctx, op), false
+	case o.Name():
+		return o.here(ctx, op), false
 	default:
-		r, err := member.Ask[Reply](ctx, m.Member, node, methodOperate, op)
+		r, err := member.Ask[Reply](ctx, o.Member, node, methodOperate, op)
 		if err != nil {
-			m.Log().Debug("cannot send a command to the leader", "leader", node, "error", err)
+			o.Log().Debug("cannot send a command to the leader", "leader", node, "error", err)
 			return Reply{Leader: "?"}, true
 		}
 		return r, false
@@ -176,18 +176,18 @@ func (m *Operations) once(ctx context.Context, op Operation) (Reply, bool) {
 // old ones; so its term is confirmed, by a round that begins after the view was read. Then no newer leader had acknowledged anything when
 // the operation came, hence everything that was acknowledged before it is in the view (a leader that is ready has applied all of the
 // terms before its own).
-func (m *Operations) here(ctx context.Context, op Operation) Reply {
-	led := m.Term()
+func (o *Operations) here(ctx context.Context, op Operation) Reply {
+	led := o.Term()
 	if led == nil || !led.Ready() {
-		return Reply{Leader: m.otherLeader()}
+		return Reply{Leader: o.otherLeader()}
 	}
-	r, err := m.lead(ctx, op)
+	r, err := o.lead(ctx, op)
 	if errors.Is(err, consensus.ErrNotLeader) {
 		return Reply{Leader: "?", Part: r.Reply.Index > 0}
 	}
 	if op.fromView(r.Reply, err) {
 		if why := led.Confirm(ctx); why != nil {
-			m.Log().Debug("not answering, because this node could not confirm that it leads", "error", why)
+			o.Log().Debug("not answering, because this node could not confirm that it leads", "error", why)
 			return Reply{Leader: "?", Part: r.Reply.Index > 0}
 		}
 	}
@@ -203,28 +203,28 @@ func (op *Operation) fromView(r api.Reply, err error) bool {
 	return op.Confirm || err != nil && !errors.Is(err, consensus.ErrUnknown) || r.Already || r.Refused != ""
 }
 
-func (m *Operations) lead(ctx context.Context, op Operation) (r Reply, err error) {
+func (o *Operations) lead(ctx context.Context, op Operation) (r Reply, err error) {
 	switch {
 	case op.Request != nil:
-		r.Reply, err = m.request(ctx, op.Who, *op.Request)
+		r.Reply, err = o.request(ctx, op.Who, *op.Request)
 	case op.Definition != nil:
-		r.Reply, err = m.needs.Definitions.Change(ctx, op.Who, *op.Definition)
+		r.Reply, err = o.needs.Definitions.Change(ctx, op.Who, *op.Definition)
 	case op.Sync != nil:
-		r.Reply, err = m.needs.Definitions.Sync(ctx, op.Who, *op.Sync)
+		r.Reply, err = o.needs.Definitions.Sync(ctx, op.Who, *op.Sync)
 	case op.Undo != nil:
-		r.Reply, err = m.needs.Definitions.Undo(ctx, op.Who, *op.Undo)
+		r.Reply, err = o.needs.Definitions.Undo(ctx, op.Who, *op.Undo)
 	case op.Token != nil:
-		r.Token, r.Reply.Index, err = m.needs.Admission.Token(ctx, op.Who, *op.Token)
+		r.Token, r.Reply.Index, err = o.needs.Admission.Token(ctx, op.Who, *op.Token)
 	case op.Confirm:
-		r.Reply.Index = m.View().Index
+		r.Reply.Index = o.View().Index
 	case op.Client != nil:
-		r.Access, r.Reply, err = m.needs.Clients.AddClient(ctx, op.Who, *op.Client)
+		r.Access, r.Reply, err = o.needs.Clients.AddClient(ctx, op.Who, *op.Client)
 	case op.Login != nil:
-		r.Reply, err = m.needs.Clients.AddLogin(ctx, op.Who, *op.Login)
+		r.Reply, err = o.needs.Clients.AddLogin(ctx, op.Who, *op.Login)
 	case op.Open != nil:
-		r.Reply, err = m.needs.Clients.OpenLogin(ctx, op.Who, *op.Open)
+		r.Reply, err = o.needs.Clients.OpenLogin(ctx, op.Who, *op.Open)
 	case op.Close != nil:
-		r.Reply, err = m.needs.Clients.CloseLogin(ctx, op.Who, *op.Close)
+		r.Reply, err = o.needs.Clients.CloseLogin(ctx, op.Who, *op.Close)
 	default:
 		err = api.Errorf(api.CodeInvalid, "the command is empty; the node that sent it may have another version")
 	}
@@ -232,17 +232,17 @@ func (m *Operations) lead(ctx context.Context, op Operation) (r Reply, err error
 }
 
 // Confirm returns when this node's view has everything that was acknowledged to anybody, on any node, before the call. It changes nothing.
-func (m *Operations) Confirm(ctx context.Context) error {
-	r, err := m.Run(ctx, Operation{Confirm: true})
-	if err != nil && api.CodeOf(err) == api.CodeUncertain || err == nil && m.View().Index < r.Reply.Index {
+func (o *Operations) Confirm(ctx context.Context) error {
+	r, err := o.Run(ctx, Operation{Confirm: true})
+	if err != nil && api.CodeOf(err) == api.CodeUncertain || err == nil && o.View().Index < r.Reply.Index {
 		err = api.Errorf(api.CodeUnavailable, "cannot confirm that this node knows the newest state of the cluster, because no leader answered in time")
 	}
 	return err
 }
 
 // otherLeader is the leader as far as this node knows, "?" if it knows none or itself.
-func (m *Operations) otherLeader() string {
-	if node := m.Leader(); node != "" && node != m.Name() {
+func (o *Operations) otherLeader() string {
+	if node := o.Leader(); node != "" && node != o.Name() {
 		return node
 	}
 	return "?"

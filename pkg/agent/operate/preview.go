@@ -11,16 +11,16 @@ import (
 )
 
 // Preview answers api.CallPreview: the planner's own answer, from a view that is not older than the question.
-func (m *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
+func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
 	out := api.Preview{Steps: []api.PreviewStep{}, Groups: []api.PreviewGroup{}}
 	r := q.Request()
 	if !who.Role.Allows(r.Op.Role()) {
 		out.Lacks = r.Op.Role()
 	}
-	if err := m.Confirm(ctx); err != nil {
+	if err := o.Confirm(ctx); err != nil {
 		return out, err
 	}
-	view := m.View()
+	view := o.View()
 	if err := unknownNames(view, r); err != nil {
 		return out, err
 	}
@@ -35,7 +35,7 @@ func (m *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 			return out, nil
 		}
 	}
-	p, err := scenario.Foresee(view, m.Wall(), commands, r.Groups...)
+	p, err := scenario.Foresee(view, o.Wall(), commands, r.Groups...)
 	if err != nil {
 		return out, err
 	}
@@ -56,7 +56,7 @@ func (m *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 			continue
 		}
 		if len(g.After) == 0 && !p.After.Group(name).Offline {
-			if e := scheduler.Explain(p.After, name, m.Wall()); len(e.Sentences) > 0 {
+			if e := scheduler.Explain(p.After, name, o.Wall()); len(e.Sentences) > 0 {
 				g.Why = e.Sentences[0]
 			}
 		}

@@ -12,36 +12,36 @@ import (
 )
 
 // request does what an operator asks for.
-func (m *Operations) request(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	if other := m.needs.Requests[r.Op]; other != nil {
+func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	if other := o.needs.Requests[r.Op]; other != nil {
 		return other(ctx, who, r)
 	}
 	if r.Op == api.OpStart {
-		return m.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return m.commit(ctx, who, r) })
+		return o.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return o.commit(ctx, who, r) })
 	}
-	if view := m.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // one that is asked again has its answer
-		why := needlessStop(view, m.Concerns.All(view), r, m.Wall())
-		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && m.needs.Guard != nil {
-			why = m.needs.Guard.GuardStop(r.Nodes)
+	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // one that is asked again has its answer
+		why := needlessStop(view, o.Concerns.All(view), r, o.Wall())
+		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && o.needs.Guard != nil {
+			why = o.needs.Guard.GuardStop(r.Nodes)
 		}
 		if why != "" {
 			return api.Reply{Refused: why}, nil
 		}
 	}
-	return m.commit(ctx, who, r)
+	return o.commit(ctx, who, r)
 }
 
 // commit brings a request into the log, group by group.
-func (m *Operations) commit(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	r.Groups = inOrder(m.View(), r)
+func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	r.Groups = inOrder(o.View(), r)
 	commands, err := translate(r)
 	if err != nil {
 		return api.Reply{}, err
 	}
 	if r.Op == api.OpConfirmDown {
-		commands = confirmFormers(m.View(), r, commands)
+		commands = confirmFormers(o.View(), r, commands)
 	}
-	if refused := m.refusesAny(who, r, commands); refused != "" && !r.Force {
+	if refused := o.refusesAny(who, r, commands); refused != "" && !r.Force {
 		return api.Reply{Refused: refused}, nil
 	} else if refused != "" {
 		return api.Reply{}, api.Errorf(api.CodeRefused, "%s (force does not override this)", refused)
@@ -53,9 +53,9 @@ func (m *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			c.ID = member.PartID(r.ID, fmt.Sprint(i))
 		}
 		c.By = who.String()
-		view := m.View()                      // one for all questions: the first request may be applied between two of them
+		view := o.View()                      // one for all questions: the first request may be applied between two of them
 		if c.ID != "" && view.Applied(c.ID) { // asked again: the first answer holds, whatever has changed since
-			res, err := m.Commit(ctx, c)
+			res, err := o.Commit(ctx, c)
 			if err != nil {
 				return reply, err
 			}
@@ -73,7 +73,7 @@ func (m *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			return reply, nil
 		}
 		view.SetAnew(c)
-		v := scheduler.Admit(view, c, m.Wall(), r.Groups...)
+		v := scheduler.Admit(view, c, o.Wall(), r.Groups...)
 		if v.Refused != "" && !r.Force {
 			reply.Refused = v.Refused
 			return reply, nil
@@ -86,7 +86,7 @@ func (m *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			continue
 		}
 		reply.Already = false
-		res, err := m.Commit(ctx, c)
+		res, err := o.Commit(ctx, c)
 		if err != nil {
 			return reply, err
 		}
@@ -97,7 +97,7 @@ func (m *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 		}
 	}
 	if r.Op == api.OpStart && r.Placement == api.PlacementHome {
-		return m.bringHome(ctx, who, r, reply)
+		return o.bringHome(ctx, who, r, reply)
 	}
 	return reply, nil
 }
@@ -120,33 +120,33 @@ func heard(view *state.State, r api.Request, c *state.Command) string {
 }
 
 // refusesAny tries several commands on paper, one after the other, before the first of them is done: all are, or none.
-func (m *Operations) refusesAny(who api.Caller, r api.Request, commands []*state.Command) string {
-	v := m.View()
+func (o *Operations) refusesAny(who api.Caller, r api.Request, commands []*state.Command) string {
+	v := o.View()
 	if len(commands) < 2 || unknownNames(v, r) != nil || r.ID != "" && v.Applied(member.PartID(r.ID, "0")) {
 		return ""
 	}
 	for _, c := range commands {
 		trial := *c
 		v.SetAnew(&trial)
-		a := scheduler.Admit(v, &trial, m.Wall(), r.Groups...)
+		a := scheduler.Admit(v, &trial, o.Wall(), r.Groups...)
 		if a.Refused != "" {
 			return a.Refused
 		}
-		trial.At, trial.By = m.Wall(), who.String()
+		trial.At, trial.By = o.Wall(), who.String()
 		v, _ = state.Apply(v, state.Entry{Index: v.Index + 1, Command: &trial})
 	}
 	return ""
 }
 
 // bringHome asks for each group that is nowhere online on its home node, where that is up.
-func (m *Operations) bringHome(ctx context.Context, who api.Caller, r api.Request, reply api.Reply) (api.Reply, error) {
-	view := m.View()
+func (o *Operations) bringHome(ctx context.Context, who api.Caller, r api.Request, reply api.Reply) (api.Reply, error) {
+	view := o.View()
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
 		if held, _ := view.Group(g.Name).Holder(); held != "" || g.Concurrent() || len(g.Nodes) == 0 || !view.Node(g.Nodes[0]).Up() {
 			continue
 		}
-		one, err := m.request(ctx, who, api.Request{ID: member.PartID(r.ID, g.Name), Op: api.OpOnline, Groups: []string{g.Name}, Node: g.Nodes[0], Reason: r.Reason})
+		one, err := o.request(ctx, who, api.Request{ID: member.PartID(r.ID, g.Name), Op: api.OpOnline, Groups: []string{g.Name}, Node: g.Nodes[0], Reason: r.Reason})
 		if err != nil {
 			return reply, err
 		}

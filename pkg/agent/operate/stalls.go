@@ -10,24 +10,24 @@ import (
 //
 // While a disk that it needs stalls, the operation is not sent: it would wait in the log's queue, and take effect at
 // some later moment when nobody expects it.
-func (m *Operations) Run(ctx context.Context, op Operation) (Reply, error) {
-	if why := m.stalled(op); why != "" && !op.Confirm {
+func (o *Operations) Run(ctx context.Context, op Operation) (Reply, error) {
+	if why := o.stalled(op); why != "" && !op.Confirm {
 		return Reply{}, api.Errorf(api.CodeUnavailable, "nothing was done, because %s", why)
 	}
-	r, err := m.forward(ctx, op)
+	r, err := o.forward(ctx, op)
 	if err == nil {
 		return r, nil
 	}
-	if code, why := api.CodeOf(err), m.stalled(op); why != "" && (code == api.CodeUnavailable || code == api.CodeUncertain) {
+	if code, why := api.CodeOf(err), o.stalled(op); why != "" && (code == api.CodeUnavailable || code == api.CodeUncertain) {
 		err = api.Errorf(code, "%s: %v", why, err)
 	}
 	return r, err
 }
 
 // stalled says which stall is in the way of the operation, "" if none is.
-func (m *Operations) stalled(op Operation) string {
+func (o *Operations) stalled(op Operation) string {
 	if r := op.Request; r != nil && r.Op == api.OpMove { // the group would be stopped, and not be started
-		return m.needs.Board.Stalled(r.Node)
+		return o.needs.Board.Stalled(r.Node)
 	}
-	return m.needs.Board.Stalled("")
+	return o.needs.Board.Stalled("")
 }

@@ -59,49 +59,49 @@ type reading struct {
 }
 
 // serveMounted tells the UUIDs of a group's file systems, as they are mounted on this node.
-func (m *Readiness) serveMounted(_ context.Context, _ string, group string) (map[string]string, error) {
-	view, out := m.View(), map[string]string{}
-	if i := view.Instance(group, m.Name()); !i.Held || i.State != state.Online || len(i.Changes) > 0 {
-		return nil, fmt.Errorf("group %s is not at rest on node %s", group, m.Name())
+func (rd *Readiness) serveMounted(_ context.Context, _ string, group string) (map[string]string, error) {
+	view, out := rd.View(), map[string]string{}
+	if i := view.Instance(group, rd.Name()); !i.Held || i.State != state.Online || len(i.Changes) > 0 {
+		return nil, fmt.Errorf("group %s is not at rest on node %s", group, rd.Name())
 	}
 	for _, name := range view.Definition.Group(group).FileSystems {
 		if f := view.Definition.FileSystem(name); f != nil {
-			out[cluster.FileSystemKey(f)] = m.needs.Disks.FileSystemMountedAt(f.MountPoint)
+			out[cluster.FileSystemKey(f)] = rd.needs.Disks.FileSystemMountedAt(f.MountPoint)
 		}
 	}
 	return out, nil
 }
 
 // learnMounted asks once for each start of a group. What was learned outlasts the node, for a takeover after its crash.
-func (m *Readiness) learnMounted(ctx context.Context, view *state.State) {
+func (rd *Readiness) learnMounted(ctx context.Context, view *state.State) {
 	defined := map[string]bool{}
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
 		node, inst := view.Group(g.Name).Holder()
 		ask := false
-		m.disks.mu.Lock()
+		rd.disks.mu.Lock()
 		for _, name := range g.FileSystems {
 			key := cluster.FileSystemKey(view.Definition.FileSystem(name))
 			defined[key] = true
-			ask = ask || inst != nil && inst.State == state.Online && m.disks.mounted[key].generation != inst.Generation
+			ask = ask || inst != nil && inst.State == state.Online && rd.disks.mounted[key].generation != inst.Generation
 		}
-		m.disks.mu.Unlock()
+		rd.disks.mu.Unlock()
 		if !ask || g.Concurrent() || view.Node(node).Lost != nil {
 			continue
 		}
 		call, cancel := context.WithTimeout(ctx, askLimit)
-		uuids, _ := member.Ask[map[string]string](call, m.Member, node, rpcMounted, g.Name) // the next round asks again
+		uuids, _ := member.Ask[map[string]string](call, rd.Member, node, rpcMounted, g.Name) // the next round asks again
 		cancel()
-		m.disks.mu.Lock()
+		rd.disks.mu.Lock()
 		for key, uuid := range uuids {
-			m.disks.mounted[key] = mountedAs{uuid, node, g.Name, inst.Generation}
+			rd.disks.mounted[key] = mountedAs{uuid, node, g.Name, inst.Generation}
 		}
-		m.disks.mu.Unlock()
+		rd.disks.mu.Unlock()
 	}
-	m.disks.mu.Lock()
-	defer m.disks.mu.Unlock()
-	maps.DeleteFunc(m.disks.mounted, func(key string, _ mountedAs) bool { return !defined[key] })
-	maps.DeleteFunc(m.disks.here, func(key string, _ reading) bool { return !defined[key] })
+	rd.disks.mu.Lock()
+	defer rd.disks.mu.Unlock()
+	maps.DeleteFunc(rd.disks.mounted, func(key string, _ mountedAs) bool { return !defined[key] })
+	maps.DeleteFunc(rd.disks.here, func(key string, _ reading) bool { return !defined[key] })
 }
 
 // stillHeld reports whether the start that the UUID belongs to has not ended.
@@ -111,24 +111,24 @@ func (a mountedAs) stillHeld(view *state.State) bool {
 }
 
 // otherDisk returns a finding if this node's device does not have the file system that another node has mounted.
-func (m *Readiness) otherDisk(ctx context.Context, view *state.State, it item) []Finding {
+func (rd *Readiness) otherDisk(ctx context.Context, view *state.State, it item) []Finding {
 	f, key := it.FileSystem, cluster.FileSystemKey(it.FileSystem)
-	m.disks.mu.Lock()
-	want, last := m.disks.mounted[key], m.disks.here[key]
-	m.disks.mu.Unlock()
+	rd.disks.mu.Lock()
+	want, last := rd.disks.mounted[key], rd.disks.here[key]
+	rd.disks.mu.Unlock()
 	if it.afterDisks || !want.stillHeld(view) {
 		return nil
 	}
-	now, _ := bounded(ctx, m, "the disk of "+nameOf(it), quickLimit, func(context.Context) reading {
-		number := m.needs.Disks.Number(f.Device)
-		if number == last.number && (last.uuid == want.uuid || last.uuid == "") && m.Now().Sub(last.at) < rereadAfter {
+	now, _ := bounded(ctx, rd, "the disk of "+nameOf(it), quickLimit, func(context.Context) reading {
+		number := rd.needs.Disks.Number(f.Device)
+		if number == last.number && (last.uuid == want.uuid || last.uuid == "") && rd.Now().Sub(last.at) < rereadAfter {
 			return last
 		}
-		return reading{number, m.needs.Disks.FileSystemOn(f.Device), m.Now()}
+		return reading{number, rd.needs.Disks.FileSystemOn(f.Device), rd.Now()}
 	})
-	m.disks.mu.Lock()
-	m.disks.here[key] = now
-	m.disks.mu.Unlock()
+	rd.disks.mu.Lock()
+	rd.disks.here[key] = now
+	rd.disks.mu.Unlock()
 	if now.uuid == "" || now.uuid == want.uuid {
 		return nil
 	}
@@ -139,15 +139,15 @@ func (m *Readiness) otherDisk(ctx context.Context, view *state.State, it item) [
 // MountedElsewhere says why a group must not start: one of its device names leads to the file system of another group,
 // which some node has mounted. Empty: nothing is known against the start. A clone with the same UUID is not refused,
 // because it has had that UUID all along.
-func (m *Readiness) MountedElsewhere(ctx context.Context, group string) string {
-	view := m.View()
+func (rd *Readiness) MountedElsewhere(ctx context.Context, group string) string {
+	view := rd.View()
 	if view.Definition == nil || view.Definition.Group(group) == nil {
 		return ""
 	}
 	inUse := map[string]mountedAs{}
-	m.disks.mu.Lock()
-	known := maps.Clone(m.disks.mounted)
-	m.disks.mu.Unlock()
+	rd.disks.mu.Lock()
+	known := maps.Clone(rd.disks.mounted)
+	rd.disks.mu.Unlock()
 	for _, a := range known {
 		if a.group != group && a.stillHeld(view) {
 			inUse[a.uuid] = a
@@ -157,13 +157,13 @@ func (m *Readiness) MountedElsewhere(ctx context.Context, group string) string {
 		f := view.Definition.FileSystem(name)
 		own := known[cluster.FileSystemKey(f)].uuid
 		finding := Finding{Kind: OtherDisk, Resource: executor.Resource{Kind: executor.KindFileSystem, Name: name}}
-		if len(inUse) == 0 || own == "" || finding.Waived(view.Definition, m.Name(), m.Wall()) {
+		if len(inUse) == 0 || own == "" || finding.Waived(view.Definition, rd.Name(), rd.Wall()) {
 			continue
 		}
-		uuid, _ := bounded(ctx, m, "the start of "+name, readLimit, func(context.Context) string { return m.needs.Disks.FileSystemOn(f.Device) })
+		uuid, _ := bounded(ctx, rd, "the start of "+name, readLimit, func(context.Context) string { return rd.needs.Disks.FileSystemOn(f.Device) })
 		if other, mounted := inUse[uuid]; mounted && uuid != own {
 			return fmt.Sprintf("on node %s, %s leads to a file system that group %s has mounted on %s; correct the device names, and check them with: clmgr verify cluster",
-				m.Name(), f.Device, other.group, other.node)
+				rd.Name(), f.Device, other.group, other.node)
 		}
 	}
 	return ""

@@ -15,18 +15,18 @@ const quickLimit = 30 * time.Second
 
 // quickRound makes the checks that take a few system calls each, and asks systemd about all units at once. Of a group
 // that this node holds it checks only the applications, because package groups watches the rest.
-func (m *Readiness) quickRound(ctx context.Context, c *Checker, view *state.State) []Finding {
+func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.State) []Finding {
 	var found []Finding
 	var units []item
 	networks := map[string]bool{} // those on which an address can be placed
-	if m.needs.Disks.Number != nil {
-		m.learnMounted(ctx, view)
+	if rd.needs.Disks.Number != nil {
+		rd.learnMounted(ctx, view)
 	}
 	for _, it := range c.items {
 		if c.surveyed(it) {
 			units = append(units, it)
 		}
-		if it.App == nil && (view.Instance(it.Group, m.Name()).Held || m.slow(it)) {
+		if it.App == nil && (view.Instance(it.Group, rd.Name()).Held || rd.slow(it)) {
 			continue
 		}
 		network := ""
@@ -36,23 +36,23 @@ func (m *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Stat
 		if networks[network] {
 			continue
 		}
-		err, stuck := bounded(ctx, m, nameOf(it), quickLimit, func(ctx context.Context) error { return c.quick(ctx, it) })
+		err, stuck := bounded(ctx, rd, nameOf(it), quickLimit, func(ctx context.Context) error { return c.quick(ctx, it) })
 		err = cmp.Or(err, stuck)
 		networks[network] = it.IP != nil && err == nil
 		found = append(found, c.ofError(it, err)...)
 		if err == nil && it.FileSystem != nil {
-			found = append(found, m.otherDisk(ctx, view, it)...)
+			found = append(found, rd.otherDisk(ctx, view, it)...)
 		}
 	}
-	began := m.Now()
-	reports, stuck := bounded(ctx, m, "the units", quickLimit, func(ctx context.Context) []executor.Report { return c.survey(ctx, units) })
+	began := rd.Now()
+	reports, stuck := bounded(ctx, rd, "the units", quickLimit, func(ctx context.Context) []executor.Report { return c.survey(ctx, units) })
 	for i, it := range units {
 		report := executor.Report{Err: stuck, Status: executor.Unknown}
 		if stuck == nil {
 			report = reports[i]
 		}
 		found = append(found, c.ofReport(it, report)...)
-		m.saw(view, it.Resource, report, began)
+		rd.saw(view, it.Resource, report, began)
 	}
 	return found
 }

@@ -74,48 +74,48 @@ func New(own *member.Member, needs Needs) *Readiness {
 }
 
 // Start begins the checks.
-func (m *Readiness) Start() {
-	slow := &slowChecks{m: m, known: map[key]slowResult{}}
-	m.Go(func(ctx context.Context) { m.repeat(ctx, "quick", m.quickRound) })
-	m.Go(func(ctx context.Context) { m.repeat(ctx, "slow", slow.round) })
+func (rd *Readiness) Start() {
+	slow := &slowChecks{m: rd, known: map[key]slowResult{}}
+	rd.Go(func(ctx context.Context) { rd.repeat(ctx, "quick", rd.quickRound) })
+	rd.Go(func(ctx context.Context) { rd.repeat(ctx, "slow", slow.round) })
 }
 
 // repeat runs a round of checks regularly, and soon after the definition or the place of a group has changed.
-func (m *Readiness) repeat(ctx context.Context, lane string, round func(context.Context, *Checker, *state.State) []Finding) {
+func (rd *Readiness) repeat(ctx context.Context, lane string, round func(context.Context, *Checker, *state.State) []Finding) {
 	var c *Checker
 	var made lease.Instant
 	var version uint64
 	for ctx.Err() == nil {
-		view, pause := m.View(), roundEvery
-		if d := view.Definition; d != nil && d.Node(m.Name()) != nil {
-			if c == nil || version != view.DefinitionVersion || m.Now().Sub(made) > time.Minute { // for the system's table
+		view, pause := rd.View(), roundEvery
+		if d := view.Definition; d != nil && d.Node(rd.Name()) != nil {
+			if c == nil || version != view.DefinitionVersion || rd.Now().Sub(made) > time.Minute { // for the system's table
 				// Nothing counts as running, so that no check touches a file system that is about to be unmounted.
-				fresh, err := bounded(ctx, m, lane, quickLimit, func(ctx context.Context) *Checker {
-					return NewChecker(ctx, d, m.Name(), m.needs.Executors, nil)
+				fresh, err := bounded(ctx, rd, lane, quickLimit, func(ctx context.Context) *Checker {
+					return NewChecker(ctx, d, rd.Name(), rd.needs.Executors, nil)
 				})
 				if err == nil {
-					c, made, version = fresh, m.Now(), view.DefinitionVersion
+					c, made, version = fresh, rd.Now(), view.DefinitionVersion
 				}
 			}
 			if c != nil {
 				if found := round(ctx, c, view); ctx.Err() == nil {
-					m.report(lane, found)
+					rd.report(lane, found)
 				}
 				pause = max(pause, roundEvery*time.Duration(len(c.items))/fullRound)
 			}
 		}
-		m.wait(ctx, view, pause)
+		rd.wait(ctx, view, pause)
 	}
 }
 
 // wait returns after the pause, or when this node's place in the cluster is no longer that in the view.
-func (m *Readiness) wait(ctx context.Context, view *state.State, pause time.Duration) {
+func (rd *Readiness) wait(ctx context.Context, view *state.State, pause time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
-	before := m.roles(view)
+	before := rd.roles(view)
 	for ctx.Err() == nil {
-		news, now := m.News(), m.View()
-		changed := now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, m.roles(now))
+		news, now := rd.News(), rd.View()
+		changed := now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, rd.roles(now))
 		if !changed {
 			select {
 			case <-news:
@@ -133,10 +133,10 @@ func (m *Readiness) wait(ctx context.Context, view *state.State, pause time.Dura
 }
 
 // roles says how each group stands on this node.
-func (m *Readiness) roles(view *state.State) map[string]state.InstanceState {
+func (rd *Readiness) roles(view *state.State) map[string]state.InstanceState {
 	roles := map[string]state.InstanceState{}
 	for name := range view.Groups {
-		if i := view.Instance(name, m.Name()); i.Held {
+		if i := view.Instance(name, rd.Name()); i.Held {
 			roles[name] = i.State
 		}
 	}
@@ -144,21 +144,21 @@ func (m *Readiness) roles(view *state.State) map[string]state.InstanceState {
 }
 
 // report replaces the findings of one lane, and raises the concerns of both.
-func (m *Readiness) report(lane string, found []Finding) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.findings[lane] = found
-	view := m.View()
-	list := m.reconcileStrays(view)
-	for _, f := range slices.Concat(m.findings["quick"], m.findings["slow"]) {
-		held := view.Instance(f.Resource.Group, m.Name()).Held
-		c, shown := f.concern(m.Name(), held)
-		if shown && (held || f.Kind != NotMonitored) && !f.Waived(view.Definition, m.Name(), m.Wall()) && !slices.ContainsFunc(list, c.Is) {
+func (rd *Readiness) report(lane string, found []Finding) {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	rd.findings[lane] = found
+	view := rd.View()
+	list := rd.reconcileStrays(view)
+	for _, f := range slices.Concat(rd.findings["quick"], rd.findings["slow"]) {
+		held := view.Instance(f.Resource.Group, rd.Name()).Held
+		c, shown := f.concern(rd.Name(), held)
+		if shown && (held || f.Kind != NotMonitored) && !f.Waived(view.Definition, rd.Name(), rd.Wall()) && !slices.ContainsFunc(list, c.Is) {
 			list = append(list, c)
 		}
 	}
-	if len(m.findings) == 2 || len(list) > 0 { // until both lanes have reported, the earlier daemon's concerns stand
-		m.Concerns.Raise(source, concern.Tidy(list))
+	if len(rd.findings) == 2 || len(list) > 0 { // until both lanes have reported, the earlier daemon's concerns stand
+		rd.Concerns.Raise(source, concern.Tidy(list))
 	}
 }
 

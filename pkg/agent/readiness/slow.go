@@ -26,11 +26,11 @@ const (
 )
 
 // slow reports whether checking an item takes a program of its own.
-func (m *Readiness) slow(it item) bool {
+func (rd *Readiness) slow(it item) bool {
 	if it.App != nil {
 		return it.App.Agent != "" && it.Kind != executor.KindSystemd
 	}
-	return it.VolumeGroup != nil || m.needs.AIX && it.FileSystem == nil
+	return it.VolumeGroup != nil || rd.needs.AIX && it.FileSystem == nil
 }
 
 type slowChecks struct {
@@ -116,13 +116,13 @@ func (c *Checker) inputs(ctx context.Context, it item) string {
 
 // untilHeld returns a context that ends when the group is given to this node. An agent does one thing at a time, and a
 // takeover must not wait for a check.
-func (m *Readiness) untilHeld(ctx context.Context, group string) (context.Context, context.CancelFunc) {
+func (rd *Readiness) untilHeld(ctx context.Context, group string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		defer cancel()
 		for ctx.Err() == nil {
-			news := m.News()
-			if m.View().Instance(group, m.Name()).Held {
+			news := rd.News()
+			if rd.View().Instance(group, rd.Name()).Held {
 				return
 			}
 			select {

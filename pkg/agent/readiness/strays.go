@@ -59,9 +59,9 @@ type neighbour struct {
 
 // standsBy reports whether another node runs a group that must not run here too. While a group is offline, suspended
 // or unmanaged, the administrator may run its applications anywhere.
-func (m *Readiness) standsBy(view *state.State, group string) bool {
+func (rd *Readiness) standsBy(view *state.State, group string) bool {
 	g := view.Definition.Group(group)
-	if g == nil || g.Concurrent() || view.Instance(group, m.Name()).Held || view.Groups[group] == nil || view.Groups[group].Suspended {
+	if g == nil || g.Concurrent() || view.Instance(group, rd.Name()).Held || view.Groups[group] == nil || view.Groups[group].Suspended {
 		return false
 	}
 	return slices.ContainsFunc(g.Nodes, func(node string) bool {
@@ -76,11 +76,11 @@ func neighbourOf(app *cluster.ApplicationController) neighbour {
 }
 
 // neighbours lists the applications on this node that one of these agents runs.
-func (m *Readiness) neighbours(view *state.State, agents ...string) []neighbour {
+func (rd *Readiness) neighbours(view *state.State, agents ...string) []neighbour {
 	var out []neighbour
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
-		inst := view.Instance(g.Name, m.Name())
+		inst := view.Instance(g.Name, rd.Name())
 		if !inst.Held {
 			continue
 		}
@@ -97,35 +97,35 @@ func (m *Readiness) neighbours(view *state.State, agents ...string) []neighbour 
 }
 
 // saw records a look at an application that began with that view.
-func (m *Readiness) saw(view *state.State, r executor.Resource, report executor.Report, began lease.Instant) {
-	if report.Status == executor.Unknown || !m.standsBy(view, r.Group) {
+func (rd *Readiness) saw(view *state.State, r executor.Resource, report executor.Report, began lease.Instant) {
+	if report.Status == executor.Unknown || !rd.standsBy(view, r.Group) {
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s := m.sightings[keyOf(r)]
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	s := rd.sightings[keyOf(r)]
 	s.r, s.report, s.at, s.told = r, report, began, false
 	running := report.Status == executor.Running // many agents report a failure when their files are elsewhere
 	if r.Kind == executor.KindSystemd {
 		s.local = true
 		s.add(running, nil)
 	} else {
-		s.add(running, m.neighbours(view, neighbourOf(r.App).agent))
+		s.add(running, rd.neighbours(view, neighbourOf(r.App).agent))
 	}
-	m.sightings[keyOf(r)] = s
+	rd.sightings[keyOf(r)] = s
 }
 
-func (m *Readiness) seenRunning(r executor.Resource) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.sightings[keyOf(r)].times > 0
+func (rd *Readiness) seenRunning(r executor.Resource) bool {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	return rd.sightings[keyOf(r)].times > 0
 }
 
 // entangled names an application that belongs on this node and might be hit by a stop of this one. With same, both
 // are the same thing.
-func (m *Readiness) entangled(view *state.State, app *cluster.ApplicationController, s sighting) (other string, same bool) {
+func (rd *Readiness) entangled(view *state.State, app *cluster.ApplicationController, s sighting) (other string, same bool) {
 	self := neighbourOf(app)
-	for _, n := range m.neighbours(view, append([]string{self.agent}, s.report.Names...)...) {
+	for _, n := range rd.neighbours(view, append([]string{self.agent}, s.report.Names...)...) {
 		if n.params == self.params {
 			return n.name, true
 		}
@@ -133,20 +133,20 @@ func (m *Readiness) entangled(view *state.State, app *cluster.ApplicationControl
 			other = n.name
 		}
 	}
-	if tied := m.neighbours(view, s.report.StopsToo...); len(tied) > 0 && s.times > 0 {
+	if tied := rd.neighbours(view, s.report.StopsToo...); len(tied) > 0 && s.times > 0 {
 		other = tied[0].name
 	}
 	return other, false
 }
 
 // protected names an application that belongs on this node and might be hit by a stop of the group.
-func (m *Readiness) protected(view *state.State, group string) string {
+func (rd *Readiness) protected(view *state.State, group string) string {
 	for _, name := range view.Definition.Group(group).Applications {
 		app := view.Definition.ApplicationController(name)
 		if app == nil || app.Agent == "" {
 			continue
 		}
-		if other, _ := m.entangled(view, app, m.sightings[key{group, executor.KindOf(app), name}]); other != "" {
+		if other, _ := rd.entangled(view, app, rd.sightings[key{group, executor.KindOf(app), name}]); other != "" {
 			return other
 		}
 	}
@@ -154,36 +154,36 @@ func (m *Readiness) protected(view *state.State, group string) string {
 }
 
 // tendStrays has new strays stopped, and returns the concerns about those that stay. The caller holds the lock.
-func (m *Readiness) reconcileStrays(view *state.State) []concern.Concern {
-	maps.DeleteFunc(m.sightings, func(k key, s sighting) bool {
+func (rd *Readiness) reconcileStrays(view *state.State) []concern.Concern {
+	maps.DeleteFunc(rd.sightings, func(k key, s sighting) bool {
 		app := view.Definition.ApplicationController(k.name)
-		return !m.standsBy(view, k.group) || app == nil || neighbourOf(app) != neighbourOf(s.r.App) ||
+		return !rd.standsBy(view, k.group) || app == nil || neighbourOf(app) != neighbourOf(s.r.App) ||
 			!slices.Contains(view.Definition.Group(k.group).Applications, k.name)
 	})
 	var list []concern.Concern
-	for k, s := range m.sightings {
+	for k, s := range rd.sightings {
 		if s.times == 0 {
 			continue
 		}
-		if _, same := m.entangled(view, s.r.App, s); same {
+		if _, same := rd.entangled(view, s.r.App, s); same {
 			continue // it runs here for the other group
 		}
 		c := concern.Concern{Code: "runs_twice", Class: classOf(s.r), Object: k.name, Group: k.group, Critical: true,
-			What:   fmt.Sprintf("application %s runs on %s, although another node has %s", k.name, m.Name(), k.group),
+			What:   fmt.Sprintf("application %s runs on %s, although another node has %s", k.name, rd.Name(), k.group),
 			Why:    "the cluster's attempt to stop it there has not ended it, or something starts it again",
-			Advice: "Stop it on " + m.Name() + ", and find out what starts it", Command: "clmgr query events"}
+			Advice: "Stop it on " + rd.Name() + ", and find out what starts it", Command: "clmgr query events"}
 		if !s.local {
 			c.Why += ", or its agent reports the application of the other node"
 		}
-		if other := m.protected(view, k.group); other != "" {
+		if other := rd.protected(view, k.group); other != "" {
 			c.Critical = false
-			c.What = fmt.Sprintf("application %s seems to run on %s, although another node has %s", k.name, m.Name(), k.group)
+			c.What = fmt.Sprintf("application %s seems to run on %s, although another node has %s", k.name, rd.Name(), k.group)
 			c.Why = fmt.Sprintf("the cluster does not stop it, because that might also stop application %s, which belongs there", other)
 			c.Advice = "Stop it by hand if it runs there. Otherwise give the applications parameters that tell them apart"
 		} else if !s.told && (s.local || !s.tried) {
 			s.told, s.tried = true, true
-			m.sightings[k] = s
-			m.needs.FoundRunning(s.r, s.report.Detail, s.at)
+			rd.sightings[k] = s
+			rd.needs.FoundRunning(s.r, s.report.Detail, s.at)
 		}
 		if s.times > 1 {
 			list = append(list, c)

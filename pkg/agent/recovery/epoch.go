@@ -58,15 +58,15 @@ func BeginEpoch(dir string, epoch uint64) error {
 
 // tendEpoch ends a daemon whose links speak an older epoch than its log, because the file was lost: it would talk to
 // those that were left behind. The next one is right.
-func (m *Recovery) reconcileEpoch(view *state.State) {
-	if view.Epoch <= m.epoch || m.epochTold {
+func (rec *Recovery) reconcileEpoch(view *state.State) {
+	if view.Epoch <= rec.epoch || rec.epochTold {
 		return
 	}
-	m.epochTold = true
-	m.Save("epoch", func() {
-		err := saveEpoch(m.needs.StateDir, epochRecord{Epoch: view.Epoch})
-		m.needs.Daemon.Fail(errors.Join(fmt.Errorf("the log has epoch %d of the cluster, but the file %s has %d. The daemon restarts with the epoch of the log", view.Epoch,
-			epochFile(m.needs.StateDir), m.epoch), err))
+	rec.epochTold = true
+	rec.Save("epoch", func() {
+		err := saveEpoch(rec.needs.StateDir, epochRecord{Epoch: view.Epoch})
+		rec.needs.Daemon.Fail(errors.Join(fmt.Errorf("the log has epoch %d of the cluster, but the file %s has %d. The daemon restarts with the epoch of the log", view.Epoch,
+			epochFile(rec.needs.StateDir), rec.epoch), err))
 	})
 }
 
@@ -136,19 +136,19 @@ func outdatedFile(dir string) string { return filepath.Join(dir, "outdated.json"
 
 // HeardNewerEpoch is told by the links, on the goroutine of a connection that was refused, of a member of a newer
 // epoch.
-func (m *Recovery) HeardNewerEpoch(node string, epoch uint64) {
-	m.newer.Do(func() {
-		o := outdated{Epoch: epoch, Own: m.epoch, Node: node}
-		m.memory.mu.Lock()
-		if m.memory.lost == nil {
-			m.memory.lost = o // nothing of the log is said to anybody any more
+func (rec *Recovery) HeardNewerEpoch(node string, epoch uint64) {
+	rec.newer.Do(func() {
+		o := outdated{Epoch: epoch, Own: rec.epoch, Node: node}
+		rec.memory.mu.Lock()
+		if rec.memory.lost == nil {
+			rec.memory.lost = o // nothing of the log is said to anybody any more
 		}
-		m.memory.mu.Unlock()
-		m.Log().Error("this node no longer belongs to the cluster; it releases everything and must join again", "why", o.Error())
-		if err := durable.Save(outdatedFile(m.needs.StateDir), member.RecordFormat, o); err != nil { // it will hear it again at its next start
-			m.Log().Error("cannot store that this node no longer belongs to the cluster", "error", err)
+		rec.memory.mu.Unlock()
+		rec.Log().Error("this node no longer belongs to the cluster; it releases everything and must join again", "why", o.Error())
+		if err := durable.Save(outdatedFile(rec.needs.StateDir), member.RecordFormat, o); err != nil { // it will hear it again at its next start
+			rec.Log().Error("cannot store that this node no longer belongs to the cluster", "error", err)
 		}
-		m.OnLoop(func() { m.needs.Daemon.LeftBehind(o) })
+		rec.OnLoop(func() { rec.needs.Daemon.LeftBehind(o) })
 	})
 }
 

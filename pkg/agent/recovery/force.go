@@ -39,19 +39,19 @@ type Standing struct {
 	Index  uint64 `json:"index"`
 }
 
-func (m *Recovery) standing() (Standing, error) {
-	s := Standing{Leader: m.Leader()}
+func (rec *Recovery) standing() (Standing, error) {
+	s := Standing{Leader: rec.Leader()}
 	var err error
-	s.Index, s.Term, err = (*m.log.Load()).LastEntry()
+	s.Index, s.Term, err = (*rec.log.Load()).LastEntry()
 	return s, err
 }
 
 // wholeView is the state that this node's log leads to, with the part of which no leader has said that it is committed:
 // a node that was started without a majority knows nothing else, and a forced configuration makes all of it count.
-func (m *Recovery) wholeView() (*state.State, error) {
-	view := m.View()
+func (rec *Recovery) wholeView() (*state.State, error) {
+	view := rec.View()
 	var bad error
-	err := (*m.log.Load()).Tail(func(index, term uint64, data []byte) {
+	err := (*rec.log.Load()).Tail(func(index, term uint64, data []byte) {
 		if len(data) == 0 || bad != nil {
 			return
 		}
@@ -84,16 +84,16 @@ type Forcing struct {
 
 // Prepare finds out whether the configuration may be forced: nil is not returned without an error. It takes as long as
 // any lease could last.
-func (m *Recovery) Prepare(ctx context.Context, who api.Caller, r api.Recover) (*Forcing, error) {
-	view, err := m.wholeView()
+func (rec *Recovery) Prepare(ctx context.Context, who api.Caller, r api.Recover) (*Forcing, error) {
+	view, err := rec.wholeView()
 	if err != nil {
 		return nil, err
 	}
-	f := &Forcing{m: m, view: view, dead: slices.Sorted(slices.Values(r.Dead)), lost: slices.Sorted(slices.Values(r.Lost)), noFence: r.SkipFence,
-		volumes: map[string]bool{}, Epoch: m.epoch + 1}
+	f := &Forcing{m: rec, view: view, dead: slices.Sorted(slices.Values(r.Dead)), lost: slices.Sorted(slices.Values(r.Lost)), noFence: r.SkipFence,
+		volumes: map[string]bool{}, Epoch: rec.epoch + 1}
 	for _, step := range []func(context.Context) error{f.checkNames, f.checkVotes, f.checkHere, f.listen, f.fence} {
 		if err := step(ctx); err != nil {
-			m.Log().Warn("did not force the configuration", "by", who.String(), "dead", f.dead, "lost", f.lost, "why", err)
+			rec.Log().Warn("did not force the configuration", "by", who.String(), "dead", f.dead, "lost", f.lost, "why", err)
 			return nil, err
 		}
 	}

@@ -96,36 +96,36 @@ func loggedBoot(server, value string) (consensus.Boot, error) {
 }
 
 // loadMemory reads the store's record before the store is opened.
-func (m *Recovery) loadMemory() error {
-	m.memory.asked, m.memory.cleared = map[string]bool{}, make(chan struct{})
-	id, err := consensus.LoadIdentity(m.raftDir())
+func (rec *Recovery) loadMemory() error {
+	rec.memory.asked, rec.memory.cleared = map[string]bool{}, make(chan struct{})
+	id, err := consensus.LoadIdentity(rec.raftDir())
 	switch {
 	case errors.Is(err, consensus.ErrNoIdentity):
 		return nil // opening the store says whether it must have one
 	case err != nil:
 		return err
 	}
-	m.memory.id = id
+	rec.memory.id = id
 	return nil
 }
 
-func (m *Recovery) raftDir() string { return filepath.Join(m.needs.StateDir, "raft") }
+func (rec *Recovery) raftDir() string { return filepath.Join(rec.needs.StateDir, "raft") }
 
 // AskMemories asks the other members, all at once, before the log is opened. It returns after a short time: an agent
 // must be back before its lease runs out. The questions go on, and nothing of the log is said before they are answered
 // (MayTalk).
-func (m *Recovery) AskMemories() error {
-	if m.memory.id == nil {
-		close(m.memory.cleared)
+func (rec *Recovery) AskMemories() error {
+	if rec.memory.id == nil {
+		close(rec.memory.cleared)
 		return nil
 	}
-	others := m.needs.Daemon.Others()
+	others := rec.needs.Daemon.Others()
 	answers := make(chan bool, len(others)) // each says whether it was a leader's
 	for _, node := range others {
-		m.Go(func(context.Context) { answers <- m.askUntilKnown(node) })
+		rec.Go(func(context.Context) { answers <- rec.askUntilKnown(node) })
 	}
-	m.Go(func(context.Context) {
-		defer close(m.memory.cleared)
+	rec.Go(func(context.Context) {
+		defer close(rec.memory.cleared)
 		for range others {
 			if <-answers {
 				return
@@ -133,29 +133,29 @@ func (m *Recovery) AskMemories() error {
 		}
 	})
 	select {
-	case <-m.memory.cleared:
+	case <-rec.memory.cleared:
 	case <-time.After(rememberAtStart):
 	}
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	return m.memory.lost
+	rec.memory.mu.Lock()
+	defer rec.memory.mu.Unlock()
+	return rec.memory.lost
 }
 
 // askUntilKnown asks one member until it knows or cannot be asked. One that cannot be reached is tried for as long as
 // nobody could begin an election anyway: after a power cut of all it is back a moment later.
-func (m *Recovery) askUntilKnown(node string) (leads bool) {
-	begun, patience := time.Now(), rememberAtStart+m.Params().RaftHeartbeat
+func (rec *Recovery) askUntilKnown(node string) (leads bool) {
+	begun, patience := time.Now(), rememberAtStart+rec.Params().RaftHeartbeat
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), rememberOne)
-		leads, err := m.askMemory(ctx, node)
+		leads, err := rec.askMemory(ctx, node)
 		cancel()
 		switch {
 		case err == nil:
 			return leads
-		case errors.Is(err, peer.ErrClosed) || m.memory.isLost():
+		case errors.Is(err, peer.ErrClosed) || rec.memory.isLost():
 			return false
 		case !errors.Is(err, errNotYet) && time.Since(begun) >= patience:
-			m.Log().Debug("cannot ask a member what the log knows about this store; asking again before this node talks to it", "member", node, "error", err)
+			rec.Log().Debug("cannot ask a member what the log knows about this store; asking again before this node talks to it", "member", node, "error", err)
 			return false
 		}
 		<-time.After(rememberAgain)
@@ -163,44 +163,44 @@ func (m *Recovery) askUntilKnown(node string) (leads bool) {
 }
 
 // Begin draws the value of this start, once the log is open, and lets the other members be answered.
-func (m *Recovery) Begin(log Log) error {
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	fresh := m.memory.id == nil
+func (rec *Recovery) Begin(log Log) error {
+	rec.memory.mu.Lock()
+	defer rec.memory.mu.Unlock()
+	fresh := rec.memory.id == nil
 	id := log.Identity()
 	boot, err := id.Propose()
 	if err != nil {
 		return err
 	}
-	m.memory.boot = boot
+	rec.memory.boot = boot
 	if !fresh {
-		m.memory.id = id
+		rec.memory.id = id
 	}
-	m.log.Store(&log)
+	rec.log.Store(&log)
 	return nil
 }
 
 // askMemory asks one member. nil: it has answered, now or before, and what it knows is no reason to stay away.
-func (m *Recovery) askMemory(ctx context.Context, node string) (leads bool, err error) {
-	m.memory.mu.Lock()
-	done, lost := m.memory.id == nil || m.memory.asked[node], m.memory.lost
-	m.memory.mu.Unlock()
+func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, err error) {
+	rec.memory.mu.Lock()
+	done, lost := rec.memory.id == nil || rec.memory.asked[node], rec.memory.lost
+	rec.memory.mu.Unlock()
 	if lost != nil || done {
 		return false, lost
 	}
-	body, err := json.Marshal(rememberRequest{Server: m.needs.RaftID})
+	body, err := json.Marshal(rememberRequest{Server: rec.needs.RaftID})
 	if err != nil {
 		return false, err
 	}
 	var r rememberReply
-	out, err := m.needs.Links.Call(ctx, node, rpcRemember, body)
+	out, err := rec.needs.Links.Call(ctx, node, rpcRemember, body)
 	if other, ok := errors.AsType[*peer.EpochError](err); ok && other.Epoch < other.Own {
 		return false, nil // it was left behind by a forced configuration: it has no say, and no connection to this node
 	} else if ok {
 		return false, outdated{Epoch: other.Epoch, Own: other.Own, Node: node}
 	}
 	if errors.Is(err, peer.ErrUnknownMethod) { // of an older version, or just beginning: it knows nothing that could be held against us
-		m.Log().Warn("a member cannot answer what the log knows about this store", "member", node, "error", err)
+		rec.Log().Warn("a member cannot answer what the log knows about this store", "member", node, "error", err)
 	} else if err != nil {
 		return false, fmt.Errorf("cannot ask node %s what the log knows about this store: %w", node, err)
 	} else if err := json.Unmarshal(out, &r); err != nil {
@@ -209,54 +209,54 @@ func (m *Recovery) askMemory(ctx context.Context, node string) (leads bool, err 
 	if r.NotYet {
 		return false, fmt.Errorf("node %s: %w", node, errNotYet)
 	}
-	logged, err := loggedBoot(m.needs.RaftID, r.Boot)
+	logged, err := loggedBoot(rec.needs.RaftID, r.Boot)
 	if err != nil {
 		return false, fmt.Errorf("node %s: %w", node, err)
 	}
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	if err := m.memory.id.Matches(logged); err != nil {
-		m.memory.lost = fmt.Errorf("node %s has newer data of this node than the disk of this node: %w", node, err)
-		m.needs.Daemon.Fail(m.memory.lost)
-		return false, m.memory.lost
+	rec.memory.mu.Lock()
+	defer rec.memory.mu.Unlock()
+	if err := rec.memory.id.Matches(logged); err != nil {
+		rec.memory.lost = fmt.Errorf("node %s has newer data of this node than the disk of this node: %w", node, err)
+		rec.needs.Daemon.Fail(rec.memory.lost)
+		return false, rec.memory.lost
 	}
-	m.memory.asked[node] = true
+	rec.memory.asked[node] = true
 	return r.Leading, nil
 }
 
 // MayTalk is asked before a message of the log is exchanged with a member.
-func (m *Recovery) MayTalk(node string) error {
+func (rec *Recovery) MayTalk(node string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), rememberOne)
 	defer cancel()
 	select {
-	case <-m.memory.cleared:
+	case <-rec.memory.cleared:
 	case <-ctx.Done():
 		return errors.New("other members have not answered yet what the log knows about this store")
 	}
-	_, err := m.askMemory(ctx, node)
+	_, err := rec.askMemory(ctx, node)
 	return err
 }
 
 // HasAsked is MayTalk for who cannot wait; the question is asked beside it.
-func (m *Recovery) HasAsked(node string) bool {
+func (rec *Recovery) HasAsked(node string) bool {
 	select {
-	case <-m.memory.cleared:
+	case <-rec.memory.cleared:
 	default:
 		return false
 	}
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	return m.memory.lost == nil && (m.memory.id == nil || m.memory.asked[node])
+	rec.memory.mu.Lock()
+	defer rec.memory.mu.Unlock()
+	return rec.memory.lost == nil && (rec.memory.id == nil || rec.memory.asked[node])
 }
 
 // ServeRemember answers another member's question. It is answered before the log is open.
-func (m *Recovery) ServeRemember(_ context.Context, from string, body []byte) ([]byte, error) {
-	log := m.log.Load()
+func (rec *Recovery) ServeRemember(_ context.Context, from string, body []byte) ([]byte, error) {
+	log := rec.log.Load()
 	if log == nil {
 		return AnswerMemory(from, body, nil, nil, false)
 	}
-	led := m.Term()
-	return AnswerMemory(from, body, m.View(), (*log).Unapplied, led != nil && led.Ready())
+	led := rec.Term()
+	return AnswerMemory(from, body, rec.View(), (*log).Unapplied, led != nil && led.Ready())
 }
 
 // AnswerMemory says what a log knows of a server's starts: in its state, and in the part that is not applied. unapplied
@@ -293,31 +293,31 @@ func AnswerMemory(from string, body []byte, view *state.State, unapplied func(fu
 }
 
 // tendMemory brings this start's value into the log, and notes when it is there.
-func (m *Recovery) reconcileMemory(view *state.State, introduced bool) {
-	n := view.Node(m.Name())
+func (rec *Recovery) reconcileMemory(view *state.State, introduced bool) {
+	n := view.Node(rec.Name())
 	if n == nil || !introduced {
 		return
 	}
-	m.memory.mu.Lock()
-	boot, accepted := m.memory.boot, m.memory.accepted
-	value := bootValue(m.needs.RaftID, boot)
-	m.memory.accepted = accepted || n.Random == value
-	m.memory.mu.Unlock()
+	rec.memory.mu.Lock()
+	boot, accepted := rec.memory.boot, rec.memory.accepted
+	value := bootValue(rec.needs.RaftID, boot)
+	rec.memory.accepted = accepted || n.Random == value
+	rec.memory.mu.Unlock()
 	switch {
 	case n.Random != value:
-		m.Once("random", &state.Command{BootRandom: &state.BootRandom{Node: m.Name(), Value: value}})
+		rec.Once("random", &state.Command{BootRandom: &state.BootRandom{Node: rec.Name(), Value: value}})
 	case !accepted:
-		m.Go(func(context.Context) {
+		rec.Go(func(context.Context) {
 			// Outside the lock, which the loop takes too: this waits for the disk.
-			if err := (*m.log.Load()).Identity().Accept(boot); err != nil {
-				m.Log().Warn("cannot store that the log knows this start of the store", "error", err) // the proposed value does as well
+			if err := (*rec.log.Load()).Identity().Accept(boot); err != nil {
+				rec.Log().Warn("cannot store that the log knows this start of the store", "error", err) // the proposed value does as well
 			}
 		})
 	}
 }
 
 // Listener holds each connection of the log back until its member was asked.
-func (m *Recovery) Listener(l net.Listener) net.Listener { return askedListener{l, m} }
+func (rec *Recovery) Listener(l net.Listener) net.Listener { return askedListener{l, rec} }
 
 // askedListener holds each connection of the log back until its member was asked.
 type askedListener struct {

@@ -100,10 +100,10 @@ func New(own *member.Member, needs Needs) (*Recovery, error) {
 }
 
 // Epoch is the epoch of the cluster that this node belongs to.
-func (m *Recovery) Epoch() uint64 { return m.epoch }
+func (rec *Recovery) Epoch() uint64 { return rec.epoch }
 
 // Pass is this part of a pass of the loop. introduced says that the log knows this boot.
-func (m *Recovery) Pass(view *state.State, introduced bool) {
-	m.reconcileEpoch(view)
-	m.reconcileMemory(view, introduced)
+func (rec *Recovery) Pass(view *state.State, introduced bool) {
+	rec.reconcileEpoch(view)
+	rec.reconcileMemory(view, introduced)
 }

@@ -13,55 +13,55 @@ import (
 )
 
 // Look asks an application's monitors once whether it runs.
-func (m *Worker) Look(ctx context.Context, r executor.Resource) (executor.Status, string) {
-	d := m.View().Definition
+func (wk *Worker) Look(ctx context.Context, r executor.Resource) (executor.Status, string) {
+	d := wk.View().Definition
 	if r.App == nil || d == nil {
 		return executor.Unknown, ""
 	}
-	s, detail := monitor.Look(ctx, m.MonitorConfig(d, r, 0, true))
+	s, detail := monitor.Look(ctx, wk.MonitorConfig(d, r, 0, true))
 	return executor.Status(s), detail
 }
 
 // TooLong raises config_too_long: a command has run for longer than it should.
-func (m *Worker) TooLong(c executor.Command, elapsed time.Duration) {
-	text := fmt.Sprintf("%s of %s has been running on node %s for %d seconds; please check", c.Op, c.Scope, m.Name(), int(elapsed.Seconds()))
-	m.Log().Warn("config_too_long", "what", text)
-	m.Submit(&state.Command{Note: &state.Note{Event: state.EventConfigTooLong, Node: m.Name(), Group: c.Scope.Group, Sentence: text}})
+func (wk *Worker) TooLong(c executor.Command, elapsed time.Duration) {
+	text := fmt.Sprintf("%s of %s has been running on node %s for %d seconds; please check", c.Op, c.Scope, wk.Name(), int(elapsed.Seconds()))
+	wk.Log().Warn("config_too_long", "what", text)
+	wk.Submit(&state.Command{Note: &state.Note{Event: state.EventConfigTooLong, Node: wk.Name(), Group: c.Scope.Group, Sentence: text}})
 }
 
 // MonitorConfig gives a monitor hands: methods run by the command runner, restarts by the application's own executor.
-func (m *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, generation uint64, running bool) monitor.Config {
-	c := monitor.Config{App: *r.App, Logger: m.Log(), Running: running, Whose: m.whose(r), Own: m.own(r),
+func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, generation uint64, running bool) monitor.Config {
+	c := monitor.Config{App: *r.App, Logger: wk.Log(), Running: running, Whose: wk.whose(r), Own: wk.own(r),
 		Run: func(ctx context.Context, method monitor.Method) monitor.Outcome {
-			return m.runMethod(ctx, r, method)
+			return wk.runMethod(ctx, r, method)
 		},
 		Look: func(ctx context.Context, depth int) (monitor.State, string) {
-			return m.lookAtAgent(executor.WithMonitorInterval(ctx, agentInterval(d, r.App, depth)), r, depth)
+			return wk.lookAtAgent(executor.WithMonitorInterval(ctx, agentInterval(d, r.App, depth)), r, depth)
 		},
 		Cleanup: func(ctx context.Context, method string) error {
-			return m.restarter(ctx, generation, r, JobStop, func(ctx context.Context, x executor.Restarter) error {
+			return wk.restarter(ctx, generation, r, JobStop, func(ctx context.Context, x executor.Restarter) error {
 				return x.Cleanup(ctx, r, method)
 			})
 		},
 		Restart: func(ctx context.Context, method string) error {
-			return m.restarter(ctx, generation, r, JobStart, func(ctx context.Context, x executor.Restarter) error {
+			return wk.restarter(ctx, generation, r, JobStart, func(ctx context.Context, x executor.Restarter) error {
 				return x.Restart(ctx, r, method)
 			})
 		}}
-	if x, ok := m.needs.Executors[r.Kind].(executor.Supervisor); ok {
+	if x, ok := wk.needs.Executors[r.Kind].(executor.Supervisor); ok {
 		c.MainProcess = func(ctx context.Context) (int, bool) { return x.MainProcess(ctx, r) }
 	}
 	c.Monitors = d.MonitorsOf(r.App)
-	c.Data = stall.New(stall.DataLimit, func() { stall.Touch(m.mountPoints(d, r.Group)) })
+	c.Data = stall.New(stall.DataLimit, func() { stall.Touch(wk.mountPoints(d, r.Group)) })
 	return c
 }
 
 // mountPoints are those of a group's file systems.
-func (m *Worker) mountPoints(d *cluster.Definition, group string) []string {
-	t, _ := m.Target(d, group, 0) // a group that cannot be resolved has none
+func (wk *Worker) mountPoints(d *cluster.Definition, group string) []string {
+	t, _ := wk.Target(d, group, 0) // a group that cannot be resolved has none
 	var points []string
 	for _, r := range t.Resources {
-		if x, ok := m.needs.Executors[r.Kind].(executor.Mounter); ok {
+		if x, ok := wk.needs.Executors[r.Kind].(executor.Mounter); ok {
 			points = append(points, x.MountPoints(r)...)
 		} else if r.FileSystem != nil {
 			points = append(points, r.FileSystem.MountPoint)
@@ -82,12 +82,12 @@ func agentInterval(d *cluster.Definition, a *cluster.ApplicationController, dept
 }
 
 // lookAtAgent asks the executor of an application that an agent runs.
-func (m *Worker) lookAtAgent(ctx context.Context, r executor.Resource, depth int) (monitor.State, string) {
-	x := m.needs.Executors[r.Kind]
+func (wk *Worker) lookAtAgent(ctx context.Context, r executor.Resource, depth int) (monitor.State, string) {
+	x := wk.needs.Executors[r.Kind]
 	if x == nil || r.App.Agent == "" {
 		return monitor.StateUnknown, fmt.Sprintf("application %s has no agent to ask", r.Name)
 	}
-	ctx, cancel := stall.WithTimeout(ctx, m.limitOf(ctx, r, JobProbe))
+	ctx, cancel := stall.WithTimeout(ctx, wk.limitOf(ctx, r, JobProbe))
 	defer cancel()
 	var res executor.Result
 	if w, ok := x.(executor.Watcher); ok {
@@ -95,44 +95,44 @@ func (m *Worker) lookAtAgent(ctx context.Context, r executor.Resource, depth int
 	} else {
 		res = x.Probe(ctx, r)
 	}
-	m.needs.Metrics.ExecutorRun("method")
+	wk.needs.Metrics.ExecutorRun("method")
 	return monitor.State(res.Status), SentenceOf(res)
 }
 
 // restarter lets the application's executor clean up or start again, bounded in time.
-func (m *Worker) restarter(ctx context.Context, generation uint64, r executor.Resource, j Job,
+func (wk *Worker) restarter(ctx context.Context, generation uint64, r executor.Resource, j Job,
 	do func(context.Context, executor.Restarter) error) error {
-	x, ok := m.needs.Executors[r.Kind].(executor.Restarter)
+	x, ok := wk.needs.Executors[r.Kind].(executor.Restarter)
 	if !ok {
-		return m.Step(executor.WithGeneration(ctx, generation), r, j).Err
+		return wk.Step(executor.WithGeneration(ctx, generation), r, j).Err
 	}
-	ctx, cancel := stall.WithTimeout(executor.WithGeneration(ctx, generation), m.limitOf(ctx, r, j))
+	ctx, cancel := stall.WithTimeout(executor.WithGeneration(ctx, generation), wk.limitOf(ctx, r, j))
 	defer cancel()
 	err := do(ctx, x)
-	m.needs.Metrics.ExecutorRun(string(r.Kind))
+	wk.needs.Metrics.ExecutorRun(string(r.Kind))
 	if err != nil {
-		m.needs.Metrics.ExecutorFailed(string(r.Kind))
+		wk.needs.Metrics.ExecutorFailed(string(r.Kind))
 	}
 	return err
 }
 
-func (m *Worker) runMethod(ctx context.Context, r executor.Resource, method monitor.Method) monitor.Outcome {
-	o := m.needs.Runner.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: method.Op, Path: method.Path, Args: method.Args,
+func (wk *Worker) runMethod(ctx context.Context, r executor.Resource, method monitor.Method) monitor.Outcome {
+	o := wk.needs.Runner.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: method.Op, Path: method.Path, Args: method.Args,
 		Timeout: method.Timeout, KillSignal: method.Signal, Unrecorded: method.Op == "monitor" || method.Op == "notify",
-		Keep: method.Op == "restart", Env: []string{"HOLDFAST_GROUP=" + r.Group, "HOLDFAST_NODE=" + m.Name(), "HOLDFAST_RESOURCE=" + r.Name}})
-	m.needs.Metrics.ExecutorRun("method")
+		Keep: method.Op == "restart", Env: []string{"HOLDFAST_GROUP=" + r.Group, "HOLDFAST_NODE=" + wk.Name(), "HOLDFAST_RESOURCE=" + r.Name}})
+	wk.needs.Metrics.ExecutorRun("method")
 	return monitor.Outcome{Exit: o.Exit, Hung: IsTimeout(o.Err), Err: o.Err}
 }
 
 // whose says to the process monitors of an application which processes they may take for its own: never those of another group, and those
 // that ran before the application was started only in doubt.
-func (m *Worker) whose(r executor.Resource) func(ctx context.Context, pid int, started uint64) monitor.Claim {
+func (wk *Worker) whose(r executor.Resource) func(ctx context.Context, pid int, started uint64) monitor.Claim {
 	return func(ctx context.Context, pid int, started uint64) monitor.Claim {
 		owner := executor.Nobody
-		if x, ok := m.needs.Executors[r.Kind].(executor.Attributor); ok {
+		if x, ok := wk.needs.Executors[r.Kind].(executor.Attributor); ok {
 			owner = x.Attribute(ctx, r, pid, started)
-		} else if m.needs.Runner != nil {
-			owner = m.needs.Runner.OwnerOf(executor.ScopeOf(r), pid)
+		} else if wk.needs.Runner != nil {
+			owner = wk.needs.Runner.OwnerOf(executor.ScopeOf(r), pid)
 		}
 		switch owner {
 		case executor.Own:
@@ -147,8 +147,8 @@ func (m *Worker) whose(r executor.Resource) func(ctx context.Context, pid int, s
 }
 
 // own lists the processes of an application for its monitors. Nil: its executor does not know them.
-func (m *Worker) own(r executor.Resource) func(context.Context) []int {
-	x, ok := m.needs.Executors[r.Kind].(executor.Attributor)
+func (wk *Worker) own(r executor.Resource) func(context.Context) []int {
+	x, ok := wk.needs.Executors[r.Kind].(executor.Attributor)
 	if !ok {
 		return nil
 	}

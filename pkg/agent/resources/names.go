@@ -24,20 +24,20 @@ const (
 )
 
 // WatchNames reports the resources of this node whose names have strayed, until the context ends.
-func (m *Worker) WatchNames(ctx context.Context) {
+func (wk *Worker) WatchNames(ctx context.Context) {
 	for pause := namesEvery; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(pause):
 		}
-		began := m.Now()
-		m.Concerns.Raise(namesSource, m.strayedNames(ctx, m.View()))
-		pause = min(max(namesEvery, namesShare*m.Now().Sub(began)), namesRarest)
+		began := wk.Now()
+		wk.Concerns.Raise(namesSource, wk.strayedNames(ctx, wk.View()))
+		pause = min(max(namesEvery, namesShare*wk.Now().Sub(began)), namesRarest)
 	}
 }
 
-func (m *Worker) strayedNames(ctx context.Context, view *state.State) []concern.Concern {
+func (wk *Worker) strayedNames(ctx context.Context, view *state.State) []concern.Concern {
 	d := view.Definition
 	if d == nil {
 		return nil
@@ -45,18 +45,18 @@ func (m *Worker) strayedNames(ctx context.Context, view *state.State) []concern.
 	var out []concern.Concern
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		if !view.Instance(g.Name, m.Name()).Held {
+		if !view.Instance(g.Name, wk.Name()).Held {
 			continue
 		}
-		all, _ := Of(d, g, m.Name()) // verify tells of a definition that does not fit this node
+		all, _ := Of(d, g, wk.Name()) // verify tells of a definition that does not fit this node
 		for _, r := range all {
-			x, ok := m.needs.Executors[r.Kind].(executor.Tracker)
+			x, ok := wk.needs.Executors[r.Kind].(executor.Tracker)
 			if !ok {
 				continue
 			}
 			look, cancel := stall.WithTimeout(ctx, ProbeLimit)
 			if why := x.Strayed(look, r); len(why) > 0 {
-				out = append(out, strayConcern(r, m.Name(), why))
+				out = append(out, strayConcern(r, wk.Name(), why))
 			}
 			cancel()
 		}
@@ -78,15 +78,15 @@ func strayConcern(r executor.Resource, node string, why []string) concern.Concer
 }
 
 // tenure is what the log says about a resource on this node.
-func (m *Worker) tenure(r executor.Resource) executor.Tenure {
-	view := m.View()
-	i := view.Instance(r.Group, m.Name())
+func (wk *Worker) tenure(r executor.Resource) executor.Tenure {
+	view := wk.View()
+	i := view.Instance(r.Group, wk.Name())
 	if !i.Held {
 		return executor.Foreign
 	}
-	_, started := m.started.Load(r.Group)
+	_, started := wk.started.Load(r.Group)
 	changing := slices.ContainsFunc(i.Changes, func(c state.Change) bool { return c.Thing == Key(r) })
-	if started || changing || i.State == state.Acquiring || i.Incarnation != m.Incarnation(view) {
+	if started || changing || i.State == state.Acquiring || i.Incarnation != wk.Incarnation(view) {
 		return executor.Acquired
 	}
 	return executor.Inherited

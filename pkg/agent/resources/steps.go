@@ -23,7 +23,7 @@ func eventOfStep(k executor.Kind, j Job) string {
 }
 
 // asEvent takes a step on a resource as the event that it is.
-func (m *Worker) asEvent(ctx context.Context, t Target, r executor.Resource, j Job, want executor.Status, step func() executor.Result) executor.Result {
+func (wk *Worker) asEvent(ctx context.Context, t Target, r executor.Resource, j Job, want executor.Status, step func() executor.Result) executor.Result {
 	res := executor.Result{Status: executor.Unknown}
 	err := t.around(ctx, eventOfStep(r.Kind, j), r.Name, true, func() error {
 		res = step()
@@ -39,20 +39,20 @@ func (m *Worker) asEvent(ctx context.Context, t Target, r executor.Resource, j J
 }
 
 // WithFailed adds to an address which interfaces have failed.
-func (m *Worker) WithFailed(r executor.Resource) executor.Resource {
+func (wk *Worker) WithFailed(r executor.Resource) executor.Resource {
 	if r.IP != nil {
-		r.IP.Failed = m.Shared.Failed()
+		r.IP.Failed = wk.Shared.Failed()
 	}
 	return r
 }
 
 // Blocked says why nothing may be done with a resource: an action of an earlier agent still runs on it.
-func (m *Worker) Blocked(r executor.Resource) error {
-	return m.needs.Runner.Blocked(executor.ScopeOf(r))
+func (wk *Worker) Blocked(r executor.Resource) error {
+	return wk.needs.Runner.Blocked(executor.ScopeOf(r))
 }
 
 // Probe returns the status of a resource, and a sentence about what was seen.
-func (m *Worker) Probe(ctx context.Context, r executor.Resource) (executor.Status, string) {
-	res := m.Step(ctx, r, JobProbe)
+func (wk *Worker) Probe(ctx context.Context, r executor.Resource) (executor.Status, string) {
+	res := wk.Step(ctx, r, JobProbe)
 	return res.Status, SentenceOf(res)
 }

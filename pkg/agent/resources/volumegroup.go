@@ -34,18 +34,18 @@ type holdsAnswer struct {
 	Detail string          `json:"detail"`
 }
 
-func (m *Worker) serveHolds(ctx context.Context, _ string, q holdsRequest) (holdsAnswer, error) {
+func (wk *Worker) serveHolds(ctx context.Context, _ string, q holdsRequest) (holdsAnswer, error) {
 	if q.VolumeGroup == "" {
 		return holdsAnswer{}, errors.New("cannot read which volume group is meant")
 	}
-	res := m.Step(ctx, executor.Resource{Kind: executor.KindVolumeGroup, Name: q.VolumeGroup, Group: q.Group,
+	res := wk.Step(ctx, executor.Resource{Kind: executor.KindVolumeGroup, Name: q.VolumeGroup, Group: q.Group,
 		VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: q.VolumeGroup}}}, JobProbe)
 	return holdsAnswer{Status: res.Status, Detail: SentenceOf(res)}, nil
 }
 
 // MayTakeVolumeGroup says why a volume group with another host's system id must not be taken over; nil: it may.
-func (m *Worker) MayTakeVolumeGroup(ctx context.Context, r executor.Resource, systemID string) error {
-	view := m.View()
+func (wk *Worker) MayTakeVolumeGroup(ctx context.Context, r executor.Resource, systemID string) error {
+	view := wk.View()
 	if view.Definition == nil {
 		return errors.New("this node does not belong to a cluster")
 	}
@@ -53,27 +53,27 @@ func (m *Worker) MayTakeVolumeGroup(ctx context.Context, r executor.Resource, sy
 	if owner == nil {
 		return fmt.Errorf("volume group %s belongs to the host with the system id %s, which is not a node of this cluster. Deactivate it there, "+
 			"and give it to node %s by hand: vgchange --config 'local/extra_system_ids=[\"%s\"]' --systemid ID %s, with the ID that lvm systemid shows here",
-			r.Name, systemID, m.Name(), systemID, r.Name)
+			r.Name, systemID, wk.Name(), systemID, r.Name)
 	}
-	if n := view.Node(owner.Name); owner.Name == m.Name() || n != nil && n.Dead != nil {
+	if n := view.Node(owner.Name); owner.Name == wk.Name() || n != nil && n.Dead != nil {
 		return nil // it was this node's own, under an older name; or it is proven to be gone
 	}
 	ctx, cancel := stall.WithTimeout(ctx, holdsLimit)
 	defer cancel()
-	answer, err := member.Ask[holdsAnswer](ctx, m.Member, owner.Name, methodHolds, holdsRequest{Group: r.Group, VolumeGroup: r.Name})
+	answer, err := member.Ask[holdsAnswer](ctx, wk.Member, owner.Name, methodHolds, holdsRequest{Group: r.Group, VolumeGroup: r.Name})
 	return judgeHolder(r.Name, owner.Name, answer, err, func(why error) {
-		m.Log().Warn("the node with the system id of a volume group does not answer, but according to the log it has released the group", "volume_group", r.Name,
+		wk.Log().Warn("the node with the system id of a volume group does not answer, but according to the log it has released the group", "volume_group", r.Name,
 			"node", owner.Name, "error", why)
 	})
 }
 
 // OwnSystemID says why this node cannot own a volume group under its system id: the others must know it by that, or they refuse to take
 // over what it had.
-func (m *Worker) OwnSystemID(id string) error {
-	if m.View().Definition == nil {
+func (wk *Worker) OwnSystemID(id string) error {
+	if wk.View().Definition == nil {
 		return nil
 	}
-	return judgeSystemID(m.View().Definition, m.Name(), id)
+	return judgeSystemID(wk.View().Definition, wk.Name(), id)
 }
 
 func judgeSystemID(d *cluster.Definition, node, id string) error {

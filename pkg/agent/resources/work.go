@@ -64,27 +64,27 @@ type Connections interface {
 }
 
 // heldElsewhere says why a group must not start although the log wants it here, or returns "".
-func (m *Worker) heldElsewhere(ctx context.Context, group string) (why string) {
-	if m.needs.Volume != nil {
-		why = m.needs.Volume.HeldByGlass(ctx.Done(), group)
+func (wk *Worker) heldElsewhere(ctx context.Context, group string) (why string) {
+	if wk.needs.Volume != nil {
+		why = wk.needs.Volume.HeldByGlass(ctx.Done(), group)
 	}
-	if why == "" && m.needs.Readiness != nil {
-		why = m.needs.Readiness.MountedElsewhere(ctx, group)
+	if why == "" && wk.needs.Readiness != nil {
+		why = wk.needs.Readiness.MountedElsewhere(ctx, group)
 	}
 	return why
 }
 
 // commandsBlocked returns an error while an event command of an earlier daemon may still be running.
-func (m *Worker) commandsBlocked(group string) error {
-	if m.needs.Scripts == nil {
+func (wk *Worker) commandsBlocked(group string) error {
+	if wk.needs.Scripts == nil {
 		return nil
 	}
-	return m.needs.Runner.Blocked(scripts.Scope(group))
+	return wk.needs.Runner.Blocked(scripts.Scope(group))
 }
 
 // tracksConnections reports whether Connections must be told when the resource comes or goes.
-func (m *Worker) tracksConnections(r executor.Resource) bool {
-	return r.Kind == executor.KindServiceIP && m.needs.Connections != nil
+func (wk *Worker) tracksConnections(r executor.Resource) bool {
+	return r.Kind == executor.KindServiceIP && wk.needs.Connections != nil
 }
 
 // New makes a worker. It answers other nodes that ask for a volume group.
@@ -159,16 +159,16 @@ type Target struct {
 }
 
 // Target is a group as the definition has it, for one generation of its work.
-func (m *Worker) Target(d *cluster.Definition, group string, generation uint64) (Target, error) {
+func (wk *Worker) Target(d *cluster.Definition, group string, generation uint64) (Target, error) {
 	t := Target{Group: group, Generation: generation, Definition: d}
 	g := d.Group(group)
 	if g == nil {
 		return t, fmt.Errorf("group %s is not defined", group)
 	}
 	var err error
-	t.Resources, err = Of(d, g, m.Name())
+	t.Resources, err = Of(d, g, wk.Name())
 	for i := range t.Resources {
-		t.Resources[i] = m.WithFailed(t.Resources[i])
+		t.Resources[i] = wk.WithFailed(t.Resources[i])
 	}
 	t.sequential = g.RecoveryMethod == cluster.RecoverSequentially
 	if g.Ordered() {
@@ -180,28 +180,28 @@ func (m *Worker) Target(d *cluster.Definition, group string, generation uint64) 
 // StartGroup acquires the resources in order, stage by stage. What runs already is adopted. When one fails, all that may be there
 // is stopped again: from the report of a failed acquisition the group may start elsewhere, so it is made only when everything was seen
 // stopped and the tombstone is written.
-func (m *Worker) StartGroup(ctx context.Context, t Target) Done {
-	began := m.Now()
-	m.started.Store(t.Group, true)
+func (wk *Worker) StartGroup(ctx context.Context, t Target) Done {
+	began := wk.Now()
+	wk.started.Store(t.Group, true)
 	ctx = executor.WithGeneration(ctx, t.Generation)
 	if t.Proof != "" {
 		ctx = executor.WithProof(ctx, t.Proof)
 	}
-	if why := m.heldElsewhere(ctx, t.Group); why != "" {
-		return m.undoStart(ctx, t, began, why)
+	if why := wk.heldElsewhere(ctx, t.Group); why != "" {
+		return wk.undoStart(ctx, t, began, why)
 	}
-	if err := t.around(ctx, "rg_move_acquire", "", false, func() error { return m.AcquireStages(ctx, t) }); err != nil {
-		return m.undoStart(ctx, t, began, err.Error())
+	if err := t.around(ctx, "rg_move_acquire", "", false, func() error { return wk.AcquireStages(ctx, t) }); err != nil {
+		return wk.undoStart(ctx, t, began, err.Error())
 	}
 	return Done{Group: t.Group, Generation: t.Generation, Job: JobStart, Outcome: state.OutcomeOnline, Status: executor.Running,
-		Sentence: fmt.Sprintf("group %s is online on node %s", t.Group, m.Name()), Took: m.Now().Sub(began)}
+		Sentence: fmt.Sprintf("group %s is online on node %s", t.Group, wk.Name()), Took: wk.Now().Sub(began)}
 }
 
 // AcquireStages acquires the resources, until one fails.
-func (m *Worker) AcquireStages(ctx context.Context, t Target) error {
+func (wk *Worker) AcquireStages(ctx context.Context, t Target) error {
 	for _, stage := range t.Stages() {
 		results := SideBySide(stage, func(r executor.Resource) executor.Result {
-			return m.asEvent(ctx, t, r, JobStart, executor.Running, func() executor.Result { return m.StartResource(ctx, t, r) })
+			return wk.asEvent(ctx, t, r, JobStart, executor.Running, func() executor.Result { return wk.StartResource(ctx, t, r) })
 		})
 		at := slices.IndexFunc(results, func(res executor.Result) bool { return res.Err != nil || res.Status != executor.Running })
 		if at >= 0 {
@@ -212,11 +212,11 @@ func (m *Worker) AcquireStages(ctx context.Context, t Target) error {
 }
 
 // undoStart cleans up after a start that failed, and says why it did. The clean-up must happen even when the start was cancelled.
-func (m *Worker) undoStart(ctx context.Context, t Target, began lease.Instant, why string) Done {
+func (wk *Worker) undoStart(ctx context.Context, t Target, began lease.Instant, why string) Done {
 	t.Cleanup = true
-	d := m.StopGroup(context.WithoutCancel(ctx), t)
+	d := wk.StopGroup(context.WithoutCancel(ctx), t)
 	d.Job, d.cancelled = JobStart, ctx.Err() != nil
-	d.Took, d.Cause = m.Now().Sub(began), why
+	d.Took, d.Cause = wk.Now().Sub(began), why
 	if d.Outcome == state.OutcomeReleased {
 		d.Outcome, d.Sentence = state.OutcomeAcquireFailed, why
 	} else {
@@ -234,15 +234,15 @@ func AndThen(first, second string) string {
 }
 
 // StartResource starts one resource. An application's startup monitors are asked afterwards whether it has come up.
-func (m *Worker) StartResource(ctx context.Context, t Target, r executor.Resource) executor.Result {
+func (wk *Worker) StartResource(ctx context.Context, t Target, r executor.Resource) executor.Result {
 	if r.App == nil || len(r.App.Monitors) == 0 || t.Definition == nil {
-		return m.Step(ctx, r, JobStart)
+		return wk.Step(ctx, r, JobStart)
 	}
-	c := m.MonitorConfig(t.Definition, r, t.Generation, false)
-	if err := m.Blocked(r); err != nil {
+	c := wk.MonitorConfig(t.Definition, r, t.Generation, false)
+	if err := wk.Blocked(r); err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
-	res := m.Step(ctx, r, JobStart)
+	res := wk.Step(ctx, r, JobStart)
 	if res.Err != nil {
 		return res
 	}
@@ -257,12 +257,12 @@ func IsTimeout(err error) bool { return errors.Is(err, executor.ErrTimeout) }
 
 // StopGroup releases the resources in reverse order, and reports released only when it has seen all of them stopped and the
 // tombstone is on disk: a release is a promise (attack A7).
-func (m *Worker) StopGroup(ctx context.Context, t Target) Done {
-	began := m.Now()
+func (wk *Worker) StopGroup(ctx context.Context, t Target) Done {
+	began := wk.Now()
 	ctx = executor.WithGeneration(ctx, t.Generation)
 	d := Done{Group: t.Group, Generation: t.Generation, Job: JobStop}
 	d.Status = executor.Unknown
-	release := func() error { return m.ReleaseStages(ctx, t, &d.Status) }
+	release := func() error { return wk.ReleaseStages(ctx, t, &d.Status) }
 	var why error
 	if t.Cleanup {
 		why = release()
@@ -270,25 +270,25 @@ func (m *Worker) StopGroup(ctx context.Context, t Target) Done {
 		why = t.around(ctx, "rg_move_release", "", false, release)
 	}
 	if why == nil {
-		why = m.needs.Scripts.Ended(t.Group) // what a command still does is unknown
+		why = wk.needs.Scripts.Ended(t.Group) // what a command still does is unknown
 	}
 	if why != nil {
-		d.Outcome, d.Sentence, d.Took = state.OutcomeReleaseFailed, why.Error(), m.Now().Sub(began)
+		d.Outcome, d.Sentence, d.Took = state.OutcomeReleaseFailed, why.Error(), wk.Now().Sub(began)
 		return d
 	}
-	if p := m.ProbeGroup(ctx, t); p.Status != executor.Stopped {
+	if p := wk.ProbeGroup(ctx, t); p.Status != executor.Stopped {
 		p.Job, p.Outcome = JobStop, state.OutcomeReleaseFailed
 		p.Sentence = "after the release: " + p.Sentence
 		return p
 	}
-	d.Took = m.Now().Sub(began)
-	if err := m.needs.Tombstones.Write(t.Group, t.Generation); err != nil {
+	d.Took = wk.Now().Sub(began)
+	if err := wk.needs.Tombstones.Write(t.Group, t.Generation); err != nil {
 		d.Outcome, d.Status = state.OutcomeReleaseFailed, executor.Stopped
 		d.Sentence = fmt.Sprintf("group %s is stopped, but this node cannot store that it must not start the group again: %v", t.Group, err)
 		return d
 	}
 	d.Outcome, d.Status = state.OutcomeReleased, executor.Stopped
-	d.Sentence = fmt.Sprintf("group %s is released on node %s", t.Group, m.Name())
+	d.Sentence = fmt.Sprintf("group %s is released on node %s", t.Group, wk.Name())
 	return d
 }
 
@@ -302,10 +302,10 @@ func (t *Target) everything() []executor.Resource {
 
 // ReleaseStages releases the resources, until one fails; status is that one's then. What is seen stopped is released, whatever the way
 // there complained about: a stop script that finds nothing to stop often ends with an error.
-func (m *Worker) ReleaseStages(ctx context.Context, t Target, status *executor.Status) error {
+func (wk *Worker) ReleaseStages(ctx context.Context, t Target, status *executor.Status) error {
 	for _, stage := range slices.Backward(t.releaseOrder()) {
 		results := SideBySide(stage, func(r executor.Resource) executor.Result {
-			return m.asEvent(ctx, t, r, JobStop, executor.Stopped, func() executor.Result { return m.Step(ctx, r, JobStop) })
+			return wk.asEvent(ctx, t, r, JobStop, executor.Stopped, func() executor.Result { return wk.Step(ctx, r, JobStop) })
 		})
 		at := slices.IndexFunc(results, func(res executor.Result) bool { return res.Status != executor.Stopped })
 		if at >= 0 { // what lies below a resource that still runs must not be taken away from under it
@@ -318,16 +318,16 @@ func (m *Worker) ReleaseStages(ctx context.Context, t Target, status *executor.S
 
 // ProbeGroup looks at each resource. The whole is stopped only if all are seen stopped, and what the group has lost too, running only if
 // all run; unknown wins over everything.
-func (m *Worker) ProbeGroup(ctx context.Context, t Target) Done {
+func (wk *Worker) ProbeGroup(ctx context.Context, t Target) Done {
 	d := Done{Group: t.Group, Generation: t.Generation, Job: JobProbe, resources: map[string]executor.Result{}}
 	var running, stopped, other, unknown, lost int
 	var here []string
-	if err := m.commandsBlocked(t.Group); err != nil {
+	if err := wk.commandsBlocked(t.Group); err != nil {
 		unknown++
 		d.Sentence = "an event command that an earlier daemon started is still running: " + err.Error()
 	}
 	all := slices.Concat(t.Resources, t.Leftovers)
-	results := SideBySide(all, func(r executor.Resource) executor.Result { return m.Step(ctx, r, JobProbe) })
+	results := SideBySide(all, func(r executor.Resource) executor.Result { return wk.Step(ctx, r, JobProbe) })
 	for i, r := range all[len(t.Resources):] {
 		switch res := results[len(t.Resources)+i]; res.Status {
 		case executor.Stopped:
@@ -373,49 +373,49 @@ func (m *Worker) ProbeGroup(ctx context.Context, t Target) Done {
 }
 
 // Step does one thing with one resource, bounded in time.
-func (m *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor.Result {
-	e := m.needs.Executors[r.Kind]
+func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor.Result {
+	e := wk.needs.Executors[r.Kind]
 	if e == nil {
 		return executor.Result{Status: executor.Unknown, Err: fmt.Errorf("this system cannot manage %s", r.Kind)}
 	}
-	if err := m.Blocked(r); err != nil {
+	if err := wk.Blocked(r); err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
-	ctx, cancel := stall.WithTimeout(ctx, m.limitOf(ctx, r, j))
+	ctx, cancel := stall.WithTimeout(ctx, wk.limitOf(ctx, r, j))
 	defer cancel()
 	if j != JobStart {
-		ctx = executor.WithTenure(ctx, m.tenure(r))
+		ctx = executor.WithTenure(ctx, wk.tenure(r))
 	}
-	began := m.Now()
+	began := wk.Now()
 	var res executor.Result
 	switch j {
 	case JobProbe:
 		return e.Probe(ctx, r)
 	case JobStart:
-		if res = e.Start(ctx, r); res.Status == executor.Running && m.tracksConnections(r) {
-			m.needs.Connections.Acquired(r.Name)
+		if res = e.Start(ctx, r); res.Status == executor.Running && wk.tracksConnections(r) {
+			wk.needs.Connections.Acquired(r.Name)
 		}
 	default:
-		if m.tracksConnections(r) {
-			m.needs.Connections.Releasing(ctx, r.Name)
+		if wk.tracksConnections(r) {
+			wk.needs.Connections.Releasing(ctx, r.Name)
 		}
 		res = e.Stop(ctx, r)
 	}
-	took := m.Now().Sub(began)
-	m.needs.Metrics.ExecutorRun(string(r.Kind))
-	m.needs.Metrics.ExecutorTook(string(r.Kind), string(j), took)
+	took := wk.Now().Sub(began)
+	wk.needs.Metrics.ExecutorRun(string(r.Kind))
+	wk.needs.Metrics.ExecutorTook(string(r.Kind), string(j), took)
 	if res.Err != nil {
-		m.needs.Metrics.ExecutorFailed(string(r.Kind))
-		m.Log().Warn(string(j)+" failed", "kind", r.Kind, "resource", r.Name, "group", r.Group, "took", took, "status", res.Status, "error", res.Err)
+		wk.needs.Metrics.ExecutorFailed(string(r.Kind))
+		wk.Log().Warn(string(j)+" failed", "kind", r.Kind, "resource", r.Name, "group", r.Group, "took", took, "status", res.Status, "error", res.Err)
 	} else {
-		m.Log().Info(string(j), "kind", r.Kind, "resource", r.Name, "group", r.Group, "took", took, "detail", res.Detail)
+		wk.Log().Info(string(j), "kind", r.Kind, "resource", r.Name, "group", r.Group, "took", took, "detail", res.Detail)
 	}
 	return res
 }
 
 // limitOf is how long a step may take: what its executor knows of it, else what the definition says.
-func (m *Worker) limitOf(ctx context.Context, r executor.Resource, j Job) time.Duration {
-	x, ok := m.needs.Executors[r.Kind].(executor.Timed)
+func (wk *Worker) limitOf(ctx context.Context, r executor.Resource, j Job) time.Duration {
+	x, ok := wk.needs.Executors[r.Kind].(executor.Timed)
 	if !ok {
 		return limitOf(r, j)
 	}

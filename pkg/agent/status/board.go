@@ -162,59 +162,59 @@ func New(own *member.Member, needs Needs) (*Board, error) {
 
 // WriteHistory counts the view's new events, and has them written to the log files beside the loop. While the disk stalls
 // they wait in the state. Called by the loop.
-func (m *Board) WriteHistory(view *state.State) {
-	if view.LastEvent() == m.counted {
+func (bd *Board) WriteHistory(view *state.State) {
+	if view.LastEvent() == bd.counted {
 		return
 	}
-	if view.LastEvent() < m.counted { // another cluster's history
-		m.counted = 0
+	if view.LastEvent() < bd.counted { // another cluster's history
+		bd.counted = 0
 	}
-	if m.needs.Events != nil {
-		for _, e := range view.Events(m.counted + 1) {
-			m.needs.Events.Event(e.Name)
+	if bd.needs.Events != nil {
+		for _, e := range view.Events(bd.counted + 1) {
+			bd.needs.Events.Event(e.Name)
 		}
 	}
-	m.counted = view.LastEvent()
-	m.Save("history", func() {
-		if err := m.history.write(view); err != nil {
-			m.Log().Warn("the history cannot be written", "error", err)
+	bd.counted = view.LastEvent()
+	bd.Save("history", func() {
+		if err := bd.history.write(view); err != nil {
+			bd.Log().Warn("the history cannot be written", "error", err)
 		}
 	})
 }
 
 // Publish shows what the loop alone knows. loose is the version of that, stale says that no leader was heard for too
 // long. Called by the loop.
-func (m *Board) Publish(view *state.State, own *Local, loose uint64, stale bool) {
-	m.local.Store(own)
-	m.recorder.start.Do(func() { m.Go(m.keepTimeline) })
-	leader, term := m.needs.Log.Leader()
-	p := published{index: view.Index, leader: leader, term: term, loose: loose, stale: stale, stalls: m.stallKey()}
-	if p != m.last {
-		m.last = p
-		m.version.Add(1)
-		m.changed.Fire()
+func (bd *Board) Publish(view *state.State, own *Local, loose uint64, stale bool) {
+	bd.local.Store(own)
+	bd.recorder.start.Do(func() { bd.Go(bd.keepTimeline) })
+	leader, term := bd.needs.Log.Leader()
+	p := published{index: view.Index, leader: leader, term: term, loose: loose, stale: stale, stalls: bd.stallKey()}
+	if p != bd.last {
+		bd.last = p
+		bd.version.Add(1)
+		bd.changed.Fire()
 	}
 }
 
 // SeeGroups takes how the groups stand on this node itself, and reports whether that has changed. Called by the loop.
-func (m *Board) SeeGroups(now map[string]string) bool {
-	if old := m.here.Load(); old != nil && maps.Equal(*old, now) {
+func (bd *Board) SeeGroups(now map[string]string) bool {
+	if old := bd.here.Load(); old != nil && maps.Equal(*old, now) {
 		return false
 	}
-	m.here.Store(&now)
+	bd.here.Store(&now)
 	return true
 }
 
 // Local is what the loop has published last.
-func (m *Board) Local() *Local { return m.local.Load() }
+func (bd *Board) Local() *Local { return bd.local.Load() }
 
 // Version grows with each change of the status.
-func (m *Board) Version() uint64 { return m.version.Load() }
+func (bd *Board) Version() uint64 { return bd.version.Load() }
 
 // Changes is closed at the next change of the version. Take it before you look at that.
-func (m *Board) Changes() <-chan struct{} { return m.changed.Wait() }
+func (bd *Board) Changes() <-chan struct{} { return bd.changed.Wait() }
 
-func (m *Board) silence(node string, now lease.Instant) (silent time.Duration, ok bool) {
-	m.Detector(func(d *detector.Detector) { silent, ok = d.Silent(node, now) })
+func (bd *Board) silence(node string, now lease.Instant) (silent time.Duration, ok bool) {
+	bd.Detector(func(d *detector.Detector) { silent, ok = d.Silent(node, now) })
 	return silent, ok
 }

@@ -8,15 +8,15 @@ import (
 )
 
 // Explain answers api.CallExplain.
-func (m *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (api.Explanation, error) {
-	view := m.View()
+func (bd *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (api.Explanation, error) {
+	view := bd.View()
 	if view.Definition == nil || view.Definition.Group(q.Group) == nil {
 		return api.Explanation{}, api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", q.Group, text.ListOr(view.GroupNames(), "none"))
 	}
 	if q.Node != "" && view.Definition.Node(q.Node) == nil {
 		return api.Explanation{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(view.NodeNames(), "none"))
 	}
-	e := m.explained(view, q.Group)
+	e := bd.explained(view, q.Group)
 	out := api.Explanation{Group: q.Group, Node: q.Node, Sentences: e.Sentences}
 	for _, n := range e.Nodes {
 		if q.Node == "" || q.Node == n.Node {
@@ -27,8 +27,8 @@ func (m *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (ap
 }
 
 // Events lists up to limit events with an id above since, oldest first. since = 0 with a limit lists the newest ones.
-func (m *Board) Events(since uint64, limit int) api.EventList {
-	view := m.View()
+func (bd *Board) Events(since uint64, limit int) api.EventList {
+	view := bd.View()
 	events := view.Events(since + 1)
 	var out api.EventList
 	if since > 0 && len(events) > 0 && events[0].ID > since+1 {

@@ -15,9 +15,9 @@ import (
 // whatever the planner would like.
 
 // explained answers for one group.
-func (m *Board) explained(view *state.State, group string) scheduler.Explanation {
-	stalls, unready := m.stalls(), concern.Board(blocking(m.Concerns.All(view))).Unready()
-	return scheduler.ExplainKnowing(view, group, m.Wall(), m.countVotes(view), func(group, node string) string {
+func (bd *Board) explained(view *state.State, group string) scheduler.Explanation {
+	stalls, unready := bd.stalls(), concern.Board(blocking(bd.Concerns.All(view))).Unready()
+	return scheduler.ExplainKnowing(view, group, bd.Wall(), bd.countVotes(view), func(group, node string) string {
 		for i, s := range stalls.Stores {
 			if member.NodeOf(s.Server) == node {
 				return node + " is not ready: " + stalledDisks(stalls.Stores[i:i+1])
@@ -28,48 +28,48 @@ func (m *Board) explained(view *state.State, group string) scheduler.Explanation
 }
 
 // countVotes is the quorum of the status, as the planner's explanations need it.
-func (m *Board) countVotes(view *state.State) *scheduler.Votes {
-	c := api.Cluster{Leader: m.Leader(), StaleSeconds: m.Params().Stale().Seconds()}
-	if at := m.local.Load().Contact; m.Term() != nil {
+func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
+	c := api.Cluster{Leader: bd.Leader(), StaleSeconds: bd.Params().Stale().Seconds()}
+	if at := bd.local.Load().Contact; bd.Term() != nil {
 		c.AgeSeconds = new(0.0)
 	} else if !at.IsZero() {
-		c.AgeSeconds = new(m.Wall().Sub(at).Seconds())
+		c.AgeSeconds = new(bd.Wall().Sub(at).Seconds())
 	}
-	q := m.quorum(view, &c)
+	q := bd.quorum(view, &c)
 	v := &scheduler.Votes{Have: q.Have, Total: q.Voters, Alive: q.Alive}
-	for _, s := range m.Servers() {
+	for _, s := range bd.Servers() {
 		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() {
 			v.Nodes = append(v.Nodes, node)
 		}
 	}
 	switch {
-	case m.stalls().Uncommitted > 0:
-		v.Stalled, v.Remedy = m.Stalled(""), "Groups keep running, but none can start or move"
+	case bd.stalls().Uncommitted > 0:
+		v.Stalled, v.Remedy = bd.Stalled(""), "Groups keep running, but none can start or move"
 	case q.Have:
-		v.Remedy, _ = m.voteRisk(view, q)
+		v.Remedy, _ = bd.voteRisk(view, q)
 	default:
-		v.Remedy = m.wayOut(view)
+		v.Remedy = bd.wayOut(view)
 	}
 	return v
 }
 
 // NoLeader is the answer to who wants something decided while nobody can.
-func (m *Board) NoLeader() error {
-	return api.Errorf(api.CodeUnavailable, "nothing was done, because no leader answers: %s reaches no majority of the votes. %s", m.Name(), m.wayOut(m.View()))
+func (bd *Board) NoLeader() error {
+	return api.Errorf(api.CodeUnavailable, "nothing was done, because no leader answers: %s reaches no majority of the votes. %s", bd.Name(), bd.wayOut(bd.View()))
 }
 
 // wayOut says how a majority comes back.
-func (m *Board) wayOut(view *state.State) string {
-	if by := m.needs.Links.RefusedBy(); len(by) > 0 {
+func (bd *Board) wayOut(view *state.State) string {
+	if by := bd.needs.Links.RefusedBy(); len(by) > 0 {
 		return fmt.Sprintf("%s refused the certificate of %s, which was removed from the cluster or restored from an older copy. To let it join again, run on another node: "+
-			"clmgr add token %s", strings.Join(by, " and "), m.Name(), m.Name())
+			"clmgr add token %s", strings.Join(by, " and "), bd.Name(), bd.Name())
 	}
-	missing, command := m.unheard(), "clmgr confirm quorum_lost"
+	missing, command := bd.unheard(), "clmgr confirm quorum_lost"
 	if len(missing) > 0 {
 		command += " DEAD=" + strings.Join(missing, ",")
 	}
 	if d := view.Definition; d != nil && d.Repository() != nil {
-		if server := member.RepositoryServer(d); member.Votes(m.Servers(), server) && !m.needs.Volume.Alive(server) {
+		if server := member.RepositoryServer(d); member.Votes(bd.Servers(), server) && !bd.needs.Volume.Alive(server) {
 			missing, command = append(missing, "the repository volume "+d.Repository().Name), command+" LOST="+d.Repository().Name
 		}
 	}

@@ -74,7 +74,7 @@ func concurrentRecovery(def *cluster.ResourceGroup, g *state.Group) *api.Recover
 
 // expect says of groups that are wanted and run nowhere that they wait for their turn, or what is in the way, and
 // during an outage when they start elsewhere.
-func (m *Board) expect(view *state.State, groups []api.Group, quorum bool, now time.Time) {
+func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now time.Time) {
 	outlook := scheduler.NewOutlook(view, now)
 	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
 	for i := range groups {
@@ -92,7 +92,7 @@ func (m *Board) expect(view *state.State, groups []api.Group, quorum bool, now t
 		}
 		if next, ok := queued()[g.Name]; ok {
 			g.Queued = &api.PendingStep{Op: "acquire", Group: g.Name, Node: next.Node, Reason: next.Reason,
-				Since: m.history.times.ofNewest()}
+				Since: bd.history.times.ofNewest()}
 			continue
 		}
 		if !quorum {
@@ -110,16 +110,16 @@ func (m *Board) expect(view *state.State, groups []api.Group, quorum bool, now t
 }
 
 // unheard are the nodes with a vote that this node does not hear. It needs no leader to know that.
-func (m *Board) unheard() []string {
+func (bd *Board) unheard() []string {
 	var out []string
-	now := m.Now()
-	for _, s := range m.Servers() {
+	now := bd.Now()
+	for _, s := range bd.Servers() {
 		node := member.NodeOf(s.ID)
-		if !s.Voter || member.IsRepository(s.ID) || node == m.Name() {
+		if !s.Voter || member.IsRepository(s.ID) || node == bd.Name() {
 			continue
 		}
-		silent, ok := m.silence(node, now)
-		if !ok || silent > m.Params().Stale() {
+		silent, ok := bd.silence(node, now)
+		if !ok || silent > bd.Params().Stale() {
 			out = append(out, node)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // elsewhere or nowhere: what cannot be known is UNKNOWN.
 
 // observed brings what nodes have seen of their applications into a status, and takes out what this node cannot know.
-func (m *Board) observed(s *api.Status, view *state.State) {
+func (bd *Board) observed(s *api.Status, view *state.State) {
 	for k := range s.Groups {
 		g := &s.Groups[k]
 		for x := range g.Applications {
@@ -28,7 +28,7 @@ func (m *Board) observed(s *api.Status, view *state.State) {
 		}
 	}
 	if s.Cluster.Stale() {
-		m.forget(s)
+		bd.forget(s)
 	}
 }
 
@@ -49,17 +49,17 @@ func sayApplication(a *api.Application, i state.Instance, suspended bool) {
 }
 
 // forget makes unknown what only the log says, because it may have gone on without this node.
-func (m *Board) forget(s *api.Status) {
-	when := "when the daemon of " + m.Name() + " ended"
+func (bd *Board) forget(s *api.Status) {
+	when := "when the daemon of " + bd.Name() + " ended"
 	if age := s.Cluster.AgeSeconds; age != nil {
-		when = "at " + s.Time.Add(-time.Duration(*age*float64(time.Second))).UTC().Format("15:04:05 UTC") + ", when " + m.Name() + " last heard a leader"
+		when = "at " + s.Time.Add(-time.Duration(*age*float64(time.Second))).UTC().Format("15:04:05 UTC") + ", when " + bd.Name() + " last heard a leader"
 	}
 	var here map[string]string
-	if p := m.here.Load(); p != nil {
+	if p := bd.here.Load(); p != nil {
 		here = *p
 	}
 	for k := range s.Nodes {
-		if n := &s.Nodes[k]; n.Name != m.Name() {
+		if n := &s.Nodes[k]; n.Name != bd.Name() {
 			n.Reason, n.Was = "it was "+n.State+" "+when, n.State
 			n.State, n.RawState, n.Leader = api.Unknown, api.Unknown, false
 			for x := range n.Addresses {
@@ -72,8 +72,8 @@ func (m *Board) forget(s *api.Status) {
 	}
 	for k := range s.Groups {
 		g := &s.Groups[k]
-		m.forgetGroup(g, here[g.Name], when)
-		if self := s.Node(m.Name()); self != nil && here[g.Name] == api.GroupOffline { // it has let go of the addresses, and cannot tell the log
+		bd.forgetGroup(g, here[g.Name], when)
+		if self := s.Node(bd.Name()); self != nil && here[g.Name] == api.GroupOffline { // it has let go of the addresses, and cannot tell the log
 			for _, r := range g.Resources {
 				for x := range self.Addresses {
 					if a := &self.Addresses[x]; a.Kind == api.AddressService && a.Label == r.Name {
@@ -85,13 +85,13 @@ func (m *Board) forget(s *api.Status) {
 	}
 }
 
-func (m *Board) forgetGroup(g *api.Group, here, when string) {
+func (bd *Board) forgetGroup(g *api.Group, here, when string) {
 	g.Queued = nil
 	for k := range g.Instances {
 		i := &g.Instances[k]
 		was := i.State
 		switch {
-		case i.Node != m.Name():
+		case i.Node != bd.Name():
 			i.State = api.Unknown
 		case here == "":
 			i.State = api.Unknown
@@ -102,14 +102,14 @@ func (m *Board) forgetGroup(g *api.Group, here, when string) {
 			i.Reason, i.Due, i.Was = "it was "+was+" "+when, "", was
 		}
 	}
-	on := slices.IndexFunc(g.Instances, func(i api.Instance) bool { return i.Node == m.Name() && i.State == api.GroupOnline })
+	on := slices.IndexFunc(g.Instances, func(i api.Instance) bool { return i.Node == bd.Name() && i.State == api.GroupOnline })
 	for k := range g.Resources {
-		if r := &g.Resources[k]; on < 0 || r.Node != m.Name() {
+		if r := &g.Resources[k]; on < 0 || r.Node != bd.Name() {
 			r.State, r.Detail = "unknown", ""
 		}
 	}
 	for k := range g.Applications {
-		if a := &g.Applications[k]; on < 0 || a.Node != m.Name() {
+		if a := &g.Applications[k]; on < 0 || a.Node != bd.Name() {
 			a.State, a.Reason = api.Unknown, ""
 		}
 	}

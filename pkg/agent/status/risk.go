@@ -21,7 +21,7 @@ const riskPatience = 10 * time.Second
 
 // voteRisk says what is missing and what to do about it, and the command that does it; "" if nothing is but what other
 // sentences say (a node that is down).
-func (m *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command string) {
+func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command string) {
 	d := view.Definition
 	if d == nil || len(d.Nodes) < 2 || !q.Have {
 		return "", ""
@@ -36,7 +36,7 @@ func (m *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command str
 	}
 	repo, server := d.Repository(), member.RepositoryServer(d)
 	const stop = "if %s fails, the cluster stops and nothing moves"
-	switch alone := m.onlyVoter(); {
+	switch alone := bd.onlyVoter(); {
 	case repo == nil && len(d.Repositories) == 0:
 		return "two nodes have no repository volume: " + cluster.TwoNodeSentence, "clmgr add repository"
 	case repo == nil && alone != "":
@@ -45,13 +45,13 @@ func (m *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command str
 	case repo == nil:
 		return fmt.Sprintf("the repository volume is not formatted: "+stop+". Format it: clmgr format repository %s", "one node", d.Repositories[0].Name),
 			"clmgr format repository " + d.Repositories[0].Name
-	case !member.Votes(m.Servers(), server) && alone != "":
+	case !member.Votes(bd.Servers(), server) && alone != "":
 		return fmt.Sprintf("the repository volume %s does not vote yet, so node %s votes alone: "+stop+". It votes when both nodes run and reach %s",
 			repo.Name, alone, alone, repo.Device), "clmgr query repository " + repo.Name
-	case !member.Votes(m.Servers(), server):
+	case !member.Votes(bd.Servers(), server):
 		return fmt.Sprintf("the repository volume %s does not vote yet: "+stop+". It votes when a node reaches %s", repo.Name, "one more vote", repo.Device),
 			"clmgr query repository " + repo.Name
-	case !m.needs.Volume.Alive(server):
+	case !bd.needs.Volume.Alive(server):
 		if backups := d.SpareRepositories(); len(backups) > 0 && !d.Settings.NoRepositoryReplacement {
 			return fmt.Sprintf("the repository volume %s (%s) does not answer: "+stop+". Its backup %s takes its place when no node could use it for %v; "+
 				"sooner: clmgr replace repository", repo.Name, repo.Device, "a node", backups[0].Name, d.Settings.RepositoryPatience()), "clmgr replace repository"
@@ -63,8 +63,8 @@ func (m *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command str
 }
 
 // onlyVoter is the node that votes alone, "" if several servers vote.
-func (m *Board) onlyVoter() string {
-	if all := member.VotersOf(m.Servers()); len(all) == 1 {
+func (bd *Board) onlyVoter() string {
+	if all := member.VotersOf(bd.Servers()); len(all) == 1 {
 		return member.NodeOf(all[0])
 	}
 	return ""
@@ -77,15 +77,15 @@ type riskTold struct {
 }
 
 // TendRisk brings a risk that lasts, and its end, into the history. Of the leader's loop.
-func (m *Board) ReconcileRisk(led *member.Term, view *state.State, now lease.Instant) {
-	c := api.Cluster{Leader: m.Name()}
+func (bd *Board) ReconcileRisk(led *member.Term, view *state.State, now lease.Instant) {
+	c := api.Cluster{Leader: bd.Name()}
 	zero := 0.0
 	c.AgeSeconds = &zero
-	if m.riskTerm != led {
-		m.riskTerm, m.risk = led, riskTold{}
+	if bd.riskTerm != led {
+		bd.riskTerm, bd.risk = led, riskTold{}
 	}
-	r := &m.risk
-	if risk, _ := m.voteRisk(view, m.quorum(view, &c)); risk != r.now {
+	r := &bd.risk
+	if risk, _ := bd.voteRisk(view, bd.quorum(view, &c)); risk != r.now {
 		r.now, r.since = risk, now
 	}
 	if r.now == r.told || now.Sub(r.since) < riskPatience {
@@ -96,6 +96,6 @@ func (m *Board) ReconcileRisk(led *member.Term, view *state.State, now lease.Ins
 	if r.now == "" {
 		note = &state.Note{Event: "quorum_restored", Sentence: "all votes are available again"}
 	}
-	m.Log().Warn(note.Sentence, "event", note.Event)
-	m.Submit(&state.Command{Note: note})
+	bd.Log().Warn(note.Sentence, "event", note.Event)
+	bd.Submit(&state.Command{Note: note})
 }

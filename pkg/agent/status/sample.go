@@ -7,12 +7,12 @@ import (
 )
 
 // Sample is what a scrape shows: read when it is asked for, by any goroutine, from what the loop has published.
-func (m *Board) Sample() metrics.Sample {
-	view, loc, st, wall := m.View(), m.local.Load(), m.needs.Log.Stats(), m.Wall()
+func (bd *Board) Sample() metrics.Sample {
+	view, loc, st, wall := bd.View(), bd.local.Load(), bd.needs.Log.Stats(), bd.Wall()
 	out := metrics.Sample{Raft: &metrics.Raft{Term: st.Term, LastIndex: st.LastIndex, CommitIndex: st.CommitIndex,
 		AppliedIndex: st.AppliedIndex, SnapshotIndex: st.SnapshotIndex, Voter: st.Voter, Voters: st.Voters, Servers: st.Servers,
 		StoreCalls: st.StoreCalls, SlowestStoreCall: st.SlowestStoreCall, Rounds: st.Rounds, RoundsFailed: st.RoundsFailed}}
-	shown := m.Status()
+	shown := bd.Status()
 	cl := &shown.Cluster
 	if out.Raft.Spare = cl.Quorum.Alive - cl.Quorum.Needed; !cl.Quorum.Have {
 		out.Raft.Spare = -1
@@ -36,10 +36,10 @@ func (m *Board) Sample() metrics.Sample {
 			out.Fences = append(out.Fences, metrics.FenceDevice{Name: f.Name, Answers: f.State == api.FenceAnswers})
 		}
 	}
-	now := m.Now()
+	now := bd.Now()
 	for _, name := range view.NodeNames() {
-		node := metrics.Node{Name: name, Up: view.Node(name).Up() && (!cl.Stale() || name == m.Name()), Silence: -1}
-		if silent, ok := m.silence(name, now); ok && name != m.Name() {
+		node := metrics.Node{Name: name, Up: view.Node(name).Up() && (!cl.Stale() || name == bd.Name()), Silence: -1}
+		if silent, ok := bd.silence(name, now); ok && name != bd.Name() {
 			node.Silence = silent
 		}
 		out.Nodes = append(out.Nodes, node)
@@ -50,9 +50,9 @@ func (m *Board) Sample() metrics.Sample {
 			out.Groups = append(out.Groups, metrics.Group{Name: g.Name, Node: in.Node, State: in.State})
 		}
 	}
-	out.Gossip = m.ringSamples()
+	out.Gossip = bd.ringSamples()
 	out.Cluster = judgement(&shown)
-	refused := m.needs.Links.Refused()
+	refused := bd.needs.Links.Refused()
 	out.Refused = &metrics.Refused{Void: refused.Void, Stranger: refused.Stranger, Client: refused.Client, Unknown: refused.Unknown}
 	out.Deadman = &metrics.Deadman{Connected: loc.Backend != "", Armed: loc.Armed}
 	if !loc.LeaseAt.IsZero() {
@@ -64,8 +64,8 @@ func (m *Board) Sample() metrics.Sample {
 }
 
 // ringSamples counts, for each network, who should be on the ring and who answers.
-func (m *Board) ringSamples() []metrics.Ring {
-	g := m.needs.Rings.Gossip()
+func (bd *Board) ringSamples() []metrics.Ring {
+	g := bd.needs.Rings.Gossip()
 	if g == nil {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 // Settings answers api.CallSettings.
-func (m *Board) Settings(_ context.Context, _ api.Caller, q api.SettingsQuery) (api.Settings, error) {
-	view := m.View()
+func (bd *Board) Settings(_ context.Context, _ api.Caller, q api.SettingsQuery) (api.Settings, error) {
+	view := bd.View()
 	if view.Definition == nil || view.Definition.Group(q.Group) == nil {
 		return api.Settings{}, api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", q.Group,
 			text.ListOr(view.GroupNames(), "none"))

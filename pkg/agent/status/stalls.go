@@ -12,16 +12,16 @@ import (
 
 // Concerns travel through the log, which a stalled disk holds up. So the nodes tell each other of stalls directly.
 
-func (m *Board) stalls() consensus.Stalls {
-	if m.needs.Log == nil {
+func (bd *Board) stalls() consensus.Stalls {
+	if bd.needs.Log == nil {
 		return consensus.Stalls{}
 	}
-	return m.needs.Log.Stalls()
+	return bd.needs.Log.Stalls()
 }
 
 // stallKey changes when a stall begins or ends.
-func (m *Board) stallKey() string {
-	stalls := m.stalls()
+func (bd *Board) stallKey() string {
+	stalls := bd.stalls()
 	key := fmt.Sprint(stalls.Uncommitted > 0)
 	for _, s := range stalls.Stores {
 		key += " " + s.Server
@@ -71,11 +71,11 @@ func stalledDisks(stores []consensus.StalledStore) string {
 
 // Stalled says which stall is in the way of a command that is given here and needs the target node, which may be
 // empty. It returns "" if none is.
-func (m *Board) Stalled(target string) string {
-	stalls := m.stalls()
+func (bd *Board) Stalled(target string) string {
+	stalls := bd.stalls()
 	var inTheWay []consensus.StalledStore
 	for _, s := range stalls.Stores {
-		if node := member.NodeOf(s.Server); stalls.Uncommitted > 0 || node == m.Name() || node == target {
+		if node := member.NodeOf(s.Server); stalls.Uncommitted > 0 || node == bd.Name() || node == target {
 			inTheWay = append(inTheWay, s)
 		}
 	}

@@ -21,36 +21,36 @@ import (
 // has published and never asks anybody, so that it answers even when nothing else does.
 
 // Status is the cluster as this node sees it.
-func (m *Board) Status() api.Status {
-	view, now, loc := m.View(), m.Wall(), m.local.Load()
-	m.history.times.read(view)
-	s := api.Status{Version: m.version.Load(), Instance: m.needs.Instance, Time: now}
-	s.Cluster = m.clusterStatus(view, loc, now)
+func (bd *Board) Status() api.Status {
+	view, now, loc := bd.View(), bd.Wall(), bd.local.Load()
+	bd.history.times.read(view)
+	s := api.Status{Version: bd.version.Load(), Instance: bd.needs.Instance, Time: now}
+	s.Cluster = bd.clusterStatus(view, loc, now)
 	if view.Definition == nil {
 		putVerdict(&s)
 		return s
 	}
 	d := view.Definition
 	for i := range d.Nodes {
-		s.Nodes = append(s.Nodes, m.nodeStatus(view, &d.Nodes[i], i+1, loc, now))
+		s.Nodes = append(s.Nodes, bd.nodeStatus(view, &d.Nodes[i], i+1, loc, now))
 	}
 	for i := range d.ResourceGroups {
-		s.Groups = append(s.Groups, m.groupStatus(view, &d.ResourceGroups[i], i+1, loc))
+		s.Groups = append(s.Groups, bd.groupStatus(view, &d.ResourceGroups[i], i+1, loc))
 	}
-	m.expect(view, s.Groups, s.Cluster.Quorum.Have, now)
+	bd.expect(view, s.Groups, s.Cluster.Quorum.Have, now)
 	for _, n := range d.Networks {
 		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
 	}
 	s.Fences = fencing.Status(view)
-	s.Pending = m.pending(view)
-	m.observed(&s, view)
+	s.Pending = bd.pending(view)
+	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
-		concerns := m.Concerns.All(view)
-		s.Concerns = problems(concerns, m.Name())
+		concerns := bd.Concerns.All(view)
+		s.Concerns = problems(concerns, bd.Name())
 		unwatched(&s)
-		m.takeovers(&s, view, concerns)
+		bd.takeovers(&s, view, concerns)
 	}
-	s.Concerns = append(stallProblems(m.stalls(), m.Name(), now), s.Concerns...)
+	s.Concerns = append(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns...)
 	s.Cluster.State = clusterState(&s)
 	if s.Cluster.State == api.ClusterStable || s.Cluster.State == api.ClusterError {
 		// What is planned and not yet begun is no rest either.
@@ -62,33 +62,33 @@ func (m *Board) Status() api.Status {
 	return s
 }
 
-func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.Cluster {
-	_, term := m.needs.Log.Leader()
-	c := api.Cluster{UUID: m.needs.ClusterUUID, Name: m.needs.ClusterName, ID: shortID(m.needs.ClusterUUID), Epoch: view.Epoch, Term: term,
-		AppliedIndex: view.Index, Leader: m.Leader(), LocalNode: m.Name(), StaleSeconds: m.Params().Stale().Seconds(),
-		Profile: m.Params().Profile, DeadmanMode: string(watchdog.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
-		GossipKeys: view.GossipKeyNumbers(), CA: m.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
-		Patience: timings.Describe(view), ProductVersion: m.needs.Version, Warnings: append([]string(nil), loc.Warnings...)}
+func (bd *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.Cluster {
+	_, term := bd.needs.Log.Leader()
+	c := api.Cluster{UUID: bd.needs.ClusterUUID, Name: bd.needs.ClusterName, ID: shortID(bd.needs.ClusterUUID), Epoch: view.Epoch, Term: term,
+		AppliedIndex: view.Index, Leader: bd.Leader(), LocalNode: bd.Name(), StaleSeconds: bd.Params().Stale().Seconds(),
+		Profile: bd.Params().Profile, DeadmanMode: string(watchdog.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
+		GossipKeys: view.GossipKeyNumbers(), CA: bd.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
+		Patience: timings.Describe(view), ProductVersion: bd.needs.Version, Warnings: append([]string(nil), loc.Warnings...)}
 	if view.Definition != nil {
 		set := &view.Definition.Settings
 		c.Name, c.SettlingSeconds, c.SlowSeconds = view.Definition.Name, set.SettlingTime.Seconds(), (set.MaxEventTime + set.MaxGroupTime).Seconds()
 	}
 	switch {
-	case m.Term() != nil:
+	case bd.Term() != nil:
 		zero := 0.0
 		c.AgeSeconds = &zero
 	case !loc.Contact.IsZero():
 		age := now.Sub(loc.Contact).Seconds()
 		c.AgeSeconds = &age
 	}
-	c.CutOff = loc.CutOff && now.Sub(loc.LeaseAt) < m.Params().Stale()
-	c.Quorum = m.quorum(view, &c)
-	_, _, c.Remarks, _ = m.needs.Watchdog.Seen()
-	c.Quorum.Risk, c.Quorum.Command = m.voteRisk(view, c.Quorum)
+	c.CutOff = loc.CutOff && now.Sub(loc.LeaseAt) < bd.Params().Stale()
+	c.Quorum = bd.quorum(view, &c)
+	_, _, c.Remarks, _ = bd.needs.Watchdog.Seen()
+	c.Quorum.Risk, c.Quorum.Command = bd.voteRisk(view, c.Quorum)
 	if w := c.Quorum.Warning(); w != "" {
 		c.Warnings = append(c.Warnings, w)
 	}
-	if none := m.unprovable(view); none != "" {
+	if none := bd.unprovable(view); none != "" {
 		c.Warnings = append(c.Warnings, none)
 	}
 	for _, f := range fencing.Status(view) {
@@ -96,8 +96,8 @@ func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.
 			c.Warnings = append(c.Warnings, w)
 		}
 	}
-	c.Repository = m.needs.Volume.Status(view, c.Quorum.Have)
-	c.Backups = m.needs.Spares.Status(view.Definition)
+	c.Repository = bd.needs.Volume.Status(view, c.Quorum.Have)
+	c.Backups = bd.needs.Spares.Status(view.Definition)
 	for i := range c.Backups {
 		if w := c.Backups[i].Warning(); w != "" {
 			c.Warnings = append(c.Warnings, w)
@@ -106,22 +106,22 @@ func (m *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.
 	return c
 }
 
-func (m *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
+func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	q := api.Quorum{Have: c.Leader != "" && !c.Stale()}
-	for _, s := range m.Servers() {
+	for _, s := range bd.Servers() {
 		if !s.Voter {
 			continue
 		}
 		q.Voters++
 		if member.IsRepository(s.ID) {
-			if m.needs.Volume.Alive(s.ID) {
+			if bd.needs.Volume.Alive(s.ID) {
 				q.Alive++
 			}
 		} else if n := view.Node(member.NodeOf(s.ID)); n.Alive() {
 			q.Alive++
 		}
 	}
-	q.Needed, q.Unheard, q.RefusedBy = q.Voters/2+1, m.unheard(), m.needs.Links.RefusedBy()
+	q.Needed, q.Unheard, q.RefusedBy = q.Voters/2+1, bd.unheard(), bd.needs.Links.RefusedBy()
 	switch spare := q.Alive - q.Needed; {
 	case !q.Have:
 		q.Sentence = "no quorum is known from here: nothing can be decided"
@@ -135,38 +135,38 @@ func (m *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	return q
 }
 
-func (m *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Local, now time.Time) api.Node {
+func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Local, now time.Time) api.Node {
 	n := view.Node(def.Name)
 	out := api.Node{Name: def.Name, ID: id, Site: def.Site, State: api.Unknown, RawState: api.RawInit}
-	for _, s := range m.Servers() {
+	for _, s := range bd.Servers() {
 		if member.NodeOf(s.ID) == def.Name {
 			out.Voter = s.Voter
 		}
 	}
-	out.Leader = m.Leader() == def.Name
+	out.Leader = bd.Leader() == def.Name
 	out.Certificate, out.RenewsTo = view.CertFloor(def.Name), view.CertWanted(def.Name)
 	if n != nil {
 		out.Incarnation, out.Version, out.Resets = n.Incarnation, n.Version, len(n.Resets)
 		out.State, out.RawState, out.Reason = nodeState(view, n)
-		out.Since = m.history.times.ofNode(n)
-		if out.State == api.NodeSilent && def.Name != m.Name() && m.needs.Volume.Sees(n) {
+		out.Since = bd.history.times.ofNode(n)
+		if out.State == api.NodeSilent && def.Name != bd.Name() && bd.needs.Volume.Sees(n) {
 			out.State = api.NodeIsolated
 		}
 		if n.Armed != nil {
 			out.Lease = &api.Lease{Armed: n.Alive(), Class: string(n.Armed.Class), Mode: string(n.Armed.Mode)}
 		}
 	}
-	if led := m.Term(); led != nil && n != nil && out.Lease != nil && def.Name != m.Name() {
+	if led := bd.Term(); led != nil && n != nil && out.Lease != nil && def.Name != bd.Name() {
 		led.Mu.Lock()
 		last := led.Grants.LastGrant(lease.Subject{Node: def.Name, Incarnation: n.Incarnation})
 		led.Mu.Unlock()
 		if last != 0 {
-			age := m.Now().Sub(last).Seconds()
+			age := bd.Now().Sub(last).Seconds()
 			margin := state.InForce(view, def.Name).Soft.Seconds() - age
 			out.Lease.AgeSeconds, out.Lease.MarginSeconds = &age, &margin
 		}
 	}
-	if def.Name == m.Name() {
+	if def.Name == bd.Name() {
 		if out.Lease == nil {
 			out.Lease = &api.Lease{Mode: string(watchdog.ModeOf(view))}
 		}
@@ -178,7 +178,7 @@ func (m *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Lo
 		}
 	}
 	out.Addresses, out.Networks = addressesOf(view, def, n)
-	if def.Name == m.Name() {
+	if def.Name == bd.Name() {
 		loc.correct(out.Addresses)
 	}
 	return out
@@ -285,7 +285,7 @@ func networkState(view *state.State, network string) string {
 	return out
 }
 
-func (m *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id int, loc *Local) api.Group {
+func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id int, loc *Local) api.Group {
 	out := api.Group{Name: def.Name, ID: id, Nodes: def.Nodes, Startup: string(def.Startup), Fallover: string(def.Fallover),
 		Fallback: string(def.Fallback)}
 	g := view.Group(def.Name)
@@ -303,48 +303,48 @@ func (m *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id in
 		}
 	}
 	for _, node := range def.Nodes {
-		out.Instances = append(out.Instances, m.instanceStatus(view, g, def.Name, node))
+		out.Instances = append(out.Instances, bd.instanceStatus(view, g, def.Name, node))
 	}
-	out.Applications = applications(view, def, m.Name(), loc)
+	out.Applications = applications(view, def, bd.Name(), loc)
 	for _, label := range def.ServiceIPs {
 		if s := view.Definition.ServiceIP(label); s != nil {
-			out.Resources = append(out.Resources, m.resource(view, def, loc, "service_ip", s.Name, s.Address, s.Network))
+			out.Resources = append(out.Resources, bd.resource(view, def, loc, "service_ip", s.Name, s.Address, s.Network))
 		}
 	}
 	for _, name := range def.VolumeGroups {
-		out.Resources = append(out.Resources, m.resource(view, def, loc, "volume_group", name, "", ""))
+		out.Resources = append(out.Resources, bd.resource(view, def, loc, "volume_group", name, "", ""))
 	}
 	for _, name := range def.FileSystems {
-		out.Resources = append(out.Resources, m.resource(view, def, loc, "file_system", name, "", ""))
+		out.Resources = append(out.Resources, bd.resource(view, def, loc, "file_system", name, "", ""))
 	}
 	if def.AllFileSystems {
 		for _, name := range def.VolumeGroups {
-			out.Resources = append(out.Resources, m.resource(view, def, loc, cluster.FileSystemsOf, name, "", ""))
+			out.Resources = append(out.Resources, bd.resource(view, def, loc, cluster.FileSystemsOf, name, "", ""))
 		}
 	}
 	for _, name := range def.RawDisks {
-		out.Resources = append(out.Resources, m.resource(view, def, loc, "raw_disk", name, "", ""))
+		out.Resources = append(out.Resources, bd.resource(view, def, loc, "raw_disk", name, "", ""))
 	}
 	for _, name := range def.NFSExports {
-		out.Resources = append(out.Resources, m.resource(view, def, loc, "nfs_export", name, "", ""))
+		out.Resources = append(out.Resources, bd.resource(view, def, loc, "nfs_export", name, "", ""))
 	}
 	for _, name := range def.Applications {
-		out.Resources = append(out.Resources, m.resource(view, def, loc, "application", name, "", ""))
+		out.Resources = append(out.Resources, bd.resource(view, def, loc, "application", name, "", ""))
 	}
 	return out
 }
 
-func (m *Board) instanceStatus(view *state.State, g *state.Group, group, node string) api.Instance {
+func (bd *Board) instanceStatus(view *state.State, g *state.Group, group, node string) api.Instance {
 	sh := view.Shown(group, node)
 	i := api.Instance{Node: node, State: string(sh.State), Due: string(sh.DueTo), Reason: sh.Sentence}
 	if g == nil {
 		return i
 	}
-	i.Since = m.history.times.of(view.Instance(group, node).Since)
+	i.Since = bd.history.times.of(view.Instance(group, node).Since)
 	for _, c := range view.Instance(group, node).Changes {
 		change := api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node)}
 		if !g.Suspended { // the change waits for the operator then, and is not late
-			change.Since = m.history.times.ofVersion(c.Version, m.Wall())
+			change.Since = bd.history.times.ofVersion(c.Version, bd.Wall())
 		}
 		i.Changes = append(i.Changes, change)
 	}
@@ -359,14 +359,14 @@ func (m *Board) instanceStatus(view *state.State, g *state.Group, group, node st
 
 // resource says where a resource is, by the group's state: a resource of a group that is online was seen running when
 // the group was reported so. What this node has is as it saw it last.
-func (m *Board) resource(view *state.State, def *cluster.ResourceGroup, loc *Local, kind, name, address, network string) api.Resource {
+func (bd *Board) resource(view *state.State, def *cluster.ResourceGroup, loc *Local, kind, name, address, network string) api.Resource {
 	r := api.Resource{Kind: kind, Name: name, State: "stopped", Address: address, Network: network}
 	for _, node := range def.Nodes {
 		switch view.Shown(def.Name, node).State {
 		case state.Online:
 			r.Node, r.State = node, "running"
 			for _, f := range loc.Wrong {
-				if node == m.Name() && f.Resource.Group == def.Name && string(f.Resource.Kind) == kind && f.Resource.Name == name {
+				if node == bd.Name() && f.Resource.Group == def.Name && string(f.Resource.Kind) == kind && f.Resource.Name == name {
 					r.State, r.Detail = f.State, f.Why
 				}
 			}
@@ -408,7 +408,7 @@ func applications(view *state.State, def *cluster.ResourceGroup, self string, lo
 	return out
 }
 
-func (m *Board) pending(view *state.State) []api.PendingStep {
+func (bd *Board) pending(view *state.State) []api.PendingStep {
 	var out []api.PendingStep
 	for k := range view.Definition.ResourceGroups {
 		def := &view.Definition.ResourceGroups[k]
@@ -420,9 +420,9 @@ func (m *Board) pending(view *state.State) []api.PendingStep {
 			}
 			switch i.State {
 			case state.Acquiring:
-				out = append(out, api.PendingStep{Op: "acquire", Group: group, Node: node, Reason: i.Sentence, Since: m.history.times.of(i.Since)})
+				out = append(out, api.PendingStep{Op: "acquire", Group: group, Node: node, Reason: i.Sentence, Since: bd.history.times.of(i.Since)})
 			case state.Releasing:
-				out = append(out, api.PendingStep{Op: "release", Group: group, Node: node, Reason: i.Sentence, Since: m.history.times.of(i.Since)})
+				out = append(out, api.PendingStep{Op: "release", Group: group, Node: node, Reason: i.Sentence, Since: bd.history.times.of(i.Since)})
 			}
 		}
 	}

@@ -52,10 +52,10 @@ func (s *survived) afterBlackout(self string, leads bool, contact lease.Instant,
 
 // NoteSurvived records the stalls and blackouts that have just ended. contact is when this node last had news from a
 // leader. Called by the loop.
-func (m *Board) NoteSurvived(contact lease.Instant) {
-	notes := append(m.survived.afterStall(m.Name(), m.stalls()),
-		m.survived.afterBlackout(m.Name(), m.Term() != nil, contact, m.Params().Stale())...)
+func (bd *Board) NoteSurvived(contact lease.Instant) {
+	notes := append(bd.survived.afterStall(bd.Name(), bd.stalls()),
+		bd.survived.afterBlackout(bd.Name(), bd.Term() != nil, contact, bd.Params().Stale())...)
 	if len(notes) > 0 {
-		m.Note(notes...)
+		bd.Note(notes...)
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // takeovers notes in the status which groups would not survive a crash, and corrects what the votes alone promise.
-func (m *Board) takeovers(s *api.Status, view *state.State, concerns []concern.Raised) {
-	gaps := m.gaps.of(view, concerns, s.Time)
+func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.Raised) {
+	gaps := bd.gaps.of(view, concerns, s.Time)
 	all := true
 	for i := range s.Groups {
 		g := &s.Groups[i]

@@ -40,8 +40,8 @@ type recorder struct {
 }
 
 // keepTimeline records the groups until the daemon ends.
-func (m *Board) keepTimeline(ctx context.Context) {
-	m.loadTimeline()
+func (bd *Board) keepTimeline(ctx context.Context) {
+	bd.loadTimeline()
 	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
 	var seen *state.State
@@ -50,131 +50,131 @@ func (m *Board) keepTimeline(ctx context.Context) {
 	nextSave := time.After(saveEvery)
 	unsaved := false
 	for {
-		changes, view := m.Changes(), m.View()
-		if at, ok := m.newestNews(); ok && view.Definition != nil && m.Incarnation(view) != 0 {
+		changes, view := bd.Changes(), bd.View()
+		if at, ok := bd.newestNews(); ok && view.Definition != nil && bd.Incarnation(view) != 0 {
 			if seen == nil || view.Index != seen.Index {
-				seen, at = view, m.Wall()
+				seen, at = view, bd.Wall()
 				groups = services(view, at)
 			}
-			changed, since := m.sample(at, groups)
+			changed, since := bd.sample(at, groups)
 			if changed && !unsaved {
 				unsaved, nextSave = true, time.After(saveAfter)
 			}
 			if !since.Equal(filled) && at.Sub(since) > fillAfter {
 				filled = since
-				m.Go(m.fillTimeline)
+				bd.Go(bd.fillTimeline)
 			}
 		}
 		select {
 		case <-changes:
 		case <-tick.C:
 		case <-nextSave:
-			m.Save("timeline", m.saveTimeline)
+			bd.Save("timeline", bd.saveTimeline)
 			unsaved, nextSave = false, time.After(saveEvery)
 		case <-ctx.Done():
-			m.Save("timeline", m.saveTimeline)
+			bd.Save("timeline", bd.saveTimeline)
 			return
 		}
 	}
 }
 
 // newestNews is when this node last knew its view to be the newest; not ok: that is too long ago.
-func (m *Board) newestNews() (at time.Time, ok bool) {
-	now := m.Wall()
-	if m.Term() != nil {
+func (bd *Board) newestNews() (at time.Time, ok bool) {
+	now := bd.Wall()
+	if bd.Term() != nil {
 		return now, true
 	}
-	at = m.Local().Contact
-	return at, !at.IsZero() && now.Sub(at) <= m.Params().Stale()
+	at = bd.Local().Contact
+	return at, !at.IsZero() && now.Sub(at) <= bd.Params().Stale()
 }
 
-func (m *Board) sample(at time.Time, groups map[string]api.Span) (changed bool, since time.Time) {
+func (bd *Board) sample(at time.Time, groups map[string]api.Span) (changed bool, since time.Time) {
 	heard := func(node string) time.Time {
-		if node == m.Name() {
+		if node == bd.Name() {
 			return at
 		}
-		if silence, ok := m.silence(node, m.Now()); ok {
-			return m.Wall().Add(-silence)
+		if silence, ok := bd.silence(node, bd.Now()); ok {
+			return bd.Wall().Add(-silence)
 		}
 		return time.Time{}
 	}
-	m.recorder.mu.Lock()
-	defer m.recorder.mu.Unlock()
-	r := &m.recorder.record
-	changed = r.take(sample{at: at, groups: groups, maxGap: m.Params().Stale() + sampleEvery, heard: heard})
+	bd.recorder.mu.Lock()
+	defer bd.recorder.mu.Unlock()
+	r := &bd.recorder.record
+	changed = r.take(sample{at: at, groups: groups, maxGap: bd.Params().Stale() + sampleEvery, heard: heard})
 	r.trim()
 	return changed, r.since
 }
 
-func (m *Board) timelinePath() string { return filepath.Join(m.history.dir, "timeline.json") }
+func (bd *Board) timelinePath() string { return filepath.Join(bd.history.dir, "timeline.json") }
 
-func (m *Board) loadTimeline() {
+func (bd *Board) loadTimeline() {
 	var r record
-	_, err := durable.Load(m.timelinePath(), timelineFormat, &r)
+	_, err := durable.Load(bd.timelinePath(), timelineFormat, &r)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		m.Log().Warn("the timeline cannot be read, so it is taken from the other nodes", "error", err)
+		bd.Log().Warn("the timeline cannot be read, so it is taken from the other nodes", "error", err)
 	}
-	if err != nil || r.Cluster != m.needs.ClusterUUID || r.Groups == nil {
-		r = record{Cluster: m.needs.ClusterUUID, Groups: map[string]spans{}}
+	if err != nil || r.Cluster != bd.needs.ClusterUUID || r.Groups == nil {
+		r = record{Cluster: bd.needs.ClusterUUID, Groups: map[string]spans{}}
 	}
-	m.recorder.mu.Lock()
-	defer m.recorder.mu.Unlock()
-	m.recorder.record = r
+	bd.recorder.mu.Lock()
+	defer bd.recorder.mu.Unlock()
+	bd.recorder.record = r
 }
 
-func (m *Board) saveTimeline() {
-	m.recorder.mu.Lock()
-	r := record{Cluster: m.recorder.record.Cluster, Groups: map[string]spans{}}
-	for name, list := range m.recorder.record.Groups {
+func (bd *Board) saveTimeline() {
+	bd.recorder.mu.Lock()
+	r := record{Cluster: bd.recorder.record.Cluster, Groups: map[string]spans{}}
+	for name, list := range bd.recorder.record.Groups {
 		r.Groups[name] = slices.Clone(list)
 	}
-	m.recorder.mu.Unlock()
+	bd.recorder.mu.Unlock()
 	if len(r.Groups) == 0 {
 		return
 	}
-	if err := durable.Save(m.timelinePath(), timelineFormat, r); err != nil {
-		m.Log().Warn("the timeline cannot be written", "error", err)
+	if err := durable.Save(bd.timelinePath(), timelineFormat, r); err != nil {
+		bd.Log().Warn("the timeline cannot be written", "error", err)
 	}
 }
 
 // ownTimeline is this node's record. It ends with a gap while the node hears no leader.
-func (m *Board) ownTimeline() api.Timeline {
-	_, fresh := m.newestNews()
-	m.recorder.mu.Lock()
-	defer m.recorder.mu.Unlock()
-	r := &m.recorder.record
-	if now := m.Wall(); !fresh || now.Sub(r.until) > m.Params().Stale()+sampleEvery {
+func (bd *Board) ownTimeline() api.Timeline {
+	_, fresh := bd.newestNews()
+	bd.recorder.mu.Lock()
+	defer bd.recorder.mu.Unlock()
+	r := &bd.recorder.record
+	if now := bd.Wall(); !fresh || now.Sub(r.until) > bd.Params().Stale()+sampleEvery {
 		return r.timeline(now)
 	}
 	return r.timeline(r.until)
 }
 
 // fillTimeline closes the gaps of this node's record with those of the nodes that answer.
-func (m *Board) fillTimeline(ctx context.Context) {
-	if _, fresh := m.newestNews(); !fresh {
+func (bd *Board) fillTimeline(ctx context.Context) {
+	if _, fresh := bd.newestNews(); !fresh {
 		return
 	}
-	view := m.View()
-	others := slices.DeleteFunc(view.NodeNames(), func(node string) bool { return node == m.Name() || !view.Node(node).Alive() })
+	view := bd.View()
+	others := slices.DeleteFunc(view.NodeNames(), func(node string) bool { return node == bd.Name() || !view.Node(node).Alive() })
 	ctx, cancel := context.WithTimeout(ctx, fillLimit)
 	defer cancel()
-	answers, _ := member.AskAll[api.Timeline](ctx, m.Member, others, rpcTimeline, struct{}{})
-	m.recorder.mu.Lock()
-	defer m.recorder.mu.Unlock()
+	answers, _ := member.AskAll[api.Timeline](ctx, bd.Member, others, rpcTimeline, struct{}{})
+	bd.recorder.mu.Lock()
+	defer bd.recorder.mu.Unlock()
 	for _, node := range slices.Sorted(maps.Keys(answers)) {
-		m.recorder.record.fill(answers[node].Groups)
+		bd.recorder.record.fill(answers[node].Groups)
 	}
 }
 
 // serveTimeline lets the other nodes read this node's record.
-func (m *Board) serveTimeline() {
-	member.Serve(m.Member, rpcTimeline, func(context.Context, string, struct{}) (api.Timeline, error) {
-		return m.ownTimeline(), nil
+func (bd *Board) serveTimeline() {
+	member.Serve(bd.Member, rpcTimeline, func(context.Context, string, struct{}) (api.Timeline, error) {
+		return bd.ownTimeline(), nil
 	})
 }
 
 // Timeline answers api.CallTimeline.
-func (m *Board) Timeline(ctx context.Context, _ api.Caller, _ api.Nothing) (api.Timeline, error) {
-	m.fillTimeline(ctx)
-	return m.ownTimeline(), nil
+func (bd *Board) Timeline(ctx context.Context, _ api.Caller, _ api.Nothing) (api.Timeline, error) {
+	bd.fillTimeline(ctx)
+	return bd.ownTimeline(), nil
 }

@@ -11,7 +11,7 @@ import (
 // unprovable says of which nodes no crash can be proven, so that nothing is taken over from them by itself; "" if there
 // is none. The deadman of such a node lies in software that can fail together with the node, or only raises an event,
 // and no fence device can say that the node is off.
-func (m *Board) unprovable(view *state.State) string {
+func (bd *Board) unprovable(view *state.State) string {
 	d := view.Definition
 	if d == nil || len(d.Nodes) < 2 {
 		return ""
@@ -24,7 +24,7 @@ func (m *Board) unprovable(view *state.State) string {
 			continue
 		}
 		proves := n.Armed == nil || n.Armed.TimeProves()
-		if i, _, _, ok := m.needs.Watchdog.Seen(); ok && name == m.Name() && n.Armed == nil { // it has nothing yet: only its own daemon knows
+		if i, _, _, ok := bd.needs.Watchdog.Seen(); ok && name == bd.Name() && n.Armed == nil { // it has nothing yet: only its own daemon knows
 			proves = lease.Armed{Class: i.Class, Mode: i.Mode, Waived: d.Settings.WaiveTimeProof}.TimeProves()
 		}
 		if !proves {

@@ -328,48 +328,48 @@ func (s *diskState) beatOf(node string) (b diskBeat, ok bool) {
 }
 
 // keepDisk keeps the volume in use open and looks at it, until ctx ends.
-func (m *Volume) keepDisk(ctx context.Context) {
+func (vo *Volume) keepDisk(ctx context.Context) {
 	told := ""
 	trouble := func(err error) {
 		text := strings.ReplaceAll(err.Error(), "\n", "; ")
-		m.disk.trouble.Store(&text)
-		m.Spares.noteAccess(errors.Is(err, repository.ErrHung))
+		vo.disk.trouble.Store(&text)
+		vo.Spares.noteAccess(errors.Is(err, repository.ErrHung))
 		if text != told {
 			told = text
-			m.Log().Warn("heartbeats and messages of this node do not arrive on the repository volume", "error", err)
+			vo.Log().Warn("heartbeats and messages of this node do not arrive on the repository volume", "error", err)
 		}
 	}
 	for ctx.Err() == nil {
 		pause := reconcileInterval
-		want := m.Used()
+		want := vo.Used()
 		if want == nil {
-			m.disk.trouble.Store(nil)
+			vo.disk.trouble.Store(nil)
 			select { // a cluster without a volume is not woken for it
 			case <-ctx.Done():
-			case <-m.disk.changed:
+			case <-vo.disk.changed:
 			}
 			continue
 		}
-		if vol, err := m.openDisk(ctx, want.Device, want.UUID); err != nil {
+		if vol, err := vo.openDisk(ctx, want.Device, want.UUID); err != nil {
 			trouble(err)
 			pause = diskRetry
 		} else {
-			m.Log().Info("the repository volume is open for heartbeats and messages", "device", want.Device, "volume", want.UUID)
-			d := newDisk(vol, m.Name(), m.needs.Clock, m.disk.out, m.diskHooks(ctx))
-			if err := m.useDisk(ctx, d, want.UUID, func(err error) {
+			vo.Log().Info("the repository volume is open for heartbeats and messages", "device", want.Device, "volume", want.UUID)
+			d := newDisk(vol, vo.Name(), vo.needs.Clock, vo.disk.out, vo.diskHooks(ctx))
+			if err := vo.useDisk(ctx, d, want.UUID, func(err error) {
 				if err != nil {
 					trouble(err)
 					return
 				}
 				told = ""
-				m.Spares.noteAccess(false)
-				m.disk.trouble.Store(nil)
+				vo.Spares.noteAccess(false)
+				vo.disk.trouble.Store(nil)
 			}); err != nil {
 				trouble(err)
 				pause = diskRetry
 			}
-			m.disk.named.Store(0)
-			m.closeDisk(vol)
+			vo.disk.named.Store(0)
+			vo.closeDisk(vol)
 		}
 		select {
 		case <-ctx.Done():
@@ -379,9 +379,9 @@ func (m *Volume) keepDisk(ctx context.Context) {
 }
 
 // useDisk looks at the volume until it is no longer the one in use, has failed, or ctx ends.
-func (m *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(error)) error {
+func (vo *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(error)) error {
 	for {
-		m.cut.follow()
+		vo.cut.follow()
 		err := d.look()
 		if errors.Is(err, repository.ErrFailed) {
 			return err
@@ -393,10 +393,10 @@ func (m *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(er
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-m.disk.out.wake:
+		case <-vo.disk.out.wake:
 		case <-time.After(d.hooks.pace(d.vol.Timings()).poll):
 		}
-		if want := m.Used(); want == nil || want.UUID != uuid {
+		if want := vo.Used(); want == nil || want.UUID != uuid {
 			return nil
 		}
 	}
@@ -404,21 +404,21 @@ func (m *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(er
 
 // openDisk opens the volume. Opening a file on a server that is gone can hang for ever, so it is done apart; what comes
 // too late is closed again.
-func (m *Volume) openDisk(ctx context.Context, device, uuid string) (*repository.Volume, error) {
+func (vo *Volume) openDisk(ctx context.Context, device, uuid string) (*repository.Volume, error) {
 	type opened struct {
 		vol *repository.Volume
 		err error
 	}
 	done := make(chan opened, 1)
 	go func() {
-		vol, err := m.needs.Open(repository.Options{Path: device, Cluster: m.needs.Identity.ClusterUUID, Node: m.Name(), Authority: m.needs.Identity,
-			Dir: filepath.Join(m.needs.Node.StateDir, "repository"), Role: repository.RoleAgent, Lab: m.needs.Node.Deadman.Backend == config.BackendLab})
+		vol, err := vo.needs.Open(repository.Options{Path: device, Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Authority: vo.needs.Identity,
+			Dir: filepath.Join(vo.needs.Node.StateDir, "repository"), Role: repository.RoleAgent, Lab: vo.needs.Node.Deadman.Backend == config.BackendLab})
 		if err == nil && vol.UUID().String() != uuid {
 			err = fmt.Errorf("the volume %s has the id %s, but the definition has %s: it was formatted again, or it is another volume", device, vol.UUID(), uuid)
 			vol.Close()
 		}
 		if err == nil && vol.Public() != "" {
-			m.Log().Warn(vol.Public())
+			vo.Log().Warn(vol.Public())
 		}
 		done <- opened{vol, err}
 	}()
@@ -429,9 +429,9 @@ func (m *Volume) openDisk(ctx context.Context, device, uuid string) (*repository
 			return o.vol, o.err
 		case <-slow:
 			text := "opening " + device + " hangs"
-			m.Spares.noteAccess(true)
-			m.disk.trouble.Store(&text)
-			m.Log().Warn("heartbeats and messages of this node do not arrive on the repository volume", "error", text)
+			vo.Spares.noteAccess(true)
+			vo.disk.trouble.Store(&text)
+			vo.Log().Warn("heartbeats and messages of this node do not arrive on the repository volume", "error", text)
 		case <-ctx.Done():
 			go func() {
 				if o := <-done; o.err == nil {
@@ -443,43 +443,43 @@ func (m *Volume) openDisk(ctx context.Context, device, uuid string) (*repository
 	}
 }
 
-func (m *Volume) closeDisk(vol *repository.Volume) {
+func (vo *Volume) closeDisk(vol *repository.Volume) {
 	done := make(chan error, 1)
 	go func() { done <- vol.Close() }()
 	select {
 	case err := <-done:
 		if err != nil {
-			m.Log().Debug("close the repository volume", "error", err)
+			vo.Log().Debug("close the repository volume", "error", err)
 		}
 	case <-time.After(diskEndLimit):
-		m.Log().Warn("cannot close the repository volume, because an access to it hangs")
+		vo.Log().Warn("cannot close the repository volume, because an access to it hangs")
 	}
 }
 
-func (m *Volume) diskHooks(ctx context.Context) diskHooks {
-	return diskHooks{beat: m.ownBeat, pace: m.diskPace, seen: m.sawBeat,
+func (vo *Volume) diskHooks(ctx context.Context) diskHooks {
+	return diskHooks{beat: vo.ownBeat, pace: vo.diskPace, seen: vo.sawBeat,
 		wrote: func(b repository.Beat, err error) {
-			if m.disk.name(b.Lease, err) {
-				m.OnLoop(func() {})
+			if vo.disk.name(b.Lease, err) {
+				vo.OnLoop(func() {})
 			}
 		},
-		letter: func(from string, l repository.Letter) { m.gotLetter(ctx, from, l) },
-		glass:  m.SawGlass, read: m.WasRead}
+		letter: func(from string, l repository.Letter) { vo.gotLetter(ctx, from, l) },
+		glass:  vo.SawGlass, read: vo.WasRead}
 }
 
 // ownBeat is this node's heartbeat. While the loop makes no progress there is none: a daemon that hangs must be found
 // lost.
-func (m *Volume) ownBeat() (repository.Beat, bool) {
-	f := m.disk.facts.Load()
-	if f == nil || !m.needs.Loop.Alive() || m.closing.Load() {
+func (vo *Volume) ownBeat() (repository.Beat, bool) {
+	f := vo.disk.facts.Load()
+	if f == nil || !vo.needs.Loop.Alive() || vo.closing.Load() {
 		return repository.Beat{}, false
 	}
 	if f.unaware {
 		return repository.Beat{WantsHost: true}, f.wantsVoter
 	}
-	b := repository.Beat{Incarnation: f.incarnation, Boot: m.BootKey(), Held: f.held, Networks: m.cut.networks(f),
-		WantsHost: f.wantsVoter, Lease: f.lease, Apart: m.cut.apart.Load()}
-	if led := m.Term(); led != nil {
+	b := repository.Beat{Incarnation: f.incarnation, Boot: vo.BootKey(), Held: f.held, Networks: vo.cut.networks(f),
+		WantsHost: f.wantsVoter, Lease: f.lease, Apart: vo.cut.apart.Load()}
+	if led := vo.Term(); led != nil {
 		b.Leads = led.Number
 	}
 	return b, true
@@ -498,7 +498,7 @@ func (s *diskState) name(written time.Duration, err error) bool {
 
 // NamedLease is the lease that this node's heartbeat on the volume in use is known to show: Own.Lease, once it has been
 // written. It is 0 before that. A change wakes the loop. Any goroutine.
-func (m *Volume) NamedLease() time.Duration { return time.Duration(m.disk.named.Load()) }
+func (vo *Volume) NamedLease() time.Duration { return time.Duration(vo.disk.named.Load()) }
 
 // diskPace says how closely the volume is watched. A node is looked at from a third of Silence on, so that its
 // heartbeat is known when the detector asks; a healthy cluster is never that silent. One that has long shown nothing
@@ -507,47 +507,47 @@ func (m *Volume) NamedLease() time.Duration { return time.Duration(m.disk.named.
 // Its own heartbeats are as rare as the looks while all are heard. A node that is cut off notices so before the others
 // may call it lost, and goes over to the quick ones; it keeps to them for as long as `silence`, because who leads may
 // change meanwhile.
-func (m *Volume) diskPace(t repository.Timings) diskPace {
-	out, now := m.attention(t), m.Now()
-	if out.watch = out.watch || m.cut.live; out.watch {
-		m.disk.quickUntil = now.Add(m.Params().Silence)
+func (vo *Volume) diskPace(t repository.Timings) diskPace {
+	out, now := vo.attention(t), vo.Now()
+	if out.watch = out.watch || vo.cut.live; out.watch {
+		vo.disk.quickUntil = now.Add(vo.Params().Silence)
 	}
-	if now >= m.disk.quickUntil {
+	if now >= vo.disk.quickUntil {
 		out.beat = max(out.beat, Rest)
 	}
 	return out
 }
 
-func (m *Volume) attention(t repository.Timings) diskPace {
-	p := m.Params()
+func (vo *Volume) attention(t repository.Timings) diskPace {
+	p := vo.Params()
 	out := diskPace{beat: min(t.Beat, p.Silence/3), poll: min(diskPoll, p.MaxAge/5)}
-	now, limit := m.Now(), p.Silence/3
-	if m.cutOff() {
-		out.watch, out.post = true, m.mailLeader() != ""
+	now, limit := vo.Now(), p.Silence/3
+	if vo.cutOff() {
+		out.watch, out.post = true, vo.mailLeader() != ""
 		return out
 	}
-	led := m.Term()
+	led := vo.Term()
 	if led == nil {
-		ago, ok := m.LastContact()
-		out.watch = !ok || ago > limit || m.Leader() == ""
+		ago, ok := vo.LastContact()
+		out.watch = !ok || ago > limit || vo.Leader() == ""
 		return out
 	}
-	view := m.View()
+	view := vo.View()
 	for _, name := range view.NodeNames() {
 		n := view.Node(name)
-		if name == m.Name() || n == nil || n.Incarnation == 0 || n.Dead != nil {
+		if name == vo.Name() || n == nil || n.Incarnation == 0 || n.Dead != nil {
 			continue
 		}
 		var silent time.Duration
 		ok := false
-		m.Detector(func(d *detector.Detector) { silent, ok = d.Silent(name, now) })
+		vo.Detector(func(d *detector.Detector) { silent, ok = d.Silent(name, now) })
 		if !ok { // not heard at all: since this node leads
 			silent = 0
-			if t := m.Term(); t != nil {
+			if t := vo.Term(); t != nil {
 				silent = now.Sub(t.Began)
 			}
 		}
-		b, seen := m.disk.beatOf(name)
+		b, seen := vo.disk.beatOf(name)
 		there := seen && now.Sub(b.at) < 3*Rest
 		out.watch = out.watch || silent > limit && (there || silent < 10*p.Silence)
 		out.post = out.post || there && n.Lost != nil
@@ -557,48 +557,48 @@ func (m *Volume) attention(t repository.Timings) diskPace {
 
 // sawBeat takes another node's heartbeat. It speaks for the boot and life that it names, and for no other: that of a
 // machine that has booted again says nothing of the incarnation before.
-func (m *Volume) sawBeat(node string, b repository.Beat, at lease.Instant) {
-	m.disk.mu.Lock()
+func (vo *Volume) sawBeat(node string, b repository.Beat, at lease.Instant) {
+	vo.disk.mu.Lock()
 	if b.Boot != "" {
-		m.disk.beats[node] = diskBeat{b, at}
+		vo.disk.beats[node] = diskBeat{b, at}
 	}
-	delete(m.disk.asks, node)
+	delete(vo.disk.asks, node)
 	if b.WantsHost {
-		m.disk.asks[node] = at
+		vo.disk.asks[node] = at
 	}
-	m.disk.mu.Unlock()
-	n := m.View().Node(node)
+	vo.disk.mu.Unlock()
+	n := vo.View().Node(node)
 	if n == nil || n.Incarnation == 0 || b.Boot != member.BootKey(n.BootID, n.Life) {
 		return
 	}
-	m.Detector(func(d *detector.Detector) { d.Observe(node, detector.PathDisk, at) })
-	m.poison(node, n, b)
+	vo.Detector(func(d *detector.Detector) { d.Observe(node, detector.PathDisk, at) })
+	vo.poison(node, n, b)
 }
 
 // Publish shows the disk's goroutine what this node is. Of the loop.
-func (m *Volume) Publish(view *state.State) {
+func (vo *Volume) Publish(view *state.State) {
 	if view.Definition == nil {
-		if m.Used() != nil {
-			m.disk.facts.Store(&diskFacts{unaware: true, wantsVoter: m.wantsVoter(0)})
+		if vo.Used() != nil {
+			vo.disk.facts.Store(&diskFacts{unaware: true, wantsVoter: vo.wantsVoter(0)})
 		}
 		return
 	}
-	if view.Definition.Repository() == nil && m.disk.facts.Load() == nil {
+	if view.Definition.Repository() == nil && vo.disk.facts.Load() == nil {
 		return
 	}
-	own := m.needs.Holder.Own()
-	f := &diskFacts{incarnation: m.Shared.Incarnation, held: own.Held, lease: own.Lease, wantsVoter: m.wantsVoter(m.Shared.Incarnation)}
-	f.other = otherVoter(m.Servers(), m.Name())
+	own := vo.needs.Holder.Own()
+	f := &diskFacts{incarnation: vo.Shared.Incarnation, held: own.Held, lease: own.Lease, wantsVoter: vo.wantsVoter(vo.Shared.Incarnation)}
+	f.other = otherVoter(vo.Servers(), vo.Name())
 	for _, w := range view.Definition.Networks {
 		_, down := own.Down[w.Name]
 		f.networks = append(f.networks, repository.Network{Name: w.Name, Up: !down})
 	}
-	m.disk.facts.Store(f)
+	vo.disk.facts.Store(f)
 }
 
 // Sees reports whether a silent node is seen on the repository volume, as far as this node looks at it: it alone may be
 // behind by the pause between two looks.
-func (m *Volume) Sees(n *state.Node) bool {
-	b, ok := m.disk.beatOf(n.Name)
-	return ok && b.beat.Boot == member.BootKey(n.BootID, n.Life) && m.Now().Sub(b.at) < m.Params().Silence+2*Rest
+func (vo *Volume) Sees(n *state.Node) bool {
+	b, ok := vo.disk.beatOf(n.Name)
+	return ok && b.beat.Boot == member.BootKey(n.BootID, n.Life) && vo.Now().Sub(b.at) < vo.Params().Silence+2*Rest
 }

@@ -69,21 +69,21 @@ const (
 // cutOff reports whether no grant has come over the networks for longer than a healthy cluster ever takes. A node that
 // leads grants itself, so one that leads and is cut off is so too, as soon as no majority confirms its term. Any
 // goroutine.
-func (m *Volume) cutOff() bool {
-	p := m.Params()
-	return m.Now().Sub(lease.Instant(m.disk.lastNet.Load())) > p.Renew+p.Silence/2
+func (vo *Volume) cutOff() bool {
+	p := vo.Params()
+	return vo.Now().Sub(lease.Instant(vo.disk.lastNet.Load())) > p.Renew+p.Silence/2
 }
 
 // mailLeader is the node that says on the volume that it leads, in the highest term; "" if none does. It is a hint:
 // what it grants rests on the round with which it confirms its term.
-func (m *Volume) mailLeader() string {
-	now, limit := m.Now(), 2*m.Params().Silence
-	m.disk.mu.Lock()
-	defer m.disk.mu.Unlock()
+func (vo *Volume) mailLeader() string {
+	now, limit := vo.Now(), 2*vo.Params().Silence
+	vo.disk.mu.Lock()
+	defer vo.disk.mu.Unlock()
 	best := ""
-	for _, node := range slices.Sorted(maps.Keys(m.disk.beats)) {
-		b := m.disk.beats[node]
-		if b.beat.Leads > 0 && now.Sub(b.at) < limit && (best == "" || b.beat.Leads > m.disk.beats[best].beat.Leads) {
+	for _, node := range slices.Sorted(maps.Keys(vo.disk.beats)) {
+		b := vo.disk.beats[node]
+		if b.beat.Leads > 0 && now.Sub(b.at) < limit && (best == "" || b.beat.Leads > vo.disk.beats[best].beat.Leads) {
 			best = node
 		}
 	}
@@ -94,11 +94,11 @@ func (m *Volume) mailLeader() string {
 
 // AskByMail sends the request by mail too, if this node is cut off, and says whether it did. The request goes on over
 // the networks: the first grant counts.
-func (m *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
-	if !m.cutOff() || m.Term() != nil {
+func (vo *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
+	if !vo.cutOff() || vo.Term() != nil {
 		return false
 	}
-	to := m.mailLeader()
+	to := vo.mailLeader()
 	if to == "" {
 		return false
 	}
@@ -106,26 +106,26 @@ func (m *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
 	if err != nil {
 		return false
 	}
-	m.disk.mu.Lock()
-	m.disk.asked = &askedByMail{req.Nonce, take}
-	m.disk.mu.Unlock()
-	m.disk.out.put(to, subjectRequest, repository.Letter{Kind: repository.LetterRequest, Body: body})
+	vo.disk.mu.Lock()
+	vo.disk.asked = &askedByMail{req.Nonce, take}
+	vo.disk.mu.Unlock()
+	vo.disk.out.put(to, subjectRequest, repository.Letter{Kind: repository.LetterRequest, Body: body})
 	return true
 }
 
 // Detour sends a report by mail where no network brings it to the leader.
-func (m *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result, taken bool, err error) {
-	if c.Report == nil || !m.sendsByMail() {
+func (vo *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result, taken bool, err error) {
+	if c.Report == nil || !vo.sendsByMail() {
 		return r, false, nil
 	}
-	r, err = m.reportByMail(ctx, c)
+	r, err = vo.reportByMail(ctx, c)
 	return r, true, err
 }
 
 // reportByMail sends a report by mail and waits for the leader's answer, as long as ctx lasts. The promise behind a
 // report of a release, the tombstone, lies on this node's disk before the report is made at all.
-func (m *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Result, error) {
-	to := m.mailLeader()
+func (vo *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Result, error) {
+	to := vo.mailLeader()
 	if to == "" {
 		return state.Result{}, member.ErrNoLeader
 	}
@@ -139,17 +139,17 @@ func (m *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Resu
 		return state.Result{}, err
 	}
 	answer := make(chan mailAnswer, 1)
-	m.disk.mu.Lock()
-	m.disk.waiting[id] = answer
-	m.disk.mu.Unlock()
-	m.disk.out.put(to, subjectReport+c.Report.Group, repository.Letter{Kind: repository.LetterReport, Body: body})
+	vo.disk.mu.Lock()
+	vo.disk.waiting[id] = answer
+	vo.disk.mu.Unlock()
+	vo.disk.out.put(to, subjectReport+c.Report.Group, repository.Letter{Kind: repository.LetterReport, Body: body})
 	defer func() {
-		m.disk.mu.Lock()
-		if m.disk.waiting[id] == answer {
-			delete(m.disk.waiting, id)
+		vo.disk.mu.Lock()
+		if vo.disk.waiting[id] == answer {
+			delete(vo.disk.waiting, id)
 		}
-		m.disk.mu.Unlock()
-		m.disk.out.drop(to, subjectReport+c.Report.Group)
+		vo.disk.mu.Unlock()
+		vo.disk.out.drop(to, subjectReport+c.Report.Group)
 	}()
 	select {
 	case a := <-answer:
@@ -163,53 +163,53 @@ func (m *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Resu
 }
 
 // gotLetter takes a letter. Called by the disk's goroutine: what may wait is done beside it.
-func (m *Volume) gotLetter(ctx context.Context, from string, l repository.Letter) {
+func (vo *Volume) gotLetter(ctx context.Context, from string, l repository.Letter) {
 	switch l.Kind {
 	case repository.LetterRequest:
-		m.Go(func(context.Context) { m.serveMailRequest(ctx, from, l.Body) })
+		vo.Go(func(context.Context) { vo.serveMailRequest(ctx, from, l.Body) })
 	case repository.LetterReport:
-		m.Go(func(context.Context) { m.serveMailReport(ctx, from, l.Body) })
+		vo.Go(func(context.Context) { vo.serveMailReport(ctx, from, l.Body) })
 	case repository.LetterGrant:
-		m.takeMailGrant(from, l.Body)
+		vo.takeMailGrant(from, l.Body)
 	case repository.LetterAnswer:
-		m.takeMailAnswer(l.Body)
+		vo.takeMailAnswer(l.Body)
 	case repository.LetterPoison:
 		var p poisonLetter
 		if json.Unmarshal(l.Body, &p) == nil {
-			m.OnLoop(func() { m.gotPoison(poisoned{from, p}) })
+			vo.OnLoop(func() { vo.gotPoison(poisoned{from, p}) })
 		}
 	}
 }
 
 // takeMailGrant hands a grant to the deadman that drew its nonce; the deadman throws it away if it is older than A.
-func (m *Volume) takeMailGrant(from string, body []byte) {
+func (vo *Volume) takeMailGrant(from string, body []byte) {
 	var g lease.Grant
 	if json.Unmarshal(body, &g) != nil {
 		return
 	}
-	m.disk.mu.Lock()
-	a := m.disk.asked
+	vo.disk.mu.Lock()
+	a := vo.disk.asked
 	if a != nil && a.nonce == g.Nonce {
-		m.disk.asked = nil
+		vo.disk.asked = nil
 	}
-	m.disk.mu.Unlock()
+	vo.disk.mu.Unlock()
 	if a == nil || a.nonce != g.Nonce || g.Leader != from || !g.Isolated {
 		return // it answers an older request, or is no grant of this kind
 	}
-	g.RenewsOnly = m.cut.bears
-	m.Go(func(context.Context) { a.take(&g) })
+	g.RenewsOnly = vo.cut.bears
+	vo.Go(func(context.Context) { a.take(&g) })
 }
 
-func (m *Volume) takeMailAnswer(body []byte) {
+func (vo *Volume) takeMailAnswer(body []byte) {
 	var list []mailAnswer
 	if json.Unmarshal(body, &list) != nil {
 		return
 	}
-	m.disk.mu.Lock()
-	defer m.disk.mu.Unlock()
+	vo.disk.mu.Lock()
+	defer vo.disk.mu.Unlock()
 	for _, a := range list {
-		if c := m.disk.waiting[a.ID]; c != nil {
-			delete(m.disk.waiting, a.ID)
+		if c := vo.disk.waiting[a.ID]; c != nil {
+			delete(vo.disk.waiting, a.ID)
 			c <- a
 		}
 	}
@@ -217,101 +217,101 @@ func (m *Volume) takeMailAnswer(body []byte) {
 
 // gotPoison resets this node if the letter is about the incarnation that runs here. Mail is never taken away, so that a
 // letter to an earlier boot, or to an earlier life of this one, is read again after it.
-func (m *Volume) gotPoison(p poisoned) {
-	own := m.Shared.Incarnation
-	if p.Node != m.Name() || p.Boot != m.BootKey() || p.Incarnation == 0 || p.Incarnation != own {
-		m.Log().Debug("poison for another incarnation is left alone", "from", p.from, "incarnation", p.Incarnation, "own", own)
+func (vo *Volume) gotPoison(p poisoned) {
+	own := vo.Shared.Incarnation
+	if p.Node != vo.Name() || p.Boot != vo.BootKey() || p.Incarnation == 0 || p.Incarnation != own {
+		vo.Log().Debug("poison for another incarnation is left alone", "from", p.from, "incarnation", p.Incarnation, "own", own)
 		return
 	}
-	m.Shared.Poison = fmt.Sprintf("node %s reports on the repository volume that incarnation %d is dead: %s", p.from, p.Incarnation, p.Why)
-	m.ObeyPoison()
+	vo.Shared.Poison = fmt.Sprintf("node %s reports on the repository volume that incarnation %d is dead: %s", p.from, p.Incarnation, p.Why)
+	vo.ObeyPoison()
 }
 
 // ObeyPoison resets this node if it was told to, again and again until it is done, unless it has seen that nothing runs
 // here any more: it has let go in time then, and the heartbeat that brought the poison was older than that.
-func (m *Volume) ObeyPoison() {
-	if m.Shared.Poison != "" && m.needs.Holder.MayRun() {
-		m.needs.Watchdog.Reset(m.Shared.Poison)
+func (vo *Volume) ObeyPoison() {
+	if vo.Shared.Poison != "" && vo.needs.Holder.MayRun() {
+		vo.needs.Watchdog.Reset(vo.Shared.Poison)
 	}
 }
 
 // sendsByMail reports whether a report of this node had best go by mail: no network brings it grants, nor the leader's
 // log.
-func (m *Volume) sendsByMail() bool {
-	if !m.cutOff() || m.Term() != nil || m.mailLeader() == "" {
+func (vo *Volume) sendsByMail() bool {
+	if !vo.cutOff() || vo.Term() != nil || vo.mailLeader() == "" {
 		return false
 	}
-	ago, ok := m.LastContact()
-	return !ok || ago > m.Params().Silence/2
+	ago, ok := vo.LastContact()
+	return !ok || ago > vo.Params().Silence/2
 }
 
 // The leader's side.
 
 // serveMailRequest answers a lease request that came by mail. The round begins after the letter was read, hence after
 // it came.
-func (m *Volume) serveMailRequest(ctx context.Context, from string, body []byte) {
+func (vo *Volume) serveMailRequest(ctx context.Context, from string, body []byte) {
 	var req lease.Request
 	if json.Unmarshal(body, &req) != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.Params().MaxAge)
+	ctx, cancel := context.WithTimeout(ctx, vo.Params().MaxAge)
 	defer cancel()
-	answer := m.needs.Granter.GrantByMail(ctx, from, req)
+	answer := vo.needs.Granter.GrantByMail(ctx, from, req)
 	grant, why := answer.Grant, answer.Wait+answer.Dead+answer.Leader
 	if grant == nil {
-		m.Log().Debug("no grant by mail", "node", from, "why", why)
+		vo.Log().Debug("no grant by mail", "node", from, "why", why)
 		return
 	}
 	out, err := json.Marshal(grant)
 	if err != nil {
 		return
 	}
-	m.disk.out.put(from, subjectGrant, repository.Letter{Kind: repository.LetterGrant, Body: out})
+	vo.disk.out.put(from, subjectGrant, repository.Letter{Kind: repository.LetterGrant, Body: out})
 }
 
 // mailReportLimit bounds the commit of one report.
 const mailReportLimit = 2 * time.Second
 
 // serveMailReport commits a node's report of its own group, and nothing else.
-func (m *Volume) serveMailReport(ctx context.Context, from string, body []byte) {
+func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte) {
 	var r mailReport
-	if json.Unmarshal(body, &r) != nil || m.Term() == nil {
+	if json.Unmarshal(body, &r) != nil || vo.Term() == nil {
 		return
 	}
 	c, err := state.DecodeCommand(r.Command)
 	if err != nil || c.Report == nil || c.Report.Node != from {
-		m.Log().Warn("a report by mail is left alone", "node", from, "error", err)
+		vo.Log().Warn("a report by mail is left alone", "node", from, "error", err)
 		return
 	}
 	reply := member.ReportReply{}
-	if i := m.View().Instance(c.Report.Group, from); i.Held && i.Generation == c.Report.Generation && i.Incarnation == c.Report.Incarnation {
-		m.awaitSilence(ctx, from)
+	if i := vo.View().Instance(c.Report.Group, from); i.Held && i.Generation == c.Report.Generation && i.Incarnation == c.Report.Incarnation {
+		vo.awaitSilence(ctx, from)
 		ctx, cancel := context.WithTimeout(ctx, mailReportLimit)
 		defer cancel()
 		c.By = from
-		if reply.Result, err = m.Commit(ctx, c); err != nil {
+		if reply.Result, err = vo.Commit(ctx, c); err != nil {
 			return // not answered: the node repeats it
 		}
 	} // else the log has it already, or never will: the letter lay there for a while
-	m.disk.mu.Lock()
-	list := append(m.disk.answers[from], mailAnswer{r.ID, reply})
-	m.disk.answers[from] = list[max(0, len(list)-maxMailAnswers):]
-	out, err := json.Marshal(m.disk.answers[from])
-	m.disk.mu.Unlock()
+	vo.disk.mu.Lock()
+	list := append(vo.disk.answers[from], mailAnswer{r.ID, reply})
+	vo.disk.answers[from] = list[max(0, len(list)-maxMailAnswers):]
+	out, err := json.Marshal(vo.disk.answers[from])
+	vo.disk.mu.Unlock()
 	if err == nil {
-		m.disk.out.put(from, subjectAnswer, repository.Letter{Kind: repository.LetterAnswer, Body: out})
+		vo.disk.out.put(from, subjectAnswer, repository.Letter{Kind: repository.LetterAnswer, Body: out})
 	}
 }
 
 // awaitSilence waits a little until the log calls the sender of a report silent. If only the way to a node is cut, it
 // is still heard for a while, and its lease may run out first. A release that came before that fact would keep the
 // operator's placement there, and the group would move back at the heal.
-func (m *Volume) awaitSilence(ctx context.Context, node string) {
-	ctx, cancel := context.WithTimeout(ctx, 2*m.Params().Silence)
+func (vo *Volume) awaitSilence(ctx context.Context, node string) {
+	ctx, cancel := context.WithTimeout(ctx, 2*vo.Params().Silence)
 	defer cancel()
 	for {
-		news := m.News()
-		if n := m.View().Node(node); n == nil || n.Lost != nil || n.Dead != nil {
+		news := vo.News()
+		if n := vo.View().Node(node); n == nil || n.Lost != nil || n.Dead != nil {
 			return
 		}
 		select {
@@ -328,25 +328,25 @@ const maxMailAnswers = 8
 
 // isolated reports whether the node may be granted by mail: the log says that it is silent, so that nothing new is
 // given to it, and its heartbeat on the volume is all that is there of it.
-func (m *Volume) isolated(view *state.State, node string) bool {
+func (vo *Volume) isolated(view *state.State, node string) bool {
 	n := view.Node(node)
 	if n == nil || n.Lost == nil || n.Dead != nil {
 		return false
 	}
 	alone := false
-	m.Detector(func(d *detector.Detector) { alone = d.Verdict(node, m.Now()) == detector.Isolated })
+	vo.Detector(func(d *detector.Detector) { alone = d.Verdict(node, vo.Now()) == detector.Isolated })
 	return alone
 }
 
 // poison tells a node whose incarnation is dead by proof, and which still says on the volume that it holds something of
 // what the proof has freed, to reset itself. Nothing rests on its being read.
-func (m *Volume) poison(node string, n *state.Node, b repository.Beat) {
-	if m.Term() == nil || n.Dead == nil || n.Incarnation != b.Incarnation {
+func (vo *Volume) poison(node string, n *state.Node, b repository.Beat) {
+	if vo.Term() == nil || n.Dead == nil || n.Incarnation != b.Incarnation {
 		return
 	}
 	freed := b.HeldMore > 0
 	for _, h := range b.Held { // what the log gives it still (UNMANAGED, where the proof was not one that ends that) may run on
-		i := m.View().Instance(h.Group, node)
+		i := vo.View().Instance(h.Group, node)
 		freed = freed || !i.Held || i.Incarnation != n.Incarnation
 	}
 	if !freed {
@@ -357,18 +357,18 @@ func (m *Volume) poison(node string, n *state.Node, b repository.Beat) {
 		return
 	}
 	key := lease.Subject{Node: node, Incarnation: n.Incarnation}
-	if m.disk.poisoned[key] {
+	if vo.disk.poisoned[key] {
 		return
 	}
-	m.disk.poisoned[key] = true
-	m.Log().Warn("a node that was declared dead still reports on the volume that it holds groups; telling it to reset", "node", node, "incarnation", n.Incarnation)
-	m.disk.out.put(node, subjectPoison, repository.Letter{Kind: repository.LetterPoison, Body: body})
+	vo.disk.poisoned[key] = true
+	vo.Log().Warn("a node that was declared dead still reports on the volume that it holds groups; telling it to reset", "node", node, "incarnation", n.Incarnation)
+	vo.disk.out.put(node, subjectPoison, repository.Letter{Kind: repository.LetterPoison, Body: body})
 }
 
 // ForMail makes a grant one that may go by mail: all that it lists may only be stopped. It reports false if the node is
 // to have none.
-func (m *Volume) ForMail(view *state.State, g *lease.Grant) bool {
-	if !m.isolated(view, g.Node) {
+func (vo *Volume) ForMail(view *state.State, g *lease.Grant) bool {
+	if !vo.isolated(view, g.Node) {
 		return false
 	}
 	g.Isolated, g.Next = true, 0

@@ -97,8 +97,8 @@ func (m *mover) hasMoreNetworks(view *state.State, name string, down int) bool {
 
 // wantsVoter reports whether this node asks for the voter. A node that boots cannot tell a leader without networks
 // that it is back: its incarnation stays 0. Of the loop.
-func (m *Volume) wantsVoter(incarnation uint64) bool {
-	return incarnation == 0 && m.Now().Sub(m.disk.began) >= askAfter && m.Leader() == "" && m.needs.Probes.Plugged()
+func (vo *Volume) wantsVoter(incarnation uint64) bool {
+	return incarnation == 0 && vo.Now().Sub(vo.disk.began) >= askAfter && vo.Leader() == "" && vo.needs.Probes.Plugged()
 }
 
 // asksForVoter reports whether a node's heartbeat has lately asked for the voter. Those of a dead node are read once

@@ -101,20 +101,20 @@ const (
 )
 
 // keepVoter keeps the processes of the volumes that vote running, until ctx ends.
-func (m *Volume) keepVoter(ctx context.Context) {
+func (vo *Volume) keepVoter(ctx context.Context) {
 	tick := time.NewTicker(reconcileInterval)
 	defer tick.Stop()
-	moves := &mover{Volume: m}
+	moves := &mover{Volume: vo}
 	pacers := map[string]*voterPacer{}
 	for {
 		select {
 		case <-ctx.Done():
-			m.EndVoter()
+			vo.EndVoter()
 			return
-		case <-m.repo.changed:
+		case <-vo.repo.changed:
 		case <-tick.C:
 		}
-		want, running := m.wantedVolumes(), m.repo.running()
+		want, running := vo.wantedVolumes(), vo.repo.running()
 		if len(running) == 0 && len(want) == 0 {
 			tick.Stop() // a cluster without a volume is not woken for it
 			continue
@@ -130,19 +130,19 @@ func (m *Volume) keepVoter(ctx context.Context) {
 				delete(pacers, uuid)
 			}
 		}
-		m.Spares.noteUse(want, running)
-		if m.closing.Load() {
+		vo.Spares.noteUse(want, running)
+		if vo.closing.Load() {
 			continue
 		}
 		for _, v := range want {
-			m.reconcileVoter(ctx, v, running[v.UUID], pacers)
+			vo.reconcileVoter(ctx, v, running[v.UUID], pacers)
 		}
 		moves.look(running)
 	}
 }
 
 // tendVoter starts the volume's process if it does not run and its pause is over.
-func (m *Volume) reconcileVoter(ctx context.Context, v cluster.Repository, run *voterRun, pacers map[string]*voterPacer) {
+func (vo *Volume) reconcileVoter(ctx context.Context, v cluster.Repository, run *voterRun, pacers map[string]*voterPacer) {
 	p := pacers[v.UUID]
 	if p == nil {
 		p = &voterPacer{pause: voterPause}
@@ -157,26 +157,26 @@ func (m *Volume) reconcileVoter(ctx context.Context, v cluster.Repository, run *
 	if time.Now().After(p.notBefore) {
 		p.notBefore = time.Now().Add(p.pause)
 		p.pause = min(2*p.pause, voterPauseMax) // until one has something to say of the volume
-		m.beginVoter(ctx, v)
+		vo.beginVoter(ctx, v)
 	}
 }
 
 // wantedVolumes are the volumes whose voters are to run: that in use, and those that still vote because they are being
 // replaced.
-func (m *Volume) wantedVolumes() []cluster.Repository {
-	first := m.Used()
+func (vo *Volume) wantedVolumes() []cluster.Repository {
+	first := vo.Used()
 	if first == nil {
 		return nil
 	}
 	out := []cluster.Repository{*first}
 	var others []cluster.Repository
-	if known := m.repo.known.Load(); known != nil {
+	if known := vo.repo.known.Load(); known != nil {
 		others = known.Others
 	}
-	if view := m.View(); view.Definition != nil {
+	if view := vo.View(); view.Definition != nil {
 		others = append(slices.Clone(others), view.Definition.FormattedRepositories()...)
 	}
-	servers := m.Servers()
+	servers := vo.Servers()
 	for _, v := range others {
 		known := slices.ContainsFunc(out, func(o cluster.Repository) bool { return o.UUID == v.UUID })
 		if !known && member.Votes(servers, member.RepositoryPrefix+v.UUID) {
@@ -189,13 +189,13 @@ func (m *Volume) wantedVolumes() []cluster.Repository {
 // Used is the volume in use: by the definition, or, while the log has not brought the newest one that this node has
 // ever seen, by what was in use then. A node that starts alone needs the voter to bring its log up to date, and the
 // definition is in that log; while it applies the log again it passes through older definitions.
-func (m *Volume) Used() *cluster.Repository {
-	view, known := m.View(), m.repo.known.Load()
+func (vo *Volume) Used() *cluster.Repository {
+	view, known := vo.View(), vo.repo.known.Load()
 	d := view.Definition
 	switch {
 	case known != nil && (d == nil || view.DefinitionVersion < known.Version):
 		return known.Volume
-	case d == nil || d.Node(m.Name()) == nil:
+	case d == nil || d.Node(vo.Name()) == nil:
 		return nil
 	}
 	return d.Repository()
@@ -211,23 +211,23 @@ type knownVolume struct {
 
 func volumeFile(dir string) string { return filepath.Join(dir, "volume.json") }
 
-func (m *Volume) loadVolume() {
+func (vo *Volume) loadVolume() {
 	var k knownVolume
-	_, err := durable.Load(volumeFile(m.needs.Node.StateDir), member.RecordFormat, &k)
+	_, err := durable.Load(volumeFile(vo.needs.Node.StateDir), member.RecordFormat, &k)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
 	if err != nil {
-		m.Log().Warn("cannot read which repository volume was in use; this node learns it from the log", "error", err)
+		vo.Log().Warn("cannot read which repository volume was in use; this node learns it from the log", "error", err)
 		return
 	}
-	m.repo.known.Store(&k)
+	vo.repo.known.Store(&k)
 }
 
 // Remember remembers the volume in use, if the definition is newer than that which is remembered and says another one.
 // It waits for the disk, so the loop must not call it directly.
-func (m *Volume) Remember(view *state.State) {
-	defer m.volumeMayHaveChanged()
+func (vo *Volume) Remember(view *state.State) {
+	defer vo.volumeMayHaveChanged()
 	k := knownVolume{Version: view.DefinitionVersion}
 	if used := view.Definition.Repository(); used != nil {
 		v := *used
@@ -238,97 +238,97 @@ func (m *Volume) Remember(view *state.State) {
 			k.Others = append(k.Others, v)
 		}
 	}
-	old := m.repo.known.Load()
+	old := vo.repo.known.Load()
 	switch {
 	case old == nil && k.Volume == nil, old != nil && old.Version >= k.Version:
 		return
 	case old != nil && (old.Volume == nil) == (k.Volume == nil) && (k.Volume == nil || *old.Volume == *k.Volume) && slices.Equal(old.Others, k.Others):
 		return
 	}
-	if err := durable.Save(volumeFile(m.needs.Node.StateDir), member.RecordFormat, k); err != nil {
-		m.Log().Warn("cannot store which repository volume is in use", "error", err)
+	if err := durable.Save(volumeFile(vo.needs.Node.StateDir), member.RecordFormat, k); err != nil {
+		vo.Log().Warn("cannot store which repository volume is in use", "error", err)
 		return
 	}
-	m.repo.known.Store(&k)
+	vo.repo.known.Store(&k)
 }
 
 // Forget remembers that no volume is in use from the definition of this version on.
-func (m *Volume) Forget(version uint64) error {
-	if err := durable.Save(volumeFile(m.needs.Node.StateDir), member.RecordFormat, knownVolume{Version: version}); err != nil {
+func (vo *Volume) Forget(version uint64) error {
+	if err := durable.Save(volumeFile(vo.needs.Node.StateDir), member.RecordFormat, knownVolume{Version: version}); err != nil {
 		return fmt.Errorf("store that no repository volume is in use: %w", err)
 	}
 	return nil
 }
 
 // volumeMayHaveChanged lets keepVoter and keepDisk look.
-func (m *Volume) volumeMayHaveChanged() {
-	wake(m.repo.changed)
-	wake(m.disk.changed)
+func (vo *Volume) volumeMayHaveChanged() {
+	wake(vo.repo.changed)
+	wake(vo.disk.changed)
 }
 
-func (m *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
-	proc, err := m.needs.StartVoter(ctx, voter.Options{Node: m.needs.Node, Device: r.Device, UUID: r.UUID, Params: m.Params(), Logger: m.needs.Logger})
+func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
+	proc, err := vo.needs.StartVoter(ctx, voter.Options{Node: vo.needs.Node, Device: r.Device, UUID: r.UUID, Params: vo.Params(), Logger: vo.needs.Logger})
 	if err != nil {
-		m.Log().Error("cannot start the repository voter's process", "error", err)
+		vo.Log().Error("cannot start the repository voter's process", "error", err)
 		return
 	}
 	run := &voterRun{volume: r, since: time.Now(), proc: proc}
-	m.repo.mu.Lock()
-	m.repo.runs[r.UUID] = run
-	m.repo.mu.Unlock()
-	m.Go(func(context.Context) {
+	vo.repo.mu.Lock()
+	vo.repo.runs[r.UUID] = run
+	vo.repo.mu.Unlock()
+	vo.Go(func(context.Context) {
 		host := ""
 		for rep := range proc.Reports() {
 			if rep.Host != "" && rep.Host != host {
 				// The voter has another host: connections to the old one may hang for as long as its timeouts.
 				host = rep.Host
-				m.needs.Links.Drop(member.RepositoryPrefix + r.UUID)
+				vo.needs.Links.Drop(member.RepositoryPrefix + r.UUID)
 			}
-			m.Log().Info("repository voter", "volume", r.Name, "state", rep.State, "host", rep.Host, "text", rep.Text)
+			vo.Log().Info("repository voter", "volume", r.Name, "state", rep.State, "host", rep.Host, "text", rep.Text)
 			run.report.Store(&rep)
-			m.repo.keepWords(r.UUID, rep)
-			if rep.State == voter.Running && m.cut.apart.Load() && m.Term() == nil {
+			vo.repo.keepWords(r.UUID, rep)
+			if rep.State == voter.Running && vo.cut.apart.Load() && vo.Term() == nil {
 				// This node has a majority from now on, and need not wait for the log's next attempt to find it.
-				if err := m.needs.Log.Hurry(); err != nil {
-					m.Log().Debug("hurry the election", "error", err)
+				if err := vo.needs.Log.Hurry(); err != nil {
+					vo.Log().Debug("hurry the election", "error", err)
 				}
 			}
-			m.OnLoop(func() {})
+			vo.OnLoop(func() {})
 		}
-		m.repo.mu.Lock()
-		if m.repo.runs[r.UUID] == run {
-			delete(m.repo.runs, r.UUID)
+		vo.repo.mu.Lock()
+		if vo.repo.runs[r.UUID] == run {
+			delete(vo.repo.runs, r.UUID)
 		}
-		m.repo.mu.Unlock()
-		wake(m.repo.changed)
-		m.OnLoop(func() {})
+		vo.repo.mu.Unlock()
+		wake(vo.repo.changed)
+		vo.OnLoop(func() {})
 	})
 }
 
 // EndVoter gives the voter to another node and waits until it runs there, so that the daemon's end costs no vote.
-func (m *Volume) EndVoter() {
+func (vo *Volume) EndVoter() {
 	var all sync.WaitGroup
-	for _, run := range m.repo.running() {
+	for _, run := range vo.repo.running() {
 		all.Go(func() { run.proc.Stop(voterEndLimit) })
 	}
 	all.Wait()
 }
 
 // Alive is whether the voter answers, as far as this node knows.
-func (m *Volume) Alive(server string) bool {
-	if m.Term() != nil {
-		f := m.needs.Log.Followers()[server]
-		return f.Contact != 0 && m.Now().Sub(f.Contact) < time.Second
+func (vo *Volume) Alive(server string) bool {
+	if vo.Term() != nil {
+		f := vo.needs.Log.Followers()[server]
+		return f.Contact != 0 && vo.Now().Sub(f.Contact) < time.Second
 	}
-	rep := m.repo.reportOf(strings.TrimPrefix(server, member.RepositoryPrefix))
+	rep := vo.repo.reportOf(strings.TrimPrefix(server, member.RepositoryPrefix))
 	return rep != nil && rep.Host != ""
 }
 
 // Formatting. It is its own step, never done by itself, and destroys what is on the device.
 
 // serveCard gives this node's certificate, to which the volume's key is sealed.
-func (m *Volume) serveMemberCert(context.Context, string, []byte) ([]byte, error) {
-	return m.needs.Identity.MemberCert(), nil
+func (vo *Volume) serveMemberCert(context.Context, string, []byte) ([]byte, error) {
+	return vo.needs.Identity.MemberCert(), nil
 }
 
 // What a volume must be able to keep, by the size of the state when it is formatted: its snapshot, the log behind it,
@@ -351,17 +351,17 @@ type lastFormat struct {
 // What this does not close: a leader that is deposed between the check and the end of the write, while its successor
 // formats the same device. It costs the volume, which then has another id than the definition says and is not used; it
 // never costs more, because a volume of another id is another voter.
-func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	select {
-	case m.formatting <- struct{}{}:
-		defer func() { <-m.formatting }()
+	case vo.formatting <- struct{}{}:
+		defer func() { <-vo.formatting }()
 	case <-ctx.Done():
 		return api.Reply{}, api.Errorf(api.CodeUncertain, "another repository is still being formatted; run the command again when that has ended")
 	}
-	if last := m.formatted; last != nil && r.ID != "" && last.id == r.ID {
+	if last := vo.formatted; last != nil && r.ID != "" && last.id == r.ID {
 		return last.reply, nil
 	}
-	view := m.View()
+	view := vo.View()
 	if view.Definition == nil {
 		return api.Reply{}, api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
 	}
@@ -370,7 +370,7 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 	switch {
 	case repo == nil:
 		return api.Reply{}, api.Errorf(api.CodeNotFound, "no repository %q in the definition", r.Repository)
-	case repo.Lost && member.Votes(m.Servers(), member.RepositoryPrefix+repo.UUID):
+	case repo.Lost && member.Votes(vo.Servers(), member.RepositoryPrefix+repo.UUID):
 		return api.Reply{Refused: "repository " + repo.Name + " still votes, until the volume that takes its place does"}, nil
 	case repo.UUID != "" && !repo.Lost:
 		return api.Reply{Refused: "repository " + repo.Name + " is formatted already (" + repo.UUID + "). To use another device in its place: clmgr add " +
@@ -378,10 +378,10 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 	}
 	members := []repository.Member{}
 	for i := range d.Nodes {
-		memberCert := m.needs.Identity.MemberCert()
-		if name := d.Nodes[i].Name; name != m.Name() {
+		memberCert := vo.needs.Identity.MemberCert()
+		if name := d.Nodes[i].Name; name != vo.Name() {
 			var err error
-			if memberCert, err = member.Ask[[]byte](ctx, m.Member, name, rpcMemberCert, nil); err != nil {
+			if memberCert, err = member.Ask[[]byte](ctx, vo.Member, name, rpcMemberCert, nil); err != nil {
 				joined := "Start its daemon, or repair the network"
 				if n := view.Node(name); n == nil || n.Incarnation == 0 {
 					joined = "It has not joined the cluster yet: run clmgr join cluster there"
@@ -391,8 +391,8 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 		}
 		members = append(members, repository.Member{Name: d.Nodes[i].Name, MemberCert: memberCert})
 		// On AIX only the node that has imported a volume group knows that the disk belongs to it.
-		if name := d.Nodes[i].Name; name != m.Name() {
-			why, err := member.Ask[string](ctx, m.Member, name, rpcDiskFits, repo.Device)
+		if name := d.Nodes[i].Name; name != vo.Name() {
+			why, err := member.Ask[string](ctx, vo.Member, name, rpcDiskFits, repo.Device)
 			if err != nil && !errors.Is(err, peer.ErrUnknownMethod) { // an older daemon cannot tell
 				why = fmt.Sprintf("it did not say whether it uses the disk, so nothing was changed. Repeat the command (%v)", err)
 			}
@@ -401,7 +401,7 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 			}
 		}
 	}
-	led := m.Term()
+	led := vo.Term()
 	if led == nil {
 		return api.Reply{}, consensus.ErrNotLeader
 	}
@@ -412,15 +412,15 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 	if err != nil {
 		return api.Reply{}, err
 	}
-	lab := m.needs.Node.Deadman.Backend == config.BackendLab
+	lab := vo.needs.Node.Deadman.Backend == config.BackendLab
 	created := false
 	if r.Create > 0 {
 		if created, err = repository.CreateFile(repo.Device, r.Create, lab); err != nil {
-			return api.Reply{Refused: fmt.Sprintf("node %s: %v", m.Name(), err)}, nil
+			return api.Reply{Refused: fmt.Sprintf("node %s: %v", vo.Name(), err)}, nil
 		}
 	}
-	uuid, err := m.needs.Format(repository.FormatOptions{Path: repo.Device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: m.needs.Identity.ClusterUUID, Node: m.Name(), Members: members,
-		Authority: m.needs.Identity, Timings: repository.TimingsFor(m.Params().HostTimeout), Force: r.Overwrite, Lab: lab,
+	uuid, err := vo.needs.Format(repository.FormatOptions{Path: repo.Device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Members: members,
+		Authority: vo.needs.Identity, Timings: repository.TimingsFor(vo.Params().HostTimeout), Force: r.Overwrite, Lab: lab,
 		Conceal: conceals(view)})
 	if err != nil && created { // on a file system that cannot carry a volume, or the cluster's state needs more room
 		_ = os.Remove(repo.Device)
@@ -429,15 +429,15 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 		return api.Reply{Refused: err.Error()}, nil
 	}
 	if err != nil {
-		return api.Reply{}, fmt.Errorf("node %s: %w", m.Name(), err)
+		return api.Reply{}, fmt.Errorf("node %s: %w", vo.Name(), err)
 	}
 	repo.UUID, repo.Lost = uuid.String(), false
-	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}
-	reply := api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.View().DefinitionVersion,
-		Sentence: fmt.Sprintf("repository %s (%s) is formatted on node %s: %s", repo.Name, repo.Device, m.Name(), repo.UUID)}
+	reply := api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: vo.View().DefinitionVersion,
+		Sentence: fmt.Sprintf("repository %s (%s) is formatted on node %s: %s", repo.Name, repo.Device, vo.Name(), repo.UUID)}
 	if created {
 		reply.Sentence += fmt.Sprintf("; created its file of %d MiB", r.Create>>20)
 	}
@@ -445,7 +445,7 @@ func (m *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api
 		reply.Sentence += fmt.Sprintf("; %s stays in use, and %s is a backup of it (to use it: clmgr replace repository %s)", used.Name, repo.Name, repo.Name)
 	}
 	if res.Refused == "" {
-		m.formatted = &lastFormat{r.ID, reply}
+		vo.formatted = &lastFormat{r.ID, reply}
 	}
 	return reply, nil
 }
@@ -463,8 +463,8 @@ func repositoryOf(d *cluster.Definition, name string) *cluster.Repository {
 // it the vote, and takes that of the one before only when it has it (tendRepository); until then both are voters'
 // stores with a process each. A cluster that has lost its volume can do it too, as long as both nodes are there: their
 // two votes are enough for each step.
-func (m *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	view := m.View()
+func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	view := vo.View()
 	if view.Definition == nil {
 		return api.Reply{}, api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
 	}
@@ -492,22 +492,22 @@ func (m *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (ap
 	}
 	chosen := *fresh
 	chosen.Lost = false // it is back, says the operator
-	if why := m.cannotReach(ctx, view, chosen); why != "" && !r.Force {
+	if why := vo.cannotReach(ctx, view, chosen); why != "" && !r.Force {
 		return api.Reply{Refused: why}, nil
 	}
 	d.Repositories = slices.DeleteFunc(d.Repositories, func(o cluster.Repository) bool { return o.UUID == chosen.UUID })
 	d.Repositories = append([]cluster.Repository{chosen}, d.Repositories...)
-	res, err := m.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: m.View().DefinitionVersion,
+	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: vo.View().DefinitionVersion,
 		Sentence: fmt.Sprintf("repository %s (%s) takes the place of %s", chosen.Name, chosen.Device, used.Name)}, nil
 }
 
 // cannotReach asks each node that is up whether it can open the volume; the answer is the first that cannot, in a
 // sentence.
-func (m *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.Repository) string {
+func (vo *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.Repository) string {
 	look := volumeLook{Device: v.Device, UUID: v.UUID}
 	for i := range view.Definition.Nodes {
 		name := view.Definition.Nodes[i].Name
@@ -515,10 +515,10 @@ func (m *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.R
 			continue
 		}
 		var err error
-		if name == m.Name() {
-			_, err = m.serveLook(ctx, name, look)
+		if name == vo.Name() {
+			_, err = vo.serveLook(ctx, name, look)
 		} else {
-			_, err = member.Ask[[]byte](ctx, m.Member, name, rpcLook, look)
+			_, err = member.Ask[[]byte](ctx, vo.Member, name, rpcLook, look)
 		}
 		if err != nil && !errors.Is(err, peer.ErrUnknownMethod) {
 			return fmt.Sprintf("node %s cannot use repository %s: %v. The present volume stays in use (-f replaces it anyway)", name, v.Name, err)
@@ -541,10 +541,10 @@ type volumeLook struct {
 	UUID   string `json:"uuid"`
 }
 
-func (m *Volume) serveLook(ctx context.Context, _ string, l volumeLook) ([]byte, error) {
+func (vo *Volume) serveLook(ctx context.Context, _ string, l volumeLook) ([]byte, error) {
 	done := make(chan error, 1)
 	go func() { // apart: opening a file of a server that is gone can hang for ever
-		done <- m.openAndClose(l.Device, l.UUID)
+		done <- vo.openAndClose(l.Device, l.UUID)
 	}()
 	select {
 	case err := <-done:
@@ -555,9 +555,9 @@ func (m *Volume) serveLook(ctx context.Context, _ string, l volumeLook) ([]byte,
 }
 
 // openAndClose tells whether this node can read the volume and is one of its members. It writes nothing.
-func (m *Volume) openAndClose(device, uuid string) error {
-	vol, err := m.needs.Open(repository.Options{Path: device, Cluster: m.needs.Identity.ClusterUUID, Node: m.Name(), Authority: m.needs.Identity,
-		Role: repository.RoleReader, Lab: m.needs.Node.Deadman.Backend == config.BackendLab})
+func (vo *Volume) openAndClose(device, uuid string) error {
+	vol, err := vo.needs.Open(repository.Options{Path: device, Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Authority: vo.needs.Identity,
+		Role: repository.RoleReader, Lab: vo.needs.Node.Deadman.Backend == config.BackendLab})
 	if err != nil {
 		return err
 	}

@@ -81,15 +81,15 @@ type volumeReplaced struct {
 //
 // A process that has just begun does not count: before T_host is over it takes any host for alive that the volume
 // names, and on a volume that cannot be written each process says so until it claims and ends.
-func (m *Spares) noteUse(want []cluster.Repository, running map[string]*voterRun) {
-	now := m.Now()
-	b := m
+func (sp *Spares) noteUse(want []cluster.Repository, running map[string]*voterRun) {
+	now := sp.Now()
+	b := sp
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	good, using := map[string]lease.Instant{}, map[string]bool{}
 	for _, v := range want {
 		var rep *voter.Report
-		if run := running[v.UUID]; run != nil && time.Since(run.since) > 2*m.Params().HostTimeout {
+		if run := running[v.UUID]; run != nil && time.Since(run.since) > 2*sp.Params().HostTimeout {
 			rep = run.report.Load()
 		}
 		using[v.UUID] = rep != nil && rep.State != voter.Ended && rep.Text == "" && (rep.State == voter.Running || rep.Host != "")
@@ -106,18 +106,18 @@ func (m *Spares) noteUse(want []cluster.Repository, running map[string]*voterRun
 const longStall = 10 * time.Second
 
 // noteAccess is told after each look at the volume in use whether it hung.
-func (m *Spares) noteAccess(hung bool) {
-	now := m.Now()
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (sp *Spares) noteAccess(hung bool) {
+	now := sp.Now()
+	sp.mu.Lock()
+	defer sp.mu.Unlock()
 	switch {
 	case hung:
-		m.hungSince, m.hungAt = cmp.Or(m.hungSince, now), now
-	case m.hungSince != 0:
-		if now.Sub(m.hungSince) >= longStall {
-			m.resumed = now
+		sp.hungSince, sp.hungAt = cmp.Or(sp.hungSince, now), now
+	case sp.hungSince != 0:
+		if now.Sub(sp.hungSince) >= longStall {
+			sp.resumed = now
 		}
-		m.hungSince = 0
+		sp.hungSince = 0
 	}
 }
 
@@ -135,32 +135,32 @@ type volumesAnswer struct {
 
 // serveVolumes answers by what this node has seen itself. It looks at the spares of its own definition, and at no path
 // that is asked for.
-func (m *Spares) serveVolumes(ctx context.Context, _ string, q volumesQuestion) (a volumesAnswer, err error) {
-	d := m.View().Definition
+func (sp *Spares) serveVolumes(ctx context.Context, _ string, q volumesQuestion) (a volumesAnswer, err error) {
+	d := sp.View().Definition
 	if d == nil {
 		return a, errors.New("this node has no cluster definition yet")
 	}
 	spares := d.SpareRepositories()
-	a.Spares = m.lookAtSpares(ctx, spares)
-	now := m.Now()
-	m.mu.Lock()
-	since, known := m.good[q.UUID]
-	using, stalled := m.using[q.UUID], m.hungSince != 0 || m.hungAt > since
-	since = max(since, m.resumed) // its voter needs a few seconds to start again
-	m.mu.Unlock()
+	a.Spares = sp.lookAtSpares(ctx, spares)
+	now := sp.Now()
+	sp.mu.Lock()
+	since, known := sp.good[q.UUID]
+	using, stalled := sp.using[q.UUID], sp.hungSince != 0 || sp.hungAt > since
+	since = max(since, sp.resumed) // its voter needs a few seconds to start again
+	sp.mu.Unlock()
 	if !known {
 		return a, fmt.Errorf("this node does not use the volume %s", q.UUID)
 	}
 	if !using {
 		a.UnusableSeconds = max(now.Sub(since), time.Millisecond).Seconds()
-		a.Why, a.Stalled = m.volume.repo.lastWords(q.UUID), stalled
+		a.Why, a.Stalled = sp.volume.repo.lastWords(q.UUID), stalled
 	}
 	return a, nil
 }
 
 // lookAtSpares opens each backup and closes it again, and keeps what was found for the status.
-func (m *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository) map[string]string {
-	b := m
+func (sp *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository) map[string]string {
+	b := sp
 	found := map[string]string{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -180,7 +180,7 @@ func (m *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository) 
 		}
 		done := make(chan error, 1)
 		go func() { // apart: opening a file of a server that is gone can hang for ever
-			err := m.volume.openAndClose(v.Device, v.UUID)
+			err := sp.volume.openAndClose(v.Device, v.UUID)
 			b.mu.Lock()
 			delete(b.looking, v.UUID)
 			b.mu.Unlock()
@@ -211,18 +211,18 @@ func (m *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository) 
 }
 
 // Pass asks the nodes about the volumes when it is time. Of the leader's loop.
-func (m *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
+func (sp *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
 	d, k := view.Definition, &led.spares
 	if d == nil || d.Repository() == nil {
 		k.quiet = 0
-		m.say("", nil)
+		sp.say("", nil)
 		return
 	}
 	used := *d.Repository()
 	if used.UUID != k.used {
 		k.used, k.quiet = used.UUID, 0
 	}
-	if m.volume.Alive(member.RepositoryServer(d)) {
+	if sp.volume.Alive(member.RepositoryServer(d)) {
 		k.quiet = 0
 	} else if k.quiet == 0 {
 		k.quiet = now
@@ -239,7 +239,7 @@ func (m *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
 	if len(spares) == 0 || !lost {
 		// Nobody has to be asked to say why nothing is done.
 		_, why := leader.VolumeLost(view, k.silence(now), nil)
-		m.say(why, nil)
+		sp.say(why, nil)
 	}
 	if k.busy || len(spares) == 0 || now < k.next && (!lost || k.next.Sub(now) <= sparesSoon) {
 		return
@@ -248,11 +248,11 @@ func (m *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
 	if lost {
 		k.next = now.Add(sparesSoon)
 	}
-	m.Go(func(context.Context) {
+	sp.Go(func(context.Context) {
 		ctx, cancel := context.WithTimeout(led.Context, sparesLimit)
 		defer cancel()
-		answers := m.askVolumes(ctx, view, used.UUID)
-		m.OnLoop(func() { m.gotVolumes(volumesAsked{led, used.UUID, answers}) })
+		answers := sp.askVolumes(ctx, view, used.UUID)
+		sp.OnLoop(func() { sp.gotVolumes(volumesAsked{led, used.UUID, answers}) })
 	})
 }
 
@@ -265,7 +265,7 @@ func (k *spareKeeping) silence(now lease.Instant) time.Duration {
 }
 
 // askVolumes asks every node that the log does not call dead or silent, all at once.
-func (m *Spares) askVolumes(ctx context.Context, view *state.State, used string) map[string]leader.VolumeAnswer {
+func (sp *Spares) askVolumes(ctx context.Context, view *state.State, used string) map[string]leader.VolumeAnswer {
 	var nodes []string
 	for i := range view.Definition.Nodes {
 		name := view.Definition.Nodes[i].Name
@@ -273,7 +273,7 @@ func (m *Spares) askVolumes(ctx context.Context, view *state.State, used string)
 			nodes = append(nodes, name)
 		}
 	}
-	answers, silent := member.AskAll[volumesAnswer](ctx, m.Member, nodes, rpcVolumes, volumesQuestion{used})
+	answers, silent := member.AskAll[volumesAnswer](ctx, sp.Member, nodes, rpcVolumes, volumesQuestion{used})
 	out := map[string]leader.VolumeAnswer{}
 	for name, a := range answers {
 		out[name] = leader.VolumeAnswer{Unusable: time.Duration(a.UnusableSeconds * float64(time.Second)), Why: a.Why,
@@ -286,38 +286,38 @@ func (m *Spares) askVolumes(ctx context.Context, view *state.State, used string)
 }
 
 // gotVolumes takes the nodes' answers. Of the loop.
-func (m *Spares) gotVolumes(e volumesAsked) {
+func (sp *Spares) gotVolumes(e volumesAsked) {
 	k := &e.led.spares
 	k.busy = false
-	view := m.View()
+	view := sp.View()
 	if e.led.Context.Err() != nil || view.Definition == nil || view.Definition.Repository() == nil || view.Definition.Repository().UUID != e.used {
 		return // they are about another volume than the one in use
 	}
-	m.tellSpares(e.led, view.Definition, e.answers)
-	c, why := leader.VolumeLost(view, k.silence(m.Now()), e.answers)
-	m.say(why, wrongWith(view.Definition, e.answers))
+	sp.tellSpares(e.led, view.Definition, e.answers)
+	c, why := leader.VolumeLost(view, k.silence(sp.Now()), e.answers)
+	sp.say(why, wrongWith(view.Definition, e.answers))
 	if c == nil {
 		return
 	}
 	k.busy = true
-	m.Go(func(context.Context) {
-		res, err := m.Commit(e.led.Context, &state.Command{Term: e.led.Number, By: "the cluster", ReplaceVolume: c})
-		m.OnLoop(func() { m.gotVolumeReplaced(volumeReplaced{e.led, c, res, err}) })
+	sp.Go(func(context.Context) {
+		res, err := sp.Commit(e.led.Context, &state.Command{Term: e.led.Number, By: "the cluster", ReplaceVolume: c})
+		sp.OnLoop(func() { sp.gotVolumeReplaced(volumeReplaced{e.led, c, res, err}) })
 	})
 }
 
-func (m *Spares) gotVolumeReplaced(e volumeReplaced) {
+func (sp *Spares) gotVolumeReplaced(e volumeReplaced) {
 	e.led.spares.busy = false
 	switch {
 	case e.err != nil:
-		m.Log().Warn("cannot commit that a backup replaces the repository volume; trying again", "error", e.err)
-		m.say("a backup should take its place, but this could not be decided: "+text.OneLine(e.err.Error()), nil)
+		sp.Log().Warn("cannot commit that a backup replaces the repository volume; trying again", "error", e.err)
+		sp.say("a backup should take its place, but this could not be decided: "+text.OneLine(e.err.Error()), nil)
 	case e.res.Refused != "":
-		m.Log().Warn("the cluster refused to replace the repository volume by a backup", "why", e.res.Refused)
-		m.say(e.res.Refused, nil)
+		sp.Log().Warn("the cluster refused to replace the repository volume by a backup", "why", e.res.Refused)
+		sp.say(e.res.Refused, nil)
 	default:
-		m.Log().Warn(e.c.Sentence, "event", state.EventRepositoryReplaced)
-		m.say("", nil)
+		sp.Log().Warn(e.c.Sentence, "event", state.EventRepositoryReplaced)
+		sp.say("", nil)
 	}
 }
 
@@ -343,7 +343,7 @@ func wrongWith(d *cluster.Definition, answers map[string]leader.VolumeAnswer) ma
 }
 
 // tellSpares brings a backup that cannot be used, and its return, into the history.
-func (m *Spares) tellSpares(led *Lead, d *cluster.Definition, answers map[string]leader.VolumeAnswer) {
+func (sp *Spares) tellSpares(led *Lead, d *cluster.Definition, answers map[string]leader.VolumeAnswer) {
 	wrong := wrongWith(d, answers)
 	k := &led.spares
 	if k.told == nil {
@@ -360,33 +360,33 @@ func (m *Spares) tellSpares(led *Lead, d *cluster.Definition, answers map[string
 		if text == "" {
 			note = &state.Note{Event: "repository_backup_up", Sentence: fmt.Sprintf("the backup repository %s (%s) can be used by all nodes again", b.Name, b.Device)}
 		}
-		m.Log().Warn(note.Sentence, "event", note.Event)
-		m.Submit(&state.Command{Note: note})
+		sp.Log().Warn(note.Sentence, "event", note.Event)
+		sp.Submit(&state.Command{Note: note})
 	}
 }
 
 // say keeps what the leader has to say of a replacement. answers nil leaves what is known of the spares.
-func (m *Spares) say(why string, answers map[string]string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.why = why
+func (sp *Spares) say(why string, answers map[string]string) {
+	sp.mu.Lock()
+	defer sp.mu.Unlock()
+	sp.why = why
 	if answers != nil {
-		m.answers = answers
+		sp.answers = answers
 	}
 }
 
 // Replacement is what becomes of a volume in use that does not answer, as far as this node knows.
-func (m *Spares) Replacement(d *cluster.Definition, have bool) string {
+func (sp *Spares) Replacement(d *cluster.Definition, have bool) string {
 	spares := d.SpareRepositories()
 	switch {
 	case len(spares) == 0:
 		return ""
 	case !have:
 		return fmt.Sprintf("its backup %s cannot take its place, because this node knows of no majority that could decide it", spares[0].Name)
-	case m.Term() != nil:
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		return m.why
+	case sp.Term() != nil:
+		sp.mu.Lock()
+		defer sp.mu.Unlock()
+		return sp.why
 	case d.Settings.NoRepositoryReplacement:
 		return "it is not replaced automatically, because REPOSITORY_AUTO_REPLACE is false"
 	}
@@ -394,22 +394,22 @@ func (m *Spares) Replacement(d *cluster.Definition, have bool) string {
 }
 
 // Status lists the volumes that are not in use: the spares in their order, then those that were lost.
-func (m *Spares) Status(d *cluster.Definition) []api.Backup {
+func (sp *Spares) Status(d *cluster.Definition) []api.Backup {
 	if d == nil || len(d.Repositories) < 2 {
 		return nil
 	}
-	leads := m.Term() != nil
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	leads := sp.Term() != nil
+	sp.mu.Lock()
+	defer sp.mu.Unlock()
 	var out []api.Backup
 	for _, b := range d.SpareRepositories() {
 		s := api.Backup{Name: b.Name, Device: b.Device, UUID: b.UUID, State: api.BackupUnknown, Sentence: "it has not been checked yet"}
-		text, looked := m.looks[b.UUID]
+		text, looked := sp.looks[b.UUID]
 		who := "this node can use it"
 		if text != "" {
 			text = "this node cannot use it: " + text
 		}
-		if all, known := m.answers[b.UUID]; known && leads {
+		if all, known := sp.answers[b.UUID]; known && leads {
 			text, looked, who = all, true, "all nodes can use it"
 		}
 		switch {

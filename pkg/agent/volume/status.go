@@ -10,24 +10,24 @@ import (
 
 // Status is what this node knows of the volume in use: from its own voter process, and as leader from the voter's answers.
 // have is whether a majority is known to decide.
-func (m *Volume) Status(view *state.State, have bool) *api.Repository {
+func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 	if view.Definition == nil || view.Definition.Repository() == nil {
 		return nil
 	}
 	def, server := view.Definition.Repository(), member.RepositoryServer(view.Definition)
-	r := &api.Repository{Name: def.Name, Device: def.Device, UUID: def.UUID, Alive: m.Alive(server)}
-	for _, s := range m.Servers() {
+	r := &api.Repository{Name: def.Name, Device: def.Device, UUID: def.UUID, Alive: vo.Alive(server)}
+	for _, s := range vo.Servers() {
 		r.Voter = r.Voter || s.ID == server && s.Voter
 		if member.IsRepository(s.ID) && s.ID != server && s.Voter {
 			r.Leaving = append(r.Leaving, strings.TrimPrefix(s.ID, member.RepositoryPrefix))
 		}
 	}
-	rep, words := m.repo.reportOf(def.UUID), m.repo.lastWords(def.UUID)
+	rep, words := vo.repo.reportOf(def.UUID), vo.repo.lastWords(def.UUID)
 	if rep != nil {
 		r.Host = rep.Host
 	}
 	defer func() {
-		if why := m.disk.trouble.Load(); why != nil {
+		if why := vo.disk.trouble.Load(); why != nil {
 			r.Sentence += "; the heartbeats and messages of this node do not arrive there: " + *why
 		}
 	}()
@@ -49,7 +49,7 @@ func (m *Volume) Status(view *state.State, have bool) *api.Repository {
 	if !r.Alive && r.Voter && have {
 		r.Sentence += "; it does not answer. The nodes continue without it, but do not survive another failure"
 	}
-	if r.Replacement = m.Spares.Replacement(view.Definition, have); r.Alive || r.Replacement == "" {
+	if r.Replacement = vo.Spares.Replacement(view.Definition, have); r.Alive || r.Replacement == "" {
 		r.Replacement = ""
 	} else {
 		r.Sentence += "; " + r.Replacement

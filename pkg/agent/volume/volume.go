@@ -143,15 +143,15 @@ func New(own *member.Member, needs Needs) *Volume {
 }
 
 // Start keeps the voter's process and the heartbeats going until ctx ends.
-func (m *Volume) Start(ctx context.Context) {
-	m.Go(func(context.Context) { m.keepVoter(ctx) })
-	m.Go(func(context.Context) { m.keepDisk(ctx) })
+func (vo *Volume) Start(ctx context.Context) {
+	vo.Go(func(context.Context) { vo.keepVoter(ctx) })
+	vo.Go(func(context.Context) { vo.keepDisk(ctx) })
 }
 
 // Close gives the voter to another node. No heartbeat is written after it.
-func (m *Volume) Close() {
-	m.closing.Store(true)
-	m.EndVoter()
+func (vo *Volume) Close() {
+	vo.closing.Store(true)
+	vo.EndVoter()
 }
 
 // NewLead is for a term that begins.
@@ -167,36 +167,36 @@ func (l *Lead) Kept(uuid string) string {
 }
 
 // Known is the volume that was in use when this node last knew; nil: none.
-func (m *Volume) Known() *cluster.Repository {
-	if k := m.repo.known.Load(); k != nil {
+func (vo *Volume) Known() *cluster.Repository {
+	if k := vo.repo.known.Load(); k != nil {
 		return k.Volume
 	}
 	return nil
 }
 
 // NetworksLost notes how many networks this node has lost.
-func (m *Volume) NetworksLost(n int) {
-	m.down.Store(int32(n))
-	wake(m.repo.changed)
+func (vo *Volume) NetworksLost(n int) {
+	vo.down.Store(int32(n))
+	wake(vo.repo.changed)
 }
 
 // Granted notes that this node has taken a grant: one that came over the networks shows that they reach it.
-func (m *Volume) Granted(g *lease.Grant, at lease.Instant) {
+func (vo *Volume) Granted(g *lease.Grant, at lease.Instant) {
 	if !g.Isolated {
-		m.disk.lastNet.Store(int64(at))
+		vo.disk.lastNet.Store(int64(at))
 	}
-	m.cut.renewing.Store(g.RenewsOnly)
+	vo.cut.renewing.Store(g.RenewsOnly)
 }
 
 // Bears reports whether the newest grant came by mail, and this node has kept its groups under it.
-func (m *Volume) Bears() bool { return m.cut.renewing.Load() }
+func (vo *Volume) Bears() bool { return vo.cut.renewing.Load() }
 
 // CanRead reports whether this node can use the volume of that id.
-func (m *Volume) CanRead(uuid string) bool {
-	rep := m.repo.reportOf(uuid)
-	open := m.disk.trouble.Load() == nil && m.Used() != nil && m.Used().UUID == uuid
+func (vo *Volume) CanRead(uuid string) bool {
+	rep := vo.repo.reportOf(uuid)
+	open := vo.disk.trouble.Load() == nil && vo.Used() != nil && vo.Used().UUID == uuid
 	return open || rep != nil && (rep.State == voter.Running || rep.Host != "")
 }
 
 // NewLife begins anew with the next incarnation of this boot. Of the loop.
-func (m *Volume) NewLife() { m.Shared.Poison = "" }
+func (vo *Volume) NewLife() { vo.Shared.Poison = "" }

@@ -13,13 +13,13 @@ import (
 const MethodConfirm = "confirm"
 
 // AskConfirm asks a voter whether a term still holds. The log calls it, also before it is open here.
-func (m *Voters) AskConfirm(ctx context.Context, voter string, q consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
+func (v *Voters) AskConfirm(ctx context.Context, voter string, q consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
 	var a consensus.ConfirmReply
 	body, err := json.Marshal(q)
 	if err != nil {
 		return a, err
 	}
-	answer, err := m.needs.Links.Call(ctx, member.NodeOf(voter), MethodConfirm, body)
+	answer, err := v.needs.Links.Call(ctx, member.NodeOf(voter), MethodConfirm, body)
 	if err != nil {
 		return a, err
 	}
@@ -28,9 +28,9 @@ func (m *Voters) AskConfirm(ctx context.Context, voter string, q consensus.Confi
 
 // confirm answers a leader. Before this node has asked it what the log knows of this node's store, this may be a voter
 // that has lost what it acknowledged, and its answer counts for nothing.
-func (m *Voters) confirm(_ context.Context, from string, q consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
-	if q.Term != 0 && !m.needs.Recovery.HasAsked(from) { // without a term it is a probe, and confirms nothing
+func (v *Voters) confirm(_ context.Context, from string, q consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
+	if q.Term != 0 && !v.needs.Recovery.HasAsked(from) { // without a term it is a probe, and confirms nothing
 		return consensus.ConfirmReply{}, errors.New("node " + from + " was not asked yet what the log knows of this node's store")
 	}
-	return m.needs.Log.Confirm(q), nil
+	return v.needs.Log.Confirm(q), nil
 }

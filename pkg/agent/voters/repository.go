@@ -11,7 +11,7 @@ import (
 // followRepository makes the repository volume in use a server of the log, and removes an older one. It reports whether
 // it has begun a change. PlanVoters says when the volume in use votes, but for the time in which it takes the vote of
 // an older one over.
-func (m *Voters) followRepository(led *member.Term, d *cluster.Definition, servers []consensus.Server) bool {
+func (v *Voters) followRepository(led *member.Term, d *cluster.Definition, servers []consensus.Server) bool {
 	inUse := member.RepositoryServer(d)
 	present, votes, oldVotes, nodes := false, false, false, 0
 	old := ""
@@ -25,14 +25,14 @@ func (m *Voters) followRepository(led *member.Term, d *cluster.Definition, serve
 			nodes++
 		}
 	}
-	log := m.needs.Log
+	log := v.needs.Log
 	switch {
 	case inUse != "" && !present:
-		m.changeServer(led, "add the repository voter", func(ctx context.Context) error { return log.AddNonvoter(ctx, inUse) })
+		v.changeServer(led, "add the repository voter", func(ctx context.Context) error { return log.AddNonvoter(ctx, inUse) })
 	case old != "" && (votes || !oldVotes || nodes >= 3): // a vote is not taken before another is there, whatever the definition says
-		m.changeServer(led, "remove an older repository voter", func(ctx context.Context) error { return log.Remove(ctx, old) })
-	case old != "" && m.caughtUp(inUse): // the new volume votes before the old one is let go
-		m.changeServer(led, "give the vote to the new repository voter", func(ctx context.Context) error { return log.AddVoter(ctx, inUse) })
+		v.changeServer(led, "remove an older repository voter", func(ctx context.Context) error { return log.Remove(ctx, old) })
+	case old != "" && v.caughtUp(inUse): // the new volume votes before the old one is let go
+		v.changeServer(led, "give the vote to the new repository voter", func(ctx context.Context) error { return log.AddVoter(ctx, inUse) })
 	default:
 		return false
 	}

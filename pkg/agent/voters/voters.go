@@ -71,29 +71,29 @@ const (
 )
 
 // Pass makes the right servers vote, one change at a time. The leader's loop calls it.
-func (m *Voters) Pass(led *member.Term, view *state.State) {
+func (v *Voters) Pass(led *member.Term, view *state.State) {
 	d := view.Definition
-	if m.changing || d == nil {
+	if v.changing || d == nil {
 		return
 	}
-	servers := m.needs.Log.Configuration()
-	if m.followRepository(led, d, servers) || m.removeDeletedNode(led, d, servers) {
+	servers := v.needs.Log.Configuration()
+	if v.followRepository(led, d, servers) || v.removeDeletedNode(led, d, servers) {
 		return
 	}
-	if len(m.plan(view)) > 0 {
-		m.change(led, "change the voters", stepsLimit, m.giveVotes)
+	if len(v.plan(view)) > 0 {
+		v.change(led, "change the voters", stepsLimit, v.giveVotes)
 	}
 }
 
 // change runs f beside the loop, while nobody else changes the servers. It pauses after an error: while the lead is
 // being handed over the log refuses all at once, and the loop, which is woken by that, would go round without a pause.
-func (m *Voters) change(led *member.Term, what string, limit time.Duration, f func(context.Context) error) {
-	m.changing = true
-	m.Go(func(context.Context) {
-		defer m.OnLoop(func() { m.changing = false })
+func (v *Voters) change(led *member.Term, what string, limit time.Duration, f func(context.Context) error) {
+	v.changing = true
+	v.Go(func(context.Context) {
+		defer v.OnLoop(func() { v.changing = false })
 		ctx, cancel := context.WithTimeout(led.Context, limit)
 		defer cancel()
-		unlock, err := m.Lock(ctx)
+		unlock, err := v.Lock(ctx)
 		if err == nil {
 			defer unlock()
 			err = f(ctx)
@@ -101,7 +101,7 @@ func (m *Voters) change(led *member.Term, what string, limit time.Duration, f fu
 		if err == nil || led.Context.Err() != nil { // the next leader plans anew
 			return
 		}
-		m.Log().Warn("cannot change the servers of the log; trying again", "change", what, "error", err)
+		v.Log().Warn("cannot change the servers of the log; trying again", "change", what, "error", err)
 		select {
 		case <-ctx.Done():
 		case <-time.After(20 * time.Millisecond):
@@ -110,11 +110,11 @@ func (m *Voters) change(led *member.Term, what string, limit time.Duration, f fu
 }
 
 // changeServer makes one change.
-func (m *Voters) changeServer(led *member.Term, what string, f func(context.Context) error) {
-	m.change(led, what, changeLimit, func(ctx context.Context) error {
+func (v *Voters) changeServer(led *member.Term, what string, f func(context.Context) error) {
+	v.change(led, what, changeLimit, func(ctx context.Context) error {
 		err := f(ctx)
 		if err == nil {
-			m.Log().Info("the servers of the log have changed", "change", what)
+			v.Log().Info("the servers of the log have changed", "change", what)
 		}
 		return err
 	})
@@ -122,20 +122,20 @@ func (m *Voters) changeServer(led *member.Term, what string, f func(context.Cont
 
 // Lock keeps all others from changing the servers of the log: each change is right for the servers that it was planned
 // for.
-func (m *Voters) Lock(ctx context.Context) (unlock func(), err error) {
+func (v *Voters) Lock(ctx context.Context) (unlock func(), err error) {
 	select {
-	case m.turn <- struct{}{}:
-		return func() { <-m.turn }, nil
+	case v.turn <- struct{}{}:
+		return func() { <-v.turn }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
 // RemoveNode removes all servers that a node has had. The caller holds the lock.
-func (m *Voters) RemoveNode(ctx context.Context, node string) error {
-	for _, s := range m.needs.Log.Configuration() {
+func (v *Voters) RemoveNode(ctx context.Context, node string) error {
+	for _, s := range v.needs.Log.Configuration() {
 		if member.NodeOf(s.ID) == node {
-			if err := m.needs.Log.Remove(ctx, s.ID); err != nil {
+			if err := v.needs.Log.Remove(ctx, s.ID); err != nil {
 				return err
 			}
 		}
@@ -144,49 +144,49 @@ func (m *Voters) RemoveNode(ctx context.Context, node string) error {
 }
 
 // AddNonvoter adds a server that receives the log. The caller holds the lock.
-func (m *Voters) AddNonvoter(ctx context.Context, server string) error {
-	return m.needs.Log.AddNonvoter(ctx, server)
+func (v *Voters) AddNonvoter(ctx context.Context, server string) error {
+	return v.needs.Log.AddNonvoter(ctx, server)
 }
 
 // giveVotes carries the plan out. It plans again for each step: a node may have been admitted, have died or come back
 // meanwhile.
-func (m *Voters) giveVotes(ctx context.Context) error {
+func (v *Voters) giveVotes(ctx context.Context) error {
 	for range maxSteps {
-		changes := m.plan(m.View())
+		changes := v.plan(v.View())
 		if len(changes) == 0 {
 			return nil
 		}
 		c := changes[0]
-		step := m.needs.Log.AddVoter
+		step := v.needs.Log.AddVoter
 		if c.Op == consensus.Demote {
-			step = m.needs.Log.Demote
+			step = v.needs.Log.Demote
 		}
 		if err := step(ctx, c.ID); err != nil {
 			return err
 		}
-		m.Log().Info("the voters change", "op", c.Op, "server", c.ID, "why", c.Reason)
+		v.Log().Info("the voters change", "op", c.Op, "server", c.ID, "why", c.Reason)
 	}
 	return nil
 }
 
 // plan says which votes are to change, by the servers that the log has now.
-func (m *Voters) plan(view *state.State) []consensus.VoterChange {
+func (v *Voters) plan(view *state.State) []consensus.VoterChange {
 	var members []consensus.Member
-	for _, s := range m.needs.Log.Configuration() {
+	for _, s := range v.needs.Log.Configuration() {
 		if !member.IsRepository(s.ID) {
-			members = append(members, m.node(view, s))
+			members = append(members, v.node(view, s))
 			continue
 		}
 		if inUse := member.RepositoryServer(view.Definition); s.ID == inUse || inUse == "" {
-			alive := inUse != "" && m.needs.Volume.Alive(s.ID)
-			members = append(members, consensus.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && m.caughtUp(s.ID)})
+			alive := inUse != "" && v.needs.Volume.Alive(s.ID)
+			members = append(members, consensus.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && v.caughtUp(s.ID)})
 		}
 	}
 	return consensus.PlanVoters(members, len(view.Definition.Nodes))
 }
 
 // node is a node's server as the plan wants it.
-func (m *Voters) node(view *state.State, s consensus.Server) consensus.Member {
+func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
 	name := member.NodeOf(s.ID)
 	rank := len(view.Definition.Nodes)
 	for i := range view.Definition.Nodes {
@@ -195,64 +195,64 @@ func (m *Voters) node(view *state.State, s consensus.Server) consensus.Member {
 		}
 	}
 	// A newcomer that has not introduced itself yet is alive if it takes the log.
-	n, self, answers := view.Node(name), s.ID == m.needs.RaftID, m.answers(s.ID)
+	n, self, answers := view.Node(name), s.ID == v.needs.RaftID, v.answers(s.ID)
 	return consensus.Member{ID: s.ID, Voter: s.Voter, Leader: self, Rank: rank, Dead: n != nil && n.Dead != nil && !answers,
-		Alive: self || n.Alive() || answers, CaughtUp: self || m.caughtUp(s.ID)}
+		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID)}
 }
 
 // freshness is how old the last answer of a server may be that takes the log.
 const freshness = time.Second
 
 // answers reports whether the server takes the log.
-func (m *Voters) answers(server string) bool {
-	f := m.needs.Log.Followers()[server]
-	return f.Contact != 0 && m.Now().Sub(f.Contact) < freshness
+func (v *Voters) answers(server string) bool {
+	f := v.needs.Log.Followers()[server]
+	return f.Contact != 0 && v.Now().Sub(f.Contact) < freshness
 }
 
 // caughtUp reports whether the server has the log, or nearly.
-func (m *Voters) caughtUp(server string) bool {
-	return m.answers(server) && m.needs.Log.Followers()[server].LastIndex+16 >= m.needs.Log.Stats().LastIndex
+func (v *Voters) caughtUp(server string) bool {
+	return v.answers(server) && v.needs.Log.Followers()[server].LastIndex+16 >= v.needs.Log.Stats().LastIndex
 }
 
 // removeDeletedNode takes a server out of the log whose node the definition no longer has. It reports whether it has
 // begun a change.
-func (m *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, servers []consensus.Server) bool {
+func (v *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, servers []consensus.Server) bool {
 	for _, s := range servers {
-		if d.Node(member.NodeOf(s.ID)) != nil || s.ID == m.needs.RaftID || member.IsRepository(s.ID) {
+		if d.Node(member.NodeOf(s.ID)) != nil || s.ID == v.needs.RaftID || member.IsRepository(s.ID) {
 			continue
 		}
 		if repo := member.RepositoryServer(d); s.Voter && len(d.Nodes) == 2 && repo != "" && !member.Votes(servers, repo) {
 			// Two votes alone stand no loss: the repository's comes first, and as long as it cannot come the old one
 			// stays.
-			if !m.caughtUp(repo) {
+			if !v.caughtUp(repo) {
 				continue
 			}
-			m.changeServer(led, "give the repository voter its vote", func(ctx context.Context) error { return m.needs.Log.AddVoter(ctx, repo) })
+			v.changeServer(led, "give the repository voter its vote", func(ctx context.Context) error { return v.needs.Log.AddVoter(ctx, repo) })
 			return true
 		}
-		m.changeServer(led, "remove server "+s.ID+" of a deleted node", func(ctx context.Context) error { return m.needs.Log.Remove(ctx, s.ID) })
+		v.changeServer(led, "remove server "+s.ID+" of a deleted node", func(ctx context.Context) error { return v.needs.Log.Remove(ctx, s.ID) })
 		return true
 	}
 	return false
 }
 
 // HandOver gives the leadership away before this daemon ends, if another node can take it.
-func (m *Voters) HandOver() {
-	servers := m.needs.Log.Configuration()
-	if m.Term() == nil || len(member.VotersOf(servers)) < 2 {
+func (v *Voters) HandOver() {
+	servers := v.needs.Log.Configuration()
+	if v.Term() == nil || len(member.VotersOf(servers)) < 2 {
 		return
 	}
 	to := ""
 	var newest uint64
-	followers := m.needs.Log.Followers()
+	followers := v.needs.Log.Followers()
 	for _, s := range servers {
-		if f := followers[s.ID]; s.Voter && !member.IsRepository(s.ID) && f.LastIndex > newest && m.answers(s.ID) {
+		if f := followers[s.ID]; s.Voter && !member.IsRepository(s.ID) && f.LastIndex > newest && v.answers(s.ID) {
 			to, newest = s.ID, f.LastIndex
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), m.Params().RaftElection*2)
+	ctx, cancel := context.WithTimeout(context.Background(), v.Params().RaftElection*2)
 	defer cancel()
-	if err := m.needs.Log.TransferLeadership(ctx, to); err != nil {
-		m.Log().Info("could not hand over the leadership; the other nodes elect a leader", "error", err)
+	if err := v.needs.Log.TransferLeadership(ctx, to); err != nil {
+		v.Log().Info("could not hand over the leadership; the other nodes elect a leader", "error", err)
 	}
 }

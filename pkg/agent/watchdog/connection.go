@@ -11,16 +11,16 @@ import (
 )
 
 // keep holds the connection to the deadman, for ever: the deadman may be replaced under a running agent.
-func (m *Watchdog) keep(ctx context.Context) {
+func (wd *Watchdog) keep(ctx context.Context) {
 	told := false
-	g := m.guard
-	m.Go(g.run)
+	g := wd.guard
+	wd.Go(g.run)
 	for ctx.Err() == nil {
-		dm, with, err := m.connect(ctx)
+		dm, with, err := wd.connect(ctx)
 		if err != nil {
 			if !told {
 				told = true
-				m.Log().Warn("cannot reach the deadman, so this node cannot run groups", "error", err)
+				wd.Log().Warn("cannot reach the deadman, so this node cannot run groups", "error", err)
 			}
 			select {
 			case <-ctx.Done():
@@ -31,12 +31,12 @@ func (m *Watchdog) keep(ctx context.Context) {
 		told = false
 		if source, ok := dm.(eventSource); ok {
 			done := dm.Done()
-			m.Go(func(ctx context.Context) { m.reportPauses(ctx, source, done) })
+			wd.Go(func(ctx context.Context) { wd.reportPauses(ctx, source, done) })
 		}
 		dm = g.watch(dm, with)
-		m.OnLoop(func() { m.gotDeadman(dm, with) })
-		m.needs.Requests.Carry(ctx, dm)
-		m.OnLoop(func() { m.lostDeadman(dm) })
+		wd.OnLoop(func() { wd.gotDeadman(dm, with) })
+		wd.needs.Requests.Carry(ctx, dm)
+		wd.OnLoop(func() { wd.lostDeadman(dm) })
 	}
 }
 
@@ -47,7 +47,7 @@ type eventSource interface{ Events() <-chan deadman.Event }
 const EventPaused = "node_paused"
 
 // reportPauses brings pauses of this machine into the history, until the connection ends.
-func (m *Watchdog) reportPauses(ctx context.Context, dm eventSource, done <-chan struct{}) {
+func (wd *Watchdog) reportPauses(ctx context.Context, dm eventSource, done <-chan struct{}) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -56,50 +56,50 @@ func (m *Watchdog) reportPauses(ctx context.Context, dm eventSource, done <-chan
 			return
 		case e := <-dm.Events():
 			if e.Paused() {
-				text := "node " + m.Name() + " was paused and its clock has lost time; nobody has taken over, so it goes on"
-				m.Log().Warn(text)
-				m.Submit(&state.Command{Note: &state.Note{Event: EventPaused, Node: m.Name(), Sentence: text}})
+				text := "node " + wd.Name() + " was paused and its clock has lost time; nobody has taken over, so it goes on"
+				wd.Log().Warn(text)
+				wd.Submit(&state.Command{Note: &state.Note{Event: EventPaused, Node: wd.Name(), Sentence: text}})
 			}
 		}
 	}
 }
 
-func (m *Watchdog) gotDeadman(dm Deadman, with deadman.Settings) {
-	since := m.Now()
-	m.dm, m.busy = dm, false
+func (wd *Watchdog) gotDeadman(dm Deadman, with deadman.Settings) {
+	since := wd.Now()
+	wd.dm, wd.busy = dm, false
 	info := dm.Info()
-	m.armed, m.warnings = info.Armed, info.Warnings
-	m.pacer.Connected(with, m.describe())
-	m.shown.Store(&shown{dm, info.Warnings})
-	if m.armed {
+	wd.armed, wd.warnings = info.Armed, info.Warnings
+	wd.pacer.Connected(with, wd.describe())
+	wd.shown.Store(&shown{dm, info.Warnings})
+	if wd.armed {
 		// Armed by an earlier agent: only requests made through this connection count.
-		m.armedAt, m.arming = since, armingName(info)
+		wd.armedAt, wd.arming = since, armingName(info)
 	}
 	for _, w := range info.Warnings {
-		m.Log().Warn("deadman: " + w)
+		wd.Log().Warn("deadman: " + w)
 	}
-	m.Log().Info("connected to the deadman", "class", info.Class, "watchdog", info.Watchdog, "armed", info.Armed)
+	wd.Log().Info("connected to the deadman", "class", info.Class, "watchdog", info.Watchdog, "armed", info.Armed)
 }
 
-func (m *Watchdog) lostDeadman(dm Deadman) {
-	if m.dm == dm {
-		m.dm, m.busy = nil, false
-		m.shown.Store(&shown{nil, m.warnings})
-		m.Log().Warn("lost the connection to the deadman")
+func (wd *Watchdog) lostDeadman(dm Deadman) {
+	if wd.dm == dm {
+		wd.dm, wd.busy = nil, false
+		wd.shown.Store(&shown{nil, wd.warnings})
+		wd.Log().Warn("lost the connection to the deadman")
 	}
 }
 
 // SetArmed arms or disarms, beside the loop.
-func (m *Watchdog) SetArmed(arm bool) {
+func (wd *Watchdog) SetArmed(arm bool) {
 	if arm {
-		m.Reconcile(m.View(), m.Now()) // other timings are quicker to give before the arming
+		wd.Reconcile(wd.View(), wd.Now()) // other timings are quicker to give before the arming
 	}
-	if m.dm == nil || m.busy {
+	if wd.dm == nil || wd.busy {
 		return
 	}
-	m.busy = true
-	dm := m.dm
-	m.Go(func(ctx context.Context) {
+	wd.busy = true
+	dm := wd.dm
+	wd.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
 		var err error
@@ -108,71 +108,71 @@ func (m *Watchdog) SetArmed(arm bool) {
 		} else {
 			err = dm.Disarm(ctx)
 		}
-		at := m.Now()
-		m.OnLoop(func() { m.finishArming(dm, arm, err, at) })
+		at := wd.Now()
+		wd.OnLoop(func() { wd.finishArming(dm, arm, err, at) })
 	})
 }
 
-func (m *Watchdog) finishArming(dm Deadman, arm bool, err error, at lease.Instant) {
-	if m.dm != dm {
+func (wd *Watchdog) finishArming(dm Deadman, arm bool, err error, at lease.Instant) {
+	if wd.dm != dm {
 		return
 	}
-	m.busy = false
+	wd.busy = false
 	if err != nil {
-		m.Log().Error("the deadman did not "+map[bool]string{true: "arm", false: "disarm"}[arm], "error", err)
+		wd.Log().Error("the deadman did not "+map[bool]string{true: "arm", false: "disarm"}[arm], "error", err)
 		return
 	}
-	m.armed = arm
+	wd.armed = arm
 	if arm {
-		m.armedAt, m.arming = at, armingName(dm.Info())
-		m.Log().Info("the deadman is armed", "class", dm.Info().Class, "watchdog", dm.Info().Watchdog)
+		wd.armedAt, wd.arming = at, armingName(dm.Info())
+		wd.Log().Info("the deadman is armed", "class", dm.Info().Class, "watchdog", dm.Info().Watchdog)
 		return
 	}
-	m.Log().Info("the deadman is disarmed")
+	wd.Log().Info("the deadman is disarmed")
 }
 
 // armingName names an arming so that an agent which comes later knows it again.
 func armingName(i deadman.Info) string { return fmt.Sprintf("%d-%d-%d", i.Pid, i.Started, i.ArmedAt) }
 
 // follow takes over what the deadman has done by itself: it disarms a node that has started nothing.
-func (m *Watchdog) follow() {
-	info := m.dm.Info()
-	if info.Armed == m.armed {
+func (wd *Watchdog) follow() {
+	info := wd.dm.Info()
+	if info.Armed == wd.armed {
 		return
 	}
-	m.armed = info.Armed
+	wd.armed = info.Armed
 	if info.Armed {
-		m.armedAt, m.arming = m.Now(), armingName(info)
+		wd.armedAt, wd.arming = wd.Now(), armingName(info)
 	}
-	m.Log().Info("the deadman has changed by itself", "armed", info.Armed)
+	wd.Log().Info("the deadman has changed by itself", "armed", info.Armed)
 }
 
 // renewPause is the least time between two requests out of turn.
 const renewPause = 30 * time.Millisecond
 
 // AskForGrant asks out of turn, but not again within renewPause.
-func (m *Watchdog) AskForGrant() {
-	if m.dm == nil {
+func (wd *Watchdog) AskForGrant() {
+	if wd.dm == nil {
 		return
 	}
-	if now := m.Now(); now.Sub(m.renewedAt) > renewPause {
-		m.renewedAt = now
-		m.Renew()
+	if now := wd.Now(); now.Sub(wd.renewedAt) > renewPause {
+		wd.renewedAt = now
+		wd.Renew()
 	}
 }
 
 // Renew asks for a grant now.
-func (m *Watchdog) Renew() {
-	if m.dm != nil {
-		m.needs.Requests.Urgent()
-		m.dm.Renew()
+func (wd *Watchdog) Renew() {
+	if wd.dm != nil {
+		wd.needs.Requests.Urgent()
+		wd.dm.Renew()
 	}
 }
 
 // CommitArmed brings this arming's fact into the log.
-func (m *Watchdog) CommitArmed(view *state.State) {
-	if m.dm == nil {
+func (wd *Watchdog) CommitArmed(view *state.State) {
+	if wd.dm == nil {
 		return
 	}
-	m.proposeArmed(view, m.pacer.Fact(m.look(view, m.Now())), 0)
+	wd.proposeArmed(view, wd.pacer.Fact(wd.look(view, wd.Now())), 0)
 }

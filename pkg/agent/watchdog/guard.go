@@ -170,10 +170,10 @@ func (g *guard) end(now lease.Instant) {
 }
 
 // tendGuard lets go for a deadman that is gone: with it there, Disarm does. Of the loop.
-func (m *Watchdog) reconcileGuard() {
-	if m.dm != nil || !m.guard.holding() || !m.needs.Groups.AllStopped(m.View()) {
+func (wd *Watchdog) reconcileGuard() {
+	if wd.dm != nil || !wd.guard.holding() || !wd.needs.Groups.AllStopped(wd.View()) {
 		return
 	}
-	m.Log().Info("everything here is stopped and the deadman has ended, so this node does not have to reset itself")
-	m.guard.letGo()
+	wd.Log().Info("everything here is stopped and the deadman has ended, so this node does not have to reset itself")
+	wd.guard.letGo()
 }

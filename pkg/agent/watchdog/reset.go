@@ -67,47 +67,47 @@ func openNotes(own *member.Member, dir, bootID string) *notes {
 	return m
 }
 
-func (m *notes) file() string { return filepath.Join(m.dir, "reset.json") }
+func (n *notes) file() string { return filepath.Join(n.dir, "reset.json") }
 
 // follow writes the note when this node is about to be reset, and takes it away when it is not any more. introduced says that the log knows
 // this boot, so that the older boot's note has served. The disk is not waited for. Of the loop.
-func (m *notes) follow(why string, introduced bool) {
-	told := m.old && introduced
-	if m.busy || (why == "") == (m.why == "") && !(told && why == "") {
+func (n *notes) follow(why string, introduced bool) {
+	told := n.old && introduced
+	if n.busy || (why == "") == (n.why == "") && !(told && why == "") {
 		return
 	}
-	m.busy, m.old = true, false
-	m.Go(func(context.Context) {
-		err := m.write(why)
-		m.OnLoop(func() {
-			m.busy = false
+	n.busy, n.old = true, false
+	n.Go(func(context.Context) {
+		err := n.write(why)
+		n.OnLoop(func() {
+			n.busy = false
 			if err != nil {
-				m.Log().Warn("cannot store the note about a reset of this node, so the number of resets may be wrong", "error", err)
+				n.Log().Warn("cannot store the note about a reset of this node, so the number of resets may be wrong", "error", err)
 			}
-			m.why = why // not tried again for the same state
+			n.why = why // not tried again for the same state
 		})
 	})
 }
 
 // write replaces the note; an empty why removes it.
-func (m *notes) write(why string) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (n *notes) write(why string) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	if why == "" {
-		err := os.Remove(m.file())
+		err := os.Remove(n.file())
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		return durable.SyncDir(m.dir)
+		return durable.SyncDir(n.dir)
 	}
-	return durable.Save(m.file(), member.RecordFormat, resetNote{BootID: m.bootID, Why: why})
+	return durable.Save(n.file(), member.RecordFormat, resetNote{BootID: n.bootID, Why: why})
 }
 
 // writeNow writes the note of a reset that comes now, calls flushLog unless it is nil, and waits a moment for both.
-func (m *notes) writeNow(why string, flushLog func()) {
+func (n *notes) writeNow(why string, flushLog func()) {
 	done := make(chan error, 1)
-	m.Go(func(context.Context) {
-		err := m.write(why)
+	n.Go(func(context.Context) {
+		err := n.write(why)
 		if flushLog != nil {
 			flushLog()
 		}
@@ -116,52 +116,52 @@ func (m *notes) writeNow(why string, flushLog func()) {
 	select {
 	case err := <-done:
 		if err != nil {
-			m.Log().Warn("cannot record the reset of this node", "error", err)
+			n.Log().Warn("cannot record the reset of this node", "error", err)
 		}
 	case <-time.After(resetNoteLimit):
-		m.Log().Warn("cannot record the reset of this node in time", "limit", resetNoteLimit)
+		n.Log().Warn("cannot record the reset of this node in time", "limit", resetNoteLimit)
 	}
 }
 
 // FormerEnd is what the note and the device say of the end of the boot before: the note's boot and reason, and whether the watchdog device
 // says that it has fired. bootID is empty without a note. Of the loop.
-func (m *Watchdog) FormerEnd() (bootID, why string, fired bool) {
-	return m.notes.former.BootID, m.notes.former.Why, m.dm != nil && m.dm.Info().Fired
+func (wd *Watchdog) FormerEnd() (bootID, why string, fired bool) {
+	return wd.notes.former.BootID, wd.notes.former.Why, wd.dm != nil && wd.dm.Info().Fired
 }
 
 // TendNote keeps the note about a reset that may come, and the guard. Of the loop.
-func (m *Watchdog) ReconcileNote(now lease.Instant) {
-	m.reconcileGuard()
+func (wd *Watchdog) ReconcileNote(now lease.Instant) {
+	wd.reconcileGuard()
 	why := ""
 	switch {
-	case m.dm == nil: // nothing is known: what was noted stands
+	case wd.dm == nil: // nothing is known: what was noted stands
 		return
-	case m.resetAt != 0 && now.Sub(m.resetAt) < 2*time.Second:
+	case wd.resetAt != 0 && now.Sub(wd.resetAt) < 2*time.Second:
 		return // Reset writes its own
-	case m.dm.Info().Mode == lease.ModeReset && m.LeaseEnds(now, 0):
-		why = fmt.Sprintf("its lease ran out: no grant for %.1f s", now.Sub(max(m.requested, m.armedAt)).Seconds())
+	case wd.dm.Info().Mode == lease.ModeReset && wd.LeaseEnds(now, 0):
+		why = fmt.Sprintf("its lease ran out: no grant for %.1f s", now.Sub(max(wd.requested, wd.armedAt)).Seconds())
 	}
-	incarnation := m.Shared.Incarnation
-	m.notes.follow(why, incarnation != 0)
+	incarnation := wd.Shared.Incarnation
+	wd.notes.follow(why, incarnation != 0)
 }
 
 // Reset ends this node: it must not hold what it may hold. Of the loop.
-func (m *Watchdog) Reset(reason string) {
-	now := m.Now()
-	if m.dm == nil || m.resetAt != 0 && now.Sub(m.resetAt) < time.Second {
+func (wd *Watchdog) Reset(reason string) {
+	now := wd.Now()
+	if wd.dm == nil || wd.resetAt != 0 && now.Sub(wd.resetAt) < time.Second {
 		return
 	}
-	m.resetAt = now
-	m.Log().Error("this node resets", "reason", reason)
-	dm, resets := m.dm, m.dm.Info().Mode == lease.ModeReset
-	m.notes.why = reason
-	m.needs.TellSystem("node " + m.Name() + " resets: " + reason)
-	m.Go(func(context.Context) {
+	wd.resetAt = now
+	wd.Log().Error("this node resets", "reason", reason)
+	dm, resets := wd.dm, wd.dm.Info().Mode == lease.ModeReset
+	wd.notes.why = reason
+	wd.needs.TellSystem("node " + wd.Name() + " resets: " + reason)
+	wd.Go(func(context.Context) {
 		if resets { // in mode e the deadman only raises its event
-			m.notes.writeNow(reason, m.needs.FlushLog)
+			wd.notes.writeNow(reason, wd.needs.FlushLog)
 		}
 		if err := dm.Reset(); err != nil {
-			m.Log().Error("the deadman did not accept the reset", "error", err)
+			wd.Log().Error("the deadman did not accept the reset", "error", err)
 		}
 	})
 }

@@ -127,24 +127,24 @@ func New(own *member.Member, needs Needs) *Watchdog {
 }
 
 // Start begins to hold the connection to the deadman.
-func (m *Watchdog) Start() { m.Go(m.keep) }
+func (wd *Watchdog) Start() { wd.Go(wd.keep) }
 
 // Close ends the connection. The deadman goes on without this daemon. Of the loop.
-func (m *Watchdog) Close() {
-	if m.dm != nil {
-		m.dm.Close()
+func (wd *Watchdog) Close() {
+	if wd.dm != nil {
+		wd.dm.Close()
 	}
 }
 
 // Deadman is what is connected, nil if nothing is. Of the loop.
-func (m *Watchdog) Deadman() Deadman { return m.dm }
+func (wd *Watchdog) Deadman() Deadman { return wd.dm }
 
 // Armed reports whether the deadman is armed. Of the loop.
-func (m *Watchdog) Armed() bool { return m.armed }
+func (wd *Watchdog) Armed() bool { return wd.armed }
 
 // Seen is what the deadman says, and its warnings; not ok: it is not connected. Any goroutine.
-func (m *Watchdog) Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool) {
-	v := m.shown.Load()
+func (wd *Watchdog) Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool) {
+	v := wd.shown.Load()
 	if v == nil {
 		return i, s, nil, false
 	}
@@ -155,13 +155,13 @@ func (m *Watchdog) Seen() (i deadman.Info, s deadman.Status, warnings []string, 
 }
 
 // Show fills in what the node's own plan needs to know of the lease. Of the loop.
-func (m *Watchdog) Show(v *scheduler.LocalView) {
-	v.Armed, v.Soft, v.Isolated = m.armed, m.LeaseEnds(v.Now, 0), m.CutOff()
-	v.ToldDead = m.toldDead != 0 && m.toldDead == v.Incarnation
-	if m.armed {
-		v.Arming = m.arming
-		if m.grant != nil && m.listAt > m.armedAt {
-			v.GrantArming = m.arming
+func (wd *Watchdog) Show(v *scheduler.LocalView) {
+	v.Armed, v.Soft, v.Isolated = wd.armed, wd.LeaseEnds(v.Now, 0), wd.CutOff()
+	v.ToldDead = wd.toldDead != 0 && wd.toldDead == v.Incarnation
+	if wd.armed {
+		v.Arming = wd.arming
+		if wd.grant != nil && wd.listAt > wd.armedAt {
+			v.GrantArming = wd.arming
 		}
 	}
 }
