@@ -1,9 +1,10 @@
-// Package agent is the daemon: one event loop and the wiring around it. It observes, turns what it sees into facts, lets
-// package scheduler decide on the newest committed state, acts on its own node with executors, and reports.
+// Package agent is the daemon: one event loop and the wiring around it. It observes, turns its observations into facts,
+// lets package scheduler decide on the newest committed state, acts on its own node with executors, and reports.
 //
-// The loop decides nothing by itself that package scheduler, state or lease could decide, and blocks on nothing: commits,
-// executors, fence devices and probes run beside it and come back as events. What it promises: it starts nothing without a
-// grant that lists it, it keeps the deadman fed only while it makes progress, and it stops what it may no longer hold.
+// The loop makes no decision that package scheduler, state or lease could make, and never blocks: commits, executors,
+// fence devices and probes run in other goroutines and report back as events. The agent guarantees that it starts
+// nothing without a grant that lists it, feeds the deadman only while it makes progress, and stops everything that it
+// may no longer hold.
 package agent
 
 import (
@@ -46,38 +47,40 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
 )
 
-// Options configure the daemon. Node and Version are needed; the rest has the real world as its default and is replaced by
-// tests.
+// Options configure the daemon. Node and Version are required; the other fields default to the real system and are
+// replaced in tests.
 type Options struct {
 	Node    *config.Node
 	Version string
 	Logger  *slog.Logger
 	Metrics *metrics.Metrics
-	// Features are what the daemon does beside managing the cluster. Run fails unless they answer all their API calls.
+	// Features are the daemon's functions other than cluster management. Run fails unless they answer all their API
+	// calls.
 	Features []feature.Feature
-	// FlushLog brings what Logger has queued to the disk, before a reset. It waits for a limited time. It may be nil.
+	// FlushLog writes Logger's queued records to disk before a reset. It waits for a limited time. It may be nil.
 	FlushLog func()
 
 	Clock          lease.Clock
-	BootID         string // empty: what machine.ReadBootID finds
+	BootID         string // defaults to machine.ReadBootID
 	ConnectDeadman func(ctx context.Context, s deadman.Settings) (Deadman, error)
 	Executors      executor.Registry
 	Runner         *executor.Runner
-	Network        *peer.Config  // Dial and Listen of it are used, if set
-	Gossip         gossip.Config // Transport of it is used, if set
+	Network        *peer.Config  // its Dial and Listen are used, if set
+	Gossip         gossip.Config // its Transport is used, if set
 	Fencer         Fencer
-	ListenLocal    func() (net.Listener, error) // the local door; empty: a socket in the run directory
+	ListenLocal    func() (net.Listener, error) // the local API; defaults to a socket in the run directory
 	WatchLinks     func(context.Context) (<-chan linux.LinkEvent, error)
-	// AskNeighbours asks targets on one interface, SteerRoutes leads routes around failed ones, and KeepSources sees to it that
-	// what this node sends comes from the address that it should; nil: the system cannot.
+	// AskNeighbours probes targets on one interface, SteerRoutes moves routes away from failed interfaces, and
+	// KeepSources ensures that outgoing traffic has the intended source address. Each is nil if the system does not
+	// support it.
 	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
 	SteerRoutes   func(names []string, detours []linux.Detour) error
 	KeepSources   func(networks []linux.SourceNetwork) error
-	// Gateways lists the default gateways by interface; the default comes with that of WatchLinks.
+	// Gateways lists the default gateways by interface. It gets its default only if WatchLinks does.
 	Gateways func() map[string][]netip.Addr
-	// Connections is what the system can do with TCP connections; the default comes with that of WatchLinks.
+	// Connections provides the system's operations on TCP connections. It gets its default only if WatchLinks does.
 	Connections tcpconn.System
-	// Inspect looks at this node for a verification.
+	// Inspect collects this node's facts for a verification.
 	Inspect func(context.Context, collect.Options) *verify.Facts
 	Exit    func(reason string)
 	// NodeFile is the path of the node file, for the repository voter's process.
@@ -85,19 +88,21 @@ type Options struct {
 	StartVoter   func(context.Context, VoterOptions) (VoterProc, error)
 	FormatVolume func(repository.FormatOptions) (repository.UUID, error)
 	OpenVolume   func(repository.Options) (*repository.Volume, error)
-	Ready        func() // called when the local door is open
-	// KeepOutputs runs the process that bounds what applications print, and returns when it or the context has ended; nil: there is none.
+	Ready        func() // called when the local API is listening
+	// KeepOutputs runs the process that limits the size of application output, and returns when the process exits or
+	// the context is done. It is nil if there is no such process.
 	KeepOutputs func(ctx context.Context, dirs []string) error
-	// SystemLog writes what an operator must not miss into the system's own error log, where it has one. It may block, and is
-	// called beside the loop.
+	// SystemLog writes a critical message to the system's own error log, if there is one. It may block, and is called
+	// outside the loop goroutine.
 	SystemLog func(ctx context.Context, text string) error
-	// TuneLog changes how the log is kept, before it is opened; nil: as package consensus has it. Tests take snapshots often with it.
+	// TuneLog adjusts the log's configuration before it is opened; nil keeps the defaults of package consensus. Tests
+	// use it to take frequent snapshots.
 	TuneLog func(*consensus.Config)
 
 	instance string
 }
 
-// An Agent is one daemon. It may belong to no cluster yet; then only its local door is open.
+// An Agent is one daemon. Until it belongs to a cluster, it serves only its local API.
 type Agent struct {
 	*joining.Membership // founds, joins and leaves a cluster
 
@@ -106,8 +111,8 @@ type Agent struct {
 
 	mu     sync.Mutex
 	member *member
-	host   *inspect.Host // what is shown of this node with or without a cluster
-	forced struct {      // the last forced configuration, for one that asks again
+	host   *inspect.Host // information about this node, with or without a cluster
+	forced struct {      // the last forced configuration, for repeated requests
 		id    string
 		epoch uint64
 	}
@@ -134,7 +139,7 @@ func New(opt Options) (*Agent, error) {
 		if err != nil && (dir == opt.Node.RunDir || !diskspace.Passing(err)) {
 			return nil, err
 		}
-		if err != nil && dir == opt.Node.LogDir { // Run waits for the other
+		if err != nil && dir == opt.Node.LogDir { // Run waits for the other directory
 			a.log.Warn("the logs cannot be written", "error", err)
 		}
 	}
@@ -202,8 +207,8 @@ func New(opt Options) (*Agent, error) {
 	return a, nil
 }
 
-// Run runs the daemon until the context ends or something makes going on unsafe. A clean end stops no group: the next agent
-// adopts them, if it is back before the lease runs out.
+// Run runs the daemon until the context is done or it is unsafe to continue. A clean shutdown stops no group: the next
+// agent adopts the groups if it starts before the lease runs out.
 func (a *Agent) Run(ctx context.Context) error {
 	var beside sync.WaitGroup
 	defer beside.Wait()
@@ -236,10 +241,10 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 }
 
-// begin makes the member and starts it. again says that it has taken part before: then its log must be there. found, if set, is run once
-// the log is open: it founds the cluster.
+// begin creates and starts the member. again means that the node has taken part before, so its log must exist. found,
+// if set, is called once the log is open, to found the cluster.
 func (a *Agent) begin(ctx context.Context, id *identity.Identity, again bool, found func(*member) error) error {
-	a.auditLog() // the first call opens the file, and must not be the loop's
+	a.auditLog() // the first call opens the file, so keep it off the loop
 	m, err := newMember(a, id, again)
 	if err != nil {
 		return err
@@ -276,7 +281,7 @@ func (a *Agent) current() *member {
 	return a.member
 }
 
-// worker works on the resources of this node; not ok: the node belongs to no cluster.
+// worker returns the worker for this node's resources, or false if the node belongs to no cluster.
 func (a *Agent) worker() (*resources.Worker, bool) {
 	if m := a.current(); m != nil {
 		return m.worker, true
@@ -284,7 +289,8 @@ func (a *Agent) worker() (*resources.Worker, bool) {
 	return nil, false
 }
 
-// fail ends the daemon: going on would be unsafe or pointless. The deadman lives on and decides about the node.
+// fail stops the daemon when continuing would be unsafe or pointless. The deadman keeps running and decides whether to
+// reset the node.
 func (a *Agent) fail(err error) {
 	a.log.Error("the daemon stops", "error", err)
 	select {
@@ -293,8 +299,8 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// NeedsAdministrator says that the daemon, ended by err, would end in the same way however often it is started: its store is not
-// the one that made this server's promises, or groups that were started past the cluster have not been released.
+// NeedsAdministrator reports whether the daemon would fail with err again on every restart: either its store is not the
+// one that made this server's promises, or groups that were started outside the cluster have not been released.
 func NeedsAdministrator(err error) bool {
 	return errors.Is(err, consensus.ErrAmnesia) || errors.Is(err, breakglass.ErrHeld)
 }

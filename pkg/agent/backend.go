@@ -24,7 +24,7 @@ import (
 // The agent is the server's backend.
 var _ server.Backend = (*Agent)(nil)
 
-// Answers implements server.Backend: which function answers which call.
+// Answers implements server.Backend. It maps each call to its handler.
 func (a *Agent) Answers() []api.Answer {
 	var (
 		board       = func(m *member) *status.Board { return m.shown }
@@ -96,7 +96,8 @@ func (a *Agent) Answers() []api.Answer {
 	)
 }
 
-// by answers a call with a method of the part whose job it is. Without a cluster there are no parts.
+// by returns a handler that calls a method of the responsible part. The parts exist only while the node belongs to a
+// cluster.
 func by[P, Q, A any](a *Agent, part func(*member) P, method func(P, context.Context, api.Caller, Q) (A, error)) func(context.Context, api.Caller, Q) (A, error) {
 	return func(ctx context.Context, who api.Caller, q Q) (A, error) {
 		m, err := a.configured()
@@ -108,7 +109,7 @@ func by[P, Q, A any](a *Agent, part func(*member) P, method func(P, context.Cont
 	}
 }
 
-// plain is by for a method that takes no question.
+// plain is like by, for a method that takes no request.
 func plain[P, A any](a *Agent, part func(*member) P, method func(P, context.Context) (A, error)) func(context.Context, api.Nothing) (A, error) {
 	return func(ctx context.Context, _ api.Nothing) (A, error) {
 		m, err := a.configured()
@@ -143,7 +144,7 @@ func (a *Agent) openDoor() (*server.Server, error) {
 
 func (a *Agent) metricsHandler() http.Handler { return a.opt.Metrics.Handler() }
 
-// access resolves the names of the node file. A name that the system does not know gives nobody anything, and is said.
+// access resolves the user and group names in the node file. An unknown name grants nothing and is logged.
 func (a *Agent) access() server.Access {
 	acc := server.Access{}
 	for _, r := range []struct {

@@ -16,16 +16,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// ErrGlassRefused says that a break-glass command has changed nothing.
+// ErrGlassRefused means that a break-glass command changed nothing.
 var ErrGlassRefused = breakglass.ErrRefused
 
 // HoldMachine takes the lock that the daemon and a break-glass command share.
 func HoldMachine(node *config.Node) (release func(), err error) { return breakglass.HoldMachine(node) }
 
-// GlassOptions are those of a break-glass command. Node, Version and Logger of Options are needed.
+// GlassOptions configure a break-glass command. In Options, Node, Version and Logger are required.
 type GlassOptions struct {
 	Options
-	Group   string    // as those of breakglass.Options
+	Group   string    // see breakglass.Options
 	File    string    //
 	Confirm string    //
 	Ask     io.Reader //
@@ -44,12 +44,12 @@ func BreakGlassStart(ctx context.Context, o GlassOptions) error {
 	return breakglass.Start(ctx, o.command(), func() (breakglass.Needs, error) { return glassNeeds(o.Options) })
 }
 
-// BreakGlassStop releases what BreakGlassStart has started.
+// BreakGlassStop releases a group that BreakGlassStart started.
 func BreakGlassStop(ctx context.Context, o GlassOptions) error {
 	return breakglass.Stop(ctx, o.command(), func() (breakglass.Needs, error) { return glassNeeds(o.Options) })
 }
 
-// glassNeeds makes the daemon's parts that a break-glass command uses, without a daemon.
+// glassNeeds creates the parts that a break-glass command uses, without running a daemon.
 func glassNeeds(o Options) (breakglass.Needs, error) {
 	a, err := New(o)
 	if err != nil {
@@ -69,7 +69,7 @@ func glassNeeds(o Options) (breakglass.Needs, error) {
 			m.worker = resources.New(m.Member, resources.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner,
 				Tombstones: m.tombstones, Metrics: m.opt.Metrics})
 			a.mu.Lock()
-			a.member = m // whom the executors ask for the applications' monitors
+			a.member = m // the executors get the application monitors from it
 			a.mu.Unlock()
 			return m.worker
 		},

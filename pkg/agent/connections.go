@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/connections"
 )
 
-// openConnections wires the package connections.
+// openConnections wires up package connections.
 func (m *member) openConnections() {
 	m.connections = connections.New(m.Member, connections.Needs{System: m.opt.Connections, Metrics: m.opt.Metrics})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/account"
 )
 
-// openCSPOC wires the package cspoc.
+// openCSPOC wires up package cspoc.
 func (m *member) openCSPOC() {
 	node := m.opt.Node
 	needs := cspoc.Needs{Life: m.opt.instance, Audit: m.a.auditLog, Record: cspoc.Recorder(m.Member, filepath.Join(node.LogDir, "log", "cspoc.log")),

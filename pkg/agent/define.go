@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// openDefinitions wires the package define.
+// openDefinitions wires up package define.
 func (m *member) openDefinitions() {
 	m.definitions = define.New(m.Member, define.Needs{ClusterName: m.id.ClusterName, SnapshotDir: snapshotDir(m.opt.Node), Executors: m.opt.Executors,
 		KeepVolumeIDs: volume.KeepIDs})
 }
 
-// snapshotDir is PowerHA's own on AIX.
+// snapshotDir returns the snapshot directory, which on AIX is PowerHA's.
 func snapshotDir(node *config.Node) string {
 	if runtime.GOOS == "aix" {
 		return "/usr/es/sbin/cluster/snapshots"

@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/diskspace"
 )
 
-// openSpace wires the package diskspace.
+// openSpace wires up package diskspace.
 func (m *member) openSpace() {
 	m.space = diskspace.New(m.Member, diskspace.Needs{Dir: m.opt.Node.StateDir, Reserve: m.a.reserve, Metrics: m.opt.Metrics,
 		Voters: m.voters, Operator: m.operations})

@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/drill"
 )
 
-// openDrill wires the package drill.
+// openDrill wires up package drill.
 func (m *member) openDrill() {
 	m.drill.Drill = drill.New(m.Member, drill.Needs{Instance: m.opt.instance, Runner: m.opt.Runner,
 		Backend: m.opt.Node.Deadman.Backend, Device: m.opt.Node.Deadman.Device,

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// openFeatures wires the package feature.
+// openFeatures wires up package feature.
 func (m *member) openFeatures() {
 	snapshots, _ := m.opt.Executors[executor.KindVolumeGroup].(executor.Snapshotter)
 	m.features = feature.Open(m.opt.Features, feature.Env{Member: m.Member, Node: m.opt.Node, Identity: m.id,
@@ -88,7 +88,7 @@ func (a *Agent) fitsAlone(ctx context.Context, node string, d *cluster.Definitio
 	return feature.FitsAlone(ctx, a.opt.Features, env, node, d, file)
 }
 
-// fits asks the nodes whether they can use what a new definition names.
+// fits asks the nodes whether they can use everything that a new definition refers to.
 func (m *member) fits(ctx context.Context, c api.DefinitionChange) error {
 	if err := m.definitions.Fits(ctx, c); err != nil {
 		return err

@@ -33,7 +33,7 @@ type glassBench struct {
 	o     GlassOptions
 	out   bytes.Buffer
 
-	ctx    context.Context // of the command
+	ctx    context.Context // the command's context
 	cancel func()
 }
 
@@ -61,14 +61,14 @@ func newGlassBench(t *testing.T, definition string) *glassBench {
 	return b
 }
 
-// know makes the definition what this node knew last.
+// know stores d as this node's last known definition.
 func (b *glassBench) know(d *cluster.Definition) {
 	b.t.Helper()
 	view := state.New()
 	view.Definition, view.DefinitionVersion, view.Index = d, 7, 99
 	view.Groups = map[string]*state.Group{"g": {Generation: 5}}
 	view.Nodes = map[string]*state.Node{}
-	for _, n := range []string{"n2", "b"} { // all others have never been seen
+	for _, n := range []string{"n2", "b"} { // the other nodes have never been seen
 		view.Nodes[n] = &state.Node{Name: n, Armed: &lease.Armed{Node: n, Class: lease.Independent, Mode: lease.ModeReset, Watchdog: 20 * time.Second}}
 	}
 	if err := os.MkdirAll(b.o.Node.StateDir, 0o755); err != nil {
@@ -125,7 +125,7 @@ func (b *glassBench) marks() []*breakglass.Mark {
 	return marks
 }
 
-// daemon starts the daemon as far as the marks: nil means that they do not keep it from starting.
+// daemon runs the daemon's startup check of the marks. It returns nil if they allow the daemon to start.
 func (b *glassBench) daemon(boot string) error {
 	b.t.Helper()
 	o := b.o.Options
@@ -162,7 +162,7 @@ func refusedWith(t *testing.T, err error, words ...string) {
 	}
 }
 
-// A start takes the steps in the daemon's order, keeps the daemon of this boot out, and a stop releases in reverse.
+// A start runs the steps in the daemon's order and blocks the daemon for this boot; a stop releases in reverse order.
 func TestBreakGlassStartAndStop(t *testing.T) {
 	b := newGlassBench(t, testCluster)
 	b.o.Confirm = "g n3 n2"
@@ -210,7 +210,7 @@ func TestBreakGlassStartAndStop(t *testing.T) {
 	}
 }
 
-// What the volume shows of another node's break-glass start keeps the group from being started here, and only that group.
+// Another node's break-glass start, recorded on the volume, keeps that group and no other from starting here.
 func TestGroupHeldByGlassIsNotStarted(t *testing.T) {
 	b := newGlassBench(t, testCluster)
 	runner, err := executor.NewRunner(executor.RunnerOptions{Dir: filepath.Join(b.dir, "runner"), Node: "n1", BootID: "boot1", CgroupRoot: "none"})

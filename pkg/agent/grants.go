@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// openGrants wires the package grants.
+// openGrants wires up package grants.
 func (m *member) openGrants() {
 	m.grants = grants.New(m.Member, grants.Needs{BootID: m.opt.BootID, Loop: &m.progress, Volume: &m.volume})
 	m.requests = grants.NewRequests(m.Member, grants.RequestNeeds{Granter: m.grants, Loop: &m.progress,

@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 )
 
-// openGroups wires the package groups.
+// openGroups wires up package groups.
 func (m *member) openGroups() {
 	m.groups.Groups = groups.New(m.Member, groups.Needs{Worker: m.worker, Scripts: m.scripts, Executors: m.opt.Executors,
 		Metrics: m.opt.Metrics, Tombstones: m.tombstones, TellSystem: m.tellSystem,

@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/heartbeat"
 )
 
-// openHeartbeats wires the package heartbeat.
+// openHeartbeats wires up package heartbeat.
 func (m *member) openHeartbeats() {
 	m.heartbeats = heartbeat.New(m.Member, heartbeat.Needs{Metrics: m.opt.Metrics, Log: &m.raft})
 	m.rings.Rings = heartbeat.NewRings(m.Member, heartbeat.RingNeeds{Config: m.opt.Gossip, ClusterUUID: m.id.ClusterUUID,

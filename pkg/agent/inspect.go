@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
 )
 
-// openHost makes what this node shows of itself without a cluster as well.
+// openHost creates the part that describes this node, with or without a cluster.
 func (a *Agent) openHost() {
 	a.host = &inspect.Host{Node: a.opt.Node, NodeFile: a.opt.NodeFile, Version: a.opt.Version, IdentityDir: a.IdentityDir(), Log: a.log, Metrics: a.metricsHandler()}
 }
 
 func (a *Agent) auditLog() *slog.Logger { return a.host.AuditLog() }
 
-// openInspection wires the package inspect.
+// openInspection wires up package inspect.
 func (m *member) openInspection() {
 	m.Concerns.Raise("node_file", inspect.NodeFileConcerns(m.opt.Node, m.Name()))
 	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Epoch: m.recovery.Epoch(),

@@ -13,7 +13,7 @@ import (
 // deadmanPatience is how long an introduction waits for the deadman, which knows the device's boot status.
 const deadmanPatience = 2 * time.Second
 
-// openIntroduction wires the package introduction.
+// openIntroduction wires up package introduction.
 func (m *member) openIntroduction() {
 	m.introduction = introduction.New(m.Member, introduction.Needs{Version: m.opt.Version, Life: m.life,
 		Newcomer: boots{m}, Leader: boots{m}})

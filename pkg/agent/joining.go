@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// openMembership wires the package joining for this machine.
+// openMembership wires up package joining for this machine.
 func (a *Agent) openMembership() {
 	needs := joining.Needs{Node: a.opt.Node, Logger: a.log, Daemon: lifecycle{a}}
 	if n := a.opt.Network; n != nil {
@@ -90,7 +90,7 @@ func (l lifecycle) SetLogAside() (bool, error) {
 	return recovery.SetLogAside(l.a.opt.Node.StateDir, l.a.log)
 }
 
-// openAdmission wires the package joining for a member.
+// openAdmission wires up package joining for a member.
 func (m *member) openAdmission() {
 	m.admission = joining.NewAdmission(m.Member, joining.AdmissionNeeds{Identity: m.id, Port: m.addresses.Port(),
 		Servers: m.voters, Recovery: m.recovery, Local: localActivity{m}})

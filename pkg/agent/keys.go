@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// openKeys wires the package keys.
+// openKeys wires up package keys.
 func (m *member) openKeys() {
 	m.keys = keys.New(m.Member, keys.Needs{Identity: m.id, StateDir: m.opt.Node.StateDir, Port: m.addresses.Port(),
 		VoterOutlives: voter.OrphanLimit, Links: &m.links, Log: &m.raft, Rings: &m.rings, Survey: daemonSurvey{m}})
@@ -27,7 +27,7 @@ func (s daemonSurvey) Daemons(ctx context.Context, nodes []string) map[string]ke
 	return out
 }
 
-// serveClients opens the door for clients, on the cluster's own port.
+// serveClients starts serving clients on the cluster's own port.
 func (m *member) serveClients() {
 	front, err := server.New(server.Config{Backend: m.a, Log: m.Log(), Metrics: m.a.metricsHandler(),
 		Audit: m.a.auditLog(), Client: m.keys.ClientCaller, Login: m.keys.Login})

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A leadership is one term in which this node leads. All work that only a leader may do takes its context, which ends with
-// the term.
+// A leadership is one term in which this node is the leader. All work that only a leader may do uses its context, which
+// is cancelled when the term ends.
 type leadership struct {
 	*base.Term
 	decisions *decisions.Lead
@@ -22,7 +22,7 @@ type leadership struct {
 	volume    *volume.Lead
 
 	// Accessed only from the loop goroutine:
-	voters lease.Instant // when the voters were last looked at
+	voters lease.Instant // when the voters were last checked
 }
 
 func (m *member) newLeadership(l *consensus.Lead) *leadership {
@@ -35,7 +35,7 @@ func (m *member) newLeadership(l *consensus.Lead) *leadership {
 	return led
 }
 
-// leading is the current leadership, nil when another node leads or none does.
+// leading returns the current leadership, or nil if this node is not the leader.
 func (m *member) leading() *leadership {
 	l := m.lead.Load()
 	if l == nil || l.Context.Err() != nil {
@@ -44,8 +44,9 @@ func (m *member) leading() *leadership {
 	return l
 }
 
-// leadPass is one pass of the leader's duties: first what package leader finds (facts, then proofs), then the plan. It proposes and
-// never waits: while a batch is under way nothing is planned, because it would be planned on a state that is about to change.
+// leadPass is one pass of the leader's duties: first the findings of package leader (facts, then proofs), then the
+// plan. It proposes and never waits. Nothing is planned while a batch is in flight, because the state is about to
+// change.
 func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant) {
 	m.heartbeats.LookAtSuspects(now)
 	m.fencing.CallOff(led.fencing, view)
@@ -64,7 +65,7 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 	m.decisions.Pass(led.decisions, view, now, func(s leader.Shot) { m.fencing.Fence(led.fencing, view, s, now) })
 }
 
-// openDecisions wires the package decisions.
+// openDecisions wires up package decisions.
 func (m *member) openDecisions() {
 	m.decisions = decisions.New(m.Member, decisions.Needs{Metrics: m.opt.Metrics, Heartbeats: m.heartbeats})
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// loopState is what only the loop touches.
+// loopState holds the state that only the loop goroutine accesses.
 type loopState struct {
 	node       ownState // this node's groups, grant and deadman
 	definition *cluster.Definition
@@ -35,8 +35,8 @@ func (p *progress) Alive() bool {
 	return p.clock.Now().Sub(lease.Instant(p.last.Load())) < grants.ProgressLimit
 }
 
-// The loop's own pace: how often it looks without being woken. Everything that matters wakes it; this is for what only time
-// brings.
+// pace returns how often the loop runs a pass without being woken. Every event wakes it; the pace is for work that is
+// due only to time passing.
 func (m *member) pace() time.Duration {
 	if p := m.Params(); p.Silence < 500*time.Millisecond {
 		return 50 * time.Millisecond
@@ -73,7 +73,7 @@ func (m *member) runLoop(ctx context.Context) {
 		view := m.View()
 		tick.Reset(m.nextLook(view, now))
 		if news := m.heartbeats.Tick(now); !news && m.loop.idle%idleTicks != 0 && !m.urgent(view, now) {
-			// Nothing has happened: only the leader's silence is looked at.
+			// Nothing has happened, so check only whether the leader is silent.
 			if m.leading() == nil {
 				m.heartbeats.Follow(now)
 			}
@@ -85,8 +85,9 @@ func (m *member) runLoop(ctx context.Context) {
 		}
 		m.keys.Pass(view, now)
 		if led := m.leading(); led != nil {
-			// A state that was read before the lead was seen may be older than its first entry, and a leader that acts on it would
-			// for example remove a voter whose coming it has not applied yet: Apply does not see changes of the voters.
+			// A state read before the leadership was noticed may be older than the term's first entry. A leader that
+			// acted on it could, for example, remove a voter whose arrival it has not applied yet, because Apply does
+			// not see changes of the voters.
 			view = m.View()
 			m.leadPass(led, view, now)
 		} else {
@@ -102,11 +103,11 @@ func (m *member) runLoop(ctx context.Context) {
 	}
 }
 
-// idleTicks is how many ticks without any event make a whole pass.
+// idleTicks is the number of ticks without an event after which a full pass runs.
 const idleTicks = 4
 
-// nextLook is when the loop looks again without being woken: soon while time may bring something, else when the leader's
-// silence, or a node's, would begin to matter.
+// nextLook returns the delay before the loop runs again without being woken. It is short while timed work may be due;
+// otherwise it lasts until the silence of the leader, or of a node, would start to matter.
 func (m *member) nextLook(view *state.State, now lease.Instant) time.Duration {
 	if m.urgent(view, now) || m.heartbeats.Suspects() {
 		return m.pace()
@@ -114,7 +115,7 @@ func (m *member) nextLook(view *state.State, now lease.Instant) time.Duration {
 	if m.leading() != nil {
 		var next time.Duration
 		m.Detector(func(d *detector.Detector) { next = d.Next(now).Sub(now) })
-		// This node's own grants wake the loop a little sooner than that: a tick of its own would be one wake-up more.
+		// This node's own grants wake the loop slightly sooner, so a separate tick would be an extra wake-up.
 		return max(min(next, m.Params().Renew), m.pace()/2)
 	}
 	ago, ok := m.raft.LastContact()
@@ -124,7 +125,7 @@ func (m *member) nextLook(view *state.State, now lease.Instant) time.Duration {
 	return max(heartbeat.HurryAfter(m.Params())-ago, m.pace()/2)
 }
 
-// urgent reports whether time alone may have something for this pass: an announcement, the end of a lease, a proof.
+// urgent reports whether timed work may be due in this pass: an announcement, the end of a lease, or a proof.
 func (m *member) urgent(view *state.State, now lease.Instant) bool {
 	if m.groups.Announces() || m.watchdog.LeaseEnds(now, 2*m.pace()) {
 		return true
@@ -142,10 +143,10 @@ func (m *member) urgent(view *state.State, now lease.Instant) bool {
 	return false
 }
 
-// slowPass is what a pass should never take: nothing in it waits.
+// slowPass is longer than any pass should take, since nothing in a pass waits.
 const slowPass = 100 * time.Millisecond
 
-// watchLeadership takes each term of this node's leadership as it begins.
+// watchLeadership handles the start of each term in which this node is the leader.
 func (m *member) watchLeadership(ctx context.Context) {
 	for {
 		select {
@@ -159,11 +160,11 @@ func (m *member) watchLeadership(ctx context.Context) {
 			m.SetTerm(led.Term)
 			m.opt.Metrics.Leading(true)
 			if silent, ok := m.heartbeats.LeaderSilent(); ok {
-				m.opt.Metrics.Phase("elect", silent) // for so long was the cluster without a leader: from the last sign of the one before
+				m.opt.Metrics.Phase("elect", silent) // the time without a leader, from the previous one's last sign of life
 			}
 			m.mail.wake()
 			m.Go(func(context.Context) {
-				// The voters' ages, asked at once, bring t0 forward before anybody needs it.
+				// Ask for the voters' ages at once, to bring t0 forward before it is needed.
 				ctx, cancel := context.WithTimeout(led.Context, time.Second)
 				defer cancel()
 				if err := led.Confirm(ctx); err != nil {

@@ -4,8 +4,9 @@ import (
 	"sync"
 )
 
-// mailbox brings functions to the loop, which runs them between two passes. Posting never blocks and never loses: a callback under somebody's lock, or a goroutine
-// that ends, must not wait for the loop. It is bounded by what can be under way at once.
+// mailbox delivers functions to the loop, which runs them between passes. Posting never blocks and never drops, because
+// a callback that holds a lock, or a goroutine that is exiting, must not wait for the loop. Its size is bounded by the
+// work that can be in progress at once.
 type mailbox struct {
 	mu    sync.Mutex
 	list  []func()

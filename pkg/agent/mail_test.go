@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Nothing that is posted is lost, from however many goroutines; a wake without an event is a wake.
+// No posted function is lost, however many goroutines post, and a wake without an event still wakes the loop.
 func TestMailbox(t *testing.T) {
 	b := newMailbox()
 	var wg sync.WaitGroup

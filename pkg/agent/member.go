@@ -53,11 +53,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A member is this node's part in one cluster: everything that exists between joining and leaving it. What all parts of the
-// daemon share of it is the embedded Member.
+// A member is this node's part in one cluster: everything that exists between joining and leaving it. The embedded
+// Member is the state that all parts of the daemon share.
 //
-// Some parts need each other. Those that are made after a part that uses them sit in a struct of one field, and the
-// earlier part gets that struct's address, which reaches the part once it is made. test/arch checks the order.
+// Some parts need each other. A part that is created after one of its users is wrapped in a struct with one field. The
+// earlier part gets that struct's address, and so reaches the later part once it exists. test/arch checks the order.
 type member struct {
 	*base.Member
 
@@ -65,7 +65,7 @@ type member struct {
 	opt *Options
 	id  *identity.Identity
 
-	// What the parts stand on.
+	// Infrastructure for the parts.
 	mail       *mailbox
 	fsm        *base.Machine
 	raft       struct{ *consensus.Node }
@@ -76,7 +76,7 @@ type member struct {
 	migrations *migration.Migrations
 	addresses  *addresses.Addresses
 
-	// The parts: about the other nodes,
+	// Parts that deal with the other nodes.
 	heartbeats   *heartbeat.Heartbeats
 	rings        struct{ *heartbeat.Rings }
 	voters       *voters.Voters
@@ -85,7 +85,7 @@ type member struct {
 	recovery     *recovery.Recovery
 	keys         *keys.Keys
 
-	// about who may hold what,
+	// Parts that decide which node may hold what.
 	lead      atomic.Pointer[leadership]
 	decisions *decisions.Decisions
 	grants    *grants.Granter
@@ -94,7 +94,7 @@ type member struct {
 	fencing   *fencing.Fencing
 	volume    struct{ *volume.Volume }
 
-	// about what runs here,
+	// Parts that manage what runs here.
 	groups      struct{ *groups.Groups }
 	worker      *resources.Worker
 	readiness   struct{ *readiness.Readiness }
@@ -106,7 +106,7 @@ type member struct {
 	load        *load.Load
 	lastKnown   *breakglass.Keeper
 
-	// and for people.
+	// Parts that serve users.
 	front       *server.Server
 	operations  *operate.Operations
 	definitions *define.Definitions
@@ -116,12 +116,12 @@ type member struct {
 	features    *feature.Set
 	locks       *locks.Locks
 	drill       struct{ *drill.Drill }
-	tellSystem  func(text string) // into the system's own error log
+	tellSystem  func(text string) // writes to the system's own error log
 
 	progress progress
 	stop     context.CancelCauseFunc
 	loopDone chan struct{}
-	loop     loopState // the loop's own
+	loop     loopState // loop goroutine only
 }
 
 func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
@@ -156,7 +156,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 	return m, nil
 }
 
-// openParts makes all parts. None of them runs or answers calls yet.
+// openParts creates all parts. None of them runs or answers calls yet.
 func (m *member) openParts() (err error) {
 	m.tellSystem = system.Teller(m.Member, m.opt.SystemLog)
 	m.openGrants()
@@ -201,7 +201,7 @@ func (m *member) openParts() (err error) {
 	return nil
 }
 
-// openBase makes what the parts of the daemon share. Nothing is sent or answered yet.
+// openBase creates the state that the parts of the daemon share. Nothing is sent or answered yet.
 func (m *member) openBase(name string, log *slog.Logger) {
 	m.timings = timings.New(m.opt.Node.StateDir, log)
 	m.progress.clock = m.opt.Clock
@@ -219,7 +219,7 @@ func (m *member) openLinks() error {
 		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.features.ServeImage,
 		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch,
 		Source:    func(address string) netip.Addr { return nics.OwnSource(m.View().Definition, m.Name(), address) },
-		MoveAfter: m.Params().Silence / 5} // so that a lost network is not taken for a lost node
+		MoveAfter: m.Params().Silence / 5} // so that a lost network is not mistaken for a lost node
 	if n := m.opt.Network; n != nil {
 		cfg.Dial, cfg.Listen = n.Dial, n.Listen
 	}
@@ -257,7 +257,7 @@ func (m *member) start(ctx context.Context) {
 	ctx, m.stop = context.WithCancelCause(ctx)
 	m.opt.Metrics.SetSource(m.sample)
 	context.AfterFunc(ctx, func() { m.Member.Stop(context.Cause(ctx)) })
-	m.progress.passed(m.Now()) // the carriers begin before the loop's first pass
+	m.progress.passed(m.Now()) // requests are carried before the loop's first pass
 	m.watchdog.Start()
 	m.Go(m.watchLeadership)
 	m.nics.Start()
@@ -280,7 +280,7 @@ func (m *member) start(ctx context.Context) {
 	}()
 }
 
-// close ends this node's part without stopping any group: what runs here goes on, under the deadman's eye.
+// close shuts the member down without stopping any group. The groups keep running, guarded by the deadman.
 func (m *member) close() {
 	m.cspoc.Close(errors.New("the daemon stops"))
 	if m.stop != nil {

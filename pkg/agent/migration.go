@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/migration"
 )
 
-// openMigrations wires the package migration.
+// openMigrations wires up package migration.
 func (m *member) openMigrations() {
 	m.migrations = migration.New(m.Member, migration.Needs{Watchdog: m.watchdog, Fencing: m.fencing})
 }

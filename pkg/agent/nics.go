@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// openNICs wires the package nics.
+// openNICs wires up package nics.
 func (m *member) openNICs() {
 	m.networks = nics.NewNetworks(m.Member, nics.NetworkNeeds{Groups: &m.groups, Volume: &m.volume})
 	_, moves := m.opt.Executors[executor.KindServiceIP].(executor.Mover)

@@ -11,17 +11,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// ownState is this node's own side, of the loop alone.
+// ownState is this node's local state. It is accessed only from the loop goroutine.
 type ownState struct {
 	unknown bool // the leader does not know this boot
 
-	recovered bool // the actions of an earlier agent are ended
+	recovered bool // an earlier agent's actions have been terminated
 	renewing  bool // the next life of this boot is being stored
 	started   lease.Instant
 }
 
-// beginNode ends what an earlier agent has left under way, before anything is probed or reported (attack A8). It blocks the
-// loop's first pass; the carriers do not wait for it.
+// beginNode terminates the actions that an earlier agent left running, before anything is probed or reported (attack
+// A8). It blocks the loop's first pass, but lease requests do not wait for it.
 func (m *member) beginNode(ctx context.Context) {
 	m.Go(func(context.Context) {
 		orphans, err := m.opt.Runner.Recover(ctx)
@@ -29,25 +29,27 @@ func (m *member) beginNode(ctx context.Context) {
 			m.Log().Warn("ended what an earlier daemon was still doing", "count", len(orphans))
 		}
 		if err != nil {
-			// What could not be ended is blocked resource by resource: it is unknown, and is reported as nothing else.
+			// Resources whose actions could not be terminated are blocked individually, and are reported only as
+			// unknown.
 			m.Log().Error("cannot end what an earlier daemon was still doing", "error", err)
 		}
 		m.OnLoop(func() { m.loop.node.recovered = true })
 	})
 }
 
-// nodePass is one pass of this node's own side: it shows scheduler.Local what the node knows, and does what it says.
+// nodePass is one pass of this node's local work: it passes the node's state to scheduler.Local, and carries out the
+// resulting actions.
 func (m *member) nodePass(view *state.State, now lease.Instant) {
 	n := &m.loop.node
 	m.volume.ObeyPoison()
 	m.groups.HurryEvents(now)
 	if !n.recovered {
-		return // nothing may be probed, reported or done before the orphans are ended (attack A8)
+		return // nothing may be probed, reported or done until the orphans are terminated (attack A8)
 	}
 	m.watchdog.Reconcile(view, now)
 	m.watchdog.ReconcileNote(now)
 	if n.renewing {
-		return // nothing runs here, and nothing may begin under the life that ends
+		return // nothing runs here, and nothing may start under the life that is ending
 	}
 	if inc := m.Incarnation(view); inc != 0 {
 		m.Shared.Incarnation = inc
@@ -57,7 +59,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	}
 	m.scripts.Take(m.Context(), view, m.Shared.Incarnation != 0)
 	if m.introduction.UnderWay() {
-		return // it probes and stops by itself; one action per group at a time
+		return // the introduction probes and stops by itself; one action per group at a time
 	}
 	m.recovery.Pass(view, m.Shared.Incarnation != 0)
 	m.groups.ReconcileWatches(view)
@@ -86,7 +88,7 @@ func (m *member) localView(view *state.State, now lease.Instant) scheduler.Local
 	return v
 }
 
-// doLocal carries one action out, beside the loop.
+// doLocal carries out one action, outside the loop.
 func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
 	switch a.Kind {
 	case scheduler.DoProbe:
@@ -131,11 +133,11 @@ func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
 	}
 }
 
-// probePause is the least time between two looks at a group of which the first did not say enough: its end wakes the loop, which
-// would look again at once, and for ever.
+// probePause is the minimum time between probes of a group after an inconclusive one. The end of a probe wakes the
+// loop, which would otherwise probe again at once, for ever.
 const probePause = 500 * time.Millisecond
 
-// beginNewLife lets this boot come back as a new incarnation.
+// beginNewLife makes this boot rejoin as a new incarnation.
 func (m *member) beginNewLife(reason string) {
 	n := &m.loop.node
 	m.Log().Info("this boot rejoins the cluster as a new incarnation", "why", reason)

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// openOperations wires the package operate.
+// openOperations wires up package operate.
 func (m *member) openOperations() {
 	requests := m.features.Requests()
 	requests[api.OpFormat], requests[api.OpReplace] = m.volume.Format, m.volume.Replace

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// openBoard wires the package status.
+// openBoard wires up package status.
 func (m *member) openBoard() (err error) {
 	m.shown, err = status.New(m.Member, status.Needs{ClusterUUID: m.id.ClusterUUID, ClusterName: m.id.ClusterName,
 		Instance: m.opt.instance, Version: m.opt.Version, LogDir: m.opt.Node.LogDir, Events: m.opt.Metrics,
@@ -23,14 +23,14 @@ func (m *member) openBoard() (err error) {
 	return err
 }
 
-// sample is what a scrape of the metrics shows.
+// sample returns the data for a scrape of the metrics.
 func (m *member) sample() metrics.Sample {
 	s := m.shown.Sample()
 	s.Waiting = m.features.Waiting(m.View().Definition)
 	return s
 }
 
-// publish shows the loop's own knowledge to the status, the metrics and the logs.
+// publish passes the loop's own state to the status, the metrics and the logs.
 func (m *member) publish(view *state.State, now lease.Instant) {
 	m.shown.WriteHistory(view)
 	m.volume.Publish(view)
@@ -42,8 +42,8 @@ func (m *member) publish(view *state.State, now lease.Instant) {
 	m.shown.Publish(view, loc, m.Shared.StatusVersion(), now.Sub(contact) > m.Params().Stale())
 }
 
-// lastNews is when this node last knew its view to be the newest; 0: never. That takes a grant, which only a leader with
-// a majority gives, and the log, which may be stuck while grants arrive.
+// lastNews returns when this node last knew its view to be current, or 0 if it never did. That requires both a grant,
+// which only a leader with a majority gives, and the log, which may be stuck while grants arrive.
 func lastNews(m *member, now lease.Instant) lease.Instant {
 	ago, heard := m.LastContact()
 	if !heard {
@@ -52,7 +52,8 @@ func lastNews(m *member, now lease.Instant) lease.Instant {
 	return min(m.watchdog.Contact(), now.Add(-ago))
 }
 
-// localNow is what this node alone knows. The troubles are the part of it without which another node would say "All is well".
+// localNow returns the state that only this node knows. troubles is the part of it without which another node would
+// wrongly say "All is well".
 func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubles []concern.Concern) {
 	info, _, warnings, connected := m.watchdog.Seen()
 	loc = &status.Local{Armed: m.watchdog.Armed(), Apps: map[string]status.App{}, Warnings: slices.Clone(warnings), CutOff: m.watchdog.CutOff(),
@@ -103,11 +104,11 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 	return loc, troubles
 }
 
-// unfit is the concern that this node could take over no group.
+// unfit returns the concern that this node could not take over any group.
 func unfit(node, code, why string) concern.Concern {
 	return concern.Concern{Code: code, Class: "node", Object: node, Blocks: true, Quiet: true, What: node + " cannot start groups", Why: why,
 		Advice: "To see the cause, run on " + node, Command: "clmgr check -v"}
 }
 
-// machineID is the machine's own, empty if it has none.
+// machineID returns the machine's id, or "" if it has none.
 func machineID() string { return host.Here().MachineID() }

@@ -2,7 +2,7 @@ package agent
 
 import "github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 
-// openReadiness wires the package readiness.
+// openReadiness wires up package readiness.
 func (m *member) openReadiness() {
 	needs := readiness.Needs{Executors: m.opt.Executors, AIX: m.opt.Node.OnAIX(), FoundRunning: m.groups.Losses.FoundRunning}
 	if !needs.AIX {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// openRecovery wires the package recovery.
+// openRecovery wires up package recovery.
 func (m *member) openRecovery() (err error) {
 	m.recovery, err = recovery.New(m.Member, recovery.Needs{StateDir: m.opt.Node.StateDir, MachineID: machineID(),
 		ClusterID: m.id.ClusterUUID, RaftID: m.id.RaftID, Clock: m.opt.Clock,
@@ -56,7 +56,7 @@ func (a *Agent) Recover(ctx context.Context, who api.Caller, r api.Recover) (api
 		return api.Reply{}, api.Errorf(api.CodeRefused, "this node is already joining or leaving the cluster")
 	}
 	defer release()
-	if a.forced.id == r.ID { // Hold keeps others away
+	if a.forced.id == r.ID { // Hold excludes other callers
 		return a.awaitForced(ctx, m.Name(), a.forced.epoch)
 	}
 	f, err := m.recovery.Prepare(ctx, who, r)
@@ -66,7 +66,7 @@ func (a *Agent) Recover(ctx context.Context, who api.Caller, r api.Recover) (api
 	return a.force(ctx, who, m, f, r)
 }
 
-// force stops this node's part in the cluster, changes its log, and takes part again, alone.
+// force stops this node's member, rewrites its log, and starts it again, alone.
 func (a *Agent) force(ctx context.Context, who api.Caller, m *member, f *recovery.Forcing, r api.Recover) (api.Reply, error) {
 	if err := f.Begin(who, r.ID); err != nil {
 		return api.Reply{}, err
@@ -74,7 +74,7 @@ func (a *Agent) force(ctx context.Context, who api.Caller, m *member, f *recover
 	a.stopMember()
 	err := f.Force()
 	a.forced.id, a.forced.epoch = r.ID, f.Epoch
-	// Whether it was done or not: the file and the log tell the next member.
+	// Whether or not it succeeded, the next member learns the outcome from the file and the log.
 	if berr := a.begin(context.WithoutCancel(ctx), m.id, true, nil); berr != nil {
 		a.fail(berr)
 		return api.Reply{}, api.Errorf(api.CodeUncertain, "this node's daemon does not come back and ends: %v. The service manager starts it again; "+
@@ -86,10 +86,10 @@ func (a *Agent) force(ctx context.Context, who api.Caller, m *member, f *recover
 	return a.awaitForced(ctx, m.Name(), f.Epoch)
 }
 
-// forceLead is until this node leads alone; its log may be long.
+// forceLead is how long to wait for this node to become the sole leader; its log may be long.
 const forceLead = 20 * time.Second
 
-// awaitForced waits until this node leads alone and the epoch has begun.
+// awaitForced waits until this node is the sole leader and the epoch has started.
 func (a *Agent) awaitForced(ctx context.Context, node string, epoch uint64) (api.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, forceLead)
 	defer cancel()

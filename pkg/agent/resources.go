@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 )
 
-// openWorker wires the package resources.
+// openWorker wires up package resources.
 func (m *member) openWorker() {
 	m.worker = resources.New(m.Member, resources.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner,
 		Tombstones: m.tombstones, Metrics: m.opt.Metrics,

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// smallNode is a node whose directories lie on one file system of 32 MiB.
+// smallNode returns a node whose directories are on one file system of 32 MiB.
 func smallNode(t *testing.T) *config.Node {
 	t.Helper()
 	disk := t.TempDir()
@@ -36,7 +36,7 @@ func smallNode(t *testing.T) *config.Node {
 	return n
 }
 
-// fillDisk writes the file until there is no room, and leaves it open.
+// fillDisk writes the file until the disk is full, and leaves it open.
 func fillDisk(t *testing.T, path string) *os.File {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -53,7 +53,7 @@ func fillDisk(t *testing.T, path string) *os.File {
 	return f
 }
 
-// An application that an older daemon has started has filled the disk, and goes on printing: the daemon starts.
+// The daemon starts even if an application from an older daemon has filled the disk and keeps printing.
 func TestADaemonStartsWhereOutputHasFilledTheDisk(t *testing.T) {
 	n := smallNode(t)
 	out := fillDisk(t, filepath.Join(diskspace.FormerOutputs(n), "app_rg.application.app.log"))
@@ -70,7 +70,7 @@ func TestADaemonStartsWhereOutputHasFilledTheDisk(t *testing.T) {
 	}
 }
 
-// A full disk, and one that can only be read, are waited for.
+// The daemon waits while its disk is full or read-only.
 func TestADaemonWaitsForItsStateDirectory(t *testing.T) {
 	for name, mend := range map[string]func(n *config.Node) func() error{
 		"full": func(n *config.Node) func() error {

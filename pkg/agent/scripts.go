@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// openScripts wires the package scripts.
+// openScripts wires up package scripts.
 func (m *member) openScripts() (err error) {
 	m.scripts, err = scripts.New(m.Member, scripts.Needs{Cluster: m.id.ClusterName, Boot: m.opt.BootID, StateDir: m.opt.Node.StateDir, LogDir: m.opt.Node.LogDir, Run: m.opt.Runner.Run,
 		Unfinished: func(s executor.Scope) error {

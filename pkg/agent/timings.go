@@ -5,8 +5,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// followTimings puts the timings that the log has for this node into effect. The deadman follows later, as far as it
-// may: see package watchdog. Of the loop.
+// followTimings applies the log's timings for this node. The deadman follows later, as far as it may: see package
+// watchdog. Call it only from the loop goroutine.
 func followTimings(m *member, view *state.State) {
 	m.migrations.Pass(view, m.Now())
 	if m.timings.Follow(view, m.Name()) {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// openVolume wires the package volume.
+// openVolume wires up package volume.
 func (m *member) openVolume() {
 	m.volume.Volume = volume.New(m.Member, volume.Needs{Node: m.opt.Node, Identity: m.id, Logger: m.a.log, Clock: m.opt.Clock,
 		StartVoter: m.opt.StartVoter, Format: m.opt.FormatVolume, Open: m.opt.OpenVolume,

@@ -14,13 +14,13 @@ import (
 type (
 	// VoterOptions say which volume the process serves, and for which node.
 	VoterOptions = voter.Options
-	// VoterReport is what the process tells the daemon.
+	// VoterReport is the process's report to the daemon.
 	VoterReport = voter.Report
 	// VoterProc is the running process.
 	VoterProc = voter.Proc
 )
 
-// RunVoter runs until the context ends, the claim is over, the voter was handed over, or the agent is gone.
+// RunVoter runs until the context is done, the claim ends, the voter is handed over, or the agent is gone.
 func RunVoter(ctx context.Context, o VoterOptions) error {
 	return voter.Run(ctx, o, voter.Needs{Friends: addresses.Read, Source: nics.OwnSource,
 		Epoch: recovery.ReadEpoch,

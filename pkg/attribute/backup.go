@@ -115,7 +115,7 @@ func setStore(d *cluster.Definition, b *cluster.Backup, v string) error {
 	return nil
 }
 
-// notYet are attributes of backups that this version does not have.
+// notYet lists the backup attributes that this version does not support.
 var notYet = []Foreign{
 	{Scopes: []string{"backup"}, Name: "NETWORK", Later: true, Why: "the network follows from the route to the store"},
 }

@@ -13,7 +13,7 @@ func TestBackupAttributes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A path makes a store, once.
+	// A path creates a store the first time it is used.
 	for _, name := range []string{"system", "second"} {
 		if err := c.Add(d, name, []Assignment{{Attribute: "STORE", Value: "/mnt/backup"}, {Attribute: "RETRY", Value: "0"}}); err != nil {
 			t.Fatal(err)
@@ -28,7 +28,7 @@ func TestBackupAttributes(t *testing.T) {
 	if err := c.Set(d, "system", "RETRY", ""); err != nil || d.Backup("system").Rules().Retry != 1 {
 		t.Errorf("the default: %v %+v", err, d.Backup("system").Rules())
 	}
-	// What is planned is refused by name.
+	// Planned attributes are refused by name.
 	if err := c.Set(d, "system", "NETWORK", "net1"); err == nil || !strings.Contains(err.Error(), "NETWORK is not available yet") {
 		t.Errorf("NETWORK: %v", err)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What an operation on a class can refuse. Callers branch with errors.Is; the text names the class, the object, the
-// attribute and what would be right.
+// Errors returned by operations on a class. Callers branch with errors.Is; the text names the class, the object, the
+// attribute and the expected value.
 var (
 	ErrNotFound  = errors.New("not found")       // no such class, object or attribute value's target
 	ErrExists    = errors.New("exists already")  // add of a name that is taken
@@ -19,7 +19,7 @@ var (
 	ErrInUse     = errors.New("in use")          // delete of an object to which others refer
 )
 
-// A refusal is an error with one of these kinds. The text says all, so the kind is not said again.
+// A refusal is an error of one of these kinds. Its text is complete, so the kind is not appended to it.
 type refusal struct {
 	text string
 	kind error
@@ -47,7 +47,7 @@ type Class struct {
 	names  func(d *cluster.Definition) []string
 	create func(d *cluster.Definition, name string)
 	remove func(d *cluster.Definition, name string)
-	// addAll replaces create for classes of which one add makes several objects.
+	// addAll replaces create for classes where one add creates several objects.
 	addAll func(d *cluster.Definition, set []Assignment) error
 	// rename is nil for classes whose objects cannot be renamed.
 	rename func(d *cluster.Definition, from, to string)
@@ -80,7 +80,8 @@ type Attribute struct {
 	Aliases []string
 	Doc     string
 	Kind    Kind
-	// Default is what a query shows where nothing was set, and what ATTR= (an empty value) returns to. Empty: none.
+	// Default is the value that a query shows if nothing was set, and that ATTR= (an empty value) restores. It is empty
+	// if there is none.
 	Default string
 	// Values lists the legal values of an enumeration in canonical spelling.
 	Values []string
@@ -97,17 +98,18 @@ type Attribute struct {
 
 	// syntax is that of a list whose elements are not simply separated by commas.
 	syntax *listSyntax
-	// isMap says that a list of pairs has each name once.
+	// isMap means that names in a list of pairs are unique.
 	isMap bool
-	// emptyMeansAll says that a list without elements stands for all that it could have.
+	// emptyMeansAll means that an empty list stands for all possible elements.
 	emptyMeansAll bool
 	// normalise writes a typed element as the list shows it.
 	normalise func(d *cluster.Definition, element string) string
 
-	// noDefault says of which objects Default is not true.
+	// noDefault reports whether Default does not apply to the object.
 	noDefault func(d *cluster.Definition, name string) bool
 
-	// getAt is get for the object at a place of the class's names, without a search; nil: the class has no such list.
+	// getAt is like get, but takes an index into the class's names and avoids a search. It is nil if the class has no
+	// such list.
 	getAt func(d *cluster.Definition, i int) string
 
 	get func(d *cluster.Definition, name string) string
@@ -120,7 +122,7 @@ type Assignment struct {
 	Op               Op
 }
 
-// Classes lists all classes, in the order in which a cluster is usually defined. The result is the caller's to keep; what it
+// Classes lists all classes, in the order in which a cluster is usually defined. The caller owns the slice; the data it
 // points to is shared and must not be changed.
 func Classes() []Class {
 	out := make([]Class, len(classTable))
@@ -128,7 +130,7 @@ func Classes() []Class {
 	return out
 }
 
-// FindClass finds a class by name, alias, or an unambiguous beginning of its name, in any case. The error names the
+// FindClass finds a class by name, alias or unambiguous prefix of its name, ignoring case. The error names the
 // candidates.
 func FindClass(word string) (*Class, error) {
 	w := strings.ToLower(word)
@@ -159,7 +161,7 @@ func FindClass(word string) (*Class, error) {
 	return nil, because(ErrIncorrect, "%q is ambiguous; it can mean %s", word, strings.Join(could, " or "))
 }
 
-// Attribute finds an attribute by name or alias in any case. Nil: the class has none such.
+// Attribute finds an attribute by name or alias, ignoring case. It returns nil if there is none.
 func (c *Class) Attribute(name string) *Attribute {
 	n := strings.ToUpper(name)
 	for i := range c.Attributes {
@@ -195,8 +197,8 @@ func (c *Class) Get(d *cluster.Definition, name, attribute string) (string, erro
 	return a.shown(d, name, a.get(d, name)), nil
 }
 
-// Values returns what Get would for each of the class's attributes. The object is the one at place i of Names, so that a
-// query of all objects need not search for each.
+// Values returns the result of Get for each attribute of the class. i is the object's index in Names, so that a query
+// of all objects need not search for each one.
 func (c *Class) Values(d *cluster.Definition, i int, name string) []string {
 	out := make([]string, len(c.Attributes))
 	for k := range c.Attributes {
@@ -209,7 +211,7 @@ func (c *Class) Values(d *cluster.Definition, i int, name string) []string {
 	return out
 }
 
-// shown puts the default in the place of a value that is not set.
+// shown substitutes the default for an unset value.
 func (a *Attribute) shown(d *cluster.Definition, name, value string) string {
 	if value != "" || a.noDefault != nil && a.noDefault(d, name) {
 		return value
@@ -222,8 +224,8 @@ func (c *Class) Set(d *cluster.Definition, name, attribute, value string) error 
 	return c.Modify(d, name, []Assignment{{Attribute: attribute, Value: value}})
 }
 
-// Add makes a new object. Nothing is changed unless everything can be done; all that is wrong with the assignments is
-// reported at once. Add checks values by themselves; relations between objects are Validate's.
+// Add creates an object. It changes nothing unless every assignment succeeds, and reports all errors at once. It checks
+// each value in isolation; Validate checks the relations between objects.
 func (c *Class) Add(d *cluster.Definition, name string, set []Assignment) error {
 	work := d.Clone()
 	if c.addAll != nil {
@@ -275,7 +277,7 @@ func (c *Class) Modify(d *cluster.Definition, name string, set []Assignment) err
 	return err
 }
 
-// ModifyWithNotes is Modify. It also returns sentences about changes of lists that may not be what was meant.
+// ModifyWithNotes is like Modify, but also returns notes about list changes that may be unintended.
 func (c *Class) ModifyWithNotes(d *cluster.Definition, name string, set []Assignment) (notes []string, err error) {
 	if name, err = c.object(d, name); err != nil {
 		return nil, err
@@ -317,8 +319,8 @@ func (c *Class) ModifyWithNotes(d *cluster.Definition, name string, set []Assign
 	return notes, nil
 }
 
-// Delete removes an object. While others refer to it, it is refused with their names, unless force is set: then the
-// references go too.
+// Delete removes an object. If other objects refer to it, Delete fails and names them, unless force is set, in which
+// case it removes the references too.
 func (c *Class) Delete(d *cluster.Definition, name string, force bool) error {
 	name, err := c.object(d, name)
 	if err != nil {

@@ -121,7 +121,7 @@ func TestAdministratorsSession(t *testing.T) {
 	}
 }
 
-// What a query prints can be given back to modify, and changes nothing.
+// Passing a query's output back to modify succeeds and changes nothing.
 func TestEveryAttributeTakesWhatItShows(t *testing.T) {
 	d := session(t)
 	before := d.Clone()
@@ -145,7 +145,7 @@ func TestEveryAttributeTakesWhatItShows(t *testing.T) {
 			}
 		}
 	}
-	// COMMPATH and the implied policies included, all must be as it was.
+	// Everything must be unchanged, including COMMPATH and the implied policies.
 	if !d.Equal(before) {
 		t.Errorf("giving back what was shown changed the definition:\n%+v\n%+v", before, d)
 	}
@@ -222,7 +222,7 @@ func TestRenameAndForce(t *testing.T) {
 	}
 }
 
-// Defaults that are computed follow what they are computed from; what was set stays.
+// Computed defaults follow their inputs, while explicit values stay.
 func TestComputedDefaultsFollow(t *testing.T) {
 	d := session(t)
 	for _, w := range []struct{ line, interval, stabilization string }{

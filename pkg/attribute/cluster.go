@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// classTable is the one table. Names and abbreviations are PowerHA's where PowerHA has the thing.
+// classTable defines all classes. It uses PowerHA's names and abbreviations wherever PowerHA has an equivalent.
 var classTable = []Class{
 	clusterClass(),
 	nodeClass(),
@@ -148,7 +148,7 @@ func clusterClass() Class {
 	return c
 }
 
-// tolerance is the one timing that most people need. Its value, if not set, is the profile's.
+// tolerance is the only timing that most users need. It defaults to the profile's value.
 func tolerance() field[cluster.Definition] {
 	return field[cluster.Definition]{Attribute{Name: "TOLERANCE", Aliases: []string{"HEARTBEAT_FREQUENCY"}, Kind: KindSeconds,
 		Doc: "how long a node may pause or be cut off before its groups move, 1 s to 10 min; default 5 s, and none in the profiles fast and careful"},

@@ -78,8 +78,8 @@ func when(yes bool, s string) string {
 	return ""
 }
 
-// addDependencies makes the dependencies that one add describes: PARENT with several CHILDren, and START or STOP with
-// several groups, are several.
+// addDependencies creates the dependencies that one add describes. PARENT with several CHILD groups, or START or STOP
+// with several groups, yields more than one.
 func addDependencies(class *Class, d *cluster.Definition, set []Assignment) error {
 	v, err := dependencyValues(class, set)
 	if err != nil {
@@ -123,7 +123,7 @@ func addDependencies(class *Class, d *cluster.Definition, set []Assignment) erro
 	return appendDependencies(d, made)
 }
 
-// dependencyValues reads the assignments by canonical name, and checks what can be checked of each by itself.
+// dependencyValues indexes the assignments by canonical name and checks each in isolation.
 func dependencyValues(class *Class, set []Assignment) (map[string]string, error) {
 	var bad []error
 	v := map[string]string{}
@@ -168,7 +168,7 @@ func appendDependencies(d *cluster.Definition, made []cluster.Dependency) error 
 	return errors.Join(bad...)
 }
 
-// changeMembers gives a set of groups other members. The set keeps its place, and its name follows the members.
+// changeMembers replaces the members of a set of groups. The set keeps its position, and its name follows the members.
 func changeMembers(class *Class, d *cluster.Definition, name string, set []Assignment) error {
 	at := slices.Index(class.names(d), name)
 	form, lists := "SAME", []string{"GROUPS"}

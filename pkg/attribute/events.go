@@ -48,7 +48,7 @@ func userEventClass() Class {
 	)
 }
 
-// methodClass are the programs and receivers that the cluster calls.
+// methodClass returns the class of programs and receivers that the cluster calls.
 func methodClass() Class {
 	type M = cluster.Method
 	return newClass(Class{Name: "method", Aliases: []string{"me"}, Doc: "your own check for the verification (TYPE=verify), or a notification about events (TYPE=notify)"},

@@ -21,7 +21,7 @@ type field[T any] struct {
 	write func(d *cluster.Definition, o *T, value string) error
 }
 
-// newClass makes a class of the objects in one list of the definition.
+// newClass builds a class from the objects in one list of the definition.
 func newClass[T any](c Class, list func(*cluster.Definition) *[]T, name func(*T) *string, fields ...field[T]) Class {
 	find := func(d *cluster.Definition, n string) *T {
 		l := *list(d)
@@ -88,7 +88,7 @@ func bind[T any](f field[T], find func(*cluster.Definition, string) *T) Attribut
 	return a
 }
 
-// nameAttribute is the object's own name; Modify treats it.
+// nameAttribute returns the attribute for the object's own name, which Modify handles.
 func nameAttribute(label, class string) Attribute {
 	return Attribute{Name: label, Kind: KindText, Doc: "the name of the " + strings.ReplaceAll(class, "_", " "), ReadOnly: true,
 		get: func(_ *cluster.Definition, name string) string { return name }}
@@ -126,7 +126,8 @@ func text[T any](a Attribute, at func(*T) *string) field[T] {
 	}}
 }
 
-// enum binds one of a.Values, in any case. The text stored is what stored maps the canonical spelling to, where it does.
+// enum binds one of a.Values, ignoring case. If stored has an entry for the canonical spelling, that entry is stored
+// instead.
 func enum[T any, S ~string](a Attribute, at func(*T) *S, stored map[string]string) field[T] {
 	a.Kind = KindEnum
 	return field[T]{a, func(_ *cluster.Definition, o *T) string {
@@ -199,7 +200,7 @@ func parseInt(v string, least, most int) (int, error) {
 	return n, nil
 }
 
-// seconds binds a time. Zero is refused where it cannot be told from "not set".
+// seconds binds a duration. Zero is refused where it would be indistinguishable from "not set".
 func seconds[T any](a Attribute, at func(*T) *time.Duration) field[T] {
 	a.Kind = KindSeconds
 	return field[T]{a, func(_ *cluster.Definition, o *T) string {
@@ -224,8 +225,8 @@ func seconds[T any](a Attribute, at func(*T) *time.Duration) field[T] {
 	}}
 }
 
-// minutes binds a time that is told in minutes, as PowerHA does. A time that is no whole number of them is shown and taken with its
-// unit, as 90s.
+// minutes binds a duration given in minutes, as in PowerHA. A duration that is not a whole number of minutes is shown
+// and accepted with its unit, such as 90s.
 func minutes[T any](a Attribute, least, most int, at func(*T) *time.Duration) field[T] {
 	a.Kind = KindInt
 	return field[T]{a, func(_ *cluster.Definition, o *T) string {
@@ -243,7 +244,7 @@ func minutes[T any](a Attribute, least, most int, at func(*T) *time.Duration) fi
 			return nil
 		}
 		if t, err := time.ParseDuration(v); err == nil && t > 0 {
-			*at(o) = t // its bounds are Validate's
+			*at(o) = t // Validate checks the bounds
 			return nil
 		}
 		n, err := parseInt(v, least, most)
@@ -270,7 +271,7 @@ func names[T any](a Attribute, at func(*T) *[]string) field[T] {
 	}}
 }
 
-// paths binds a list of paths, which may have blanks and commas in them. check, if given, judges each new one.
+// paths binds a list of paths, which may contain spaces and commas. check, if given, validates each new path.
 func paths[T any](a Attribute, check func(string) error, at func(*T) *[]string) field[T] {
 	a.Kind, a.syntax = KindList, &pathList
 	return field[T]{a, func(_ *cluster.Definition, o *T) string { return backup.JoinPaths(*at(o)) }, func(_ *cluster.Definition, o *T, v string) error {
@@ -293,7 +294,7 @@ func paths[T any](a Attribute, check func(string) error, at func(*T) *[]string) 
 	}}
 }
 
-// timeZone binds the zone in which an object's times are meant.
+// timeZone binds the zone in which an object's times are interpreted.
 func timeZone[T any](of string, at func(*T) *string) field[T] {
 	a := Attribute{Name: "TIME_ZONE", Aliases: []string{"TIMEZONE", "TZ"}, Kind: KindText, Default: "UTC",
 		Doc: "the time zone of " + of + ", for example Europe/Berlin"}
@@ -357,7 +358,7 @@ func prefix[T any](a Attribute, at func(*T) *int) field[T] {
 	}}
 }
 
-// afters binds what a group says of the order of its resources, written later:earlier,later:earlier.
+// afters binds the order of a group's resources, written later:earlier,later:earlier.
 func afters(a Attribute) field[cluster.ResourceGroup] {
 	a.Kind = KindPairs
 	return field[cluster.ResourceGroup]{a, func(_ *cluster.Definition, g *cluster.ResourceGroup) string {

@@ -15,7 +15,8 @@ func groupClass() Class {
 	startup := enum(Attribute{Name: "STARTUP", Values: []string{"OHN", "OFAN", "OAAN", "OUDP"}, Default: "OHN",
 		Doc: "home node only, first available node, all available nodes, node distribution"}, func(g *G) *cluster.Startup { return &g.Startup }, nil)
 	plain := startup.write
-	// What the startup policy leaves no choice about follows it; FALLOVER and FALLBACK in the same command are set after this.
+	// Policies that the startup policy dictates change with it. FALLOVER and FALLBACK in the same command are set
+	// afterwards.
 	startup.write = func(d *cluster.Definition, g *G, v string) error {
 		if err := plain(d, g, v); err != nil {
 			return err
@@ -98,7 +99,7 @@ func fileSystemsOfGroup() field[cluster.ResourceGroup] {
 		if list := cluster.SplitList(v); len(list) > 1 && slices.Contains(list, all) && d.FileSystem(all) == nil {
 			return errors.New("ALL cannot be combined with names of file systems; give the whole list")
 		}
-		g.AllFileSystems = strings.EqualFold(v, all) && d.FileSystem(v) == nil // one that is called so is meant
+		g.AllFileSystems = strings.EqualFold(v, all) && d.FileSystem(v) == nil // a file system with that name takes precedence
 		if g.AllFileSystems {
 			v = ""
 		}

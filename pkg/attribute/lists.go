@@ -11,19 +11,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// ATTR+=VALUE and ATTR-=VALUE change a list by some elements. They are turned into an ordinary assignment of the whole
-// list, so that every rule of the attribute applies to them too.
+// ATTR+=VALUE and ATTR-=VALUE add elements to a list and remove them. They are turned into an ordinary assignment of
+// the whole list, so that every rule of the attribute applies to them too.
 
 // An Op says how an assignment changes its attribute. The zero value replaces it.
 type Op string
 
-// The changes of a list.
+// The list operations.
 const (
 	OpAdd    Op = "+"
 	OpRemove Op = "-"
 )
 
-// listSyntax is how the text of a list is taken apart and put together.
+// listSyntax defines how the text of a list is split and joined.
 type listSyntax struct {
 	split func(string) ([]string, error)
 	join  func([]string) string
@@ -44,7 +44,7 @@ func (a *Attribute) IsList() bool {
 
 func (a *Attribute) listSyntax() listSyntax { return *cmp.Or(a.syntax, &commaList) }
 
-// key is what identifies an element: in a map, its name.
+// key returns the identity of an element, which in a map is its name.
 func (a *Attribute) key(element string) string {
 	if a.isMap {
 		element, _, _ = strings.Cut(element, ":")
@@ -52,7 +52,7 @@ func (a *Attribute) key(element string) string {
 	return element
 }
 
-// printable is an element as a message may show it.
+// printable returns an element in a form that a message may show.
 func (a *Attribute) printable(element string) string {
 	if key := a.key(element); key != element && cluster.Secret(key) {
 		return key + ":" + cluster.Hidden
@@ -60,9 +60,9 @@ func (a *Attribute) printable(element string) string {
 	return cluster.Shortened(element)
 }
 
-// elements returns an object's list. Secrets in it are ***, which an assignment takes for the stored value.
+// elements returns an object's list. Secrets appear as ***, which an assignment reads as the stored value.
 func (a *Attribute) elements(d *cluster.Definition, name string) []string {
-	list, _ := a.listSyntax().split(a.get(d, name)) // what get writes can be read
+	list, _ := a.listSyntax().split(a.get(d, name)) // the output of get always parses
 	return list
 }
 
@@ -74,8 +74,8 @@ type listEdit struct {
 	notes    []string
 }
 
-// resolveLists turns += and -= into whole assignments. The notes tell what a person may not expect: an element that is
-// already there or is not there, and elements that a whole assignment drops.
+// resolveLists turns += and -= into assignments of the whole list. The notes point out possible surprises: an element
+// that is already present or absent, and elements that a whole assignment drops.
 func (c *Class) resolveLists(d *cluster.Definition, name string, set []Assignment) (whole []Assignment, notes []string, err error) {
 	var edits []*listEdit
 	var bad []error
@@ -174,7 +174,7 @@ func (e *listEdit) checkMeaning() error {
 	return nil
 }
 
-// dropped tells which elements the whole assignments in set have taken out of an object's lists.
+// dropped returns notes on the elements that whole-list assignments in set removed from an object's lists.
 func (c *Class) dropped(before, after *cluster.Definition, name string, set []Assignment) (notes []string) {
 	for _, s := range set {
 		a := c.Attribute(s.Attribute)

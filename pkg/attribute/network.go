@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// NetworkFor finds the one network on which an address for clients can live: one that is not private, and on which one of the nodes has an
-// address in the same subnet. A network of which no subnet is known counts when no other fits. The error says which there are.
+// NetworkFor finds the only network that can carry a client-facing address: it is not private, and one of the nodes has
+// an address on it in the same subnet. A network with no known subnet qualifies if no other fits. The error lists the
+// networks.
 func NetworkFor(d *cluster.Definition, a netip.Addr, nodes []string) (string, error) {
 	var fit, open, all []string
 	for i := range d.Networks {
@@ -49,8 +50,8 @@ func NetworkFor(d *cluster.Definition, a netip.Addr, nodes []string) (string, er
 	return "", because(ErrMissing, "%s fits several networks; use NETWORK= with one of %s", a, strings.Join(fit, ", "))
 }
 
-// usualNetwork is the one network on which nodes have addresses, or the only one there is; empty: it has to be said which is meant. A network that
-// was made with the cluster and that no node uses any more is not meant.
+// usualNetwork returns the only network on which nodes have addresses, or the only network defined. It returns "" if
+// the user must name one. It ignores a network that was created with the cluster and that no node uses any more.
 func usualNetwork(d *cluster.Definition) string {
 	var used []string
 	for i := range d.Networks {

@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A cluster of one node is founded with a network of its own choice. A script that then names another one, and lets the node use that, means it
-// from then on: it need not say it again for a service address, nor for the next node.
+// A single-node cluster is created with a default network. Once a script adds another network and moves the node to it,
+// that network is implied for service addresses and for the next node.
 func TestTheNetworkInUseIsMeant(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1", Addresses: map[string]string{"net_ether_01": "10.1.1.1/24"}}}, Networks: []cluster.Network{{Name: "net_ether_01"}}}
 	class := func(name string) *Class { return classOf(name) }

@@ -81,7 +81,7 @@ func TestMinutes(t *testing.T) {
 	}
 }
 
-// FILESYSTEM=ALL is one word for the list, and goes with it.
+// FILESYSTEM=ALL takes the place of the list, and setting a list clears it.
 func TestAllFileSystemsAsAttribute(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}}, VolumeGroups: []cluster.VolumeGroup{{Name: "data-vg"}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "g", Nodes: []string{"n1", "n2"}, VolumeGroups: []string{"data-vg"}, AllFileSystems: true}}}
@@ -141,7 +141,7 @@ func TestOrderByTheCommand(t *testing.T) {
 	}
 }
 
-// A method that was for one group alone goes with it: without its group it would tell of everything.
+// A method limited to one group is deleted with that group, because it would otherwise notify about everything.
 func TestAMethodGoesWithItsGroup(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1"}}, ResourceGroups: []cluster.ResourceGroup{{Name: "g", Nodes: []string{"n1"}}},
 		Methods: []cluster.Method{{Name: "m", Type: cluster.MethodNotify, File: "/ha/tell", Groups: []string{"g"}}}}
@@ -157,7 +157,7 @@ func TestAMethodGoesWithItsGroup(t *testing.T) {
 	}
 }
 
-// A preference is taken in any case, and kept as it is listed.
+// A preference is accepted in upper or lower case and stored in its canonical spelling.
 func TestDistributionInAnyCase(t *testing.T) {
 	class, err := FindClass("network")
 	if err != nil {

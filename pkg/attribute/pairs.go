@@ -51,7 +51,7 @@ func pairs[T any](a Attribute, at func(*T) *map[string]string, hide func(key str
 
 func notSecret(string) bool { return false }
 
-// stored is the value behind the *** that a query printed, so that its output can be given back.
+// stored returns the value behind a *** printed by a query, so that query output can be used as input.
 func stored(values map[string]string, name string) (string, error) {
 	value, ok := values[name]
 	if !ok {

@@ -6,19 +6,20 @@ import (
 	"strings"
 )
 
-// A Foreign is an attribute of PowerHA that means nothing here, or means something else. It is either taken, with a notice and
-// without effect, because a script that says it asks for nothing that would be missed; or it is refused, with what to do instead.
-// Nothing is ever taken in silence, and nothing is taken whose absence could surprise: a policy, a limit, a disk.
+// A Foreign is a PowerHA attribute that has no meaning here, or a different one. It is either accepted with a notice
+// and ignored, because a script that sets it loses nothing, or refused with advice on what to do instead. None is ever
+// accepted silently, and none is accepted if ignoring it could surprise the user, as with a policy, a limit or a disk.
 type Foreign struct {
-	Scopes []string // classes, or actions (online, offline, ...); none: wherever it is typed
+	Scopes []string // classes or actions (online, offline, ...); empty means everywhere
 	Name   string
-	// Taken says that it is taken without effect; with Values only one of these, in any case.
+	// Taken means that the attribute is accepted and ignored. If Values is set, only those values are accepted,
+	// ignoring case.
 	Taken  bool
 	Values []string
-	Why    string // a clause that stands after a colon
-	// Later says that it is not PowerHA's, but planned here.
+	Why    string // a clause to follow a colon
+	// Later means that the attribute is not from PowerHA, but is planned here.
 	Later bool
-	// Not has reasons of their own for values that are refused: pairs of value and clause.
+	// Not gives specific reasons for refused values, as pairs of value and clause.
 	Not [][2]string
 }
 
@@ -37,7 +38,8 @@ const (
 	alwaysThat = "Holdfast always works this way"
 )
 
-// foreign is the table. Attributes of classes that do not exist here have no line: their class is refused.
+// foreign lists the foreign attributes. Classes that do not exist here have no entries, because the class itself is
+// refused.
 var foreign = []Foreign{
 	{Scopes: []string{"cluster"}, Name: "HEARTBEAT_TYPE", Taken: true, Values: []string{"unicast"}, Why: "heartbeats are unicast"},
 	{Scopes: []string{"manage"}, Name: "RSCT_LOGS", Taken: true, Why: "there is no RSCT"},
@@ -171,7 +173,8 @@ var foreign = []Foreign{
 // Foreigners lists the attributes of PowerHA that mean nothing here, in the order of the table. The result must not be changed.
 func Foreigners() []Foreign { return foreign }
 
-// FindForeign finds an attribute of PowerHA, or one that is planned, that was typed in one of the scopes (the class, the action); nil: it is no such.
+// FindForeign finds a PowerHA or planned attribute that was typed in one of the scopes (the class, the action). It
+// returns nil if there is none.
 func FindForeign(name string, scopes ...string) *Foreign {
 	for _, table := range [][]Foreign{foreign, notYet} {
 		for i := range table {
@@ -184,12 +187,13 @@ func FindForeign(name string, scopes ...string) *Foreign {
 	return nil
 }
 
-// Takes says whether the value is taken without effect.
+// Takes reports whether the value is accepted and ignored.
 func (f *Foreign) Takes(value string) bool {
 	return f.Taken && (len(f.Values) == 0 || slices.ContainsFunc(f.Values, func(v string) bool { return strings.EqualFold(v, strings.TrimSpace(value)) }))
 }
 
-// Refusal is the sentence by which the value is refused: "IPALIASING is PowerHA's, and only IPALIASING=true is taken: ...".
+// Refusal returns the message that refuses the value: "IPALIASING is PowerHA's, and only IPALIASING=true is taken:
+// ...".
 func (f *Foreign) Refusal(value string) string {
 	for _, n := range f.Not {
 		if strings.EqualFold(n[0], strings.TrimSpace(value)) {

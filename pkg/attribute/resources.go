@@ -97,7 +97,7 @@ func controllerClass() Class {
 	for _, name := range []string{"START_TIMEOUT", "STOP_TIMEOUT"} {
 		c.Attribute(name).noDefault = runByAgent
 	}
-	// The default times of scripts are not an agent's, when an application becomes one's.
+	// The default script timeouts must not carry over when an application switches to an agent.
 	c.settle = func(d *cluster.Definition, name string) {
 		if a := d.ApplicationController(name); a != nil {
 			a.DropDefaultTimes()
@@ -167,7 +167,7 @@ func monitorClass() Class {
 		text(Attribute{Name: "CLEANUPMETHOD", Kind: KindPath, Doc: "a script that runs before a restart; default: the stop script"}, func(m *M) *string { return &m.CleanupMethod }),
 		text(Attribute{Name: "RESTARTMETHOD", Kind: KindPath, Doc: "a script that restarts the application; default: the start script"}, func(m *M) *string { return &m.RestartMethod }),
 	)
-	// What was a default follows the values from which it is computed: the type, the number of restarts, the times.
+	// Defaults are recomputed from their inputs: the type, the number of restarts and the times.
 	c.settle = func(d *cluster.Definition, name string) {
 		if m := d.ApplicationMonitor(name); m != nil {
 			m.DropDefaults()
@@ -176,7 +176,7 @@ func monitorClass() Class {
 	return c
 }
 
-// setMonitored makes the monitor one of the named controllers' and nobody else's.
+// setMonitored attaches the monitor to the named controllers and detaches it from all others.
 func setMonitored(d *cluster.Definition, m *cluster.ApplicationMonitor, v string) error {
 	want := cluster.SplitList(v)
 	for _, n := range want {

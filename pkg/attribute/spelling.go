@@ -4,8 +4,8 @@ import (
 	"strings"
 )
 
-// A cluster file and clmgr call the same thing by two names: start_script is STARTSCRIPT, service_ips of a group are its SERVICE_LABEL.
-// The words are PowerHA's, so both stay. Here is which belongs to which.
+// A cluster file and clmgr use different names for the same thing: start_script is STARTSCRIPT, and a group's
+// service_ips are its SERVICE_LABEL. The words come from PowerHA, so both stay. This file maps one to the other.
 
 // otherSpelling has the keys of the cluster file that do not follow from an attribute's name or its aliases.
 var otherSpelling = map[string]string{
@@ -23,7 +23,8 @@ var otherSpelling = map[string]string{
 	"cluster.no_repository_replacement": "REPOSITORY_AUTO_REPLACE",
 }
 
-// Spelled finds the attribute that a key of the cluster file stands for, in any case: start_script, START_SCRIPT. Nil: the class has none.
+// Spelled finds the attribute for a key of the cluster file, ignoring case: start_script, START_SCRIPT. It returns nil
+// if there is none.
 func (c *Class) Spelled(key string) *Attribute {
 	key = strings.ToLower(key)
 	if name := otherSpelling[c.Name+"."+key]; name != "" {
@@ -44,7 +45,7 @@ func (c *Class) Spelled(key string) *Attribute {
 	return nil
 }
 
-// plainSpelling leaves out what the two spellings differ in: case, '_', and an s at the end.
+// plainSpelling removes the differences between the two spellings: case, '_' and a trailing s.
 func plainSpelling(s string) string {
 	return strings.TrimSuffix(strings.ReplaceAll(strings.ToLower(s), "_", ""), "s")
 }

@@ -10,7 +10,7 @@ import (
 
 // Every key of the cluster file has an attribute, so that a message about the one can always name the other.
 func TestEveryKeyOfTheClusterFileHasAnAttribute(t *testing.T) {
-	without := map[string]bool{ // written by the cluster itself, or found by another way
+	without := map[string]bool{ // written by the cluster itself, or found another way
 		"repository.lost": true, "cluster.timings": true,
 	}
 	keys := func(class string, of reflect.Type) {

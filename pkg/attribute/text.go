@@ -13,13 +13,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// What an attribute refuses whatever its kind is. It stands here and not in the single kinds, so that a new attribute has it too.
-// Shell metacharacters are no danger: no value is ever given to a shell, programs are run by argv.
+// These checks apply to attributes of every kind. They are here rather than in each kind so that new attributes get
+// them too. Shell metacharacters are harmless: programs are run by argv, and no value is ever passed to a shell.
 
-// maxList is how long the text of a list may be; each of its entries has MaxText.
+// maxList is the maximum length of a list's text. Each entry is limited to MaxText.
 const maxList = 64 << 10
 
-// checkText looks at a value as it was typed.
+// checkText checks a value as it was typed.
 func (a *Attribute) checkText(v string) error {
 	most := cluster.MaxText
 	if a.lists() {
@@ -38,7 +38,8 @@ func (a *Attribute) checkText(v string) error {
 	return nil
 }
 
-// checkKept looks at what was made of the value: blanks and line ends between the entries of a list are gone, those within stay.
+// checkKept checks the value as stored. Spaces and newlines between list entries are gone by then, but those inside an
+// entry remain.
 func (a *Attribute) checkKept(v string) error {
 	if strings.ContainsFunc(v, unicode.IsControl) {
 		return fmt.Errorf("it has control characters or more than one line")
@@ -55,12 +56,12 @@ func (a *Attribute) checkKept(v string) error {
 	return nil
 }
 
-// lists reports whether blanks and line ends separate the entries of the value.
+// lists reports whether spaces and newlines separate the entries of the value.
 func (a *Attribute) lists() bool {
 	return a.Kind == KindNames || a.Kind == KindList || a.Kind == KindPairs
 }
 
-// bounded is a refusal that may quote the whole value, cut to a length that can be read.
+// bounded truncates an error, which may quote the whole value, to a readable length.
 func bounded(err error) error {
 	const most = 600
 	if text := err.Error(); len(text) > most {

@@ -7,8 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Typed says a problem of the definition in the words of clmgr: "service_ip svc2: ADDRESS=10.9.9.9: ..." instead of
-// "service_ips[1].address: ...", which is a place in a file that nobody has written. A problem without such a place stays as it is.
+// Typed words a problem of the definition in clmgr's terms: "service_ip svc2: ADDRESS=10.9.9.9: ..." instead of
+// "service_ips[1].address: ...", which points into a file that the user never wrote. A problem without such a path is
+// left unchanged.
 func Typed(d *cluster.Definition, p cluster.Problem) string {
 	list, rest, _ := strings.Cut(p.Path, ".")
 	class, name := &Class{}, ""

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Guard says which differences from earlier images a job distrusts.
+// A Guard selects the differences from earlier images that a job treats as suspicious.
 type Guard string
 
 // The guards.
@@ -19,31 +19,31 @@ const (
 // Guards are the values of Job.Guard.
 var Guards = []string{string(GuardAll), string(GuardSize), string(GuardNone)}
 
-// A Baseline is what the earlier images of a subject looked like. Each image records its own, because those images are
-// deleted in time: data that shrinks a little each night would otherwise never be missed.
+// A Baseline summarises the earlier images of a subject. Each image records its own, because earlier images are
+// eventually deleted, and data that shrinks a little each night would otherwise go unnoticed.
 type Baseline struct {
 	Guard Guard  `json:"guard,omitempty"`
 	Since uint64 `json:"since,omitempty"` // the accepted image with which this history begins
-	Files int64  `json:"files,omitempty"` // the most that an image has had since then
-	Bytes int64  `json:"bytes,omitempty"` // likewise, of the files' content
-	// Stored is the most room that an image has taken with the compression Packing. Files of zeros keep their size, and
-	// take none.
+	Files int64  `json:"files,omitempty"` // the maximum in any image since then
+	Bytes int64  `json:"bytes,omitempty"` // likewise, for file content
+	// Stored is the most space that an image has used with the compression Packing. Zero-filled files keep their size
+	// but use no space.
 	Stored  int64  `json:"stored,omitempty"`
 	Packing string `json:"packing,omitempty"`
-	// Unseen is the room that the last good image took, if that image could not be read when this one was made.
+	// Unseen is the space that the last good image used, if that image was unreadable when this one was created.
 	Unseen int64 `json:"unseen,omitempty"`
 
-	Calm     bool   `json:"calm,omitempty"`     // most files usually stay as they are
-	Changing int    `json:"changing,omitempty"` // most files usually change; it takes this many calm images to end that
-	Changed  uint64 `json:"changed,omitempty"`  // the image in which most files changed, against the habit
+	Calm     bool   `json:"calm,omitempty"`     // most files usually stay unchanged
+	Changing int    `json:"changing,omitempty"` // most files usually change; calm images needed to end that
+	Changed  uint64 `json:"changed,omitempty"`  // the image in which most files changed unexpectedly
 
-	// Filled are the job's paths and file systems that have something in them for this image. Emptied are those that
-	// had earlier, and have nothing now.
+	// Filled lists the job's paths and file systems that have content in this image. Emptied lists those that had
+	// content earlier and have none now.
 	Filled  []string `json:"filled,omitempty"`
 	Emptied []string `json:"emptied,omitempty"`
 }
 
-// Mounted begins an entry of Filled or Emptied that stands for a mount, whatever is in it.
+// Mounted is the prefix of an entry in Filled or Emptied that stands for a mount, regardless of its content.
 const Mounted = "the file system at "
 
 // Dropped lists the paths and patterns of before that are neither in now nor below one of its entries.
@@ -55,13 +55,15 @@ func Dropped(before, now []string) []string {
 }
 
 const (
-	// fewFiles: in smaller sets, half of the files change on a normal day.
+	// In sets smaller than fewFiles, half of the files can change on a normal day.
 	fewFiles = 20
-	// Below these, half of the files or bytes go on a normal day: a database's journal files, a shorter line of text.
+	// Below these sizes, half of the files or bytes can vanish on a normal day, as with a database's journal files or a
+	// shortened line of text.
 	leastFiles, leastBytes = 8, 512
-	// Below this, headers and the compression's own bytes decide the room that an image takes.
+	// Below this size, headers and compression overhead dominate the space that an image uses.
 	leastStored = 16 << 10
-	// calmImages is how many calm images in a row end the habit of changing. A weekend or a holiday must not.
+	// calmImages is the number of consecutive calm images after which a job no longer counts as changing. A weekend or
+	// a holiday must not be enough.
 	calmImages = 14
 )
 
@@ -71,7 +73,7 @@ func Sudden(files, goneOrChanged int64) bool {
 	return files >= fewFiles && 2*goneOrChanged >= files
 }
 
-// Collapse says why an image does not look like the data that the baseline describes; empty: it does.
+// Collapse explains why an image does not resemble the data that the baseline describes. It returns "" if it does.
 func (b Baseline) Collapse(i Image) string {
 	switch {
 	case i.Accepted || b.Guard == GuardNone:
@@ -104,22 +106,22 @@ func size(bytes int64) string {
 	return fmt.Sprintf("%.0f %s", value, units[0])
 }
 
-// A Review is the judgement of all images of a subject.
+// A Review is the assessment of all images of a subject.
 type Review struct {
-	// Next is the baseline of the next image. Its Filled are the paths to look at.
+	// Next is the baseline for the next image. Its Filled field lists the paths to check.
 	Next Baseline
-	// Collapsed says why images do not look like the real data, by their numbers.
+	// Collapsed maps image numbers to the reason why the image does not resemble the real data.
 	Collapsed map[uint64]string
 
 	anyFiles bool // in an image that counts
 }
 
-// Changed reports whether the image has files that changed against the job's habit, and nobody has accepted that.
+// Changed reports whether the image has changes that are unusual for the job and have not been accepted.
 func (r Review) Changed(number uint64) bool {
 	return r.Next.Calm && r.Next.Changed != 0 && number >= r.Next.Changed
 }
 
-// Doubt says why an administrator must look at the image; empty: there is no reason.
+// Doubt returns the reason why an administrator must check the image, or "" if there is none.
 func (r Review) Doubt(number uint64) string {
 	if r.Collapsed[number] == "" && r.Changed(number) {
 		return fmt.Sprintf("half of the files were gone or changed in image %d, which is unusual for this job", r.Next.Changed)
@@ -127,10 +129,10 @@ func (r Review) Doubt(number uint64) string {
 	return r.Collapsed[number]
 }
 
-// Judge goes through the images of a subject in the order of their numbers. The guard of the newest one holds for all.
+// Judge reviews the images of a subject in numerical order. The guard of the newest image applies to all.
 func Judge(images []Image) Review {
 	images = slices.DeleteFunc(oldestFirst(images), func(i Image) bool { return !i.judged() })
-	images = slices.CompactFunc(images, func(a, b Image) bool { return a.Number == b.Number }) // copies
+	images = slices.CompactFunc(images, func(a, b Image) bool { return a.Number == b.Number }) // drop duplicates
 	r, guard := Review{Collapsed: map[uint64]string{}}, Guard("")
 	for _, i := range images {
 		if i.Baseline != nil {
@@ -146,7 +148,7 @@ func Judge(images []Image) Review {
 		}
 		r.anyFiles = r.anyFiles || i.State.Counts() && i.Files > 0
 		b.Guard, b.Emptied, b.Unseen = guard, nil, 0
-		if own.Since == b.Since { // else the accepted image has set what is normal
+		if own.Since == b.Since { // otherwise the accepted image defines what is normal
 			b.Emptied, b.Unseen = own.Emptied, own.Unseen
 		}
 		if why := b.Collapse(i); why != "" {
@@ -155,7 +157,8 @@ func Judge(images []Image) Review {
 		}
 		if i.Accepted {
 			changing := b.Changing
-			// The administrator has said that this job does such things, unless the image only undoes an earlier change.
+			// By accepting, the administrator declares such changes normal for this job, unless the image only undoes
+			// an earlier change.
 			if b.Calm && b.Changed == 0 && i.Sudden && 2*i.Files > b.Files {
 				changing = calmImages
 			}
@@ -173,8 +176,8 @@ func Judge(images []Image) Review {
 	return r
 }
 
-// adopt takes what an image has recorded of those before it, which may be gone by now. The record never lowers the bar:
-// it may have been made while the earlier images could not be read.
+// adopt merges an image's record of its predecessors, which may have been deleted since. The record never lowers the
+// bar, because it may have been written while the earlier images were unreadable.
 func (b *Baseline) adopt(recorded Baseline) {
 	watched := slices.Concat(recorded.Filled, recorded.Emptied)
 	switch {
@@ -197,8 +200,8 @@ func (b *Baseline) noteStored(stored int64, packing string) {
 	}
 }
 
-// learn notes whether most files have changed in an image. If a new job does that, only its next image tells whether
-// it is a habit, as with nightly dumps, or an event.
+// learn records whether most files changed in an image. For a new job, only the next image shows whether that is
+// routine, as with nightly dumps, or a one-off event.
 func (b *Baseline) learn(i Image) {
 	switch {
 	case b.Calm && b.Changed != 0: // until somebody accepts it

@@ -9,13 +9,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/zone"
 )
 
-// A Job is a backup that the cluster makes regularly, as its definition has it. What it backs up follows from what is set: Files,
-// VolumeGroups, or the site's own Command, or nothing: then whole nodes. It does so on each of its nodes, or on the node that has the ResourceGroup.
+// A Job defines a backup that the cluster runs regularly. It backs up Files or VolumeGroups, or runs the site's own
+// Command; if none of these is set, it backs up whole nodes. It runs on each of its nodes, or on the node that holds
+// the ResourceGroup.
 type Job struct {
 	Name  string `json:"name"`
-	Store string `json:"store,omitempty"` // empty: the only one there is
-	At    string `json:"at,omitempty"`    // see Schedule; empty: only when an operator starts it
-	Keep  int    `json:"keep,omitempty"`  // how many good images stay; default DefaultKeep
+	Store string `json:"store,omitempty"` // may be empty if there is only one store
+	At    string `json:"at,omitempty"`    // see Schedule; if empty, the job is only started manually
+	Keep  int    `json:"keep,omitempty"`  // good images to keep; default DefaultKeep
 	// Copies is how many nodes get each image, in a store of nodes; default 1.
 	Copies int `json:"copies,omitempty"`
 	// Scratch is where mksysb and savevg write if the store is not mounted on their machine.
@@ -24,29 +25,30 @@ type Job struct {
 	Files   []string `json:"files,omitempty"`   // absolute paths, or patterns for them
 	Exclude []string `json:"exclude,omitempty"` // patterns: those with a slash are paths, others are names in any directory
 	Command string   `json:"command,omitempty"` // the path of a program
-	// VolumeGroups are backed up each on the node that has it.
+	// VolumeGroups are each backed up on the node that holds them.
 	VolumeGroups []string `json:"volume_groups,omitempty"`
-	// Hosts are machines outside the cluster, as ssh names them. The nodes read them: their Files, or as a whole.
+	// Hosts are machines outside the cluster, by their ssh names. The nodes back up either their Files or the whole
+	// host.
 	Hosts []string `json:"hosts,omitempty"`
 
-	Nodes         []string `json:"nodes,omitempty"` // empty: all
+	Nodes         []string `json:"nodes,omitempty"` // empty means all
 	ResourceGroup string   `json:"resource_group,omitempty"`
 
-	Before    string        `json:"before,omitempty"` // the path of a program that runs before
-	After     string        `json:"after,omitempty"`  // and after in any case
+	Before    string        `json:"before,omitempty"` // path of a program to run before the backup
+	After     string        `json:"after,omitempty"`  // likewise afterwards, whatever the outcome
 	Compress  string        `json:"compress,omitempty"`
-	Bandwidth int           `json:"bandwidth,omitempty"` // MiB that are read in a second, at most; 0: no limit
-	Parallel  int           `json:"parallel,omitempty"`  // nodes at the same time; default DefaultParallel
-	Retry     *int          `json:"retry,omitempty"`     // further tries after a failure; default DefaultRetry
-	Timeout   time.Duration `json:"timeout,omitempty"`   // of one try; default DefaultTimeout
+	Bandwidth int           `json:"bandwidth,omitempty"` // maximum read rate in MiB/s; 0 means no limit
+	Parallel  int           `json:"parallel,omitempty"`  // concurrent nodes; default DefaultParallel
+	Retry     *int          `json:"retry,omitempty"`     // retries after a failure; default DefaultRetry
+	Timeout   time.Duration `json:"timeout,omitempty"`   // per attempt; default DefaultTimeout
 	MaxAge    time.Duration `json:"max_age,omitempty"`   // of the newest good image; default: see Schedule.Limit
 
-	Encrypt  []string `json:"encrypt,omitempty"`   // age recipients; empty: images are not encrypted
-	TimeZone string   `json:"time_zone,omitempty"` // of At; empty: UTC
-	Guard    Guard    `json:"guard,omitempty"`     // empty: GuardAll
+	Encrypt  []string `json:"encrypt,omitempty"`   // age recipients; if empty, images are not encrypted
+	TimeZone string   `json:"time_zone,omitempty"` // zone of At; default UTC
+	Guard    Guard    `json:"guard,omitempty"`     // default GuardAll
 }
 
-// What counts where a job says nothing, and limits.
+// Defaults and limits of jobs.
 const (
 	DefaultKeep     = 5
 	DefaultParallel = 2
@@ -69,13 +71,13 @@ var Compressions = []string{"none", "gzip", "bzip2", "zstd"}
 // Whole reports whether the job backs up whole nodes.
 func (j *Job) Whole() bool { return len(j.Files) == 0 && len(j.VolumeGroups) == 0 && j.Command == "" }
 
-// Kept is how many good images of a subject stay.
+// Kept returns the number of good images to keep for each subject.
 func (j *Job) Kept() int { return orDefault(j.Keep, DefaultKeep) }
 
-// Compression is how images are compressed.
+// Compression returns the compression used for images.
 func (j *Job) Compression() string { return orDefault(j.Compress, DefaultCompress) }
 
-// Rules are what decides how the job's runs go.
+// Rules returns the settings that govern the job's runs.
 func (j *Job) Rules() Rules {
 	r := Rules{Parallel: orDefault(j.Parallel, DefaultParallel), Retry: DefaultRetry, Timeout: orDefault(j.Timeout, DefaultTimeout)}
 	if j.Retry != nil {
@@ -84,7 +86,7 @@ func (j *Job) Rules() Rules {
 	return r
 }
 
-// Schedule is when the job runs. One that cannot be read never does.
+// Schedule returns the job's schedule. A job with an invalid schedule never runs.
 func (j *Job) Schedule() Schedule {
 	s, err := ParseSchedule(j.At)
 	if err != nil {
@@ -93,7 +95,7 @@ func (j *Job) Schedule() Schedule {
 	return s.In(zone.Of(j.TimeZone))
 }
 
-// When is the schedule with its zone, as people read it.
+// When returns the schedule and its zone for display.
 func (j *Job) When() string { return strings.TrimSpace(j.At + " " + j.TimeZone) }
 
 func orDefault[T comparable](v, instead T) T {
@@ -104,7 +106,7 @@ func orDefault[T comparable](v, instead T) T {
 	return v
 }
 
-// Clone is a copy that shares nothing.
+// Clone returns a deep copy.
 func (j Job) Clone() Job {
 	j.Files, j.Exclude, j.Nodes, j.VolumeGroups = slices.Clone(j.Files), slices.Clone(j.Exclude), slices.Clone(j.Nodes), slices.Clone(j.VolumeGroups)
 	j.Hosts, j.Encrypt = slices.Clone(j.Hosts), slices.Clone(j.Encrypt)
@@ -115,8 +117,9 @@ func (j Job) Clone() Job {
 	return j
 }
 
-// Check tells each thing that is wrong with the job by itself: the key, what would be right, and what is wrong. Paths of programs and names of other
-// objects are the caller's to check. store is the job's, or nil. held reports whether a resource group has a volume group.
+// Check validates the job in isolation and calls add for each problem, with the key, the expected value and the error.
+// The caller must check program paths and the names of other objects. store is the job's store, or nil. held reports
+// whether a volume group belongs to a resource group.
 func (j *Job) Check(store *Store, add func(key, want, format string, args ...any), held func(volumeGroup string) bool) {
 	schedule, err := ParseSchedule(j.At)
 	if err != nil {
@@ -182,7 +185,7 @@ func (j *Job) Check(store *Store, add func(key, want, format string, args ...any
 	}
 }
 
-// keepers is how many nodes of the store can keep each of the job's images.
+// keepers returns how many of the store's nodes can keep each of the job's images.
 func (j *Job) keepers(s *Store) int {
 	ofNodes := len(j.VolumeGroups) == 0 && len(j.Hosts) == 0 && j.ResourceGroup == ""
 	keeps := func(node string) bool { return slices.Contains(s.Nodes, node) }
@@ -205,7 +208,7 @@ func distinct(key string, list []string, add func(key, want, format string, args
 	}
 }
 
-// Only reports whether the job is for this object alone. Without it, it would be for everything.
+// Only reports whether the job is limited to this one object. Without the object, the job would cover everything.
 func (j *Job) Only(class, name string) bool {
 	list := map[string][]string{"node": j.Nodes, "volume_group": j.VolumeGroups, "resource_group": {j.ResourceGroup}}[class]
 	return len(list) == 1 && list[0] == name

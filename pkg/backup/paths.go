@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// SplitPaths reads a list of paths and patterns as people type it. Commas separate the entries. A blank does so only
-// before what plainly begins another one (a slash, a star or a quote) and after a name in a list without commas:
-// "/a /b" and "cache tmp" are two, and "/data/My Music" is one. An entry in quotes is taken as it is, and so is a blank or a comma
-// after a backslash.
+// SplitPaths parses a list of paths and patterns as users type it. Commas separate the entries. A space separates them
+// only before the clear start of another entry (a slash, a star or a quote), and after a name in a list without commas:
+// "/a /b" and "cache tmp" are two entries, and "/data/My Music" is one. A quoted entry is literal, as is a space or
+// comma after a backslash.
 func SplitPaths(text string) ([]string, error) {
 	const blanks = " \t"
 	var out []string
@@ -41,10 +41,10 @@ func SplitPaths(text string) ([]string, error) {
 	}
 }
 
-// SplitName reports whether SplitPaths ends a plain name at a blank. Scripts rely on that, but a person may have meant
-// one name, and should be told.
+// SplitName reports whether SplitPaths splits a plain name at a space. Scripts rely on that, but a user may have meant
+// one name and should be warned.
 func SplitName(text string) bool {
-	list, _ := SplitPaths(text) // a list that cannot be read has no names
+	list, _ := SplitPaths(text) // an invalid list has no names
 	for i := 1; i < len(list); i++ {
 		if !strings.ContainsAny(list[i-1], "/*") && !strings.HasPrefix(list[i], "/") && !strings.HasPrefix(list[i], "*") &&
 			strings.Contains(text, list[i-1]+" "+list[i]) {
@@ -65,7 +65,7 @@ func cutQuoted(text, quote string) (entry, after string, closed bool) {
 	}
 }
 
-// JoinPaths is the inverse of SplitPaths. It quotes only what needs it.
+// JoinPaths is the inverse of SplitPaths. It quotes entries only where necessary.
 func JoinPaths(paths []string) string {
 	out := make([]string, len(paths))
 	for i, p := range paths {

@@ -2,9 +2,9 @@ package backup
 
 import "strings"
 
-// Patterns have one meaning in FILES, in EXCLUDE and in a restore: that of the shell in the C locale, which is also
-// GNU tar's. *, ? and [...] never match a slash, but do match a leading dot. A backslash takes the next character as it
-// is. A pattern also matches the path that is spelled like it, so that "a[1].txt" needs no escapes.
+// Patterns mean the same in FILES, in EXCLUDE and in a restore. They follow the shell in the C locale, as GNU tar does.
+// *, ? and [...] never match a slash, but do match a leading dot. A backslash escapes the next character. A pattern
+// also matches its own literal spelling, so that "a[1].txt" needs no escapes.
 
 // IsPattern reports whether the text has characters with a special meaning.
 func IsPattern(text string) bool { return strings.ContainsAny(text, `*?[\`) }
@@ -86,7 +86,7 @@ func MatchName(pattern, name string) bool {
 	return strings.Trim(pattern[p:], "*") == ""
 }
 
-// matchByte compares a byte with the beginning of a pattern, and returns how much of the pattern that took.
+// matchByte matches a byte against the start of a pattern and returns how much of the pattern it consumed.
 func matchByte(pattern string, c byte) (width int, ok bool) {
 	switch {
 	case pattern == "":

@@ -7,8 +7,8 @@ import (
 
 const bech32Letters = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
 
-// CheckRecipient reports what is wrong with a public key of age. Its checksum finds a typing error now, and not in the
-// night. The error never repeats the text, which may be a private key.
+// CheckRecipient validates an age public key. The checksum catches a typo now rather than during the nightly run. The
+// error never includes the text, which may be a private key.
 func CheckRecipient(key string) error {
 	if strings.HasPrefix(strings.ToUpper(key), "AGE-SECRET-KEY-") {
 		return errors.New("this is a private key, which must stay outside the cluster; use the public key, from age-keygen -y FILE")

@@ -6,41 +6,41 @@ import (
 	"time"
 )
 
-// An ImageState is what is known of an image.
+// An ImageState is the known condition of an image.
 type ImageState string
 
 // Only images that are good or proven count.
 const (
-	Incomplete ImageState = "incomplete" // being written, or left by a run that broke off
-	Good       ImageState = "good"       // read back where it lies, and the same as what was read on the node
+	Incomplete ImageState = "incomplete" // being written, or left by an aborted run
+	Good       ImageState = "good"       // read back from the store and identical to the source
 	Proven     ImageState = "proven"     // good, and a test has restored it
-	Damaged    ImageState = "damaged"    // was good, and cannot be read correctly any more
+	Damaged    ImageState = "damaged"    // was good, but no longer reads back correctly
 	Unknown    ImageState = "unknown"    // its record could not be read just now
 )
 
 // Counts reports whether a node can be restored from such an image.
 func (s ImageState) Counts() bool { return s == Good || s == Proven }
 
-// leftovers is how long an incomplete image stays after the last write.
+// leftovers is how long an incomplete image is kept after its last write.
 const leftovers = 24 * time.Hour
 
-// An Image is what the rules need to know of an image.
+// An Image holds the facts about an image that the retention rules need.
 type Image struct {
 	Number   uint64 // from the store's counter: later images have higher numbers
 	State    ImageState
 	Keep     bool          // an administrator has marked it (KEEP=yes)
-	Accepted bool          // an administrator has said that the data looks like this now (ACCEPT=yes)
-	Used     bool          // somebody reads or writes it
+	Accepted bool          // an administrator has confirmed the changed data (ACCEPT=yes)
+	Used     bool          // being read or written
 	Idle     time.Duration // since the last write
 
 	Files    int64     // regular files
-	Bytes    int64     // of their content
-	Overhead int64     // how much of Bytes may be the archive's own, if only its length is known
-	Stored   int64     // the room that it takes
+	Bytes    int64     // size of their content
+	Overhead int64     // possible archive overhead in Bytes, if only its length is known
+	Stored   int64     // space used in the store
 	Packing  string    // its compression
-	Compared bool      // with the image before
-	Sudden   bool      // it differs suddenly from that one
-	Baseline *Baseline // nil: an older version made it
+	Compared bool      // compared with the previous image
+	Sudden   bool      // differs sharply from that image
+	Baseline *Baseline // nil if an older version created the image
 	Unread   bool      // its record is lost, so nothing is known of its content
 }
 
@@ -50,23 +50,23 @@ func oldestFirst(images []Image) []Image {
 	return slices.SortedStableFunc(slices.Values(images), func(a, b Image) int { return cmp.Compare(a.Number, b.Number) })
 }
 
-// Prune lists the images of one subject that may be deleted, oldest first, and those that an administrator must look at.
+// Prune lists the images of one subject that may be deleted, oldest first, and those that an administrator must check.
 //
-// The newest keep sound images stay (at least 1): those that count, have content and have not collapsed. After a sudden
-// change, as many stay from before it. Collapsed, empty and damaged images never push out sound ones, but have places
-// of their own, so that they cannot fill the store. An incomplete image goes a day after its last write. What
-// indispensable names always stays.
+// It retains the newest keep sound images (at least 1). An image is sound if it counts, has content and has not
+// collapsed. After a sudden change, it retains as many again from before the change. Collapsed, empty and damaged
+// images never displace sound ones, but have their own quotas so that they cannot fill the store. An incomplete image
+// is deleted a day after its last write. Images named by indispensable are always retained.
 func Prune(images []Image, keep int) (deletable, suspects []uint64) {
 	keep, images = max(keep, 1), oldestFirst(images)
 	review := Judge(images)
 	stay := indispensable(images, review)
-	// The first alarm has named an image, which must be there when somebody reads it.
+	// Keep the image that the first alarm named, so that it still exists when the alarm is read.
 	stay[review.Next.Changed] = stay[review.Next.Changed] || review.Changed(review.Next.Changed)
 	newestSound, _ := last(images, func(i Image) bool { return i.State.Counts() && review.sound(i) })
 	if k := slices.IndexFunc(images, func(i Image) bool { return i.Number > newestSound.Number && review.Collapsed[i.Number] != "" }); k >= 0 {
 		stay[images[k].Number] = true
 	}
-	var counting, filled, sound, before, damaged int // how many of each are newer
+	var counting, filled, sound, before, damaged int // counts of newer images of each kind
 	for _, i := range slices.Backward(images) {
 		goes := false
 		switch {
@@ -100,9 +100,9 @@ func Prune(images []Image, keep int) (deletable, suspects []uint64) {
 	return deletable, suspects
 }
 
-// MakeRoom lists what may be deleted of a subject whose next image does not fit into the store, oldest first. Only one
-// try of a subject runs at a time, so its incomplete images are left over. keep images stay, and those that Prune
-// keeps in addition now count among them.
+// MakeRoom lists the images that may be deleted, oldest first, when a subject's next image does not fit into the store.
+// Only one attempt per subject runs at a time, so its incomplete images are leftovers. It retains keep images, and the
+// extra ones that Prune retains now count towards that number.
 func MakeRoom(images []Image, keep int) (deletable []uint64) {
 	keep, images = max(keep, 1), oldestFirst(images)
 	review := Judge(images)
@@ -117,7 +117,7 @@ func MakeRoom(images []Image, keep int) (deletable []uint64) {
 			kept++
 		}
 	}
-	// What a collapse has left may be the real data after all, and then no other image has its newest state.
+	// A collapsed image may hold the real data after all, in which case no other image has the latest state.
 	if i, found := last(images, func(i Image) bool { return i.State.Counts() && i.Bytes > 0 }); found && !stay[i.Number] && kept < keep {
 		stay[i.Number] = true
 		kept++
@@ -143,7 +143,7 @@ func (r Review) sound(i Image) bool {
 	return r.Collapsed[i.Number] == "" && (i.Bytes > 0 || r.Next.Bytes == 0) && (i.Files > 0 || r.Next.Files == 0 && !r.anyFiles)
 }
 
-// indispensable are the images that stay however many there are and however full the store is.
+// indispensable returns the images that are kept regardless of their number and of how full the store is.
 func indispensable(images []Image, review Review) map[uint64]bool {
 	stay, b := map[uint64]bool{}, review.Next
 	newest := func(is func(Image) bool) {
@@ -164,8 +164,8 @@ func indispensable(images []Image, review Review) map[uint64]bool {
 	if b.Guard != GuardNone && b.Files >= leastFiles {
 		newest(func(i Image) bool { return review.sound(i) && i.Files >= b.Files-b.Files/10 })
 	}
-	// A path that has left the job may have been mistyped, or replaced where it was to be added to. The totals need not
-	// show that, so its last image stays until a later one is accepted.
+	// A path dropped from the job may have been mistyped, or replaced when the user meant to add to the list. The
+	// totals may not show that, so its last image is kept until a later one is accepted.
 	var newer []string
 	for _, i := range slices.Backward(images) {
 		if b.Guard == GuardNone || i.Number < b.Since || i.Baseline == nil || !i.State.Counts() || !review.sound(i) {
@@ -194,5 +194,5 @@ func last(images []Image, is func(Image) bool) (Image, bool) {
 	return Image{}, false
 }
 
-// Room is how much free space a store needs before a run begins, given the size of the subject's last image.
+// Room returns the free space that a store needs before a run starts, given the size of the subject's last image.
 func Room(last int64) int64 { return last + last/5 }

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A shelf is the images of one subject.
+// A shelf holds the images of one subject.
 type shelf struct {
 	images []Image
 	keep   int
@@ -16,7 +16,7 @@ type shelf struct {
 	number uint64
 }
 
-// add makes an image, prunes, and returns the doubt about it.
+// add creates an image, prunes, and returns the doubt about the new image.
 func (s *shelf) add(files, bytes int64, sudden bool) string {
 	b := Judge(s.images).Next
 	b.Guard = s.guard
@@ -62,14 +62,14 @@ func TestACollapsePushesNothingOut(t *testing.T) {
 				}
 			}
 			s.has(t, 1, 2, 3, 11, 12)
-			s.images[2].Accepted = true // the one that the first alarm has named
+			s.images[2].Accepted = true // the image named by the first alarm
 			for range 4 {
 				if doubt := s.add(c.filesAfter, c.bytesAfter, false); doubt != "" {
 					t.Fatal(doubt)
 				}
 			}
 			if c.filesAfter == 0 {
-				s.has(t, 1, 2, 12, 15, 16) // accepted or not, an image without files replaces none with files
+				s.has(t, 1, 2, 12, 15, 16) // an empty image never replaces one with files, even if accepted
 			} else {
 				s.has(t, 15, 16)
 			}
@@ -131,7 +131,8 @@ func TestUnreadableImagesDoNotLowerTheBar(t *testing.T) {
 	}
 }
 
-// A store goes through random days. Whatever is deleted, what must never go is still there, and the rest is bounded.
+// Over a random sequence of days, pruning never deletes an indispensable image and keeps the number of other images
+// bounded.
 func TestPruneKeepsWhatMustStay(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := shelf{keep: rapid.IntRange(1, 4).Draw(t, "keep")}

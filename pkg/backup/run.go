@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// A State is how far a part of a run is.
+// A State is the progress of one part of a run.
 type State string
 
-// A part begins as Waiting. Lost and Failed parts are tried again until they are Final.
+// A part starts as Waiting. Lost and Failed parts are retried until they are Final.
 const (
 	Waiting State = "waiting" // for its turn, or until the cluster is stable
 	Running State = "running"
@@ -21,16 +21,17 @@ const (
 	Success State = "success" // a good image is in the store, or the site's own program has reported success
 )
 
-// rank orders the states of one try: later news has a higher rank, and what a node reports outranks what the leader concluded.
+// rank orders the states of one attempt. Later states rank higher, and a node's report outranks the leader's
+// conclusion.
 var rank = map[State]int{Waiting: 0, Running: 1, Lost: 2, Stopped: 3, Failed: 4, Success: 5}
 
 // A Part is the backup of one subject in one run. Nodes report it in the same form.
 type Part struct {
 	Of    string `json:"of"`            // the node, the volume group, or the job itself
-	Try   int    `json:"try,omitempty"` // the first try is 1
+	Try   int    `json:"try,omitempty"` // attempt number, starting at 1
 	State State  `json:"state"`
-	Final bool   `json:"final,omitempty"` // there is no further try. A node sets it if another try would fail in the same way
-	Node  string `json:"node,omitempty"`  // the node that does it
+	Final bool   `json:"final,omitempty"` // no more attempts; a node sets it if a retry would fail the same way
+	Node  string `json:"node,omitempty"`  // the node that runs it
 
 	Begun   time.Time `json:"begun,omitzero"`
 	Ended   time.Time `json:"ended,omitzero"`
@@ -38,15 +39,15 @@ type Part struct {
 	Files   int64     `json:"files,omitempty"`   // files read from the source
 	Checked int64     `json:"checked,omitempty"` // bytes read back from the store
 	Changed int64     `json:"changed,omitempty"` // files that changed or vanished while they were read
-	Size    int64     `json:"size,omitempty"`    // of the image
-	Image   uint64    `json:"image,omitempty"`   // its number in the store
+	Size    int64     `json:"size,omitempty"`    // size of the image
+	Image   uint64    `json:"image,omitempty"`   // the image's number in the store
 	Reason  string    `json:"reason,omitempty"`  // why it has failed, was lost or was stopped
 }
 
-// Done reports whether nothing more will be done for the part.
+// Done reports whether the part is finished and will not be retried.
 func (p Part) Done() bool { return p.State == Success || p.State == Stopped || p.Final }
 
-// compare orders all news of a part. Success in any try beats everything else, because the image is there.
+// compare orders the updates of a part. Success in any attempt beats everything else, because the image exists.
 func compare(a, b Part) int {
 	flag := func(b bool) int {
 		if b {
@@ -77,18 +78,18 @@ func compare(a, b Part) int {
 type Run struct {
 	ID      string    `json:"id"` // job and planned time, the same on every node
 	Job     string    `json:"job"`
-	Planned time.Time `json:"planned"`        // for a run by hand: when it was ordered
-	Begun   time.Time `json:"begun"`          // when the leader made it
+	Planned time.Time `json:"planned"`        // for a manual run, when it was requested
+	Begun   time.Time `json:"begun"`          // when the leader created it
 	Stop    bool      `json:"stop,omitempty"` // an operator has stopped it
 	Parts   []Part    `json:"parts"`          // one for each subject, in the order of their names
 }
 
-// RunID names the run of a job for a planned time.
+// RunID returns the ID of a job's run for a planned time.
 func RunID(job string, planned time.Time) string {
 	return job + "@" + planned.UTC().Format("20060102T150405Z")
 }
 
-// NewRun is a run of which nothing has begun.
+// NewRun returns a run in which no part has started.
 func NewRun(job string, planned time.Time, subjects []string, now time.Time) Run {
 	r := Run{ID: RunID(job, planned), Job: job, Planned: planned.UTC(), Begun: now.UTC()}
 	for _, of := range slices.Compact(slices.Sorted(slices.Values(subjects))) {
@@ -97,7 +98,8 @@ func NewRun(job string, planned time.Time, subjects []string, now time.Time) Run
 	return r
 }
 
-// Note takes news of a part and reports whether it told anything new. News may come in any order and more than once.
+// Note applies an update of a part and reports whether it changed anything. Updates may arrive in any order and more
+// than once.
 func (r *Run) Note(news Part) bool {
 	i, found := slices.BinarySearchFunc(r.Parts, news.Of, func(p Part, of string) int { return strings.Compare(p.Of, of) })
 	switch {
@@ -112,7 +114,7 @@ func (r *Run) Note(news Part) bool {
 	return true
 }
 
-// Merge takes what another member has stored of the same run, and reports whether it told anything new.
+// Merge merges another member's copy of the same run and reports whether it changed anything.
 func (r *Run) Merge(other Run) bool {
 	if other.ID != r.ID {
 		return false
@@ -128,7 +130,7 @@ func (r *Run) Merge(other Run) bool {
 	return changed
 }
 
-// Done reports whether nothing more will be done.
+// Done reports whether the run is finished.
 func (r Run) Done() bool {
 	return !slices.ContainsFunc(r.Parts, func(p Part) bool { return !p.Done() })
 }
@@ -153,20 +155,21 @@ func (r Run) State() State {
 	return state
 }
 
-// Rules are a job's attributes that decide how its runs go.
+// Rules are the attributes of a job that govern its runs.
 type Rules struct {
-	Parallel int           // how many parts run at once; 0: all
-	Retry    int           // how many further tries a part gets
-	Timeout  time.Duration // of one try, and for how long a part may wait; 0: no limit
+	Parallel int           // concurrent parts; 0 means all
+	Retry    int           // retries per part
+	Timeout  time.Duration // for one attempt, and for a part's wait; 0 means none
 }
 
-// reportGrace is how long after its timeout a part's node has time to report the failure.
+// reportGrace is how long after a part's timeout its node may take to report the failure.
 const reportGrace = 10 * time.Minute
 
-// A NodeState is what the leader knows of a node.
+// A NodeState is the leader's view of a node.
 type NodeState int
 
-// A silent node may still be working, so its part waits until the node answers, is known to be down, or the time is over.
+// A silent node may still be working, so its part waits until the node answers, the node is known to be down, or the
+// timeout expires.
 const (
 	Silent NodeState = iota
 	Up
@@ -176,15 +179,17 @@ const (
 // Seen is the cluster as the leader sees it now.
 type Seen struct {
 	Stable bool // no group moves, and no node is joining or failing
-	// Lasting means that the cluster has not been stable for long. It may wait for an operator for days, and its nodes need backups, too.
+	// Lasting means that the cluster has been unstable for a long time. It may wait for an operator for days, and its
+	// nodes still need backups.
 	Lasting bool
 	Nodes   map[string]NodeState // a missing node is silent
-	Home    map[string]string    // the node that has each subject now; a subject without one is nowhere
+	Home    map[string]string    // each subject's current node, if it has one
 }
 
-// Advance decides what happens next and lists what to ask the nodes for. If a part's state is Running, its node begins this try if it has not
-// yet, and reports on it. If it is Stopped, its node ends it, and reports. Nodes know a try by run, subject and number, and begin it once, so
-// the caller repeats the questions in each pass, and after a change of the leader too. Store the run before asking.
+// Advance decides the next step and returns the requests to send to the nodes. For a Running part, the node starts this
+// attempt if it has not already, and reports on it. For a Stopped part, the node stops it and reports. Nodes identify
+// an attempt by run, subject and number and start it only once, so the caller repeats the requests in each pass and
+// after a change of leader. Store the run before sending them.
 func (r *Run) Advance(rules Rules, seen Seen, now time.Time) (ask []Part) {
 	now = now.UTC()
 	running, active := 0, r.Begun
@@ -220,7 +225,7 @@ func (r *Run) Advance(rules Rules, seen Seen, now time.Time) (ask []Part) {
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
-// lost ends a running try of which nothing will come.
+// lost ends a running attempt that will produce no result.
 func lost(p Part, rules Rules, seen Seen, now time.Time) Part {
 	switch {
 	case seen.Nodes[p.Node] == Down:
@@ -234,7 +239,7 @@ func lost(p Part, rules Rules, seen Seen, now time.Time) Part {
 	return p
 }
 
-// giveUp ends a part that waits for a try which will not come. After a failed try, that try's reason stays.
+// giveUp ends a part that waits for an attempt that will never start. If an earlier attempt failed, its reason is kept.
 func (r *Run) giveUp(p Part, rules Rules, seen Seen, stuck bool, now time.Time) Part {
 	home, state, reason := seen.Home[p.Of], Failed, ""
 	switch {

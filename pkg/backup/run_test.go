@@ -31,7 +31,7 @@ func drawPart(t *rapid.T) Part {
 	}
 }
 
-// Whoever has received the same news has the same run, whatever the order, the repetitions, and the way it came.
+// Members that receive the same updates end up with the same run, regardless of order, duplicates and route.
 func TestNewsInAnyOrder(t *testing.T) {
 	start := at("2026-03-02 02:00:00")
 	rapid.Check(t, func(t *rapid.T) {
@@ -65,8 +65,9 @@ func TestNewsInAnyOrder(t *testing.T) {
 	})
 }
 
-// A simulated cluster does what the leader asks, while nodes fail and return, groups move, leaders change, and an operator may stop the run.
-// The run always ends. No more parts run at once than allowed, and only where the subject is. No try begins twice.
+// A simulated cluster follows the leader's requests while nodes fail and return, groups move, leaders change, and an
+// operator may stop the run. The run always finishes. Parts respect the concurrency limit and run only on the subject's
+// node. No attempt starts twice.
 func TestEachRunEnds(t *testing.T) {
 	subjects := []string{"data", "node1", "node2", "node3"}
 	rapid.Check(t, func(t *rapid.T) {
@@ -75,8 +76,8 @@ func TestEachRunEnds(t *testing.T) {
 		run := NewRun("system", now, subjects, now)
 		stored := run // another member's older copy
 		seen := Seen{Stable: true, Nodes: map[string]NodeState{"node1": Up, "node2": Up, "node3": Up}, Home: map[string]string{"data": "node1", "node1": "node1", "node2": "node2", "node3": "node3"}}
-		working := map[string]Part{}                   // what nodes do, by subject and try
-		calm := rapid.IntRange(0, 100).Draw(t, "calm") // from then on everything stays as it is, good or bad
+		working := map[string]Part{}                   // work in progress, by subject and attempt
+		calm := rapid.IntRange(0, 100).Draw(t, "calm") // nothing changes after this step, for better or worse
 		for step := 0; !run.Done(); step++ {
 			if step > 400 {
 				t.Fatalf("after %s the run has not ended: %s", now.Sub(run.Begun), text(t, run))
@@ -191,7 +192,8 @@ func TestReasonsAndSum(t *testing.T) {
 	}
 }
 
-// A cluster that stays unstable, because it waits for an operator, still gets its backups. A group that is nowhere may still come.
+// A cluster that stays unstable while it waits for an operator is still backed up. A group that runs nowhere may yet
+// come online.
 func TestAnUnstableClusterIsBackedUp(t *testing.T) {
 	now := at("2026-03-02 02:00:00")
 	run := NewRun("system", now, []string{"node1", "data"}, now)

@@ -11,24 +11,24 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/zone"
 )
 
-// ClockError is how far ahead of the present a stored time may lie before it counts as written by a wrong clock.
+// ClockError is how far in the future a stored time may be before it is attributed to a wrong clock.
 const ClockError = 24 * time.Hour
 
-// minSlack is the least time that a run gets before its subject is overdue.
+// minSlack is the minimum time that a run gets before its subject is overdue.
 const minSlack = time.Minute
 
-// A Schedule says when a job runs: cron's five fields (minute, hour, day of the month, month, day of the week), or @hourly, @daily,
-// @weekly, @monthly or @yearly. As in cron, a job runs when either of the two days fits, if both are given. The zero
-// Schedule never runs by itself.
+// A Schedule says when a job runs: cron's five fields (minute, hour, day of the month, month, day of the week), or
+// @hourly, @daily, @weekly, @monthly or @yearly. As in cron, if both day fields are given, the job runs when either
+// matches. The zero Schedule never runs by itself.
 //
-// Its times are UTC, unless it is In a zone. A time that the clocks skip there comes when they jump, and one that they
-// repeat comes only the first time.
+// Times are in UTC unless In sets a zone. A time that the zone's clocks skip is due when they jump, and a time that
+// they repeat is due only the first time.
 type Schedule struct {
 	expr string
 	zone zone.Zone
 }
 
-// In is the same schedule by the clocks of a zone.
+// In returns the same schedule in the given zone.
 func (s Schedule) In(z zone.Zone) Schedule { return Schedule{s.expr, z} }
 
 var (
@@ -69,10 +69,10 @@ func ParseSchedule(text string) (Schedule, error) {
 	return s, nil
 }
 
-// String is the schedule as it was written.
+// String returns the schedule as it was written.
 func (s Schedule) String() string { return s.expr }
 
-// Next is the first planned time after a moment; zero if there is none.
+// Next returns the first planned time after the given one, or zero if there is none.
 func (s Schedule) Next(after time.Time) time.Time {
 	if s.expr == "" {
 		return time.Time{}
@@ -85,11 +85,11 @@ func (s Schedule) Next(after time.Time) time.Time {
 		if at := s.zone.Moment(next); at.After(after) {
 			return at
 		}
-		reading = next // it came in the first pass of a repeated hour
+		reading = next // already due in the first pass of a repeated hour
 	}
 }
 
-// newest is the last planned time that is not after the moment; zero if there is none.
+// newest returns the last planned time at or before now, or zero if there is none.
 func (s Schedule) newest(now time.Time) time.Time {
 	if s.expr == "" {
 		return time.Time{}
@@ -100,7 +100,7 @@ func (s Schedule) newest(now time.Time) time.Time {
 		return time.Time{}
 	}
 	last = s.zone.Moment(last.Truncate(time.Minute))
-	if s.zone.Moment(reading).Before(now) { // the second pass of a repeated hour: later readings have come already
+	if s.zone.Moment(reading).Before(now) { // second pass of a repeated hour: later clock times have already occurred
 		for next := s.Next(last); !next.IsZero() && !next.After(now); next = s.Next(next) {
 			last = next
 		}
@@ -108,13 +108,14 @@ func (s Schedule) newest(now time.Time) time.Time {
 	return last
 }
 
-// Due tells whether a run is due, and for which planned time. last is the planned time of the newest run, or the moment when the job
-// was defined if it never ran. Each planned time is due once. If several have passed, only the newest is due, so that missed runs are
-// made up once.
+// Due reports whether a run is due, and for which planned time. last is the planned time of the newest run, or the time
+// when the job was defined if it never ran. Each planned time is due once. If several have passed, only the newest is
+// due, so that missed runs are made up once.
 //
-// A clock that is set back repeats no run. If last lies more than ClockError ahead, a wrong clock wrote it, and a run is due at once.
+// Setting the clock back does not repeat a run. If last is more than ClockError in the future, a wrong clock wrote it,
+// and a run is due at once.
 //
-// The answer stays the same until Next(now), so nobody needs to ask in each pass.
+// The result does not change until Next(now), so the caller need not ask in each pass.
 func (s Schedule) Due(last, now time.Time) (planned time.Time, due bool) {
 	planned = s.newest(now)
 	if planned.IsZero() || !planned.After(last) && !last.After(now.Add(ClockError)) {
@@ -123,9 +124,10 @@ func (s Schedule) Due(last, now time.Time) (planned time.Time, due bool) {
 	return planned, true
 }
 
-// Limit is the moment from which a subject is overdue: no newer image is good, although one should be. good is the planned time of the run
-// that made the newest good image, or the moment when the job was defined if there is none. The limit is maxAge later. If maxAge is 0, it
-// lies half a period after the next planned time. It is zero if nothing is expected.
+// Limit returns the time from which a subject is overdue, meaning that a newer good image should exist but does not.
+// good is the planned time of the run that created the newest good image, or the time when the job was defined if there
+// is none. The limit is maxAge after that. If maxAge is 0, it is half a period after the next planned time. Limit
+// returns zero if no image is expected.
 func (s Schedule) Limit(good time.Time, maxAge time.Duration) time.Time {
 	if maxAge > 0 {
 		return good.Add(maxAge)

@@ -75,7 +75,7 @@ func field(t *rapid.T, name string, lo, hi int) (text string, fits func(int) boo
 	}
 }
 
-// The planned times are those that a search through all minutes finds.
+// The planned times match those found by a brute-force search through all minutes.
 func TestPlannedTimes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		minute, fitsMinute := field(t, "minute", 0, 59)
@@ -105,8 +105,8 @@ func TestPlannedTimes(t *testing.T) {
 	})
 }
 
-// While the clock goes on, stands still, jumps ahead or is set back by less than a day, no planned time has two runs, and after each look no
-// planned time is left over.
+// Whether the clock advances, stands still, jumps ahead or is set back by less than a day, no planned time runs twice,
+// and none is left over after a check.
 func TestEachPlannedTimeIsDueOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := schedule(t, rapid.SampledFrom([]string{"* * * * *", "*/7 * * * *", "0 2 * * *", "@hourly", "30 1 * * 1-5", "0 0 1 * *"}).Draw(t, "schedule"))
@@ -167,10 +167,10 @@ func TestOverdue(t *testing.T) {
 		limit          string
 	}{
 		{"0 2 * * *", "2026-03-02 02:00:00", 0, "2026-03-03 14:00:00"},
-		{"0 2 * * *", "2026-03-02 11:00:00", 0, "2026-03-03 14:00:00"}, // by hand
+		{"0 2 * * *", "2026-03-02 11:00:00", 0, "2026-03-03 14:00:00"}, // a manual run
 		{"0 2 * * *", "2026-03-02 02:00:00", 72 * time.Hour, "2026-03-05 02:00:00"},
-		{"0 2 * * 1-5", "2026-03-05 02:00:00", 0, "2026-03-06 14:00:00"}, // Thursday: Friday's must come
-		{"0 2 * * 1-5", "2026-03-06 02:00:00", 0, "2026-03-09 14:00:00"}, // Friday: Monday's must come
+		{"0 2 * * 1-5", "2026-03-05 02:00:00", 0, "2026-03-06 14:00:00"}, // Thursday: Friday's run is expected
+		{"0 2 * * 1-5", "2026-03-06 02:00:00", 0, "2026-03-09 14:00:00"}, // Friday: Monday's run is expected
 		{"* * * * *", "2026-03-02 02:00:00", 0, "2026-03-02 02:02:00"},
 		{"", "2026-03-02 02:00:00", time.Hour, "2026-03-02 03:00:00"},
 	} {

@@ -5,17 +5,17 @@ import (
 	"strings"
 )
 
-// A Store is where the images of jobs lie, as the cluster's definition has it: in a Directory, on Nodes, or on a server with a URL.
+// A Store defines where the images of jobs are kept: in a Directory, on Nodes, or on a server with a URL.
 type Store struct {
 	Name string `json:"name"`
 	// Directory is an absolute path, the same on all nodes. Without Nodes, the same file system is mounted there everywhere.
 	Directory string   `json:"directory,omitempty"`
-	Nodes     []string `json:"nodes,omitempty"`    // keep each other's images, each in the Directory on a disk of its own
+	Nodes     []string `json:"nodes,omitempty"`    // keep each other's images, in Directory on a local disk
 	URL       string   `json:"url,omitempty"`      // sftp://USER@HOST:PORT/PATH or nfs://HOST/PATH
-	KeyFile   string   `json:"key_file,omitempty"` // a private key for SSH, on each node; empty: root's own
+	KeyFile   string   `json:"key_file,omitempty"` // SSH private key on each node; default is root's key
 }
 
-// Where is the directory or the URL.
+// Where returns the directory or the URL.
 func (s *Store) Where() string {
 	if s.URL != "" {
 		return s.URL
@@ -23,7 +23,7 @@ func (s *Store) Where() string {
 	return s.Directory
 }
 
-// Check tells each thing that is wrong with the store by itself, as Job.Check does.
+// Check validates the store in isolation, like Job.Check.
 func (s *Store) Check(add func(key, want, format string, args ...any)) {
 	if (s.Directory == "") == (s.URL == "") {
 		add("directory", "a directory, or a URL such as sftp://backup@server/export/backup", "a store has one of the two")
@@ -52,7 +52,7 @@ func absolute(path string) bool {
 	return strings.HasPrefix(path, "/") && path != "/" && !strings.Contains(path+"/", "/./") && !strings.Contains(path+"/", "/../") && !strings.Contains(path, "//")
 }
 
-// CheckURL refuses what is not the address of a directory on a server. It never repeats a password.
+// CheckURL checks that text is the address of a directory on a server. The error never includes a password.
 func CheckURL(text string) error {
 	scheme, rest, _ := strings.Cut(text, "://")
 	server, path, _ := strings.Cut(rest, "/")

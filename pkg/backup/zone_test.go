@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The leader looks each minute, through the nights in which the clocks of Berlin change.
+// The leader checks every minute through the nights when the clocks change in Berlin.
 func TestRunsInSkippedAndRepeatedHoursHappenOnce(t *testing.T) {
 	for _, c := range []struct {
 		at, from string

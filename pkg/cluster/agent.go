@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// An application is started, stopped and watched by scripts of the administrator, or by an agent that somebody wrote for its
-// kind. An agent is named as Pacemaker's users name it: class, provider, type.
+// An application is started, stopped and monitored either by the administrator's scripts or by an agent written for
+// that kind of application. Agents are named as in Pacemaker: class, provider, type.
 
 // The classes of agents.
 const (
 	AgentOCF     = "ocf"     // ocf:heartbeat:nginx: a resource agent below /usr/lib/ocf/resource.d
 	AgentSystemd = "systemd" // systemd:nginx.service: a unit of the system's service manager
-	AgentUser    = "user"    // user:NAME: a resource type of the administrator's own, below /etc/holdfast/types
+	AgentUser    = "user"    // user:NAME: a custom resource type below /etc/holdfast/types
 	AgentSRC     = "src"     // src:NAME: a subsystem of AIX's System Resource Controller
 )
 
-// DefaultAgentMonitorInterval is how often the agent of an application is asked that has no monitor of its own.
+// DefaultAgentMonitorInterval is how often the agent is polled if the application has no monitor of its own.
 const DefaultAgentMonitorInterval = 10 * time.Second
 
-// OwnTimes reports whether the application's agent knows itself how long it may take to start and stop.
+// OwnTimes reports whether the application's agent supplies its own start and stop timeouts.
 func (a *ApplicationController) OwnTimes() bool {
 	return a.Agent != "" && !strings.HasPrefix(a.Agent, AgentSRC+":")
 }
@@ -30,8 +30,8 @@ func (a *ApplicationController) OwnTimes() bool {
 // An AgentName is the parsed name of an agent.
 type AgentName struct {
 	Class    string // one of the above
-	Provider string // of an OCF agent: heartbeat, pacemaker, ...
-	Type     string // nginx; of systemd: the unit, with its suffix
+	Provider string // for an OCF agent: heartbeat, pacemaker, ...
+	Type     string // nginx; for systemd, the unit with its suffix
 }
 
 const (
@@ -39,8 +39,8 @@ const (
 	maxUnit      = 255
 )
 
-// spelled reports whether a word consists of letters, digits and what else is named, begins with a letter or digit, and is not
-// too long.
+// spelled reports whether s consists of letters, digits and the characters in also, starts with a letter or digit, and
+// is not too long.
 func spelled(s, also string, longest int) bool {
 	if s == "" || len(s) > longest {
 		return false
@@ -56,7 +56,8 @@ func spelled(s, also string, longest int) bool {
 
 func agentWord(s string) bool { return spelled(s, "_.-", maxAgentPart) }
 
-// parameterName is one that can stand in an environment variable's name; some agents have a - in theirs.
+// parameterName reports whether s can be part of an environment variable's name. Some agents use a - in their parameter
+// names.
 func parameterName(s string) bool {
 	return spelled(strings.TrimLeft(s, "_"), "_-", maxAgentPart) && (s[0] < '0' || s[0] > '9')
 }
@@ -108,7 +109,7 @@ func ParseAgent(s string) (AgentName, error) {
 		DidYouMean(class, []string{AgentOCF, AgentSystemd, AgentUser, AgentSRC}), forms)
 }
 
-// String is the name as it is written in a definition.
+// String returns the name as it is written in a definition.
 func (a AgentName) String() string {
 	if a.Class == AgentOCF {
 		return a.Class + ":" + a.Provider + ":" + a.Type
@@ -116,8 +117,9 @@ func (a AgentName) String() string {
 	return a.Class + ":" + a.Type
 }
 
-// MonitorsOf lists the monitors of an application, resolved. One that is run by an agent and has no monitor is watched by its
-// agent: every 10 s, restarted three times, then moved. A subsystem of AIX is watched only by the monitors that it is given.
+// MonitorsOf returns the resolved monitors of an application. An application that has an agent but no monitor is
+// monitored by its agent: checked every 10 s, restarted three times, then moved. An AIX subsystem has only the monitors
+// that are configured for it.
 func (d *Definition) MonitorsOf(a *ApplicationController) []ApplicationMonitor {
 	var out []ApplicationMonitor
 	for _, name := range a.Monitors {
@@ -138,7 +140,7 @@ func (m *ApplicationMonitor) WatchesStart() bool {
 	return m.Type == "process" && len(m.Processes) == 0 && m.PIDFile == ""
 }
 
-// agent checks what an application that is run by an agent may have.
+// agent validates the settings of an application that is run by an agent.
 func (v resourceRules) agent(p string, a *ApplicationController) {
 	name, err := ParseAgent(a.Agent)
 	if err != nil {
@@ -172,7 +174,7 @@ func (v resourceRules) agent(p string, a *ApplicationController) {
 	}
 }
 
-// agentMonitors checks that only applications with an agent are watched by theirs.
+// agentMonitors checks that agent monitors are used only by applications that have an agent.
 func (v resourceRules) agentMonitors(p string, a *ApplicationController) {
 	if a.Agent != "" {
 		return
@@ -184,7 +186,8 @@ func (v resourceRules) agentMonitors(p string, a *ApplicationController) {
 	}
 }
 
-// MayRun reports whether an application could run on a node: it is in a group of the node's, or in none yet.
+// MayRun reports whether an application could run on a node, that is, whether it is in one of the node's groups or in
+// no group yet.
 func (d *Definition) MayRun(node, application string) bool {
 	for i := range d.ResourceGroups {
 		if g := &d.ResourceGroups[i]; slices.Contains(g.Applications, application) {

@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// Store is a place for images of backups. It has its rules in package backup.
+// Store is a location for backup images. Package backup has its rules.
 type Store = backup.Store
 
-// Backup is a job that makes images.
+// Backup is a job that creates images.
 type Backup = backup.Job
 
-// Store finds a store of backups by its name; for an empty name, the only one there is.
+// Store finds a backup store by name. An empty name selects the store if there is only one.
 func (d *Definition) Store(name string) *Store {
 	if name == "" && len(d.Stores) == 1 {
 		return &d.Stores[0]

@@ -10,7 +10,7 @@ import (
 func TestBackups(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(d *Definition, b *Backup)
-		want   string // a part of the only problem; empty: there is none
+		want   string // substring of the only problem; empty if there is none
 	}{
 		"files":                      {func(*Definition, *Backup) {}, ""},
 		"whole nodes":                {func(_ *Definition, b *Backup) { b.Files = nil }, ""},
@@ -36,7 +36,7 @@ func TestBackups(t *testing.T) {
 	}
 }
 
-// A job that was for one node or group alone goes with it: otherwise it would back up everything.
+// A job limited to one node or group is deleted with it, because it would otherwise back up everything.
 func TestBackupsGoWithWhatTheyAreFor(t *testing.T) {
 	d := &Definition{Nodes: []Node{{Name: "n1"}}, ResourceGroups: []ResourceGroup{{Name: "g"}}, Stores: []Store{{Name: "s"}},
 		Backups: []Backup{{Name: "one", Nodes: []string{"n1"}}, {Name: "two", Nodes: []string{"n1", "n2"}}, {Name: "group", ResourceGroup: "g"}, {Name: "all", Store: "s"}}}

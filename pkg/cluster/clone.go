@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Clone returns a deep copy: no change to one can be seen in the other.
+// Clone returns a deep copy that shares no memory with the original.
 func (d *Definition) Clone() *Definition {
 	if d == nil {
 		return nil
@@ -78,8 +78,8 @@ func (d *Definition) Clone() *Definition {
 	return &c
 }
 
-// Equal reports whether two definitions mean the same: defaults that one leaves out and the other writes down do not
-// differ, nor do empty and missing lists. The order of lists counts, because it is the order of priorities and listings.
+// Equal reports whether two definitions mean the same. An omitted default equals an explicit one, and an empty list
+// equals a missing one. List order matters, because it determines priorities and listings.
 func (d *Definition) Equal(o *Definition) bool {
 	if d == nil || o == nil {
 		return d == o

@@ -7,20 +7,20 @@ import (
 	"time"
 )
 
-// The bounds of file collections. MaxCollectionFile is what one message between nodes carries; larger things are data, and data
-// belongs on a shared file system.
+// The limits of file collections. MaxCollectionFile is the size that one message between nodes can carry. Anything
+// larger is data, which belongs on a shared file system.
 const (
 	MaxCollections     = 64
-	MaxCollectionFiles = 256       // files of one collection
-	MaxCollectionFile  = 512 << 10 // bytes of one file
+	MaxCollectionFiles = 256       // files per collection
+	MaxCollectionFile  = 512 << 10 // bytes per file
 )
 
-// FileCollection is the collection of that name, nil if there is none.
+// FileCollection returns the named collection, or nil if there is none.
 func (d *Definition) FileCollection(name string) *FileCollection {
 	return find(d.FileCollections, name, func(f *FileCollection) string { return f.Name })
 }
 
-// On lists the nodes on which the collection's files are to be the same.
+// On lists the nodes on which the collection's files are kept identical.
 func (f *FileCollection) On(d *Definition) []string {
 	if len(f.Nodes) > 0 {
 		return slices.Clone(f.Nodes)
@@ -28,7 +28,7 @@ func (f *FileCollection) On(d *Definition) []string {
 	return d.NodeNames()
 }
 
-// ComparesEvery is how often collections that keep themselves in step are compared.
+// ComparesEvery returns how often automatically synchronised collections are compared.
 func (s *Settings) ComparesEvery() time.Duration {
 	if s.CollectionInterval == 0 {
 		return DefaultCollectionInterval
@@ -36,7 +36,7 @@ func (s *Settings) ComparesEvery() time.Duration {
 	return s.CollectionInterval
 }
 
-// notFiles are where the kernel shows itself as files: nothing there can be replaced.
+// notFiles are the kernel's pseudo file systems, where no file can be replaced.
 var notFiles = []string{"/proc", "/sys", "/dev"}
 
 func (v methodRules) collections() {
@@ -69,7 +69,8 @@ func (v methodRules) collections() {
 	}
 }
 
-// collected checks the path of one file. Which directories are the product's own, each node knows by itself.
+// collected checks the path of one file. Holdfast's own directories are not checked here, because each node knows its
+// own.
 func (v methodRules) collected(at, file string) {
 	if !v.absolute(at, file) {
 		return
@@ -89,8 +90,8 @@ func Below(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// forgetCollections takes a node out of the collections before references to it are emptied: one that was for this node alone
-// goes, and one whose copy won keeps itself in step no more.
+// forgetCollections removes a node from the collections before references to it are cleared. A collection limited to
+// this node is deleted, and one that used this node's copy as its source is no longer synchronised automatically.
 func (d *Definition) forgetCollections(node string) {
 	d.FileCollections = slices.DeleteFunc(d.FileCollections, func(f FileCollection) bool { return len(f.Nodes) == 1 && f.Nodes[0] == node })
 	for i := range d.FileCollections {

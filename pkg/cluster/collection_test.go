@@ -51,7 +51,7 @@ func TestFileCollections(t *testing.T) {
 	}
 }
 
-// A node that goes takes its word with it: nothing keeps itself in step with a node that is not there.
+// Removing a node stops the automatic synchronisation of collections that used it as their source.
 func TestForgottenNodeOfCollections(t *testing.T) {
 	d := &Definition{Nodes: []Node{{Name: "a"}, {Name: "b"}}, FileCollections: []FileCollection{
 		{Name: "alone", Files: []string{"/a"}, Nodes: []string{"a"}},

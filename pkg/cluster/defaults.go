@@ -15,7 +15,7 @@ const (
 	DefaultRawDiskPermissions    = "0600"
 	DefaultStartTimeout          = 60 * time.Second
 	DefaultStopTimeout           = 60 * time.Second
-	DefaultMonitorInterval       = 60 * time.Second // a method that is not back by then hangs, so it must not be short
+	DefaultMonitorInterval       = 60 * time.Second // a method that runs longer counts as hung, so keep it generous
 	DefaultProcessStabilization  = 10 * time.Second
 	DefaultCustomStabilization   = 60 * time.Second
 	DefaultRestartCount          = 3
@@ -45,8 +45,8 @@ const (
 	VolumeGroupNotify    = "notify"
 )
 
-// Defaults writes the documented default into every value that is not set. Afterwards no reader needs to know defaults.
-// Filling twice changes nothing.
+// Defaults writes the documented default into every unset value, so that readers need not know the defaults. It is
+// idempotent.
 func (d *Definition) Defaults() {
 	for i := range d.FenceDevices {
 		if f := &d.FenceDevices[i]; f.CheckInterval != nil && *f.CheckInterval == DefaultFenceCheck {
@@ -68,8 +68,8 @@ func (d *Definition) Defaults() {
 	d.eachDefault(fillIn)
 }
 
-// Sparse is the inverse of Defaults: a copy in which every value that equals its default is left out, for export. The
-// policies stay, because nobody should have to know by heart what a group does.
+// Sparse is the inverse of Defaults. It returns a copy for export that omits every value equal to its default. The
+// policies are kept, so that readers need not know by heart what a group does.
 func (d *Definition) Sparse() *Definition {
 	c := d.Clone()
 	c.Defaults()
@@ -77,7 +77,7 @@ func (d *Definition) Sparse() *Definition {
 	return c
 }
 
-// A treatment is what becomes of a value and its default.
+// A treatment selects whether defaults are filled in or left out.
 type treatment bool
 
 const (
@@ -85,7 +85,7 @@ const (
 	leaveOut treatment = true  // a value that equals its default is emptied
 )
 
-// usual treats one value.
+// usual applies the treatment to one value.
 func usual[T comparable](how treatment, p *T, v T) {
 	if how == leaveOut {
 		drop(p, v)
@@ -94,7 +94,7 @@ func usual[T comparable](how treatment, p *T, v T) {
 	}
 }
 
-// usualPointer treats a value whose zero is not its default.
+// usualPointer applies the treatment to a value whose default is not zero.
 func usualPointer[T comparable](how treatment, p **T, v T) {
 	switch {
 	case how == leaveOut && *p != nil && **p == v:
@@ -104,7 +104,7 @@ func usualPointer[T comparable](how treatment, p **T, v T) {
 	}
 }
 
-// eachDefault is the list of the values that have a default.
+// eachDefault applies the treatment to every value that has a default.
 func (d *Definition) eachDefault(how treatment) {
 	for i := range d.Nodes {
 		usualPointer(how, &d.Nodes[i].StartOnBoot, true)
@@ -168,7 +168,7 @@ func (a *ApplicationController) usualTimes(how treatment) {
 	}
 }
 
-// DropDefaultTimes empties the times of scripts that equal their defaults: these are not an agent's.
+// DropDefaultTimes clears script timeouts that equal their defaults, because those defaults do not apply to an agent.
 func (a *ApplicationController) DropDefaultTimes() { a.usualTimes(leaveOut) }
 
 func (m *ApplicationMonitor) usual(how treatment) {
@@ -182,18 +182,18 @@ func (m *ApplicationMonitor) usual(how treatment) {
 	usual(how, &m.RestartInterval, m.defaultRestartInterval())
 }
 
-// DropDefaults empties what equals its default, so that it follows the values from which it is computed.
+// DropDefaults clears values that equal their defaults, so that they are recomputed from their inputs.
 func (m *ApplicationMonitor) DropDefaults() { m.usual(leaveOut) }
 
-// leastRestartInterval is the shortest time in which all restarts can be used up: with less, the count would be forgotten
-// before it is reached, and the monitor would restart for ever.
+// leastRestartInterval returns the shortest time in which all restarts can be used up. With a shorter interval the
+// count would reset before reaching the limit, and the monitor would restart the application for ever.
 func (m *ApplicationMonitor) leastRestartInterval() time.Duration {
 	n := DefaultRestartCount
 	if m.RestartCount != nil {
 		n = *m.RestartCount
 	}
 	if n < 0 || n > 100 {
-		return 0 // Validate reports the count; a product with it would say nothing.
+		return 0 // Validate reports the bad count; multiplying by it is meaningless.
 	}
 	interval, stable := m.MonitorInterval, m.Stabilization
 	fill(&interval, m.defaultInterval())
@@ -207,7 +207,7 @@ func (m *ApplicationMonitor) leastRestartInterval() time.Duration {
 	return time.Duration(n) * (interval + stable)
 }
 
-// defaultInterval of an agent is short, because its timeout is its own and not the interval.
+// defaultInterval is short for an agent, because an agent has its own timeout and does not use the interval as one.
 func (m *ApplicationMonitor) defaultInterval() time.Duration {
 	if m.Type == "agent" {
 		return DefaultAgentMonitorInterval
@@ -222,13 +222,13 @@ func (m *ApplicationMonitor) defaultStabilization() time.Duration {
 	return DefaultCustomStabilization
 }
 
-// defaultRestartInterval is a tenth above the least, as PowerHA computes it.
+// defaultRestartInterval returns the minimum plus a tenth, as in PowerHA.
 func (m *ApplicationMonitor) defaultRestartInterval() time.Duration {
 	least := m.leastRestartInterval()
 	return least + least/10
 }
 
-// defaultPolicies fills the policies. What OAAN and OUDP leave no choice about is filled with the only legal value.
+// defaultPolicies fills in the policies. Where OAAN and OUDP allow only one value, it uses that value.
 func (g *ResourceGroup) defaultPolicies() {
 	fill(&g.Startup, OnlineOnHomeNode)
 	switch g.Startup {
@@ -240,7 +240,7 @@ func (g *ResourceGroup) defaultPolicies() {
 	}
 	fill(&g.Fallover, FalloverToNextPriority)
 	fill(&g.Fallback, FallbackToHigherPriority)
-	drop(&g.RecoveryMethod, RecoverInParallel) // nothing says the same, in words that older daemons can read
+	drop(&g.RecoveryMethod, RecoverInParallel) // empty means the same, and older daemons can read it
 }
 
 func fill[T comparable](p *T, v T) {

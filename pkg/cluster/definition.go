@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A Definition is the whole cluster as the administrator wrote it: what exists and by which policies it is governed. It is
-// replicated as one value; a change replaces it as one log entry. Slices keep the order of the file, which is the order of
-// every listing. The zero value is an empty cluster, which Validate refuses.
+// A Definition is the whole cluster as the administrator wrote it: its objects and their policies. It is replicated as
+// one value; a change replaces it in one log entry. Slices keep the order of the file, which is the order of every
+// listing. The zero value is an empty cluster, which Validate refuses.
 type Definition struct {
 	Name                   string                  `json:"name"`
 	Nodes                  []Node                  `json:"nodes"`
@@ -42,9 +42,10 @@ type Node struct {
 	// Addresses maps a network's name to the node's own (boot) address on it, with or without a prefix length. A node
 	// without an entry for a network has no interface there. Agents reach each other on these addresses.
 	Addresses map[string]string `json:"addresses,omitempty"`
-	// Interfaces lists, for a network, the node's interfaces on it by name, the preferred one first. Service and persistent IPs
-	// of the network may be on any of them, and move from one that fails to one that is well. Without an entry for a network
-	// they are found: the one that carries the node's address, and those with an address of their own in the same subnet.
+	// Interfaces lists the node's interfaces on each network by name, the preferred one first. The network's service
+	// and persistent IPs may be on any of them, and move from a failed interface to a healthy one. For a network
+	// without an entry they are discovered: the interface that carries the node's address, and those with an address of
+	// their own in the same subnet.
 	Interfaces map[string][]string `json:"interfaces,omitempty"`
 	// Capacity limits the sum of the weights of the groups that the node takes; 0 is no limit.
 	Capacity int `json:"capacity,omitempty"`
@@ -59,19 +60,20 @@ type Node struct {
 // A Network is a cluster network: heartbeats run over it, and service IPs may live on it.
 type Network struct {
 	Name string `json:"name"`
-	// Prefix is the prefix length of service IPs on this network that do not give their own; 0 means that of the node's
-	// own interface there.
+	// Prefix is the default prefix length of service IPs on this network. 0 means that of the node's own interface
+	// there.
 	Prefix int `json:"prefix,omitempty"`
-	// Distribution is the preference by which a service IP chooses its interface among several, and by which the source of what
-	// a node sends there is chosen: AC (the default), ACS, C, CS, CPL, ACPL, ACPLS or NOALI; see PlaceAddress and SourceRuleOf.
+	// Distribution is the preference that selects a service IP's interface among several, and the source address of a
+	// node's traffic on this network: AC (the default), ACS, C, CS, CPL, ACPL, ACPLS or NOALI; see PlaceAddress and
+	// SourceRuleOf.
 	Distribution string `json:"distribution,omitempty"`
-	// SourceIP names the service IP of the network that is the source under ACS, CS and ACPLS, on the node that holds it; empty, and on
-	// the other nodes: the first that the node holds, in the order of the definition.
+	// SourceIP names the service IP that is the source address under ACS, CS and ACPLS on the node that holds it. On
+	// other nodes, or if it is empty, the source is the first service IP that the node holds, in definition order.
 	SourceIP string `json:"source_ip,omitempty"`
 	// Private networks carry heartbeats only.
 	Private bool `json:"private,omitempty"`
-	// ProbeTargets are addresses in the network's subnet, of routers for example, that show whether a node is on the
-	// network (the habit of netmon.cf). A node that alone loses them all has lost the network.
+	// ProbeTargets are addresses in the network's subnet, such as routers, that show whether a node is on the network
+	// (like netmon.cf). If only one node loses them all, that node has lost the network.
 	ProbeTargets []string `json:"probe_targets,omitempty"`
 }
 
@@ -80,10 +82,11 @@ type ServiceIP struct {
 	Name    string `json:"name"`
 	Address string `json:"address"` // an IPv4 or IPv6 address, with no prefix length
 	Network string `json:"network"`
-	Prefix  int    `json:"prefix,omitempty"` // 0: the network's
-	// Interface forces the interface by name; empty: chosen by the network's distribution preference.
+	Prefix  int    `json:"prefix,omitempty"` // 0 means the network's prefix
+	// Interface forces the interface by name. If it is empty, the network's distribution preference chooses one.
 	Interface string `json:"interface,omitempty"`
-	// NoConnectionReset leaves clients alone whose connections end because the address has moved: they find out by themselves.
+	// NoConnectionReset disables resetting the connections that break when the address moves. Clients then find out by
+	// themselves.
 	NoConnectionReset bool `json:"no_connection_reset,omitempty"`
 }
 
@@ -105,20 +108,22 @@ type VolumeGroup struct {
 	// Mode is "exclusive" (the default: plain varyonvg; the lease and the fence keep the other nodes away) or "enhanced"
 	// (AIX: enhanced concurrent, active here and passive elsewhere, which needs RSCT group services).
 	Mode string `json:"mode,omitempty"`
-	// MajorNumber is what the import gives it, so that file handles of NFS clients outlive a move; 0: any that is free.
+	// MajorNumber is assigned on import, so that the file handles of NFS clients survive a move. 0 means any free
+	// number.
 	MajorNumber int `json:"major_number,omitempty"`
-	// Critical makes the loss of the volume group, while its group runs, the node's failure: FailureAction, "halt" (the default: the
-	// node resets) or "notify" (it is told, and nothing else). The group of one that is not critical moves.
+	// Critical treats the loss of the volume group, while its group runs, as a failure of the node. FailureAction is
+	// then "halt" (the default: the node resets) or "notify" (only a notification is sent). If a volume group that is
+	// not critical is lost, its group moves.
 	Critical      bool   `json:"critical,omitempty"`
 	FailureAction string `json:"failure_action,omitempty"`
 }
 
-// A RawDisk is a disk that an application uses as it is, without a file system. Where its group runs, and nowhere else, there is a device of
-// that name for it: RawDiskDir/NAME.
+// A RawDisk is a disk that an application uses directly, without a file system. The device RawDiskDir/NAME exists only
+// on the node where its group runs.
 type RawDisk struct {
 	Name string `json:"name"`
-	// Device is the disk by a name that is the same on every node and does not change: a path below /dev/disk/by-id on Linux (a WWN or a
-	// serial number stands there), a PVID on AIX.
+	// Device is a stable name of the disk that is the same on every node: a path below /dev/disk/by-id on Linux (which
+	// contains a WWN or serial number), or a PVID on AIX.
 	Device string `json:"device"`
 	// Owner, Group and Permissions are those of the device in RawDiskDir: users and groups by name or number (default root), the mode in
 	// octal digits (default 0600).
@@ -127,14 +132,14 @@ type RawDisk struct {
 	Permissions string `json:"permissions,omitempty"`
 }
 
-// RawDiskDir is where the devices of raw disks are.
+// RawDiskDir is the directory that holds the devices of raw disks.
 const RawDiskDir = "/dev/holdfast"
 
 // An NFSExport is a directory of the group that clients mount, exported where the group runs.
 type NFSExport struct {
 	Name      string   `json:"name"`
 	Directory string   `json:"directory"`         // absolute
-	Clients   []string `json:"clients,omitempty"` // hosts or networks that may mount it; none: everybody
+	Clients   []string `json:"clients,omitempty"` // hosts or networks that may mount it; empty means all
 	Options   string   `json:"options,omitempty"` // as exportfs -o takes them, without the clients
 }
 
@@ -155,21 +160,21 @@ type FileSystem struct {
 // An ApplicationController says how an application is started and stopped: by two scripts, or by an agent.
 type ApplicationController struct {
 	Name string `json:"name"`
-	// Agent starts, stops and watches the application instead of scripts: see ParseAgent. Its timeouts, where none are set
-	// here, are its own.
+	// Agent starts, stops and monitors the application instead of scripts; see ParseAgent. Timeouts that are not set
+	// here come from the agent.
 	Agent string `json:"agent,omitempty"`
-	// Params are the agent's parameters. Values of those that Secret names are never printed.
+	// Params are the agent's parameters. Values for which Secret reports true are never printed.
 	Params      map[string]string `json:"params,omitempty"`
 	StartScript string            `json:"start_script,omitempty"` // absolute path; arguments, if any, follow in StartArgs
 	StopScript  string            `json:"stop_script,omitempty"`
 	StartArgs   []string          `json:"start_args,omitempty"`
 	StopArgs    []string          `json:"stop_args,omitempty"`
-	// StartupMode is "foreground" (the default: the group is online when the script has ended with 0) or "background".
+	// StartupMode is "foreground" (the default: the group is online once the script exits with 0) or "background".
 	StartupMode  string        `json:"startup_mode,omitempty"`
-	StartTimeout time.Duration `json:"start_timeout,omitempty"` // default 60 s; of an agent: what it asks for itself
+	StartTimeout time.Duration `json:"start_timeout,omitempty"` // default 60 s, or the agent's own timeout
 	StopTimeout  time.Duration `json:"stop_timeout,omitempty"`  // likewise
 	Monitors     []string      `json:"monitors,omitempty"`
-	// MonitorTimeout bounds one call of an agent's monitor. Default: what the agent asks for, or the monitor's
+	// MonitorTimeout bounds one call of an agent's monitor. The default is the agent's own timeout, or the monitor's
 	// interval if that is longer.
 	MonitorTimeout time.Duration `json:"monitor_timeout,omitempty"`
 }
@@ -177,26 +182,29 @@ type ApplicationController struct {
 // An ApplicationMonitor watches an application.
 type ApplicationMonitor struct {
 	Name string `json:"name"`
-	Type string `json:"type"` // "process", "custom", or "agent": the application's agent is asked
+	Type string `json:"type"` // "process", "custom", or "agent" (asks the application's agent)
 	Mode string `json:"mode"` // "longrunning" (default), "startup" or "both"
 
-	// Of a process monitor: command names, as `ps -e -o comm` or argv[0] shows them. With neither names nor a PIDFile it watches the
-	// processes that the start script has left running.
+	// Processes lists the command names for a process monitor, as `ps -e -o comm` or argv[0] shows them. With neither
+	// names nor a PIDFile, the monitor watches the processes that the start script left running.
 	Processes     []string `json:"processes,omitempty"`
 	PIDFile       string   `json:"pid_file,omitempty"`       // process monitor: the file that holds the main process's id
 	Owner         string   `json:"owner,omitempty"`          // process monitor: user name
 	InstanceCount int      `json:"instance_count,omitempty"` // default 1
 
 	MonitorMethod   string        `json:"monitor_method,omitempty"`   // custom monitor: absolute path, exit 0 = healthy
-	MonitorInterval time.Duration `json:"monitor_interval,omitempty"` // custom monitor: how often, and how long it may take; default 60 s
+	MonitorInterval time.Duration `json:"monitor_interval,omitempty"` // custom monitor: both interval and timeout; default 60 s
 	HungSignal      int           `json:"hung_signal,omitempty"`      // default 9
-	// Depth is how thoroughly an agent looks (OCF_CHECK_LEVEL): 0 (the default), 10, 20, ... as its documentation says.
+	// Depth is how thoroughly an agent checks (OCF_CHECK_LEVEL): 0 (the default), 10, 20, ... as described in its
+	// documentation.
 	Depth int `json:"depth,omitempty"`
 
-	// Stabilization is what the application gets until it is first seen well: default 10 s (process), 60 s (custom).
+	// Stabilization is how long the application may take until it is first seen healthy; default 10 s (process) or 60 s
+	// (custom).
 	Stabilization time.Duration `json:"stabilization,omitempty"`
 	RestartCount  *int          `json:"restart_count,omitempty"` // default 3
-	// RestartInterval without a failure gives the restarts back; default a tenth more than all of them may take.
+	// RestartInterval is the time without a failure after which the restart count resets. The default is a tenth more
+	// than all restarts may take.
 	RestartInterval time.Duration `json:"restart_interval,omitempty"`
 	FailureAction   string        `json:"failure_action,omitempty"` // "notify" (default) or "fallover"
 	NotifyMethod    string        `json:"notify_method,omitempty"`
@@ -204,7 +212,7 @@ type ApplicationMonitor struct {
 	RestartMethod   string        `json:"restart_method,omitempty"` // default: the start script
 }
 
-// A FenceDevice switches nodes off, and says whether they are off; or it takes their disks from them (Storage).
+// A FenceDevice powers nodes off and reports whether they are off, or revokes their disk access (Storage).
 type FenceDevice struct {
 	Name  string   `json:"name"`
 	Agent string   `json:"agent"` // absolute path of an agent with the public fence-agents stdin interface
@@ -214,27 +222,27 @@ type FenceDevice struct {
 	// Plugs maps a node's name to the agent's "plug" (port) parameter; default: the node's name.
 	Plugs   map[string]string `json:"plugs,omitempty"`
 	Timeout time.Duration     `json:"timeout,omitempty"` // for one call of the agent; default 20 s
-	// Levels are the fence levels in which the device takes part. The levels of a node are tried in their order, and in one level
-	// all its devices must say that the node is off: [1] on one device and [2] on two power supplies means the one, else both of
-	// the others. A device without levels comes after those with some, by itself.
+	// Levels are the fence levels that the device belongs to. A node's levels are tried in order, and all devices of a
+	// level must report the node off. For example, [1] on one device and [2] on two power supplies tries the first
+	// device, then both of the others. A device without levels forms a level of its own, after those that have levels.
 	Levels []int `json:"levels,omitempty"`
-	// CheckInterval is how often the device is asked whether it answers; nil: DefaultFenceCheck; 0: never.
+	// CheckInterval is how often the device is probed. Nil means DefaultFenceCheck, and 0 means never.
 	CheckInterval *time.Duration `json:"check_interval,omitempty"`
-	// Storage: its "off" takes the disks from a node, which runs on without them, and its "on" gives them back (SCSI-3 persistent
-	// reservations). That proves nobody's death: see docs/design/0012-reservations.md.
+	// Storage marks a device whose "off" revokes a node's disk access while the node keeps running, and whose "on"
+	// restores it (SCSI-3 persistent reservations). That is no proof of death; see docs/design/0012-reservations.md.
 	Storage bool `json:"storage,omitempty"`
-	// PowerOn lets the device switch a node on again that it has switched off, once the node's death is in the log.
+	// PowerOn lets the device power a fenced node on again once the node's death is in the log.
 	PowerOn bool `json:"power_on,omitempty"`
 }
 
-// Switches reports whether the device can act on a node that hangs, as far as its agent's name tells. fence_kdump only
-// hears of a crash, and a heuristic only decides whether other devices are used.
+// Switches reports whether the device can act on a hung node, judging by its agent's name. fence_kdump only listens for
+// a crash, and a heuristic only decides whether other devices are used.
 func (f *FenceDevice) Switches() bool {
 	agent := f.Agent[strings.LastIndex(f.Agent, "/")+1:]
 	return agent != "fence_kdump" && !strings.HasPrefix(agent, "fence_heuristics_")
 }
 
-// CheckEvery is how often the device is asked whether it answers; 0: never.
+// CheckEvery returns how often the device is probed, or 0 for never.
 func (f *FenceDevice) CheckEvery() time.Duration {
 	if f.CheckInterval == nil {
 		return DefaultFenceCheck
@@ -242,56 +250,57 @@ func (f *FenceDevice) CheckEvery() time.Duration {
 	return *f.CheckInterval
 }
 
-// A Method is something of the administrator's own that the cluster calls. Type "verify": a verification runs the program on each
-// node; 0 means well, anything else is a finding, and its output says which. Type "notify": somebody is told of events, by mail, by a
-// webhook or by a program (see Via).
+// A Method is a custom action that the cluster calls. With type "verify", a verification runs the program on each node:
+// exit status 0 passes, and otherwise the output is the finding. With type "notify", events are sent by mail, webhook
+// or program (see Via).
 type Method struct {
 	Name        string        `json:"name"`
 	Type        string        `json:"type"`           // "verify" or "notify"
 	File        string        `json:"file,omitempty"` // absolute path
 	Description string        `json:"description,omitempty"`
-	Nodes       []string      `json:"nodes,omitempty"`   // verify: where it runs; notify: only events of these; empty: all
-	Timeout     time.Duration `json:"timeout,omitempty"` // of one run, or one try to tell; default 30 s
+	Nodes       []string      `json:"nodes,omitempty"`   // verify: where it runs; notify: filters events; empty means all
+	Timeout     time.Duration `json:"timeout,omitempty"` // per run or delivery attempt; default 30 s
 
-	// Of type notify alone. No secret stands here: SecretFile, and a contact that is a path, name files of each node that are root's alone.
-	Contacts   []string      `json:"contacts,omitempty"` // mail addresses; or one URL; or the path of a file with one
-	Events     []string      `json:"events,omitempty"`   // empty: all from Severity on
-	Severity   string        `json:"severity,omitempty"` // the least; empty: "warning", or with Events all
-	Groups     []string      `json:"groups,omitempty"`   // only events of these
-	Text       string        `json:"text,omitempty"`     // stands in each message
+	// These fields are for type notify only. They hold no secrets: SecretFile, and a contact that is a path, name
+	// root-only files on each node.
+	Contacts   []string      `json:"contacts,omitempty"` // mail addresses, one URL, or the path of a file containing one
+	Events     []string      `json:"events,omitempty"`   // empty means all at or above Severity
+	Severity   string        `json:"severity,omitempty"` // minimum; default "warning", or any if Events is set
+	Groups     []string      `json:"groups,omitempty"`   // only events of these groups
+	Text       string        `json:"text,omitempty"`     // included in each message
 	Server     string        `json:"server,omitempty"`   // mail: host or host:port
 	TLS        string        `json:"tls,omitempty"`      // mail: "starttls" (default), "tls" or "none"
 	From       string        `json:"from,omitempty"`     // mail: the sender
 	User       string        `json:"user,omitempty"`     // mail
 	SecretFile string        `json:"secret_file,omitempty"`
 	CAFile     string        `json:"ca_file,omitempty"` // default: the system's certificates
-	Retry      int           `json:"retry,omitempty"`   // tries at most; 0: until MaxAge
-	MaxAge     time.Duration `json:"max_age,omitempty"` // after which it is given up; default 24 h
+	Retry      int           `json:"retry,omitempty"`   // maximum attempts; 0 means until MaxAge
+	MaxAge     time.Duration `json:"max_age,omitempty"` // when to give up; default 24 h
 }
 
-// A Waiver says that a finding of the verification is known and accepted until a day. What is waived is still shown, with the
-// reason; after the day it counts again.
+// A Waiver accepts a known verification finding until a given day. A waived finding is still shown, with the reason,
+// and counts again after that day.
 type Waiver struct {
 	Name   string `json:"name"`
-	Check  string `json:"check"`            // its number, as V0408
-	Node   string `json:"node,omitempty"`   // empty: on any node
-	Object string `json:"object,omitempty"` // as the finding shows it; empty: any
+	Check  string `json:"check"`            // the check's number, such as V0408
+	Node   string `json:"node,omitempty"`   // empty means any node
+	Object string `json:"object,omitempty"` // as shown in the finding; empty means any
 	Reason string `json:"reason"`
-	// Expires is the last day, as 2027-01-31 (UTC); empty: it does not end.
+	// Expires is the last day, such as 2027-01-31 (UTC). If it is empty, the waiver never expires.
 	Expires string `json:"expires,omitempty"`
 }
 
-// A FileCollection is a list of files that are to be the same on its nodes. Whose copy wins is said by the operator, and never
-// guessed from a time stamp: by Source, or with the command that brings the nodes into step.
+// A FileCollection is a list of files that are kept identical on its nodes. The operator chooses whose copy wins,
+// through Source or in the command that synchronises the nodes. It is never guessed from a time stamp.
 type FileCollection struct {
 	Name        string   `json:"name"`
 	Files       []string `json:"files"` // absolute paths
 	Description string   `json:"description,omitempty"`
-	Nodes       []string `json:"nodes,omitempty"` // empty: all
-	// Source is the node whose copy wins. What is done without an operator (the next two) needs it.
+	Nodes       []string `json:"nodes,omitempty"` // empty means all
+	// Source is the node whose copy wins. Automatic synchronisation (the next two fields) requires it.
 	Source string `json:"source,omitempty"`
-	// SyncWithCluster: with each clmgr sync cluster. SyncWhenChanged: the cluster looks every CollectionInterval for a
-	// difference and removes it.
+	// SyncWithCluster synchronises the files on each clmgr sync cluster. SyncWhenChanged compares them every
+	// CollectionInterval and repairs any difference.
 	SyncWithCluster bool `json:"sync_with_cluster,omitempty"`
 	SyncWhenChanged bool `json:"sync_when_changed,omitempty"`
 }
@@ -301,8 +310,8 @@ type Settings struct {
 	SettlingTime time.Duration `json:"settling_time,omitempty"` // for OFAN groups; default 0
 	// Profile names the timing profile: "default", "fast" or "careful".
 	Profile string `json:"profile,omitempty"`
-	// Timings override single values of the profile; nil: the profile's. Decoded by package config and checked by
-	// package lease: the key is the parameter's name (watchdog_timeout, l_hard, l_soft, ...).
+	// Timings override individual values of the profile; nil overrides none. Package config decodes them and package
+	// lease checks them. The key is the parameter's name (watchdog_timeout, l_hard, l_soft, ...).
 	Timings map[string]time.Duration `json:"timings,omitempty"`
 	// DeadmanMode is "a" (reset the node; the default) or "e" (raise an event for a human).
 	DeadmanMode string `json:"deadman_mode,omitempty"`
@@ -312,56 +321,60 @@ type Settings struct {
 	// that handle groups; default 180 s.
 	MaxEventTime time.Duration `json:"max_event_time,omitempty"`
 	MaxGroupTime time.Duration `json:"max_group_time,omitempty"`
-	// LastStanding is to let the last of three nodes run on alone. It is not built (docs/design/0009-forced-configuration.md): a definition that
-	// has it loads, and it has no effect; to set it is refused.
+	// LastStanding is meant to let the last of three nodes keep running alone. It is not implemented
+	// (docs/design/0009-forced-configuration.md): a definition that has it still loads, but it has no effect, and
+	// setting it is refused.
 	LastStanding bool `json:"last_standing,omitempty"`
 	// WaiveTimeProof lets class "process" deadmans give proof by time; printed with the guarantees.
 	WaiveTimeProof bool `json:"waive_time_proof,omitempty"`
-	// The cluster verifies itself each day at VerificationHour (UTC), unless NoDailyVerification says that it does not.
-	// In between it looks every VerificationInterval (default 10 min) for what has changed.
+	// The cluster verifies itself daily at VerificationHour (UTC), unless NoDailyVerification is set. In between, it
+	// checks for changes every VerificationInterval (default 10 min).
 	VerificationHour     int           `json:"verification_hour,omitempty"`
 	NoDailyVerification  bool          `json:"no_daily_verification,omitempty"`
 	VerificationInterval time.Duration `json:"verification_interval,omitempty"`
-	// Changes says when a change of the definition by clmgr counts: "live" (the default: at once, as one log entry) or "staged"
-	// (with clmgr sync cluster, as in PowerHA).
+	// Changes says when a change made with clmgr takes effect: "live" (the default: at once, as one log entry) or
+	// "staged" (on clmgr sync cluster, as in PowerHA).
 	Changes string `json:"changes,omitempty"`
-	// ActionPlan says what becomes of a node that was taken for dead, when it is back: "reboot" (the default: its cluster services start
-	// again, if they ran), "disable_rgs_autostart" (they start, and it acquires nothing by itself), or
-	// "disable_cluster_services_autostart".
+	// ActionPlan says what happens when a node that was declared dead returns: "reboot" (the default: its cluster
+	// services restart if they were running), "disable_rgs_autostart" (they start, but the node acquires nothing
+	// automatically), or "disable_cluster_services_autostart".
 	ActionPlan string `json:"action_plan,omitempty"`
-	// NoRepositoryReplacement keeps the cluster from putting a backup in the place of a repository volume that is lost: an operator
-	// does it then (clmgr replace repository). RepositoryLossTime is how long no node may be able to use the volume before it is
-	// taken for lost; default 60 s. See repository.go.
+	// NoRepositoryReplacement stops the cluster from replacing a lost repository volume with a backup, leaving that to
+	// an operator (clmgr replace repository). RepositoryLossTime is how long the volume must be unusable on every node
+	// before it counts as lost; default 60 s. See repository.go.
 	NoRepositoryReplacement bool          `json:"no_repository_replacement,omitempty"`
 	RepositoryLossTime      time.Duration `json:"repository_loss_time,omitempty"`
-	// FreeCommands lets those who have the right to it (access.command of a node's own file) run commands of their choice on all
-	// nodes. Off by default.
+	// FreeCommands lets authorised users (access.command in a node's own file) run arbitrary commands on all nodes. It
+	// is off by default.
 	FreeCommands bool `json:"free_commands,omitempty"`
-	// CollectionInterval is how often file collections that are to be kept in step by themselves are compared; default 10 min.
+	// CollectionInterval is how often automatically synchronised file collections are compared; default 10 min.
 	CollectionInterval time.Duration `json:"collection_interval,omitempty"`
-	// Groups start and stop on a node side by side. Those of AcquisitionOrder start first, one after another in this order, and the rest
-	// after them; those of ReleaseOrder stop last, one after another. Each node keeps the order for itself, and dependencies come before it.
+	// Groups start and stop concurrently on a node. Those in AcquisitionOrder start first, one at a time in this order,
+	// and the rest follow. Those in ReleaseOrder stop last, one at a time. Each node applies the order locally, and
+	// dependencies take precedence.
 	AcquisitionOrder []string `json:"acquisition_order,omitempty"`
 	ReleaseOrder     []string `json:"release_order,omitempty"`
-	// Tolerance is how long the silence of a node is borne; 0: what the profile has. See ToleranceOrDefault.
+	// Tolerance is how long a node's silence is tolerated. 0 means the profile's value; see ToleranceOrDefault.
 	Tolerance time.Duration `json:"tolerance,omitempty"`
 }
 
-// A Repository is a repository volume: one file on a file system that all nodes share, or one raw device that all see. The first of
-// the list that is formatted and not lost is the one in use; the others that are formatted and not lost are its backups, in their order.
-// The volume in use carries the third vote of a cluster in which two nodes vote.
+// A Repository is a repository volume: a file on a file system that all nodes share, or a raw device that all of them
+// see. The first volume in the list that is formatted and not lost is in use; the other such volumes are its backups,
+// in order. The volume in use holds the third vote of a cluster in which two nodes vote.
 type Repository struct {
 	Name   string `json:"name"`
 	Device string `json:"device"` // absolute path, the same on all nodes
-	// UUID is that of the volume's format, as `clmgr format repository` writes it here; empty: not formatted yet.
+	// UUID identifies the volume's format and is written by `clmgr format repository`. It is empty until the volume is
+	// formatted.
 	UUID string `json:"uuid,omitempty"`
-	// Lost says that the cluster has put a backup in this volume's place because no node could use it. It is not used again before
-	// an operator says so: clmgr format repository, or clmgr replace repository with its name.
+	// Lost means that the cluster replaced this volume with a backup because no node could use it. It stays unused
+	// until an operator runs clmgr format repository, or clmgr replace repository with its name.
 	Lost bool `json:"lost,omitempty"`
 }
 
-// RepositoryVoter is what the repository voter is called where it stands beside nodes. No node may be called so, nor as a repository
-// voter's server id, under which it speaks to the nodes: repository- and the volume's id.
+// RepositoryVoter is the name of the repository voter when it is listed among nodes. No node may have this name, nor
+// that of a repository voter's server id (repository- followed by the volume's id), which the voter uses towards the
+// nodes.
 const RepositoryVoter = "repository-voter"
 
 // Undecided reports whether this is a cluster of two nodes without a repository volume.

@@ -2,34 +2,35 @@ package cluster
 
 import "strings"
 
-// The distribution preferences of a network (RESOURCE_DIST_PREF): by which a service IP chooses its interface among several, and which
-// address what the node sends on the network comes from.
+// The distribution preferences of a network (RESOURCE_DIST_PREF). They select a service IP's interface among several,
+// and the source address of the node's traffic on the network.
 const (
 	AntiCollocation               = "AC"    // spread over the interfaces
 	AntiCollocationWithSource     = "ACS"   // ... and a service IP is the source
 	Collocation                   = "C"     // together on one
 	CollocationWithSource         = "CS"    // ... and a service IP is the source
 	CollocationWithPersistent     = "CPL"   // together, where the node's persistent IP is
-	AntiCollocationWithPersistent = "ACPL"  // spread over the others than where the persistent IP is
+	AntiCollocationWithPersistent = "ACPL"  // spread, avoiding the persistent IP's interface
 	AntiCollocationPersistentSrc  = "ACPLS" // ... and a service IP is the source
-	NoFirstAlias                  = "NOALI" // as AC, and never is a service IP the source
+	NoFirstAlias                  = "NOALI" // like AC, but a service IP is never the source
 )
 
-// Distributions lists them.
+// Distributions lists the distribution preferences.
 var Distributions = []string{AntiCollocation, AntiCollocationWithSource, Collocation, CollocationWithSource, CollocationWithPersistent,
 	AntiCollocationWithPersistent, AntiCollocationPersistentSrc, NoFirstAlias}
 
-// A SourceRule says which address is the source of what a node sends on a network, where the sender leaves that to the system.
+// A SourceRule selects the source address of a node's traffic on a network when the sender leaves the choice to the
+// system.
 type SourceRule string
 
 // The rules that follow from the distribution preferences.
 const (
-	SourceSystem  SourceRule = ""        // as the system's routes say: nearly always the node's own address
-	SourceService SourceRule = "service" // a service IP, while the node holds one of the network
+	SourceSystem  SourceRule = ""        // chosen by the system's routes, nearly always the node's own address
+	SourceService SourceRule = "service" // a service IP, while the node holds one on the network
 	SourceOwn     SourceRule = "own"     // the node's own address or its persistent IP, never a service IP
 )
 
-// SourceRuleOf is the rule of a distribution preference.
+// SourceRuleOf returns the rule for a distribution preference.
 func SourceRuleOf(preference string) SourceRule {
 	switch preference {
 	case AntiCollocationWithSource, CollocationWithSource, AntiCollocationPersistentSrc:
@@ -40,10 +41,10 @@ func SourceRuleOf(preference string) SourceRule {
 	return SourceSystem
 }
 
-// SourceOrder lists the addresses of a network that may be the source of what a node sends there, the first that the node has before
-// the others: the one that SOURCE_IP names, then the other service IPs in the order of the definition. Under SourceOwn they are the node's
-// own address and its persistent IP; under SourceSystem there are none. The addresses are as the definition has them, the node's own
-// without its prefix length.
+// SourceOrder lists the candidate source addresses for a node's traffic on a network; the first one that the node has
+// wins. The address named by SOURCE_IP comes first, then the other service IPs in definition order. Under SourceOwn the
+// candidates are the node's own address and its persistent IP; under SourceSystem there are none. Addresses are written
+// as in the definition, the node's own without its prefix length.
 func (d *Definition) SourceOrder(network, node string) []string {
 	w := d.Network(network)
 	if w == nil {
@@ -78,13 +79,13 @@ func (d *Definition) SourceOrder(network, node string) []string {
 // A Place is an interface on which a service IP may be put.
 type Place struct {
 	Name       string
-	Services   int  // service IPs that are on it, the one that is placed left out
+	Services   int  // service IPs on it, excluding the one being placed
 	Persistent bool // the node's persistent IP of the network is on it
 }
 
-// PlaceAddress chooses among the interfaces that can be used, in the order of preference, by the network's distribution
-// preference; an empty one is AC. It returns the index and a clause that says why. It is a preference: as long as there is an
-// interface the address gets one. With no places it returns -1.
+// PlaceAddress chooses among the usable interfaces, given in order of preference, by the network's distribution
+// preference (AC if empty). It returns the index and a clause that gives the reason. The distribution is only a
+// preference: the address gets an interface as long as there is one. With no places it returns -1.
 func PlaceAddress(preference string, places []Place) (int, string) {
 	if len(places) == 0 {
 		return -1, "no interface can be used"
@@ -119,7 +120,7 @@ func together(places []Place) (int, string) {
 	return best, places[best].Name + " carries the most service addresses of the network's interfaces (collocation)"
 }
 
-// spread takes the interface with the fewest service IPs among those that are wanted, and among all if none of them is.
+// spread picks the wanted interface with the fewest service IPs. If none is wanted, it picks among all of them.
 func spread(places []Place, wanted func(Place) bool) (int, string) {
 	best := -1
 	for i, p := range places {

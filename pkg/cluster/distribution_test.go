@@ -18,12 +18,12 @@ func TestPlaceAddress(t *testing.T) {
 	}{
 		{"", three, 1, "anti-collocation"},
 		{"AC", three, 1, "fewest"},
-		{"AC", level, 0, "eth0 carries the fewest"}, // the order decides between equals
+		{"AC", level, 0, "eth0 carries the fewest"}, // ties are broken by order
 		{"AC", lone, 0, "eth0"},
 		{"C", three, 2, "(collocation)"},
 		{"C", level, 0, "(collocation)"},
 		{"CPL", three, 0, "persistent IP"},
-		{"CPL", level, 0, "(collocation)"}, // the persistent IP is nowhere
+		{"CPL", level, 0, "(collocation)"}, // no interface has the persistent IP
 		{"CPL", three[1:], 1, "(collocation)"},
 		{"ACPL", three, 1, "anti-collocation"},
 		{"ACPL", []Place{three[0], three[2]}, 1, "anti-collocation"}, // although it carries more
@@ -38,7 +38,7 @@ func TestPlaceAddress(t *testing.T) {
 	}
 }
 
-// The forms with a source, and NOALI, place addresses as those without do.
+// The preferences with a source, and NOALI, place addresses like their plain forms.
 func TestSourcesDoNotChangeThePlace(t *testing.T) {
 	places := []Place{{"eth0", 2, true}, {"eth1", 0, false}, {"eth2", 3, false}}
 	for form, plain := range map[string]string{"ACS": "AC", "CS": "C", "ACPLS": "ACPL", "NOALI": "AC"} {
@@ -75,7 +75,7 @@ func TestSourceOrder(t *testing.T) {
 	}
 }
 
-// SOURCE_IP names a service IP of the network, and only where a service IP is the source.
+// SOURCE_IP must name a service IP of the network, and is allowed only where a service IP is the source.
 func TestSourceIP(t *testing.T) {
 	for _, preference := range []string{"ACS", "CS", "ACPLS", "NOALI"} {
 		d := whole()
@@ -103,7 +103,7 @@ func TestSourceIP(t *testing.T) {
 			t.Errorf("%s with %s: %v, wanted one with %q", c.preference, c.source, p, c.want)
 		}
 	}
-	// Its name follows the service IP's, and the service IP cannot be taken away from under it.
+	// It follows a rename of the service IP, and prevents its deletion.
 	d := whole()
 	d.Networks[0].Distribution, d.Networks[0].SourceIP = "ACS", d.ServiceIPs[0].Name
 	d.RenameReferences("service_ip", d.ServiceIPs[0].Name, "renamed")

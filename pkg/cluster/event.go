@@ -6,21 +6,22 @@ import (
 	"time"
 )
 
-// EventCommands are the administrator's own programs around one event. They are executed by their path, with nothing but fixed words
-// as arguments; what they are told stands in their environment (docs/events.md).
+// EventCommands are the administrator's programs that run around one event. They are executed by path with only fixed
+// words as arguments, and receive the details in their environment (docs/events.md).
 type EventCommands struct {
-	Name string `json:"name"` // the event's: one of KnownEvents
-	// Notify tells somebody: it is run when the event begins and when it has ended, and nothing ever waits for it.
+	Name string `json:"name"` // the event's name, one of KnownEvents
+	// Notify runs when the event starts and when it has finished. Nothing ever waits for it.
 	Notify string `json:"notify,omitempty"`
-	// Pre and Post run before and after the event, one after another. Their end is awaited, unless the node's lease runs out.
+	// Pre and Post run before and after the event, one at a time. The node waits for them unless its lease runs out.
 	Pre  []string `json:"pre,omitempty"`
 	Post []string `json:"post,omitempty"`
-	// FailOnError makes a failing pre-command a failure of the event; otherwise it is written down and nothing more.
+	// FailOnError makes the event fail if a pre-command fails. Otherwise the failure is only recorded.
 	FailOnError bool `json:"fail_on_error,omitempty"`
-	// Recovery runs when the event has failed, and the event is tried again after it, RecoveryLimit times (default 1).
+	// Recovery runs when the event fails, and the event is then retried, up to RecoveryLimit times (default 1).
 	Recovery      string `json:"recovery,omitempty"`
 	RecoveryLimit int    `json:"recovery_limit,omitempty"`
-	// Timeout bounds each of the commands; then it is killed with all that it started, and has failed. Default 30 s.
+	// Timeout bounds each command; default 30 s. A command that exceeds it is killed with all its descendants and
+	// counts as failed.
 	Timeout time.Duration `json:"timeout,omitempty"`
 }
 
@@ -29,11 +30,11 @@ type EventKind string
 
 // The kinds of events.
 const (
-	// EventOfCluster has happened when a node hears of it: its commands run on each node.
+	// EventOfCluster has already happened when a node learns of it. Its commands run on each node.
 	EventOfCluster EventKind = "cluster"
 	// EventOfGroup is work on a whole group: its commands run on the node that does it, around the work.
 	EventOfGroup EventKind = "group"
-	// EventOfResource is one step of that work, which can be tried again.
+	// EventOfResource is one step of that work and can be retried.
 	EventOfResource EventKind = "resource"
 )
 
@@ -44,7 +45,7 @@ type KnownEvent struct {
 	Doc  string
 }
 
-// knownEvents are PowerHA's names where PowerHA has the event.
+// knownEvents uses PowerHA's names where PowerHA has the event.
 var knownEvents = []KnownEvent{
 	{"node_up", EventOfCluster, "a node has started its cluster services"},
 	{"node_up_complete", EventOfCluster, "a node has finished starting its cluster services"},
@@ -92,7 +93,7 @@ var knownEvents = []KnownEvent{
 // KnownEvents lists the events around which commands may run, in the order in which they follow each other. It must not be changed.
 func KnownEvents() []KnownEvent { return knownEvents }
 
-// FindEvent finds an event by its name; nil: there is none such.
+// FindEvent finds an event by name. It returns nil if there is none.
 func FindEvent(name string) *KnownEvent {
 	for i := range knownEvents {
 		if knownEvents[i].Name == name {
@@ -102,7 +103,7 @@ func FindEvent(name string) *KnownEvent {
 	return nil
 }
 
-// EventCommands are those of an event; nil: there are none.
+// EventCommands returns the commands of an event, or nil if there are none.
 func (d *Definition) EventCommands(event string) *EventCommands {
 	for i := range d.Events {
 		if d.Events[i].Name == event {
@@ -112,7 +113,7 @@ func (d *Definition) EventCommands(event string) *EventCommands {
 	return nil
 }
 
-// Limits of commands around an event, and what counts where nothing is said.
+// Limits and defaults of event commands.
 const (
 	maxEventCommands    = 8
 	MaxRecoveryLimit    = 10

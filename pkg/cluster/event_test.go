@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Every event around which commands may run is in the documentation, with where they run.
+// The documentation lists every event that can have commands, and where they run.
 func TestEventsAreDocumented(t *testing.T) {
 	b, err := os.ReadFile("../../docs/events.md")
 	if err != nil {

@@ -49,8 +49,8 @@ const (
 	OnReleaseFailureReset = "reset" // the node gives up its lease and is reset
 )
 
-// A ResourceGroup is what moves as one: addresses, storage, applications. It runs on exactly one node at a time, unless
-// its startup policy is OAAN.
+// A ResourceGroup is a set of addresses, storage and applications that move together. It runs on exactly one node at a
+// time, unless its startup policy is OAAN.
 type ResourceGroup struct {
 	Name string `json:"name"`
 	// Nodes in order of priority; the first is the home node.
@@ -67,29 +67,30 @@ type ResourceGroup struct {
 	ServiceIPs   []string `json:"service_ips,omitempty"`
 	VolumeGroups []string `json:"volume_groups,omitempty"`
 	FileSystems  []string `json:"file_systems,omitempty"`
-	// AllFileSystems stands for all file systems of VolumeGroups, instead of a list (FILESYSTEM=ALL). Which they are is found on the node
-	// that takes the group, in the system's own table, when the volume groups are active there.
+	// AllFileSystems stands for all file systems of VolumeGroups, instead of a list (FILESYSTEM=ALL). The node that
+	// acquires the group looks them up in the system's own table once the volume groups are active there.
 	AllFileSystems bool     `json:"all_file_systems,omitempty"`
 	RawDisks       []string `json:"raw_disks,omitempty"`
 	NFSExports     []string `json:"nfs_exports,omitempty"`
 	Applications   []string `json:"applications,omitempty"`
 	// Network is the scenario format's shorthand: the group has a service IP on this network.
 	Network string `json:"network,omitempty"`
-	// FSBeforeIP mounts file systems before the addresses come up. PowerHA's default is false; so is ours. A group with exports always does (Phase).
+	// FSBeforeIP mounts file systems before the addresses come up. The default is false, as in PowerHA. A group with
+	// exports always does so (Phase).
 	FSBeforeIP bool `json:"fs_before_ip,omitempty"`
-	// RecoveryMethod is "parallel" (the default, kept as nothing: file systems that do not need each other are checked and mounted side by side) or
-	// "sequential", which is PowerHA's default.
+	// RecoveryMethod is "parallel" (the default, stored as empty: independent file systems are checked and mounted
+	// concurrently) or "sequential", which is PowerHA's default.
 	RecoveryMethod string `json:"recovery_method,omitempty"`
 
-	// After, Serial and Parallel say more of the order in which the group's resources are acquired than their kinds do; the release is
-	// the reverse. See order.go. After has for a resource those after which it comes. A resource is named as the group lists it, or as
-	// class/name (file_system/data) where two of the group share a name.
+	// After, Serial and Parallel refine the order in which the group's resources are acquired, which otherwise depends
+	// on their kinds. Release is in reverse order. See order.go. After maps a resource to those that must precede it. A
+	// resource is named as the group lists it, or as class/name (file_system/data) if two in the group share a name.
 	After    map[string][]string `json:"after,omitempty"`
 	Serial   []string            `json:"serial,omitempty"`   // one after another, in this order
-	Parallel []string            `json:"parallel,omitempty"` // side by side, where their kind would come one after another
+	Parallel []string            `json:"parallel,omitempty"` // concurrently, although their kind is normally serial
 
-	// ForcedVaryon varies the group's volume groups on although disks are missing, where the plain way fails for that reason.
-	// What the missing disks held last may be lost; PowerHA's default is false, and so is ours.
+	// ForcedVaryon forces the group's volume groups on if a normal varyon fails because disks are missing. The latest
+	// data on the missing disks may be lost. The default is false, as in PowerHA.
 	ForcedVaryon bool `json:"forced_varyon,omitempty"`
 	// VGAutoImport imports a volume group of the group on a node that does not know it, before it is varied on there.
 	VGAutoImport bool `json:"vg_auto_import,omitempty"`
@@ -105,7 +106,7 @@ func (g *ResourceGroup) Concurrent() bool { return g.Startup == OnlineOnAllAvail
 // Has reports whether node is in the group's list.
 func (g *ResourceGroup) Has(node string) bool { return g.Rank(node) >= 0 }
 
-// Rank is the node's place in the group's list, 0 for the home node, -1 for a node that is not in it.
+// Rank returns the node's position in the group's list: 0 for the home node, and -1 if it is not listed.
 func (g *ResourceGroup) Rank(node string) int {
 	for i, n := range g.Nodes {
 		if n == node {
@@ -147,13 +148,13 @@ type FallbackTimer struct {
 	TimeZone   string `json:"time_zone,omitempty"` // empty: UTC
 }
 
-// Empty reports whether the group has no resources: nothing of it can be seen to run.
+// Empty reports whether the group has no resources, so that nothing shows whether it runs.
 func (g *ResourceGroup) Empty() bool {
 	return len(g.ServiceIPs)+len(g.VolumeGroups)+len(g.FileSystems)+len(g.RawDisks)+len(g.NFSExports)+len(g.Applications) == 0
 }
 
-// Name is a dependency's name, which follows from what it says: parent/db_rg/child/app_rg, start/a/after/b, stop/a/after/b,
-// same_node/a/b, different_nodes/p/q. Group names hold no slash, so a name is read in one way only.
+// Name returns a dependency's name, derived from its content: parent/db_rg/child/app_rg, start/a/after/b,
+// stop/a/after/b, same_node/a/b, different_nodes/p/q. Group names contain no slash, so the name is unambiguous.
 func (x *Dependency) Name() string {
 	switch {
 	case x.Parent != "" || x.Child != "":

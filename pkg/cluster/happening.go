@@ -8,17 +8,17 @@ import (
 // Severity says how bad an event is.
 type Severity string
 
-// The severities, from the least.
+// The severities, in ascending order.
 const (
-	SeverityInfo    Severity = "info"    // what was wanted, or is well again
+	SeverityInfo    Severity = "info"    // an intended change, or a recovery
 	SeverityWarning Severity = "warning" // something has failed, and the cluster deals with it
-	SeverityError   Severity = "error"   // service is lost or at stake, or somebody has to do something
+	SeverityError   Severity = "error"   // service is lost or at risk, or an operator must act
 )
 
-// Severities lists them, from the least.
+// Severities lists the severities in ascending order.
 var Severities = []string{string(SeverityInfo), string(SeverityWarning), string(SeverityError)}
 
-// AtLeast reports whether the severity is that one or worse. One that is not known counts as a warning.
+// AtLeast reports whether s is at least as severe as least. An unknown severity counts as a warning.
 func (s Severity) AtLeast(least Severity) bool { return s.rank() >= least.rank() }
 
 func (s Severity) rank() int {
@@ -31,15 +31,16 @@ func (s Severity) rank() int {
 	return 1
 }
 
-// A Happening is what is known of an event of the history by its name.
+// A Happening describes a named event of the history.
 type Happening struct {
 	Name     string
 	Severity Severity
-	// Advice is what to do about it, one sentence; NODE and GROUP stand for those of the event. Empty: nothing.
+	// Advice says in one sentence what to do, and is empty if no action is needed. NODE and GROUP are placeholders for
+	// the event's node and group.
 	Advice string
 }
 
-// happenings are all events that the history can have, beside those of the administrator's own.
+// happenings lists all events that the history can contain, apart from user-defined ones.
 var happenings = slices.Concat(happeningsOfFormat9, happeningsOfFormat10)
 
 // happeningsOfFormat9 must not grow: a daemon of that format refuses a definition that names any other event.
@@ -132,7 +133,7 @@ func NeedsFormat10(event string) bool {
 	return slices.ContainsFunc(happeningsOfFormat10, func(h Happening) bool { return h.Name == event })
 }
 
-// FindHappening finds an event of the history by its name; nil: none is called so.
+// FindHappening finds an event of the history by name. It returns nil if there is none.
 func FindHappening(name string) *Happening {
 	for i := range happenings {
 		if happenings[i].Name == name {
@@ -151,7 +152,7 @@ func happeningNames() []string {
 	return out
 }
 
-// AdviceFor is the advice with the names of the event in it.
+// AdviceFor returns the advice with the node and group filled in.
 func (h *Happening) AdviceFor(node, group string) string {
 	return strings.NewReplacer("NODE", orWord(node, "the node"), "GROUP", orWord(group, "the group")).Replace(h.Advice)
 }

@@ -82,7 +82,7 @@ func (d *Definition) FenceDevicesOf(node string) []*FenceDevice {
 	return slices.DeleteFunc(d.fences(node, false), func(f *FenceDevice) bool { return !f.Switches() })
 }
 
-// StorageFencesOf lists the devices that can take the node's disks from it, in the order of the file.
+// StorageFencesOf lists the devices that can revoke the node's disk access, in the order of the file.
 func (d *Definition) StorageFencesOf(node string) []*FenceDevice { return d.fences(node, true) }
 
 func (d *Definition) fences(node string, storage bool) []*FenceDevice {
@@ -95,7 +95,8 @@ func (d *Definition) fences(node string, storage bool) []*FenceDevice {
 	return out
 }
 
-// FenceLevelsOf lists what is tried to switch the node off, in order. All devices of one level must say that it is off.
+// FenceLevelsOf lists the node's fence levels in the order in which they are tried. All devices of a level must report
+// the node off.
 func (d *Definition) FenceLevelsOf(node string) [][]*FenceDevice {
 	var out [][]*FenceDevice
 	devices := d.fences(node, false)
@@ -147,8 +148,8 @@ func find[T any](list []T, name string, of func(*T) string) *T {
 	return nil
 }
 
-// NodeBySystemID finds the node whose LVM system id this is: its name, or a host name that begins with its name and a dot, as
-// system_id_source = "uname" makes them. Nil: no node's, as far as its name tells.
+// NodeBySystemID finds the node with this LVM system id. The id is the node's name, or a host name that starts with
+// that name and a dot, as system_id_source = "uname" produces. It returns nil if no node's name matches.
 func (d *Definition) NodeBySystemID(id string) *Node {
 	if n := d.Node(id); n != nil {
 		return n

@@ -2,14 +2,15 @@ package cluster
 
 import "github.com/holdfast-ha/holdfast/pkg/secret"
 
-// Secrets are the values of the definition that are never printed: parameters of fence and resource agents.
+// Secrets returns the values of the definition that are never printed: the secret parameters of fence and resource
+// agents.
 func (d *Definition) Secrets() []string {
 	var out []string
 	d.eachSecret(func(params map[string]string, k string) { out = append(out, params[k]) })
 	return out
 }
 
-// Masked is a copy of the definition with *** for each secret, and whether there was one.
+// Masked returns a copy of the definition with *** for each secret, and reports whether there were any.
 func (d *Definition) Masked() (*Definition, bool) {
 	c, found := d.Clone(), false
 	c.eachSecret(func(params map[string]string, k string) { params[k], found = Hidden, true })
@@ -32,7 +33,7 @@ func (d *Definition) eachSecret(f func(params map[string]string, k string)) {
 	}
 }
 
-// Hidden stands in the place of a secret.
+// Hidden is the placeholder for a secret.
 const Hidden = "***"
 
 // Secret reports whether a parameter of a fence or resource agent is a secret, which is never printed.

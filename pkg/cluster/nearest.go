@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// DidYouMean returns ` (did you mean "x"?)` for the nearest candidate that is near enough to be a slip of the finger, else "".
+// DidYouMean returns ` (did you mean "x"?)` for the nearest candidate if the word could be a typo for it, and ""
+// otherwise.
 func DidYouMean(word string, candidates []string) string {
 	if n := Nearest(word, candidates); n != "" {
 		return fmt.Sprintf(" (did you mean %q?)", n)
@@ -14,7 +15,8 @@ func DidYouMean(word string, candidates []string) string {
 	return ""
 }
 
-// Nearest returns the candidate with the least edit distance to word, in any case, if at most a third of it differs; else "".
+// Nearest returns the candidate with the smallest edit distance to word, ignoring case, if at most a third of it
+// differs. Otherwise it returns "".
 func Nearest(word string, candidates []string) string {
 	if len(word) > 128 {
 		return ""
@@ -33,7 +35,7 @@ func Nearest(word string, candidates []string) string {
 	return best
 }
 
-// distance counts the insertions, deletions, exchanges and swaps of neighbours that make b of a.
+// distance counts the insertions, deletions, substitutions and transpositions of neighbours that turn a into b.
 func distance(a, b string) int {
 	var before []int
 	last := make([]int, len(b)+1)

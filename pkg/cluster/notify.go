@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// MethodNotify is the type of a method that tells somebody of events.
+// MethodNotify is the type of a method that sends event notifications.
 const MethodNotify = "notify"
 
-// How a method of type notify tells: it follows from what it was given (Method.Via).
+// How a notify method delivers its messages, which follows from its settings (Method.Via).
 const (
 	ViaMail    = "mail"
 	ViaWebhook = "webhook"
@@ -20,12 +20,12 @@ const (
 
 // How the connection to a mail server is protected.
 const (
-	TLSStart = "starttls" // refused without it
+	TLSStart = "starttls" // STARTTLS is required
 	TLSAlong = "tls"      // from the first byte
 	TLSNone  = "none"
 )
 
-// What counts where nothing is said, and limits.
+// Defaults and limits.
 const (
 	DefaultNotifyAge = 24 * time.Hour
 	MaxNotifyAge     = 7 * 24 * time.Hour
@@ -33,7 +33,7 @@ const (
 	maxContacts      = 32
 )
 
-// Via says how the method tells, "" for one that tells nobody.
+// Via returns how the method delivers notifications, or "" if it sends none.
 func (m *Method) Via() string {
 	switch {
 	case m.Type != MethodNotify:
@@ -46,7 +46,7 @@ func (m *Method) Via() string {
 	return ViaMail
 }
 
-// Tells reports whether the method is to tell of an event.
+// Tells reports whether the method sends a notification for an event.
 func (m *Method) Tells(event, node, group string, severity Severity) bool {
 	if m.Type != MethodNotify {
 		return false
@@ -64,12 +64,12 @@ func (m *Method) Tells(event, node, group string, severity Severity) bool {
 	return (len(m.Nodes) == 0 || slices.Contains(m.Nodes, node)) && (len(m.Groups) == 0 || slices.Contains(m.Groups, group))
 }
 
-// Method finds a method by its name; nil: there is none such.
+// Method finds a method by name. It returns nil if there is none.
 func (d *Definition) Method(name string) *Method {
 	return find(d.Methods, name, func(m *Method) string { return m.Name })
 }
 
-// SeverityOf is that of an event of the history, by its name.
+// SeverityOf returns the severity of the named event of the history.
 func (d *Definition) SeverityOf(event string) Severity {
 	if h := FindHappening(event); h != nil {
 		return h.Severity
@@ -77,7 +77,7 @@ func (d *Definition) SeverityOf(event string) Severity {
 	return SeverityWarning
 }
 
-// MailServer splits Server into host and port; the port that it does not name follows from TLS.
+// MailServer splits Server into host and port. The default port depends on TLS.
 func (m *Method) MailServer() (host, port string) {
 	host, port = m.Server, ""
 	if i := strings.LastIndexByte(host, ':'); i >= 0 && (strings.HasPrefix(host, "[") && host[i-1] == ']' || strings.Count(host, ":") == 1) {
@@ -95,7 +95,7 @@ func (m *Method) MailServer() (host, port string) {
 
 func isURL(s string) bool { return strings.HasPrefix(s, "https://") || strings.HasPrefix(s, "http://") }
 
-// usualNotice treats what only a method of type notify has.
+// usualNotice applies the treatment to the fields that only notify methods have.
 func (m *Method) usualNotice(how treatment) {
 	if m.Type != MethodNotify {
 		return
@@ -144,7 +144,7 @@ func (v methodRules) notifies(p string, m *Method) {
 	}
 }
 
-// contacts checks whom the method tells.
+// contacts checks the method's recipients.
 func (v methodRules) contacts(p string, m *Method) {
 	if len(m.Contacts) > maxContacts {
 		v.add(p+"contacts", fmt.Sprintf("at most %d", maxContacts), "there are %d contacts", len(m.Contacts))
@@ -216,7 +216,7 @@ func mailAddress(s string) bool {
 		!strings.HasPrefix(s, "-")
 }
 
-// notifyOnly are the keys that a method of another type does not have.
+// notifyOnly returns the first key that is set although only notify methods may have it, or "" if there is none.
 func (m *Method) notifyOnly() string {
 	for _, f := range []struct {
 		key string

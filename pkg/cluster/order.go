@@ -24,9 +24,10 @@ import (
 // A Step is one resource of a group, by its class and name.
 type Step = order.Step
 
-// Phase is the place of a class in the default order of the group's acquisition, from 0 to order.Phases-1. A group that exports directories gets its
-// addresses when they are exported, and gives them up before they are not: an NFS client that finds the address without the export is told that
-// its files are gone for good (ESTALE), and one that finds no address waits. (The group may be nil: the order of one that says nothing.)
+// Phase returns the position of a class in the group's default acquisition order, from 0 to order.Phases-1. A group
+// that exports directories acquires its addresses after the exports and releases them first. An NFS client that finds
+// the address without the export is told that its files are gone for good (ESTALE), whereas one that finds no address
+// waits. A nil group has the default order.
 func (g *ResourceGroup) Phase(class string) int {
 	switch class {
 	case "raw_disk", "volume_group":
@@ -47,17 +48,17 @@ func (g *ResourceGroup) Phase(class string) int {
 	return order.Phases - 1
 }
 
-// Ordered reports whether the group says more of the order of its resources than the default.
+// Ordered reports whether the group refines the default order of its resources.
 func (g *ResourceGroup) Ordered() bool { return len(g.After)+len(g.Serial)+len(g.Parallel) > 0 }
 
-// Stages puts the group's resources into stages: those of a stage do not wait for each other, the stages come one after another. It
-// is for a group that is Ordered, of a definition that is valid. What cannot be resolved is left out, and what waits for itself comes in the
-// order in which it is listed: each resource that the group lists is in exactly one stage in any case.
+// Stages splits the group's resources into consecutive stages. Resources within a stage do not wait for each other. The
+// group must be Ordered and the definition valid. Even otherwise, each listed resource ends up in exactly one stage:
+// unresolvable rules are ignored, and resources in a cycle keep their listed order.
 func (d *Definition) Stages(g *ResourceGroup) [][]Step {
 	return newGroupOrder(d, g).Stages()
 }
 
-// newGroupOrder lists the group's resources in the default order, with what they need by their nature.
+// newGroupOrder lists the group's resources in the default order, with their inherent dependencies.
 func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
 	o := order.New(order.Rules{After: g.After, Serial: g.Serial, Parallel: g.Parallel,
 		FileSystemsOneByOne: g.RecoveryMethod == RecoverSequentially}, DidYouMean)
@@ -78,7 +79,7 @@ func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
 	return o
 }
 
-// naturalOrder adds what the resources cannot be there without.
+// naturalOrder adds the inherent dependencies between resources.
 func (d *Definition) naturalOrder(o *order.Graph) {
 	files, exports := map[int]*FileSystem{}, map[int]*NFSExport{}
 	var groups, systems, alls []int
@@ -104,7 +105,7 @@ func (d *Definition) naturalOrder(o *order.Graph) {
 				o.Need(at, g)
 			}
 		}
-		if exports[at] != nil { // where they are mounted is known on the node alone
+		if exports[at] != nil { // only the node knows their mount points
 			for _, f := range alls {
 				o.Need(at, f)
 			}
@@ -121,8 +122,8 @@ func (d *Definition) naturalOrder(o *order.Graph) {
 	}
 }
 
-// Needs reports whether the file system can only be mounted when the other one is: it is mounted inside it, or made of something that
-// lies in it.
+// Needs reports whether the other file system must be mounted first, because it contains this one's mount point or
+// source.
 func (f *FileSystem) Needs(other *FileSystem) bool {
 	if f == other || f.Name == other.Name {
 		return false
@@ -131,7 +132,7 @@ func (f *FileSystem) Needs(other *FileSystem) bool {
 	return strings.HasPrefix(f.MountPoint, inside) || strings.HasPrefix(f.Device, inside)
 }
 
-// ordersInGroups checks what groups say of the order of their resources.
+// ordersInGroups checks the groups' rules for the order of their resources.
 func (v groupRules) ordersInGroups() {
 	for i := range v.d.ResourceGroups {
 		g, p := &v.d.ResourceGroups[i], fmt.Sprintf("resource_groups[%d].", i)
@@ -156,7 +157,7 @@ func (v groupRules) ordersInGroups() {
 	}
 }
 
-// renameInOrder lets what groups say of their order follow a resource's new name; forgetInOrder takes a resource out of it.
+// renameInOrder renames a resource in the groups' ordering rules; forgetInOrder removes it from them.
 func (d *Definition) renameInOrder(class, from, to string) {
 	d.eachInOrder(class, from, func(name string) string { return strings.TrimSuffix(name, from) + to })
 }
@@ -165,7 +166,8 @@ func (d *Definition) forgetInOrder(class, name string) {
 	d.eachInOrder(class, name, func(string) string { return "" })
 }
 
-// eachInOrder replaces each mention of a resource in the order of the group that has it; by the empty string: it goes.
+// eachInOrder replaces each mention of a resource in its group's ordering rules. An empty replacement removes the
+// mention.
 func (d *Definition) eachInOrder(class, name string, replace func(string) string) {
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]

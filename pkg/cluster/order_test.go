@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// ordered is a definition with one group of words: "vg:v ip:a fs:f=/f ex:e=/f/x app:b", and what it says of its order:
-// "app1>fs1,ip" (app1 after fs1 and ip), "serial:a,b", "parallel:a,b".
+// ordered builds a definition with one group from a shorthand for its resources, "vg:v ip:a fs:f=/f ex:e=/f/x app:b",
+// and for its order: "app1>fs1,ip" (app1 after fs1 and ip), "serial:a,b", "parallel:a,b".
 func ordered(t *testing.T, resources, order string) (*Definition, *ResourceGroup) {
 	t.Helper()
 	d := &Definition{ResourceGroups: []ResourceGroup{{Name: "g"}}}
@@ -70,32 +70,32 @@ func TestStagesOfAGroup(t *testing.T) {
 	const exports = usual + " ex:e=/f/in/x"
 	for _, c := range []struct{ resources, order, want string }{
 		{"", "", ""},
-		{usual, "", "v w a+b f+g in x y z"}, // PowerHA's, if nothing is said
+		{usual, "", "v w a+b f+g in x y z"}, // PowerHA's order is the default
 		{usual, "fsfirst", "v w f+g in a+b x y z"},
 		{usual, "sequential", "v w a+b f in g x y z"},
 		{usual, "parallel:x,y,z", "v w a+b f+g in x+y+z"},
 		{usual, "parallel:y,z", "v w a+b f+g in x y+z"},
-		{usual, "parallel:x,z", "v w a+b f+g in x y z"}, // y stands between them
+		{usual, "parallel:x,z", "v w a+b f+g in x y z"}, // y is between them
 		{usual, "parallel:v,w", "v+w a+b f+g in x y z"},
 		{usual, "sequential parallel:in,g", "v w a+b f in+g x y z"},
 		{usual, "serial:b,a", "v w b a f+g in x y z"},
 		{usual, "serial:z,y,x", "v w a+b f+g in z y x"},
 		{usual, "serial:g,f", "v w a+b g f in x y z"},
 		{usual, "x>z", "v w a+b f+g in y z x"},
-		{usual, "a>y", "v w b f+g in x y a+z"},         // the address comes up behind its application; z waits for nothing new
+		{usual, "a>y", "v w b f+g in x y a+z"},         // the address comes after its application; z gains no dependency
 		{usual, "a>z", "v w b f+g in x y z a"},         // last
-		{usual, "a>z b>a", "v w f+g in x y z a b"},     // and what comes after it
+		{usual, "a>z b>a", "v w f+g in x y z a b"},     // its dependants move too
 		{usual, "a>f", "v w b f+g a+in x y z"},         // a moves among the file systems
 		{usual, "f>a", "v w a+b f+g in x y z"},         // true anyway
 		{usual, "a>x z>a y>x", "v w b f+g in x a+y z"}, // an application that needs an address that needs an application
-		{usual, "w>a fsfirst", "v a+b w f+g in x y z"}, // the file systems follow their volume group behind the addresses
+		{usual, "w>a fsfirst", "v a+b w f+g in x y z"}, // the file systems follow their volume group, after the addresses
 		{usual, "y>v parallel:x,y,z", "v w a+b f+g in x+y+z"},
-		// Where there are exports the addresses come after them: an NFS client must not find the one without the other.
+		// Addresses come after exports, because an NFS client must not find the address without the export.
 		{exports, "", "v w f+g in e a+b x y z"},
 		{exports, "fsfirst", "v w f+g in e a+b x y z"},
-		{exports, "g>e", "v w f in e g a+b x y z"}, // an export before a file system that it has nothing to do with
+		{exports, "g>e", "v w f in e g a+b x y z"}, // an export before an unrelated file system
 		{exports, "e>x", "v w f+g in x e+y a+b+z"}, // after an NFS server that the group starts
-		{exports, "e>a", "v w f+g in a e b x y z"}, // unless somebody wants it so
+		{exports, "e>a", "v w f+g in a e b x y z"}, // unless explicitly requested
 		{exports, "a>y", "v w f+g in e b x y a+z"},
 		{"fs:data=/d vg:data app:data", "application_controller/data>file_system/data", "data data data"},
 		{"fs:b=/b fs:a=/a app:x app:y", "y>a parallel:x,y", "b+a x+y"},
@@ -105,7 +105,7 @@ func TestStagesOfAGroup(t *testing.T) {
 			t.Errorf("%q with %q:\n     %s\nnot  %s", c.resources, c.order, got, c.want)
 		}
 	}
-	// File systems that need each other in a circle are there, each once.
+	// File systems that form a cycle each appear exactly once.
 	d, g := ordered(t, "fs:a=/a/x fs:b=/b/x fs:c=/c app:x app:y", "parallel:x,y")
 	d.FileSystems[0].Device, d.FileSystems[1].Device = "/b/x/image", "/a/x/image"
 	if got := shown(d.Stages(g)); strings.Count(got, "a") != 1 || strings.Count(got, "b") != 1 || !strings.HasSuffix(got, "x+y") {
@@ -113,7 +113,7 @@ func TestStagesOfAGroup(t *testing.T) {
 	}
 }
 
-// What cannot be is refused at its place.
+// An impossible order is refused with the path of the offending rule.
 func TestOrdersThatAreRefused(t *testing.T) {
 	const usual = "vg:v ip:a ip:b fs:f=/f fs:in=/f/in ex:e=/f/x app:x app:y app:z"
 	for _, c := range []struct{ order, path, want string }{
@@ -148,7 +148,7 @@ func TestOrdersThatAreRefused(t *testing.T) {
 			t.Errorf("%s: %v, wanted %q at %s", c.order, v.problems, c.want, c.path)
 		}
 		n := 0
-		for _, s := range d.Stages(g) { // and yet nothing is lost, should it ever get so far
+		for _, s := range d.Stages(g) { // even so, Stages must not drop a resource
 			n += len(s)
 		}
 		if n != 9 {
@@ -170,8 +170,8 @@ func TestOrdersThatAreRefused(t *testing.T) {
 	}
 }
 
-// Whatever is accepted is kept: each resource in exactly one stage, after all that it comes after; and only parallel ones of a kind that
-// comes one after another share a stage.
+// Every accepted order is honoured. Each resource is in exactly one stage, after all its predecessors, and resources of
+// a serial kind share a stage only if marked parallel.
 func TestStagesKeepWhatIsSaid(t *testing.T) {
 	accepted := 0
 	for seed := range uint64(3000) {
@@ -252,7 +252,7 @@ func TestOrderFollowsNames(t *testing.T) {
 	}
 }
 
-// A large group that was made to be slow is not.
+// A large group built as a worst case must still be fast.
 func BenchmarkStages(b *testing.B) {
 	d := &Definition{ResourceGroups: []ResourceGroup{{Name: "g", Parallel: []string{"f0"}}}}
 	g := &d.ResourceGroups[0]

@@ -8,10 +8,10 @@ import (
 
 // A reference is one place in a definition that names another object.
 type reference struct {
-	class string  // the class of the object that is named
-	path  string  // where it stands: resource_groups[2].nodes[0]
-	owner string  // who says it, for a human: resource_group app_rg
-	name  *string // the name itself; for a key of a map a copy, so that writing to it changes nothing
+	class string  // the class of the referenced object
+	path  string  // its location: resource_groups[2].nodes[0]
+	owner string  // the referring object, for display: resource_group app_rg
+	name  *string // the name itself; a copy for map keys, so writes have no effect
 }
 
 // references calls visit for every reference, in the order of the definition. Keys of maps come in alphabetical order.
@@ -119,7 +119,7 @@ func (d *Definition) references(visit func(reference)) {
 	}
 }
 
-// Users lists who refers to an object, each once, in the order of the definition: "resource_group app_rg".
+// Users lists the objects that refer to an object, each once, in definition order: "resource_group app_rg".
 func (d *Definition) Users(class, name string) []string {
 	var out []string
 	d.references(func(r reference) {
@@ -130,7 +130,7 @@ func (d *Definition) Users(class, name string) []string {
 	return out
 }
 
-// RenameReferences lets everything that names the object follow its new name.
+// RenameReferences updates every reference to the object to its new name.
 func (d *Definition) RenameReferences(class, from, to string) {
 	d.renameInOrder(class, from, to) // while the groups still have the old name
 	d.references(func(r reference) {
@@ -159,17 +159,17 @@ func rekey[V any](m map[string]V, from, to string) {
 }
 
 // Forget removes every reference to an object. Lists lose the entry, single values become empty, and a dependency that
-// says nothing any more goes.
+// is left meaningless is deleted.
 func (d *Definition) Forget(class, name string) {
 	if class == "node" {
-		// Without its node a waiver would hold for all of them, and a method run on all.
+		// Without its node, a waiver would apply to all nodes and a method would run on all of them.
 		d.Waivers = slices.DeleteFunc(d.Waivers, func(w Waiver) bool { return w.Node == name })
 		d.Methods = slices.DeleteFunc(d.Methods, func(m Method) bool { return len(m.Nodes) == 1 && m.Nodes[0] == name })
 		d.UserEvents = slices.DeleteFunc(d.UserEvents, func(e UserEvent) bool { return len(e.Nodes) == 1 && e.Nodes[0] == name })
 		d.forgetCollections(name)
 	}
 	d.forgetInOrder(class, name)
-	if class == "resource_group" { // without its group it would tell of everything
+	if class == "resource_group" { // without its group it would notify about everything
 		d.Methods = slices.DeleteFunc(d.Methods, func(m Method) bool { return len(m.Groups) == 1 && m.Groups[0] == name })
 	}
 	d.Backups = slices.DeleteFunc(d.Backups, func(j Backup) bool { return j.Only(class, name) })

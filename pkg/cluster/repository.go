@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// Which of the repository volumes is in use, which are spare, and what the definition is after one has taken the place of another.
-// As with VerificationInterval, what is not used is not filled in: see verification.go.
+// This file decides which repository volume is in use, which are spares, and how the definition changes when one
+// replaces another. As with VerificationInterval, unused settings are not filled in; see verification.go.
 
 // The states of a repository volume, as the definition has it.
 const (
 	RepositoryActive      = "active"
-	RepositorySpare       = "backup" // the word of clmgr and of files
+	RepositorySpare       = "backup" // the term used by clmgr and in files
 	RepositoryLost        = "lost"   // a spare volume has taken its place
 	RepositoryUnformatted = "unformatted"
 )
 
-// Repository is the volume in use, nil if there is none.
+// Repository returns the volume in use, or nil if there is none.
 func (d *Definition) Repository() *Repository {
 	for i := range d.Repositories {
 		if d.Repositories[i].usable() {
@@ -29,7 +29,7 @@ func (d *Definition) Repository() *Repository {
 
 func (r *Repository) usable() bool { return r.UUID != "" && !r.Lost }
 
-// SpareRepositories are the volumes that may take the place of the one in use, the first choice first.
+// SpareRepositories returns the volumes that may replace the one in use, in order of preference.
 func (d *Definition) SpareRepositories() []Repository {
 	var out []Repository
 	used := d.Repository()
@@ -41,13 +41,13 @@ func (d *Definition) SpareRepositories() []Repository {
 	return out
 }
 
-// FormattedRepositories are the volumes that may have a vote, those that were lost among them: such a one votes until the volume that takes
-// its place does.
+// FormattedRepositories returns the volumes that may have a vote. That includes lost ones, which keep their vote until
+// their replacement has one.
 func (d *Definition) FormattedRepositories() []Repository {
 	return slices.DeleteFunc(slices.Clone(d.Repositories), func(r Repository) bool { return r.UUID == "" })
 }
 
-// RepositoryState is one of the states above.
+// RepositoryState returns the volume's state, one of the constants above.
 func (d *Definition) RepositoryState(r *Repository) string {
 	used := d.Repository()
 	switch {
@@ -61,7 +61,7 @@ func (d *Definition) RepositoryState(r *Repository) string {
 	return RepositorySpare
 }
 
-// RepositoryPatience is how long no node may be able to use the volume before it is taken for lost.
+// RepositoryPatience returns how long the volume must be unusable on every node before it counts as lost.
 func (s *Settings) RepositoryPatience() time.Duration {
 	if s.RepositoryLossTime == 0 {
 		return DefaultRepositoryLossTime
@@ -69,9 +69,9 @@ func (s *Settings) RepositoryPatience() time.Duration {
 	return s.RepositoryLossTime
 }
 
-// ReplaceLostRepository is the definition after the spare volume with the id to has taken the place of the volume with the id from, which
-// is lost: that one stays in the list, marked, so that nothing uses it should it come back. d is not changed. The error says why it
-// cannot be; it is stored in the log, so its words stay the same in all versions.
+// ReplaceLostRepository returns the definition after the spare volume with id to has replaced the lost volume with id
+// from. The lost volume stays in the list, marked so that nothing uses it if it comes back. d is not changed. Errors
+// are stored in the log, so their text must be the same in all versions.
 func (d *Definition) ReplaceLostRepository(from, to string) (*Definition, error) {
 	used := d.Repository()
 	if used == nil || used.UUID != from {

@@ -11,7 +11,7 @@ const (
 	uuidTri = "11111111-2222-4333-8444-555555555553"
 )
 
-// Who is in use and who is not, before and after a loss: a volume that was lost is in use in no order of the list.
+// The right volume is in use before and after a loss. A lost volume is never in use, whatever the order of the list.
 func TestReplaceLostRepository(t *testing.T) {
 	d := &Definition{Name: "c", Repositories: []Repository{{Name: "raw", Device: "/0"}, {Name: "one", Device: "/1", UUID: uuidOne},
 		{Name: "two", Device: "/2", UUID: uuidTwo}, {Name: "three", Device: "/3", UUID: uuidTri}}}

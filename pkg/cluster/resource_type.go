@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// A ResourceType is the manifest of a resource type that an administrator has made: what its scripts (start, stop, monitor and,
-// if it is there, validate, in the manifest's directory) take, and how long they may take. It belongs to a node, not to the
-// definition: an application names it by its agent, user:NAME.
+// A ResourceType is the manifest of a custom resource type. It gives the parameters and timeouts of the scripts in the
+// manifest's directory: start, stop, monitor and, optionally, validate. It belongs to a node, not to the definition; an
+// application refers to it by the agent name user:NAME.
 type ResourceType struct {
 	Name        string `json:"name"`
 	Version     string `json:"version,omitempty"`
@@ -21,7 +21,7 @@ type ResourceType struct {
 	Timeouts map[string]time.Duration `json:"timeouts,omitempty"`
 }
 
-// A ResourceParameter is one that a resource type takes.
+// A ResourceParameter is a parameter of a resource type.
 type ResourceParameter struct {
 	Name        string `json:"name"`
 	Type        string `json:"type,omitempty"` // string (default), integer or boolean

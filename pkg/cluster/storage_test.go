@@ -53,8 +53,8 @@ func TestStorageMistakes(t *testing.T) {
 	}
 }
 
-// All file systems come after all volume groups, and an export, which may lie in any of them, after them. They are named by their class: their
-// name is the volume group's.
+// With FILESYSTEM=ALL, the file systems come after all volume groups, and an export, which may be in any of them, comes
+// after the file systems. They are referred to by class because they share the volume group's name.
 func TestOrderWithAllFileSystems(t *testing.T) {
 	d := storageDefinition()
 	g := d.Group("g")
@@ -80,7 +80,8 @@ func TestOrderWithAllFileSystems(t *testing.T) {
 	}
 }
 
-// What stands in for a cross mount: a group on all nodes whose file system is the other group's, by NFS over its service IP.
+// A cross mount can be modelled as a group on all nodes that mounts the other group's file system by NFS over its
+// service IP.
 func TestCrossMountAsAGroup(t *testing.T) {
 	d := storageDefinition()
 	d.FileSystems = []FileSystem{{Name: "data_nfs", Device: "svc1:/data/share", MountPoint: "/mnt", Type: "nfs", Options: "hard"}}

@@ -10,19 +10,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster/order"
 )
 
-// A Thing is one resource of a group, as it is taken and let go of: what a change of the definition can add to a group that runs, or take
-// from it.
+// A Thing is one resource of a group as a unit of acquisition and release. A change of the definition can add it to a
+// running group or remove it.
 type Thing struct {
-	// Key says which it is: another address, another device, another agent's parameter makes another thing of the same name.
+	// Key is its identity. A different address, device or agent parameter makes it a different thing, even under the
+	// same name.
 	Key string
-	// Name is for people: "file_system data".
+	// Name is for display: "file_system data".
 	Name string
-	// Holds is what only one node at a time may have, whatever the group: "device /dev/datavg/lv1", "address 10.1.1.10",
-	// "volume group datavg", "application db". Empty for what several nodes may have at once.
+	// Holds names the resource that only one node may have at a time, in whichever group: "device /dev/datavg/lv1",
+	// "address 10.1.1.10", "volume group datavg", "application db". It is empty if several nodes may have the thing at
+	// once.
 	Holds string
 }
 
-// Things lists what the group consists of, by class. Names that the definition does not have are left out.
+// Things lists the group's resources by class. Undefined names are skipped.
 func (d *Definition) Things(g *ResourceGroup) []Thing {
 	var out []Thing
 	for _, name := range g.VolumeGroups {
@@ -44,7 +46,7 @@ func (d *Definition) Things(g *ResourceGroup) []Thing {
 			out = append(out, t)
 		}
 	}
-	if g.AllFileSystems { // while they are mounted nobody else may have the volume group, whatever is said of that itself
+	if g.AllFileSystems { // while they are mounted, the volume group is exclusive whatever its own settings
 		for _, name := range g.VolumeGroups {
 			out = append(out, Thing{Key: FileSystemsOfKey(name), Name: FileSystemsOf + " " + name, Holds: "volume group " + name})
 		}
@@ -67,7 +69,7 @@ func (d *Definition) Things(g *ResourceGroup) []Thing {
 	return out
 }
 
-// The keys of things, for those who know a resource by other means than its group.
+// Key constructors, for callers that know a resource but not through its group.
 
 // VolumeGroupKey is the key of a volume group.
 func VolumeGroupKey(name string) string { return "volume_group/" + name }
@@ -80,8 +82,8 @@ func FileSystemKey(f *FileSystem) string {
 	return "file_system/" + f.Name + "/" + f.Device + "/" + f.MountPoint
 }
 
-// FileSystemsOf is how all file systems of a volume group are called, where a resource has a class and a name: its name is the volume
-// group's.
+// FileSystemsOf is the class of the resource that stands for all file systems of a volume group. The resource has the
+// volume group's name.
 const FileSystemsOf = order.FileSystemsOf
 
 // FileSystemsOfKey is the key of all file systems of a volume group.
@@ -95,8 +97,9 @@ func NFSExportKey(e *NFSExport) string {
 	return "nfs_export/" + e.Name + "/" + e.Directory + "/" + e.Options + "/" + strings.Join(e.Clients, ",")
 }
 
-// ApplicationKey is the key of an application. An agent's parameters say which resource it is, so another value is another one; values may be
-// secrets, and a key is shown and stored where definitions are masked.
+// ApplicationKey returns the key of an application. An agent's parameters identify the resource, so a different value
+// gives a different key. They are hashed because values may be secrets, and keys are shown and stored where definitions
+// are masked.
 func ApplicationKey(a *ApplicationController) string {
 	if a.Agent == "" {
 		return "application/" + a.Name

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// ToleranceOrDefault is how long the silence of a node is borne, once all daemons understand it. With 0 the profile's
-// timings decide.
+// ToleranceOrDefault returns how long a node's silence is tolerated once all daemons support that. With 0, the
+// profile's timings decide.
 func (s *Settings) ToleranceOrDefault() time.Duration {
 	if s.Tolerance == 0 && cmp.Or(s.Profile, DefaultProfile) == DefaultProfile {
 		return lease.DefaultTolerance
@@ -25,14 +25,15 @@ func AllSwitched(d *Definition) bool {
 	})
 }
 
-// TimingChoice is what the timings of the definition follow from, once all daemons understand the tolerance.
+// TimingChoice returns the inputs for the definition's timings, once all daemons support the tolerance.
 func TimingChoice(d *Definition) lease.Choice {
 	s := &d.Settings
 	return lease.Choice{Profile: s.Profile, Single: s.Timings, Tolerance: s.ToleranceOrDefault(), Implied: s.Tolerance == 0,
 		Switches: AllSwitched(d)}
 }
 
-// timings judges the timings that follow from the profile, the tolerance and the single values, whose names are known.
+// timings validates the timings that result from the profile, the tolerance and the overrides, whose names are known to
+// be valid.
 func (v topologyRules) timings() {
 	if t := v.d.Settings.Tolerance; t != 0 && (t < lease.MinTolerance || t > lease.MaxTolerance) {
 		v.add("settings.tolerance", "", "%v is not between %v and %v", t, lease.MinTolerance, lease.MaxTolerance)

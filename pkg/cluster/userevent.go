@@ -7,19 +7,23 @@ import (
 	"time"
 )
 
-// UserEventName is what the history calls every event of the administrator's own. Its sentence begins with the event's own name.
+// UserEventName is the name of every user-defined event in the history. The entry's sentence starts with the event's
+// own name.
 const UserEventName = "user_event"
 
-// A UserEvent is an event of the administrator's own: a condition that is watched on nodes, and what is done when it begins to hold.
+// A UserEvent is a user-defined event: a condition that is checked on nodes, and the action to take when it becomes
+// true.
 type UserEvent struct {
 	Name string `json:"name"`
-	// Condition is the path of a program. Status 0: nothing; another: it holds. One that does not end in time says nothing.
+	// Condition is the path of a program. A non-zero exit status means that the condition holds, and 0 that it does
+	// not. A timeout is inconclusive.
 	Condition string   `json:"condition"`
-	Nodes     []string `json:"nodes,omitempty"` // where it is watched; empty: everywhere
-	// Interval is the time between two looks, default 60 s; HoldOff is the least time between two of these events of one node, default none.
+	Nodes     []string `json:"nodes,omitempty"` // where it is checked; empty means everywhere
+	// Interval is the time between two checks, default 60 s. HoldOff is the minimum time between two such events on one
+	// node, default none.
 	Interval time.Duration `json:"interval,omitempty"`
 	HoldOff  time.Duration `json:"hold_off,omitempty"`
-	// Recovery is the path of a program that is run when the event happens; empty: it is only told.
+	// Recovery is the path of a program to run when the event happens. If it is empty, the event is only reported.
 	Recovery string `json:"recovery,omitempty"`
 	RunOn    string `json:"run_on,omitempty"` // RunOnNode (default) or RunOnAll
 	// Timeout bounds each of the programs; default 30 s.
@@ -28,24 +32,25 @@ type UserEvent struct {
 
 // Where the recovery program of a user event runs.
 const (
-	RunOnNode = "node" // on which the condition holds
-	RunOnAll  = "all"  // on every node that is there
+	RunOnNode = "node" // on the node where the condition holds
+	RunOnAll  = "all"  // on every node that is up
 )
 
-// DefaultUserEventInterval is the time between two looks at a condition.
+// DefaultUserEventInterval is the time between two checks of a condition.
 const DefaultUserEventInterval = time.Minute
 
-// WatchedOn reports whether the node looks at the condition.
+// WatchedOn reports whether the node checks the condition.
 func (e *UserEvent) WatchedOn(node string) bool {
 	return len(e.Nodes) == 0 || slices.Contains(e.Nodes, node)
 }
 
-// UserEvent finds an event of the administrator's own by name.
+// UserEvent finds a user-defined event by name.
 func (d *Definition) UserEvent(name string) *UserEvent {
 	return find(d.UserEvents, name, func(e *UserEvent) string { return e.Name })
 }
 
-// UserEventOf finds the event that an entry of the history is about, by its sentence; nil: it is about none, or that is gone.
+// UserEventOf finds the user event of a history entry by the entry's sentence. It returns nil if the entry is not about
+// one, or if the event no longer exists.
 func (d *Definition) UserEventOf(event, sentence string) *UserEvent {
 	if event != UserEventName {
 		return nil

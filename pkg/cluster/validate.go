@@ -15,8 +15,8 @@ import (
 // Limits of a definition. They keep every check and every message bounded.
 const (
 	MaxNodes   = 32
-	MaxObjects = 1024 // of each class
-	MaxText    = 4096 // bytes of one value
+	MaxObjects = 1024 // per class
+	MaxText    = 4096 // bytes per value
 
 	MaxFenceLevel = 9
 
@@ -24,17 +24,17 @@ const (
 	maxRepositories = 8
 )
 
-// TwoNodeSentence is what an administrator is told whose cluster of two nodes has no repository volume.
+// TwoNodeSentence is the message for a two-node cluster that has no repository volume.
 const TwoNodeSentence = "a cluster of two nodes needs a repository volume, which has the third vote. Without it neither node can tell whether the " +
 	"other one has failed or only cannot be reached. Name a disk or a file that both nodes can use (clmgr add cluster ... REPOSITORIES=path, or repositories in a " +
 	"cluster file), or use three or more nodes, or a single node to try Holdfast"
 
 // A Problem is one thing that is wrong with a definition.
 type Problem struct {
-	Path string // where: resource_groups[2].nodes[0]; empty for the whole
+	Path string // location: resource_groups[2].nodes[0]; empty for the whole definition
 	Text string // what is wrong
-	Want string // what would be right; empty where the text says it
-	// Refers is the class of the object that is named and does not exist; empty for other problems.
+	Want string // the remedy; empty if Text gives it
+	// Refers is the class of a referenced object that does not exist. It is empty for other problems.
 	Refers string
 }
 
@@ -51,7 +51,7 @@ func ListOf(class string) string {
 	return class + "s"
 }
 
-// String is one line: where, what is wrong, and what would be right.
+// String returns the location, the problem and the remedy on one line.
 func (p Problem) String() string {
 	if p.Path != "" {
 		return p.Path + ": " + p.Sentence()
@@ -59,10 +59,10 @@ func (p Problem) String() string {
 	return p.Sentence()
 }
 
-// instructions begin a Want that tells what to do; any other names what to use.
+// instructions are the first words that mark a Want as an instruction. Any other Want names a value to use.
 var instructions = []string{"define", "did", "leave", "name", "remove", "write"}
 
-// Sentence says what is wrong and what would be right: "no node nod1 is defined; use one of node1, node2".
+// Sentence returns the problem and its remedy: "no node nod1 is defined; use one of node1, node2".
 func (p Problem) Sentence() string {
 	first, _, _ := strings.Cut(p.Want, " ")
 	switch {
@@ -74,9 +74,9 @@ func (p Problem) Sentence() string {
 	return p.Text + "; use " + p.Want
 }
 
-// Validate lists everything that is wrong with the definition by itself, without looking at any machine: names, references,
-// policies that do not go together, addresses, times. Nil means that it can be used. A value that is not set counts as its
-// default. The definition is not changed.
+// Validate lists all problems of the definition itself, without inspecting any machine: names, references, incompatible
+// policies, addresses and times. It returns nil if the definition is usable. An unset value counts as its default. The
+// definition is not changed.
 func (d *Definition) Validate() []Problem {
 	v := validator{d: d.Clone()}
 	v.sizes()
@@ -122,16 +122,16 @@ type validator struct {
 	usedBy   map[string]map[string]int // class -> name -> index of the first group that lists it
 }
 
-// The rules, by what they are about. Each finds by itself what the validator knows.
+// The rules, grouped by topic. Each type embeds the validator.
 type (
 	topologyRules   struct{ *validator } // nodes, networks, addresses, fence devices, repositories, timers, settings
 	resourceRules   struct{ *validator } // storage, applications, monitors
-	groupRules      struct{ *validator } // what a group consists of, its policies and its order
+	groupRules      struct{ *validator } // a group's resources, policies and order
 	dependencyRules struct{ *validator } // relations between groups
-	methodRules     struct{ *validator } // programs of the administrator's own, waivers, file collections
+	methodRules     struct{ *validator } // custom programs, waivers, file collections
 )
 
-// add notes a problem. After maxProblems of them nobody reads on.
+// add records a problem. It stops at maxProblems, since nobody would read further.
 func (v *validator) add(path, want, format string, args ...any) {
 	switch {
 	case len(v.problems) < maxProblems:
@@ -243,7 +243,7 @@ func joinPath(path, key string) string {
 	return path + "." + key
 }
 
-// index maps names to places, once.
+// index builds the map from names to positions, once.
 func (v *validator) index() {
 	d := v.d
 	v.known = map[string]map[string]int{
@@ -282,8 +282,8 @@ func indexOf[T any](list []T, name func(*T) string) map[string]int {
 	return m
 }
 
-// names checks every object's name: its form, that no two of a class share it, and that no group is called as a node is
-// (clRGinfo and clmgr would have to guess which is meant).
+// names checks that every object's name is well formed and unique in its class, and that no group has the name of a
+// node (clRGinfo and clmgr would have to guess which is meant).
 func (v *validator) names() {
 	d := v.d
 	if err := CheckName(d.Name); err != nil {
@@ -342,7 +342,7 @@ func (v *validator) knownReferences() {
 	})
 }
 
-// choice says which names there are, and which was probably meant.
+// choice lists the existing names and suggests the likely one.
 func (v *validator) choice(class, name string) string {
 	all := slices.Sorted(maps.Keys(v.known[class]))
 	if len(all) == 0 {
@@ -370,7 +370,7 @@ func (v *validator) oneOf(path, value string, legal ...string) bool {
 	return false
 }
 
-// within checks a time that must be above 0 and at most most.
+// within checks that a duration is positive and does not exceed most.
 func (v *validator) within(path string, t, most time.Duration) {
 	if t <= 0 || t > most {
 		v.add(path, "a time above 0 and at most "+FormatDuration(most), "the time %v is not allowed", t)
@@ -394,7 +394,7 @@ func (v *validator) distinct(path string, list []string) {
 	}
 }
 
-// absolute checks a path: absolute, and as short as it can be written, so that two spellings cannot hide one thing.
+// absolute checks that a path is absolute and clean, so that one path cannot hide behind two spellings.
 func (v *validator) absolute(path, value string) bool {
 	switch {
 	case !strings.HasPrefix(value, "/"):

@@ -10,7 +10,8 @@ import (
 // maxParentLevels is how many groups a chain of parents and children may have.
 const maxParentLevels = 3
 
-// dependencies checks the relations between groups: each is whole, none contradicts another, and every order has a first.
+// dependencies checks that each relation between groups is complete, that none contradicts another, and that there are
+// no cycles.
 func (v dependencyRules) dependencies() {
 	seen := map[string]int{}
 	for i := range v.d.Dependencies {
@@ -33,7 +34,7 @@ func (v dependencyRules) dependencies() {
 	v.differentNodesSets()
 }
 
-// form checks that exactly one of the five forms is given, and all of it.
+// form checks that exactly one of the five forms is given, and that it is complete.
 func (v dependencyRules) form(p string, x *Dependency) bool {
 	const want = "{parent: a, child: b}, {start: a, after: b}, {stop: a, after: b}, {same_node: [a, b]} or {different_nodes: {high: [a], low: [b]}}"
 	var forms []string
@@ -138,7 +139,7 @@ func (v dependencyRules) orders() {
 	v.depth(parents)
 }
 
-// cycle reports the circles of a graph, each at the dependency that closes it, and whether there is one.
+// cycle reports each cycle of a graph at the dependency that closes it, and returns whether it found any.
 func (v dependencyRules) cycle(graph map[string][]edge, verb string) bool {
 	const (
 		unseen = iota
@@ -151,7 +152,7 @@ func (v dependencyRules) cycle(graph map[string][]edge, verb string) bool {
 		if state[root] != unseen {
 			continue
 		}
-		// Depth first, with a stack of its own: a chain may be as long as the definition.
+		// Depth first with an explicit stack, because a chain may be as long as the definition.
 		path := []string{root}
 		next := []int{0}
 		state[root] = open
@@ -178,7 +179,7 @@ func (v dependencyRules) cycle(graph map[string][]edge, verb string) bool {
 	return found
 }
 
-// sayCircle writes "a starts after b, b starts after a"; of a long circle only the beginning.
+// sayCircle describes a cycle as "a starts after b, b starts after a", truncating a long one.
 func sayCircle(circle []string, verb string) string {
 	var parts []string
 	for i := 0; i+1 < len(circle); i++ {
@@ -191,10 +192,10 @@ func sayCircle(circle []string, verb string) string {
 	return strings.Join(parts, ", ")
 }
 
-// depth checks the chains of parents. The graph has no circle.
+// depth checks the length of parent chains. The graph must have no cycle.
 func (v dependencyRules) depth(parents map[string][]edge) {
 	level := map[string]int{}
-	// Levels settle in as many rounds as the longest chain has groups; one more than allowed is enough to know.
+	// Levels converge in as many rounds as the longest chain has groups. Finding one level more than allowed is enough.
 	for range maxParentLevels {
 		for child, up := range parents {
 			for _, e := range up {
@@ -219,8 +220,8 @@ func levelOf(level map[string]int, group string) int {
 	return 1
 }
 
-// oneRelation reports a pair that is parent and child, and also starts one after the other: the first already says the
-// second, and in the other direction it contradicts it.
+// oneRelation reports a parent and child that also have a start-after dependency. That is redundant in one direction
+// and contradictory in the other.
 func (v dependencyRules) oneRelation() {
 	type pair struct{ a, b string }
 	family := map[pair]int{}
@@ -241,7 +242,7 @@ func (v dependencyRules) oneRelation() {
 	}
 }
 
-// tierOf names the list in which a group stands.
+// tierOf returns the name of the tier that lists the group.
 func (t *DifferentNodes) tierOf(group string) string {
 	switch {
 	case slices.Contains(t.High, group):
@@ -266,8 +267,8 @@ func (v dependencyRules) sameNodeSets() {
 	}
 }
 
-// differentNodesSets checks that no group is in two of them, that no two members must also be together, and that groups which must be
-// together have one tier: what displaces one of them would displace all.
+// differentNodesSets checks that no group is in two such sets, that no two members must also share a node, and that
+// groups which must share a node have the same tier, because displacing one of them would displace all.
 func (v dependencyRules) differentNodesSets() {
 	together := map[string]int{}
 	for i, x := range v.d.Dependencies {

@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-// systemDirectories cannot be mounted over without taking the machine, or Holdfast's own files, away from under the cluster. What lies in them may
-// be: /usr/sap, /var/lib/pgsql.
+// systemDirectories must not be mounted over, because that would hide files that the machine or Holdfast needs. Their
+// subdirectories may be: /usr/sap, /var/lib/pgsql.
 var systemDirectories = []string{"/", "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys", "/tmp", "/usr", "/usr/bin", "/usr/lib",
 	"/usr/lib64", "/usr/sbin", "/usr/share", "/var", "/var/lib", "/var/log", "/var/run"}
 
-// closedDirectories are the kernel's, and Holdfast's own where a node's file says nothing else: nothing is mounted in them either.
+// closedDirectories are the kernel's directories and Holdfast's default ones, which a node's file can override. Nothing
+// may be mounted below them either.
 var closedDirectories = []string{"/dev", "/proc", "/sys", "/etc/holdfast", "/run/holdfast", "/var/hacmp", "/var/lib/holdfast", "/var/log/holdfast", "/var/run/holdfast"}
 
 // NeededBySystem reports whether a file system that is mounted on the directory would hide what the machine or Holdfast needs.
@@ -198,7 +199,7 @@ func (v resourceRules) controllers() {
 	}
 }
 
-// script checks the path of a program. Whether it is there, and safe to run, is found out on each node.
+// script checks the path of a program. Each node checks whether it exists and is safe to run.
 func (v *validator) script(path, value string, needed bool) {
 	switch {
 	case value == "" && needed:
@@ -237,7 +238,7 @@ func (v resourceRules) monitor(p string, m *ApplicationMonitor) {
 	v.script(p+"restart_method", m.RestartMethod, false)
 }
 
-// monitorType checks what only one type of monitor has.
+// monitorType checks the fields that are specific to one type of monitor.
 func (v resourceRules) monitorType(p string, m *ApplicationMonitor) {
 	if m.Type == "agent" {
 		v.inRange(p+"depth", m.Depth, 0, 100)
@@ -310,7 +311,8 @@ func (v groupRules) groups() {
 	}
 }
 
-// policies checks the combinations that PowerHA's verification allows. A timer of a group that never falls back does no harm.
+// policies allows the same combinations as PowerHA's verification. A timer on a group that never falls back is
+// harmless.
 func (v groupRules) policies(p string, g *ResourceGroup) {
 	good := v.oneOf(p+"startup", string(g.Startup), "OHN", "OFAN", "OAAN", "OUDP")
 	good = v.oneOf(p+"fallover", string(g.Fallover), "FNPN", "FUDNP", "BO") && good
@@ -336,8 +338,8 @@ func (v groupRules) policies(p string, g *ResourceGroup) {
 	}
 }
 
-// priorityPolicy checks how dynamic node priority chooses. Whether the script of least and most is there is verification's
-// question: a simulation is given its answers.
+// priorityPolicy checks the dynamic node priority policy. Whether the script for least and most exists is left to
+// verification, because a simulation is given the answers directly.
 func (v groupRules) priorityPolicy(p string, g *ResourceGroup) {
 	legal := []string{PriorityMemory, PriorityCPU, PriorityDisk, PriorityLeast, PriorityMost}
 	switch {
@@ -361,7 +363,7 @@ func (v groupRules) priorityPolicy(p string, g *ResourceGroup) {
 	}
 }
 
-// concurrent checks that a group that runs everywhere holds nothing that may be held once only.
+// concurrent checks that a group that runs everywhere has no exclusive resource.
 func (v groupRules) concurrent(p string, g *ResourceGroup) {
 	if !g.Concurrent() {
 		return
@@ -400,7 +402,7 @@ func (v groupRules) reachable(p string, g *ResourceGroup) {
 	}
 }
 
-// sharedResources checks that what can be held once is listed once: by one group, under one mount point.
+// sharedResources checks that each exclusive resource is listed once: by one group, under one mount point.
 func (v groupRules) sharedResources() {
 	for i := range v.d.ResourceGroups {
 		g, p := &v.d.ResourceGroups[i], fmt.Sprintf("resource_groups[%d].", i)
@@ -429,7 +431,7 @@ func (v groupRules) listedOnce(path, class string, list []string, group int) {
 	}
 }
 
-// groupOf is the index of the group that holds a file system, -1 for none.
+// groupOf returns the index of the group that holds a file system, or -1 if there is none.
 func (v groupRules) groupOf(fileSystem string) int {
 	if i, ok := v.usedBy["file_system"][fileSystem]; ok {
 		return i
@@ -437,8 +439,8 @@ func (v groupRules) groupOf(fileSystem string) int {
 	return -1
 }
 
-// mountPoints reports two file systems on one directory, and one inside another of a different group: the two could be on
-// different nodes. Inside one group the outer is mounted first.
+// mountPoints reports two file systems with the same mount point, and nested file systems in different groups, which
+// could run on different nodes. Within one group the outer is mounted first.
 func (v groupRules) mountPoints() {
 	at := map[string]int{}
 	for i, f := range v.d.FileSystems {
@@ -463,7 +465,7 @@ func (v groupRules) mountPoints() {
 	}
 }
 
-// parentDir is the directory above, "" above the root.
+// parentDir returns the parent directory, or "" for the root.
 func parentDir(p string) string {
 	i := strings.LastIndexByte(p, '/')
 	if i <= 0 {
@@ -472,7 +474,8 @@ func parentDir(p string) string {
 	return p[:i]
 }
 
-// ofOtherGroup reports a file system that another group has already, with all those of its volume groups.
+// ofOtherGroup reports a file system that another group already has because it takes all file systems of its volume
+// groups.
 func (v groupRules) ofOtherGroup(i int, f *FileSystem) {
 	at := v.groupOf(f.Name)
 	for k := range v.d.ResourceGroups {
@@ -495,8 +498,8 @@ func OnVolumeGroup(device, group string) bool {
 	return strings.HasPrefix(device, "/dev/"+group+"/") || mapped && rest != "" && rest[0] != '-'
 }
 
-// oneName gives a device that has several names by rule one of them: a logical volume of Linux, and what udev links by a tag. Other links are known on
-// the nodes only, and found by the verification.
+// oneName returns a canonical name for a device with predictable aliases: a Linux logical volume, or a udev link by
+// tag. Other links are known only on the nodes, where verification finds them.
 func oneName(device string) string {
 	if tag, value, ok := strings.Cut(device, "="); ok && tagged(device) {
 		return "/dev/disk/by-" + strings.ToLower(tag) + "/" + strings.Trim(value, `"`)

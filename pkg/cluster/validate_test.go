@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// whole is a definition that uses everything and has nothing wrong with it.
+// whole returns a valid definition that uses every feature.
 func whole() *Definition {
 	three := 3
 	return &Definition{
@@ -283,7 +283,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// One slip must not hide another: all are reported at once.
+// All problems are reported at once, so that one mistake does not hide another.
 func TestAllProblemsAtOnce(t *testing.T) {
 	d := whole()
 	d.Name = "a b"
@@ -299,7 +299,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	}
 }
 
-// drawDefinition makes a definition out of few names, so that everything collides with everything.
+// drawDefinition generates a definition from a few names, so that collisions are frequent.
 func drawDefinition(t *rapid.T) *Definition {
 	name := rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "net", "", "a b", strings.Repeat("n", 70)})
 	names := rapid.SliceOfN(name, 0, 4)
@@ -342,7 +342,7 @@ func drawDefinition(t *rapid.T) *Definition {
 	return d
 }
 
-// Whatever is written, Validate answers: without a panic, the same each time, every problem with a text, and nothing changed.
+// For any input, Validate does not panic, is deterministic, gives every problem a text and changes nothing.
 func TestValidateAnswersAlways(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawDefinition(t)
@@ -387,8 +387,8 @@ func deref(d *Definition) any {
 	return f
 }
 
-// A circle is found exactly when one exists: a second, stupid implementation removes groups that wait for nobody until none
-// can be removed.
+// A cycle is found exactly when one exists. The reference is a naive implementation that keeps removing groups that
+// wait for no other.
 func TestCirclesAgainstASecondOpinion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := []string{"a", "b", "c", "d", "e", "f"}
@@ -428,7 +428,7 @@ func TestCirclesAgainstASecondOpinion(t *testing.T) {
 	})
 }
 
-// A definition at its limits, all of it wrong, is answered with a bounded list.
+// A maximum-size definition full of errors yields a bounded list of problems.
 func TestValidateIsBounded(t *testing.T) {
 	d := &Definition{Name: "c"}
 	for i := range 20_000 {

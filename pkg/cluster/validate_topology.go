@@ -37,7 +37,7 @@ func (v topologyRules) networks() {
 	}
 }
 
-// source checks which service IP is to be the source of what nodes send. That it exists is checked with the other references.
+// source checks the service IP chosen as the source address. Its existence is checked with the other references.
 func (v topologyRules) source(path string, n *Network) {
 	if n.SourceIP == "" {
 		return
@@ -51,7 +51,7 @@ func (v topologyRules) source(path string, n *Network) {
 	}
 }
 
-// maxProbeTargets bounds what an interface in doubt asks.
+// maxProbeTargets limits the number of addresses that a suspect interface probes.
 const maxProbeTargets = 32
 
 func (v topologyRules) probeTargets(path string, n *Network) {
@@ -100,7 +100,7 @@ func (v topologyRules) interfaces() {
 	}
 }
 
-// addresses checks all addresses together: each is used once, and lies where its network is.
+// addresses checks that each address is used only once and lies within its network.
 func (v topologyRules) addresses() {
 	used := map[netip.Addr]string{}
 	take := func(path string, a netip.Addr) {
@@ -181,8 +181,8 @@ func (v *validator) network(name string) *Network {
 	return nil
 }
 
-// addressesKnown reports whether the definition says which node has which network at all; a definition for a simulation
-// need not.
+// addressesKnown reports whether the definition assigns nodes to networks at all. A definition for a simulation need
+// not.
 func (v *validator) addressesKnown() bool {
 	for i := range v.d.Nodes {
 		if len(v.d.Nodes[i].Addresses) > 0 {
@@ -254,7 +254,7 @@ func (v topologyRules) inSubnet(path string, a netip.Addr, own int, network stri
 		}
 		p, err := netip.ParsePrefix(n.Addresses[network])
 		if err != nil || p.Addr().Is4() != a.Is4() {
-			continue // Not known; or the network's other protocol.
+			continue // Unknown, or of the network's other address family.
 		}
 		p = p.Masked()
 		if p.Contains(a) {
@@ -309,10 +309,10 @@ func (v topologyRules) fenceDevices() {
 	}
 }
 
-// minFenceCheck is the least time between two checks of a fence device.
+// minFenceCheck is the minimum time between two checks of a fence device.
 const minFenceCheck = time.Second
 
-// storageFence checks what is said of a device that takes disks away.
+// storageFence checks the settings of a device that revokes disk access.
 func (v topologyRules) storageFence(p string, f *FenceDevice) {
 	if len(f.Levels) > 0 {
 		v.add(p+".levels", "leave it out", "%s only takes disks away and does not switch nodes off, so it cannot have levels", f.Name)
@@ -329,7 +329,7 @@ func (v topologyRules) storageFence(p string, f *FenceDevice) {
 	}
 }
 
-// timers checks that every moment exists and that nothing is given that its repetition does not use.
+// timers checks that each timer's time exists and that it sets no field that its repetition does not use.
 func (v topologyRules) timers() {
 	for i, t := range v.d.FallbackTimers {
 		p := fmt.Sprintf("fallback_timers[%d].", i)
@@ -378,7 +378,7 @@ func (v topologyRules) dateExists(p string, t FallbackTimer) {
 	year := t.Year
 	switch t.Repeats {
 	case "yearly":
-		year = 2024 // A leap year: 29 February comes, if not every year.
+		year = 2024 // Use a leap year, so that 29 February is valid.
 	case "never":
 	default:
 		return
@@ -395,7 +395,7 @@ func (v topologyRules) dateExists(p string, t FallbackTimer) {
 	}
 }
 
-// settings checks the timings through package lease, which alone knows what fits together.
+// settings checks the timings through package lease, which defines their constraints.
 func (v topologyRules) settings() {
 	s := &v.d.Settings
 	v.oneOf("settings.deadman_mode", s.DeadmanMode, "a", "e")
@@ -468,7 +468,7 @@ func (v topologyRules) repositories() {
 	}
 }
 
-// isUUID reports whether s is of the form 8-4-4-4-12, in small hexadecimal digits.
+// isUUID reports whether s has the form 8-4-4-4-12, in lower-case hexadecimal digits.
 func isUUID(s string) bool {
 	if len(s) != 36 {
 		return false

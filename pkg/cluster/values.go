@@ -28,8 +28,8 @@ func ParseSeconds(s string) (time.Duration, error) {
 	return d, nil
 }
 
-// ParseDuration reads Go's form of a duration plus d for days (1d12h). It does not take negative ones, nor plain numbers
-// except 0. Units may be capitals, except M, which could be months. It also takes min and sec.
+// ParseDuration parses a Go duration, plus d for days (1d12h). It rejects negative durations and plain numbers other
+// than 0. Units may be upper case, except M, which could mean months. It also accepts min and sec.
 func ParseDuration(s string) (time.Duration, error) {
 	bad := fmt.Errorf("%q is not a duration; use a number with a unit, for example 500ms, 30s, 5m, 2h or 1d", s)
 	s = strings.NewReplacer("min", "m", "MIN", "m", "sec", "s", "SEC", "s", "MS", "ms", "S", "s", "H", "h", "D", "d").Replace(s)
@@ -81,7 +81,7 @@ func FormatSeconds(d time.Duration) string {
 	return FormatDuration(d)
 }
 
-// ParseBool reads PowerHA's booleans in any case: yes, no, true, false, enabled, disabled, on, off.
+// ParseBool parses PowerHA's booleans, ignoring case: yes, no, true, false, enabled, disabled, on, off.
 func ParseBool(s string) (bool, error) {
 	switch strings.ToLower(s) {
 	case "yes", "true", "enabled", "enable", "on", "y":
@@ -151,7 +151,7 @@ func JoinCommand(words []string) string {
 	return strings.Join(out, " ")
 }
 
-// CheckName reports what is wrong with the name of an object; nil: it can be used.
+// CheckName returns an error if s is not a valid object name.
 func CheckName(s string) error {
 	if s == "" {
 		return fmt.Errorf("a name is needed")
@@ -174,12 +174,12 @@ func CheckName(s string) error {
 	return nil
 }
 
-// IsInterface reports whether a machine can have an interface of that name.
+// IsInterface reports whether s is a valid interface name.
 func IsInterface(s string) bool {
 	return s != "" && len(s) <= 15 && s != "." && s != ".." && !strings.ContainsAny(s, "/ \t\n:,")
 }
 
-// ParseNodeAddress reads an address with or without a prefix length; 0 is none.
+// ParseNodeAddress parses an address with an optional prefix length, which is 0 if absent.
 func ParseNodeAddress(s string) (netip.Addr, int, error) {
 	if p, err := netip.ParsePrefix(s); err == nil {
 		return p.Addr(), p.Bits(), nil
@@ -191,12 +191,12 @@ func ParseNodeAddress(s string) (netip.Addr, int, error) {
 	return a, 0, nil
 }
 
-// TurnsText reports characters by which a text is shown in another order than it has.
+// TurnsText reports whether r changes the order in which text is displayed.
 func TurnsText(r rune) bool {
 	return r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069
 }
 
-// Shortened is a value for a message: bounded, on one line, without what drives a terminal.
+// Shortened formats a value for a message: truncated, on one line and without terminal control characters.
 func Shortened(v string) string {
 	v = shorten.Head(v, 80)
 	return strings.Map(func(r rune) rune {

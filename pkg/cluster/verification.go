@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// VerificationInterval and Changes are not among what Defaults fills in: a definition that does not use them is then written as
-// older daemons read it.
+// Defaults does not fill in VerificationInterval and Changes, so that older daemons can read a definition that does not
+// use them.
 
-// LooksEvery is how often the cluster looks for what has changed on its nodes.
+// LooksEvery returns how often the cluster checks its nodes for changes.
 func (s *Settings) LooksEvery() time.Duration {
 	if s.VerificationInterval == 0 {
 		return DefaultVerificationInterval
@@ -17,7 +17,7 @@ func (s *Settings) LooksEvery() time.Duration {
 	return s.VerificationInterval
 }
 
-// What becomes of a node that was taken for dead: PowerHA's ACTION_PLAN.
+// What happens to a node that was declared dead (PowerHA's ACTION_PLAN).
 const (
 	ActionPlanReboot     = "reboot"
 	ActionPlanNoGroups   = "disable_rgs_autostart"
@@ -27,15 +27,16 @@ const (
 // Staged reports whether changes wait for a sync.
 func (s *Settings) Staged() bool { return s.Changes == ChangesStaged }
 
-// checkNumber reports whether the text has the form of a check's number, as V0408; which numbers exist is package verify's.
+// checkNumber reports whether the text has the form of a check number, such as V0408. Package verify knows which
+// numbers exist.
 func checkNumber(s string) bool {
 	return len(s) == 5 && s[0] == 'V' && !strings.ContainsFunc(s[1:], func(r rune) bool { return r < '0' || r > '9' })
 }
 
-// expiryForm is how a waiver's last day is written.
+// expiryForm is the layout of a waiver's last day.
 const expiryForm = "2006-01-02"
 
-// Ends is the moment after which the waiver counts no more; the zero time: it does not end.
+// Ends returns the time at which the waiver expires, or the zero time if it never does.
 func (w *Waiver) Ends() time.Time {
 	t, err := time.Parse(expiryForm, w.Expires)
 	if err != nil {

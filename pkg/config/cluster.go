@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// DecodeCluster reads a cluster file; name is what the faults call it. The definition has passed cluster.Validate and has its
-// defaults filled in. An error is of type Faults.
+// DecodeCluster parses a cluster file; name identifies the file in faults. The returned definition has passed
+// cluster.Validate and has its defaults filled in. Errors are of type Faults.
 func DecodeCluster(name string, data []byte) (*cluster.Definition, error) {
 	r := newReport(name)
 	root, whole := read(r, data)
@@ -21,7 +21,7 @@ func DecodeCluster(name string, data []byte) (*cluster.Definition, error) {
 	d := &cluster.Definition{}
 	r.places[""] = place{1, 1}
 	r.fill(root, reflect.ValueOf(d).Elem(), "")
-	// With a part of the file unread, what is missing or unknown elsewhere says nothing.
+	// If part of the file could not be read, reports of missing or unknown objects elsewhere would be meaningless.
 	if whole && !r.spoiled[""] {
 		r.problems("", d.Validate())
 	}

@@ -134,7 +134,7 @@ func TestDecodeCluster(t *testing.T) {
 	}
 }
 
-// Every way in which the same file may be stored gives the same definition.
+// A file decodes to the same definition however it is encoded on disk.
 func TestTheSameFileInOtherBytes(t *testing.T) {
 	want, err := DecodeCluster("f", []byte(full))
 	if err != nil {
@@ -162,7 +162,7 @@ func TestFaultsOfAClusterFile(t *testing.T) {
 	base := "name: c\nnodes: [node1, node2]\n"
 	for _, w := range []struct {
 		name, text string
-		want       []string // each must begin a line of the error; "..." splits into parts that must follow
+		want       []string // each must start a line of the error; "..." separates parts that must follow
 	}{
 		{"unknown key", base + "resource_gruops: []\n", []string{`f:3:1: resource_gruops: unknown key "resource_gruops" (did you mean "resource_groups"?)`}},
 		{"unknown key inside", base + "resource_groups:\n  - name: g\n    nodes: [node1]\n    startups: OHN\n", []string{`f:6:5: resource_groups[0].startups: ...did you mean "startup"`}},
@@ -254,7 +254,7 @@ func found(text, want string) bool {
 	return false
 }
 
-// bomb is the billion laughs.
+// bomb returns a "billion laughs" document.
 func bomb() string {
 	s := "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n"
 	for i := 1; i < 12; i++ {
@@ -263,8 +263,8 @@ func bomb() string {
 	return s
 }
 
-// All of a file's faults are reported at once, in the file's order: of the keys, the values, the references, the policies,
-// and even beside an error of the syntax.
+// All faults of a file are reported at once, in file order: those in keys, values, references and policies, even if
+// there is also a syntax error.
 func TestAllFaultsAtOnce(t *testing.T) {
 	_, err := DecodeCluster("f", []byte(`name: a b
 nodes: [node1, node1]
@@ -306,7 +306,7 @@ settings:
 	}
 }
 
-// One fault is one line: what only follows from it is left out.
+// Each fault is reported in one line, without follow-on errors.
 func TestNoEchoes(t *testing.T) {
 	for name, text := range map[string]string{
 		"nodes unreadable": "name: c\nnodes: 5\nresource_groups:\n  - {name: g, nodes: [a, b]}\n",
@@ -342,7 +342,7 @@ resource_groups:
 	}
 }
 
-// hostile are inputs that cost a careless reader its time or its memory.
+// hostile returns inputs that would exhaust a naive parser's time or memory.
 func hostile() map[string]string {
 	fill := func(s string) string { return strings.Repeat(s, MaxFile/len(s)) }
 	numbered := func(format string) string {
@@ -352,7 +352,7 @@ func hostile() map[string]string {
 		}
 		return b.String()
 	}
-	// just fills a file with as many marks as are allowed, so that it comes past the first check.
+	// just fills a file with the maximum number of marks, so that it passes the first check.
 	just := func(unit string) string {
 		marks := 0
 		for _, c := range unit {
@@ -380,7 +380,7 @@ func hostile() map[string]string {
 	return files
 }
 
-// Hostile files are answered, and within memory: what is allocated in all bounds what was ever in use.
+// Hostile files are handled in bounded memory. Total allocation serves as an upper bound on peak use.
 func TestHostileFiles(t *testing.T) {
 	for name, text := range hostile() {
 		var before, after runtime.MemStats

@@ -10,21 +10,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// The decoder fills Go values from a tree, by the types and the json tags of the target. It reports everything that does not
-// fit, and goes on.
+// The decoder fills Go values from a tree, guided by the target's types and json tags. It reports every mismatch and
+// carries on.
 
-// otherNames are keys that are accepted beside a field's own.
+// otherNames lists keys that are accepted as aliases of a field's own name.
 var otherNames = map[reflect.Type]map[string]string{
 	reflect.TypeFor[cluster.ResourceGroup](): {"failover": "fallover", "failback": "fallback"},
 }
 
-// shortForm are the types of which a single word is the name.
+// shortForm lists the types that can be written as just their name.
 var shortForm = map[reflect.Type]bool{
 	reflect.TypeFor[cluster.Node]():    true,
 	reflect.TypeFor[cluster.Network](): true,
 }
 
-// notZero are keys whose zero value cannot be told from "not set", with the default that they then have.
+// notZero maps keys whose zero value is indistinguishable from "not set" to the default that then applies.
 var notZero = map[string]string{
 	"stop_timeout": "the default", "start_timeout": "the default", "monitor_interval": "the default", "timeout": "the default",
 	"monitor_timeout": "the default",
@@ -70,7 +70,7 @@ func (r *report) fill(n *node, v reflect.Value, path string) {
 	}
 }
 
-// describe says in the file's words what a type looks like.
+// describe returns a description of a type in the file's terms.
 func describe(t reflect.Type) string {
 	switch {
 	case t == durationType:
@@ -187,7 +187,7 @@ func (r *report) twice(f field, key string, first place) {
 	r.add(f.at, key, "this key is also in line %d; keep one of them", first.line)
 }
 
-// keysOf lists a struct's keys in its order, and where each field is.
+// keysOf returns a struct's keys in declaration order, and the index of each field.
 func keysOf(t reflect.Type) ([]string, map[string]int) {
 	var keys []string
 	index := map[string]int{}
@@ -316,7 +316,7 @@ func (r *report) fillDuration(n *node, v reflect.Value, path string) {
 	v.SetInt(int64(d))
 }
 
-// moments are the forms in which a date may be written; without a zone it is UTC.
+// moments lists the accepted date formats. A date without a zone is UTC.
 var moments = []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04Z07:00", "2006-01-02T15:04", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05",
 	"2006-01-02 15:04", "2006-01-02"}
 

@@ -40,8 +40,8 @@ func quoteEmpty(s string) string {
 	return s
 }
 
-// Diff lists what must be done to a to get b, class by class in the table's order: first what goes, then what changes, then
-// what comes. Equal definitions give nothing, and different ones never do. A nil definition is an empty one.
+// Diff lists the changes that turn a into b, class by class in the table's order: deletions first, then modifications,
+// then additions. The result is empty if and only if the definitions are equal. A nil definition counts as empty.
 func Diff(a, b *cluster.Definition) []Change {
 	a, b = filled(a), filled(b)
 	if a.Equal(b) {
@@ -57,7 +57,7 @@ func Diff(a, b *cluster.Definition) []Change {
 	return out
 }
 
-// noAttribute stands for a difference that no attribute shows. There is none in valid definitions.
+// noAttribute stands for a difference that no attribute shows. Valid definitions have no such differences.
 const noAttribute = "DEFINITION"
 
 func filled(d *cluster.Definition) *cluster.Definition {
@@ -116,8 +116,8 @@ func modified(c *attribute.Class, a, b *cluster.Definition, from, to string) []C
 	return out
 }
 
-// unseen says what changed although the value is shown as before: a secret, or a timing that is now set to what the profile
-// says anyway. Empty: nothing.
+// unseen describes a change that leaves the displayed value the same: a secret, or a timing that is now set explicitly
+// to the profile's value. It returns "" if there is no such change.
 func unseen(class, attribute string, a, b *cluster.Definition, name string) string {
 	switch {
 	case attribute == "PARAMS":
@@ -165,7 +165,7 @@ func added(c *attribute.Class, d *cluster.Definition, name string) []Change {
 	return out
 }
 
-// derived attributes only repeat others.
+// derived reports whether an attribute only repeats other attributes.
 func derived(class, attribute string) bool {
 	return class == "node" && attribute == "COMMPATH" || class == "application_monitor" && attribute == "APPLICATIONS" || class == "cluster" && attribute == "NODES"
 }

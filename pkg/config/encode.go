@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// EncodeCluster writes a definition as a cluster file: keys in the definition's order, defaults left out, the same text for
-// the same definition. Decoding the text gives an equal definition. It refuses a definition that DecodeCluster would refuse.
+// EncodeCluster writes a definition as a cluster file, with keys in the definition's order and defaults omitted. The
+// output is deterministic, and decodes to an equal definition. It refuses a definition that DecodeCluster would refuse.
 //
-// The text holds the parameters of fence devices, secrets included; it belongs into files of mode 0600.
+// The text contains the parameters of fence devices, including secrets, so store it in files of mode 0600.
 func EncodeCluster(d *cluster.Definition) ([]byte, error) {
 	if problems := d.Validate(); len(problems) > 0 {
 		return nil, fmt.Errorf("write the cluster file: the configuration has %d problems, first: %v", len(problems), problems[0])
@@ -27,7 +27,7 @@ func EncodeCluster(d *cluster.Definition) ([]byte, error) {
 
 type encoder struct{ strings.Builder }
 
-const widest = 110 // columns of what is written on one line
+const widest = 110 // maximum columns of a one-line value
 
 // fields writes a struct's keys at an indentation.
 func (e *encoder) fields(v reflect.Value, indent int) {
@@ -38,7 +38,7 @@ func (e *encoder) fields(v reflect.Value, indent int) {
 		}
 		if indent == 0 && i > 0 && v.Field(i).Kind() != reflect.String {
 			if last := strings.TrimSuffix(e.String(), "\n"); strings.Contains(last, "\n") || v.Field(i).Kind() == reflect.Struct || long(v.Field(i)) {
-				e.WriteString("\n") // a free line between the lists of the file
+				e.WriteString("\n") // a blank line between the file's lists
 			}
 		}
 		e.entry(key, v.Field(i), indent)
@@ -50,7 +50,7 @@ func long(v reflect.Value) bool { _, ok := flow(v); return !ok || len(mustFlow(v
 
 func mustFlow(v reflect.Value) string { s, _ := flow(v); return s }
 
-// skip reports whether a value says nothing.
+// skip reports whether a value carries no information and can be omitted.
 func skip(v reflect.Value, tag string) bool {
 	switch v.Kind() {
 	case reflect.Slice, reflect.Map:
@@ -97,7 +97,7 @@ func (e *encoder) entry(key string, v reflect.Value, indent int) {
 	}
 }
 
-// item writes one entry of a list behind a dash.
+// item writes one list entry after a dash.
 func (e *encoder) item(v reflect.Value, indent int) {
 	pad := strings.Repeat("  ", indent)
 	if name := bareName(v); name != "" {
@@ -115,7 +115,7 @@ func (e *encoder) item(v reflect.Value, indent int) {
 	e.WriteString(pad + "- " + strings.TrimPrefix(text, strings.Repeat("  ", indent+1)))
 }
 
-// oneLine are the things that people write on one line.
+// oneLine reports whether people usually write the value on one line.
 func oneLine(v reflect.Value) bool {
 	switch v.Type() {
 	case reflect.TypeFor[cluster.ResourceGroup](), reflect.TypeFor[cluster.ApplicationController](), reflect.TypeFor[cluster.ApplicationMonitor](), reflect.TypeFor[cluster.FileSystem](),
@@ -125,7 +125,7 @@ func oneLine(v reflect.Value) bool {
 	return true
 }
 
-// flow writes a value on one line; false: it has structs in a list, and needs several.
+// flow formats a value on one line. It returns false if the value contains a list of structs, which needs several.
 func flow(v reflect.Value) (string, bool) {
 	switch {
 	case v.Type() == durationType:
@@ -154,7 +154,7 @@ func flow(v reflect.Value) (string, bool) {
 			}
 			s, _ := flow(item)
 			if item.Kind() == reflect.String && strings.Contains(s, ":") && s[0] != '"' {
-				s = `"` + s + `"` // between brackets some readers take a:b for a mapping
+				s = `"` + s + `"` // inside brackets, some parsers read a:b as a mapping
 			}
 			parts = append(parts, s)
 		}
@@ -183,7 +183,7 @@ func flow(v reflect.Value) (string, bool) {
 	return "{" + strings.Join(parts, ", ") + "}", v.Type() != reflect.TypeFor[cluster.Settings]()
 }
 
-// bareName is the name of a node or network that has nothing else, "" otherwise.
+// bareName returns the name of a node or network that has no other fields set, and "" otherwise.
 func bareName(v reflect.Value) string {
 	if !shortForm[v.Type()] {
 		return ""
@@ -210,7 +210,7 @@ var (
 	wholeNo   = regexp.MustCompile(`^(0|[1-9][0-9]{0,17})$`)
 )
 
-// scalar writes text plain where nobody can misread it, else in double quotes.
+// scalar returns s unquoted if it is unambiguous, and in double quotes otherwise.
 func scalar(s string) string {
 	switch strings.ToLower(s) {
 	case "true", "false", "yes", "no", "on", "off", "null", "y", "n", "inf", "nan", "":

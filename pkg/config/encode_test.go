@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// drawText is text as people and devils put it into files: all that Validate lets through.
+// drawText generates both ordinary and malicious text: anything that Validate accepts.
 func drawText(t *rapid.T, what string) string {
 	return rapid.OneOf(
 		rapid.SampledFrom([]string{"yes", "no", "null", "~", "1", "01", "1.5", "0x10", "1e3", "-", "- a", "a: b", "a:", ":", "#", " #", "a #b", "a  ", " a", "'", `"`, `\`, "[a]", "{a: b}", "&a", "*a",
@@ -24,7 +24,7 @@ func drawText(t *rapid.T, what string) string {
 	).Draw(t, what)
 }
 
-// drawValid makes a definition that Validate takes, with everything that can be said.
+// drawValid generates a definition that Validate accepts, drawing on every available setting.
 func drawValid(t *rapid.T) *cluster.Definition {
 	flip := func(what string) bool { return rapid.Bool().Draw(t, what) }
 	d := &cluster.Definition{Name: "prod"}
@@ -79,7 +79,7 @@ func drawValid(t *rapid.T) *cluster.Definition {
 	return d
 }
 
-// What is written decodes to an equal definition, and is written again as the same text.
+// Encoded text decodes to an equal definition, which encodes to the same text again.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawValid(t)
@@ -187,7 +187,7 @@ func TestDiff(t *testing.T) {
 	}
 }
 
-// Every field of a definition is seen by Diff: the attribute table knows them all.
+// The attribute table covers all fields of a definition, so Diff notices a change to any of them.
 func TestDiffSeesEveryField(t *testing.T) {
 	base, err := DecodeCluster("f", []byte(full))
 	if err != nil {
@@ -234,7 +234,7 @@ func TestDiffSeesEveryField(t *testing.T) {
 			f.SetZero()
 		}
 		if d.Equal(base) {
-			return // A value that no form of the thing uses, as an empty second tier.
+			return // A value that no form of the object uses, such as an empty second tier.
 		}
 		changed++
 		for _, list := range [][]Change{Diff(base, d), Diff(d, base)} {

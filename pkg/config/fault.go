@@ -14,11 +14,11 @@ type Fault struct {
 	File   string
 	Line   int    // from 1; 0 when the fault has no place in the file
 	Column int    // from 1, in characters
-	Key    string // the key's path: resource_groups[2].nodes[0]; empty for the whole
+	Key    string // the key's path, e.g. resource_groups[2].nodes[0]; empty for the whole file
 	Text   string // what is wrong, and what would be right
 }
 
-// Error is one line: file:line:column: key: text.
+// Error returns one line in the form file:line:column: key: text.
 func (f Fault) Error() string {
 	var b strings.Builder
 	b.WriteString(f.File)
@@ -32,10 +32,10 @@ func (f Fault) Error() string {
 	return b.String()
 }
 
-// Faults are all that is wrong with a file, in the order of the file.
+// Faults lists all faults of a file, in file order.
 type Faults []Fault
 
-// Error is one line for each fault.
+// Error returns one line per fault.
 func (f Faults) Error() string {
 	lines := make([]string, len(f))
 	for i := range f {
@@ -44,18 +44,20 @@ func (f Faults) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// maxFaults bounds what is reported of one file. Nobody reads more, and a hostile file must not make us write it.
+// maxFaults limits the faults reported for one file. Nobody reads more, and a hostile file must not cause unbounded
+// output.
 const maxFaults = 200
 
 // A place is a position in a file.
 type place struct{ line, column int }
 
-// A report collects the faults of one file, and remembers where each key stands so that later checks can say so too.
+// A report collects the faults of one file. It records the position of each key so that later checks can refer to it.
 type report struct {
 	file   string
 	faults Faults
 	places map[string]place
-	// spoiled holds the paths at which something could not be read: what is missing there is no fault of its own.
+	// spoiled holds the paths of values that could not be read. Anything missing there is not reported as a separate
+	// fault.
 	spoiled map[string]bool
 	full    bool
 }
@@ -73,7 +75,7 @@ func (r *report) add(at place, key, format string, args ...any) {
 	r.faults = append(r.faults, Fault{File: r.file, Line: at.line, Column: at.column, Key: clip(key), Text: clip(fmt.Sprintf(format, args...))})
 }
 
-// spoil notes a fault because of which the value at key was not read.
+// spoil records a fault that prevented the value at key from being read.
 func (r *report) spoil(at place, key, format string, args ...any) {
 	if len(r.spoiled) < maxFaults {
 		r.spoiled[key] = true
@@ -86,7 +88,7 @@ func clip(s string) string {
 	return shorten.Middle(s, 600)
 }
 
-// find is where a key stands; for a key that the file does not have, where the nearest thing around it stands.
+// find returns the position of a key or, if the file lacks the key, of the nearest enclosing value.
 func (r *report) find(key string) place {
 	for {
 		if p, ok := r.places[key]; ok {
@@ -100,8 +102,8 @@ func (r *report) find(key string) place {
 	}
 }
 
-// problems adds what cluster.Validate found; prefix is the definition's place in the file ("cluster." in a scenario). What
-// only follows from something that could not be read is left out.
+// problems adds the problems found by cluster.Validate; prefix is the definition's path in the file ("cluster." in a
+// scenario). Problems that only follow from an unreadable value are omitted.
 func (r *report) problems(prefix string, list []cluster.Problem) {
 	for _, p := range list {
 		key := prefix + p.Path

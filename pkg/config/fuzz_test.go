@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// seeds are where the fuzzers begin.
+// seeds adds the fuzzers' seed corpus.
 func seeds(f *testing.F, more ...string) {
 	for _, s := range append(more, "", "a: b", "- a", "{a: [b]}", "a: &x {b: c}\nd: {<<: *x}", "a: |\n  b\n c", "? a\n: b", "'", "\"\\u00\"", "\xef\xbb\xbfa: b\r\n", "%YAML 1.2\n---\na", "a: !!str b",
 		"- - - a", "a:\n\tb", "[[[[", "*a", "&a", "a: *a", "<<: a", "\x00") {
@@ -13,7 +13,7 @@ func seeds(f *testing.F, more ...string) {
 	}
 }
 
-// answered checks what holds for every input: a value, or faults with places and texts.
+// answered checks the invariant for every input: the result is either a value, or faults with positions and messages.
 func answered(t *testing.T, got bool, err error) {
 	t.Helper()
 	if err == nil {

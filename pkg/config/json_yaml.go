@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// WriteYAML writes JSON documents - objects and lists - as YAML documents: the same keys in the same order, numbers to the last digit. What is written is
-// the part of YAML that every reader understands alike: a text that some version of it could take for something else stands in
-// quotes. Lines that are no JSON stay as they are. The error is the writer's.
+// WriteYAML converts JSON documents (objects and lists) to YAML documents, preserving key order and every digit of
+// numbers. It uses only the subset of YAML on which all parsers agree, and quotes any string that some YAML version
+// could read as another type. Lines that are not JSON are copied unchanged. Any error comes from w.
 func WriteYAML(w io.Writer, text []byte) error {
 	var b bytes.Buffer
 	for documents := 0; len(text) > 0; {
@@ -37,7 +37,7 @@ func WriteYAML(w io.Writer, text []byte) error {
 	return err
 }
 
-// yamlValue writes the decoder's next value. At the top, and in a list, it begins where the cursor stands.
+// yamlValue writes the decoder's next value. At the top level and in a list, it starts at the current output position.
 func yamlValue(w *bytes.Buffer, d *json.Decoder, indent int, first bool) error {
 	t, err := d.Token()
 	if err != nil {
@@ -60,13 +60,13 @@ func yamlValue(w *bytes.Buffer, d *json.Decoder, indent int, first bool) error {
 		fmt.Fprintln(w, yamlText(v))
 	case nil:
 		fmt.Fprintln(w, "null")
-	default: // numbers as they stand, and booleans
+	default: // numbers, verbatim, and booleans
 		fmt.Fprintln(w, v)
 	}
 	return nil
 }
 
-// yamlInside writes what stands between the brackets, each on a line of its own.
+// yamlInside writes the elements between the brackets, one per line.
 func yamlInside(w *bytes.Buffer, d *json.Decoder, kind json.Delim, indent int, first bool) error {
 	for d.More() {
 		if !first {
@@ -104,7 +104,8 @@ func yamlInside(w *bytes.Buffer, d *json.Decoder, kind json.Delim, indent int, f
 
 var yamlPlain = regexp.MustCompile(`^[A-Za-z_/][A-Za-z0-9_./-]*$`)
 
-// yamlText is a text: plain where no reader can take it for anything else, else in double quotes with JSON's escapes.
+// yamlText formats a string: unquoted if no parser can mistake it for another type, otherwise in double quotes with
+// JSON escapes.
 func yamlText(s string) string {
 	switch strings.ToLower(s) {
 	case "null", "true", "false", "yes", "no", "on", "off", "y", "n", "none", "nan", "inf":

@@ -29,7 +29,7 @@ func TestWriteYAML(t *testing.T) {
 	}
 }
 
-// FuzzWriteYAML: what a YAML reader makes of it is what a JSON reader makes of the original.
+// FuzzWriteYAML checks that parsing the YAML output gives the same value as parsing the original JSON.
 func FuzzWriteYAML(f *testing.F) {
 	for _, s := range []string{`{"a":[1,"b",{"c":"d: e"}]}`, `"- x"`, `["on","~","0x10",".5","1e3","#","a #b","&x","*y","!t","%","@"," lead","trail ","\u0085\u2028\u007f"]`,
 		`{"":{"":[[[]]]}}`, `{"y":true,"null":null}`, `"\"$(id)\" ` + "`x`" + ` '"`, `{"<<":"x"}`, `["---","...","?","-",":","|",">","{","["]`} {
@@ -64,7 +64,7 @@ func FuzzWriteYAML(f *testing.F) {
 	})
 }
 
-// huge: there is a number that YAML's reader takes for a text, because no type of its language holds it.
+// huge reports whether v contains a number that the YAML parser reads as a string because no Go type can hold it.
 func huge(v any) bool {
 	switch x := v.(type) {
 	case float64:

@@ -12,14 +12,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// oddSpace reports characters that look like a space or like nothing, and that YAML takes for letters. They come with
-// text that was copied from a web page.
+// oddSpace reports whether r looks like a space or is invisible, but counts as a letter in YAML. Such characters come
+// from text copied from web pages.
 func oddSpace(r rune) bool {
 	return r > unicode.MaxASCII && unicode.IsSpace(r) || r == 0x200b || r == 0x2060
 }
 
-// unquoted finds a value that begins with a sign which YAML reserves, such as */5, @daily or *.tmp. An alias has a
-// name after its star.
+// unquoted matches a value that starts with a character reserved by YAML, such as */5, @daily or *.tmp. An alias
+// differs in having a name after its star.
 var unquoted = regexp.MustCompile("(?:: +|^ *- +|[\\[,] *)((?:[@`%]|\\*(?:[^\\w]|$))[^#]*)")
 
 // mistyped looks for the cause of a syntax error in its line and the one before, since the library may notice it late.
@@ -45,7 +45,7 @@ func mistyped(text string, line int) *syntaxFault {
 
 var quotedOrComment = regexp.MustCompile(`"[^"]*"|'[^']*'|(?:^| )#.*`)
 
-// withoutQuotes hides what is quoted, and a comment. All bytes keep their places.
+// withoutQuotes blanks out quoted text and comments, preserving byte offsets.
 func withoutQuotes(line string) string {
 	return quotedOrComment.ReplaceAllStringFunc(line, func(s string) string {
 		if s[0] == '"' || s[0] == '\'' {
@@ -63,7 +63,7 @@ var (
 	withFixedTypes = []reflect.Type{reflect.TypeFor[cluster.Method](), reflect.TypeFor[cluster.ApplicationMonitor]()}
 )
 
-// spellingOf is how the definition spells the value of a key; nil: as it was written.
+// spellingOf returns a function that normalises the spelling of a key's value, or nil if the value is kept as written.
 func spellingOf(object reflect.Type, key string) func(string) string {
 	switch {
 	case object.PkgPath() != withFixedTypes[0].PkgPath() && object != reflect.TypeFor[cluster.Backup]():

@@ -20,13 +20,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// NodeFile is where a node's own file stands.
+// NodeFile is the path of the node file.
 const NodeFile = "/etc/holdfast/node.yaml"
 
-// A Node is a node's own file: what only this machine knows. Everything that the cluster agrees upon stands in the cluster
+// A Node is the content of a node file: the settings local to this machine. Cluster-wide settings are in the cluster
 // file instead.
 type Node struct {
-	// Name is the node's name in the cluster; empty: the one under which it was made or joined.
+	// Name is the node's name in the cluster. It defaults to the name under which the node was created or joined.
 	Name     string `json:"name"`
 	StateDir string `json:"state_dir"` // default /var/lib/holdfast; must survive a reboot
 	RunDir   string `json:"run_dir"`   // default /run/holdfast (/var/run/holdfast on AIX)
@@ -37,49 +37,53 @@ type Node struct {
 	// VoterPort is the TCP port of the repository voter, on whichever node it runs; default 6194, the same on all nodes. While a
 	// repository volume is being replaced the new one's voter may use the port after it.
 	VoterPort int `json:"voter_port"`
-	// Metrics is the address of the metrics' listener, default 127.0.0.1:6193; "off" in the file, empty here: none.
+	// Metrics is the address of the metrics listener; default 127.0.0.1:6193. It is empty if the file disables the
+	// listener with "off".
 	Metrics string `json:"metrics"`
-	// Listen are the addresses of this machine on which the cluster's port and the repository voter's listen; empty: all.
+	// Listen lists the local addresses on which the cluster port and the repository voter's port listen. Empty means
+	// all.
 	Listen []string `json:"listen"`
-	// BootIDFile holds an identifier that is another after each boot; empty: the system's own.
+	// BootIDFile names a file with an identifier that changes at each boot. It defaults to the system's own.
 	BootIDFile string `json:"boot_id_file"`
 	LogLevel   string `json:"log_level"` // debug, info (default), warn, error
-	// Audit sends the record of changes to another place too: syslog, which with systemd is the journal. Empty: LOG_DIR/adm/audit.log has it alone.
+	// Audit names an additional destination for the audit log: syslog, which is the journal under systemd. If it is
+	// empty, only LOG_DIR/adm/audit.log is written.
 	Audit   string  `json:"audit"`
 	Deadman Deadman `json:"deadman"`
 	Access  Access  `json:"access"`
-	// Programs are the only directories and files whose programs the cluster may run on this node; empty: any that belongs to root. Files below
-	// them are not changed by file collections.
+	// Programs lists the only directories and files from which the cluster may run programs on this node. If it is
+	// empty, any program owned by root is allowed. File collections do not change files below these paths.
 	Programs []string `json:"programs"`
-	// System says whose executors move the resources: linux or aix; empty: this machine's own.
+	// System selects the executors that manage resources: linux or aix. It defaults to this machine's system.
 	System string `json:"system"`
-	// CommandDir is the only directory in which the executors of AIX look for the system's commands; empty: where AIX has them.
-	// With another system than the machine's own it holds an emulator of them.
+	// CommandDir is the only directory in which the AIX executors look for system commands. It defaults to their
+	// standard locations on AIX. If System differs from the machine's own, the directory holds an emulator of the
+	// commands.
 	CommandDir string `json:"command_dir"`
 }
 
-// An Access says who besides root may use this node's socket. An entry is a user's name, or %group as in sudoers; in view also
-// everyone. Each role includes the ones before it.
+// An Access lists who besides root may use this node's socket. An entry is a user name, or %group as in sudoers; view
+// also accepts everyone. Each role includes the ones before it.
 type Access struct {
 	View    []string `json:"view"`    // see everything but secrets; default everyone
 	Operate []string `json:"operate"` // move, start, stop, clear, verify; default %holdfast
 	Admin   []string `json:"admin"`   // change the cluster; default nobody but root
-	// Command lists who may run free commands on all nodes, where the cluster allows any; default nobody but root. It is a right of
-	// its own: no role includes it, and who has it views.
+	// Command lists who may run arbitrary commands on all nodes, if the cluster allows that at all; default nobody but
+	// root. It is a separate right that no role includes, and it implies View.
 	Command []string `json:"command"`
 }
 
-// Everyone stands in Access.View for all users.
+// Everyone in Access.View means all users.
 const Everyone = "everyone"
 
-// A Deadman says what resets this node when its lease has run out, and how the agent reaches it.
+// A Deadman configures the mechanism that resets this node when its lease expires, and how the agent reaches it.
 type Deadman struct {
-	// Backend is watchdog (a device; the default on Linux), reboot, halt (the default on AIX), lab, or none. With none a node
-	// that falls silent proves nothing, and nothing ends it: for a cluster of one node that is tried out.
+	// Backend is watchdog (a device; the default on Linux), reboot, halt (the default on AIX), lab, or none. With none,
+	// a node's silence proves nothing and the node is never reset; it is meant for trying out a single-node cluster.
 	Backend string `json:"backend"`
 	Device  string `json:"device"` // default /dev/watchdog for backend watchdog
 	Socket  string `json:"socket"` // of the deadman; default RUN_DIR/deadman.sock
-	// WatchdogTimeout is asked of the device at the start; 0: what the cluster's profile says.
+	// WatchdogTimeout is requested from the device at startup. Zero means the value in the cluster's profile.
 	WatchdogTimeout time.Duration `json:"watchdog_timeout"`
 }
 
@@ -101,7 +105,7 @@ const (
 	SystemAIX   = "aix"
 )
 
-// OnAIX reports whether the node is, or plays, a machine with AIX.
+// OnAIX reports whether the node runs or emulates AIX.
 func (n *Node) OnAIX() bool {
 	return n.System == SystemAIX || n.System == "" && runtime.GOOS == SystemAIX
 }
@@ -110,14 +114,14 @@ func (n *Node) OnAIX() bool {
 type places struct{ run, log, backend string }
 
 func placesOf(aix bool) places {
-	if aix { // which has no /run, and PowerHA's logs in /var/hacmp
+	if aix { // AIX has no /run, and PowerHA logs to /var/hacmp
 		return places{"/var/run/holdfast", "/var/hacmp", BackendHalt}
 	}
 	return places{"/run/holdfast", "/var/log/holdfast", BackendWatchdog}
 }
 
-// LoadNode reads a node's own file. A file that does not exist gives the defaults if it is the usual one; any other must
-// exist. An error about the content is of type Faults.
+// LoadNode reads a node file. A missing file at the default path yields the defaults; at any other path it is an error.
+// Errors in the content are of type Faults.
 func LoadNode(path string) (*Node, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) && path == NodeFile {
@@ -134,11 +138,12 @@ func LoadNode(path string) (*Node, error) {
 	return DecodeNode(path, data)
 }
 
-// CheckNodeFile refuses a node file that others than root, or the user who runs this, can change: it says who is an administrator.
+// CheckNodeFile refuses a node file that anyone but root or the current user can change, because the file defines who
+// is an administrator.
 func CheckNodeFile(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil // LoadNode says why, or takes the defaults
+		return nil // LoadNode reports the error, or uses the defaults
 	}
 	uid, gid := 0, 0
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
@@ -153,8 +158,8 @@ func CheckNodeFile(path string) error {
 	return nil
 }
 
-// DecodeNode reads a node's own file from memory; name is what the faults call it. An empty file gives the defaults. An error
-// is of type Faults.
+// DecodeNode parses a node file from memory; name identifies the file in faults. An empty file yields the defaults.
+// Errors are of type Faults.
 func DecodeNode(name string, data []byte) (*Node, error) {
 	r := newReport(name)
 	n := &Node{}
@@ -177,8 +182,8 @@ func DecodeNode(name string, data []byte) (*Node, error) {
 	return n, nil
 }
 
-// keepEmptyLists tells a key whose entries are all commented out from a key that is missing. Whoever takes the last
-// name out of a role means nobody, and not the default. Root keeps all rights, so this locks no administrator out.
+// keepEmptyLists distinguishes a key whose entries are all commented out from a missing key. Removing the last name
+// from a role means nobody, not the default. Root keeps all rights, so this locks no administrator out.
 func (n *Node) keepEmptyLists(r *report) {
 	lists := map[string]*[]string{"access.view": &n.Access.View, "access.operate": &n.Access.Operate, "programs": &n.Programs}
 	for key, list := range lists {
@@ -188,8 +193,8 @@ func (n *Node) keepEmptyLists(r *report) {
 	}
 }
 
-// EmptyPrograms reports whether the file has the key programs without entries. That limits nothing: to allow no program
-// would keep the node from monitoring and stopping the applications that run on it, and from fencing.
+// EmptyPrograms reports whether the file has a programs key without entries. An empty list imposes no restriction,
+// because allowing no programs would prevent the node from fencing, and from monitoring and stopping its applications.
 func (n *Node) EmptyPrograms() bool { return n.Programs != nil && len(n.Programs) == 0 }
 
 func (n *Node) defaults() {
@@ -226,7 +231,7 @@ func (n *Node) defaults() {
 	}
 }
 
-// validate lists what does not fit; defaults are filled in.
+// validate returns the problems of a node whose defaults are filled in.
 func (n *Node) validate() []cluster.Problem {
 	var out []cluster.Problem
 	bad := func(path, want, format string, args ...any) {

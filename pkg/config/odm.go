@@ -13,9 +13,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// PowerHA's snapshots (.odm): ODM stanzas between <ODM and </ODM. What has a counterpart is taken; everything else is named, so that
-// nobody believes that it came along. The names of classes and attributes are those of PowerHA 7; no snapshot of a real system was
-// at hand when this was written, so what a snapshot says in other words is reported as not taken, and not guessed.
+// Import of PowerHA snapshots (.odm), which hold ODM stanzas between <ODM and </ODM. Everything with a counterpart is
+// imported; the rest is listed, so that nobody assumes it was imported. Class and attribute names are those of PowerHA
+// 7. They were not checked against a snapshot of a real system, so unrecognised names are reported as not imported
+// rather than guessed at.
 
 // IsODM reports whether a file looks like PowerHA's snapshot.
 func IsODM(b []byte) bool {
@@ -30,7 +31,7 @@ type stanza struct {
 	value map[string]string
 }
 
-// limits of what is read.
+// Limits on the input.
 const (
 	maxStanzas = 20000
 	maxLeft    = 500
@@ -76,7 +77,7 @@ func parseStanzas(text string) ([]stanza, error) {
 type odm struct {
 	d    *cluster.Definition
 	left []string
-	nets map[string]string // networks by PowerHA's name to their prefix length, as text
+	nets map[string]string // prefix length, as text, by PowerHA network name
 }
 
 func (o *odm) leave(s stanza, format string, args ...any) {
@@ -85,8 +86,8 @@ func (o *odm) leave(s stanza, format string, args ...any) {
 	}
 }
 
-// ImportODM takes what it can of a PowerHA snapshot. left names what it did not take. The definition is not validated: what it lacks
-// is for the caller to say.
+// ImportODM imports as much of a PowerHA snapshot as it can, and lists the rest in left. It does not validate the
+// definition; the caller must report anything missing.
 func ImportODM(b []byte) (d *cluster.Definition, left []string, err error) {
 	list, err := parseStanzas(string(b))
 	if err != nil {
@@ -95,7 +96,7 @@ func ImportODM(b []byte) (d *cluster.Definition, left []string, err error) {
 	o := &odm{d: &cluster.Definition{}, nets: map[string]string{}}
 	classes := map[string]func(stanza){"HACMPcluster": o.cluster, "HACMPnode": o.node, "HACMPnetwork": o.network, "HACMPadapter": o.adapter, "HACMPgroup": o.group,
 		"HACMPserver": o.server, "HACMPmonitor": o.monitor, "HACMPresource": o.resource, "HACMPrgdependency": o.dependency}
-	// In the order in which one needs the other, whatever the file's is.
+	// Process classes in dependency order, regardless of their order in the file.
 	order := []string{"HACMPcluster", "HACMPnetwork", "HACMPnode", "HACMPadapter", "HACMPserver", "HACMPmonitor", "HACMPgroup", "HACMPresource", "HACMPrgdependency"}
 	for _, class := range order {
 		for _, s := range list {
@@ -161,7 +162,7 @@ func (o *odm) network(s stanza) {
 	}
 }
 
-// prefixLength of a netmask or of a number of bits; empty if it is neither.
+// prefixLength returns the prefix length for a netmask or a number of bits, or "" if mask is neither.
 func prefixLength(mask string) string {
 	if n, err := strconv.Atoi(mask); err == nil && n > 0 && n <= 128 {
 		return strconv.Itoa(n)
@@ -260,7 +261,7 @@ func splitProgram(s string) (string, []string) {
 	return words[0], words[1:]
 }
 
-// monitorAttributes are PowerHA's names of what an application monitor is made of, one object for each.
+// monitor imports one attribute of an application monitor. PowerHA stores each attribute as a separate object.
 func (o *odm) monitor(s stanza) {
 	name, key, value := s.value["monitor"], s.value["name"], s.value["value"]
 	m := o.d.ApplicationMonitor(name)

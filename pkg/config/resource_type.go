@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// DecodeResourceType reads the manifest of a resource type; name is what the faults call it. An error is of type Faults.
+// DecodeResourceType parses the manifest of a resource type; name identifies the file in faults. Errors are of type
+// Faults.
 func DecodeResourceType(name string, data []byte) (*cluster.ResourceType, error) {
 	r := newReport(name)
 	root, whole := read(r, data)

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A Scenario is a cluster, and steps with what must hold after each.
+// A Scenario is a cluster and a list of steps, with the expected state after each.
 type Scenario struct {
 	Name    string              `json:"name"`
 	Cluster *cluster.Definition `json:"cluster"`
@@ -21,23 +21,23 @@ type Scenario struct {
 	report *report
 }
 
-// A Step is one thing that happens.
+// A Step is one event in a scenario.
 type Step struct {
 	Do string `json:"do"`
-	// Expect maps a group to the states of its nodes; what is not named is not checked.
+	// Expect maps a group to its expected state on each node. Unlisted groups and nodes are not checked.
 	Expect  map[string]map[string]string `json:"expect"`
 	Refused bool                         `json:"refused"` // the request must be refused
 }
 
-// ScenarioStart is the virtual clock of a scenario that names none: a Monday.
+// ScenarioStart is the default start time of a scenario's virtual clock. It is a Monday.
 var ScenarioStart = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
-// states are the words with which an expected state begins, as clRGinfo shows them.
+// states lists the words that an expected state may start with, as clRGinfo shows them.
 var states = []string{"ONLINE", "OFFLINE", "ACQUIRING", "RELEASING", "ERROR", "TEMP_ERROR", "UNMANAGED", "UNKNOWN"}
 
-// DecodeScenario reads a scenario file; name is what the faults call it. The cluster has passed cluster.Validate and has its
-// defaults; groups and nodes that steps expect something of exist. What the steps say is the simulation's to read, which
-// reports faults of its own by Fault. An error is of type Faults.
+// DecodeScenario parses a scenario file; name identifies the file in faults. The cluster has passed cluster.Validate
+// and has its defaults filled in, and all groups and nodes named in expectations exist. The simulation parses the steps
+// themselves, and reports its own faults through Fault. Errors are of type Faults.
 func DecodeScenario(name string, data []byte) (*Scenario, error) {
 	r := newReport(name)
 	s := &Scenario{report: r}
@@ -109,7 +109,7 @@ func (s *Scenario) checkStep(i int) {
 	}
 }
 
-// Fault makes a fault at a key of the file: steps[3].do.
+// Fault returns a fault located at a key of the file, such as steps[3].do.
 func (s *Scenario) Fault(key, format string, args ...any) Fault {
 	at := s.report.find(key)
 	return Fault{File: s.report.file, Line: at.line, Column: at.column, Key: key, Text: fmt.Sprintf(format, args...)}

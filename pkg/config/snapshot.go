@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A Snapshot is a definition that was kept: a cluster file with a heading of comments, so that it can be read, compared and applied
-// as any other. The checksum in the heading covers everything else in the file.
+// A Snapshot is a saved definition: a cluster file with a header of comments, so that it can be read, compared and
+// applied like any other. The checksum in the header covers the rest of the file.
 type Snapshot struct {
 	Name        string
 	Description string
@@ -29,7 +29,8 @@ const MaxDescription = 255
 
 const snapshotMark = "# Holdfast snapshot"
 
-// EncodeSnapshot writes a snapshot. It holds the parameters of fence devices, secrets included, and belongs into files of mode 0600.
+// EncodeSnapshot encodes a snapshot. The result contains the parameters of fence devices, including secrets, so store
+// it in files of mode 0600.
 func EncodeSnapshot(s *Snapshot) ([]byte, error) {
 	body, err := EncodeCluster(s.Definition)
 	if err != nil {
@@ -61,8 +62,8 @@ func plainLine(s string) string {
 	}, strings.ToValidUTF8(s, "?"))
 }
 
-// DecodeSnapshot reads what EncodeSnapshot wrote. A file that was changed since, or damaged, is refused; its text can still be
-// applied as a cluster file, by somebody who has looked at it.
+// DecodeSnapshot parses the output of EncodeSnapshot. It refuses a modified or damaged file, which can still be
+// reviewed and applied as a plain cluster file.
 func DecodeSnapshot(name string, data []byte) (*Snapshot, error) {
 	s := &Snapshot{}
 	rest := data

@@ -27,7 +27,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	if got.Name != "s1" || got.Version != 7 || !got.Taken.Equal(s.Taken) || got.By != "root" || got.Description != "two lines  [2J" || !got.Definition.Equal(s.Definition) {
 		t.Errorf("%+v\n%s", got, b)
 	}
-	// It is a cluster file as it stands.
+	// A snapshot is also a valid cluster file.
 	if d, err := DecodeCluster("s1", b); err != nil || !d.Equal(s.Definition) {
 		t.Errorf("%v", err)
 	}
@@ -37,7 +37,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	}
 }
 
-// No byte of it can change unseen.
+// A change to any byte of a snapshot is detected.
 func TestSnapshotChecksum(t *testing.T) {
 	b, err := EncodeSnapshot(snapshotOf())
 	if err != nil {

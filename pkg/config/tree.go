@@ -18,13 +18,13 @@ import (
 // recursion with the nesting, so they are checked before it is called.
 const (
 	MaxFile    = 1 << 20 // bytes
-	maxTokens  = 100_000 // words and marks; a thousand resource groups have a fifth of it
+	maxTokens  = 100_000 // words and marks; a thousand resource groups need a fifth of this
 	maxDepth   = 48
 	maxKeys    = 1_500  // of one mapping, or entries of a list in brackets
 	maxExpands = 10_000 // values that aliases stand for
 )
 
-// kind is what a node of the tree is.
+// kind is the type of a tree node.
 type kind int
 
 const (
@@ -38,7 +38,7 @@ func (k kind) String() string {
 	return [...]string{"nothing", "a single value", "a mapping", "a list"}[k]
 }
 
-// A node is a value of the file with its place. Aliases are resolved: two places may share one node.
+// A node is a value in the file, with its position. Aliases are resolved, so two positions may share one node.
 type node struct {
 	kind   kind
 	at     place
@@ -57,14 +57,14 @@ type field struct {
 	value *node
 }
 
-// read turns a file into a tree. Nil: the faults say why. Even then it may return what could be read of the other top-level
-// keys, so that their faults are reported too; whole says that nothing is missing.
+// read parses a file into a tree. If root is nil, the faults say why. Despite a fault it may return the other top-level
+// keys that were readable, so that their faults are reported too; whole reports that nothing is missing.
 func read(r *report, data []byte) (root *node, whole bool) {
 	text, ok := screen(r, data)
 	if !ok {
 		return nil, false
 	}
-	// A syntax error hides everything after it. The top-level key in which it stands is taken out, and the rest read again.
+	// A syntax error hides everything after it, so remove the top-level key that contains it and parse the rest again.
 	whole = true
 	for range 8 {
 		root, bad := parse(text)
@@ -85,7 +85,7 @@ func read(r *report, data []byte) (root *node, whole bool) {
 	return nil, false
 }
 
-// screen checks what can be checked of the bytes: size, encoding, one document.
+// screen checks the raw bytes: their size, their encoding, and that they hold a single document.
 func screen(r *report, data []byte) (string, bool) {
 	if len(data) > MaxFile {
 		r.add(place{}, "", "the file has %d bytes, but at most %d (1 MiB) are allowed", len(data), MaxFile)
@@ -99,7 +99,7 @@ func screen(r *report, data []byte) (string, bool) {
 	data = bytes.ReplaceAll(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 	text := string(data)
 	line, marks := 1, 0
-	begun, ended := false, false // a document has begun; has been ended
+	begun, ended := false, false // whether a document has started, and ended
 	for l := range strings.SplitSeq(text, "\n") {
 		for i, c := range l {
 			if strings.ContainsRune(",:[]{}-?&*!|>'\"%@#", c) {
@@ -136,14 +136,14 @@ func screen(r *report, data []byte) (string, bool) {
 
 const tooMany = "the file is too large; it has more than %d words and signs up to this place"
 
-// A syntaxFault is where and why the text is not YAML that we read.
+// A syntaxFault records where and why the text is not YAML that we accept.
 type syntaxFault struct {
 	at    place
 	text  string
 	fatal bool // nothing else of the file can be read
 }
 
-// parse calls the library, within limits. A panic in it is a fault of the file for us.
+// parse calls the YAML library, subject to the limits. A panic in the library is reported as a fault in the file.
 func parse(text string) (root *node, bad *syntaxFault) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -176,14 +176,14 @@ func parse(text string) (root *node, bad *syntaxFault) {
 	return root, nil
 }
 
-// limits refuses what would be slow, or deep, and what no configuration needs.
+// limits rejects input that is slow to parse or deeply nested, and features that no configuration needs.
 func limits(tokens token.Tokens) *syntaxFault {
 	if len(tokens) > maxTokens {
 		return &syntaxFault{spot(tokens[maxTokens]), fmt.Sprintf(tooMany, maxTokens), true}
 	}
 	type level struct{ column, keys int }
 	var levels []level
-	var flow []int // entries of the brackets that are open
+	var flow []int // entry counts of the open brackets
 	empty := 0
 	for _, t := range tokens {
 		at := spot(t)
@@ -247,7 +247,8 @@ func spot(t *token.Token) place {
 	return place{max(1, t.Position.Line), max(1, t.Position.Column)}
 }
 
-// explain says what a syntax error probably is. It looks at the text and not at the library's words, which change with its versions.
+// explain returns the likely cause of a syntax error. It examines the text rather than the library's message, which
+// changes between versions.
 func explain(err error, tokens token.Tokens, text string) *syntaxFault {
 	at, said := place{1, 1}, err.Error()
 	if e, ok := errors.AsType[yaml.Error](err); ok {
@@ -274,7 +275,7 @@ func explain(err error, tokens token.Tokens, text string) *syntaxFault {
 	return &syntaxFault{at, "this is not valid YAML; check the indentation, and look for a missing colon, comma, dash or quote (" + said + ")", false}
 }
 
-// unclosed is the last [ or { that is never closed; nil for none.
+// unclosed returns the last [ or { that is never closed, or nil if there is none.
 func unclosed(tokens token.Tokens) *token.Token {
 	var open []*token.Token
 	for _, t := range tokens {
@@ -293,7 +294,8 @@ func unclosed(tokens token.Tokens) *token.Token {
 	return open[len(open)-1]
 }
 
-// without blanks the top-level key in which a line stands. Lines keep their numbers. False: the text has no other.
+// without blanks out the top-level key that contains a line, preserving line numbers. It returns false if the text has
+// no other top-level key.
 func without(text string, line int) (string, bool) {
 	lines := strings.Split(text, "\n")
 	if line > len(lines) {
@@ -320,7 +322,7 @@ func without(text string, line int) (string, bool) {
 	return strings.Join(lines, "\n"), left
 }
 
-// A builder makes our tree from the library's.
+// A builder converts the library's tree into ours.
 type builder struct {
 	anchors map[string]*node
 	expands int
@@ -423,7 +425,7 @@ func (b *builder) mapping(values []*ast.MappingValueNode, at place, depth int) *
 	return out
 }
 
-// merge resolves <<: the keys of a mapping, or of several, are taken over where the mapping has none of its own.
+// merge resolves <<, which copies keys from one or more mappings unless the target defines them itself.
 func (b *builder) merge(v *node, at place) []field {
 	switch v.kind {
 	case mappingNode:

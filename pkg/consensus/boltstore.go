@@ -24,7 +24,7 @@ var (
 	logsBucket = []byte("logs") // index, eight bytes in big-endian order -> raft.Log in msgpack
 	confBucket = []byte("conf") // term and vote
 
-	errNoRecord = errors.New("not found") // raft knows this answer by its text
+	errNoRecord = errors.New("not found") // raft recognises this error by its text
 )
 
 func newBoltStore(path string, options *bbolt.Options) (*boltStore, error) {
@@ -40,7 +40,7 @@ func newBoltStore(path string, options *bbolt.Options) (*boltStore, error) {
 		return err
 	})
 	if err != nil {
-		_ = db.Close() // the first error is the one to tell
+		_ = db.Close() // report the first error
 		return nil, err
 	}
 	return &boltStore{db}, nil
@@ -136,7 +136,8 @@ func (s *boltStore) GetUint64(key []byte) (uint64, error) {
 
 func indexKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
 
-// encodeLog writes times in the old way of msgpack, as the files of earlier versions have them. decodeLog reads both.
+// encodeLog writes times in the old msgpack format, which the files of earlier versions use. decodeLog reads both
+// formats.
 func encodeLog(l *raft.Log) (b []byte, err error) {
 	form := &codec.MsgpackHandle{}
 	form.TimeNotBuiltin = true
@@ -144,7 +145,7 @@ func encodeLog(l *raft.Log) (b []byte, err error) {
 	return b, err
 }
 
-// decodeLog copies what it reads: b is memory of the mapped file.
+// decodeLog copies the data that it reads, because b points into the mapped file.
 func decodeLog(b []byte, l *raft.Log) error {
 	return codec.NewDecoder(bytes.NewReader(b), &codec.MsgpackHandle{}).Decode(l)
 }

@@ -13,7 +13,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// What hashicorp/raft-boltdb v2.3.0, which earlier versions of the daemon used, wrote for two entries.
+// storedEntries holds two entries as encoded by hashicorp/raft-boltdb v2.3.0, which earlier versions of the daemon
+// used.
 var storedEntries = map[string]raft.Log{
 	"86aa417070656e6465644174af010000000ee0e92ca5000002a6ffffa444617461a464617461aa457874656e73696f6e73a101a5496e64657807a45465726d03a45479706500": {
 		Index: 7, Term: 3, Type: raft.LogCommand, Data: []byte("data"), Extensions: []byte{1}, AppendedAt: time.Date(2026, 1, 2, 3, 4, 5, 678, time.UTC)},
@@ -27,7 +28,7 @@ func TestEntriesOfEarlierVersions(t *testing.T) {
 		must(t, err)
 		var got raft.Log
 		must(t, decodeLog(b, &got))
-		clear(b) // the entry must not live in the memory that it was read from
+		clear(b) // the entry must not alias the buffer
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("read %+v, want %+v", got, want)
 		}
@@ -40,7 +41,7 @@ func TestEntriesOfEarlierVersions(t *testing.T) {
 	}
 }
 
-// What one of the two stores writes the other reads: AIX has its own, and the rest of the world raft-boltdb's.
+// Each store reads the other's files. AIX uses boltStore, and all other systems use raft-boltdb.
 func TestBoltStore(t *testing.T) {
 	own := func(path string, o *bbolt.Options) (logFile, error) { return newBoltStore(path, o) }
 	t.Run("of AIX first", func(t *testing.T) { testBoltStore(t, own, openLogFile) })

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
-// journal is an FSM that keeps what it was given.
+// journal is an FSM that records the commands it receives.
 type journal struct {
 	mu       sync.Mutex
 	entries  []string
@@ -80,7 +80,7 @@ type cluster struct {
 	tune    func(*Config)
 	mu      sync.Mutex
 	servers map[string]*server
-	// intercept, if set, stands between Ask and the voter's Confirm.
+	// intercept, if set, is called between Ask and the voter's Confirm.
 	intercept func(from, to string, req ConfirmRequest, ask func() (ConfirmReply, error)) (ConfirmReply, error)
 }
 
@@ -103,7 +103,7 @@ func newCluster(t testing.TB) *cluster {
 	return c
 }
 
-// config is what a server of the cluster is opened with.
+// config returns the configuration for a server of the cluster.
 func (c *cluster) config(id string) Config {
 	host := c.lan.Host(id)
 	ln, err := host.Listen(fmt.Sprintf(":%d", raftPort))
@@ -133,7 +133,7 @@ func testLogger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// ask carries a confirmation over a stream of its own, so that cuts of the LAN hold it up too.
+// ask sends a confirmation over a separate stream, so that LAN partitions block it too.
 func (c *cluster) ask(ctx context.Context, from, to string, req ConfirmRequest) (ConfirmReply, error) {
 	direct := func() (ConfirmReply, error) {
 		s := c.server(to)
@@ -211,7 +211,7 @@ func (c *cluster) close() {
 	time.Sleep(time.Minute)
 }
 
-// form founds a cluster of the servers, the first alone, with all of them voting in the end.
+// form bootstraps a cluster on the first server and adds the others, until all of them are voters.
 func (c *cluster) form(ids ...string) *Lead {
 	c.t.Helper()
 	for _, id := range ids {
@@ -363,7 +363,7 @@ func TestLeadEndsWithLeadershipAndOutcomeIsUnknown(t *testing.T) {
 		if !errors.Is(err, ErrUnknown) {
 			t.Errorf("error %v, want ErrUnknown", err)
 		}
-		synctest.Wait() // raft answers those who wait before it says that it leads no longer
+		synctest.Wait() // raft answers waiters before it reports lost leadership
 		if old.Ctx.Err() == nil || !errors.Is(context.Cause(old.Ctx), ErrLost) {
 			t.Errorf("the old lead's context: %v", context.Cause(old.Ctx))
 		}
@@ -565,7 +565,7 @@ func TestHurryOfANonVoterIsRefused(t *testing.T) {
 		if err := d.node.Hurry(); err == nil {
 			t.Error("a non-voter stood for election")
 		}
-		// Nor on another's word: raft itself would obey.
+		// Nor at another server's request, which raft itself would obey.
 		var resp raft.TimeoutNowResponse
 		req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 		if err := c.server("a").node.trans.TimeoutNow("d", "d", req, &resp); err == nil {
@@ -578,7 +578,7 @@ func TestHurryOfANonVoterIsRefused(t *testing.T) {
 	})
 }
 
-// The leader is heard of at every beat, and who stops leading has a follower's timeouts again.
+// Followers hear from the leader at every beat, and a server that stops leading reverts to a follower's timeouts.
 func TestHeartbeatsKeepTheirPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -629,7 +629,8 @@ func TestA13PreVoteStaysOn(t *testing.T) {
 	})
 }
 
-// A follower that was away for long gets the log as soon as it is heard of again, not when raft's growing waits are over.
+// After a long absence, a follower receives the log as soon as it is heard from again, without waiting for raft's
+// backoff.
 func TestFollowerThatComesBackGetsTheLogAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -650,7 +651,7 @@ func TestFollowerThatComesBackGetsTheLogAtOnce(t *testing.T) {
 	})
 }
 
-// Five votes among many servers: the cluster stands two losses at once, the second the leader's.
+// With five voters among many servers, the cluster survives two simultaneous losses, the second being the leader.
 func TestManyServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -26,8 +26,8 @@ type Confirmed struct {
 	Answers []Answer
 }
 
-// An Answer is what one voter, already in the lead's term, said about the older ones: what a lease.Grantor takes by
-// HeardVoter.
+// An Answer is a report on older terms from one voter that is already in the lead's term. It is the input to HeardVoter
+// of a lease.Grantor.
 type Answer struct {
 	Voter   string
 	Receipt lease.Instant
@@ -52,8 +52,8 @@ type roundEnd struct {
 }
 
 const (
-	// A round that some voter holds up must not hold up the requests that come after it: the next one begins beside it after
-	// this time.
+	// roundOverlap is the delay after which the next round starts concurrently, so that a slow voter in one round does
+	// not hold up later requests.
 	roundOverlap = 50 * time.Millisecond
 	maxRounds    = 8
 	// costlyPause is how long a round goes on without the voters whose answers are costly, while the others are enough.
@@ -83,8 +83,8 @@ func (r *rounds) add(end chan<- roundEnd) {
 	r.beginIfDue()
 }
 
-// beginIfDue seals the list of waiting requests and begins their round, unless one is under way and young. The list is
-// sealed before the round's first message is made. The caller holds the lock.
+// beginIfDue seals the list of waiting requests and starts their round, unless a recently started round is still
+// running. The list is sealed before the round's first message is built. The caller must hold the lock.
 func (r *rounds) beginIfDue() {
 	if len(r.waiting) == 0 || r.running >= maxRounds {
 		return
@@ -104,7 +104,7 @@ func (r *rounds) beginIfDue() {
 	r.lead.node.spawn(func() { r.run(batch) })
 }
 
-// overlap is the timer's: a round is held up and requests wait.
+// overlap is called by the timer when a round is held up and requests are waiting.
 func (r *rounds) overlap() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -136,7 +136,7 @@ func (l *Lead) round(number uint64) (Confirmed, error) {
 	if err != nil {
 		return Confirmed{}, err
 	}
-	// The voters that counted must be a majority of the latest configuration, also if it changed meanwhile.
+	// The counted voters must be a majority of the latest configuration, even if it changed in the meantime.
 	latest := voters(n.Configuration())
 	if !slices.Equal(asked, latest) {
 		answers = slices.DeleteFunc(answers, func(a Answer) bool { return !slices.Contains(latest, a.Voter) })
@@ -153,12 +153,12 @@ func (l *Lead) round(number uint64) (Confirmed, error) {
 
 func majority(voters []string) int { return len(voters)/2 + 1 }
 
-// collect gathers answers until a majority of the asked confirms the term, or cannot any more.
+// collect gathers answers until a majority of the asked voters confirms the term, or no longer can.
 //
-// All are asked at once, but for those whose answers are costly: while others that were heard a moment ago are a majority, these are
-// asked only when one of the others has refused or keeps silent. Whom a round does not ask is to it what a voter is whose answer was
-// lost: it is not counted, and the majority that is needed stays the same. So an older leader's round and a newer one's still have a
-// voter in common, and that one knows when it last confirmed the older term (Answer.Age).
+// All voters are asked at once, except the costly ones: as long as the other recently heard voters form a majority,
+// costly voters are asked only if one of those refuses or stays silent. A voter that is not asked is treated like one
+// whose answer was lost: it is not counted, and the required majority stays the same. So the rounds of an older and a
+// newer leader still have a voter in common, and that voter knows when it last confirmed the older term (Answer.Age).
 func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 	n := l.node
 	req := ConfirmRequest{ClusterID: n.cfg.ClusterID, Term: l.Term, Leader: n.cfg.ID, Round: number}
@@ -216,7 +216,7 @@ func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 		l.Term, ErrNoMajority, len(answers), len(asked), strings.Join(refusals, "; "))
 }
 
-// canSpare reports whether those whose answers cost nothing, and who were heard a moment ago, are a majority of the voters.
+// canSpare reports whether the recently heard voters that are not costly form a majority.
 func (l *Lead) canSpare(voters []string) bool {
 	n := l.node
 	followers := n.trans.followers()
@@ -231,7 +231,7 @@ func (l *Lead) canSpare(voters []string) bool {
 	return cheap >= majority(voters)
 }
 
-// await returns true when wanted is closed or the time is over, and false when done is closed before.
+// await returns true when wanted is closed or d has elapsed, and false if done is closed first.
 func await(wanted <-chan struct{}, d time.Duration, done <-chan struct{}) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

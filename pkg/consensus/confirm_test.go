@@ -49,7 +49,7 @@ func TestConfirmOfASingleServer(t *testing.T) {
 	})
 }
 
-// A non-voter's word is worth nothing, and it is not asked.
+// A non-voter is not asked, because its answer would not count.
 func TestConfirmAsksVotersOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -70,8 +70,8 @@ func TestConfirmAsksVotersOnly(t *testing.T) {
 	})
 }
 
-// A voter whose answers are costly is left alone while the others are enough, and makes good for one that is gone, at once or
-// nearly so: at no moment does it cost a round.
+// A costly voter is not asked while the others suffice. It stands in for a missing voter almost immediately, so sparing
+// it never costs a round.
 func TestConfirmSparesTheCostlyVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -80,7 +80,7 @@ func TestConfirmSparesTheCostlyVoter(t *testing.T) {
 		lead := c.form("a", "b", "c")
 		time.Sleep(5 * time.Second)
 		var asked atomic.Int32
-		var silent, refuses atomic.Bool // a question of the last round may still be on its way
+		var silent, refuses atomic.Bool // a request from the last round may still be in flight
 		c.intercept = func(_, to string, _ ConfirmRequest, ask func() (ConfirmReply, error)) (ConfirmReply, error) {
 			switch {
 			case to == "c":
@@ -93,7 +93,7 @@ func TestConfirmSparesTheCostlyVoter(t *testing.T) {
 			}
 			return ask()
 		}
-		// round confirms the term, within the time and with that many questions to the costly voter.
+		// round confirms the term and checks the time taken and the number of requests to the costly voter.
 		round := func(what string, within time.Duration, questions int32) {
 			t.Helper()
 			asked.Store(0)
@@ -203,7 +203,8 @@ func confirmLater(ctx context.Context, l *Lead) <-chan confirmEnd {
 	return ch
 }
 
-// A request that arrives after a round's first message left is not served by that round, also if the round ends later.
+// A request that arrives after a round's first message was sent is not served by that round, even if the round ends
+// later.
 func TestA11LateRequestIsNotServedByTheRoundUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -257,7 +258,7 @@ func TestConfirmOverlapsARoundThatIsHeldUp(t *testing.T) {
 	})
 }
 
-// An answer to an earlier round, coming late, does not count in a later one: raft's VerifyLeader falls for that.
+// A late answer to an earlier round does not count in a later one. Raft's VerifyLeader makes that mistake.
 func TestA11OldAnswerDoesNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -284,7 +285,8 @@ func TestA11OldAnswerDoesNotCount(t *testing.T) {
 	})
 }
 
-// The answers are all true, but while they travel the leader learns of a newer term: it reads its own term last.
+// All answers are valid, but the leader learns of a newer term while they are in flight. It notices because it reads
+// its own term last.
 func TestA11LeaderReadsItsOwnTermLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -304,7 +306,7 @@ func TestA11LeaderReadsItsOwnTermLast(t *testing.T) {
 	})
 }
 
-// The same with nothing but the own term to show it: the last step of a round reads it.
+// As above, but only the leader's own term reveals the change. The last step of a round reads it.
 func TestA11RoundEndsWithTheLeadersOwnTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -326,8 +328,8 @@ func TestA11RoundEndsWithTheLeadersOwnTerm(t *testing.T) {
 	})
 }
 
-// A voter that voted in a newer term refuses, also while raft itself still shows the older one, and even before the vote is
-// on its disk.
+// A voter that voted in a newer term refuses, even while raft still shows the older term and before the vote is on
+// disk.
 func TestA11VoterThatVotedInANewerTermRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		terms := newTerms("b", "test", timeClock{})
@@ -365,7 +367,8 @@ func TestA11VoterThatVotedInANewerTermRefuses(t *testing.T) {
 	})
 }
 
-// A term counts from the end of its write: before that raft has done nothing in it, and after that no restart loses it.
+// A term counts once its write completes. Before that raft has done nothing in the term, and afterwards no restart can
+// lose it.
 func TestATermIsNotedOnceItIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hung := &hungStable{StableStore: raft.NewInmemStore(), gate: make(chan struct{})}
@@ -484,7 +487,7 @@ func TestConfirmRefusesWrongNames(t *testing.T) {
 	})
 }
 
-// What voters tell a new leader lies never before a confirmation that they gave the old one.
+// The time that voters report to a new leader is never earlier than a confirmation they gave the old one.
 func TestAgesCoverTheOldLeadersConfirmations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -504,7 +507,8 @@ func TestAgesCoverTheOldLeadersConfirmations(t *testing.T) {
 			s, l := c.anyLead(10*time.Second, others(leader, ids...)...)
 			got, err := l.Confirm(c.timeout(time.Second))
 			must(t, err)
-			// The old leader and one of the two were the majority then; one of these two is a majority's intersection.
+			// The old leader and one of these two formed the earlier majority, so the majorities intersect in one of
+			// the two.
 			latest := time.Hour
 			for _, a := range got.Answers {
 				latest = min(latest, a.Age-a.Receipt.Sub(lastGrant))
@@ -518,7 +522,7 @@ func TestAgesCoverTheOldLeadersConfirmations(t *testing.T) {
 	})
 }
 
-// A server that has just got its vote knows nothing of what older voters confirmed, and says so.
+// A newly promoted voter knows nothing about older voters' confirmations, and its answer reflects that.
 func TestAgeIsNotMoreThanTheVotersTimeAsVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -558,7 +562,7 @@ func TestConfirmEndsWithTheLead(t *testing.T) {
 	})
 }
 
-// Answers that are all there at once are all counted.
+// Answers that arrive simultaneously are all counted.
 func TestConfirmWithInstantAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -37,7 +37,7 @@ type disk struct {
 	identity  *Identity     // nil on the volume
 	bolt      logFile       // nil on the volume
 	volume    VoterStore    // nil in a directory
-	tight     chan struct{} // told when a snapshot would make room; nil in a directory
+	tight     chan struct{} // signalled when a snapshot would free space; nil in a directory
 	logs      raft.LogStore
 	stable    *stableStore
 	snapshots *snapshotStore
@@ -53,7 +53,7 @@ func (d *disk) close() error {
 // openDisk opens the stores, after it has checked them.
 func openDisk(cfg Config, g *guard, t *terms) (*disk, error) {
 	if cfg.Existing {
-		// Before anything is made: a store that is being removed at this moment stays removed.
+		// Check before creating anything, so that a store that is being removed is not recreated.
 		if _, err := LoadIdentity(cfg.Dir); err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func openDisk(cfg Config, g *guard, t *terms) (*disk, error) {
 		return nil, err
 	}
 	if err := d.open(cfg, g, t, path, indexes); err != nil {
-		_ = d.bolt.Close() // nothing was written; the first error is the one to tell
+		_ = d.bolt.Close() // nothing was written; report the first error
 		return nil, err
 	}
 	return d, nil
@@ -105,7 +105,8 @@ func (d *disk) open(cfg Config, g *guard, t *terms, path string, indexes []uint6
 		if t.highest() > 0 {
 			return fmt.Errorf("open the log %s: %w, but it holds a term; %s", path, ErrNoIdentity, howToReplace)
 		}
-		// After the log's file: whoever crashes in between starts anew, and a record without a log is a loss.
+		// Create the record after the log file: a crash in between just starts afresh, whereas a record without a log
+		// means data loss.
 		if d.identity, err = createIdentity(cfg.Dir, cfg.ClusterID, cfg.ID, cfg.MachineID); err != nil {
 			return err
 		}
@@ -127,8 +128,9 @@ func (d *disk) open(cfg Config, g *guard, t *terms, path string, indexes []uint6
 	return err
 }
 
-// openBolt opens the file. Small pages everywhere: a machine with pages of 64 KiB would otherwise write 64 KiB for each
-// page that a commit touches. Only a new server's file is made: who removes the store of another while it opens leaves no empty one behind.
+// openBolt opens the file. It uses small pages on all systems, because a machine with 64 KiB pages would otherwise
+// write 64 KiB for each page that a commit touches. The file is created only for a new server, so removing an existing
+// server's store while it opens leaves no empty store behind.
 func openBolt(path string, fresh bool) (store logFile, err error) {
 	openFile := os.OpenFile
 	if !fresh {
@@ -158,7 +160,7 @@ func damaged(path string, err error) error {
 	return fmt.Errorf("the log %s is damaged: %w; %s", path, err, howToReplace)
 }
 
-// newestSnapshot is the index of the newest snapshot that can be read, 0 for none.
+// newestSnapshot returns the index of the newest readable snapshot, or 0 if there is none.
 func newestSnapshot(s raft.SnapshotStore) uint64 {
 	list, err := s.List()
 	if err != nil {
@@ -173,8 +175,8 @@ func newestSnapshot(s raft.SnapshotStore) uint64 {
 	return 0
 }
 
-// checkEntries reads every entry behind the newest snapshot: none may be missing or damaged. Entries before it may have
-// gaps, which the installation of a snapshot leaves.
+// checkEntries reads every entry after the newest snapshot; none may be missing or damaged. Earlier entries may have
+// gaps, left by the installation of a snapshot.
 func checkEntries(s raft.LogStore, indexes []uint64, snapshot uint64) error {
 	next := snapshot + 1
 	for _, i := range indexes {

@@ -32,7 +32,7 @@ func smallDisk(t *testing.T, options string) string {
 	return dir
 }
 
-// The disk fills up while the server leads: the process ends and says why; the store is whole afterwards.
+// If the disk fills up while the server leads, the process exits with the reason and the store stays intact.
 func TestFullDiskEndsTheProcessAndLeavesTheStoreWhole(t *testing.T) {
 	dir := smallDisk(t, "size=400k")
 	var want, got []string
@@ -101,8 +101,8 @@ func TestFullAndReadOnlyDiskAreSaidAtOpen(t *testing.T) {
 	}
 }
 
-// Full in the middle of work, the disk costs nothing while the reserve lasts: what was acknowledged is there after a crash, and the server
-// leads all the time. Somebody else takes every byte that becomes free.
+// A disk that fills up under load does no harm while the reserve lasts: acknowledged entries survive a crash, and the
+// server stays leader. Another writer takes every byte that becomes free.
 func TestAFullDiskWithAReserveIsNoFailure(t *testing.T) {
 	dir := smallDisk(t, "size=8m")
 	must(t, durable.Reserve(dir, 6<<20))
@@ -152,7 +152,7 @@ func TestAFullDiskWithAReserveIsNoFailure(t *testing.T) {
 	}
 }
 
-// A snapshot that does not fit is no reason to end, and leaves nothing behind.
+// A snapshot that does not fit does not terminate the process, and leaves nothing behind.
 func TestASnapshotWithoutRoomIsTriedAgain(t *testing.T) {
 	dir := smallDisk(t, "size=3m")
 	half := filepath.Join(dir, "a", snapshotsDir, "1-1-1.tmp")

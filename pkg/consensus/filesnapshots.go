@@ -10,9 +10,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// fileSnapshots are raft's own snapshots in files, on every file system. When a snapshot is finished raft flushes the directory with all of them,
-// and takes a refusal for a failure (v1.8.0, FileSnapshotSink.Close). AIX flushes no directory: no snapshot would ever succeed, and the log would
-// grow for ever. Its file system keeps the order of renames by itself, see durable.SyncDir.
+// fileSnapshots makes raft's file snapshots work on every file system. After finishing a snapshot, raft flushes the
+// snapshot directory and treats a refusal as a failure (v1.8.0, FileSnapshotSink.Close). AIX cannot flush directories,
+// so no snapshot would ever succeed and the log would grow for ever. Its file system preserves the order of renames by
+// itself; see durable.SyncDir.
 type fileSnapshots struct {
 	*raft.FileSnapshotStore
 	dir string
@@ -40,7 +41,8 @@ type fileSink struct {
 	store *fileSnapshots
 }
 
-// Close does what raft leaves out when the directory could not be flushed. The snapshot has its name by then.
+// Close performs the steps that raft skips when the directory cannot be flushed. The snapshot already has its final
+// name by then.
 func (s *fileSink) Close() error {
 	err := s.SnapshotSink.Close()
 	if e, ok := errors.AsType[*fs.PathError](err); !ok || e.Op != "sync" || e.Path != s.store.dir || !durable.Unflushable(err) {

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/aixkernel"
 )
 
-// Where the kernel flushes no directory, as on AIX, snapshots are made all the same, old ones go, and a server begins with the newest.
+// If the kernel cannot flush directories, as on AIX, snapshots are still taken, old ones are removed, and a server
+// starts from the newest.
 func TestSnapshotsWhereNoDirectoryIsFlushed(t *testing.T) {
 	aixkernel.Run(t, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {

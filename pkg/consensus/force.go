@@ -15,21 +15,23 @@ import (
 // A Forcing is a change of a closed store that no majority has agreed to.
 type Forcing struct {
 	ID, ClusterID, Dir, MachineID string // as in Config
-	// Commands are appended to the log before the new configuration, in order; at least one, which tells the FSM of it.
+	// Commands are appended to the log in order, before the new configuration. There must be at least one, to notify
+	// the FSM.
 	Commands [][]byte
-	Config   Config // Clock and Logger of it are used
+	Config   Config // only Clock and Logger are used
 }
 
-// Force makes this server the only one in the configuration of its log, whatever the others say: for the operator whose majority is
-// lost for good. The store must be closed. What it held stays, entries of which nobody knows whether they were committed included:
-// they are when the server leads next.
+// Force makes this server the only one in its log's configuration, without the others' consent. It is for an operator
+// who has lost the majority for good. The store must be closed. All entries are kept, including those not known to be
+// committed; they are committed when the server next leads.
 //
-// Commands and configuration are one write: after a crash the log has all of it or nothing, so there is never a forced
-// configuration of which the FSM does not hear. (That is why raft.RecoverCluster is not used: it writes a snapshot, and
-// deletes the log, with nothing of the caller's.) They are entries of a new term, in which the server notes its own vote.
+// The commands and the configuration are written atomically, so even after a crash there is never a forced
+// configuration that the FSM does not learn about. (That is why raft.RecoverCluster is not used: it writes a snapshot
+// and deletes the log without including the caller's data.) The entries belong to a new term, in which the server
+// records a vote for itself.
 //
-// Nothing here keeps the servers of the old configuration from going on: no majority of theirs shares a server with the new one. That
-// is what the caller's epoch is for.
+// Nothing here stops the servers of the old configuration from carrying on, because their majorities need not overlap
+// the new one. The caller's epoch guards against that.
 func Force(f Forcing) error {
 	if len(f.Commands) == 0 {
 		return errors.New("force a configuration: no commands are given")
@@ -39,7 +41,7 @@ func Force(f Forcing) error {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	g := newGuard(Config{Dir: f.Dir, StoreTimeout: forceTimeout, Exit: func(string) {}}) // a failure is the caller's to hear
+	g := newGuard(Config{Dir: f.Dir, StoreTimeout: forceTimeout, Exit: func(string) {}}) // failures are returned to the caller
 	t := newTerms(f.ID, f.ClusterID, cfg.Clock)
 	d, err := openDisk(cfg, g, t)
 	if err != nil {
@@ -88,9 +90,9 @@ func (d *disk) force(id string, commands [][]byte, term uint64) error {
 	return d.logs.StoreLogs(entries)
 }
 
-const forceTimeout = 10 * time.Second // of one call of the store: nobody waits for this server meanwhile
+const forceTimeout = 10 * time.Second // per store call; nobody is waiting for this server
 
-// end is the last entry, of the log or of the newest snapshot.
+// end returns the last entry of the log or of the newest snapshot.
 func (d *disk) end() (index, term uint64, err error) {
 	if index, err = d.logs.LastIndex(); err != nil {
 		return 0, 0, err
@@ -114,8 +116,8 @@ func (d *disk) end() (index, term uint64, err error) {
 	return index, term, nil
 }
 
-// LogEnds calls f with each command among the last entries of a closed store, newest first, until f says that it has found what it looks
-// for. It looks at no more than limit entries.
+// LogEnds calls f for each command among the last entries of a closed store, newest first, until f returns true. It
+// examines at most limit entries.
 func LogEnds(dir string, limit int, f func(data []byte) bool) (found bool, err error) {
 	path := filepath.Join(dir, boltName)
 	indexes, err := boltcheck.File(path)
@@ -145,5 +147,5 @@ func LogEnds(dir string, limit int, f func(data []byte) bool) (found bool, err e
 	return false, nil
 }
 
-// LastEntry is the end of this server's log: which of two logs is the newer one is told by its term, then by its index.
+// LastEntry returns the end of this server's log. To find the newer of two logs, compare terms and then indexes.
 func (n *Node) LastEntry() (index, term uint64, err error) { return n.disk.end() }

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A server that has lost its majority leads alone after its configuration was forced, with all that its log held and with the commands, in
-// their order, before anything of its new term; also when everything before lies in a snapshot.
+// After its configuration is forced, a server that lost its majority leads alone. It applies its whole log and then the
+// commands, in order, before any entry of its new term, even if all earlier entries are in a snapshot.
 func TestForce(t *testing.T) {
 	for _, snapshots := range []bool{false, true} {
 		t.Run(map[bool]string{false: "from the log", true: "from a snapshot"}[snapshots], func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestForce(t *testing.T) {
 	}
 }
 
-// A server that has taken part in nothing has nothing to go on with.
+// A server that never belonged to a cluster has no state to force.
 func TestForceOfNothing(t *testing.T) {
 	if err := Force(Forcing{ID: "a", ClusterID: "test", Dir: t.TempDir(), Commands: [][]byte{{1}}, Config: Config{Clock: timeClock{}}}); err == nil ||
 		!strings.Contains(err.Error(), "the log is empty") {

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Each command begins with one byte that says what it is.
+// Each command starts with one byte that gives its kind.
 const (
 	kindCommand byte = 1 // the rest is for the FSM
 	kindOpening byte = 2 // a leader's first entry of its term; the FSM does not see it
@@ -31,7 +31,7 @@ func checksum(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(nil, crc32.Checksum(b, castagnoli))
 }
 
-// checkCommand reports whether a command's entry is whole.
+// checkCommand returns an error if a command's entry is damaged.
 func checkCommand(l *raft.Log) error {
 	switch {
 	case len(l.Data) == 0:
@@ -42,17 +42,17 @@ func checkCommand(l *raft.Log) error {
 	return nil
 }
 
-// applied is what one Apply gave, with the place of its entry.
+// applied is the result of one Apply, with the position of its entry.
 type applied struct {
 	index, term uint64
 	value       any
 }
 
-// machine stands between raft and the FSM.
+// machine is the adapter between raft and the FSM.
 type machine struct {
 	fsm  FSM
 	fail func(reason string)
-	// onApply is told of every command after it was applied, on raft's goroutine.
+	// onApply is called on raft's goroutine after each command is applied.
 	onApply func(index, term uint64)
 
 	index atomic.Uint64 // of the last command applied: the same number on every server at the same place of the log
@@ -102,14 +102,15 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	return &snapshot{index: m.index.Load(), term: m.term, data: data}, nil
 }
 
-// Persist writes the state and the place of its last command: raft's own index of a snapshot counts entries that no FSM sees.
+// Persist writes the state and the position of its last command, because raft's own snapshot index also counts entries
+// that the FSM never sees.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	head := []byte(snapshotMagic)
 	head = binary.BigEndian.AppendUint64(head, s.index)
 	head = binary.BigEndian.AppendUint64(head, s.term)
 	for _, part := range [][]byte{head, s.data} {
 		if _, err := sink.Write(part); err != nil {
-			_ = sink.Cancel() // the write's error is the one to tell
+			_ = sink.Cancel() // report the write error
 			return fmt.Errorf("write the snapshot: %w", err)
 		}
 	}

@@ -16,14 +16,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// Identity is the record in a store's directory of where the store lives and of what the log knows about its boots. A store
-// that was restored from an image, copied or cloned has forgotten promises: it may vote twice in one term (attack A10). Its
-// server must not take part; it joins again under a new server id.
+// Identity is a record, kept in a store's directory, of the store's location and of the boots that the log knows. A
+// store that was restored from an image, copied or cloned has forgotten promises, and may vote twice in one term
+// (attack A10). Its server must not take part; it rejoins under a new server id.
 //
-// Two checks find such a store, both before it votes or acknowledges anything: Open makes the record of a new store and
-// compares the place of an old one; Matches, which the caller is to use before Open (LoadIdentity), compares the newest boot
-// that the log holds for this server, as asked of every voter that can be reached. A copy of the whole machine that is never
-// compared with another voter is not found.
+// Two checks detect such a store before it votes or acknowledges anything. Open creates the record for a new store and
+// compares the location of an existing one. Matches, which the caller must use before Open (see LoadIdentity), compares
+// the newest boot that the log holds for this server, as reported by every reachable voter. A copy of the whole machine
+// goes undetected if it is never compared with another voter.
 type Identity struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id"`
@@ -36,16 +36,16 @@ type Identity struct {
 
 	path string
 
-	writing sync.Mutex // held across I/O, by who changes the record
-	mu      sync.Mutex // over Last and Proposed; never across I/O
+	writing sync.Mutex // held across I/O while changing the record
+	mu      sync.Mutex // guards Last and Proposed; never held across I/O
 }
 
-// Place is where a directory is.
+// Place identifies the location of a directory.
 type Place struct {
 	MachineID  string `json:"machine_id"`
 	Device     uint64 `json:"device"`
 	FileSystem string `json:"file_system,omitempty"` // its id as statfs(2) gives it, where the system has one
-	// UUID is what stands in the superblock of a file system on a block device. Older versions do not write it and do not read it.
+	// UUID comes from the superblock of a file system on a block device. Older versions neither write nor read it.
 	UUID  string `json:"uuid,omitempty"`
 	Inode uint64 `json:"inode"`
 	Born  int64  `json:"born,omitempty"` // the directory's creation time in nanoseconds, where the system has one
@@ -74,7 +74,7 @@ func (p *Place) sameFileSystem(now *Place) bool {
 // idIsDevice reports whether the id of the file system is the device's number in another form.
 func (p *Place) idIsDevice() bool { return p.FileSystem != "" && p.FileSystem == fsID(p.Device) }
 
-// fsID is a number as statfs(2) gives it: the lower half first.
+// fsID formats a number as statfs(2) returns it, with the lower half first.
 func fsID(n uint64) string { return fmt.Sprintf("%08x%08x", uint32(n), uint32(n>>32)) }
 
 // A Boot is one start of a server: a number that only grows and a random value.
@@ -84,9 +84,9 @@ type Boot struct {
 }
 
 var (
-	// ErrNoIdentity says that the directory has no identity record.
+	// ErrNoIdentity means that the directory has no identity record.
 	ErrNoIdentity = errors.New("the directory has no identity record")
-	// ErrAmnesia says that the store is not the one that made the promises of this server.
+	// ErrAmnesia means that the store is not the one that recorded this server's promises.
 	ErrAmnesia = errors.New("this is a copy or an older state of the server's store")
 )
 
@@ -108,7 +108,7 @@ func createIdentity(dir, clusterID, serverID, machineID string) (*Identity, erro
 	return id, id.save()
 }
 
-// LoadIdentity reads the record. ErrNoIdentity: there is none.
+// LoadIdentity reads the record. It returns ErrNoIdentity if there is none.
 func LoadIdentity(dir string) (*Identity, error) {
 	path := filepath.Join(dir, identityName)
 	f, err := os.Open(path)
@@ -137,8 +137,8 @@ func LoadIdentity(dir string) (*Identity, error) {
 	return id, nil
 }
 
-// check compares the record with the names given and with the place where the directory is now. ErrAmnesia: it is another.
-// What is found is kept with the next boot that is written, so that the next change is compared with the newest place.
+// check compares the record with the given names and the directory's current location, and returns ErrAmnesia if they
+// differ. The current location is saved with the next boot, so that later changes are compared with the newest one.
 func (id *Identity) check(clusterID, serverID, machineID string) error {
 	now, err := placeOf(filepath.Dir(id.path), machineID)
 	if err != nil {
@@ -169,8 +169,9 @@ func (id *Identity) check(clusterID, serverID, machineID string) error {
 
 func (p *Place) fileSystem() string { return fmt.Sprintf("%d/%s/%s", p.Device, p.FileSystem, p.UUID) }
 
-// Matches compares the newest boot that another server's log holds for this one. nil: this store is that server's newest, or
-// the other lags behind it. The zero Boot (the other knows none) matches a store whose boots are not in the log yet.
+// Matches compares the record with the newest boot that another server's log holds for this server. It returns nil if
+// this is the server's newest store, or if the other server lags behind. The zero Boot (the other knows none) matches a
+// store whose boots are not in the log yet.
 func (id *Identity) Matches(logged Boot) error {
 	id.mu.Lock()
 	known := append([]Boot{id.Last}, id.Proposed...)
@@ -188,7 +189,7 @@ func (id *Identity) Matches(logged Boot) error {
 	}
 }
 
-// Propose draws the boot of this start and writes it down before it can get into the log.
+// Propose generates the boot for this start and persists it before it can enter the log.
 func (id *Identity) Propose() (Boot, error) {
 	id.writing.Lock()
 	defer id.writing.Unlock()
@@ -198,7 +199,8 @@ func (id *Identity) Propose() (Boot, error) {
 	}
 	proposed := id.Proposed
 	if len(proposed) >= maxProposed {
-		// Without a majority for as many starts. The oldest is the one least likely to be the log's newest.
+		// That many starts have passed without a majority. Drop the oldest, which is the least likely to be the log's
+		// newest.
 		proposed = proposed[1:]
 	}
 	var random [16]byte
@@ -208,14 +210,14 @@ func (id *Identity) Propose() (Boot, error) {
 	return b, id.save()
 }
 
-// set changes what Matches compares. The caller has the writing lock.
+// set updates the boots that Matches compares. The caller must hold the writing lock.
 func (id *Identity) set(last Boot, proposed []Boot) {
 	id.mu.Lock()
 	defer id.mu.Unlock()
 	id.Last, id.Proposed = last, proposed
 }
 
-// Accept notes that the boot was seen committed. Propose, Accept and Matches may be called by any goroutine.
+// Accept records that the boot was seen committed. Propose, Accept and Matches are safe for concurrent use.
 func (id *Identity) Accept(b Boot) error {
 	id.writing.Lock()
 	defer id.writing.Unlock()

@@ -60,7 +60,8 @@ func TestA10CopiedStoreIsRefused(t *testing.T) {
 	}
 }
 
-// An administrator removes the directory while the service manager starts the daemon: no start may make an empty store for a server that has voted.
+// An administrator removes the directory while the service manager starts the daemon. No start may create an empty
+// store for a server that has voted.
 func TestA10AnExistingServerGetsNoNewStore(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "raft")
 	existing := func(c *Config) { c.Existing = true }
@@ -116,7 +117,7 @@ func TestA10EachPartOfThePlaceCounts(t *testing.T) {
 	}
 }
 
-// The log's newest boot of a server against the store's: a restored store knows an older one.
+// A restored store is detected because its newest boot is older than the one in the log.
 func TestA10OlderStoreIsFoundByItsBoots(t *testing.T) {
 	dir := t.TempDir()
 	id, err := createIdentity(dir, "test", "a", "m")
@@ -153,13 +154,13 @@ func TestA10OlderStoreIsFoundByItsBoots(t *testing.T) {
 		t.Errorf("another random: error %v, want ErrAmnesia", err)
 	}
 
-	must(t, os.WriteFile(filepath.Join(dir, identityName), image, 0o600)) // the backup comes back
+	must(t, os.WriteFile(filepath.Join(dir, identityName), image, 0o600)) // restore the backup
 	id, err = LoadIdentity(dir)
 	must(t, err)
 	if err := id.Matches(third); !errors.Is(err, ErrAmnesia) {
 		t.Errorf("an older store: error %v, want ErrAmnesia", err)
 	}
-	// Also after it has started once more on its own.
+	// The same holds after it has started once more on its own.
 	mine, err := id.Propose()
 	must(t, err)
 	if mine.Number != second.Number || mine == second {

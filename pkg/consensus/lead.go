@@ -15,7 +15,8 @@ import (
 // A Lead is one term of this server's leadership.
 type Lead struct {
 	Term uint64
-	// Ctx ends when leadership is lost, with the cause ErrLost or ErrClosed. That it lives proves nothing: see Confirm.
+	// Ctx is cancelled when leadership is lost, with the cause ErrLost or ErrClosed. A live context does not prove
+	// leadership; see Confirm.
 	Ctx context.Context
 	// FirstCommit is when the first entry of the term was seen committed and applied here: every lease that an older leader
 	// granted was asked for before it.
@@ -32,12 +33,12 @@ type Lead struct {
 // not delivered. The channel is never closed.
 func (n *Node) Leads() <-chan *Lead { return n.leads }
 
-// LastCommit is when an entry of this term was last seen committed and applied here. While the cluster works it is never
-// older than Config.Progress and a commit's time: the leader writes an empty entry when it has nothing else. A leader whose
-// LastCommit is old decides nothing, but still grants.
+// LastCommit returns when an entry of this term was last seen committed and applied here. While the cluster works it is
+// never older than Config.Progress and a commit's time: the leader writes an empty entry when it has nothing else. A
+// leader whose LastCommit is old decides nothing, but still grants.
 func (l *Lead) LastCommit() lease.Instant { return lease.Instant(l.lastCommit.Load()) }
 
-// watchLeadership drains raft's notices of gained and lost leadership, which block raft if nobody does.
+// watchLeadership drains raft's leadership notifications, which would otherwise block raft.
 func (n *Node) watchLeadership() {
 	cancel := func(error) {}
 	defer func() { cancel(ErrClosed) }()
@@ -66,8 +67,8 @@ func (n *Node) watchLeadership() {
 	}
 }
 
-// lead makes a Lead of an election that was won, and delivers it. Which term was won is told by the first entry that
-// commits: raft's current term may already be another's.
+// lead creates and delivers a Lead after winning an election. It takes the term from the first committed entry, because
+// raft's current term may already belong to another server.
 func (n *Node) lead(ctx context.Context, cancel context.CancelCauseFunc) {
 	var opened applied
 	for {
@@ -141,8 +142,9 @@ func (l *Lead) commitNothing() error {
 	return nil
 }
 
-// sendAgain makes raft send what a broken pipeline has lost. By itself raft v1.8.0 does so with the next entry, and without one after CommitTimeout,
-// up to two seconds in which nothing is committed if the other followers are not enough. So it is given an empty entry.
+// sendAgain proposes an empty entry to make raft resend entries lost in a broken pipeline. On its own, raft v1.8.0
+// resends only with the next entry or after CommitTimeout. That can take up to two seconds, during which nothing
+// commits unless the other followers suffice.
 func (n *Node) sendAgain() {
 	n.spawn(func() {
 		r := n.raft.Load()
@@ -155,8 +157,8 @@ func (n *Node) sendAgain() {
 	})
 }
 
-// Propose is Node.Propose for work that belongs to this Lead: it does nothing once the lead is lost. Result.Term tells the
-// rare case that the entry went into a later term of this server.
+// Propose is like Node.Propose, but does nothing once this lead is lost. Result.Term reveals the rare case in which the
+// entry went into a later term of this server.
 func (l *Lead) Propose(ctx context.Context, data []byte) (Result, error) {
 	if l.Ctx.Err() != nil {
 		return Result{}, fmt.Errorf("propose in term %d: %w", l.Term, ErrNotLeader)

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger gives raft's messages to slog. Level for level, except that a warning or error which repeats itself within
-// repeatAfter (raft says "failed to heartbeat" several times a second for as long as a peer is away) goes to the debug level.
+// raftLogger forwards raft's messages to slog at the same level, except that a warning or error repeated within
+// repeatAfter is logged at debug level. (Raft logs "failed to heartbeat" several times a second while a peer is away.)
 type raftLogger struct {
 	to   *slog.Logger
 	name string
@@ -75,7 +75,7 @@ func plain(args []any) []any {
 	return args
 }
 
-// repeated reports whether the same message about the same thing (its first attribute) was said lately.
+// repeated reports whether the same message with the same first attribute was logged recently.
 func (r *repeats) repeated(msg string, args []any) bool {
 	key := msg
 	if len(args) > 1 {
@@ -110,7 +110,7 @@ func (l *raftLogger) IsWarn() bool                  { return l.enabled(hclog.War
 func (l *raftLogger) IsError() bool                 { return l.enabled(hclog.Error) }
 func (l *raftLogger) ImpliedArgs() []any            { return l.args }
 func (l *raftLogger) Name() string                  { return l.name }
-func (l *raftLogger) SetLevel(hclog.Level)          {} // the level is slog's
+func (l *raftLogger) SetLevel(hclog.Level)          {} // slog controls the level
 func (l *raftLogger) GetLevel() hclog.Level {
 	for _, level := range []hclog.Level{hclog.Trace, hclog.Debug, hclog.Info, hclog.Warn} {
 		if l.enabled(level) {

@@ -7,15 +7,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// AddNonvoter adds a server that receives the log and does not vote. It waits for the commit; errors are those of Propose.
-// So do the other changes of membership; all are the leader's only, and one at a time.
+// AddNonvoter adds a server that receives the log but does not vote. Like the other membership changes, it waits for
+// the commit and returns the same errors as Propose. Only the leader can change membership, one change at a time.
 func (n *Node) AddNonvoter(ctx context.Context, id string) error {
 	return n.change(ctx, "add the server "+id, func(r *raft.Raft) raft.IndexFuture {
 		return r.AddNonvoter(raft.ServerID(id), raft.ServerAddress(id), 0, enqueueTimeout)
 	})
 }
 
-// AddVoter gives a non-voter its vote. Who gets it, and that it has caught up, is the caller's choice (PlanVoters).
+// AddVoter promotes a non-voter. The caller chooses the server and checks that it has caught up (see PlanVoters).
 func (n *Node) AddVoter(ctx context.Context, id string) error {
 	if _, known := n.member(id); !known {
 		return fmt.Errorf("give server %s a vote: it is not a member yet; add it without a vote first", id)
@@ -59,8 +59,9 @@ func (n *Node) member(id string) (Server, bool) {
 	return Server{}, false
 }
 
-// TransferLeadership hands the leadership to the server, or with "" to the voter whose log is newest, and waits until it is
-// given away. It may fail when the target is slow; the leader then goes on to lead, and the call may be repeated.
+// TransferLeadership transfers leadership to the given server, or to the voter with the newest log if to is empty, and
+// waits for the transfer. It may fail if the target is slow; this server then stays leader, and the call may be
+// retried.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	r := n.raft.Load()
 	if r.State() != raft.Leader {

@@ -84,7 +84,7 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	}
 	n.stalls = n.newWatch()
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
-	n.guard.running.Store(true) // raft's goroutines begin before NewRaft returns
+	n.guard.running.Store(true) // raft's goroutines start before NewRaft returns
 	var r *raft.Raft
 	err = unpanicked(func() (err error) {
 		r, err = raft.NewRaft(rc, n.fsm, n.disk.logs, n.disk.stable, n.disk.snapshots, n.trans)
@@ -138,7 +138,7 @@ func (n *Node) Close() error {
 	n.trans.end()
 	err := down.Error() // waits, and closes the transport too
 	n.wg.Wait()
-	n.guard.running.Store(false) // who still asks is answered, with nothing
+	n.guard.running.Store(false) // late callers get an empty answer
 	if cerr := n.disk.close(); err == nil {
 		err = cerr
 	}
@@ -148,7 +148,7 @@ func (n *Node) Close() error {
 	return nil
 }
 
-// settle waits a while for raft to answer what was asked of it: it forgets such answers when it is shut down.
+// settle waits a while for raft to answer pending requests, because raft drops them when it shuts down.
 func (n *Node) settle(limit time.Duration) {
 	done := make(chan struct{})
 	go func() { n.waiting.Wait(); close(done) }()
@@ -178,20 +178,21 @@ func (n *Node) spawn(f func()) {
 	}
 }
 
-// leadsIn reports whether this server leads in the term. One that is being closed does not, even where raft, which sets its
-// state from two goroutines, says so for ever: Close would wait for a replication that waits for its follower.
+// leadsIn reports whether this server leads in the term. It returns false while the server is closing, even though
+// raft, which sets its state from two goroutines, may claim leadership for ever. Otherwise Close would wait for a
+// replication that is waiting for its follower.
 func (n *Node) leadsIn(term uint64) bool {
 	r := n.raft.Load()
 	return r != nil && n.ctx.Err() == nil && r.State() == raft.Leader && r.CurrentTerm() == term
 }
 
-// steady reports whether this server follows in the term: a heartbeat of it has nothing to change.
+// steady reports whether this server is a follower in the term, so that a heartbeat in that term changes nothing.
 func (n *Node) steady(term uint64) bool {
 	r := n.raft.Load()
 	return r != nil && r.State() == raft.Follower && n.disk.stable.begun.Load() == term
 }
 
-// Identity is the record of the store, in which the caller notes this start (Propose, Accept).
+// Identity returns the record of the store, in which the caller notes this start (Propose, Accept).
 func (n *Node) Identity() *Identity { return n.disk.identity }
 
 // Confirm is the voter's side of a round of term confirmation.
@@ -207,10 +208,10 @@ func (n *Node) Confirm(req ConfirmRequest) ConfirmReply {
 	return reply
 }
 
-// Leader is the server that leads as far as this one knows, "" for none, and the current term.
+// Leader returns the leader known to this server ("" if none) and the current term.
 func (n *Node) Leader() (id string, term uint64) {
 	if c := n.missed(); c != nil {
-		if time.Since(c.at) > 2*n.cfg.Params.RaftHeartbeat { // as long as raft would believe in it
+		if time.Since(c.at) > 2*n.cfg.Params.RaftHeartbeat { // as long as raft would still trust it
 			return "", c.term
 		}
 		return c.leader, c.term
@@ -219,8 +220,8 @@ func (n *Node) Leader() (id string, term uint64) {
 	return string(leader), n.raft.Load().CurrentTerm()
 }
 
-// LastContact is how long ago the leader was last heard of; 0 on the leader itself. ok is false if that never happened
-// since the start.
+// LastContact returns how long ago the leader was last heard of; 0 on the leader itself. ok is false if that never
+// happened since the start.
 func (n *Node) LastContact() (ago time.Duration, ok bool) {
 	if c := n.missed(); c != nil {
 		return time.Since(c.at), true
@@ -236,11 +237,11 @@ func (n *Node) LastContact() (ago time.Duration, ok bool) {
 	return time.Since(at), true
 }
 
-// AppliedIndex is the index of the last command that the FSM has really taken. It counts the same on every server: an index
-// of the leader's is reached here when this number is not less.
+// AppliedIndex returns the index of the last command that the FSM has actually applied. Indexes are the same on every
+// server, so this server has reached a leader's index when the result is at least as large.
 func (n *Node) AppliedIndex() uint64 { return n.fsm.index.Load() }
 
-// Followers is what this leader knows of the servers that it leads; empty elsewhere.
+// Followers returns this leader's view of its followers. It is empty on other servers.
 func (n *Node) Followers() map[string]Follower {
 	if n.raft.Load().State() != raft.Leader || n.missed() != nil {
 		return nil
@@ -269,26 +270,26 @@ func (n *Node) Hurry() error {
 
 const hurryTimeout = 250 * time.Millisecond
 
-// Stats is a picture of the server for metrics and status.
+// Stats describes the server for metrics and status.
 type Stats struct {
 	State            string // Follower, Candidate, Leader or Shutdown
 	Term             uint64
 	LastIndex        uint64 // of the log
 	CommitIndex      uint64
-	AppliedIndex     uint64 // of any entry, as CommitIndex: raft's own entries, which are no commands, too
+	AppliedIndex     uint64 // like CommitIndex, includes raft's own non-command entries
 	SnapshotIndex    uint64
 	Voters           int
 	Servers          int
 	Voter            bool
 	StoreCalls       uint64
 	SlowestStoreCall time.Duration
-	Rounds           uint64 // of term confirmation, led by this server
+	Rounds           uint64 // term confirmation rounds led by this server
 	RoundsFailed     uint64
-	Notices          uint64 // of commit, sent
+	Notices          uint64 // commit notices sent
 	NoticesRefused   uint64 // because the follower lacked the entry; sent again
 }
 
-// Stats reads the picture.
+// Stats returns the current statistics.
 func (n *Node) Stats() Stats {
 	r := n.raft.Load()
 	raw := r.Stats()

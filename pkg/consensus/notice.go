@@ -11,13 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// notices tells the followers at once what was committed. Raft itself tells them with the next entry or, when there is none,
-// after CommitTimeout; a small CommitTimeout costs CPU on every server for ever, and an empty entry after each real one costs
-// two synchronous writes on every disk.
+// notices informs followers of commits immediately. Raft itself does so with the next entry or, if there is none, after
+// CommitTimeout. A small CommitTimeout constantly costs CPU on every server, and an empty entry after each real one
+// costs two synchronous writes on every disk.
 //
-// A notice is an ordinary AppendEntries without entries, as raft's own leader sends them, saying only what stays true for
-// ever: the entry (index, term) is in this leader's log and committed. So it may be late, lost or repeated. A follower that
-// does not have the entry yet refuses it and is told again; if that fails too, CommitTimeout is what it was before.
+// A notice is an ordinary AppendEntries without entries, like those of raft's own leader. It states only a permanent
+// fact, that the entry (index, term) is in this leader's log and committed, so it may be late, lost or repeated. A
+// follower that lacks the entry refuses the notice and is sent it again; if that fails too, CommitTimeout applies as
+// usual.
 type notices struct {
 	lead *Lead
 
@@ -114,7 +115,7 @@ type Server struct {
 	Voter bool
 }
 
-// Configuration is the latest configuration that this server knows, committed or not, sorted by id.
+// Configuration returns the latest configuration known to this server, committed or not, sorted by id.
 func (n *Node) Configuration() []Server {
 	c := n.raft.Load().GetConfiguration().Configuration()
 	out := make([]Server, 0, len(c.Servers))
@@ -135,7 +136,7 @@ func compare(a, b string) int {
 	return 0
 }
 
-// voters lists the ids of those that vote.
+// voters returns the ids of the voting servers.
 func voters(servers []Server) []string {
 	var out []string
 	for _, s := range servers {

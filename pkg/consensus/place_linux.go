@@ -22,7 +22,7 @@ func placeOf(dir, machineID string) (Place, error) {
 			p.FileSystem = fsID(uint64(uint32(v[0])) | uint64(uint32(v[1]))<<32)
 		}
 	}
-	if unix.Major(p.Device) != 0 { // 0: the number is none of a device, and btrfs has such
+	if unix.Major(p.Device) != 0 { // major 0 is not a real device, as with btrfs
 		p.UUID = uuidOf(dir)
 	}
 	var sx unix.Statx_t
@@ -32,13 +32,13 @@ func placeOf(dir, machineID string) (Place, error) {
 	return p, nil
 }
 
-// ioctlRead is the number of a request that reads size bytes, as _IOR(group, number, ...) makes it. The bits of the direction differ between
-// processors; those of a request that is known give them.
+// ioctlRead returns the number of a request that reads size bytes, like _IOR(group, number, ...). The direction bits
+// differ between architectures, so they are copied from a known request.
 func ioctlRead(group, number, size uintptr) uintptr {
 	return unix.FS_IOC_GETFLAGS&0xe0000000 | size<<16 | group<<8 | number
 }
 
-// uuidOf reads the UUID of the directory's file system; empty: it cannot be had.
+// uuidOf returns the UUID of the directory's file system, or "" if it is unavailable.
 func uuidOf(dir string) string {
 	f, err := os.Open(dir)
 	if err != nil {

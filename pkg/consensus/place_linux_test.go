@@ -57,7 +57,7 @@ func (d *movingDisk) halt(t *testing.T) {
 	must(t, unix.Unmount(d.dir, 0))
 }
 
-// withoutUUID takes out of the record what the version before the UUID did not write.
+// withoutUUID removes the UUID from the record, as if an older version had written it.
 func withoutUUID(t *testing.T, dir string) {
 	t.Helper()
 	id, err := LoadIdentity(dir)

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// placeOf reads where the directory is. Systems other than Linux tell neither the file system's id nor the directory's time
-// of birth here. On AIX it is compiled only, never run.
+// placeOf returns the directory's location. On systems other than Linux, it includes neither the file system id nor the
+// directory's creation time. The code has been compiled for AIX but never run there.
 func placeOf(dir, machineID string) (Place, error) {
 	var st syscall.Stat_t
 	if err := syscall.Stat(dir, &st); err != nil {

@@ -10,8 +10,8 @@ import (
 type Member struct {
 	ID       string
 	Voter    bool // votes in the latest configuration
-	Alive    bool // heard of lately. Neither alive nor dead: not known; such a voter keeps its vote
-	Dead     bool // proven dead, which silence alone never is
+	Alive    bool // heard from recently; a voter that is neither Alive nor Dead keeps its vote
+	Dead     bool // proven dead; silence alone is never proof
 	CaughtUp bool // has the log up to the leader's commit, or nearly
 	Leader   bool // never demoted
 	Rank     int  // lower ranks vote first; ties by id
@@ -28,26 +28,28 @@ const (
 	Demote  VoterOp = "demote"
 )
 
-// A VoterChange is one step. Steps are made in order, back to back; whoever is interrupted, or has time, plans again after each.
+// A VoterChange is one step of a plan. Steps are applied in order, back to back; a caller that is interrupted, or has
+// time, plans again after each.
 type VoterChange struct {
 	Op     VoterOp
 	ID     string
 	Reason string // one sentence
 }
 
-// PlanVoters says how the votes should change. Members are those that the configuration holds, voters or not; nobody else
-// can get a vote. nodes is how many nodes the cluster has by its definition: one that joins again is for a moment not in the
-// configuration, and the cluster has not become smaller by that.
+// PlanVoters returns the changes needed to the set of voters. members are the servers in the configuration, voting or
+// not; no others can get a vote. nodes is the number of nodes in the cluster definition, because a rejoining node is
+// briefly absent from the configuration without making the cluster smaller.
 //
-// One node votes alone; of three or four, three vote; of five or more, five. The number is odd, so that no vote is without
-// use. A voter proven dead gives its vote to a living member that has caught up; without one it stays, because an
-// acknowledged command must be on two nodes: the votes never shrink to two. Two dead of five, with nobody to take their
-// votes, leave three. Growing passes an even number only when both newcomers have caught up.
+// A single node votes alone; three or four nodes have three voters; five or more have five. The number is odd so that
+// every vote is useful. A voter proven dead passes its vote to a live member that has caught up. Without such a member
+// it keeps the vote, because an acknowledged command must be on two nodes: the voters never shrink to two. If two of
+// five are dead and nobody can replace them, three remain. Growth passes through an even number only when both
+// newcomers have caught up.
 //
-// The repository voter votes while exactly two living nodes do: with the two nodes of a cluster of two, and with the two that are
-// left of a larger one, in the place of a vote of the dead. It gives its vote up when a third node votes again. That it cannot be
-// reached changes nothing: the loss of the volume must not cost a vote that the next failure needs. Without it, two nodes have one
-// vote.
+// The repository voter votes while exactly two live nodes do: in a two-node cluster, and in place of a dead voter when
+// only two nodes of a larger cluster are left. It gives up its vote when a third node votes again. Being unreachable
+// changes nothing, because losing the volume must not cost a vote that the next failure needs. Without it, two nodes
+// have one vote.
 func PlanVoters(members []Member, nodes int) []VoterChange {
 	p := &votePlan{nodes: nodes}
 	for _, m := range members {
@@ -70,12 +72,12 @@ func PlanVoters(members []Member, nodes int) []VoterChange {
 
 type votePlan struct {
 	members []Member // the nodes
-	nodes   int      // that there should be
+	nodes   int      // expected number of nodes
 	repo    *Member  // the repository voter, if there is one
 	changes []VoterChange
 }
 
-// target is how many should vote among so many members.
+// target returns the desired number of voters for that many members.
 func target(members int) int {
 	switch {
 	case members >= 5:
@@ -100,7 +102,7 @@ func isVoter(m *Member) bool   { return m.Voter }
 func deadVoter(m *Member) bool { return m.Voter && m.Dead }
 func fit(m *Member) bool       { return !m.Voter && m.Alive && !m.Dead && m.CaughtUp }
 
-// first finds the best such member, last the worst.
+// first returns the best member that matches f; last returns the worst.
 func (p *votePlan) first(f func(*Member) bool) *Member {
 	for i := range p.members {
 		if f(&p.members[i]) {
@@ -129,7 +131,8 @@ func (p *votePlan) demote(m *Member, format string, args ...any) {
 	p.changes = append(p.changes, VoterChange{Demote, m.ID, fmt.Sprintf(format, args...)})
 }
 
-// replaceDead moves votes from the dead to the living: the new voter first, so that there are never fewer.
+// replaceDead moves votes from dead to live members. It promotes before it demotes, so the number of voters never
+// drops.
 func (p *votePlan) replaceDead() {
 	for p.count(isVoter) > 1 {
 		dead, crossSigned := p.last(deadVoter), p.first(fit)
@@ -143,13 +146,13 @@ func (p *votePlan) replaceDead() {
 	}
 }
 
-// shrink takes votes away where there are too many for the members, or for the living.
+// shrink demotes voters when there are too many for the number of members, or of live members.
 func (p *votePlan) shrink() {
 	want := target(p.nodes)
 	for p.count(isVoter) > max(want, 3) {
 		p.demote(p.idlest(), "%d of %d nodes vote", want, p.nodes)
 	}
-	// Five votes with two dead stand no further loss; the three that are left stand one.
+	// Five voters with two dead tolerate no further loss; the remaining three alone tolerate one.
 	for p.count(isVoter) > 3 && p.count(deadVoter) >= 2 {
 		m := p.idlest()
 		p.demote(m, "%s is dead and no other node can take its vote; three votes survive one more loss", m.ID)
@@ -159,7 +162,8 @@ func (p *votePlan) shrink() {
 	}
 }
 
-// idlest is the voter whose vote is worth least: dead, else silent, else the last by rank; never the leader.
+// idlest returns the least useful voter: a dead one, else a silent one, else the last by rank. It never returns the
+// leader.
 func (p *votePlan) idlest() *Member {
 	for _, f := range []func(*Member) bool{
 		deadVoter,
@@ -207,7 +211,7 @@ func (p *votePlan) repository() {
 	case living == 2 && !r.Voter && fit(r):
 		p.promote(r, "two living nodes and the repository vote")
 	}
-	// A vote of the dead is without use beside that of the repository.
+	// A dead node's vote is useless once the repository votes.
 	living = p.count(func(m *Member) bool { return m.Voter && !m.Dead })
 	for r.Voter && living == 2 && p.count(isVoter) > 2 {
 		m := p.last(deadVoter)

@@ -156,7 +156,7 @@ func randomMembers(rng *rand.Rand) []Member {
 	return members
 }
 
-// step makes one change and says what is wrong with it.
+// step applies one change and returns a description of any violation.
 func step(members []Member, c VoterChange) string {
 	i := slices.IndexFunc(members, func(m Member) bool { return m.ID == c.ID })
 	m := &members[i]

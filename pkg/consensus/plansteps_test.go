@@ -82,7 +82,7 @@ func (w *votingWorld) votes() string {
 	return strings.Join(out, " ")
 }
 
-// spare is how many more failures the votes survive; below 0 nothing can be decided.
+// spare returns how many more failures the voters can survive. Below 0 there is no quorum.
 func (w *votingWorld) spare() int {
 	all, up := 0, 0
 	for _, n := range w.nodes {
@@ -102,7 +102,7 @@ func (w *votingWorld) spare() int {
 	return up - (all/2 + 1)
 }
 
-// promised is how many failures a cluster of this size survives when all is well.
+// promised returns how many failures a healthy cluster of this size survives.
 func (w *votingWorld) promised() int {
 	switch n := len(w.nodes); {
 	case n >= 5:
@@ -184,14 +184,14 @@ func (w *votingWorld) fail(t *testing.T, why string) {
 	t.Fatalf("%s\n%s", why, strings.Join(w.story[max(0, len(w.story)-25):], "\n"))
 }
 
-// happen changes the world.
+// happen applies a random event to the world.
 func (w *votingWorld) happen() {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
 	switch w.rng.IntN(11) {
 	case 0, 1:
 		if n.up && n.server != "" {
 			n.up = false
-			if w.spare() < 0 && w.rng.IntN(20) > 0 { // seldom more than it can stand: nothing happens then
+			if w.spare() < 0 && w.rng.IntN(20) > 0 { // rarely exceed the tolerated failures, as that halts progress
 				n.up = true
 				return
 			}
@@ -269,9 +269,9 @@ func (w *votingWorld) settle(t *testing.T) {
 	}
 }
 
-// TestPlanVotersOverTime: no step makes a cluster survive fewer failures than before, down to what is promised for its size; the
-// repository's vote is never taken from two nodes; and when all is well again, the votes are as they should be, the repository's
-// only with two nodes.
+// No step reduces the number of failures that a cluster survives, down to the number promised for its size. Two nodes
+// never lose the repository's vote. Once the cluster is healthy again the votes are correct, and the repository votes
+// only if there are two nodes.
 func TestPlanVotersOverTime(t *testing.T) {
 	steps, stuck := 0, 0
 	for seed := range uint64(12000) {
@@ -286,7 +286,7 @@ func TestPlanVotersOverTime(t *testing.T) {
 				w.happen()
 			}
 			if living := w.living(); w.repo != nil && w.repo.Voter && living >= 3 && w.leader() != nil {
-				// Never for good: the next step of whoever leads ends it, unless something else is more pressing.
+				// This state is only temporary: the leader's next step ends it, unless something else is more urgent.
 				plan := PlanVoters(w.members(w.leader()), len(w.nodes))
 				if !slices.ContainsFunc(plan, func(c VoterChange) bool { return c.ID == "R" && c.Op == Demote }) {
 					w.fail(t, "the repository votes beside three nodes, and no plan ends it")

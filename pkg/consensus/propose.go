@@ -9,15 +9,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A Result is what became of a command: where it stands in the log, and what the FSM's Apply returned.
+// A Result is the outcome of a command: its position in the log, and the value that the FSM's Apply returned.
 type Result struct {
 	Index, Term uint64
 	Value       any
 }
 
-// Propose appends the command to the log and waits until it is committed and applied here. Errors wrap one of: ErrNotLeader
-// and ErrBusy, nothing was done; ErrUnknown, the command may or may not become part of the log. It must be called with a
-// context that ends.
+// Propose appends the command to the log and waits until it is committed and applied here. Errors wrap ErrNotLeader or
+// ErrBusy if nothing was done, or ErrUnknown if the command may or may not become part of the log. The context must
+// eventually expire or be cancelled.
 func (n *Node) Propose(ctx context.Context, data []byte) (Result, error) {
 	if len(data) > MaxProposal {
 		return Result{}, fmt.Errorf("propose: a command of %d bytes is over the limit of %d", len(data), MaxProposal)
@@ -51,8 +51,8 @@ func (n *Node) apply(ctx context.Context, entry raft.Log) (applied, error) {
 	return out, nil
 }
 
-// enqueueTimeout is how long raft's main loop may take to take a request. It writes to the disk, so a store that works takes
-// a small part of it.
+// enqueueTimeout is how long raft's main loop may take to accept a request. The loop writes to the disk; a healthy
+// store needs only a fraction of this time.
 const enqueueTimeout = 5 * time.Second
 
 // await calls raft and waits for its answer or the context's end. Raft's futures know no context, so each waits in a
@@ -97,13 +97,14 @@ func outcome(err error) error {
 	}
 }
 
-// Unapplied calls f with each command that lies in this server's log and was not applied yet, in order: what may be committed without
-// this server knowing so, as after a start. It fails when the log is cut meanwhile; the call can be repeated.
+// Unapplied calls f, in order, for each command in this server's log that has not been applied yet. These may be
+// committed without this server knowing, for example after a start. It fails if the log is truncated concurrently, and
+// may then be retried.
 func (n *Node) Unapplied(f func(data []byte)) error {
 	return n.Tail(func(_, _ uint64, data []byte) { f(data) })
 }
 
-// Tail is Unapplied, and says where each command stands.
+// Tail is like Unapplied, but also passes each command's position.
 func (n *Node) Tail(f func(index, term uint64, data []byte)) error {
 	first, err := n.disk.logs.FirstIndex()
 	if err != nil {

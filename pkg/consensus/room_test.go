@@ -16,7 +16,7 @@ type smallArea struct {
 	size    int64
 	live    [][]byte
 	rewrote int
-	crowded bool // it is to be written anew, though there is room
+	crowded bool // needs a rewrite even though there is room
 }
 
 func (a *smallArea) used() int64                { return footprint(a.live) }
@@ -70,7 +70,7 @@ func takeSnapshot(r *records, index uint64, data []byte) error {
 	return sink.Close()
 }
 
-// A snapshot that does not fit beside the one before takes its place in one write; what a crash leaves is one of the two.
+// A snapshot that does not fit next to the previous one replaces it in one write. A crash leaves one of the two.
 func TestASnapshotNeedsNoRoomBesideTheOneBefore(t *testing.T) {
 	a := &smallArea{size: 1 << 20}
 	r := opened(t, a)
@@ -95,8 +95,8 @@ func TestASnapshotNeedsNoRoomBesideTheOneBefore(t *testing.T) {
 	}
 }
 
-// Whatever is stored, in whatever order and however full the area is: what counts is there for the next host, or the call fails with
-// ErrNoRoom because it cannot be there; and a volume that is full of what counts can be opened again.
+// For any sequence of writes and any fill level, the next host finds all live records, or the call fails with ErrNoRoom
+// because they cannot fit. A volume that is full of live records can be reopened.
 func TestTheAreaNeverLosesWhatCounts(t *testing.T) {
 	refused, rewrote, tight := 0, 0, 0
 	for seed := range uint64(10) {
@@ -171,7 +171,8 @@ func TestTheAreaNeverLosesWhatCounts(t *testing.T) {
 	}
 }
 
-// A store that has room and wants its area written anew gets that with the next append, once, and all that counts is in it.
+// If a store asks for a rewrite although it has room, the next append rewrites the area once and keeps all live
+// records.
 func TestAnAreaIsWrittenAnewWhenTheStoreWantsIt(t *testing.T) {
 	a := &smallArea{size: 1 << 20}
 	r := opened(t, a)

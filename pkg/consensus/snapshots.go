@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// snapshotStore is the guarded store of snapshots. A snapshot for which there is no room is none, and nothing of it stays: raft tries again
+// snapshotStore is the guarded snapshot store. A snapshot that does not fit is discarded completely; raft retries
 // later, and the log keeps its entries until then.
 type snapshotStore struct {
 	raft.SnapshotStore
 	guard           *guard
 	onConfiguration func(index uint64, c raft.Configuration)
 
-	mu      mutex // over the making of a snapshot's directory, and over writing
+	mu      mutex // guards creating a snapshot's directory, and writing
 	writing map[string]bool
 }
 
@@ -34,10 +34,11 @@ func newSnapshotStore(inner raft.SnapshotStore, g *guard, onConfiguration func(r
 	return s
 }
 
-const unfinished = ".tmp" // FileSnapshotStore's own ending of what is not a snapshot yet
+const unfinished = ".tmp" // FileSnapshotStore's suffix for unfinished snapshots
 
-// sweep removes what is left of snapshots that were never finished: by a process that ended, and by raft v1.8.0, whose Cancel removes
-// nothing, and keeps the file open, when it cannot write what is still in its buffer. mu is held, or nobody else has the store yet.
+// sweep removes unfinished snapshots. They are left by a process that exited, and by raft v1.8.0, whose Cancel removes
+// nothing and keeps the file open if it cannot flush its buffer. The caller must hold mu or have exclusive access to
+// the store.
 func (s *snapshotStore) sweep() {
 	if s.guard.dir == "" {
 		return
@@ -49,7 +50,7 @@ func (s *snapshotStore) sweep() {
 		}
 		files, _ := os.ReadDir(dir)
 		for _, f := range files {
-			_ = os.Truncate(filepath.Join(dir, f.Name()), 0) // its room is free though it is open
+			_ = os.Truncate(filepath.Join(dir, f.Name()), 0) // frees the space although the file is open
 		}
 		_ = os.RemoveAll(dir)
 	}
@@ -77,7 +78,7 @@ func (s *snapshotStore) List() (list []*raft.SnapshotMeta, err error) {
 	return list, err
 }
 
-// Open does not end the process on an error: a damaged snapshot may have an older one behind it.
+// Open does not terminate the process on an error, because an older snapshot may replace a damaged one.
 func (s *snapshotStore) Open(id string) (meta *raft.SnapshotMeta, r io.ReadCloser, err error) {
 	err = s.guard.do("open a snapshot", func(error) bool { return true }, func() (err error) {
 		meta, r, err = s.SnapshotStore.Open(id)
@@ -108,7 +109,7 @@ func (s *snapshotSink) Cancel() error {
 	return s.end(s.store.guard.do("cancel a snapshot", func(error) bool { return true }, s.SnapshotSink.Cancel))
 }
 
-// end lets go of what is not finished.
+// end discards the snapshot if it is unfinished.
 func (s *snapshotSink) end(err error) error {
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()

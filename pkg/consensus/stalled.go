@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Raft's main loop writes to the store itself, so it stands still with the disk. This file has what goes on beside it.
+// Raft's main loop writes to the store itself, so it blocks when the disk does. This file holds the code that keeps
+// running meanwhile.
 
 // Stalls is what a server knows, without the log, of stores that stall and of a leader that cannot commit.
 type Stalls = stall.Report
 
-// A StalledStore is one of them.
+// A StalledStore is an entry of Stalls.
 type StalledStore = stall.Store
 
 // Stalled reports whether this server's store stalls, and for how long its oldest call has been under way.
@@ -32,7 +33,7 @@ func (n *Node) Stalls() Stalls {
 	return n.stalls.Report(leader, n.uncommitted())
 }
 
-// slowAfter is how long a call of the store may take before the store is said to stall.
+// slowAfter returns how long a call of the store may take before the store is said to stall.
 func slowAfter(p lease.Params) time.Duration { return max(time.Second, 2*p.RaftElection) }
 
 func (n *Node) newWatch() *stall.Watch {
@@ -58,27 +59,29 @@ func (n *Node) probe(ctx context.Context, server string, p stall.Probe) (*stall.
 	return reply.Probe, err
 }
 
-// bearStalls ends the process when its store alone has stalled for too long.
+// bearStalls terminates the process when its store alone has stalled for too long.
 func (n *Node) bearStalls() {
 	if err := n.stalls.Bear(n.ctx, n.uncommitted); err != nil {
 		n.guard.fail(err.Error())
 	}
 }
 
-// A contact is a heartbeat that raft could not take.
+// A contact is a heartbeat that raft could not process.
 type contact struct {
 	leader string
 	term   uint64
 	at     time.Time
 }
 
-// errStalled refuses a message. Its text is how the sender knows it.
+// errStalled refuses a message. The sender recognises it by its text.
 var errStalled = errors.New("the store of this server stalls")
 
-// answerForRaft answers a message that the main loop has not taken, if it waits for the store, and reports whether it did.
+// answerForRaft answers a message that the main loop has not accepted because it is waiting for the store, and reports
+// whether it did so.
 //
-// A heartbeat is acknowledged. That promises nothing about the disk: it only keeps its sender from stepping down, and
-// no lease of ours rests on raft's. All else is refused, so that neither connections nor stale orders pile up here.
+// Heartbeats are acknowledged. That promises nothing about the disk: it only keeps the sender from stepping down, and
+// none of our leases depends on raft's. All other messages are refused, so that neither connections nor stale requests
+// pile up here.
 func (n *Node) answerForRaft(rpc raft.RPC) bool {
 	r := n.raft.Load()
 	if r == nil || n.guard.open.Longest() < offerTime {
@@ -106,7 +109,8 @@ func (n *Node) answerForRaft(rpc raft.RPC) bool {
 	return true
 }
 
-// missed is the last heartbeat that was answered for raft, if it is newer than what raft knows; else nil.
+// missed returns the last heartbeat answered on raft's behalf if it is newer than raft's last contact, and nil
+// otherwise.
 func (n *Node) missed() *contact {
 	r, c := n.raft.Load(), n.beside.Load()
 	if c == nil {

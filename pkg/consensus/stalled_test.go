@@ -49,7 +49,7 @@ func (d *disks) resume(ids ...string) {
 	}
 }
 
-// confirms fails unless the lead is confirmed twice a second for so long, and no process has ended.
+// confirms fails the test unless the lead is confirmed twice a second for the given time and no process exits.
 func (d *disks) confirms(lead *Lead, long time.Duration) {
 	d.t.Helper()
 	for began := time.Now(); time.Since(began) < long; time.Sleep(500 * time.Millisecond) {
@@ -112,7 +112,7 @@ func TestAStalledLeaderFollowsItsSuccessor(t *testing.T) {
 	})
 }
 
-// An election that begins in a stall gets nowhere, and takes nothing from the leader.
+// An election that starts during a stall makes no progress and does not affect the leader.
 func TestAnElectionInAStallLeavesTheLead(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
 		d.stall("a", "b", "c")
@@ -122,7 +122,8 @@ func TestAnElectionInAStallLeavesTheLead(t *testing.T) {
 	})
 }
 
-// The limit counts only while the others can write: the last disk to come back is borne like a single one.
+// The limit counts only while the others can write, so the last disk to recover is tolerated like a single stalled
+// disk.
 func TestDisksComeBackOneAfterAnother(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
 		d.stall("a", "b", "c")
@@ -138,7 +139,7 @@ func TestDisksComeBackOneAfterAnother(t *testing.T) {
 	})
 }
 
-// Older daemons answer a probe as they answer a confirmation. The lead is handed to them, as it was before.
+// Older daemons answer a probe like a confirmation, and leadership is still handed over to them.
 func TestAStalledLeaderHandsOverToOlderDaemons(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, _ *Lead) {
 		d.mu.Lock()

@@ -10,18 +10,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A leader may reach its followers with heartbeats and not with entries: a switch port loses large packets, or a firewall looks into them. Raft
-// sees that its followers answer and leads on for ever, while nothing is committed. The same happens when its store stalls. standDown ends that: it asks the
-// follower with the newest log to stand for election, as raft itself does when it hands its leadership over. That takes one small message.
+// A leader may reach its followers with heartbeats but not with entries, for example if a switch port drops large
+// packets or a firewall inspects them. Raft sees its followers answer and leads for ever, while nothing is committed.
+// The same happens when the leader's store stalls. standDown breaks this state by asking the follower with the newest
+// log to stand for election, as raft does in a leadership transfer. That takes one small message.
 //
-// Raft's own way, LeadershipTransfer, first waits until the follower has all entries, which is what cannot happen here. What has not been
-// committed may be lost with this leader, as with any leader that ends, and whoever proposed it is told that the outcome is unknown. An election
-// that somebody was asked for is an election like any other: it can be won only with all that was committed.
+// Raft's own LeadershipTransfer first waits until the follower has all entries, which cannot happen here. As with any
+// failed leader, uncommitted entries may be lost, and their proposers learn that the outcome is unknown. A requested
+// election is like any other: only a server with all committed entries can win it.
 
-// commitLimit is the time without a commit that a slow disk no longer explains.
+// commitLimit returns the time without a commit that a slow disk no longer explains.
 func (n *Node) commitLimit() time.Duration { return n.cfg.Progress + slowAfter(n.cfg.Params)*3/4 }
 
-// uncommitted is for how long this server has led without a commit, once that is over the limit; else 0.
+// uncommitted returns how long this server has led without a commit if that exceeds the limit, and 0 otherwise.
 func (n *Node) uncommitted() time.Duration {
 	if l := n.current.Load(); l != nil && l.Ctx.Err() == nil {
 		if idle := n.now().Sub(l.LastCommit()); idle >= n.commitLimit() {
@@ -31,8 +32,9 @@ func (n *Node) uncommitted() time.Duration {
 	return 0
 }
 
-// standDown hands over when nothing is committed, but only to a majority that has just passed a test write. An election
-// needs disks: one that begins in a stall ends this lead, which can still grant, and brings no other.
+// standDown hands over leadership when nothing commits, but only to a majority that has just passed a test write. An
+// election needs disks: starting one during a stall would end this lead, which can still grant, without producing
+// another.
 func (l *Lead) standDown() {
 	n := l.node
 	var notBefore time.Time
@@ -57,15 +59,15 @@ func (l *Lead) standDown() {
 	}
 }
 
-// askToStand lets the next heartbeat to a follower be followed by the request to stand for election, on the connection that has just worked:
-// another one might not be had.
+// askToStand arranges for the request to stand for election to follow the next heartbeat to a follower. It uses the
+// connection that has just worked, because another may be unobtainable.
 func (t *transport) askToStand(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stand = id
 }
 
-// heir reports whether the follower, which has just answered, is to be asked to stand. It is called with the lock.
+// heir reports whether the follower that has just answered should be asked to stand. The caller must hold the lock.
 func (t *transport) crossSigned(id string) bool {
 	if t.stand != id {
 		return false
@@ -78,8 +80,8 @@ func (t *transport) sendStand(id raft.ServerID, to raft.ServerAddress, header ra
 	_ = t.TimeoutNow(id, to, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{}) // standDown repeats it
 }
 
-// successor is the voter with the newest log among the writers that answer heartbeats, if they can elect one of
-// them without this server; else "".
+// successor returns the voter with the newest log among the writers that answer heartbeats, or "" if they cannot elect
+// a leader without this server.
 func (l *Lead) successor(writers []string) string {
 	n := l.node
 	all := voters(n.Configuration())
@@ -93,7 +95,7 @@ func (l *Lead) successor(writers []string) string {
 	}
 	best, index := "", uint64(0)
 	for _, id := range fresh {
-		if f := followers[id]; !n.cfg.Costly(id) && (best == "" || f.LastIndex > index) { // the repository voter leads nobody
+		if f := followers[id]; !n.cfg.Costly(id) && (best == "" || f.LastIndex > index) { // the repository voter must not become leader
 			best, index = id, f.LastIndex
 		}
 	}

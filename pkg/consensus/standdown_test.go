@@ -37,7 +37,7 @@ func TestLeaderThatCannotCommitStandsDown(t *testing.T) {
 	})
 }
 
-// A leader that nobody could follow keeps its lead: b answers, and has no majority without a.
+// A leader without a viable successor keeps its lead: b answers, but has no majority without a.
 func TestNoSuccessorWithoutAMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -17,23 +17,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A guard watches every call of the stores. Raft does not see that a disk hangs: heartbeats go on in other goroutines
-// while the main loop sits in the call. So the guard notes which calls are under way. Any call that fails ends the
-// process, as does one that exceeds the limit, if there is one (attack B6). Raft is never told of a failure, which it
-// would answer by leading again: the call does not return.
+// A guard monitors every store call. Raft does not notice a hung disk, because heartbeats continue in other goroutines
+// while the main loop is blocked, so the guard tracks the calls in progress. A call that fails, or exceeds the limit if
+// there is one, terminates the process (attack B6). The call never returns the failure to raft, which would respond by
+// leading again.
 //
-// A disk without room is no such failure while the reserve lasts: what could not be written left nothing behind (bbolt rolls back), and is
-// written again with room from there.
+// A full disk is not such a failure while the reserve lasts. The failed write leaves nothing behind (bbolt rolls back),
+// and is retried with space from the reserve.
 type guard struct {
 	limit  time.Duration // 0: none
 	open   *stall.Calls
 	before func() // see Config.BeforeStoreCall
 	exit   func(reason string)
-	what   string // how the operator knows the store: its directory
-	dir    string // "": not in a directory
+	what   string // the store's name for the operator: its directory
+	dir    string // empty if not in a directory
 
-	running  atomic.Bool   // before, while the stores are opened, failures are returned to the opener
-	released chan struct{} // closed when the node is closed: calls that failed return after all
+	running  atomic.Bool   // false while opening, when failures are returned to the caller
+	released chan struct{} // closed with the node, to let failed calls return
 
 	once    sync.Once
 	failed  atomic.Bool
@@ -46,13 +46,14 @@ func newGuard(cfg Config) *guard {
 		exit: cfg.Exit, what: cfg.place(), dir: cfg.Dir, released: make(chan struct{})}
 }
 
-// fail ends the process, once, by a goroutine of its own: the caller may sit on a lock that Exit's logging needs.
+// fail terminates the process, once. It uses a new goroutine because the caller may hold a lock that Exit's logging
+// needs.
 func (g *guard) fail(reason string) {
 	g.failed.Store(true)
 	g.once.Do(func() { go g.exit(reason) })
 }
 
-// stop is fail for a goroutine of raft's that must not go on: it returns when the node is closed.
+// stop is like fail, for a raft goroutine that must not continue. It blocks until the node is closed.
 func (g *guard) stop(reason string) {
 	g.fail(reason)
 	if g.running.Load() {
@@ -127,7 +128,7 @@ func isNotFound(err error) bool {
 type logStore struct {
 	raft.LogStore
 	guard *guard
-	// onConfiguration is told of each configuration before it is stored.
+	// onConfiguration is called with each configuration before it is stored.
 	onConfiguration func(raft.Configuration)
 }
 
@@ -166,7 +167,7 @@ const (
 	keyLastVoteTerm = "LastVoteTerm"
 	keyLastVoteCand = "LastVoteCand"
 	keyVote         = "Vote"
-	keyTest         = "Test" // is written to see whether the store writes, and never read
+	keyTest         = "Test" // written to test the store, and never read
 )
 
 // stableStore is the guarded store of term and vote. It keeps both in memory, notes every term once it is written, refuses
@@ -238,7 +239,8 @@ func (s *stableStore) read(key string) (value []byte, err error) {
 func (s *stableStore) write(key string, value []byte) error {
 	err := s.guard.do("write the record "+key, never, func() error { return s.StableStore.Set([]byte(key), seal(key, value)) })
 	if err != nil && s.guard.running.Load() {
-		// Only a node that is being closed gets here. Raft would panic at the error, and go on voting without it.
+		// Only a closing node gets here. Returning the error would make raft panic, and hiding it would let raft go on
+		// voting.
 		runtime.Goexit()
 	}
 	return err
@@ -285,8 +287,8 @@ func (s *stableStore) setTerm(value uint64) error {
 	case value == s.term:
 		return nil
 	case value < low:
-		// Raft's handler of heartbeats and its main loop both set the term. Had the older one the last word, this server
-		// could acknowledge entries of a leader whose term it voted out. One restart is the cheaper end.
+		// Both raft's heartbeat handler and its main loop set the term. If the older term won, this server could
+		// acknowledge entries from a leader whose term it voted out. A restart is the lesser evil.
 		err := fmt.Errorf("refuse to go back from term %d to term %d", low, value)
 		s.guard.stop("consensus: " + err.Error())
 		return err

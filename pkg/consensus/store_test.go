@@ -89,7 +89,7 @@ func TestB6HungStoreEndsTheProcess(t *testing.T) {
 	}
 }
 
-// A disk that is slow, but not so slow, costs no leadership: heartbeats do not wait for it.
+// A disk that is slow but within the limit does not cost the leadership, because heartbeats do not wait for it.
 func TestSlowStoreKeepsTheLead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -166,7 +166,7 @@ func store(t *testing.T) (dir string, want []string) {
 	return dir, want
 }
 
-// reopen opens a copy of a directory after spoil had it, and returns the log that it held.
+// reopen copies a directory, applies spoil to the copy, opens it and returns its log.
 func reopen(t *testing.T, dir string, spoil func(dir string)) (got []string, err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -200,7 +200,7 @@ func reopen(t *testing.T, dir string, spoil func(dir string)) (got []string, err
 	return got, err
 }
 
-// rehome makes the copy pass for the original: what is tested is not the identity.
+// rehome makes the copy pass for the original, because the identity is not under test.
 func rehome(t *testing.T, dir string) {
 	t.Helper()
 	id, err := LoadIdentity(dir)
@@ -294,7 +294,8 @@ func flip(t *testing.T, path string, at int64, bit byte) {
 	must(t, err)
 }
 
-// The newest snapshot is damaged: an older one does, if the entries reach back to it; else the store is refused.
+// If the newest snapshot is damaged, an older one is used provided that the entries reach back to it. Otherwise the
+// store is refused.
 func TestDamagedSnapshot(t *testing.T) {
 	dir, _ := store(t)
 	got, err := reopen(t, dir, func(to string) {

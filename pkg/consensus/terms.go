@@ -35,15 +35,15 @@ type ConfirmReply struct {
 	Probe *stall.Result `json:"probe,omitempty"`
 }
 
-// terms is what a voter knows about terms, under one lock: the highest that it has taken part in, what it confirmed, and the
-// lead that ends when a newer term is seen.
+// terms holds a voter's knowledge of terms under one lock: the highest term that it has taken part in, its
+// confirmations, and the lead to end when a newer term is seen.
 //
-// Raft keeps its current term in memory and its vote on disk, and its handler of heartbeats sets the one beside the main
-// loop, so that a voter can have voted in a newer term than it shows (attack A11). Here the number only grows.
+// Raft keeps its current term in memory and its vote on disk, and its heartbeat handler sets the term concurrently with
+// the main loop, so a voter may have voted in a newer term than it shows (attack A11). Here the number only grows.
 //
-// A term is noted when its write has ended, and before that call returns to raft. Until then raft has sent nothing in
-// the term: no vote, no request for one, no acknowledged entry. So a voter that hangs in the write has not taken part
-// in the new term yet, and truthfully confirms the old one. And what is noted is on the disk, so no restart loses it.
+// A term is noted after its write completes and before that call returns to raft. Until then raft has sent nothing in
+// the term: no vote, vote request or acknowledgement. So a voter that hangs in the write has not yet taken part in the
+// new term, and truthfully confirms the old one. A noted term is on disk, so no restart loses it.
 type terms struct {
 	server, cluster string
 	clock           lease.Clock
@@ -81,23 +81,23 @@ func (t *terms) endLeadBefore(term uint64) {
 	}
 }
 
-// highest is the highest term noted.
+// highest returns the highest term noted.
 func (t *terms) highest() uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.top
 }
 
-// votes notes that a configuration in which this server votes was stored. What other voters confirmed before this one
-// joined them is unknown here, so the record begins anew; doing so for a server that voted before only makes it younger
-// than need be.
+// votes records that a configuration in which this server votes was stored. This server does not know what other voters
+// confirmed before it joined them, so the record restarts. For a server that already voted, that only makes the record
+// younger than necessary.
 func (t *terms) votes() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.confirmed.Restart(t.clock.Now())
 }
 
-// onConfiguration tells votes of each configuration that is about to be stored and in which the server votes.
+// onConfiguration returns a hook that calls votes before storing any configuration in which the server votes.
 func (t *terms) onConfiguration(id string) func(raft.Configuration) {
 	return func(c raft.Configuration) {
 		if votesIn(c, id) {
@@ -117,12 +117,12 @@ func (t *terms) install(l *Lead) bool {
 	return true
 }
 
-// confirm answers a request. Note and answer are one step under the lock that also takes new terms: an answer with the
-// asked term is always noted before any newer term.
+// confirm answers a request. Recording and answering are one step, under the lock that also accepts new terms, so an
+// answer with the requested term is always recorded before any newer term.
 //
-// A voter whose store stalls cannot enter a newer term, and confirms it all the same: a confirmation only says that
-// the voter has taken part in nothing newer than the asked term. It does not promise to confirm no older one later,
-// so its age is 0, which brings no proof of death forward.
+// A voter with a stalled store cannot enter a newer term but still confirms it, because a confirmation only states that
+// the voter has taken part in nothing newer. Such a voter does not promise to refuse older terms later, so it reports
+// age 0, which brings no proof of death forward.
 func (t *terms) confirm(req ConfirmRequest, stalled bool) ConfirmReply {
 	reply := ConfirmReply{ServerID: t.server, ClusterID: t.cluster, Round: req.Round}
 	if req.ClusterID != t.cluster {

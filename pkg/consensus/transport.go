@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// streams makes raft's stream layer of the caller's Dial and Listener. Addresses are server ids, constant for ever: raft
-// compares votes by address, so two servers behind one address could both be granted a vote in one term.
+// streams builds raft's stream layer from the caller's Dial and Listener. Addresses are server ids and never change:
+// raft compares votes by address, so two servers at one address could both be granted a vote in one term.
 type streams struct {
 	net.Listener
 	id   string
@@ -32,7 +32,7 @@ type logicalAddr string
 func (a logicalAddr) Network() string { return "holdfast" }
 func (a logicalAddr) String() string  { return string(a) }
 
-// Addr is the constant logical address of this server.
+// Addr returns the constant logical address of this server.
 func (s *streams) Addr() net.Addr { return logicalAddr(s.id) }
 
 func (s *streams) Accept() (net.Conn, error) {
@@ -109,15 +109,15 @@ func (s *stream) Close() error {
 	return s.Conn.Close()
 }
 
-// transport is raft's network transport with five additions: a way to put a message of our own into our own raft (Hurry), a
-// narrower fast path for heartbeats, notices of commit, a book of what the followers' answers say, and connections of their own for what may
-// be large. Raft takes any free connection for any message; a heartbeat must not wait behind an entry, nor need a new connection because an
-// entry has broken its own.
+// transport is raft's network transport with five additions: injecting a message into our own raft (Hurry), a narrower
+// fast path for heartbeats, commit notices, a record of the followers' answers, and separate connections for
+// potentially large messages. Raft uses any free connection for any message, but a heartbeat must neither wait behind
+// an entry nor need a new connection because an entry broke the old one.
 //
-// It embeds the concrete type, so that no optional interface is lost; a wrapper that embeds raft.Transport would silently
-// turn pre-votes off.
+// It embeds the concrete type so that no optional interface is lost; a wrapper that embeds raft.Transport would
+// silently turn pre-votes off.
 type transport struct {
-	*raft.NetworkTransport                        // for what is small
+	*raft.NetworkTransport                        // for small messages
 	large                  *raft.NetworkTransport // for entries and snapshots; it accepts nothing
 	rpcs                   chan raft.RPC
 	done                   chan struct{}
@@ -130,9 +130,10 @@ type transport struct {
 	gate   *gate // of the repository voter; nil for a node
 	// leads reports whether this server leads in that term; nil until the server is open.
 	leads func(term uint64) bool
-	// broken is told when a pipeline has ended; nil until the server is open.
+	// broken is called when a pipeline ends. It is nil until the server is open.
 	broken func()
-	// instead may answer a message that raft has not taken for offerTime, and reports whether it did; nil: it never does.
+	// instead, if not nil, may answer a message that raft has not accepted within offerTime, and reports whether it
+	// did.
 	instead func(raft.RPC) bool
 
 	mu    sync.Mutex
@@ -165,7 +166,7 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 	return t
 }
 
-// Consumer is where raft takes its messages from.
+// Consumer returns the channel from which raft reads its messages.
 func (t *transport) Consumer() <-chan raft.RPC { return t.rpcs }
 
 // forward hands the network's messages on. A server that does not vote must not be told to stand: raft does not check.
@@ -190,7 +191,7 @@ func (t *transport) forward() {
 // offerTime is well below the time after which a leader without answers steps down.
 const offerTime = 50 * time.Millisecond
 
-// offer has a message of the network answered, by raft or in its place. False: the transport has ended.
+// offer gets a network message answered, by raft or on its behalf. It returns false if the transport is closed.
 func (t *transport) offer(rpc raft.RPC) bool {
 	for !t.put(rpc, time.After(offerTime)) {
 		select {
@@ -216,9 +217,9 @@ func (t *transport) put(rpc raft.RPC, giveUp <-chan time.Time) bool {
 	return false
 }
 
-// SetHeartbeatHandler lets only those heartbeats pass the main loop by that change nothing there. Raft's own handler runs
-// beside the main loop, and may set a term back that the main loop has just voted in (attack A11). The repository voter has no
-// fast path at all: there is one way in, and its answers pass the gate (attack A13).
+// SetHeartbeatHandler lets a heartbeat bypass the main loop only if it would change nothing there. Raft's own handler
+// runs concurrently with the main loop, and may roll back a term in which the main loop has just voted (attack A11).
+// The repository voter has no fast path at all, so that all of its answers pass the gate (attack A13).
 func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	if t.gate != nil {
 		return
@@ -250,7 +251,7 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *
 	}
 }
 
-// send is AppendEntries, for once.
+// send makes a single AppendEntries attempt.
 func (t *transport) send(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
 	by := t.NetworkTransport
@@ -293,7 +294,7 @@ func (t *transport) awaitContact(id string, term uint64) {
 		t.away[id] = back
 	}
 	t.mu.Unlock()
-	if !t.leads(term) { // looked at after the channel is there: who ends the term closes it
+	if !t.leads(term) { // check after creating the channel, which the end of the term closes
 		return
 	}
 	select {
@@ -308,8 +309,9 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 	return t.large.InstallSnapshot(id, to, req, resp, data)
 }
 
-// A pipeline is raft's, which we can close under raft's hands. A leader that is deposed by an answer in the pipeline stops reading
-// answers while its sender may sit in the full pipeline: raft v1.8.0 never gets that sender out, and its shutdown waits for it.
+// A pipeline wraps raft's so that we can close it while raft is using it. A leader that is deposed by an answer in the
+// pipeline stops reading answers, while its sender may be blocked on the full pipeline. Raft v1.8.0 never unblocks that
+// sender, and its shutdown waits for it.
 type pipeline struct {
 	raft.AppendPipeline
 	of *transport
@@ -342,7 +344,7 @@ func (p *pipeline) Close() error {
 	return p.AppendPipeline.Close()
 }
 
-// end is forget for good.
+// end is like forget, but permanent.
 func (t *transport) end() {
 	t.mu.Lock()
 	t.over = true
@@ -350,8 +352,8 @@ func (t *transport) end() {
 	t.forget()
 }
 
-// forget drops what older terms learnt, and lets go who waits for a follower of theirs: for its return, or in its pipeline.
-// A pipeline of the new term that is hit too is opened again by raft.
+// forget drops state from older terms, and releases every sender that is waiting for a follower to come back or is
+// stuck in its pipeline. If this also closes a pipeline of the new term, raft reopens it.
 func (t *transport) forget() {
 	t.mu.Lock()
 	pipes := t.pipes
@@ -364,7 +366,7 @@ func (t *transport) forget() {
 	}
 	t.mu.Unlock()
 	for p := range pipes {
-		_ = p.AppendPipeline.Close() // who uses it sees that it is closed
+		_ = p.AppendPipeline.Close() // its user will see that it is closed
 	}
 }
 
@@ -387,7 +389,7 @@ func (t *transport) Close() error {
 	return err
 }
 
-// A Follower is what its last answer told about a server that this server leads.
+// A Follower is the state of a follower according to its last answer.
 type Follower struct {
 	Contact   lease.Instant // when the answer came; 0: never
 	LastIndex uint64        // the last entry of its log; entries of an older term that differ from ours are counted too

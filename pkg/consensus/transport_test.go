@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Only a heartbeat that changes nothing may pass raft's main loop by; one of a new term goes through it.
+// Only a heartbeat that changes nothing may bypass raft's main loop. A heartbeat in a new term must go through it.
 func TestA11HeartbeatOfANewTermTakesTheMainLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

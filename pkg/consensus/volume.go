@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// What a record says: its first byte.
+// Record kinds, stored in the first byte.
 const (
 	recIdentity byte = 1 // JSON of volumeIdentity; the first record of an area
 	recEntry    byte = 2 // one log entry
@@ -30,9 +30,9 @@ const (
 const (
 	volumeFormat  = 1
 	snapshotChunk = 256 << 10
-	// compactAfter is how many bytes of records that count no longer make the area be written anew.
+	// compactAfter is the number of bytes of obsolete records that triggers a rewrite of the area.
 	compactAfter = 2 << 20
-	// roomReserve stays free in the area, for what records cost besides their bytes.
+	// roomReserve is kept free in the area for record overhead.
 	roomReserve = 64 << 10
 )
 
@@ -42,11 +42,12 @@ type volumeIdentity struct {
 	ServerID  string `json:"server_id"`
 }
 
-// records is the repository voter's log, stable values and newest snapshot, in memory, as the records of the volume say. What is
-// in memory is always what a replay of the records gives: each change is appended first and then replayed.
+// records holds the repository voter's log, stable values and newest snapshot in memory. The memory state always equals
+// a replay of the volume's records, because each change is appended first and then replayed.
 type records struct {
 	store VoterStore
-	// tight is told when the entries behind the snapshot take much of the area: a snapshot would make room.
+	// tight is signalled when the entries after the snapshot fill much of the area, so that a new snapshot would free
+	// space.
 	tight chan struct{}
 
 	write chan struct{} // full while an append or a compaction is under way; no mutex, because it is held across I/O
@@ -60,7 +61,7 @@ type records struct {
 	snap     *volumeSnapshot
 	partial  *volumeSnapshot
 	total    int // bytes of all records
-	live     int // of those that still count
+	live     int // bytes of live records
 }
 
 type volumeSnapshot struct {
@@ -115,7 +116,7 @@ func newRecords(store VoterStore) *records {
 	return &records{store: store, write: make(chan struct{}, 1), tight: make(chan struct{}, 1), values: map[string][]byte{}, entries: map[uint64]*raft.Log{}}
 }
 
-// checkIdentity makes the identity record of a volume that was never used, and compares that of another.
+// checkIdentity creates the identity record on an unused volume, and verifies it on a used one.
 func (r *records) checkIdentity(cfg Config) error {
 	want := volumeIdentity{volumeFormat, cfg.ClusterID, cfg.ID}
 	if r.identity == nil {
@@ -164,11 +165,11 @@ func (r *records) checkWhole() error {
 	return nil
 }
 
-// ErrNoRoom says that what the repository voter must keep does not fit on its volume.
+// ErrNoRoom means that the repository voter's data does not fit on its volume.
 var ErrNoRoom = errors.New("the repository volume is too small for the cluster's log; replace it with a larger one (clmgr add repository, " +
 	"clmgr format repository, clmgr replace repository)")
 
-// append writes the records and replays them. When too much of the area counts no longer, it is written anew first.
+// append writes the records and replays them. If too much of the area is obsolete, it rewrites the area first.
 func (r *records) append(recs ...[]byte) error {
 	r.write <- struct{}{}
 	defer func() { <-r.write }()
@@ -187,10 +188,10 @@ func (r *records) append(recs ...[]byte) error {
 	return nil
 }
 
-// makeRoom writes the area anew so that the records fit behind what counts. What goes, in this order: what counts no longer; entries that
-// the snapshot covers, which are kept only to spare a follower the snapshot; and the snapshot before, when the records are a newer one:
-// then they are written with the rest, and written is true. In each case the area is published as a whole, so that the next host finds
-// the state before or the state after, and never neither.
+// makeRoom rewrites the area so that recs fit after the live records. It drops, in this order: obsolete records;
+// entries covered by the snapshot, which are kept only to spare a follower the snapshot; and the previous snapshot, if
+// recs hold a newer one. In the last case recs are written with the rest, and written is true. The area is always
+// published atomically, so the next host finds either the old or the new state.
 func (r *records) makeRoom(recs [][]byte) (written bool, err error) {
 	r.mu.Lock()
 	all := r.dump(r.snap, 0)
@@ -222,7 +223,7 @@ func (r *records) makeRoom(recs [][]byte) (written bool, err error) {
 	return false, fmt.Errorf("%w: %d bytes are needed, and there are %d", ErrNoRoom, footprint(least)+footprint(recs)+roomReserve, area)
 }
 
-// covered is the last entry that the snapshot makes dispensable.
+// covered returns the last entry that the snapshot makes dispensable.
 func (r *records) covered(s *volumeSnapshot) uint64 {
 	if s == nil {
 		return 0
@@ -230,7 +231,7 @@ func (r *records) covered(s *volumeSnapshot) uint64 {
 	return s.meta.Index
 }
 
-// room is what the area can take, and its size; without a limit both are as large as can be.
+// room returns the free space and size of the area. Without a limit, both are the maximum value.
 func (r *records) room() (free, size int64) {
 	if s, ok := r.store.(interface{ Room() (free, size int64) }); ok {
 		return s.Room()
@@ -238,7 +239,7 @@ func (r *records) room() (free, size int64) {
 	return math.MaxInt64, math.MaxInt64
 }
 
-// footprint is how many bytes of an area the records take, with the length before each.
+// footprint returns how many bytes of an area the records take, with the length before each.
 func footprint(recs [][]byte) int64 { return int64(size(recs) + 4*len(recs)) }
 
 // fits reports whether an empty area can take the records, and then the others, and go on for a while.
@@ -247,7 +248,7 @@ func (r *records) fits(recs, then [][]byte) bool {
 	return footprint(recs)+footprint(then)+roomReserve <= area
 }
 
-// noteTight asks for a snapshot when the entries that none covers take a quarter of the area.
+// noteTight requests a snapshot when the entries not covered by one fill a quarter of the area.
 func (r *records) noteTight() {
 	_, area := r.room()
 	r.mu.Lock()
@@ -269,7 +270,7 @@ func (r *records) noteTight() {
 	}
 }
 
-// roomFor reports whether the records go into the area without writing it anew. Each append may use up whole blocks.
+// roomFor reports whether the records fit without rewriting the area. Each append may use up whole blocks.
 func (r *records) roomFor(recs [][]byte) bool {
 	if free, _ := r.room(); free < footprint(recs)+roomReserve {
 		return false
@@ -279,7 +280,8 @@ func (r *records) roomFor(recs [][]byte) bool {
 	return r.total-r.live < compactAfter
 }
 
-// rewrite writes the records into the other area, and takes what they say for what is. The caller has the write channel.
+// rewrite writes the records to the other area and makes them the current state. The caller must hold the write
+// channel.
 func (r *records) rewrite(recs [][]byte) error {
 	fresh := newRecords(nil)
 	if err := fresh.replayAll(recs); err != nil {
@@ -303,7 +305,8 @@ func size(recs [][]byte) int {
 	return n
 }
 
-// dump is the records that give the present state with this snapshot, without the entries up to after. The caller holds the lock.
+// dump returns the records that reproduce the current state with this snapshot, omitting the entries up to after. The
+// caller must hold the lock.
 func (r *records) dump(snap *volumeSnapshot, after uint64) [][]byte {
 	var out [][]byte
 	if r.identity != nil {
@@ -339,7 +342,7 @@ func (r *records) replayAll(recs [][]byte) error {
 	return nil
 }
 
-// replay makes one record count.
+// replay applies one record to the state in memory.
 func (r *records) replay(b []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -518,14 +521,14 @@ func decodeEntry(b []byte) (*raft.Log, error) {
 
 // The log.
 
-// FirstIndex is the index of the first entry, 0 for none.
+// FirstIndex returns the index of the first entry, or 0 if there is none.
 func (r *records) FirstIndex() (uint64, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.first, nil
 }
 
-// LastIndex is the index of the last entry, 0 for none.
+// LastIndex returns the index of the last entry, or 0 if there is none.
 func (r *records) LastIndex() (uint64, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -609,7 +612,7 @@ func (r *records) Create(version raft.SnapshotVersion, index, term uint64, c raf
 	return s, nil
 }
 
-// List is the newest snapshot, if there is one.
+// List returns the newest snapshot, if there is one.
 func (r *records) List() ([]*raft.SnapshotMeta, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -644,7 +647,7 @@ func (s *volumeSink) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Close makes the snapshot exist.
+// Close commits the snapshot.
 func (s *volumeSink) Close() error {
 	if s.done {
 		return nil

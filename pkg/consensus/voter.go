@@ -10,27 +10,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A Voter is the repository voter: an ordinary server of the log, with a real FSM and the timeouts of all others, whose stores
-// are records on the repository volume, and which one host runs at a time. Safety does not rest on the "one": every write is
-// followed by a re-read of the volume's slots before it counts, and every answer by one before it leaves, so that of a host
-// whose claim was taken over nothing is believed any more.
+// A Voter is the repository voter: an ordinary server of the log, with a real FSM and the usual timeouts, that stores
+// its records on the repository volume and runs on one host at a time. Safety does not depend on there being only one.
+// The volume's slots are re-read before any write counts and before any answer is sent, so a host whose claim was taken
+// over is no longer believed.
 //
-// The four places where a promise could leave: LogStore, StableStore and SnapshotStore return only after write and re-read
-// (which covers what is no answer at all: the vote for itself, the count of its own copy of an entry); and no answer to a
-// message, confirmations of a term included, is given before a re-read that began after its content was read.
+// A promise could escape in four places. LogStore, StableStore and SnapshotStore return only after the write and the
+// re-read, which also covers the voter's vote for itself and the count of its own copy of an entry. And no answer to a
+// message, including term confirmations, is sent before a re-read that began after its content was read.
 //
-// It leads only to hand over, grants nothing and proposes nothing.
+// The voter leads only to hand over; it grants and proposes nothing.
 type Voter struct{ n *Node }
 
 const (
 	// handOverLimit is how long the voter may lead: a leader whose volume hangs would lead for ever.
 	handOverLimit = 2 * time.Second
-	// handOverPause is between two attempts.
+	// handOverPause is the delay between two attempts.
 	handOverPause = 20 * time.Millisecond
 	// watchInterval is how often a voter that nobody asks looks for a higher ballot.
 	watchInterval = time.Second
 
-	// roomPause is between two snapshots that are taken to make room.
+	// roomPause is the delay between two snapshots taken to free space.
 	roomPause = time.Second
 
 	voterCommitTimeout = 50 * time.Millisecond // it sends no notices of commit
@@ -38,9 +38,10 @@ const (
 	voterTrailing      = 256
 )
 
-// OpenVoter starts the repository voter on a volume that was claimed. Config.Dir must be empty; Config.ID contains the volume's
-// format UUID, so that a volume which was formatted anew is another server. A volume without records belongs to a voter that
-// has not taken part yet and waits for a leader to add it: it never founds a cluster. The Voter closes the store.
+// OpenVoter starts the repository voter on a volume that was claimed. Config.Dir must be empty; Config.ID contains the
+// volume's format UUID, so that a volume which was reformatted is another server. A volume without records belongs to a
+// voter that has not taken part yet and waits for a leader to add it: it never founds a cluster. The Voter closes the
+// store.
 func OpenVoter(cfg Config, store VoterStore) (*Voter, error) {
 	if cfg.Dir != "" {
 		return nil, errors.New("open the repository voter: it has no directory")
@@ -79,7 +80,7 @@ func (v *Voter) Stats() Stats { return v.n.Stats() }
 // Close stops the voter and gives the claim up.
 func (v *Voter) Close() error { return v.n.Close() }
 
-// watchClaim finds out that the claim was taken over when nothing else does.
+// watchClaim detects a takeover of the claim while the voter is idle.
 func (n *Node) watchClaim() {
 	for {
 		if idle := n.gate.idle(); idle >= watchInterval {
@@ -92,7 +93,7 @@ func (n *Node) watchClaim() {
 	}
 }
 
-// watchRoom takes a snapshot when the log takes much of the volume: entries are of any size, and raft counts them only.
+// watchRoom takes a snapshot when the log fills much of the volume, because raft counts entries but ignores their size.
 func (n *Node) watchRoom() {
 	for {
 		select {
@@ -109,8 +110,8 @@ func (n *Node) watchRoom() {
 	}
 }
 
-// handOver gives the leadership that the voter has won to a node. It may have won because its log was the newest: then the node
-// gets the log first. Who cannot be rid of it in time exits; the host starts the voter again.
+// handOver transfers leadership that the voter has won to a node. If the voter won because its log was the newest, the
+// node receives the log first. If the transfer does not finish in time, the voter exits and the host restarts it.
 func (n *Node) handOver(ctx context.Context) {
 	n.log.Info("the repository voter leads; handing the leadership to a node")
 	end := time.AfterFunc(handOverLimit, func() {
@@ -131,7 +132,7 @@ func (n *Node) handOver(ctx context.Context) {
 	}
 }
 
-// heir is the voter that answers and whose log is the longest, "" while none answers.
+// heir returns the responsive voter with the longest log, or "" if none responds.
 func (n *Node) crossSigned() string {
 	best, longest := "", uint64(0)
 	followers := n.trans.followers()

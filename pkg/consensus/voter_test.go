@@ -30,14 +30,14 @@ type hosted struct {
 	exits chan string
 }
 
-// duo is a cluster of nodes and a volume, on which any of them may host the voter: everybody finds it on the host that is named
-// last, but for those who are told otherwise.
+// duo is a cluster of nodes and a volume. Any node may host the voter. Servers dial the most recent host unless seen
+// overrides it.
 type duo struct {
 	*cluster
 	volume *fake.Volume
 	mu     sync.Mutex
 	at     string            // the host that everybody dials
-	seen   map[string]string // who dials another host instead
+	seen   map[string]string // servers that dial another host instead
 	clock  lease.Clock       // the voter's
 	all    []*hosted
 }
@@ -160,7 +160,7 @@ func (d *duo) form2() (*Lead, *hosted) {
 	return lead, h
 }
 
-// hastyClock is a second further at each look.
+// hastyClock advances by a second at each reading.
 type hastyClock struct{ n atomic.Int64 }
 
 func (c *hastyClock) Now() lease.Instant { return lease.Instant(c.n.Add(int64(time.Second))) }
@@ -175,8 +175,9 @@ func exited(h *hosted) string {
 	}
 }
 
-// The acceptance: a is the leader and hosts the voter, the network between the nodes is cut, b claims the volume. From that moment
-// a and its fenced-off voter confirm nothing: no entry and no term, before and after b leads. Without the re-read they do.
+// Acceptance test: a leads and hosts the voter, the network between the nodes is cut, and b claims the volume. From
+// then on a and its fenced-off voter confirm no entry and no term, either before or after b leads. Without the re-read
+// they do.
 func TestStaleLeaderConfirmsNothingThroughAFencedOffVoter(t *testing.T) {
 	for _, trust := range []bool{false, true} {
 		t.Run(map[bool]string{false: "gated", true: "without the gate"}[trust], func(t *testing.T) {
@@ -237,9 +238,8 @@ func staleLeader(t *testing.T, trust bool) {
 	})
 }
 
-// Attack A13: whatever answer the voter is about to give, a claim that falls between the write (or the reading of what the answer
-// says) and the re-read keeps it in. Each case is run without the re-read too, where the answer must come: otherwise the case
-// would show nothing.
+// Attack A13: a claim between the write (or the reading of the answer's content) and the re-read suppresses any answer
+// of the voter. As a control, each case also runs without the re-read, where the answer must arrive.
 func TestA13EveryAnswerPassesTheGate(t *testing.T) {
 	head := func(id string) raft.RPCHeader {
 		return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id)}
@@ -374,8 +374,8 @@ func (d *duo) peerConfig(id string) Config {
 	return cfg
 }
 
-// What is no answer passes the gate too: the voter's vote for itself, and the count of its own copy of an entry. A claim that falls
-// between the write and the re-read leaves no candidate and no leader behind.
+// The gate also covers the voter's vote for itself and the count of its own copy of an entry. A claim between the write
+// and the re-read leaves neither a candidate nor a leader behind.
 func TestA13SelfVoteAndSelfMatch(t *testing.T) {
 	for _, trust := range []bool{false, true} {
 		t.Run(map[bool]string{false: "gated", true: "without the gate"}[trust], func(t *testing.T) {
@@ -480,11 +480,11 @@ func TestVoterHandsOver(t *testing.T) {
 	})
 }
 
-// A voter that leads and cannot hand over ends: nobody else would.
+// A voter that leads and cannot hand over exits, because nothing else would end its lead.
 func TestVoterThatCannotHandOverExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDuo(t)
-		d.clock = &hastyClock{} // by which every answer is too old to choose an heir
+		d.clock = &hastyClock{} // makes every answer too old to choose a successor
 		defer d.close()
 		_, h := d.form2()
 		time.Sleep(time.Second)

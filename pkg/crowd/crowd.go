@@ -1,11 +1,10 @@
-// Package crowd shares a limited number of places among callers who have not proved yet who they are. Nobody is
-// refused: a newcomer takes the oldest place of the address that has the most, so that one address cannot keep another
-// out. The package is pure.
+// Package crowd shares a limited number of places among unauthenticated callers. Nobody is refused: a newcomer takes
+// the oldest place of the address that holds the most, so one address cannot lock another out. The package is pure.
 package crowd
 
 import "slices"
 
-// A Room has the places. The caller keeps concurrent calls apart.
+// A Room holds the places. It is not safe for concurrent use.
 type Room[K comparable] struct {
 	Places     int // in all
 	PerAddress int

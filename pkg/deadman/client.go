@@ -21,17 +21,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Settings are the timings and the mode that a deadman is to keep.
+// Settings are the timings and the mode for a deadman.
 type Settings = lease.Settings
 
-// Info says what stands behind a deadman, and how it is.
+// Info describes a deadman's watchdog and current state.
 type Info struct {
 	Class    lease.Class
 	Watchdog time.Duration // in force at the device; doubled where nobody else holds the device's descriptor, and where the device may fire late
 	Mode     lease.Mode
 	Armed    bool
 	Pid      int
-	Warnings []string // what its process could not do or does not like, one sentence each
+	Warnings []string // problems reported by its process, one sentence each
 	Started  lease.Instant
 
 	ArmedAt   lease.Instant // when the present arming began; 0 if disarmed. Only a grant asked for after it allows a first start
@@ -39,7 +39,7 @@ type Info struct {
 	Held      bool          // somebody else holds the device's descriptor too
 	TakenOver bool          // the device came from a deadman that died: armed until Disarm, whatever runs here
 	NoWayOut  bool          // the device cannot be stopped
-	Fired     bool          // the device says that it ended the machine before this boot
+	Fired     bool          // the device reports that it caused the last reset
 	// ResetsAfterPause is true of an older deadman, which resets the node as soon as its clocks have lost time.
 	ResetsAfterPause bool
 }
@@ -58,7 +58,7 @@ type Event struct {
 	Reset  bool // the deadman resets the node now
 }
 
-// Status are a deadman's figures.
+// Status holds a deadman's statistics.
 type Status struct {
 	Granted   lease.Instant // t_req of the newest grant taken, 0 before the first
 	PettedAt  lease.Instant // when the newest pet ended
@@ -85,8 +85,8 @@ func (e *AnswerError) Error() string { return e.Code.Text() }
 // answerTime bounds every wait for the deadman, which answers within microseconds unless it is stopped or gone.
 const answerTime = 2 * time.Second
 
-// A Client is one connection to a deadman. Its methods may be called from any goroutine. A connection that has died stays
-// dead: Connect again; the deadman then voids what the old connection had asked for.
+// A Client is one connection to a deadman. It is safe for concurrent use. A dead connection is never revived; call
+// Connect again, and the deadman voids the old connection's requests.
 type Client struct {
 	conn     net.Conn
 	requests chan Request
@@ -144,12 +144,12 @@ func (c *Client) awaitInfo(ctx context.Context) error {
 	}
 }
 
-// Update gives the deadman other settings. Under an arming a new watchdog timeout is set together with the next pet, so
-// Update returns only after the next grant. What makes a proof later (a larger watchdog timeout or age) is to be committed before
-// Update, what makes it earlier after it; Info has the timeout that is then in force.
+// Update changes the deadman's settings. While it is armed, a new watchdog timeout is set with the next pet, so Update
+// returns only after the next grant. Changes that delay a proof (a larger watchdog timeout or age) must be committed
+// before Update, and changes that bring it forward after it. Info then returns the timeout in force.
 func (c *Client) Update(ctx context.Context, s Settings) error { return c.settings(ctx, s, true) }
 
-// settings gives the deadman settings. final says that it is not enough for them to be taken: they must be in force.
+// settings sends settings to the deadman. If final is set, it waits until they are in force rather than just accepted.
 func (c *Client) settings(ctx context.Context, s Settings, final bool) error {
 	if bad := s.Params.Validate(); len(bad) > 0 {
 		return fmt.Errorf("send settings to the deadman: %w", errors.Join(bad...))
@@ -203,8 +203,9 @@ func (c *Client) Info() Info {
 	return i
 }
 
-// ResetNode resets the node without the deadman, by the means that the deadman has named as its own: for an agent whose deadman is gone, or has not
-// done it. device is that of the node file. It returns only when it has failed, or a moment before the end.
+// ResetNode resets the node without the deadman, using the method that the deadman reported. It is for an agent whose
+// deadman is gone or has failed to act. device comes from the node file. It returns only on failure, or just before the
+// reset.
 func (c *Client) ResetNode(device string) error {
 	c.mu.Lock()
 	s := c.state
@@ -218,10 +219,10 @@ func (c *Client) ResetNode(device string) error {
 	return errors.New("reset the node without its deadman: the deadman has not reported how to do it")
 }
 
-// Requests yields the deadman's requests. If nobody takes them the oldest is dropped.
+// Requests delivers the deadman's requests. If they are not consumed, the oldest is dropped.
 func (c *Client) Requests() <-chan Request { return c.requests }
 
-// Events yields what happens in the deadman. If nobody takes them the oldest is dropped.
+// Events delivers the deadman's events. If they are not consumed, the oldest is dropped.
 func (c *Client) Events() <-chan Event { return c.events }
 
 // Paused reports whether the event says that the machine's clocks stood still, and that the node goes on.
@@ -230,9 +231,10 @@ func (e Event) Paused() bool { return e.Reason == wire.ClockLost && !e.Reset }
 // Renew asks the deadman for a request out of turn. It comes within 20 ms of the last one at the earliest.
 func (c *Client) Renew() { _ = c.send(wire.Message{Kind: wire.Renew}) } // a dead connection shows in Done
 
-// Grant hands the deadman the leader's answer to a request. It returns nil only if the deadman took it, and has petted: only
-// then does the grant allow anything. If next is over 0 the deadman asks again after that time, so that many nodes' requests
-// come together; never later than by itself, and never sooner than 20 ms after its last request.
+// Grant passes the leader's answer to a request to the deadman. It returns nil only if the deadman accepted it and has
+// petted; only then does the grant allow anything. If next is positive, the deadman asks again after that time, so that
+// the requests of many nodes coincide. It never asks later than it would by itself, nor sooner than 20 ms after its
+// last request.
 func (c *Client) Grant(nonce lease.Nonce, leaderBoot string, leaderTime lease.Instant, next time.Duration) error {
 	digest := sha256.Sum256([]byte(leaderBoot))
 	m := wire.Message{Kind: wire.Grant, Nonce: nonce, Time: leaderTime, Next: min(max(next, 0), wire.MaxNext)}
@@ -257,8 +259,8 @@ func (c *Client) HoldsSomething(started bool) error {
 	return c.call(context.Background(), "report to the deadman whether groups were started", wire.Message{Kind: wire.Holds, Started: started})
 }
 
-// Reset makes the deadman reset the node at once, in mode e raise the event. The node has heard that the cluster declared it
-// dead, or must give up what it cannot release. It returns nil when the deadman will do so.
+// Reset makes the deadman reset the node immediately or, in mode e, raise the event. It is for a node that the cluster
+// has declared dead, or that must give up resources it cannot release. It returns nil if the deadman will comply.
 func (c *Client) Reset() error {
 	err := c.call(context.Background(), "ask the deadman for a reset", wire.Message{Kind: wire.Reset})
 	var answer *AnswerError
@@ -280,7 +282,7 @@ func (c *Client) Status() Status {
 // Done is closed when the connection has died.
 func (c *Client) Done() <-chan struct{} { return c.done }
 
-// Err says why the connection died, nil while it lives.
+// Err returns the reason why the connection died, or nil while it is alive.
 func (c *Client) Err() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -303,7 +305,7 @@ func (c *Client) call(ctx context.Context, doing string, m wire.Message) error {
 // ask sends a frame and waits for its answer: the final one, or any.
 func (c *Client) ask(ctx context.Context, doing string, m wire.Message, final bool) error {
 	answer := make(chan wire.Code, 2)
-	if ctx.Err() != nil { // else an answer that is quick enough would hide it
+	if ctx.Err() != nil { // otherwise a fast answer would hide the cancellation
 		return fmt.Errorf("%s: %w", doing, context.Cause(ctx))
 	}
 	c.mu.Lock()
@@ -419,7 +421,7 @@ func (c *Client) take(m *wire.Message) {
 	}
 }
 
-// push puts v into a channel that this goroutine alone fills; if nobody takes from it the oldest value gives way.
+// push sends v on a channel that only this goroutine writes to. If the channel is full, the oldest value is dropped.
 func push[T any](ch chan T, v T) {
 	for {
 		select {

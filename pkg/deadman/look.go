@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 )
 
-// Look asks the deadman how it is, and gives it no settings. It takes the place of an agent that is connected, so it is for a machine without one.
+// Look queries the deadman's state without sending settings. It displaces any connected agent, so use it only on a
+// machine without one.
 func Look(ctx context.Context, socket string) (Info, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()

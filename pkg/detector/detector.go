@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A Path is a way on which a node is heard.
+// A Path is a channel on which a node can be heard.
 type Path string
 
 // The paths. A node's gossip on a network has the path GossipOn(network).
@@ -24,19 +24,19 @@ const (
 // GossipOn is the path of the ring on a network.
 func GossipOn(network string) Path { return Path("gossip " + network) }
 
-// State is what a verdict says.
+// State is the detector's verdict on a node.
 type State int
 
-// The verdicts. Unknown is the zero value: the node is not watched, or was not heard yet and has some time left.
+// The verdicts. Unknown is the zero value: the node is not watched, or has not been heard yet and still has time.
 const (
 	Unknown State = iota
 	Alive
-	Suspect  // worth a direct look; nothing follows from it
-	Isolated // only its disk heartbeat is there: alive, and not to be reached
+	Suspect  // worth a direct probe, but has no consequences
+	Isolated // only its disk heartbeat is seen: alive but unreachable
 	Lost
 )
 
-// String gives the word that is shown.
+// String returns the state's display name.
 func (s State) String() string {
 	switch s {
 	case Alive:
@@ -57,28 +57,29 @@ type Answer int
 // The outcomes of a probe.
 const (
 	Answered Answer = iota // the node's daemon answered
-	Refused                // its kernel did: the machine runs, the daemon does not (now)
-	TimedOut               // nobody did
+	Refused                // its kernel answered: the machine is up, but the daemon is not
+	TimedOut               // no answer
 )
 
-// Params are the detector's times.
+// Params are the detector's timings.
 type Params struct {
-	// Silence without lease request and disk heartbeat makes a node lost.
+	// Silence is the time without a lease request or disk heartbeat after which a node is lost.
 	Silence time.Duration
-	// Patience is the end of all other signs of life, counted from the last lease request.
+	// Patience is how long other signs of life still count after the last lease request.
 	Patience time.Duration
 	// Doubt is the silence after which a node is Suspect.
 	Doubt time.Duration
-	// Quiet is the silence on all direct paths after which a node is Suspect: if only the way to it is broken, another one must be
-	// found before Silence.
+	// Quiet is the silence on all direct paths after which a node is Suspect. If only the route to it is broken,
+	// another must be found before Silence expires.
 	Quiet time.Duration
 	// ProbeEvery is the pause between two probes of one suspect.
 	ProbeEvery time.Duration
 }
 
-// ParamsFor derives the detector's times from a cluster's timings. Doubt comes when a lease request is late by a fifth of the
-// interval, and not under 60 % of Silence; but always early enough for a direct look before the node is lost. Quiet is more than the pause
-// between two heartbeats of the log. Patience is L_soft: then a node without grant stops by itself.
+// ParamsFor derives the detector's timings from a cluster's. Doubt is reached when a lease request is late by a fifth
+// of the interval, and not before 60 % of Silence, but always early enough for a direct probe before the node is lost.
+// Quiet exceeds the gap between two heartbeats of the log. Patience is L_soft, when a node without a grant stops by
+// itself.
 func ParamsFor(p lease.Params) Params {
 	return Params{
 		Silence:    p.Silence,
@@ -89,29 +90,29 @@ func ParamsFor(p lease.Params) Params {
 	}
 }
 
-// A Detector holds what was heard.
+// A Detector tracks when each node was heard.
 type Detector struct {
 	p        Params
 	nodes    map[string]*node
 	names    []string // sorted
 	lastTick lease.Instant
 	leading  bool
-	ended    []Silence // since they were last taken
+	ended    []Silence // since the last call of Ended
 }
 
 type node struct {
-	since   lease.Instant // no silence is counted before
+	since   lease.Instant // silence before this does not count
 	heard   map[Path]lease.Instant
-	anyAuth bool // heard on a path that counts, ever
+	anyAuth bool // ever heard on a path that counts
 
 	refused  lease.Instant // last refused probe
-	failed   int           // probes in a row that timed out; shown, not judged by
+	failed   int           // consecutive probe timeouts; for display only
 	probedAt lease.Instant
-	down     map[string]bool // network -> gossip's last word
+	down     map[string]bool // network -> gossip's latest report
 	hintAt   lease.Instant   // when gossip last said down
 
 	reported State
-	lostAt   lease.Instant // not zero: lost until heard on a path that counts
+	lostAt   lease.Instant // if non-zero, lost until heard on a path that counts
 }
 
 // maxEnded bounds the list of silences that have ended and were not fetched yet.
@@ -125,18 +126,18 @@ type Change struct {
 	Why string
 }
 
-// New makes a detector that watches nobody. now is the moment of the loop's first pass.
+// New returns a detector that watches no nodes. now is the time of the loop's first pass.
 func New(p Params, now lease.Instant) *Detector {
 	return &Detector{p: p, nodes: map[string]*node{}, lastTick: now}
 }
 
-// Leading reports whether the detector judges as a leader.
+// Leading reports whether the detector is in leader mode.
 func (d *Detector) Leading() bool { return d.leading }
 
-// SetParams takes new times, from now on.
+// SetParams replaces the timings, effective immediately.
 func (d *Detector) SetParams(p Params) { d.p = p }
 
-// Watch makes the given nodes the watched ones. A new one is Unknown, and its silence counts from now; others are forgotten.
+// Watch sets the watched nodes and forgets all others. A new node is Unknown, and its silence counts from now.
 func (d *Detector) Watch(names []string, now lease.Instant) {
 	keep := map[string]*node{}
 	for _, n := range names {
@@ -152,10 +153,11 @@ func (d *Detector) Watch(names []string, now lease.Instant) {
 	sort.Strings(d.names)
 }
 
-// Lead tells that this node begins to lead: lease requests come here from now on, and from now on nodes can be Isolated and
-// Lost. No silence before counts against a node, except that of the leader before (empty if there was none). That one was
-// heard by raft while it led; its silence counts from when it was last heard by raft or peer, and so a crashed leader need not
-// be silent for the same time twice. The same holds for the other one of two nodes, which is always heard by raft.
+// Lead notifies the detector that this node has become leader. From now on lease requests arrive here, and nodes can be
+// Isolated and Lost. Earlier silence does not count against any node except the previous leader (empty if there was
+// none). That node was heard by raft while it led, so its silence counts from when it was last heard by raft or peer,
+// and a crashed leader need not be waited for twice. The same holds for the other node of a pair, which is always heard
+// by raft.
 func (d *Detector) Lead(previous string, now lease.Instant) {
 	d.leading, d.lastTick = true, now
 	for name, n := range d.nodes {
@@ -166,8 +168,8 @@ func (d *Detector) Lead(previous string, now lease.Instant) {
 	}
 }
 
-// Follow tells that this node leads no longer. Lease requests go elsewhere, so that their absence says nothing: verdicts are
-// Alive, Suspect or Unknown.
+// Follow notifies the detector that this node is no longer leader. Lease requests now go elsewhere, so their absence
+// means nothing, and verdicts are Alive, Suspect or Unknown.
 func (d *Detector) Follow() {
 	d.leading = false
 	for _, n := range d.nodes {
@@ -175,8 +177,8 @@ func (d *Detector) Follow() {
 	}
 }
 
-// Observe takes note that a node was heard on a path. Nodes that are not watched are ignored; so is what is older than what is
-// known.
+// Observe records that a node was heard on a path. It ignores unwatched nodes, and observations older than the latest
+// one.
 func (d *Detector) Observe(name string, path Path, now lease.Instant) {
 	n := d.nodes[name]
 	if n == nil || n.heard[path] >= now {
@@ -194,21 +196,21 @@ func (d *Detector) Observe(name string, path Path, now lease.Instant) {
 	}
 }
 
-// A Silence is for how long a node was not heard.
+// A Silence is a period in which a node was not heard.
 type Silence struct {
 	Node string
 	For  time.Duration
 }
 
-// Ended takes the silences that ended since the last call. Those under two fifths of the limit are left out: heartbeats of the log are not
-// observed one by one.
+// Ended returns the silences that ended since the last call. It omits those under two fifths of the limit, because
+// heartbeats of the log are not observed individually.
 func (d *Detector) Ended() []Silence {
 	ended := d.ended
 	d.ended = nil
 	return ended
 }
 
-// Hint takes gossip's word about a node on one network.
+// Hint records gossip's report about a node on one network.
 func (d *Detector) Hint(name, network string, up bool, now lease.Instant) {
 	n := d.nodes[name]
 	if n == nil {
@@ -220,7 +222,7 @@ func (d *Detector) Hint(name, network string, up bool, now lease.Instant) {
 	}
 }
 
-// Probe takes the outcome of a direct probe.
+// Probe records the outcome of a direct probe.
 func (d *Detector) Probe(name string, a Answer, now lease.Instant) {
 	n := d.nodes[name]
 	if n == nil {
@@ -236,7 +238,7 @@ func (d *Detector) Probe(name string, a Answer, now lease.Instant) {
 	}
 }
 
-// ProbesDue lists the nodes to probe now, in alphabetical order, and takes note that they are being probed.
+// ProbesDue lists the nodes to probe now, in alphabetical order, and marks them as being probed.
 func (d *Detector) ProbesDue(now lease.Instant) []string {
 	var due []string
 	for _, name := range d.names {
@@ -249,7 +251,7 @@ func (d *Detector) ProbesDue(now lease.Instant) []string {
 	return due
 }
 
-// Verdict says what is believed of a node now.
+// Verdict returns the current verdict on a node.
 func (d *Detector) Verdict(name string, now lease.Instant) State {
 	n := d.nodes[name]
 	if n == nil {
@@ -258,14 +260,14 @@ func (d *Detector) Verdict(name string, now lease.Instant) State {
 	return d.verdict(n, now)
 }
 
-// lease is the moment from which the silence of lease requests counts.
+// lease returns the time from which the absence of lease requests counts.
 func (n *node) lease() lease.Instant { return max(n.since, n.heard[PathLease]) }
 
-// contact is the last direct sign of a running daemon.
+// contact returns the time of the last direct sign of a running daemon.
 func (n *node) contact() lease.Instant { return max(n.heard[PathRaft], n.heard[PathPeer]) }
 
-// last is when the node was last heard over any network; 0 if never. The disk is none: what is there does not say that the node
-// can be talked to.
+// last returns when the node was last heard over any network, or 0 if never. The disk does not count, because a
+// heartbeat there does not show that the node is reachable.
 func (n *node) last() lease.Instant {
 	var last lease.Instant
 	for p, at := range n.heard {
@@ -276,7 +278,8 @@ func (n *node) last() lease.Instant {
 	return last
 }
 
-// gossipDown reports whether gossip's last word is "down" on every network that it spoke of, and nothing direct came since.
+// gossipDown reports whether gossip last reported the node down on every network it covers, with no direct contact
+// since.
 func (n *node) gossipDown() bool {
 	for _, down := range n.down {
 		if !down {
@@ -286,15 +289,15 @@ func (n *node) gossipDown() bool {
 	return len(n.down) > 0 && n.hintAt > max(n.contact(), n.heard[PathLease])
 }
 
-// quietFrom is the moment at which a node that answered directly before is Suspect if nothing more is heard of it.
+// quietFrom returns when a node that has answered directly becomes Suspect if it is not heard again.
 func (d *Detector) quietFrom(n *node) lease.Instant {
 	if n.contact() == 0 {
-		return n.lease().Add(d.p.Silence) // its lease requests are all that is heard of it, and they are further apart
+		return n.lease().Add(d.p.Silence) // only its lease requests are heard, and they are further apart
 	}
 	return max(n.lease(), n.contact()).Add(d.p.Quiet)
 }
 
-// lostIf is the moment at which the node is lost if nothing more is heard of it.
+// lostIf returns when the node becomes lost if it is not heard again.
 func (d *Detector) lostIf(n *node) lease.Instant {
 	from := n.lease()
 	last := from.Add(d.p.Silence)
@@ -304,9 +307,10 @@ func (d *Detector) lostIf(n *node) lease.Instant {
 	return last
 }
 
-// ComesBack reports whether a node that the disk showed a while ago is heard over a network, and has not had the time yet to ask for its
-// lease: it writes to the volume more rarely as soon as it hears the others. Without this a node that was isolated would be lost in the
-// moment in which it is back, and be shot. It lasts no longer than Patience after the last heartbeat on the volume.
+// ComesBack reports whether a node recently seen on the disk is now heard over a network, but has not yet had time to
+// request its lease. Such a node writes to the volume less often as soon as it hears the others. Without this grace
+// period, an isolated node would be lost and fenced just as it returns. The period ends at most Patience after the last
+// heartbeat on the volume.
 func (d *Detector) ComesBack(name string, now lease.Instant) bool {
 	n := d.nodes[name]
 	return n != nil && d.comesBack(n, now)
@@ -339,7 +343,7 @@ func (d *Detector) verdict(n *node, now lease.Instant) State {
 	return Unknown
 }
 
-// hearsay is what a node that does not lead can say of another.
+// hearsay returns a follower's verdict on another node.
 func (d *Detector) hearsay(n *node, now lease.Instant) State {
 	at := n.last()
 	switch {
@@ -353,8 +357,8 @@ func (d *Detector) hearsay(n *node, now lease.Instant) State {
 	return Unknown
 }
 
-// Changes ends a pass of the loop: it takes the observer's own stall into account and lists the verdicts that are new, in
-// alphabetical order of the nodes. It must be called at least as often as Next asks; a pass that comes late is a stall.
+// Changes finishes a pass of the loop. It accounts for any stall of the observer and returns the new verdicts, sorted
+// by node name. Call it at least as often as Next asks; a late pass counts as a stall.
 func (d *Detector) Changes(now lease.Instant) []Change {
 	d.tick(now)
 	var out []Change
@@ -374,7 +378,7 @@ func (d *Detector) Changes(now lease.Instant) []Change {
 	return out
 }
 
-// tick takes a gap between two passes of the loop out of all silences.
+// tick subtracts a gap between two passes of the loop from all silences.
 func (d *Detector) tick(now lease.Instant) {
 	gap := now.Sub(d.lastTick)
 	d.lastTick = max(d.lastTick, now)
@@ -392,14 +396,14 @@ func (d *Detector) tick(now lease.Instant) {
 		for p, at := range n.heard {
 			n.heard[p] = shift(at)
 		}
-		// A probe that timed out meanwhile may have been answered, and gossip stood still as well.
+		// A probe that timed out during the stall may have been answered, and gossip was stalled too.
 		n.failed = 0
 		n.hintAt = min(n.hintAt, n.contact())
 	}
 }
 
-// Next is the latest moment at which Changes must be called again, if nothing is observed before. For a leader it is never
-// further away than Silence/4, because a stall shows only in passes that come late; other nodes have nothing to wait for.
+// Next returns the deadline for the next call of Changes, if nothing is observed first. For a leader it is at most
+// Silence/4 away, because a stall shows only as a late pass. Other nodes have nothing to wait for.
 func (d *Detector) Next(now lease.Instant) lease.Instant {
 	if len(d.names) == 0 || !d.leading {
 		return now.Add(time.Hour)
@@ -427,7 +431,7 @@ func (d *Detector) OnDisk(name string, now lease.Instant) bool {
 	return n != nil && n.heard[PathDisk] != 0 && now.Sub(n.heard[PathDisk]) < d.p.Silence
 }
 
-// Silent is how long ago the node was last heard over any network, gossip included. ok is false if it never was.
+// Silent returns how long ago the node was last heard over any network, including gossip. ok is false if it never was.
 func (d *Detector) Silent(name string, now lease.Instant) (silence time.Duration, ok bool) {
 	n := d.nodes[name]
 	if n == nil {
@@ -440,8 +444,8 @@ func (d *Detector) Silent(name string, now lease.Instant) (silence time.Duration
 	return max(now.Sub(last), 0), true
 }
 
-// Quiet is how long a leader has had no sign of the node on any path, the repository volume included. Like all silences it
-// begins no earlier than Lead says.
+// Quiet returns how long a leader has had no sign of the node on any path, including the repository volume. Like all
+// silences, it starts no earlier than Lead allows.
 func (d *Detector) Quiet(name string, now lease.Instant) time.Duration {
 	n := d.nodes[name]
 	if n == nil {
@@ -450,7 +454,7 @@ func (d *Detector) Quiet(name string, now lease.Instant) time.Duration {
 	return max(now.Sub(max(n.since, n.last(), n.heard[PathDisk])), 0)
 }
 
-// A Heard is when a node was last heard on a path.
+// A Heard records when a node was last heard on a path.
 type Heard struct {
 	Path Path
 	Ago  time.Duration
@@ -470,7 +474,8 @@ func (d *Detector) Heard(name string, now lease.Instant) []Heard {
 	return out
 }
 
-// why says what led to a verdict. Operators read it long afterwards, so its times are those of the past, not ages.
+// why explains a verdict. Operators read it long afterwards, so it states times in the past tense rather than as
+// current ages.
 func (d *Detector) why(n *node, v State, now lease.Instant) string {
 	ms := func(at lease.Instant) string { return now.Sub(at).Round(time.Millisecond).String() }
 	var parts []string

@@ -16,7 +16,7 @@ import (
 
 const ms = time.Millisecond
 
-// origin is some moment after boot.
+// origin is an arbitrary instant after boot.
 const origin = lease.Instant(1000 * time.Second)
 
 func at(d time.Duration) lease.Instant { return origin.Add(d) }
@@ -30,15 +30,16 @@ func params(t testing.TB, profile string) (Params, lease.Params) {
 	return ParamsFor(p), p
 }
 
-// second are the default profile's times with a silence of one second, so that the times in these tests are easy to follow.
+// second returns the default profile's timings with a silence limit of one second, so that the times in these tests are
+// easy to follow.
 func second(t testing.TB) (Params, lease.Params) {
 	_, p := params(t, "default")
 	p.Silence = time.Second
 	return ParamsFor(p), p
 }
 
-// A node is asked directly before it is lost, because one lost packet must not cost a failover. Where it answered the log's heartbeats until
-// then, that is early enough to find another way to it.
+// A node is probed directly before it is lost, because one lost packet must not cause a failover. If it was answering
+// the log's heartbeats, the probe comes early enough to find another route to it.
 func TestALookBeforeTheLoss(t *testing.T) {
 	for _, name := range lease.Profiles() {
 		for _, answered := range []bool{false, true} {
@@ -64,11 +65,11 @@ func TestALookBeforeTheLoss(t *testing.T) {
 	}
 }
 
-// A loop drives a detector as the agent does: a pass whenever Next asks.
+// A loop drives a detector as the agent does, running a pass whenever Next asks.
 type loop struct {
 	d   *Detector
 	now lease.Instant
-	due lease.Instant // of the next pass
+	due lease.Instant // time of the next pass
 	log []string      // "1.000s n2 alive>lost"
 	why []string
 }
@@ -87,7 +88,7 @@ func (l *loop) pass() {
 	l.due = l.d.Next(l.now)
 }
 
-// until passes through time, with a pass whenever it is due.
+// until advances time, running each pass when it is due.
 func (l *loop) until(end lease.Instant) {
 	for l.due <= end {
 		l.now = max(l.now, l.due)
@@ -109,7 +110,7 @@ func (l *loop) want(t *testing.T, want ...string) {
 	}
 }
 
-// leases sends n2's lease requests every renew until (and not at) end.
+// leases sends a lease request from n2 every renew, up to but excluding end.
 func (l *loop) leases(from, end lease.Instant, renew time.Duration) {
 	for ; from < end; from = from.Add(renew) {
 		l.observe(from, "n2", PathLease)
@@ -144,7 +145,7 @@ func TestNeverHeardNodeIsLostNotFlapping(t *testing.T) {
 	l.want(t, "1s n2 unknown>lost")
 }
 
-// A daemon that is being restarted: its kernel refuses connections. It has the time of its lease.
+// While a daemon restarts, its kernel refuses connections, and the node is given the length of its lease.
 func TestRefusedProbesHoldLostBack(t *testing.T) {
 	p, lp := second(t)
 	l := newLoop(p, "n2")
@@ -161,7 +162,7 @@ func TestRefusedProbesHoldLostBack(t *testing.T) {
 	}
 }
 
-// A daemon whose loop hangs while other goroutines go on talking.
+// A node whose loop hangs is eventually lost, even though other goroutines keep communicating.
 func TestHungLoopIsLostInTheEnd(t *testing.T) {
 	p, lp := second(t)
 	l := newLoop(p, "n2")
@@ -196,7 +197,7 @@ func TestGossipHurriesOnlyTheLook(t *testing.T) {
 	if due := l.d.ProbesDue(l.now.Add(ms)); due != nil {
 		t.Errorf("probes due at once again: %v", due)
 	}
-	// It lives: leases go on, whatever gossip and probes say.
+	// The node is alive: lease requests continue, whatever gossip and probes say.
 	for d := 200 * ms; d < 20*time.Second; d += 500 * ms {
 		l.until(at(d))
 		l.d.Hint("n2", "net1", false, l.now)
@@ -212,7 +213,7 @@ func TestGossipHurriesOnlyTheLook(t *testing.T) {
 	}
 }
 
-// Neither gossip nor probes nor both make a node lost before Silence.
+// Gossip and probes, alone or together, never make a node lost before Silence.
 func TestNothingShortensSilence(t *testing.T) {
 	for _, profile := range lease.Profiles() {
 		p, _ := params(t, profile)
@@ -249,8 +250,9 @@ func TestIsolated(t *testing.T) {
 	}
 }
 
-// A node that was isolated and is heard over a network again is not lost while it has not asked for its lease yet, though it writes to
-// the volume more rarely now. That ends with Patience after its last heartbeat there, and with Silence after it was last heard.
+// An isolated node that is heard over a network again is not lost before it requests its lease, although it now writes
+// to the volume less often. This grace ends Patience after its last heartbeat there, or Silence after it was last
+// heard.
 func TestIsolatedComesBack(t *testing.T) {
 	p, _ := second(t)
 	for _, heard := range []Path{PathPeer, PathRaft} {
@@ -293,8 +295,8 @@ func TestIsolatedComesBack(t *testing.T) {
 	}
 }
 
-// The disk is no network: a node that only its disk heartbeat shows is silent for all who ask whether it can be talked to, and one that
-// does not lead calls nobody alive for it.
+// A node seen only through its disk heartbeat counts as silent for callers that want to reach it, and a follower does
+// not consider it alive.
 func TestDiskIsNoNetwork(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n2")
@@ -313,7 +315,7 @@ func TestDiskIsNoNetwork(t *testing.T) {
 	}
 }
 
-// A new leader need not wait a second time for the leader that crashed, and gives all others their time.
+// A new leader does not wait a second time for the crashed leader, and gives all other nodes their full time.
 func TestNewLeader(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n1", "n3")
@@ -328,7 +330,7 @@ func TestNewLeader(t *testing.T) {
 	l.want(t, "6s n1 unknown>lost", "6.8s n3 unknown>lost")
 }
 
-// A leader that gave its leadership away lives and asks the new one soon.
+// A leader that transferred its leadership is alive and soon asks the new leader for a lease.
 func TestTransferredLeadership(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n1")
@@ -343,7 +345,7 @@ func TestTransferredLeadership(t *testing.T) {
 	}
 }
 
-// Without the lead no verdict is Lost, and what was lost is judged anew by the next leader.
+// A follower never gives the verdict Lost, and the next leader judges lost nodes again.
 func TestFollowerJudgesNobody(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n2")
@@ -380,7 +382,7 @@ func TestWatchAndStrangers(t *testing.T) {
 	}
 	l.observe(at(100*ms), "n2", PathLease)
 	l.until(at(800 * ms))
-	l.d.Watch([]string{"n2", "n4"}, l.now) // n3 leaves, n4 comes
+	l.d.Watch([]string{"n2", "n4"}, l.now) // n3 leaves, n4 joins
 	l.until(at(5 * time.Second))
 	l.want(t, "100ms n2 unknown>alive", "700ms n2 alive>suspect", "1.1s n2 suspect>lost", "1.8s n4 unknown>lost")
 }
@@ -407,7 +409,7 @@ func TestHeardAndSilent(t *testing.T) {
 
 // An event of a random history.
 type event struct {
-	after time.Duration // since the event before
+	after time.Duration // since the previous event
 	kind  string        // lease, raft, disk, answered, refused, timeout, down, up, pass
 	node  string
 }
@@ -452,7 +454,7 @@ func drawParams(t *rapid.T) Params {
 	return ParamsFor(p)
 }
 
-// With a loop that runs on time, each verdict is what a second, stupid implementation says that looks at the whole history.
+// If the loop runs on time, each verdict matches a naive implementation that examines the whole history.
 func TestPropertySameAsStupid(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
@@ -477,7 +479,7 @@ type stupidEvent struct {
 	node string
 }
 
-// stupid decides by looking at each millisecond since the beginning.
+// stupid is the naive implementation, which examines every millisecond since the start.
 func stupid(p Params, past []stupidEvent, name string, now lease.Instant) State {
 	leaseAt := origin
 	var asked, contact, refused, disk, downAt lease.Instant
@@ -534,7 +536,7 @@ func stupid(p Params, past []stupidEvent, name string, now lease.Instant) State 
 	return judge(now)
 }
 
-// Nothing but missing lease requests loses a node: with one at least every Silence nothing else matters.
+// A node that requests a lease at least every Silence is never lost, whatever else happens.
 func TestPropertyLeasesKeepANodeAlive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
@@ -560,7 +562,7 @@ func TestPropertyLeasesKeepANodeAlive(t *testing.T) {
 	})
 }
 
-// A node from which nothing comes any more is lost after Silence and one pass, whatever was before.
+// A node that falls completely silent is lost after Silence plus one pass, regardless of its history.
 func TestPropertySilenceIsFound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
@@ -579,7 +581,7 @@ func TestPropertySilenceIsFound(t *testing.T) {
 	})
 }
 
-// A stall of the observer loses nobody, if what waited in the sockets is read within Silence after it.
+// A stall of the observer loses no node, provided that queued messages are read within Silence afterwards.
 func TestPropertyOwnStallLosesNobody(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
@@ -588,10 +590,10 @@ func TestPropertyOwnStallLosesNobody(t *testing.T) {
 		for range rapid.IntRange(1, 10).Draw(t, "stalls") {
 			l.observe(l.now, "n2", PathLease)
 			l.until(l.now.Add(time.Duration(rapid.IntRange(0, int(p.Silence/ms)-1).Draw(t, "before")) * ms))
-			fresh := p.Silence - l.now.Sub(l.d.nodes["n2"].lease()) // what is left of its silence
+			fresh := p.Silence - l.now.Sub(l.d.nodes["n2"].lease()) // time left until its silence limit
 			l.now = l.now.Add(time.Duration(rapid.IntRange(int(p.Silence/ms)*7/10, 10000).Draw(t, "stall")) * ms)
 			l.pass()
-			left := fresh - p.Silence/4 // of the gap, at most a quarter of Silence was no stall
+			left := fresh - p.Silence/4 // at most a quarter of Silence in the gap is not counted as a stall
 			l.until(l.now.Add(max(0, left-ms)))
 			if v := l.d.Verdict("n2", l.now); v == Lost {
 				t.Fatalf("lost by the observer's own stall: %v", l.log)
@@ -636,7 +638,8 @@ func TestPropertyNextIsAheadAndSoon(t *testing.T) {
 
 // --- figures ---
 
-// TestFigures prints how soon a crash is found, and how often a living node on a badly loaded machine is called lost.
+// TestFigures prints how quickly a crash is detected, and how often a live node on an overloaded machine is declared
+// lost.
 func TestFigures(t *testing.T) {
 	for _, profile := range lease.Profiles() {
 		p, lp := params(t, profile)
@@ -656,7 +659,7 @@ func TestFigures(t *testing.T) {
 	}
 }
 
-// timeToLost is the time from a crash to the verdict.
+// timeToLost returns the time from a crash to the verdict.
 func timeToLost(p Params, renew, crash time.Duration) time.Duration {
 	l := newLoop(p, "n2")
 	l.lead("")
@@ -669,8 +672,8 @@ func timeToLost(p Params, renew, crash time.Duration) time.Duration {
 	return l.now.Sub(at(crash))
 }
 
-// falseLosses counts how often a node is lost in 10 hours that lives on a machine where each of its requests is late by an
-// exponential time of mean 30 ms, and each 200th time its whole process stands still for up to 0.8 s.
+// falseLosses counts how often a live node is declared lost in 10 hours. Its requests are delayed exponentially with a
+// mean of 30 ms, and every 200th time its whole process stalls for up to 0.8 s.
 func falseLosses(p Params, renew time.Duration) int {
 	rng := rand.New(rand.NewPCG(1, 1))
 	l := newLoop(p, "n2")
@@ -714,13 +717,14 @@ func (l *loop) lead(previous string) {
 	l.pass()
 }
 
-// A silence that ended is told once, on the leader only, whatever path ended it; the usual pauses between heartbeats are not.
+// An ended silence is reported once, on the leader only, whichever path ended it. The usual gaps between heartbeats are
+// not reported.
 func TestSilencesThatEnded(t *testing.T) {
 	p := Params{Silence: time.Second, Patience: 4 * time.Second, Doubt: 600 * time.Millisecond, ProbeEvery: 125 * time.Millisecond}
 	at := func(ms int) lease.Instant { return lease.Instant(time.Hour + time.Duration(ms)*time.Millisecond) }
 	d := New(p, at(0))
 	d.Watch([]string{"n"}, at(0))
-	d.Observe("n", PathPeer, at(500)) // it does not lead
+	d.Observe("n", PathPeer, at(500)) // not the leader
 	d.Lead("", at(500))
 	d.Observe("n", PathRaft, at(660))
 	d.Observe("n", PathDisk, at(1000))

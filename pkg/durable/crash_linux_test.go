@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A power cut, played by XFS itself: "shutdown -f" stores the log of names and drops everything else that is still in memory. A file
-// that was only renamed comes back empty; that is why this package exists.
+// XFS simulates a power cut: "shutdown -f" writes its metadata log and drops everything else in memory. A file that was
+// only renamed comes back empty, which is why this package exists.
 func TestAPowerCutLeavesTheOldOrTheNewFile(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("mounting a file system needs root")

@@ -16,8 +16,8 @@ import (
 	"syscall"
 )
 
-// Write replaces the file in one step. After a crash it holds the old or the new content, whole; once Write has returned, the new one.
-// On a full disk it takes from the reserve (Reserve).
+// Write replaces the file atomically. After a crash the file holds the complete old or new content; once Write has
+// returned, the new one. On a full disk it draws on the reserve (see Reserve).
 func Write(path string, data []byte, mode fs.FileMode) error {
 	return Retry(path, func() error { return write(path, data, mode) })
 }
@@ -57,10 +57,10 @@ func Unflushable(err error) bool {
 	return errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EBADF)
 }
 
-// playsAIX is set where a program of another system plays AIX.
+// playsAIX is set when the program emulates AIX on another system.
 var playsAIX atomic.Bool
 
-// PlayAIX lets the flushing of each directory fail from now on as it does on AIX, or not any more.
+// PlayAIX sets whether flushing a directory fails as it does on AIX.
 func PlayAIX(on bool) { playsAIX.Store(on) }
 
 func flushDir(d *os.File) error {
@@ -76,8 +76,8 @@ var ErrNewer = errors.New("a newer version of Holdfast wrote it")
 // ErrEmpty is the cause when a record has no content: a version that did not flush it wrote it just before the machine crashed.
 var ErrEmpty = errors.New("it is empty")
 
-// Save stores a struct as a JSON object that says its format. Versions that know the same format ignore keys that they do not know,
-// so a new key needs a new format only if ignoring it would do harm.
+// Save stores a struct as a JSON object with a format number. Versions that know the format ignore unknown keys, so a
+// new key needs a new format only if ignoring it would do harm.
 func Save(path string, format int, record any) error {
 	body, err := json.Marshal(record)
 	if err != nil {

@@ -87,7 +87,7 @@ func TestRecordsOfOtherVersions(t *testing.T) {
 		text string
 		want error
 	}{
-		{`{"node":"node1"}`, nil}, // before records said their format
+		{`{"node":"node1"}`, nil}, // from before records had a format number
 		{`{"format":1,"node":"node1","later":true}`, nil},
 		{``, durable.ErrEmpty},
 	} {

@@ -11,15 +11,17 @@ import (
 	"time"
 )
 
-// A full disk is passing, and what a node has promised must be written all the same: that it has let go of a group, for whom it has voted.
-// So some room is set aside in files, and given up file by file to whoever cannot write. It lasts for handing everything over in order. Each
-// file is an inode, too: a disk can also be full of small files.
+// A full disk is temporary, but a node must still be able to record its promises: that it has released a group, or whom
+// it voted for. So some space is set aside in files, which are freed one at a time when a write fails. The reserve is
+// enough for an orderly handover of everything. Each file also reserves an inode, because a disk can run out of those
+// too.
 
-// reserveName is a directory's name in the one that it serves, with all below it. Its files are removed: nobody else may call a directory so.
+// reserveName is the name of the reserve directory. It serves its parent and everything below that. Its files get
+// removed, so no other directory may use this name.
 const reserveName = ".holdfast-reserve"
 
 const (
-	reserveSlice = 512 << 10 // given up at a time: whoever fills the disk takes the rest of it
+	reserveSlice = 512 << 10 // freed at a time; whatever filled the disk takes the remainder
 	reserveDepth = 4         // directories above a file in which its reserve is looked for
 )
 
@@ -38,7 +40,7 @@ func Retry(path string, f func() error) error {
 	return err
 }
 
-// giveUp gives a slice of the reserve above path up, and reports whether there was one.
+// giveUp frees one slice of the reserve above path, and reports whether there was one.
 func giveUp(path string) bool {
 	dir := filepath.Dir(path)
 	for range reserveDepth {
@@ -63,13 +65,13 @@ func drop(slice string) error {
 	return errors.Join(err, f.Close())
 }
 
-// Reserved is how much of the reserve in the directory is left, in bytes; 0 if there is none.
+// Reserved returns the bytes left in the directory's reserve, or 0 if it has none.
 func Reserved(dir string) int64 {
 	slices, _ := os.ReadDir(filepath.Join(dir, reserveName))
 	return int64(len(slices)) * reserveSlice
 }
 
-// ReserveChanged is when the reserve in the directory last lost or gained a slice; zero if there is none.
+// ReserveChanged returns when the reserve in the directory last lost or gained a slice; zero if there is none.
 func ReserveChanged(dir string) time.Time {
 	info, err := os.Stat(filepath.Join(dir, reserveName))
 	if err != nil {
@@ -103,7 +105,7 @@ func Reserve(dir string, size int64) error {
 	return nil
 }
 
-// fill writes, where the system cannot reserve disk space otherwise.
+// fill reserves disk space by writing, on systems that have no other way.
 func fill(f *os.File, from, n int64) error {
 	block := make([]byte, 64<<10)
 	for i := range block {

@@ -55,7 +55,8 @@ func stuff(t *testing.T, dir string) {
 	}
 }
 
-// On a full disk as many small files can be written as the reserve has slices, though somebody takes what is left of each.
+// On a full disk, one small file can be written per slice of the reserve, even if another writer takes the rest of each
+// slice.
 func TestTheReserveLetsSmallFilesBeWritten(t *testing.T) {
 	for kind, size := range map[string]int{"ext4": 64, "xfs": 320} {
 		t.Run(kind, func(t *testing.T) {

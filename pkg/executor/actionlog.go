@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A Record says that an action may be running. It is written before the action's program is executed and goes away when the
-// action and all its descendants are known to have ended, so that a new daemon finds every orphan of its predecessor (attack
-// A8).
+// A Record indicates that an action may be running. It is written before the action's program is executed, and removed
+// when the action and all its descendants are known to have exited, so that a new daemon finds every orphan of its
+// predecessor (attack A8).
 //
-// It must outlive the daemon, not the machine: a record of an earlier boot is void, because no process survives one. So it is
-// handed to the kernel and not flushed to the disk, and a disk that hangs does not keep a group from being stopped.
+// It must outlive the daemon, but not the machine: a record from an earlier boot is void, because no process survives a
+// reboot. So it is written but not flushed to disk, and a hung disk does not prevent a group from being stopped.
 type Record struct {
 	ID         string `json:"id"`
-	Marker     string `json:"marker"` // names the action's cgroup and stands in the environment of its processes
+	Marker     string `json:"marker"` // names the action's cgroup, and is set in its processes' environment
 	Group      string `json:"group"`
 	Kind       Kind   `json:"kind"`
 	Resource   string `json:"resource"`
@@ -29,30 +29,29 @@ type Record struct {
 	Generation uint64 `json:"generation"`
 	BootID     string `json:"boot_id"`
 	Cgroup     string `json:"cgroup,omitempty"`
-	PID        int    `json:"pid,omitempty"`     // of the program itself; 0 until it was executed
-	Started    uint64 `json:"started,omitempty"` // start time of that process in the kernel's ticks, against reuse of its number
+	PID        int    `json:"pid,omitempty"`     // of the program itself; 0 until it is executed
+	Started    uint64 `json:"started,omitempty"` // process start time in kernel ticks, to detect PID reuse
 }
 
-// Scope is what the action belongs to.
+// Scope returns the scope that the action belongs to.
 func (r Record) Scope() Scope { return Scope{Group: r.Group, Kind: r.Kind, Name: r.Resource} }
 
-// An ActionLog keeps the records of the actions that may be running, one file each. All methods may be called by any
-// goroutine.
+// An ActionLog keeps the records of the actions that may be running, one file each. It is safe for concurrent use.
 type ActionLog struct {
 	dir  string
 	boot string
 
 	mu   sync.Mutex
-	mine map[string]Record // begun by this process
+	mine map[string]Record // started by this process
 }
 
-// OpenActionLog opens the directory, and creates it when it is missing. boot identifies this boot of the machine. One process
-// uses a directory at a time; the caller sees to that.
+// OpenActionLog opens the directory, creating it if necessary. boot identifies this boot of the machine. The caller
+// must ensure that only one process uses the directory at a time.
 func OpenActionLog(dir, boot string) (*ActionLog, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the directory of action records: %w", err)
 	}
-	// What was written half when the daemon ended belongs to an action that never began.
+	// A record left half-written when the daemon died belongs to an action that never started.
 	stale, err := filepath.Glob(filepath.Join(dir, ".new-*"))
 	if err != nil {
 		return nil, err
@@ -63,7 +62,7 @@ func OpenActionLog(dir, boot string) (*ActionLog, error) {
 	return &ActionLog{dir: dir, boot: boot, mine: map[string]Record{}}, nil
 }
 
-// Begin writes the record; when it returns nil the record outlives this process, however it ends.
+// Begin writes the record. If it returns nil, the record outlives this process, however the process exits.
 func (l *ActionLog) Begin(r Record) error {
 	r.BootID = l.boot
 	l.mu.Lock()
@@ -78,7 +77,7 @@ func (l *ActionLog) Begin(r Record) error {
 	return nil
 }
 
-// Executed adds the process id. It helps to find the process, but nothing rests on it.
+// Executed adds the process ID. It helps to find the process, but nothing depends on it.
 func (l *ActionLog) Executed(id string, pid int, started uint64) {
 	l.mu.Lock()
 	r, ok := l.mine[id]
@@ -92,7 +91,7 @@ func (l *ActionLog) Executed(id string, pid int, started uint64) {
 	}
 }
 
-// End removes the record: the action and its descendants have ended, or live on as an application.
+// End removes the record, once the action and its descendants have exited or live on as an application.
 func (l *ActionLog) End(id string) error {
 	l.mu.Lock()
 	delete(l.mine, id)
@@ -104,8 +103,8 @@ func (l *ActionLog) End(id string) error {
 	return err
 }
 
-// Pending lists the records that stand, in the order of their ids. Records of an earlier boot are removed: no process
-// survives one. A record that cannot be read is an error, because an orphan may stand behind it.
+// Pending lists the existing records, ordered by ID. Records from an earlier boot are removed, because no process
+// survives a reboot. An unreadable record is an error, because it may belong to an orphan.
 func (l *ActionLog) Pending() ([]Record, error) {
 	entries, err := os.ReadDir(l.dir)
 	if err != nil {
@@ -120,7 +119,7 @@ func (l *ActionLog) Pending() ([]Record, error) {
 		}
 		r, err := l.read(filepath.Join(l.dir, name))
 		switch {
-		case errors.Is(err, os.ErrNotExist): // ended meanwhile
+		case errors.Is(err, os.ErrNotExist): // finished in the meantime
 		case err != nil:
 			errs = append(errs, err)
 		case r.BootID != l.boot:
@@ -133,7 +132,7 @@ func (l *ActionLog) Pending() ([]Record, error) {
 	return out, errors.Join(errs...)
 }
 
-// Orphans lists the pending records that this process did not begin.
+// Orphans lists the pending records of actions that this process did not start.
 func (l *ActionLog) Orphans() ([]Record, error) {
 	all, err := l.Pending()
 	l.mu.Lock()
@@ -147,7 +146,7 @@ func (l *ActionLog) Orphans() ([]Record, error) {
 	return out, err
 }
 
-// running lists the actions of a scope that this process has begun and not ended.
+// running lists the unfinished actions in a scope that this process started.
 func (l *ActionLog) running(s Scope) []Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -164,7 +163,7 @@ func (l *ActionLog) path(id string) string {
 	return filepath.Join(l.dir, id+".json")
 }
 
-// write replaces the record's file, so that a reader finds it whole.
+// write replaces the record's file atomically.
 func (l *ActionLog) write(r Record) error {
 	data, err := json.Marshal(r)
 	if err != nil {
@@ -174,7 +173,8 @@ func (l *ActionLog) write(r Record) error {
 	if err := durable.Retry(tmp, func() error { return os.WriteFile(tmp, data, 0o600) }); err != nil {
 		return err
 	}
-	// A record that has ended meanwhile must not come back, so the rename holds the lock under which End forgets it.
+	// A record that was removed in the meantime must not reappear, so the rename holds the lock under which End removes
+	// it.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, ok := l.mine[r.ID]; !ok {
@@ -190,7 +190,7 @@ func (l *ActionLog) read(path string) (Record, error) {
 		return r, err
 	}
 	if len(data) == 0 {
-		return r, nil // the machine lost power before the content was on its disk; within a boot no record is empty, so it is of an earlier one
+		return r, nil // power failed before the content reached the disk; only records of an earlier boot can be empty
 	}
 	if err := json.Unmarshal(data, &r); err != nil {
 		return r, fmt.Errorf("the action record %s is damaged (%w): make sure that no process of that action runs, then remove the "+

@@ -11,34 +11,36 @@ import (
 type Address struct {
 	Label   string
 	Address string // without prefix length
-	Prefix  int    // 0: that of the interface's own address on the network
+	Prefix  int    // if 0, that of the interface's own address on the network
 	Network string
 	// NodeAddress is this node's own address on the network (CIDR or plain); the interface that carries it is a candidate.
 	NodeAddress  string
-	Interface    string // forced interface; empty: chosen
-	Distribution string // RESOURCE_DIST_PREF of the network, empty: AC
-	// Interfaces are the node's interfaces on the network, the preferred one first; empty: found by their addresses.
+	Interface    string // forced interface; chosen automatically if empty
+	Distribution string // the network's RESOURCE_DIST_PREF; AC if empty
+	// Interfaces are the node's interfaces on the network, the preferred one first. If empty, they are found by their
+	// addresses.
 	Interfaces []string
-	// Failed are those that a monitor has found failed. An address is put on one of them only when there is no other.
+	// Failed lists the interfaces that a monitor has found faulty. They get an address only if there is no alternative.
 	Failed []string
-	// Services are the cluster's other service IPs, and Persistent this node's persistent IP of the network, if it has one: by
-	// them the distribution preference chooses.
+	// Services are the cluster's other service IPs, and Persistent is this node's persistent IP on the network, if any.
+	// The distribution preference uses both to choose an interface.
 	Services   []string
 	Persistent string
-	// Sources are the addresses of which the first that this node has is to be the source of what it sends on the network; none:
-	// that is left to the system. NeverSource: the service IPs must not be it, and nothing else is changed.
+	// Sources lists candidate source addresses for the network; the first one that this node has is used. If it is
+	// empty, the system chooses. NeverSource means that the service IPs must not be the source, and nothing else is
+	// changed.
 	Sources     []string
 	NeverSource bool
 }
 
-// A WantedAddress is an Address whose texts have been read.
+// A WantedAddress is a parsed Address.
 type WantedAddress struct {
 	Addr   netip.Addr
-	Prefix int        // 0: to be found
-	Node   netip.Addr // the node's own address on the network; invalid: not given
+	Prefix int        // 0 if still to be determined
+	Node   netip.Addr // the node's own address on the network; invalid if not given
 }
 
-// Wanted reads the texts. The error says what is wrong with the definition.
+// Wanted parses the address. The error describes the problem in the definition.
 func (a *Address) Wanted() (WantedAddress, error) {
 	if a == nil {
 		return WantedAddress{}, errors.New("internal error: the resource has no address")
@@ -67,8 +69,9 @@ func (a *Address) Wanted() (WantedAddress, error) {
 	return w, nil
 }
 
-// PrefixOn is the prefix length that the address gets on an interface with these addresses: the one that the definition says, that of
-// the node's own address, that of any address in whose subnet it lies, or that of a single host.
+// PrefixOn returns the prefix length for the address on an interface with the given addresses. In order of preference,
+// it is the length in the definition, that of the node's own address, that of any address whose subnet contains it, or
+// that of a single host.
 func (w WantedAddress) PrefixOn(own []netip.Prefix) int {
 	if w.Prefix != 0 {
 		return w.Prefix
@@ -86,8 +89,9 @@ func (w WantedAddress) PrefixOn(own []netip.Prefix) int {
 	return w.Addr.BitLen()
 }
 
-// NoInterface says why the address has no interface on this node: the one that the definition sets does not exist, nor do those of the
-// node on the network, none carries the node's own address, or none has an address in the subnet.
+// NoInterface explains why the address has no interface on this node: the interface set in the definition does not
+// exist, the node's interfaces on the network do not exist, no interface carries the node's own address, or none has an
+// address in the subnet.
 func (a *Address) NoInterface(w WantedAddress) error {
 	switch {
 	case a.Interface != "":

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// ownTime is the processor time of this process, without that of its children.
+// ownTime returns the CPU time of this process, excluding its children.
 func ownTime(b *testing.B) time.Duration {
 	b.Helper()
 	var u unix.Rusage
@@ -22,8 +22,8 @@ func ownTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkRun is what one command costs: recorded (with its durable record) and not. "own-µs" is the processor time of this process for
-// it, without that of the program. "bare" is a start with nothing around it.
+// BenchmarkRun measures the cost of one command, with and without its durable record. "own-µs" is this process's CPU
+// time, excluding the program's. "bare" starts the program without the runner.
 func BenchmarkRun(b *testing.B) {
 	measure := func(name string, run func(b *testing.B) func() error) {
 		b.Run(name, func(b *testing.B) {

@@ -18,28 +18,29 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// cgroups is the directory in a cgroup v2 hierarchy below which each action of one runner gets a cgroup of its own. No
-// controller is enabled there: the cgroups only say who belongs together, and let all be killed in one write.
+// cgroups is the directory in a cgroup v2 hierarchy under which each action of one runner gets its own cgroup. No
+// controller is enabled: the cgroups only group processes, so that one write can kill them all.
 type cgroups struct {
 	dir string
-	at  *os.File // the directory: paths from here are short
+	at  *os.File // the open directory, for short relative paths
 
 	mu     sync.Mutex
-	free   map[string][]*cgroup // of commands that have ended, by scope: see reuse
-	looked time.Time            // when those were last removed that nobody needs any more
+	free   map[string][]*cgroup // cgroups of finished commands, by scope; see reuse
+	looked time.Time            // when unused cgroups were last removed
 }
 
-// A cgroup is that of one action.
+// A cgroup is the cgroup of one action.
 type cgroup struct {
 	dir string
-	// What follows is set where one command after another uses the cgroup. No file of it is kept open: each fork would copy that.
+	// The following fields are set if successive commands reuse the cgroup. None of its files is kept open, because
+	// every fork would copy the descriptor.
 	home  *cgroups
 	scope string
-	path  string // from home on
+	path  string // relative to home
 	left  time.Time
 }
 
-// openCgroups finds a hierarchy that can be written and makes the runner's directory in it.
+// openCgroups finds a writable hierarchy and creates the runner's directory in it.
 func openCgroups(root, instance string) (*cgroups, error) {
 	if root == "none" {
 		return nil, errors.New("switched off by configuration")
@@ -88,7 +89,7 @@ func cgroup2Mounts() ([]string, error) {
 	return out, nil
 }
 
-// create makes the cgroup of one action.
+// create creates the cgroup of one action.
 func (g *cgroups) create(scope, id string) (*cgroup, error) {
 	c := &cgroup{dir: filepath.Join(g.dir, scope, id)}
 	err := os.Mkdir(c.dir, 0o755)
@@ -101,8 +102,8 @@ func (g *cgroups) create(scope, id string) (*cgroup, error) {
 	return c, nil
 }
 
-// reuse gives the command a cgroup in which another of its scope was, and which nobody is in; or a new one. To make and to remove one takes
-// the kernel longer than anything else around a monitor that runs every second.
+// reuse returns an empty cgroup that another command of the same scope has used, or a new one. For a monitor that runs
+// every second, creating and removing a cgroup is the largest overhead in the kernel.
 func (g *cgroups) reuse(scope, id string) (*cgroup, error) {
 	g.mu.Lock()
 	if free := g.free[scope]; len(free) > 0 {
@@ -120,7 +121,8 @@ func (g *cgroups) reuse(scope, id string) (*cgroup, error) {
 	return c, nil
 }
 
-// open opens the directory, to start a program in it. It makes the cgroup anew where another runner has swept it away, still empty.
+// open opens the directory, to start a program in it. It recreates the cgroup if another runner has swept it away while
+// it was empty.
 func (c *cgroup) open() (int, error) {
 	fd, err := c.openAt("", unix.O_DIRECTORY)
 	if errors.Is(err, unix.ENOENT) {
@@ -152,7 +154,8 @@ func (c *cgroup) read(name string) string {
 	return string(buf[:max(n, 0)])
 }
 
-// giveBack keeps the empty cgroup for the next command of its scope. Those that were not used for a while go.
+// giveBack keeps the empty cgroup for the next command of its scope. Cgroups that have been unused for a while are
+// removed.
 func (g *cgroups) giveBack(c *cgroup) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -168,7 +171,7 @@ func (g *cgroups) giveBack(c *cgroup) {
 	}
 }
 
-// forget removes the free cgroups that nobody has used since then.
+// forget removes the free cgroups that have not been used since the given time.
 func (g *cgroups) forget(since time.Time) {
 	for scope, free := range g.free {
 		g.free[scope] = slices.DeleteFunc(free, func(c *cgroup) bool {
@@ -184,19 +187,20 @@ func (g *cgroups) forget(since time.Time) {
 	}
 }
 
-// vacated gives the cgroup up if no process lives in it or below it, and reports whether it did. False says nothing.
+// vacated releases the cgroup if no process is in it or below it, and reports whether it did. A false result is
+// inconclusive.
 func (c *cgroup) vacated() bool {
 	if c.home == nil {
 		return unix.Rmdir(c.dir) == nil
 	}
 	if !strings.Contains(c.read("cgroup.events"), "populated 0") {
-		return false // whoever ends what is left removes it
+		return false // the code that kills the remaining processes removes it
 	}
 	c.home.giveBack(c)
 	return true
 }
 
-// prune removes the runner's directory with all cgroups in it that are empty.
+// prune removes the runner's directory and all empty cgroups in it.
 func (g *cgroups) prune() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -207,13 +211,13 @@ func (g *cgroups) prune() {
 func (c *cgroup) kill() error   { return killCgroup(c.dir) }
 func (c *cgroup) remove() error { return os.Remove(c.dir) }
 
-// killCgroup kills all members of a cgroup and of those below it, also those that are forked meanwhile.
+// killCgroup kills all members of a cgroup and its descendants, including processes forked in the meantime.
 func killCgroup(dir string) error {
 	err := os.WriteFile(filepath.Join(dir, "cgroup.kill"), []byte("1"), 0)
 	if !errors.Is(err, os.ErrNotExist) && !errors.Is(err, os.ErrPermission) {
 		return err
 	}
-	// A kernel before 5.14 has no cgroup.kill. The callers repeat this until nobody is left.
+	// Kernels before 5.14 have no cgroup.kill. The callers repeat this until no process is left.
 	pids, err := cgroupProcesses(dir)
 	for _, pid := range pids {
 		if pid > 1 {
@@ -229,8 +233,8 @@ func populated(dir string) bool {
 	return err == nil && bytes.Contains(data, []byte("populated 1"))
 }
 
-// cgroupProcesses lists the members of a cgroup and of those below it. A cgroup that is gone has none; a member that is in
-// another PID namespace shows as 0.
+// cgroupProcesses lists the members of a cgroup and its descendants. A missing cgroup counts as empty. A member in
+// another PID namespace appears as 0.
 func cgroupProcesses(dir string) ([]int, error) {
 	var out []int
 	err := filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
@@ -255,14 +259,14 @@ func cgroupProcesses(dir string) ([]int, error) {
 		}
 		return nil
 	})
-	if errors.Is(err, unix.ENODEV) { // removed while we looked
+	if errors.Is(err, unix.ENODEV) { // removed during the scan
 		err = nil
 	}
 	return out, err
 }
 
-// removeCgroup removes a cgroup that has no members, with those below it. The kernel takes a moment to forget members that
-// have just ended, so it is tried for a short while; what stays is swept later.
+// removeCgroup removes an empty cgroup and its descendants. The kernel takes a moment to drop members that have just
+// exited, so it retries briefly. Leftovers are swept later.
 func removeCgroup(dir string) {
 	for range 20 {
 		removeEmpty(dir)
@@ -273,7 +277,7 @@ func removeCgroup(dir string) {
 	}
 }
 
-// removeEmpty removes what can be removed of a tree of cgroups, deepest first.
+// removeEmpty removes the empty cgroups of a tree, deepest first.
 func removeEmpty(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {

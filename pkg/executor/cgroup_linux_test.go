@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// The runs of a monitor share a cgroup as long as each leaves it empty. One that does not leave it so costs the process its life and the
-// cgroup its existence, and the next run gets a new one.
+// A monitor's runs share a cgroup as long as each leaves it empty. If a run leaves a process behind, the process is
+// killed, the cgroup is removed, and the next run gets a new one.
 func TestMonitorsReuseTheirCgroup(t *testing.T) {
 	r := executortest.Runner(t, "")
 	if r.Cgroup() == "" {
@@ -47,7 +47,8 @@ func TestMonitorsReuseTheirCgroup(t *testing.T) {
 	}
 }
 
-// A program that prints more than a pipe holds is not kept from its end, whether or not it lives long enough for a reader of its own.
+// A program that prints more than a pipe holds can still exit, whether or not it runs long enough to get its own
+// reader.
 func TestOutputOfAFastProgramIsWhole(t *testing.T) {
 	r := executortest.Runner(t, "")
 	dir := executortest.ScriptDir(t)

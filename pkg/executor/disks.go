@@ -4,31 +4,33 @@ import "context"
 
 // A Disk is a physical volume as this node sees it.
 type Disk struct {
-	Name string // the node's own: hdisk3, sdb
+	Name string // local name: hdisk3, sdb
 	Path string // of its device
-	// ID names the same disk on every node: a PVID on AIX, a path below /dev/disk/by-id on Linux. Empty: the disk has none.
+	// ID identifies the disk on every node: a PVID on AIX, a path below /dev/disk/by-id on Linux. It is empty if the
+	// disk has none.
 	ID          string
 	Serial      string
-	Bytes       int64 // 0: not known
+	Bytes       int64 // 0 if unknown
 	VolumeGroup string
-	State       string // of the volume group here: active, concurrent, locked; empty: it is not active
-	Use         string // what else can be seen on the disk
+	State       string // local volume group state: active, concurrent, locked, or empty if inactive
+	Use         string // other detected use of the disk
 }
 
-// A DiskLister is an Executor of volume groups that can say which disks the node has. It changes nothing.
+// A DiskLister is an Executor of volume groups that can list the node's disks. It changes nothing.
 type DiskLister interface {
 	Disks(ctx context.Context) ([]Disk, error)
 }
 
-// A Sharer is an Executor of volume groups on a system where each node has to learn of a new one before it can use it (AIX). The caller sees to it
-// that only one node does anything with the volume group at a time, and that it is varied off everywhere in between.
+// A Sharer is an Executor of volume groups on a system where each node must import a new volume group before using it
+// (AIX). The caller ensures that only one node works on the volume group at a time, and that it is varied off
+// everywhere in between.
 type Sharer interface {
-	// Create makes the volume group of disks of which the caller knows that nobody uses them, and varies it off again.
+	// Create creates the volume group and varies it off again. The caller must know that the disks are unused.
 	Create(ctx context.Context, r Resource, disks []string) error
-	// Learn makes a volume group known here that another node has made, and varies it off again.
+	// Learn imports a volume group that another node has created, and varies it off again.
 	Learn(ctx context.Context, r Resource) error
 	// Forget undoes Learn.
 	Forget(ctx context.Context, r Resource) error
-	// Destroy undoes Create. Nothing may be in the volume group.
+	// Destroy undoes Create. The volume group must be empty.
 	Destroy(ctx context.Context, r Resource, disks []string) error
 }

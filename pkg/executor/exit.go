@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// An exit tells when a child has ended, and leaves it to be reaped. One goroutine uses it at a time.
+// An exit detects that a child has exited, without reaping it. Only one goroutine uses it at a time.
 type exit interface {
-	// within waits until the child has ended, the time is over (0: there is no limit) or the context ends, and reports whether the child has
-	// ended.
+	// within waits until the child exits, the timeout expires (never, if it is 0) or the context is done, and reports
+	// whether the child has exited.
 	within(ctx context.Context, limit time.Duration) bool
 	close()
 }
@@ -40,7 +40,7 @@ func (c exitChannel) within(ctx context.Context, limit time.Duration) bool {
 	case <-over:
 	case <-ctx.Done():
 	}
-	select { // a program that ended together with the time has ended
+	select { // an exit that coincides with the timeout counts as an exit
 	case <-c:
 		return true
 	default:

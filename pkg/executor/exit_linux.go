@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// exitFile is a pidfd that the Go runtime watches together with all connections. A thread that waited would keep a processor of the runtime
-// from everybody else for some milliseconds, and monitors run by the hundred every second.
+// exitFile is a pidfd that the Go runtime polls along with all connections. A waiting thread would tie up one of the
+// runtime's processors for some milliseconds, and hundreds of monitors run every second.
 type exitFile struct {
 	pid  int
 	file *os.File
@@ -51,14 +51,14 @@ func (e *exitFile) within(ctx context.Context, limit time.Duration) bool {
 		case !os.IsTimeout(err):
 			return awaitInThread(e.pid).within(ctx, limit)
 		case ctx.Err() != nil, limit > 0 && !time.Now().Before(until):
-			return hasEnded(e.pid) // together with the time
-		} // else the deadline was that of an earlier context
+			return hasEnded(e.pid) // it may have exited just at the timeout
+		} // otherwise the deadline belonged to an earlier context
 	}
 }
 
 func (e *exitFile) close() { _ = e.file.Close() }
 
-// hasEnded reports whether the child has ended, and leaves it to be reaped.
+// hasEnded reports whether the child has exited, without reaping it.
 func hasEnded(pid int) bool {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT|unix.WNOHANG, nil)

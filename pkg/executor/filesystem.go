@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// CheckMountPoint says what is wrong with the place of a file system on this node; a directory that does not exist will be made.
+// CheckMountPoint checks a file system's mount point on this node. A missing directory is fine, because it will be
+// created.
 func CheckMountPoint(f *cluster.FileSystem) error {
 	if !filepath.IsAbs(f.MountPoint) || filepath.Clean(f.MountPoint) != f.MountPoint || f.MountPoint == "/" {
 		return fmt.Errorf("mount point %q of file system %s must be an absolute path without . and .., but not /", f.MountPoint, f.Name)
@@ -28,8 +29,9 @@ func CheckMountPoint(f *cluster.FileSystem) error {
 	return nil
 }
 
-// OwnerAt finds another file system of the definition whose mount point this is, and its group. shown gives a path as the system's mount table shows
-// it. What is mounted there is that one's, also when it is of the same device or inside the resource.
+// OwnerAt finds another file system in the definition that has this mount point, and its group. shown converts a path
+// to its form in the mount table. A mount on that point belongs to the other file system, even if it is of the same
+// device or lies inside the resource.
 func OwnerAt(r Resource, point string, shown func(string) string) (name, group string, ok bool) {
 	if r.Definition == nil {
 		return "", "", false
@@ -46,7 +48,7 @@ func OwnerAt(r Resource, point string, shown func(string) string) (name, group s
 	return "", "", false
 }
 
-// GroupOf is the group that has the file system; "" for none.
+// GroupOf returns the group that has the file system, or "" if there is none.
 func GroupOf(d *cluster.Definition, fileSystem string) string {
 	for i := range d.ResourceGroups {
 		if slices.Contains(d.ResourceGroups[i].FileSystems, fileSystem) {
@@ -56,7 +58,7 @@ func GroupOf(d *cluster.Definition, fileSystem string) string {
 	return ""
 }
 
-// A Mounter is an executor that finds out by itself where the file systems of a resource are mounted.
+// A Mounter is an executor that discovers where a resource's file systems are mounted.
 type Mounter interface {
 	MountPoints(r Resource) []string
 }

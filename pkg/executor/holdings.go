@@ -14,20 +14,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A definition names things: a link in /dev/disk, a UUID, a path with a symbolic link in it. While a node holds a
-// resource, its name may come to lead to something else, or to nothing. An executor that resolved the name again would
-// not find the resource, and call it stopped; the next node would then get a disk that this one still writes to. So an
-// executor records the thing itself when it acquires or first sees it, and goes by that record until the thing is gone.
+// A definition refers to things by name: a link in /dev/disk, a UUID, a path that contains a symbolic link. While a
+// node holds a resource, its name may start to resolve to something else, or to nothing. An executor that resolved the
+// name again would miss the resource and report it as stopped, and the next node would get a disk that this one still
+// writes to. So an executor records the underlying object when it acquires or first sees it, and relies on that record
+// until the object is gone.
 
-// Holdings are the records of one executor. They survive a restart of the daemon and are void after a boot, which is why
-// they are not flushed to disk. The key is the name in the definition. Any goroutine may use them.
+// Holdings are the records of one executor. They survive a restart of the daemon but are void after a reboot, so they
+// are not flushed to disk. The key is the name in the definition. They are safe for concurrent use.
 type Holdings[T any] struct {
 	run  *Runner
 	kind Kind
 	log  *slog.Logger
 
 	mu      sync.Mutex
-	unsaved map[string]*T // what could not be written; nil: it could not be removed
+	unsaved map[string]*T // failed writes; a nil value is a failed removal
 	locks   map[string]*sync.Mutex
 }
 
@@ -46,7 +47,8 @@ func (h *Holdings[T]) path(key string) string {
 	return filepath.Join(h.run.Dir(), "held", fmt.Sprintf("%s-%.12x.json", h.kind, sha256.Sum256([]byte(key))))
 }
 
-// Lock lets one caller at a time compare a record with the system and update it: a watcher looks while a release runs.
+// Lock lets one caller at a time compare a record with the system and update it, because a watcher may probe during a
+// release.
 func (h *Holdings[T]) Lock(key string) (unlock func()) {
 	h.mu.Lock()
 	l := h.locks[key]
@@ -59,7 +61,7 @@ func (h *Holdings[T]) Lock(key string) (unlock func()) {
 	return l.Unlock
 }
 
-// Load reads a record of this boot. A file without a whole record was left by a power cut, so it is of an earlier boot.
+// Load reads a record of this boot. An incomplete file was left by a power cut, so it belongs to an earlier boot.
 func (h *Holdings[T]) Load(key string) (thing T, found bool, err error) {
 	h.mu.Lock()
 	kept, unsaved := h.unsaved[key]
@@ -84,7 +86,8 @@ func (h *Holdings[T]) Load(key string) (thing T, found bool, err error) {
 	return f.Thing, true, nil
 }
 
-// Save replaces a record. One that cannot be written stays in memory: a full disk must not keep a service from starting.
+// Save replaces a record. A record that cannot be written stays in memory, because a full disk must not prevent a
+// service from starting.
 func (h *Holdings[T]) Save(key string, thing T) {
 	h.change(key, &thing, func(path string) error {
 		data, err := json.Marshal(holdingFile[T]{Boot: h.run.BootID(), Name: key, Thing: thing})
@@ -130,8 +133,8 @@ func (h *Holdings[T]) change(key string, thing *T, write func(path string) error
 	h.mu.Unlock()
 }
 
-// ExportedAs is the directory of an export as the system lists it: the recorded one as long as that is exported, and
-// otherwise the one to which the name leads now.
+// ExportedAs returns an export's directory as the system lists it: the recorded one while that is exported, and
+// otherwise the one that the name resolves to now.
 func ExportedAs(h *Holdings[string], name string, exported func(string) bool, resolve func(string) string) (string, error) {
 	defer h.Lock(name)()
 	held, found, err := h.Load(name)
@@ -150,32 +153,34 @@ func ExportedAs(h *Holdings[string], name string, exported func(string) bool, re
 	return dir, nil
 }
 
-// A Tracker is an Executor that knows what it holds by the thing itself. Strayed says how the names of a resource that
-// this node holds have ceased to lead to it; none: they still do, or it is not here. It is cheap, and changes nothing.
+// A Tracker is an Executor that identifies its resources by the underlying object. Strayed describes the names of a
+// locally held resource that no longer resolve to it. It returns nothing if they all still do, or if the resource is
+// not here. It is cheap, and changes nothing.
 type Tracker interface {
 	Strayed(ctx context.Context, r Resource) []string
 }
 
-// Tenure is what the log says about a resource on this node. It matters where an executor has no record of its own.
+// Tenure is a resource's status on this node according to the log. It matters when an executor has no record of its
+// own.
 type Tenure int
 
 const (
-	// Acquired: this daemon has acquired it or is doing so, or the caller does not know.
+	// Acquired means that this daemon has acquired the resource or is acquiring it, or that the caller does not know.
 	Acquired Tenure = iota
-	// Inherited: an earlier daemon acquired it in this boot. That one may have kept no records.
+	// Inherited means that an earlier daemon acquired it in this boot. That daemon may have kept no records.
 	Inherited
-	// Foreign: this node does not hold its group.
+	// Foreign means that this node does not hold its group.
 	Foreign
 )
 
 type tenureKey struct{}
 
-// WithTenure tells the calls under the context what the log says about their resource.
+// WithTenure passes the resource's tenure to calls under the context.
 func WithTenure(ctx context.Context, t Tenure) context.Context {
 	return context.WithValue(ctx, tenureKey{}, t)
 }
 
-// TenureOf is what WithTenure has set, or Acquired.
+// TenureOf returns the value set by WithTenure, or Acquired.
 func TenureOf(ctx context.Context) Tenure {
 	t, _ := ctx.Value(tenureKey{}).(Tenure)
 	return t

@@ -9,12 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What the daemon's service gives the daemon for the daemon's sake - a umask that keeps its files from everybody, no core dumps, because
-// keys are in its memory - is nothing for the applications that it starts. They get what the system gives every service.
+// The daemon's service sets a restrictive umask and disables core dumps, because the daemon's files are private and
+// keys are in its memory. The applications that it starts should not inherit these settings. They get the system's
+// defaults for services.
 
 const usualUmask = 0o022 // systemd.exec(5), UMask=
 
-// ownUmask is this process's, as it was when it was first asked for; reading it otherwise than from /proc means setting it.
+// ownUmask returns this process's umask as of the first call. Reading it other than from /proc would require setting
+// it.
 var ownUmask = sync.OnceValue(func() int {
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {
@@ -29,9 +31,9 @@ var ownUmask = sync.OnceValue(func() int {
 	return int(mask)
 })
 
-// resetUmask gives the calling thread, and what it forks, the usual umask, and reports whether that changed the thread.
+// resetUmask gives the calling thread and its children the usual umask, and reports whether it changed the thread.
 func resetUmask() bool {
-	// Threads share umask, root and working directory. This one gets its own.
+	// Threads share the umask, root and working directory, so unshare them for this thread.
 	if ownUmask() == usualUmask || unix.Unshare(unix.CLONE_FS) != nil {
 		return false
 	}
@@ -39,15 +41,16 @@ func resetUmask() bool {
 	return true
 }
 
-// A limit belongs to the whole process. So it is raised while a child is forked, and lowered when the last of those that fork has done so.
+// A limit applies to the whole process. So it is raised while a child is forked, and lowered after the last concurrent
+// fork.
 var coreLimit struct {
 	sync.Mutex
 	forking int
 	own     unix.Rlimit
 }
 
-// raiseCoreLimit lets children that are forked until lower is called dump core as the system's first process may, which hands its own limit
-// on to every service that has none set.
+// raiseCoreLimit gives children forked before lower is called the core limit of the system's first process, which every
+// service without its own limit inherits.
 func raiseCoreLimit() (lower func()) {
 	l := &coreLimit
 	l.Lock()
@@ -64,7 +67,7 @@ func raiseCoreLimit() (lower func()) {
 		l.Lock()
 		defer l.Unlock()
 		if l.forking--; l.forking == 0 {
-			_ = unix.Setrlimit(unix.RLIMIT_CORE, &l.own) // lower than what is in force: never refused
+			_ = unix.Setrlimit(unix.RLIMIT_CORE, &l.own) // lowering a limit never fails
 		}
 	}
 }

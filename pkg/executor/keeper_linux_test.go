@@ -11,12 +11,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// A daemon that ends at once, because something is missing, leaves no keeper of outputs behind for ever: it may be gone before the keeper can ask
-// who its parent is.
+// A daemon that exits immediately because something is missing does not leave an output keeper running for ever, even
+// if it is gone before the keeper can identify its parent.
 func TestAKeeperEndsAfterADaemonThatEndedAtOnce(t *testing.T) {
-	host.Use(host.AIX, t.TempDir()) // where it looks by the clock, which can be a false one
+	host.Use(host.AIX, t.TempDir()) // there it polls by the clock, which can be faked
 	defer host.Use("", "")
-	t.Setenv(executor.DaemonVariable, "4194305") // no process can have the number
+	t.Setenv(executor.DaemonVariable, "4194305") // no process can have this PID
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()

@@ -6,24 +6,25 @@ import (
 	"slices"
 )
 
-// A LinkEvent is the state of a network interface, as its watch reports it first, and then at each change.
+// A LinkEvent is the state of a network interface. A watch reports it initially and at each change.
 type LinkEvent struct {
 	Interface string
-	Index     int            // a number for the interface that stays the same while the watch goes on
-	Present   bool           // false: the interface is gone
+	Index     int            // identifies the interface for the duration of the watch
+	Present   bool           // false if the interface is gone
 	Up        bool           // administratively
-	Carrier   bool           // the physical link is there, as far as the system can say
-	Addresses []netip.Prefix // in an order that does not change by itself
+	Carrier   bool           // the physical link is up, as far as the system can tell
+	Addresses []netip.Prefix // in a stable order
 }
 
 func (e LinkEvent) same(other LinkEvent) bool {
 	return e.Interface == other.Interface && e.Up == other.Up && e.Carrier == other.Carrier && slices.Equal(e.Addresses, other.Addresses)
 }
 
-// Links is what a watch has reported so far, by index.
+// Links holds the states that a watch has reported so far, by index.
 type Links map[int]LinkEvent
 
-// Report sends what differs from what was reported: now is a look at all interfaces. It returns false when the context has ended.
+// Report sends the differences between the states reported so far and now, a snapshot of all interfaces. It returns
+// false if the context is done.
 func (known Links) Report(ctx context.Context, out chan<- LinkEvent, now []LinkEvent) bool {
 	var events []LinkEvent
 	seen := map[int]bool{}

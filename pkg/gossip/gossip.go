@@ -18,24 +18,24 @@ import (
 // DefaultPort is for gossip, UDP and TCP, on each cluster network.
 const DefaultPort = "6192"
 
-// A Ring is this node's place on one cluster network.
+// A Ring is this node's endpoint on one cluster network.
 type Ring struct {
 	Network string
 	// Address is this node's address on the network, ip:port or ip (DefaultPort).
 	Address string
 }
 
-// Config says how gossip runs. All but the last group is needed.
+// Config configures gossip. All fields except the last group are required.
 type Config struct {
 	Node        string
 	ClusterUUID string
-	Key         []byte // 16, 24 or 32 bytes; what is sent is encrypted with it
-	// OtherKeys are understood too, while the key is being changed (SetKeys).
+	Key         []byte // 16, 24 or 32 bytes; encrypts outgoing messages
+	// OtherKeys are also accepted for decryption during a key change (see SetKeys).
 	OtherKeys [][]byte
 	Timing    Timing
 	Rings     []Ring
-	// Members gives the members that have an address on the network, ip:port or ip, the own node among them or not. It is
-	// called often, by any goroutine, under locks: it must not block. The map is only read.
+	// Members returns the members that have an address on the network (ip:port or ip), and may include this node. It is
+	// called often, concurrently and under locks, so it must not block. The map is only read.
 	Members func(network string) map[string]string
 
 	// Logger is slog.Default() if nil. memberlist's own lines go to its debug level.
@@ -55,7 +55,7 @@ type Event struct {
 	Up      bool
 }
 
-// Gossip is the rings of one node. Its methods may be called by any goroutine.
+// Gossip runs the rings of one node. It is safe for concurrent use.
 type Gossip struct {
 	cfg    Config
 	log    *slog.Logger
@@ -113,8 +113,8 @@ func (c *Config) complete() error {
 	return nil
 }
 
-// SetRings makes these the rings: new ones start, those that are missing end, one whose address has changed starts anew. An
-// address that is not one changes nothing.
+// SetRings replaces the set of rings: new rings start, missing ones stop, and a ring whose address has changed
+// restarts. If an address is invalid, nothing changes.
 func (g *Gossip) SetRings(rings []Ring) error {
 	want := map[string]*ring{}
 	for _, r := range rings {
@@ -144,9 +144,9 @@ func (g *Gossip) SetRings(rings []Ring) error {
 	return nil
 }
 
-// SetKeys makes these the keys: the first is sent with, all are understood. It takes effect at once, on all rings, and ends
-// nothing. A key that a member does not have yet makes it deaf to this node, and nothing worse: so a new key is first added
-// everywhere, then used, and the old one removed when nobody sends with it any more.
+// SetKeys replaces the keys. The first is used for sending, and all are accepted. It takes effect immediately on all
+// rings, without interrupting any. A member that lacks the key merely cannot hear this node. So a new key is first
+// added everywhere and then used, and the old one is removed once nobody sends with it.
 func (g *Gossip) SetKeys(keys [][]byte) error {
 	if len(keys) == 0 {
 		return errors.New("change the gossip keys: no key was given")
@@ -159,7 +159,7 @@ func (g *Gossip) SetKeys(keys [][]byte) error {
 	if err := g.keys.UseKey(keys[0]); err != nil {
 		return fmt.Errorf("change the gossip keys: %w", err)
 	}
-	// From the last one on: the keyring moves up what follows a key that it removes, under the eyes of those who read the list.
+	// Remove from the end, because the keyring shifts the following keys in place while others may be reading the list.
 	for _, old := range slices.Backward(slices.Clone(g.keys.GetKeys())) {
 		if !slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, old) }) {
 			if err := g.keys.RemoveKey(old); err != nil {
@@ -170,7 +170,7 @@ func (g *Gossip) SetKeys(keys [][]byte) error {
 	return nil
 }
 
-// Refresh tells that what Members gives has changed.
+// Refresh signals that the result of Members has changed.
 func (g *Gossip) Refresh() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -179,8 +179,8 @@ func (g *Gossip) Refresh() {
 	}
 }
 
-// Events is where changes come. Only one goroutine should read. A reader that is slow finds the newest state of each member, not
-// each step on the way to it. At the beginning all members count as down. Close closes the channel.
+// Events returns the channel of changes, which only one goroutine should read. A slow reader gets the newest state of
+// each member, not every intermediate step. All members start as down. Close closes the channel.
 func (g *Gossip) Events() <-chan Event { return g.events.out }
 
 // A Status is what is known of one member on one network.
@@ -220,8 +220,8 @@ type Counters struct {
 	Sent      uint64 // packets
 	Received  uint64 // packets, strangers' included
 	Foreign   uint64 // packets and streams of another cluster, by their label
-	BadKey    uint64 // packets and streams that our key does not open
-	Refused   uint64 // announcements of nodes that are no members, or at an address that is not theirs
+	BadKey    uint64 // packets and streams that our key cannot decrypt
+	Refused   uint64 // announcements from non-members, or from the wrong address
 	Conflicts uint64 // two nodes use one name
 	Rejoins   uint64 // attempts to reach an absent member
 	UDPLost   uint64 // a member answers by TCP while its packets get lost: a matter of MTU or of a filter
@@ -240,8 +240,8 @@ func (g *Gossip) Counters() []Counters {
 	return out
 }
 
-// Leave tells the others that this node goes on purpose, so that they need not find out. It waits for that at most for the
-// timeout. Close follows; a node that only restarts its daemon closes without leaving.
+// Leave announces that this node is leaving on purpose, so that the others need not detect it, and waits up to the
+// timeout. Call Close afterwards. A node that only restarts its daemon closes without leaving.
 func (g *Gossip) Leave(timeout time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -301,7 +301,7 @@ func (e *events) set(network, node string, up bool) bool {
 	return changed
 }
 
-// enqueue is called with the lock.
+// enqueue must be called with the lock held.
 func (e *events) enqueue(k key) {
 	if slices.Contains(e.queue, k) {
 		return

@@ -199,7 +199,7 @@ func TestFormsOnAllNetworks(t *testing.T) {
 	})
 }
 
-// One network of two fails: only that is said.
+// When one of two networks fails, only that network is reported down.
 func TestNetworksAreTold(t *testing.T) {
 	onLAN(t, "default", []string{"net1", "net2"}, three, func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })
@@ -213,9 +213,9 @@ func TestNetworksAreTold(t *testing.T) {
 	})
 }
 
-// TestDetectionTime prints the figures of docs/timing.md: from the silent death of one of three nodes until the first and the
-// last survivor says so. Whom memberlist probes next is drawn at random, so the longest time of a few runs says little: it is held
-// against what no draw can exceed, and the median against what is usual.
+// TestDetectionTime prints the figures for docs/timing.md: the time from the silent death of one of three nodes until
+// the first and the last survivor report it. memberlist picks probe targets at random, so the maximum of a few runs
+// means little. It is checked against the theoretical bound, and the median against the usual value.
 func TestDetectionTime(t *testing.T) {
 	usual := map[string]time.Duration{"fast": 1500 * time.Millisecond, "default": 7 * time.Second, "careful": 10 * time.Second}
 	for _, profile := range []string{"fast", "default", "careful"} {
@@ -249,8 +249,8 @@ func TestDetectionTime(t *testing.T) {
 			slices.Sort(last)
 			t.Logf("%-8s %d nodes: first survivor %v / %v / %v, last survivor %v / %v / %v (min / median / max of %d)", profile, n,
 				first[0], first[runs/2], first[runs-1], last[0], last[runs/2], last[runs-1], runs)
-			// Each survivor goes through the others in an order that is drawn anew after each pass: the dead node may be the first of one
-			// pass and the last of the next. Then the probe itself, and the time to object at its longest.
+			// Each survivor probes the others in an order that is reshuffled after each pass, so the dead node may be
+			// first in one pass and last in the next. Add the probe itself and the longest suspicion time.
 			timing, err := TimingFor(profile)
 			if err != nil {
 				t.Fatal(err)
@@ -367,12 +367,12 @@ func TestStrangersAreIgnored(t *testing.T) {
 	}
 }
 
-// Who has label and key but is no member, or has a member's name at another address, is refused.
+// A node with the right label and key is refused if it is not a member, or uses a member's name at another address.
 func TestOnlyMembersAtTheirAddresses(t *testing.T) {
 	onLAN(t, "default", nil1, three[:2], func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })
 		c.lan.Host("n3")
-		evil := c.start("evil", "default", nil) // knows the members, but is none
+		evil := c.start("evil", "default", nil) // knows the members, but is not one
 		time.Sleep(30 * time.Second)
 		for _, s := range c.nodes["n1"].Status() {
 			if s.Node == "evil" {
@@ -411,8 +411,8 @@ func TestRemovedAndReturnedMember(t *testing.T) {
 	})
 }
 
-// Packets get lost, nodes live: none is called down. (TCP pings make the difference.) The race tests (-short) are content with a
-// minute of it.
+// Packet loss does not get live nodes declared down, thanks to TCP pings. The race tests (-short) run for only a
+// minute.
 func TestLossKillsNobody(t *testing.T) {
 	long := 10 * time.Minute
 	if testing.Short() {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Ping sends one packet to a member, on the way that heartbeats take, and waits for the answer. An error says that none came in time. It
-// changes nothing of what is held for alive.
+// Ping sends one packet to a member along the heartbeat path and waits for the answer. It returns an error if none
+// arrives in time. It does not affect which members count as alive.
 func (g *Gossip) Ping(network, node string) (time.Duration, error) {
 	g.mu.Lock()
 	r := g.rings[network]

@@ -41,7 +41,7 @@ type ring struct {
 
 	mu    sync.Mutex
 	list  *memberlist.Memberlist // nil until it listens
-	nodes map[string]*seen       // memberlist's word about others, members or removed ones
+	nodes map[string]*seen       // memberlist's view of other nodes, including removed ones
 
 	stopped bool
 }
@@ -67,7 +67,7 @@ func (r *ring) stop() {
 	r.cancel()
 	<-r.done
 	r.mu.Lock()
-	r.stopped = true // memberlist's goroutines may have a last word
+	r.stopped = true // memberlist's goroutines may still call back
 	r.mu.Unlock()
 	r.publish()
 }
@@ -177,7 +177,7 @@ func (r *ring) rejoin(ctx context.Context, list *memberlist.Memberlist) int {
 	return len(absent)
 }
 
-// absent lists the addresses of the members that memberlist does not hold for alive.
+// absent lists the addresses of the members that memberlist does not consider alive.
 func (r *ring) absent() []string {
 	members := r.g.cfg.Members(r.network)
 	r.mu.Lock()
@@ -194,8 +194,8 @@ func (r *ring) absent() []string {
 	return out
 }
 
-// publish makes events of memberlist's word, as far as it is about members: who was removed is down, although memberlist goes
-// on probing it until it is silent, and who came back is up.
+// publish turns memberlist's view of the members into events. A removed member is down, although memberlist probes it
+// until it falls silent, and a returning member is up.
 func (r *ring) publish() {
 	members := r.g.cfg.Members(r.network)
 	r.mu.Lock()
@@ -209,7 +209,7 @@ func (r *ring) publish() {
 	}
 }
 
-// set takes memberlist's word about a node. NotifyAlive has refused whoever never was a member.
+// set records memberlist's view of a node. NotifyAlive has already refused nodes that were never members.
 func (r *ring) set(name string, up bool) {
 	if name == r.g.cfg.Node {
 		return
@@ -234,16 +234,16 @@ func (r *ring) set(name string, up bool) {
 	}
 }
 
-// NotifyJoin is memberlist's word that a node is alive.
+// NotifyJoin is called by memberlist when a node is alive.
 func (r *ring) NotifyJoin(n *memberlist.Node) { r.set(n.Name, true) }
 
-// NotifyLeave is memberlist's word that a node is dead or has left.
+// NotifyLeave is called by memberlist when a node is dead or has left.
 func (r *ring) NotifyLeave(n *memberlist.Node) { r.set(n.Name, false) }
 
 // NotifyUpdate is not used: nodes carry no data.
 func (r *ring) NotifyUpdate(*memberlist.Node) {}
 
-// NotifyAlive refuses whoever is not a member at the address that the membership gives.
+// NotifyAlive refuses any node that is not a member at its configured address.
 func (r *ring) NotifyAlive(n *memberlist.Node) error {
 	if n.Name == r.g.cfg.Node {
 		return nil
@@ -264,7 +264,7 @@ func (r *ring) NotifyAlive(n *memberlist.Node) error {
 	return nil
 }
 
-// NotifyConflict is memberlist's word that two nodes use one name.
+// NotifyConflict is called by memberlist when two nodes use the same name.
 func (r *ring) NotifyConflict(known, other *memberlist.Node) {
 	if r.count.conflicts.Add(1) == 1 {
 		r.g.log.Warn("two nodes use the same name for gossip", "network", r.network, "node", known.Name, "address", known.Address(),
@@ -275,7 +275,7 @@ func (r *ring) NotifyConflict(known, other *memberlist.Node) {
 // AckPayload is empty.
 func (r *ring) AckPayload() []byte { return nil }
 
-// NotifyPingComplete tells that a node answered our probe.
+// NotifyPingComplete is called when a node has answered our probe.
 func (r *ring) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []byte) {
 	r.mu.Lock()
 	s := r.nodes[n.Name]
@@ -345,7 +345,7 @@ type lines struct {
 	warn  sync.Once
 }
 
-// Write counts what has a counter and passes the line on at debug level.
+// Write updates the matching counter, if any, and logs the line at debug level.
 func (l *lines) Write(b []byte) (int, error) {
 	switch {
 	case bytes.Contains(b, []byte("unacceptable label")):

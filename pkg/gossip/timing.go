@@ -15,7 +15,7 @@ type Timing struct {
 	ProbeInterval time.Duration
 	ProbeTimeout  time.Duration // for the direct probe; indirect ones and a ping by TCP have the rest of the interval
 	SuspicionMult int
-	// GossipInterval is for news only; probes carry them too.
+	// GossipInterval applies only to state changes, which probes carry too.
 	GossipInterval time.Duration
 	// StreamTimeout bounds a join, a state exchange, and each of their reads and writes.
 	StreamTimeout time.Duration

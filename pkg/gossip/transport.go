@@ -21,14 +21,14 @@ const (
 	maxStreams = 64
 )
 
-// A transport is memberlist's way to one network. memberlist's own makes a buffer of 64 KiB for each packet that comes in, and
-// has no place to count strangers.
+// A transport connects memberlist to one network. memberlist's own transport allocates 64 KiB for each incoming packet,
+// and offers no way to count foreign traffic.
 type transport struct {
-	ctx     context.Context // of the ring: ends what is being dialled
+	ctx     context.Context // the ring's context; cancels pending dials
 	label   string
 	packet  net.PacketConn
 	stream  net.Listener
-	address netip.AddrPort // ours, as others are told
+	address netip.AddrPort // our advertised address
 	dial    func(ctx context.Context, address string) (net.Conn, error)
 	count   *counters
 

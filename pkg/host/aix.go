@@ -17,12 +17,12 @@ import (
 	"time"
 )
 
-// aixSystem asks AIX's commands, of the real system or of an emulator. What is compiled for AIX has not run there.
+// aixSystem queries AIX's commands, real or emulated. The AIX build has not been run on AIX.
 type aixSystem struct {
 	commandDir string
 
 	mu     sync.Mutex
-	groups map[int]knownGroups // of users who have called
+	groups map[int]knownGroups // cached groups of callers
 }
 
 type knownGroups struct {
@@ -32,10 +32,10 @@ type knownGroups struct {
 
 func (*aixSystem) Name() string { return AIX }
 
-// MachineID: `uname -m` names the frame, and another one after a partition was moved. So there is none.
+// MachineID returns "", because `uname -m` names the frame, which changes when a partition is moved.
 func (*aixSystem) MachineID() string { return "" }
 
-// ask runs a command that only looks. The time zone is fixed, so that a time that is printed twice has the same form.
+// ask runs a read-only command. The time zone is fixed so that the same time always prints the same.
 func ask(ctx context.Context, name string, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -53,7 +53,7 @@ func ask(ctx context.Context, name string, args ...string) ([]byte, error) {
 	return out, fmt.Errorf("run %s %s: %w%s", cmd.Path, strings.Join(args, " "), err, said)
 }
 
-// Boot is the time of the boot as the system has noted it (utmp, BOOT_TIME): to the minute.
+// Boot returns the time of the boot as the system has noted it (utmp, BOOT_TIME): to the minute.
 func (*aixSystem) Boot(ctx context.Context) (Boot, error) {
 	out, err := ask(ctx, "who", "-b")
 	if err != nil {
@@ -73,7 +73,8 @@ func parseBoot(text string) (Boot, error) {
 		" or set boot_id_file to a file whose content changes with each boot")
 }
 
-// Peer: the kernel tells user and group of who has connected (getpeereid of AIX 7.1), and the user's other groups are asked for by name.
+// Peer gets the caller's user and group from the kernel (getpeereid of AIX 7.1), and looks up the user's other groups
+// by name.
 func (s *aixSystem) Peer(fd int) (int, []int, error) {
 	uid, gid, err := peerIDs(fd)
 	if err != nil {
@@ -82,8 +83,8 @@ func (s *aixSystem) Peer(fd int) (int, []int, error) {
 	return uid, append(s.groupsOf(uid), gid), nil
 }
 
-// groupsOf are the groups that a user is in, as `id` knows them, also from a directory service. They are kept for a moment: a monitoring program
-// calls many times a second. One that cannot be asked for has none.
+// groupsOf returns a user's groups according to `id`, including those from a directory service. Results are cached
+// briefly, because a monitoring program calls many times a second. If the lookup fails, the user has no groups.
 func (s *aixSystem) groupsOf(uid int) []int {
 	if uid == 0 {
 		return nil // root may do everything anyway
@@ -114,7 +115,8 @@ func (s *aixSystem) groupsOf(uid int) []int {
 	return append([]int(nil), k.list...)
 }
 
-// AwaitExit asks the kernel. Where it does not know the question, ps is asked, and less and less often: a start script may take minutes.
+// AwaitExit asks the kernel. If the kernel does not support that, it polls ps with increasing delays, because a start
+// script may take minutes.
 func (*aixSystem) AwaitExit(pid int) {
 	if awaitExit(pid) == nil {
 		return
@@ -150,7 +152,8 @@ type Process struct {
 // psColumns ask for one column each: by POSIX everything behind the first = of one -o is a single heading, and only Linux's ps splits it.
 var psColumns = []string{"-o", "pid=", "-o", "uid=", "-o", "stat=", "-o", "etime=", "-o", "comm=", "-o", "args="}
 
-// Processes lists the process with this number, or all processes: 0. One that does not exist is not listed, and is no error.
+// Processes lists the process with this pid, or all processes if pid is 0. A missing process is omitted and is not an
+// error.
 func Processes(ctx context.Context, pid int) ([]Process, error) {
 	gone := func() bool { return pid != 0 && syscall.Kill(pid, 0) == syscall.ESRCH }
 	if gone() {
@@ -206,7 +209,8 @@ func elapsed(text string) time.Duration {
 	return time.Duration(days*86400+sum) * time.Second
 }
 
-// Environments are the values of a variable in the environments of all processes that have it, as `ps eww` shows them.
+// Environments returns the values of a variable in the environments of all processes that have it, as `ps eww` shows
+// them.
 func Environments(ctx context.Context, variable string) (map[int]string, error) {
 	out, err := ask(ctx, "ps", "axeww")
 	if err != nil {

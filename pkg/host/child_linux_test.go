@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The end of a child is an event: nothing is started to find out, and the child is still there to be reaped.
+// Waiting for a child's exit starts no process, and leaves the child to be reaped.
 func TestTheWaitForAChildStartsNothing(t *testing.T) {
 	dir := playAIX(t, nil)
 	asked := filepath.Join(dir, "asked")

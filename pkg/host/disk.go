@@ -13,8 +13,8 @@ import (
 // A Disk is one line of AIX's lspv.
 type Disk struct {
 	Name        string // hdisk2; another node may have another number for it
-	PVID        string // the same on all nodes; empty: it has none yet
-	VolumeGroup string // empty: none that this node knows
+	PVID        string // the same on all nodes; empty if not assigned yet
+	VolumeGroup string // empty if unknown to this node
 }
 
 // ByPVID begins the path that names one AIX disk on all nodes. There is no such directory: each node asks lspv.
@@ -28,7 +28,7 @@ var (
 // DiskName is hdisk2 for hdisk2, /dev/hdisk2 and /dev/rhdisk2, and empty for anything else.
 func DiskName(device string) string { return submatch(diskName, device) }
 
-// PVID is the identifier that device is, or that it has after ByPVID, and empty for anything else.
+// PVID returns the identifier in device, either bare or after ByPVID, or "" if there is none.
 func PVID(device string) string { return submatch(pvid, device) }
 
 func submatch(r *regexp.Regexp, device string) string {

@@ -1,8 +1,8 @@
-// Package host is what the daemon asks the operating system for and what AIX and Linux answer in different ways: which boot this is, who
-// stands at the other end of a socket, when a child has ended, which processes run.
+// Package host wraps the operating system queries that differ between AIX and Linux: the current boot, the peer of a
+// socket, the exit of a child, and the running processes.
 //
-// The system is chosen when the program runs, not when it is built: a Linux program that was told `system: aix` asks as on AIX, with an
-// emulator of AIX's commands, and so what AIX will run is tested. Only the system calls themselves are chosen by the build.
+// The system is selected at run time. A Linux program configured with `system: aix` uses the AIX code with an emulator
+// of AIX's commands, which is how that code is tested. Only the system calls themselves are selected at build time.
 package host
 
 import (
@@ -24,16 +24,17 @@ const (
 	AIX   = "aix"
 )
 
-// A System answers for the operating system. Its methods may be called by any goroutine.
+// A System answers queries about the operating system. It is safe for concurrent use.
 type System interface {
 	Name() string
-	// Boot tells this boot from others.
+	// Boot identifies the current boot.
 	Boot(ctx context.Context) (Boot, error)
-	// MachineID is the machine's own and stays over its boots; empty: it has none.
+	// MachineID returns an id that is stable across boots, or "" if the machine has none.
 	MachineID() string
-	// Peer asks who has connected to the unix socket with this descriptor: the user, and all groups.
+	// Peer returns the user and all groups of the process connected to this unix socket.
 	Peer(fd int) (uid int, groups []int, err error)
-	// AwaitExit returns when the child has ended, and leaves it to be reaped: its number and its process group's stay its own until then.
+	// AwaitExit waits until the child exits, without reaping it, so that its pid and process group id cannot be reused
+	// yet.
 	AwaitExit(pid int)
 }
 
@@ -41,13 +42,14 @@ type System interface {
 type Boot struct {
 	// Mark is the same for as long as the system runs.
 	Mark string
-	// Unique: no other boot, of this machine or another, has the same. Without it two boots that follow each other closely may have one mark.
+	// Unique means that no other boot of any machine has the same mark. Otherwise two boots in quick succession may
+	// share one.
 	Unique bool
 }
 
 var here atomic.Pointer[System]
 
-// Here is the system that the program runs on, or was told to run on.
+// Here returns the system that the program runs on, or is configured to emulate.
 func Here() System {
 	if s := here.Load(); s != nil {
 		return *s
@@ -55,8 +57,8 @@ func Here() System {
 	return native()
 }
 
-// Use makes Here answer as the named system; empty: this machine's own. commandDir is the only directory in which AIX's commands are looked
-// for; empty: where AIX has them. It is called once, before anything else asks.
+// Use selects the system that Here returns; an empty name means the native one. commandDir, if not empty, is the only
+// directory searched for AIX's commands. Call Use once, before any other function.
 func Use(name, commandDir string) {
 	if name == AIX || name == "" && runtime.GOOS == AIX {
 		var s System = &aixSystem{commandDir: commandDir}
@@ -66,13 +68,13 @@ func Use(name, commandDir string) {
 	here.Store(nil)
 }
 
-// OnAIX reports whether the program runs on AIX, or plays it.
+// OnAIX reports whether the program runs on AIX or emulates it.
 func OnAIX() bool { return Here().Name() == AIX }
 
 // aixDirs are where AIX has its commands.
 var aixDirs = []string{"/usr/bin", "/usr/sbin", "/etc", "/sbin", "/usr/lib/ras"}
 
-// Command is the path of one of AIX's commands. One that is nowhere has the path at which it was expected.
+// Command returns the path of an AIX command. For a missing command it returns the expected path.
 func Command(name string) string {
 	dirs := aixDirs
 	if s, ok := Here().(*aixSystem); ok && s.commandDir != "" {
@@ -87,10 +89,11 @@ func Command(name string) string {
 	return filepath.Join(dirs[0], name)
 }
 
-// patience is how long a command may take that only looks.
+// patience is the timeout for a read-only command.
 const patience = 10 * time.Second
 
-// UserID is the number of a user. On AIX Go's own look-up knows the users of /etc/passwd only, and `id` those of a directory service too.
+// UserID returns the number of a user. On AIX Go's own look-up knows the users of /etc/passwd only, and `id` those of a
+// directory service too.
 func UserID(ctx context.Context, name string) (int, error) {
 	u, err := user.Lookup(name)
 	if err == nil {
@@ -112,7 +115,8 @@ func UserID(ctx context.Context, name string) (int, error) {
 // started is how this program was called, made absolute before anybody changes the directory.
 var started, _ = filepath.Abs(os.Args[0])
 
-// Program is the path of this program, to start it again in another role. Linux has it in /proc, which AIX has not.
+// Program returns the path of this program, for starting it again in another role. Linux provides it in /proc, but AIX
+// does not.
 func Program() (string, error) {
 	if self, err := os.Executable(); err == nil {
 		return self, nil

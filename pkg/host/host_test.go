@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// playAIX makes the test's process play AIX with commands that are scripts. No test of this package runs beside another.
+// playAIX makes the test process emulate AIX, with scripts as commands. Tests in this package do not run in parallel.
 func playAIX(t *testing.T, commands map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -81,7 +81,7 @@ cat <<'END'
 	}
 }
 
-// Where the kernel cannot be asked, ps is, but not fifty times a second for as long as a start script runs.
+// Without kernel support the wait polls ps, but not fifty times a second for the whole run of a start script.
 func TestTheWaitForAChildByPSSlowsDown(t *testing.T) {
 	dir := playAIX(t, nil)
 	count := filepath.Join(dir, "count")

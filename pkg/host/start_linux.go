@@ -140,7 +140,7 @@ func prepare(cmd *exec.Cmd) (*launch, error) {
 	return l, cmp.Or(errs[:]...)
 }
 
-// descriptor is that of a standard stream: an io.Reader or an io.Writer.
+// descriptor returns the descriptor of a standard stream, which is an io.Reader or an io.Writer.
 func descriptor[S any](stream S) (uintptr, error) {
 	switch f := any(stream).(type) {
 	case *os.File:
@@ -154,8 +154,8 @@ func descriptor[S any](stream S) (uintptr, error) {
 
 var devNull = sync.OnceValues(func() (*os.File, error) { return os.OpenFile(os.DevNull, os.O_RDWR, 0) })
 
-// childFileLimit is the limit on open files with which this process was started. Go raises it to one less than the hard
-// limit, and tells the old value only to the children of os/exec. So one of those is asked, at the first start.
+// childFileLimit returns the open file limit with which this process started. Go raises the limit to one below the hard
+// limit, and restores the old value only for children of os/exec, so the first start queries such a child.
 var childFileLimit = sync.OnceValue(func() *unix.Rlimit {
 	var l unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &l) != nil || l.Cur != l.Max-1 {
@@ -220,7 +220,7 @@ func (l *launch) fork() (pid uintptr, errno syscall.Errno) {
 //go:norace
 //go:nocheckptr
 func (l *launch) exec() (errno syscall.Errno) {
-	// First out of the way, because one of the files may have the number that another one gets.
+	// Move the files out of the way first, because one may hold another's target number.
 	for i := range l.files {
 		var moved uintptr
 		if moved, _, errno = syscall.RawSyscall6(unix.SYS_FCNTL, l.files[i], unix.F_DUPFD_CLOEXEC, errorPipe+1, 0, 0, 0); errno != 0 {

@@ -37,7 +37,7 @@ func TestCollectionsGoOnWhileAProgramCannotBeLoaded(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	waits := make(chan os.Signal, 1) // the kernel tells the holder of a lease
+	waits := make(chan os.Signal, 1) // the kernel signals the lease holder
 	signal.Notify(waits, unix.SIGIO)
 	defer signal.Stop(waits)
 	cmd, started := exec.Command(path), make(chan error, 1)

@@ -18,7 +18,7 @@ func native() System { return linuxSystem{} }
 
 func (linuxSystem) Name() string { return Linux }
 
-// Boot is the kernel's random id of its boot.
+// Boot returns the kernel's random id of its boot.
 func (linuxSystem) Boot(context.Context) (Boot, error) {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return Boot{Mark: strings.TrimSpace(string(id)), Unique: true}, err
@@ -29,8 +29,8 @@ func (linuxSystem) MachineID() string {
 	return strings.TrimSpace(string(id))
 }
 
-// Peer is the caller as the kernel noted it: user, group and supplementary groups as they were then, so a process that has gone, or whose id
-// was taken by another, cannot mislead.
+// Peer returns the caller's user, group and supplementary groups as the kernel recorded them on connection, so an
+// exited process or a reused pid cannot mislead it.
 func (linuxSystem) Peer(fd int) (int, []int, error) {
 	uid, gid, err := peerIDs(fd)
 	if err != nil {

@@ -18,8 +18,8 @@ func UseTimeZone() {
 	}
 }
 
-// zoneOfRule is nil if tz is no rule. Go does read such a rule at the end of a zone file (RFC 8536), so this makes a file
-// that has nothing else.
+// zoneOfRule returns nil if tz is not a rule. Go does read such a rule at the end of a zone file (RFC 8536), so this
+// builds a file that contains nothing else.
 func zoneOfRule(tz string) *time.Location {
 	if !posixZone.MatchString(tz) {
 		return nil

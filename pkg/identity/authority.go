@@ -19,11 +19,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// The cluster's CA can be replaced while the cluster runs (docs/design/0011-rotation-of-the-ca.md). A node then has two for a while, and
-// trusts both. Which of them signs, and which are trusted, is the log's to say (Follow); what is kept here is only which keys the node
-// has. The files with which the node was made a member stay as they are; the file of authorities overrides them.
+// The cluster's CA can be replaced while the cluster runs (docs/design/0011-rotation-of-the-ca.md). For a while a node
+// then holds and trusts two CAs. The log decides which one signs and which are trusted (see Follow); only the keys that
+// the node holds are stored here. The files created when the node became a member stay unchanged, and the authorities
+// file overrides them.
 
-// A CA is called by the SHA-256 of its certificate, in hexadecimal.
+// nameOfCA returns a CA's name: the SHA-256 of its certificate, in hexadecimal.
 func nameOfCA(der []byte) string {
 	sum := sha256.Sum256(der)
 	return hex.EncodeToString(sum[:])
@@ -36,7 +37,7 @@ type authority struct {
 	key  *ecdsa.PrivateKey
 }
 
-// trusted is whom a node trusts. It is never changed, but replaced.
+// trusted is the set of CAs that a node trusts. It is immutable, and replaced as a whole.
 type trusted struct {
 	list  []authority // the first signs
 	roots *x509.CertPool
@@ -45,23 +46,25 @@ type trusted struct {
 	text  []byte // of the file
 }
 
-// Terms is what the log says of the cluster's CAs.
+// Terms describes the cluster's CAs according to the log.
 type Terms struct {
-	Signs   string   `json:"-"` // the name of the CA that makes certificates; empty: the one that does
+	Signs   string   `json:"-"` // name of the signing CA; empty for the current one
 	Trusted []string `json:"-"` // the names of all that are trusted
-	// At is how far the log was read when it said so. Less of it says nothing: a log that is read again tells of CAs that are gone.
+	// At is the log index at which these terms were read. Terms from a lower index are ignored, because a replayed log
+	// mentions CAs that are gone.
 	At uint64 `json:"at,omitempty"`
-	// Cards are digests of members' cards that are good although the CA that has signed them may be forgotten, sorted.
+	// Cards are the sorted digests of member certificates that stay valid even if their signing CA is forgotten.
 	MemberCerts []string `json:"cards,omitempty"`
-	// Heirs are certificates of CAs, each as the one before it has signed it (DER), oldest first.
+	// Heirs are cross-signed CA certificates (DER), each signed by its predecessor, oldest first.
 	CrossSignedChain [][]byte `json:"heirs,omitempty"`
 }
 
-// ErrNoAuthority says that the node has not the key of the CA that makes the cluster's certificates.
+// ErrNoAuthority means that the node lacks the key of the cluster's signing CA.
 var ErrNoAuthority = errors.New("this node does not have the key of the cluster's CA, because the CA was replaced while the node was away. Let it join again " +
 	"(on a member: clmgr add token NODE; see docs/security.md)")
 
-// ErrOtherCA says that a certificate names this cluster and was signed by a CA that is not trusted here. Anybody can make such a one.
+// ErrOtherCA means that a certificate names this cluster but was signed by an untrusted CA. Anyone can create such a
+// certificate.
 var ErrOtherCA = errors.New("it names this cluster, but this node does not trust the CA that signed it. Either the cluster's CA was replaced while one of the two nodes was away, and " +
 	"that node must join again (on a member: clmgr add token NODE), or somebody pretends to be a node")
 
@@ -73,7 +76,7 @@ func newTrusted(list []authority, terms Terms, turn uint64) *trusted {
 	return t
 }
 
-// trusts is whom this node trusts now: until a CA was replaced, the one by which it was made a member.
+// trusts returns the CAs that this node currently trusts. Until a CA is replaced, that is the one that admitted it.
 func (id *Identity) trusts() *trusted {
 	if t := id.trust.Load(); t != nil {
 		return t
@@ -81,7 +84,7 @@ func (id *Identity) trusts() *trusted {
 	return &trusted{list: []authority{{nameOfCA(id.ca.Raw), id.ca, id.caKey}}, roots: id.roots}
 }
 
-// signer is the CA that makes certificates.
+// signer returns the CA that signs certificates.
 func (id *Identity) signer() authority { return id.trusts().list[0] }
 
 func (t *trusted) find(name string) (authority, bool) {
@@ -102,7 +105,7 @@ func (id *Identity) HoldsCA(name string) bool {
 	return ok && name != ""
 }
 
-// CACertificates gives the certificates of the CAs of those names that this node holds, as PEM, each once.
+// CACertificates returns the certificates of the CAs of those names that this node holds, as PEM, each once.
 func (id *Identity) CACertificates(names ...string) string {
 	now, out, done := id.trusts(), "", map[string]bool{}
 	for _, name := range names {
@@ -114,13 +117,13 @@ func (id *Identity) CACertificates(names ...string) string {
 	return out
 }
 
-// SigningCA is the name of the CA with which this node makes certificates.
+// SigningCA returns the name of the CA with which this node signs certificates.
 func (id *Identity) SigningCA() string { return id.signer().name }
 
-// CardDigest is the SHA-256 of this node's card, in hexadecimal.
+// CardDigest returns the SHA-256 of this node's member certificate, in hexadecimal.
 func (id *Identity) MemberCertDigest() string { return nameOfCA(id.cert.Raw) }
 
-// TrustTurn counts the changes of whom this node trusts.
+// TrustTurn returns a counter that changes with the set of trusted CAs.
 func (id *Identity) TrustTurn() uint64 { return id.trusts().turn }
 
 // Trusts reports whether the certificate of a node was signed by a CA that is trusted now.
@@ -134,11 +137,12 @@ type NewCA struct {
 	Key []byte `json:"key"` // PKCS #8
 }
 
-// Name is that of the CA.
+// Name returns the CA's name.
 func (n *NewCA) Name() string { return nameOfCA(n.CA) }
 
-// NextCA makes another CA for this cluster. heir is its certificate as the CA in force signs it (DER), and former the name of that: by the
-// heir, who knows only the one in force finds out about the next. Nothing is stored.
+// NextCA creates a new CA for this cluster, without storing anything. heir is its certificate cross-signed by the
+// current CA (DER), and former is the current CA's name. The cross-signed certificate lets a client that trusts the old
+// CA verify the new one.
 func (id *Identity) NextCA() (next *NewCA, crossSigned []byte, former string, err error) {
 	ca, key, err := newCA(id.ClusterName, id.ClusterUUID)
 	if err != nil {
@@ -157,7 +161,7 @@ func (id *Identity) NextCA() (next *NewCA, crossSigned []byte, former string, er
 	return &NewCA{CA: ca.Raw, Key: der}, crossSigned, now.name, nil
 }
 
-// GiveCA is a CA that this node holds, for another member.
+// GiveCA exports a CA that this node holds, for another member.
 func (id *Identity) GiveCA(name string) (*NewCA, error) {
 	a, ok := id.trusts().find(name)
 	if !ok {
@@ -170,7 +174,7 @@ func (id *Identity) GiveCA(name string) (*NewCA, error) {
 	return &NewCA{CA: a.ca.Raw, Key: key}, nil
 }
 
-// TrustedAt is how far the log had been read when it made this node trust whom it does; 0: it never said.
+// TrustedAt returns the log index that established this node's current trust, or 0 if there is none.
 func (id *Identity) TrustedAt() uint64 { return id.trusts().terms.At }
 
 // TakeCA stores a CA's key and trusts the CA from now on, beside those that are trusted. The caller has checked that the log, read
@@ -213,7 +217,7 @@ func (a *authority) check() error {
 	return nil
 }
 
-// Follows reports whether this node does what the terms say.
+// Follows reports whether this node already complies with the terms.
 func (id *Identity) Follows(t Terms) bool {
 	next, err := id.following(t)
 	return err == nil && next == nil
@@ -231,7 +235,7 @@ func (id *Identity) Follow(t Terms) error {
 	return id.changeTrust(next)
 }
 
-// following is whom the terms let this node trust; nil: whom it does.
+// following returns the CAs that this node trusts under the terms, or nil if they are unchanged.
 func (id *Identity) following(t Terms) (*trusted, error) {
 	now := id.trusts()
 	if t.At < now.terms.At {
@@ -255,7 +259,7 @@ func (id *Identity) following(t Terms) (*trusted, error) {
 	return newTrusted(list, Terms{At: t.At, MemberCerts: t.MemberCerts, CrossSignedChain: t.CrossSignedChain}, now.turn+1), nil
 }
 
-// changeTrust stores it, and then goes by it.
+// changeTrust stores the new trust and then applies it.
 func (id *Identity) changeTrust(t *trusted) error {
 	var err error
 	if t.text, err = t.encode(); err != nil {
@@ -272,7 +276,7 @@ func (id *Identity) changeTrust(t *trusted) error {
 
 const pemTerms = "HOLDFAST TERMS"
 
-// encode gives the file's text: certificate and key of each CA, the one that signs first, and the terms.
+// encode returns the file's text: certificate and key of each CA, the one that signs first, and the terms.
 func (t *trusted) encode() ([]byte, error) {
 	var b bytes.Buffer
 	for _, a := range t.list {
@@ -326,8 +330,8 @@ func decodeTrusted(text []byte, turn uint64) (*trusted, error) {
 	}
 }
 
-// LookAgain reads the files that change again, which another process of the node keeps: whom this node trusts, what it shows, and the
-// members' keys.
+// LookAgain reloads the mutable files, which another process on the node maintains: the trusted CAs, the presented
+// certificate and the members' keys.
 func (id *Identity) LookAgain() error {
 	for _, f := range []struct {
 		name string
@@ -361,8 +365,8 @@ func (id *Identity) loadTrust() error {
 	return nil
 }
 
-// FollowNode makes an identity that As has made trust whom the node's own does, and gives it another certificate if another CA signs now, or
-// the node has another key: the one before will vouch for nobody any more.
+// FollowNode makes an identity created by As trust the same CAs as the node. It issues a new certificate if the signing
+// CA or the node's key has changed, because the old one can no longer vouch for anyone.
 func (id *Identity) FollowNode(node *Identity) error {
 	id.renew.Lock()
 	defer id.renew.Unlock()

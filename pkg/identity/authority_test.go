@@ -10,8 +10,8 @@ import (
 
 func everybody(string) bool { return true }
 
-// A cluster of two changes its CA as the log makes it do. At each step the two let each other in; at the end who has kept the old key is
-// refused, whatever he signs with it; and each step survives a restart.
+// A two-node cluster replaces its CA as the log directs. The nodes accept each other at every step, and every step
+// survives a restart. In the end, anything signed with the old key is refused.
 func TestCAIsReplaced(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")
@@ -73,7 +73,7 @@ func TestCAIsReplaced(t *testing.T) {
 		if err := id.Follow(terms[2]); err != nil || id.HoldsCA(former) || !id.Follows(terms[2]) {
 			t.Errorf("%s: %v, holds the old CA: %v", id.Node, err, id.HoldsCA(former))
 		}
-		// A log that is read again says what is over.
+		// A replayed log yields obsolete terms.
 		if err := id.Follow(terms[0]); err != nil || id.SigningCA() != next.Name() {
 			t.Errorf("%s goes back to what is over: %v", id.Node, err)
 		}
@@ -87,7 +87,8 @@ func TestCAIsReplaced(t *testing.T) {
 	if n1.Trusts(thief.shown().cert) || !n1.Trusts(n2.shown().cert) {
 		t.Error("an open connection of the thief's would stay, or one of a member's end")
 	}
-	// Things of the repository volume: what was sealed and signed before is good, and new cards of the old CA are not.
+	// On the repository volume, data sealed and signed earlier stays valid, but new member certificates from the old CA
+	// are refused.
 	if got, err := n2.Open(sealed); err != nil || string(got) != "secret" {
 		t.Errorf("what was sealed before: %q, %v", got, err)
 	}

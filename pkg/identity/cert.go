@@ -14,15 +14,15 @@ import (
 	"time"
 )
 
-// scheme is that of the URI in a node's certificate.
+// scheme is the URI scheme in a node's certificate.
 const scheme = "holdfast"
 
 // webName is in the certificate of every node. Programs like Prometheus check a host name and nothing else: with the cluster's CA, this one
 // says that a node of this cluster answers.
 const webName = "holdfast"
 
-// Certificates hold at any time that a clock may show, a clock without battery among them: no cluster stops because of a date.
-// RFC 5280 gives the end of 9999 as the form of "no expiration".
+// Certificates are valid at any time that a clock may show, even a clock without a battery, so that no cluster stops
+// because of a date. RFC 5280 defines the end of 9999 as "no expiration".
 var (
 	notBefore = time.Date(1970, 1, 1, 0, 0, 0, 0, time.UTC)
 	notAfter  = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
@@ -70,8 +70,8 @@ func newCA(clusterName, uuid string) (*x509.Certificate, *ecdsa.PrivateKey, erro
 	return c, key, nil
 }
 
-// sign makes the certificate by which the holder of the key is the named node of this cluster. Of two certificates of one name
-// that with the higher number is the later one (Number).
+// sign issues a certificate that identifies the key's holder as the named node of this cluster. Of two certificates
+// with the same name, the one with the higher number is newer (see Number).
 func (id *Identity) sign(pub *ecdsa.PublicKey, node string, number uint64) (*x509.Certificate, error) {
 	return id.signSince(pub, node, number, int64(min(number, outsideLog)))
 }
@@ -106,8 +106,8 @@ func (id *Identity) signSince(pub *ecdsa.PublicKey, node string, number uint64, 
 	return c, nil
 }
 
-// As makes an identity under which a process of this node speaks as a member that is no node, with a key of its own that is never
-// stored: the repository voter. Whoever holds the CA's key can do so (every member does).
+// As creates an identity with which a process on this node acts as a member that is not a node: the repository voter.
+// It has its own key, which is never stored. Any holder of the CA's key, and so every member, can do this.
 func (id *Identity) As(name, raftID string) (*Identity, error) {
 	if err := CheckName("member", name); err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (id *Identity) As(name, raftID string) (*Identity, error) {
 	return other, nil
 }
 
-// clone is the identity as it was made, stored nowhere.
+// clone returns an unstored copy of the identity as it was created.
 func (id *Identity) clone() *Identity {
 	c := &Identity{ClusterName: id.ClusterName, ClusterUUID: id.ClusterUUID, Node: id.Node, RaftID: id.RaftID, gossipKey: id.gossipKey,
 		ca: id.ca, caKey: id.caKey, cert: id.cert, key: id.key, roots: id.roots}
@@ -133,9 +133,9 @@ func (id *Identity) clone() *Identity {
 	return c
 }
 
-// SignCSR makes the certificate (DER) for the key in a certificate request (DER). Only the key is taken from the request,
-// which proves by its signature that the asker has it; the name is the caller's, who has checked the token. Listed is the entry by which
-// the log lists the key: this node's word for it counts where the log is older than that.
+// SignCSR issues a certificate (DER) for the key in a certificate request (DER). Only the key is taken from the
+// request, whose signature proves possession; the name comes from the caller, which has checked the token. listed is
+// the log entry that lists the key. This node's voucher counts only on members whose log is older than that.
 func (id *Identity) SignCSR(csr []byte, node string, number, listed uint64) ([]byte, error) {
 	if err := CheckName("node", node); err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func (id *Identity) SignCSR(csr []byte, node string, number, listed uint64) ([]b
 	return c.Raw, nil
 }
 
-// requestKey is the key in a certificate request, which is of the one kind that we use.
+// requestKey returns the key in a certificate request, which is of the one kind that we use.
 func requestKey(r *x509.CertificateRequest) (*ecdsa.PublicKey, error) {
 	pub, ok := r.PublicKey.(*ecdsa.PublicKey)
 	if !ok || pub.Curve != elliptic.P256() {

@@ -16,21 +16,22 @@ import (
 	"time"
 )
 
-// Clients are not nodes: administrators' workstations, and programs. Their certificates are of another kind than a node's in two ways,
-// each of which keeps the one from being taken for the other: the URI has a scheme of its own, and the certificate serves a client only
-// (a node's serves both ends). A node's certificate opens nothing at the clients' door, and a client's opens nothing else.
+// Clients are administrators' workstations and programs, not nodes. Their certificates differ from a node's in two
+// ways, each enough to prevent confusion: the URI has its own scheme, and the certificate is valid for client
+// authentication only (a node's is valid for both ends). The client listener rejects node certificates, and nothing
+// else accepts client certificates.
 
-// clientScheme is that of the URI in a client's certificate: holdfast-client://<cluster uuid>/<name>.
+// clientScheme is the URI scheme in a client's certificate: holdfast-client://<cluster uuid>/<name>.
 const clientScheme = "holdfast-client"
 
 var (
-	// ErrOtherKind says that a certificate of this cluster was shown where another kind is asked for.
+	// ErrOtherKind means that a certificate of this cluster was shown where another kind is asked for.
 	ErrOtherKind = errors.New("the certificate belongs to this cluster but is of another kind: nodes cannot use a client's, and clients cannot use a node's")
-	// ErrClientVoid says that a client's certificate is not, or no longer, one of those that the cluster has let in.
+	// ErrClientVoid means that a client's certificate is not, or no longer, one of those that the cluster has let in.
 	ErrClientVoid = errors.New("the client's certificate is void, because it was deleted or has expired. Ask an administrator for a new one (clmgr add client)")
 )
 
-// A Client is what a client's certificate says.
+// A Client holds the contents of a client certificate.
 type Client struct {
 	Name    string
 	Number  uint64
@@ -67,8 +68,8 @@ func keyDigest(pub any) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-// SignClient makes a client's certificate for the key in a certificate request (DER). Only the key is taken from the request. The role is
-// in the certificate for people to read; what counts is the log's.
+// SignClient issues a client certificate for the key in a certificate request (DER). Only the key is taken from the
+// request. The role in the certificate is informational; the role in the log is authoritative.
 func (id *Identity) SignClient(csr []byte, name, role string, number uint64, expires time.Time) (*x509.Certificate, error) {
 	if err := CheckName("client", name); err != nil {
 		return nil, err
@@ -96,16 +97,17 @@ func (id *Identity) SignClient(csr []byte, name, role string, number uint64, exp
 	return x509.ParseCertificate(der)
 }
 
-// EncodeCertificate gives a certificate as PEM.
+// EncodeCertificate returns a certificate as PEM.
 func EncodeCertificate(c *x509.Certificate) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: c.Raw}))
 }
 
-// ClientDoorTLS is the configuration of the door for clients: TLS 1.3, and a client's certificate of this cluster that passes the good
-// function, which is called at each handshake by any goroutine. The caller sets NextProtos.
+// ClientDoorTLS returns the configuration of the client listener: TLS 1.3, with a client certificate of this cluster
+// that good accepts. good is called at each handshake, possibly concurrently. The caller sets NextProtos.
 //
-// A certificate that a forgotten CA has signed is let in if it passes. It is the client's key that counts, which the handshake proves and
-// the log lists; a CA's signature opens nothing here by itself. So clients go on when the CA is replaced, and its thief makes none.
+// A certificate signed by a forgotten CA is admitted if good accepts it. Access depends on the client's key, which the
+// handshake proves and the log lists; a CA's signature alone grants nothing. So clients keep working when the CA is
+// replaced, and a stolen CA key cannot create clients.
 func (id *Identity) ClientDoorTLS(good func(Client) error) *tls.Config {
 	c := id.base()
 	c.ClientAuth = tls.RequireAnyClientCert // verified below
@@ -113,7 +115,7 @@ func (id *Identity) ClientDoorTLS(good func(Client) error) *tls.Config {
 	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		cert, err := show(hello)
 		if err == nil {
-			// A client may know only a CA that was replaced since: by these it finds out about the one in force.
+			// These let a client that knows only a replaced CA verify the current one.
 			cert.Certificate = append(cert.Certificate, id.trusts().terms.CrossSignedChain...)
 		}
 		return cert, err
@@ -141,14 +143,14 @@ func (id *Identity) verifyClient(cs tls.ConnectionState) (Client, error) {
 		return Client{}, errors.New("there is none")
 	}
 	cert := cs.PeerCertificates[0]
-	// First whether it is ours, at a time when it was good: that it has expired means something only then.
+	// First check that the certificate is ours, at a time when it was valid. Only then is its expiry meaningful.
 	if err := verifyChainAt(cert, id.trusts().roots, x509.ExtKeyUsageClientAuth, cert.NotAfter); err != nil {
 		return Client{}, err
 	}
 	return id.readClient(cs)
 }
 
-// readClient reads whom a certificate names, whoever has signed it.
+// readClient returns the client that a certificate names, regardless of who signed it.
 func (id *Identity) readClient(cs tls.ConnectionState) (Client, error) {
 	cert := cs.PeerCertificates[0]
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != clientScheme {
@@ -164,7 +166,8 @@ func (id *Identity) readClient(cs tls.ConnectionState) (Client, error) {
 	return client, err
 }
 
-// ClientOf is the client at the other end of a connection that was made under ClientDoorTLS, which has verified it.
+// ClientOf returns the client at the other end of a connection that was made under ClientDoorTLS, which has verified
+// it.
 func ClientOf(cs tls.ConnectionState) (Client, error) {
 	if len(cs.PeerCertificates) == 0 {
 		return Client{}, errors.New("there is no certificate")

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// A client's certificate says who it is and nothing that its request wanted; it is no node's, and a node's is no client's.
+// A client certificate names its holder and ignores anything else in the request. Client and node certificates are not
+// interchangeable.
 func TestClientCertificates(t *testing.T) {
 	id, err := NewCluster(filepath.Join(t.TempDir(), "id"), "demo", "node1")
 	if err != nil {

@@ -72,7 +72,7 @@ func writeDir(dir string, files []file) (err error) {
 	return durable.SyncDir(parent)
 }
 
-// removeLeftovers removes what attempts that were killed have left: they hold keys that nobody will use.
+// removeLeftovers removes the directories left by killed attempts, which hold keys that will never be used.
 func removeLeftovers(parent, prefix string) {
 	entries, err := os.ReadDir(parent)
 	if err != nil {

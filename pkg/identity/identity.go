@@ -19,8 +19,8 @@ import (
 // GossipKeySize is the size of the gossip key in bytes (AES-256).
 const GossipKeySize = 32
 
-// An Identity is one node's membership in one cluster. Any goroutine may use it. It is read-only after it was made, but for the
-// certificate that is shown to other nodes, which Renew replaces.
+// An Identity is one node's membership in one cluster. It is safe for concurrent use. It is read-only after creation,
+// except for the certificate presented to other nodes, which Renew replaces.
 type Identity struct {
 	ClusterName string
 	ClusterUUID string
@@ -32,17 +32,17 @@ type Identity struct {
 	gossipKey []byte
 	ca        *x509.Certificate
 	caKey     *ecdsa.PrivateKey
-	// With which the node was made a member. Its card is this, for ever: what is sealed for the node on the repository volume
-	// would be lost with the key.
+	// The credentials with which the node became a member. They remain its member certificate for ever, because secrets
+	// sealed for the node on the repository volume would be lost with the key.
 	cert  *x509.Certificate
 	key   *ecdsa.PrivateKey
 	roots *x509.CertPool
 
-	dir     string // where it is stored; empty: nowhere
+	dir     string // empty if not stored
 	renew   sync.Mutex
-	current atomic.Pointer[pair]    // nil: cert and key
-	trust   atomic.Pointer[trusted] // nil: ca alone
-	ring    atomic.Pointer[Keyring] // nil: the log lists no keys yet
+	current atomic.Pointer[pair]    // if nil, cert and key apply
+	trust   atomic.Pointer[trusted] // if nil, only ca is trusted
+	ring    atomic.Pointer[Keyring] // nil until the log lists keys
 }
 
 // A pair is a certificate with its key.
@@ -51,7 +51,7 @@ type pair struct {
 	key  *ecdsa.PrivateKey
 }
 
-// shown is what this node shows to others.
+// shown returns the certificate and key that this node presents.
 func (id *Identity) shown() *pair {
 	if p := id.current.Load(); p != nil {
 		return p
@@ -59,23 +59,23 @@ func (id *Identity) shown() *pair {
 	return &pair{id.cert, id.key}
 }
 
-// ErrExists says that the directory already holds an identity. A node belongs to one cluster; to leave it, the directory is
-// removed by hand.
+// ErrExists means that the directory already holds an identity. A node belongs to one cluster; to leave it, the
+// directory is removed by hand.
 var ErrExists = errors.New("the directory already holds an identity")
 
-// ErrNone says that the directory holds no identity: the node was never made a member.
+// ErrNone means that the directory holds no identity: the node was never made a member.
 var ErrNone = errors.New("this node does not belong to a cluster yet: create one (clmgr add cluster), or join one with a token (clmgr join cluster)")
 
 // A Fingerprint is the SHA-256 of a CA certificate's DER encoding.
 type Fingerprint [sha256.Size]byte
 
-// String gives the fingerprint in hexadecimal.
+// String returns the fingerprint in hexadecimal.
 func (f Fingerprint) String() string { return hex.EncodeToString(f[:]) }
 
-// CAFingerprint is what a joining node pins.
+// CAFingerprint returns the fingerprint that a joining node pins.
 func (id *Identity) CAFingerprint() Fingerprint { return sha256.Sum256(id.signer().ca.Raw) }
 
-// Certificates are the node's own, as it shows it, and the CA's. They are shared and must not be changed.
+// Certificates returns the certificate that the node presents, and the CA's. They are shared and must not be modified.
 func (id *Identity) Certificates() (node, ca *x509.Certificate) {
 	return id.shown().cert, id.signer().ca
 }
@@ -83,8 +83,9 @@ func (id *Identity) Certificates() (node, ca *x509.Certificate) {
 // GossipKey returns a copy of the cluster's gossip key, GossipKeySize bytes.
 func (id *Identity) GossipKey() []byte { return bytes.Clone(id.gossipKey) }
 
-// NewCluster makes a cluster of its own with a new CA, and this node as its first member, in the directory dir, which must
-// not exist or be empty. Names are up to 64 letters, digits, dots, hyphens and underscores, and begin with a letter or digit.
+// NewCluster creates a cluster of its own with a new CA, and this node as its first member, in the directory dir, which
+// must not exist or be empty. Names are up to 64 letters, digits, dots, hyphens and underscores, and begin with a
+// letter or digit.
 func NewCluster(dir, clusterName, nodeName string) (*Identity, error) {
 	if err := CheckName("cluster", clusterName); err != nil {
 		return nil, err
@@ -113,7 +114,7 @@ func NewCluster(dir, clusterName, nodeName string) (*Identity, error) {
 	return id, id.store(dir)
 }
 
-// NewRaftID makes a new server id for a node. Ids are never used twice, not even for the same node.
+// NewRaftID creates a new server id for a node. Ids are never used twice, not even for the same node.
 func NewRaftID(node string) string {
 	var b [4]byte
 	rand.Read(b[:])
@@ -148,7 +149,7 @@ func checkUUID(uuid string) error {
 	return fmt.Errorf("cluster uuid %.40q is not a UUID", uuid)
 }
 
-// finish fills what is computed from the rest.
+// finish fills in the derived fields.
 func (id *Identity) finish() {
 	id.roots = x509.NewCertPool()
 	id.roots.AddCert(id.ca)

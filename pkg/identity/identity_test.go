@@ -305,7 +305,7 @@ func TestSignCSRRefuses(t *testing.T) {
 	if _, err := id.SignCSR(good, "../n2", 0, 0); err == nil {
 		t.Error("signed a bad name")
 	}
-	// What the request asks for besides its key is not given.
+	// Everything in the request except the key is ignored.
 	asking, _ := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{
 		URIs: []*url.URL{{Scheme: scheme, Host: id.ClusterUUID, Path: "/n1"}}, DNSNames: []string{"example.com"}}, k)
 	der, err := id.SignCSR(asking, "n2", 0, 0)

@@ -28,11 +28,11 @@ type Token struct {
 	ClusterUUID   string
 	CAFingerprint Fingerprint
 	Addresses     []string // of members, host:port, to ask in this order
-	Node          string   // whom it invites
+	Node          string   // the invited node
 	Secret        [32]byte
 }
 
-// tokenPrefix tells what the text is, and its version.
+// tokenPrefix identifies a token and its version.
 const tokenPrefix = "holdfast-join-1."
 
 const maxToken = 8 << 10
@@ -54,15 +54,15 @@ func NewToken(clusterName, uuid string, caFingerprint Fingerprint, addresses []s
 	return t.Text(), HashSecret(t.Secret[:])
 }
 
-// Text is the token as one line.
+// Text returns the token as one line.
 func (t *Token) Text() string {
 	// Strings and bytes always encode.
 	body, _ := json.Marshal(tokenBody{t.ClusterName, t.ClusterUUID, t.CAFingerprint[:], t.Addresses, t.Node, t.Secret[:]})
-	// The checksum tells a bad copy from a refused token.
+	// The checksum distinguishes a miscopied token from a refused one.
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(crcTable.append(body))
 }
 
-// HashSecret is the hash under which a token is stored.
+// HashSecret returns the hash under which a token is stored.
 func HashSecret(secret []byte) [32]byte { return sha256.Sum256(secret) }
 
 // ParseToken reads a token's text. Blanks and line breaks, as terminals add them, are ignored. Its errors never quote the
@@ -124,10 +124,10 @@ type JoinRequest struct {
 	CSR    []byte `json:"csr"` // DER
 }
 
-// Key is the digest of the newcomer's key, for the log to list.
+// Key returns the digest of the newcomer's key, for the log to list.
 func (r *JoinRequest) Key() (string, error) { return ReadClientRequest(r.CSR) }
 
-// Hash is the hash of the request's secret, to be looked up in the cluster's open tokens.
+// Hash returns the hash of the request's secret, to be looked up in the cluster's open tokens.
 func (r *JoinRequest) Hash() [32]byte { return HashSecret(r.Secret) }
 
 // A JoinReply makes the asker a member. It holds the CA's key, so that the new member can admit others.
@@ -140,13 +140,13 @@ type JoinReply struct {
 	GossipKey   []byte              `json:"gossip_key"`
 	RaftID      string              `json:"raft_id"`
 	Members     map[string][]string `json:"members"`              // node -> addresses, host:port, in order of preference
-	Timings     json.RawMessage     `json:"timings,omitempty"`    // with which the newcomer opens its log; nothing to this package
+	Timings     json.RawMessage     `json:"timings,omitempty"`    // for opening the newcomer's log; opaque to this package
 	Epoch       uint64              `json:"epoch,omitempty"`      // of the cluster, which the newcomer's links must speak; 0 is the first
-	TrustedAt   uint64              `json:"trusted_at,omitempty"` // the entry by which it was let in: what the log says of CAs before that is over
-	Keys        *Keyring            `json:"keys,omitempty"`       // of the members, for as long as the newcomer has not the log
+	TrustedAt   uint64              `json:"trusted_at,omitempty"` // the entry that admitted it; earlier CA entries are obsolete
+	Keys        *Keyring            `json:"keys,omitempty"`       // the members' keys, until the newcomer has the log
 }
 
-// DecodeJoinRequest reads a request from the wire. Size is the caller's to bound.
+// DecodeJoinRequest parses a request from the wire. The caller must limit its size.
 func DecodeJoinRequest(b []byte) (*JoinRequest, error) {
 	var r JoinRequest
 	if err := json.Unmarshal(b, &r); err != nil {
@@ -158,8 +158,8 @@ func DecodeJoinRequest(b []byte) (*JoinRequest, error) {
 	return &r, nil
 }
 
-// Admit makes the reply to a request whose token and name the caller has checked, and taken, against the cluster's state. number
-// is that of the newcomer's certificate, and listed the entry by which the log lists its key.
+// Admit builds the reply to a request whose token and name the caller has checked and claimed in the cluster's state.
+// number is the number of the newcomer's certificate, and listed is the log entry that lists its key.
 func (id *Identity) Admit(r *JoinRequest, raftID string, number, listed uint64, members map[string][]string) (*JoinReply, error) {
 	cert, err := id.SignCSR(r.CSR, r.Node, number, listed)
 	if err != nil {
@@ -182,7 +182,7 @@ type Joining struct {
 	csr   []byte
 }
 
-// Join begins: it makes the node's key. dir must not exist or be empty.
+// Join starts a join by generating the node's key. dir must not exist or must be empty.
 func Join(dir string, t *Token) (*Joining, error) {
 	if err := vacant(dir); err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func Join(dir string, t *Token) (*Joining, error) {
 	return &Joining{dir: dir, token: t, key: key, csr: csr}, nil
 }
 
-// Request is what the node sends.
+// Request returns the request for the node to send.
 func (j *Joining) Request() *JoinRequest {
 	return &JoinRequest{Secret: bytes.Clone(j.token.Secret[:]), Node: j.token.Node, CSR: j.csr}
 }

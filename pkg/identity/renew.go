@@ -27,8 +27,8 @@ func subject(node string, number uint64) pkix.Name {
 	return s
 }
 
-// Number is the number of a certificate: of two of one name the later has the higher one. Certificates of older versions and the
-// founder's first have 0. It counts for a certificate that was verified.
+// Number returns a certificate's number. Of two certificates with the same name, the newer has the higher number. Those
+// from older versions, and the founder's first, have 0. The result is meaningful only for a verified certificate.
 func Number(c *x509.Certificate) uint64 {
 	n, err := strconv.ParseUint(c.Subject.SerialNumber, 10, 64)
 	if err != nil {
@@ -37,12 +37,12 @@ func Number(c *x509.Certificate) uint64 {
 	return n
 }
 
-// Number is that of the certificate which this node shows.
+// Number returns the number of the certificate that this node presents.
 func (id *Identity) Number() uint64 { return Number(id.shown().cert) }
 
-// Renew makes this node a new key and a certificate of this number, stores both, and shows it from the next handshake on. The one
-// before is good for as long as the other nodes take it. A number that is not higher changes nothing. After an error, and after a
-// crash at any point, the node has the one or the other certificate, whole.
+// Renew generates a new key and a certificate with this number, stores both, and presents them from the next handshake
+// on. The previous certificate works for as long as the other nodes accept it. Renew does nothing unless the number is
+// higher. After an error or a crash at any point, the node has either certificate intact.
 func (id *Identity) Renew(number uint64) error {
 	id.renew.Lock()
 	defer id.renew.Unlock()
@@ -111,10 +111,11 @@ func (id *Identity) takeShown(cert *x509.Certificate, key *ecdsa.PrivateKey) err
 	return nil
 }
 
-// GossipKeyNumber is the gossip key of that number, GossipKeySize bytes, made from the key of the CA of that name (empty: the one that signs). Key 0 is the one that the cluster was founded with; every
-// other is made from the CA's key, which every member holds and nobody else: so the log need only say which numbers are good, no
-// key ever travels, and a node that was away knows the newest as soon as it knows the log. It is no weaker than a random key given
-// out over the links: whoever holds the CA's key can be any member there and ask for it.
+// GossipKeyNumber returns the gossip key with that number (GossipKeySize bytes), derived from the key of the named CA,
+// or of the signing CA if ca is empty. Key 0 is the cluster's original key. All others derive from the CA's key, which
+// only members hold. So the log need only list the valid numbers, no key is ever transmitted, and a returning node
+// knows the newest key as soon as it has the log. This is no weaker than distributing a random key over the links,
+// because any holder of the CA's key could pose as a member and ask for it.
 func (id *Identity) GossipKeyNumber(number uint64, ca string) ([]byte, error) {
 	if number == 0 {
 		return id.GossipKey(), nil

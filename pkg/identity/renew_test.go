@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A renewed certificate is shown from the next handshake on, has another key and the number, is there after a restart, and leaves the
-// card, with which things are sealed for the node, as it was.
+// A renewed certificate has a new key and the given number, is presented from the next handshake on, and survives a
+// restart. The member certificate, used to seal secrets for the node, is unchanged.
 func TestRenew(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")

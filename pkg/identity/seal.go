@@ -14,8 +14,8 @@ import (
 	"slices"
 )
 
-// Card is what other members need to know of this node to seal a secret for it and to check its signatures: its certificate. The
-// caller must not change it.
+// Card returns this node's member certificate, which other members use to seal secrets for it and to verify its
+// signatures. The caller must not modify it.
 func (id *Identity) MemberCert() []byte { return id.cert.Raw }
 
 // Sign signs a message as this node. Use a distinct message prefix for each purpose.
@@ -24,7 +24,8 @@ func (id *Identity) Sign(message []byte) ([]byte, error) {
 	return ecdsa.SignASN1(rand.Reader, id.key, sum[:])
 }
 
-// Verify checks that the card is the named node's, of this cluster, and that the signature is its.
+// Verify checks that card is the member certificate of the named node of this cluster, and that the signature matches
+// it.
 func (id *Identity) Verify(node string, memberCert, message, signature []byte) error {
 	key, name, err := id.readMemberCert(memberCert)
 	if err != nil {
@@ -63,7 +64,7 @@ func (id *Identity) readMemberCert(memberCert []byte) (*ecdsa.PublicKey, string,
 // sealWords separates the keys made here from any others of the same node keys.
 const sealWords = "holdfast sealed secret"
 
-// pointSize is that of an uncompressed point of P-256.
+// pointSize is the size of an uncompressed P-256 point.
 const pointSize = 65
 
 // sealer makes the cipher from what the two sides share. The key is used once, so its nonce is all zeros.
@@ -79,8 +80,8 @@ func sealer(shared, ephemeral, recipient []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// Seal encrypts a short secret so that only the owner of the card can open it: a new P-256 key, ECDH with the card's, HKDF-SHA256,
-// AES-256-GCM. It does not say who sealed.
+// Seal encrypts a short secret so that only the owner of the member certificate can open it. It uses a new P-256 key,
+// ECDH with the certificate's key, HKDF-SHA256 and AES-256-GCM. It does not authenticate the sender.
 func (id *Identity) Seal(memberCert, secret []byte) ([]byte, error) {
 	public, _, err := id.readMemberCert(memberCert)
 	if err != nil {
@@ -106,7 +107,7 @@ func (id *Identity) Seal(memberCert, secret []byte) ([]byte, error) {
 	return aead.Seal(point, make([]byte, aead.NonceSize()), secret, nil), nil
 }
 
-// Open opens what was sealed for this node.
+// Open decrypts a secret that was sealed for this node.
 func (id *Identity) Open(sealed []byte) ([]byte, error) {
 	if len(sealed) < pointSize {
 		return nil, errors.New("the sealed secret is too short")

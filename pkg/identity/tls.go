@@ -8,16 +8,17 @@ import (
 	"fmt"
 )
 
-// ErrNotMember says that a peer proved to be a node of this cluster which is no member (any more).
+// ErrNotMember means that a peer has a certificate of this cluster but is not, or no longer, a member.
 var ErrNotMember = errors.New("the node is not a member of the cluster")
 
-// ErrRevoked says that a peer showed a certificate that is void: the node has a newer one, or was removed since it was made.
+// ErrRevoked means that a peer showed a certificate that is void: the node has a newer one, or was removed since it was
+// made.
 var ErrRevoked = errors.New("its certificate is void, because the node has a newer key or was removed from the cluster. To let it in again, " +
 	"make a token (clmgr add token) and let the node join again")
 
-// ServerTLS is the configuration of a listener that serves members only: TLS 1.3, and a client certificate of this cluster
-// whose node passes the members function. The function is called at each handshake, by any goroutine. The caller sets
-// NextProtos.
+// ServerTLS returns the configuration of a listener that serves members only: TLS 1.3, and a client certificate of this
+// cluster whose node passes the members function. The function is called at each handshake, by any goroutine. The
+// caller sets NextProtos.
 func (id *Identity) ServerTLS(members func(node string) bool) *tls.Config {
 	c := id.base()
 	c.ClientAuth = tls.RequireAnyClientCert // verified below, against the cluster and not against a host name
@@ -34,16 +35,16 @@ func (id *Identity) ServerTLS(members func(node string) bool) *tls.Config {
 	return c
 }
 
-// JoinServerTLS is the configuration under which a node that has no certificate yet may ask to be admitted. The caller sets
-// NextProtos, and serves nothing but that one request on such a connection.
+// JoinServerTLS returns the configuration under which a node that has no certificate yet may ask to be admitted. The
+// caller sets NextProtos, and serves nothing but that one request on such a connection.
 func (id *Identity) JoinServerTLS() *tls.Config {
 	c := id.base()
 	c.ClientAuth = tls.NoClientCert
 	return c
 }
 
-// ClientTLS is the configuration for connecting to the named node of this cluster; whoever answers at the address must prove
-// to be that node. The caller sets NextProtos.
+// ClientTLS returns the configuration for connecting to the named node of this cluster; whoever answers at the address
+// must prove to be that node. The caller sets NextProtos.
 func (id *Identity) ClientTLS(node string) *tls.Config {
 	c := id.base()
 	// Verification by host name is replaced by that of the cluster and node name.
@@ -87,7 +88,7 @@ func (id *Identity) verifyPeer(cs tls.ConnectionState, use x509.ExtKeyUsage) (st
 	return id.verify(cs.PeerCertificates[0], use)
 }
 
-// PeerNumber is the number of the certificate of the node at the other end of such a connection.
+// PeerNumber returns the number of the certificate of the node at the other end of such a connection.
 func PeerNumber(cs tls.ConnectionState) uint64 {
 	if len(cs.PeerCertificates) == 0 {
 		return 0
@@ -95,8 +96,8 @@ func PeerNumber(cs tls.ConnectionState) uint64 {
 	return Number(cs.PeerCertificates[0])
 }
 
-// PeerNode is the name of the node at the other end of a connection that was made under ServerTLS or ClientTLS, which have
-// verified it.
+// PeerNode returns the name of the node at the other end of a connection that was made under ServerTLS or ClientTLS,
+// which have verified it.
 func PeerNode(cs tls.ConnectionState) (string, error) {
 	if !cs.HandshakeComplete || len(cs.PeerCertificates) == 0 {
 		return "", errors.New("the connection has no verified peer")
@@ -105,8 +106,9 @@ func PeerNode(cs tls.ConnectionState) (string, error) {
 	return node, err
 }
 
-// VerifyServerByFingerprint is the configuration for a node that joins: whoever answers must hold a node certificate of the
-// token's cluster under the CA that the token pins. The caller sets NextProtos. The secret may be sent on such a connection.
+// VerifyServerByFingerprint returns the configuration for a node that joins: whoever answers must hold a node
+// certificate of the token's cluster under the CA that the token pins. The caller sets NextProtos. The secret may be
+// sent on such a connection.
 func VerifyServerByFingerprint(t *Token) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
@@ -146,8 +148,8 @@ func (t *Token) verifyServer(cs tls.ConnectionState) error {
 		"or its CA was replaced since (then make a new token), or somebody intercepts the connection", t.CAFingerprint)
 }
 
-// NodeOf is the node that the other end's certificate names. It proves nothing by itself: it is for checks that come after
-// those of ServerTLS and ClientTLS.
+// NodeOf returns the node that the other end's certificate names. It proves nothing by itself: it is for checks that
+// come after those of ServerTLS and ClientTLS.
 func NodeOf(cs tls.ConnectionState) (string, error) {
 	if len(cs.PeerCertificates) == 0 {
 		return "", errors.New("there is no certificate")

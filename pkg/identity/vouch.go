@@ -24,24 +24,24 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// Every member holds the CA's key, and so does each copy of a member's disk. So the CA's signature is not enough to be a node: the log lists
-// the digest of each member's key, and a certificate is good if its key is listed, or if a listed key vouches for it
-// (docs/design/0013-keys-of-members.md).
+// Every member holds the CA's key, and so does every copy of a member's disk. The CA's signature is therefore not
+// enough to identify a node. The log lists the digest of each member's key, and a certificate is valid if its key is
+// listed or a listed key vouches for it (docs/design/0013-keys-of-members.md).
 //
-// A certificate carries its vouchers: the key that the node had before has signed the new one, and the leader's has signed that of a
-// newcomer, each with the vouchers of its own. So a node that was away while others renewed their keys or joined knows them
-// all the same, by a key that it knows.
+// A certificate carries its vouchers: a node's previous key signs its new one, and the leader's key signs a newcomer's,
+// each with its own vouchers. So a node that was away while others renewed their keys or joined still recognises them
+// through a key that it knows.
 //
-// A word for a newcomer counts only where the log is older than it: the log that has the admission lists the key, or it is void. Without this
-// a removed node would be let in for ever by the word of the leader that once let it in. A word for one's own next key always counts, because
-// a key that was replaced is listed no more.
+// A voucher for a newcomer counts only where the log is older than the voucher; a log that contains the admission lists
+// the key, or else the key is void. Otherwise the voucher of the leader that once admitted a removed node would let it
+// in for ever. A voucher for a node's own next key always counts, because a replaced key is no longer listed.
 
-// A Keyring is what the log says of the members' keys. It is never changed once made. Nil, or without keys: the CA's signature counts alone,
-// as in a cluster with daemons that list no keys.
+// A Keyring holds the members' keys according to the log. It is immutable. If it is nil or has no keys, the CA's
+// signature alone suffices, as in a cluster whose daemons list no keys.
 type Keyring struct {
-	At   uint64            `json:"at"`             // how far the log was read when it said so
+	At   uint64            `json:"at"`             // log index at which it was read
 	Keys map[string]string `json:"keys"`           // by node: the SHA-256 of its public key, in hexadecimal
-	Open []string          `json:"open,omitempty"` // members that have not told their keys yet; the CA's signature counts alone for them
+	Open []string          `json:"open,omitempty"` // members that have not announced keys yet; the CA's signature suffices for them
 }
 
 // knows reports whether the key is one of the node's.
@@ -53,16 +53,17 @@ func (k *Keyring) equal(other *Keyring) bool {
 	return k.At == other.At && maps.Equal(k.Keys, other.Keys) && slices.Equal(k.Open, other.Open)
 }
 
-// A voucher is the word of a node's key that another key is a node's.
+// A voucher is a statement, signed with a node's key, that another key belongs to a node.
 type voucher struct {
 	Number    int64  // of the certificate for which it vouches
-	Node      string `asn1:"utf8"` // who vouches
+	Node      string `asn1:"utf8"` // the vouching node
 	Key       []byte // with which key: an uncompressed point of P-256
 	Signature []byte
 }
 
 const (
-	// maxVouchers bounds a certificate. A node that was away while all others renewed their keys more often knows nobody any more, and joins anew.
+	// maxVouchers limits the size of a certificate. A node that was away while all others renewed their keys more often
+	// than this recognises nobody, and must join again.
 	maxVouchers = 32
 	// vouchWords separates these signatures from any others of the same keys.
 	vouchWords = "holdfast key of a node"
@@ -73,7 +74,7 @@ const (
 // vouchersID marks the extension of a certificate. The arc 2.25 is for everybody's own numbers; this one reads HOLD.
 var vouchersID = asn1.ObjectIdentifier{2, 25, 0x484f4c44}
 
-// vouched is what is signed: whose key it is, in which cluster, since when.
+// vouched returns the signed message: the key, its owner, the cluster and the number from which it applies.
 func vouched(uuid, node string, number int64, key []byte) []byte {
 	sum := sha256.Sum256([]byte(strings.Join([]string{vouchWords, uuid, node, strconv.FormatInt(number, 10), string(key)}, "\x00")))
 	return sum[:]
@@ -126,8 +127,8 @@ func (by *pair) vouchesFor(c *x509.Certificate) bool {
 	return err == nil && len(list) > 0 && bytes.Equal(list[0].Key, own)
 }
 
-// CheckKey reports whether the key of a certificate is the named node's by what the log says, as far as this node knows it. The caller has
-// checked the certificate itself. The error is ErrRevoked.
+// CheckKey returns ErrRevoked unless the certificate's key belongs to the named node, according to this node's view of
+// the log. The caller must have verified the certificate itself.
 func (id *Identity) CheckKey(node string, c *x509.Certificate) error {
 	ring := id.Keyring()
 	if ring == nil || len(ring.Keys) == 0 {
@@ -158,18 +159,19 @@ func (id *Identity) CheckKey(node string, c *x509.Certificate) error {
 	return ErrRevoked
 }
 
-// KeyDigest is the digest of the key that this node shows, as the log lists it.
+// KeyDigest returns the digest of the key that this node shows, as the log lists it.
 func (id *Identity) KeyDigest() string {
 	digest, _ := keyDigest(id.shown().cert.PublicKey) // a certificate's own key can be encoded
 	return digest
 }
 
-// Keyring is what this node goes by.
+// Keyring returns the keyring in use.
 func (id *Identity) Keyring() *Keyring { return id.ring.Load() }
 
-// FollowKeys makes this node go by a keyring, unless it goes by a newer one: a log that is read again after a start tells of keys that are
-// void by now. The same keys read at a later entry are news, too: a node that was admitted and removed in between is void by them. store
-// writes the keyring, for the next start; it may be called by another goroutine and is nil if nothing changes.
+// FollowKeys adopts a keyring unless the current one is newer, because a log replayed after a start mentions keys that
+// are now void. The same keys at a later entry also count as a change, because they void a node that was admitted and
+// removed in between. store persists the keyring for the next start. It may be called from another goroutine, and is
+// nil if nothing changed.
 func (id *Identity) FollowKeys(k *Keyring) (store func() error) {
 	for {
 		now := id.ring.Load()
@@ -199,7 +201,7 @@ func (id *Identity) storeKeys() error {
 	return nil
 }
 
-// loadKeys reads what was stored, if anything was.
+// loadKeys reads the stored keyring, if there is one.
 func (id *Identity) loadKeys() error {
 	path := filepath.Join(id.dir, fileKeys)
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
@@ -210,7 +212,7 @@ func (id *Identity) loadKeys() error {
 		return err
 	}
 	k := &Keyring{}
-	if err := json.Unmarshal(text, k); err == nil { // else the log tells it again: a damaged file keeps no node out
+	if err := json.Unmarshal(text, k); err == nil { // ignore a damaged file; the log supplies the keys again
 		id.FollowKeys(k)
 	}
 	return nil

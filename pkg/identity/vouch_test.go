@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// ringOf is what the log says of these nodes' keys.
+// ringOf returns the keyring that the log would hold for these nodes.
 func ringOf(at uint64, ids ...*Identity) *Keyring {
 	k := &Keyring{At: at, Keys: map[string]string{}}
 	for _, id := range ids {
@@ -15,7 +15,7 @@ func ringOf(at uint64, ids ...*Identity) *Keyring {
 	return k
 }
 
-// follow makes the nodes go by a keyring, and stores it.
+// follow makes the nodes adopt and store a keyring.
 func follow(t *testing.T, k *Keyring, ids ...*Identity) {
 	t.Helper()
 	for _, id := range ids {
@@ -36,7 +36,7 @@ func mustJoinAt(t *testing.T, member *Identity, node string, number uint64) *Ide
 	return id
 }
 
-// copyOf is a node as somebody has it who has copied its disk.
+// copyOf returns the identity that an attacker gets by copying the node's disk.
 func copyOf(t *testing.T, id *Identity) *Identity {
 	t.Helper()
 	c, err := Load(id.dir)
@@ -47,8 +47,8 @@ func copyOf(t *testing.T, id *Identity) *Identity {
 	return c
 }
 
-// Whoever has copied a removed member's disk has the CA's key, and can sign any name and number: no member lets such a certificate in.
-// Without the log's list of keys each of them is let in.
+// A copy of a removed member's disk holds the CA's key, which can sign any name and number, but no member accepts such
+// a certificate. Without the log's key list they are all accepted.
 func TestCopiedDiskOpensNothing(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2, n3 := mustJoinAt(t, n1, "n2", 3), mustJoinAt(t, n1, "n3", 5)
@@ -98,14 +98,14 @@ func TestCopiedDiskOpensNothing(t *testing.T) {
 			t.Errorf("the thief of n1's old key, as %s: %v", f.Node, err)
 		}
 	}
-	// A log that is read again does not bring back what is over.
+	// Replaying the log does not revive a void key.
 	if n2.FollowKeys(ringOf(10, stolen, n2)) != nil || n2.CheckKey("n1", stolen.shown().cert) == nil {
 		t.Error("an older log makes the old key good again")
 	}
 }
 
-// A member that was away while another one joined and was removed reads the same list as before. The removed node's key must not be good
-// there by the word of the leader that once let it in.
+// A member that was away while another joined and was removed sees an unchanged key list. It must not accept the
+// removed node's key on the voucher of the leader that admitted it.
 func TestAbsenceBringsNoRemovedNodeBack(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoinAt(t, n1, "n2", 3)
@@ -129,8 +129,8 @@ func TestAbsenceBringsNoRemovedNodeBack(t *testing.T) {
 	}
 }
 
-// No honest node is kept out by a list that is old: a node that was away while others renewed their keys, joined anew or run the repository
-// voter knows them by the keys that it knows.
+// An outdated key list locks out no honest node. A node that was away while others renewed their keys, rejoined or ran
+// the repository voter recognises them through the keys that it knows.
 func TestWhoWasAwayKnowsTheOthers(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	away := mustJoinAt(t, n1, "n2", 3)
@@ -197,7 +197,8 @@ func TestTwoJoinAtOnce(t *testing.T) {
 	}
 }
 
-// A member whose daemon has not told its key yet is let in by the CA's signature, as before; and a damaged file of keys keeps nobody out.
+// A member that has not announced its key yet is accepted on the CA's signature, and a damaged key file locks nobody
+// out.
 func TestKeysThatAreNotToldYet(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")

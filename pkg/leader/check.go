@@ -11,43 +11,45 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The leader asks the fence devices now and then whether they answer, so that a dead one is known before a node has to be fenced. One at a
-// time, and none while a node is silent: what is needed then is the device itself. An answer decides one thing: the
-// "off" of a device that has called a running node off is no proof.
+// The leader probes the fence devices periodically, so that a dead one is found before a node has to be fenced. It
+// probes one at a time, and none while a node is silent, because the device may then be needed for fencing. A result
+// affects only one decision: the "off" of a device that has reported a running node as off is not a proof.
 
 const (
-	firstCheck  = 10 * time.Second // of a term: an election has other worries
-	checkAgain  = 10 * time.Second // after a first failure: one lost packet is no news
-	brokenCheck = time.Minute      // of a device that does not answer, at most: its return is to be seen soon
+	firstCheck  = 10 * time.Second // into a term, so as not to compete with the election
+	checkAgain  = 10 * time.Second // after a first failure, which may be one lost packet
+	brokenCheck = time.Minute      // maximum for a failed device, to notice its recovery soon
 	checkSpread = 2 * time.Second  // between two devices
 )
 
-// Checks are the looks at fence devices in one term. The zero value has not looked yet. They are not safe for concurrent use.
+// Checks tracks the probes of fence devices in one term. The zero value has probed nothing yet. It is not safe for
+// concurrent use.
 type Checks struct {
 	plans map[string]checkPlan // by device
-	quiet lease.Instant        // no look before
+	quiet lease.Instant        // no probe before this
 	busy  bool
 }
 
-// checkPlan is when a device is asked next, unless it has become another.
+// checkPlan says when a device is probed next, unless its definition changes.
 type checkPlan struct {
 	at     lease.Instant
 	device cluster.FenceDevice
-	doubt  bool // the newest look failed, and this is not told yet
+	doubt  bool // the latest probe failed, which is not reported yet
 }
 
-// A Check is one look at a device: whether it could do its work for the nodes.
+// A Check is one probe of whether a device could fence its nodes.
 type Check struct {
 	Device cluster.FenceDevice
 	Nodes  []string
-	// By is who asks: the leader, who would shoot. About the leader itself another node asks, because many a machine
-	// cannot reach its own power controller, and need not.
+	// By is the node that runs the probe: the leader, which would do the fencing. Another node probes for the leader
+	// itself, because many machines cannot reach their own power controller and do not need to.
 	By string
-	// Then is that question, if the device is for the leader and for other nodes.
+	// Then is the probe for the leader, if the device serves both the leader and other nodes.
 	Then *Check
 }
 
-// Due is the device to be asked now; nil for none. The caller tells the outcome by Answered, before another is due.
+// Due returns the device to probe now, or nil. The caller must report the outcome through Answered before another is
+// due.
 func (c *Checks) Due(view *state.State, self string, now lease.Instant) *Check {
 	if c.plans == nil {
 		c.plans, c.quiet = map[string]checkPlan{}, now.Add(firstCheck)
@@ -64,7 +66,8 @@ func (c *Checks) Due(view *state.State, self string, now lease.Instant) *Check {
 		if ok = ok && reflect.DeepEqual(p.device, *f); !ok {
 			p.at = 0
 		}
-		// The one that has waited longest: a check may take so long that those before it in the list are due again.
+		// Pick the device that has waited longest, because a check may take so long that earlier devices in the list
+		// are due again.
 		if f.CheckEvery() == 0 || ok && now < p.at || due != nil && p.at >= since {
 			continue
 		}
@@ -76,14 +79,14 @@ func (c *Checks) Due(view *state.State, self string, now lease.Instant) *Check {
 	return due
 }
 
-// Doubt makes a device that has failed in a fencing due at once. If it fails again, that is news.
+// Doubt makes a device that failed during fencing due at once. A second failure is then reported.
 func (c *Checks) Doubt(device cluster.FenceDevice) {
 	if c.plans != nil {
 		c.plans[device.Name] = checkPlan{device: device, doubt: true}
 	}
 }
 
-// whoAsks says who asks the device about whom; nil: nobody can.
+// whoAsks decides which node probes the device for which nodes. It returns nil if no node can.
 func whoAsks(view *state.State, f *cluster.FenceDevice, self string) *Check {
 	var aboutSelf *Check
 	names := view.NodeNames()
@@ -97,13 +100,14 @@ func whoAsks(view *state.State, f *cluster.FenceDevice, self string) *Check {
 	return &Check{Device: *f, Nodes: others, By: self, Then: aboutSelf}
 }
 
-// NodeAnswers is in the failure of a device that has called a running node off. Released daemons write the same words.
+// NodeAnswers is part of the failure text of a device that has reported a running node as off. Released daemons write
+// the same words.
 const NodeAnswers = "as off, but that node answers"
 
-// Lies reports whether a device's failure is that it has called a running node off.
+// Lies reports whether a device failed by reporting a running node as off.
 func Lies(failed string) bool { return strings.Contains(failed, NodeAnswers) }
 
-// anySilent reports whether a node is silent and its end not proven: it may be fenced at any moment.
+// anySilent reports whether any node is silent but not proven dead, and so may be fenced at any moment.
 func anySilent(view *state.State) bool {
 	for _, n := range view.Nodes {
 		if n.Lost != nil && n.Dead == nil {
@@ -113,8 +117,9 @@ func anySilent(view *state.State) bool {
 	return false
 }
 
-// Answered takes a look's outcome: failed is why the device could not do its work, empty if it could. void says that the look was broken
-// off, or that nobody could ask: it says nothing of the device. The command is what is new, nil for nothing.
+// Answered records a probe's outcome. failed is why the device could not do its work, or empty if it could. void means
+// that the probe was aborted or that no node could run it, which says nothing about the device. It returns the command
+// that records a change, or nil if nothing changed.
 func (c *Checks) Answered(view *state.State, look *Check, failed string, void bool, now lease.Instant) *state.Command {
 	name, every := look.Device.Name, look.Device.CheckEvery()
 	old, asked := view.FenceChecks[name]
@@ -125,7 +130,7 @@ func (c *Checks) Answered(view *state.State, look *Check, failed string, void bo
 	case void:
 		plan.at, plan.doubt = now.Add(min(checkAgain, every)), was.doubt
 		return nil
-	case failed != "" && old.Failed == "" && !was.doubt && !Lies(failed): // a lie is believed until the log has it
+	case failed != "" && old.Failed == "" && !was.doubt && !Lies(failed): // a false "off" is trusted until the log records it
 		plan.at, plan.doubt = now.Add(min(checkAgain, every)), true
 		return nil
 	case failed != "":

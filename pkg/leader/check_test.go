@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// checked lets time pass until a device is due, and answers.
+// checked advances time until a device is due, and answers the probe.
 func (w *world) checked(c *Checks, most time.Duration, failed string) (*Check, time.Duration) {
 	w.t.Helper()
 	for began := w.now; w.now < began.Add(most); w.now = w.now.Add(time.Second) {
@@ -74,7 +74,7 @@ func TestADeviceThatFailedInAFencingIsCheckedAtOnce(t *testing.T) {
 	}
 }
 
-// Checks that take so long that the first device is due again before the last one was asked.
+// The last device gets its turn even if checks are so slow that the first is due again.
 func TestSlowChecksKeepNoDeviceWaiting(t *testing.T) {
 	w, c, asked := newWorld(t, 1, 2, 3), &Checks{}, map[string]int{}
 	w.now = w.now.Add(time.Hour)
@@ -94,7 +94,7 @@ func TestSlowChecksKeepNoDeviceWaiting(t *testing.T) {
 	}
 }
 
-// A look that was broken off says nothing, and a device that has become another is asked at once.
+// An aborted probe is ignored, and a device whose definition changed is probed at once.
 func TestChecksThatSayNothing(t *testing.T) {
 	w, c := newWorld(t, 1), &Checks{}
 	w.checked(c, time.Hour, "")
@@ -124,7 +124,7 @@ func TestChecksThatSayNothing(t *testing.T) {
 	}
 }
 
-// The leader asks for the nodes that it would shoot; its own device is asked by another node that lives.
+// The leader probes for the nodes that it would fence. Another live node probes the leader's own device.
 func TestWhoAsks(t *testing.T) {
 	w := newWorld(t)
 	for _, x := range []struct {
@@ -142,8 +142,8 @@ func TestWhoAsks(t *testing.T) {
 	}
 }
 
-// A node with storage fence devices is dead by time only when its disks are taken from it, after its lease has run out. While that is tried
-// it gets no grant, and after a failure it may.
+// A node with storage fence devices is dead by time only once its disk access is revoked, after its lease has run out.
+// It gets no grant during the attempt, but may after a failure.
 func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
 	w := newWorld(t)
 	d := w.s.Definition.Clone()
@@ -161,7 +161,7 @@ func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
 	}
 	expiry := w.s.Node("n2").Armed.Expiry()
 	at(granted.Add(expiry - time.Millisecond))
-	w.want() // it may still be letting go of its groups, and writes to them
+	w.want() // it may still be releasing its groups and writing to the disks
 	at(granted.Add(expiry))
 	w.want("shot n2 pr")
 	w.d.disks.Fired(n2(1))
@@ -187,7 +187,8 @@ func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
 	}
 }
 
-// A proof that its power is off may yet be committed when nobody has heard of its outcome. The node gets no grant, whatever becomes of its disks.
+// A power-off proof with an unknown outcome may still be committed, so the node gets no grant, whatever happens to its
+// disks.
 func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
 	w := newWorld(t, 1)
 	d := w.s.Definition.Clone()
@@ -200,7 +201,7 @@ func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
 	w.want("shot n2 f1")
 	w.d.Fired(n2(1))
 	w.d.Fenced(n2(1), FenceOff, "f1 says off", w.now)
-	w.want("proof n2 fenced") // its outcome is not told
+	w.want("proof n2 fenced") // its outcome is not reported
 	w.pass(w.s.Node("n2").Armed.Expiry(), "n3")
 	w.want("shot n2 pr")
 	w.d.disks.Fired(n2(1))

@@ -8,37 +8,37 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// fenceRetry is the pause after a round over all of a node's fence levels in vain. It doubles each time.
+// fenceRetry is the pause after all of a node's fence levels have failed. It doubles each time.
 const (
 	fenceRetry    = time.Second
 	fenceRetryMax = 30 * time.Second
 )
 
-// fencing is one attempt after another to switch a silent incarnation off.
+// fencing tracks the successive attempts to power off a silent incarnation.
 type fencing struct {
 	running  bool
-	proof    string        // what the devices said; empty: not off yet
+	proof    string        // the devices' report; empty if not off yet
 	proposed bool          // at least once
 	repeat   bool          // the log has not answered that proposal
 	next     int           // which of the node's levels is tried next
-	retry    lease.Instant // not before
-	rounds   int           // over all levels, in vain
+	retry    lease.Instant // not before this
+	rounds   int           // failed rounds over all levels
 
-	// Of the present silence:
+	// State of the current silence.
 	silence uint64 // the index of its entry in the log
 	since   lease.Instant
 	asked   []question // by level
-	saidOff int        // the level, counted from 1, whose switches have all just said "off"; 0: none
+	saidOff int        // the level (from 1) whose switches all just reported "off", or 0
 }
 
-// begin forgets what an earlier silence of the same incarnation has left: its failures say nothing about this one.
+// begin resets the state left by an earlier silence of the same incarnation, whose failures say nothing about this one.
 func (f *fencing) begin(silence uint64, now lease.Instant) {
 	if f.silence != silence && !f.running && f.proof == "" {
 		*f = fencing{silence: silence, since: now}
 	}
 }
 
-// attempts are those at each incarnation.
+// attempts holds the fencing state of each incarnation.
 type attempts map[lease.Subject]*fencing
 
 func (a attempts) at(s lease.Subject) *fencing {
@@ -48,7 +48,7 @@ func (a attempts) at(s lease.Subject) *fencing {
 	return a[s]
 }
 
-// Of are the attempts to which the shot belongs: its outcome is told to them.
+// Of returns the attempts that the shot belongs to, which must receive its outcome.
 func (d *Duties) Of(shot Shot) interface {
 	Fired(s lease.Subject)
 	Held(s lease.Subject, now lease.Instant)
@@ -60,10 +60,11 @@ func (d *Duties) Of(shot Shot) interface {
 	return d.attempts
 }
 
-// withoutDisks makes a proof by time wait until the node's disks are taken from it, where there are devices for that: a machine that its
-// hypervisor paused for longer than any lease wakes up without them. Not before its lease has run out: until then it may let go of its
-// groups in order, and needs its disks for that. From the first order on it gets no grant, or it would go on without disks; while no
-// order is under way, and none has succeeded, it may.
+// withoutDisks delays a proof by time until the node's disk access is revoked, if there are devices for that. A machine
+// that its hypervisor paused for longer than any lease then wakes up without disks. Access is not revoked before the
+// lease has run out, because the node may need its disks to release its groups cleanly. From the first order on, the
+// node gets no grant, or it would keep running without disks. It may be granted while no order is in progress and none
+// has succeeded.
 func (d *Duties) withoutDisks(s lease.Subject, p *state.Proof, l Look) (ready bool, shots []Shot) {
 	devices := l.View.Definition.StorageFencesOf(s.Node)
 	if p.Kind != state.ProofTime || len(devices) == 0 {
@@ -78,7 +79,7 @@ func (d *Duties) withoutDisks(s lease.Subject, p *state.Proof, l Look) (ready bo
 	if f.running {
 		return false, nil
 	}
-	if a := d.attempts[s]; a == nil || !a.proposed { // else the proof that its power is off has an unknown outcome, and may yet come
+	if a := d.attempts[s]; a == nil || !a.proposed { // otherwise a power-off proof with unknown outcome may still commit
 		d.grantor.Spare(s)
 	}
 	if all := f.aim([][]*cluster.FenceDevice{devices}, l.Now); all != nil {
@@ -88,7 +89,7 @@ func (d *Duties) withoutDisks(s lease.Subject, p *state.Proof, l Look) (ready bo
 	return false, shots
 }
 
-// aim lists the devices to shoot by now, nil for none.
+// aim returns the devices to fire now, or nil.
 func (f *fencing) aim(levels [][]*cluster.FenceDevice, now lease.Instant) []cluster.FenceDevice {
 	switch {
 	case len(levels) == 0 || f.running || f.proof != "" || now < f.retry:
@@ -109,13 +110,16 @@ func copies(level []*cluster.FenceDevice) []cluster.FenceDevice {
 	return out
 }
 
-// HandsOver reports whether a silent node is to be left to hand its groups over by itself: its heartbeat on the repository volume goes on,
-// and it is granted by mail, or may still be. One that beats and takes no grants any more is given up when its lease ran out. So is one
-// left that has done so a moment ago and is heard over a network again: it is about to ask. A proof that is held back frees nothing.
+// HandsOver reports whether a silent node should be left to hand its groups over by itself. That is the case while its
+// heartbeat on the repository volume continues and it is granted by mail, or may still be. A node that keeps its
+// heartbeat but takes no more grants is given up when its lease has run out. A node that was in this state a moment ago
+// and is heard over a network again is also left alone, because it is about to ask for a grant. Holding a proof back
+// frees nothing.
 //
-// What is UNMANAGED is not among what it holds under a lease: such a node is left alone for as long as its heartbeat goes on. What is
-// managed again without the node's knowing (state.Instance.Outside) is, and nobody knows whether the node will ever hand it over; as no
-// proof but a strong one frees it, waiting while the node is granted costs nothing that the operator's word could not end.
+// UNMANAGED groups are not held under a lease, so a node with only those is left alone for as long as its heartbeat
+// continues. A group that is managed again without the node's knowledge (state.Instance.Outside) does count as held,
+// and the node may never hand it over. But only a strong proof frees it, so waiting while the node is granted costs
+// nothing that the operator's confirmation could not end.
 func (d *Duties) HandsOver(l Look, s lease.Subject) bool {
 	if !l.Detector.OnDisk(s.Node, l.Now) && !l.Detector.ComesBack(s.Node, l.Now) {
 		return false
@@ -127,25 +131,26 @@ func (d *Duties) HandsOver(l Look, s lease.Subject) bool {
 	return t0 == 0 || l.Now.Sub(t0) < state.Timings(l.View, s.Node).Hard
 }
 
-// Fired tells that a shot of the last Findings is under way: no other is aimed at its subject before Fenced.
+// Fired records that a shot from the last Findings is in progress. No other shot is aimed at its subject until Fenced
+// is called.
 func (a attempts) Fired(s lease.Subject) { a[s].running = true }
 
-// Held tells that a shot was not fired, and may be in a moment.
+// Held records that a shot was not fired, and may be retried shortly.
 func (a attempts) Held(s lease.Subject, now lease.Instant) {
 	a[s].retry, a[s].saidOff = now.Add(refusedPause), 0
 }
 
-// A FenceEnd is how a shot ended.
+// A FenceEnd is the outcome of a shot.
 type FenceEnd int
 
-// The ends of a shot.
+// The outcomes of a shot.
 const (
 	FenceOff       FenceEnd = iota // all devices of the level say that the machine is off
 	FenceFailed                    // the next level is tried
-	FenceCalledOff                 // no failure of the devices: the same level may be tried again
+	FenceCalledOff                 // the devices did not fail, so the same level may be retried
 )
 
-// Fenced tells how a shot ended. proof is what the devices said, for FenceOff alone.
+// Fenced records the outcome of a shot. proof is the devices' report, and is used only for FenceOff.
 func (a attempts) Fenced(s lease.Subject, end FenceEnd, proof string, now lease.Instant) {
 	f := a[s]
 	if f == nil {
@@ -156,7 +161,7 @@ func (a attempts) Fenced(s lease.Subject, end FenceEnd, proof string, now lease.
 	switch {
 	case end == FenceOff:
 		f.proof = proof
-	case end == FenceFailed && early: // it was out of turn; all levels get their turn when the tolerance is over
+	case end == FenceFailed && early: // an early shot; all levels get their turn once the tolerance expires
 		f.retry = now.Add(fenceRetry)
 	case end == FenceFailed:
 		f.next++

@@ -15,34 +15,35 @@ import (
 // refusedPause keeps a leader and a state that disagree from filling the log.
 const refusedPause = 300 * time.Millisecond
 
-// Duties are what one node has to do in one term of its leadership. They are not safe for concurrent use.
+// Duties holds a leader's work for one term. It is not safe for concurrent use.
 type Duties struct {
 	self    string
 	grantor *lease.Grantor
 
-	began       lease.Instant                   // the first look of the term
-	attempts                                    // at the power of silent nodes
-	disks       attempts                        // at their disks, when their leases have run out
-	proofsAfter lease.Instant                   // no proof before: one was refused, and would be again
-	plansAfter  lease.Instant                   // no plan before: a proposal was refused, and would be again
-	planned     uint64                          // index that the last plan was made on; 0: none, or it is void
-	lockless    map[lease.Subject]lease.Instant // over, with lock sessions left: since when that is seen
-	nextPlan    time.Time                       // when the plan may change by time alone; zero: never
+	began       lease.Instant                   // time of the term's first Look
+	attempts                                    // power fencing of silent nodes
+	disks       attempts                        // disk fencing, once their leases have run out
+	proofsAfter lease.Instant                   // no proof before this, since one was just refused
+	plansAfter  lease.Instant                   // no plan before this, since a proposal was just refused
+	planned     uint64                          // index of the last plan's state; 0 if none or invalidated
+	lockless    map[lease.Subject]lease.Instant // when an incarnation was first seen ended with lock sessions left
+	nextPlan    time.Time                       // when time alone may change the plan; zero if never
 }
 
-// New begins a term of the node's leadership, with the term's book of grants.
+// New starts a term of the node's leadership, with that term's ledger of grants.
 func New(self string, grantor *lease.Grantor) *Duties {
 	return &Duties{self: self, grantor: grantor, attempts: attempts{}, disks: attempts{}, lockless: map[lease.Subject]lease.Instant{}}
 }
 
-// A Look is what the leader knows at one moment.
+// A Look is a snapshot of what the leader knows.
 type Look struct {
 	Now         lease.Instant
 	View        *state.State       // the newest committed state
-	Incarnation uint64             // of this node, as the log numbers this boot; 0: not yet
-	Detector    *detector.Detector // judges as a leader; only read
-	Why         map[string]string  // the detector's last word on each node, for the log
-	// Isolated is since when the detector calls a node isolated: only its heartbeat on the repository volume is there.
+	Incarnation uint64             // this node's, as numbered by the log; 0 if not assigned yet
+	Detector    *detector.Detector // in leader mode; read-only
+	Why         map[string]string  // the detector's latest explanation for each node, for the log
+	// Isolated records since when the detector has considered each node isolated, that is, seen only on the repository
+	// volume.
 	Isolated map[string]lease.Instant
 	Params   lease.Params // the timings in force
 }
@@ -50,25 +51,28 @@ type Look struct {
 // A Proposal is a command for the log.
 type Proposal struct {
 	Command *state.Command
-	// Doomed is whom a proof is against; nobody for other commands. It gets no grant until the log has refused the proof.
+	// Doomed is the subject of a proof, and zero for other commands. The subject gets no grant until the log has
+	// refused the proof.
 	Doomed lease.Subject
 }
 
 func fact(c state.Command) Proposal { return Proposal{Command: &c} }
 
-// A Shot is an order to switch a silent incarnation off, by the devices of one level: all of them must say that it is off. Or to take its
-// disks from it, by all devices that can: the order is the same, and what is proven by it is less.
+// A Shot is an order to power off a silent incarnation with the devices of one level, all of which must report it off.
+// It can also be an order to revoke its disk access with all devices that can do so; that order is the same, but proves
+// less.
 type Shot struct {
 	Subject lease.Subject
 	Devices []cluster.FenceDevice
 	Disks   bool
-	// Ask is set when the devices are only asked for their status. The caller answers that by Told, and by nothing else.
+	// Ask is set if the devices are only queried for their status. The caller must then answer with Told and nothing
+	// else.
 	Ask *Question
 }
 
-// Findings lists what is to be said of the nodes: which are silent and which are heard again, or, when there is nothing of that, which
-// are dead; and whose locks end by time. The shots are at those against whom there is no proof yet: the caller answers each by Fired or
-// Held before it calls again.
+// Findings returns proposals about the nodes: which are silent or heard again or, if there are none of those, which are
+// dead, and whose locks expire. The shots target nodes against which there is no proof yet. The caller must answer each
+// with Fired or Held before calling again.
 func (d *Duties) Findings(l Look) ([]Proposal, []Shot) {
 	d.began = cmp.Or(d.began, l.Now)
 	found := d.facts(l)
@@ -88,7 +92,7 @@ func (d *Duties) facts(l Look) []Proposal {
 			continue
 		}
 		found := fact(state.Command{NodeFound: &state.NodeFound{Node: name, Incarnation: n.Incarnation}})
-		if name == d.self { // an earlier leader may have lost it
+		if name == d.self { // an earlier leader may have declared it lost
 			if n.Lost != nil && n.Incarnation == l.Incarnation {
 				out = append(out, found)
 			}
@@ -98,7 +102,8 @@ func (d *Duties) facts(l Look) []Proposal {
 		case verdict == detector.Lost && n.Lost == nil:
 			out = append(out, fact(state.Command{NodeLost: &state.NodeLost{Node: name, Incarnation: n.Incarnation, Sentence: l.Why[name]}}))
 		case verdict == detector.Isolated && n.Lost == nil && l.isolatedFor(name) >= l.Params.Silence/2:
-			// Not at once: the last heartbeat on the volume of a node that has crashed may be a little younger than its last message.
+			// Wait a moment, because a crashed node's last heartbeat on the volume may be slightly newer than its last
+			// message.
 			out = append(out, fact(state.Command{NodeLost: &state.NodeLost{Node: name, Incarnation: n.Incarnation, Sentence: l.Why[name]}}))
 		case verdict == detector.Alive && n.Lost != nil && !d.doomed(lease.Subject{Node: name, Incarnation: n.Incarnation}):
 			out = append(out, found)
@@ -107,7 +112,7 @@ func (d *Duties) facts(l Look) []Proposal {
 	return out
 }
 
-// isolatedFor is how long the node has been isolated; negative: it is not.
+// isolatedFor returns how long the node has been isolated, or a negative value if it is not.
 func (l *Look) isolatedFor(node string) time.Duration {
 	since := l.Isolated[node]
 	if since == 0 {
@@ -118,7 +123,8 @@ func (l *Look) isolatedFor(node string) time.Duration {
 
 func (d *Duties) doomed(s lease.Subject) bool { return d.grantor.Ready() && !d.grantor.MayGrant(s) }
 
-// proofs looks for a proof of death of each silent incarnation: none armed, time, fence. The first that holds is proposed.
+// proofs looks for a proof of death for each silent incarnation, in the order never armed, time, fence. It proposes the
+// first that holds.
 func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 	for _, name := range l.View.NodeNames() {
 		n := l.View.Node(name)
@@ -134,7 +140,7 @@ func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 		borne := d.bears(l, s, n)
 		if p, ok := d.withoutFencing(s, n, l.Now); ok {
 			if p.Kind == state.ProofNeverArmed && borne {
-				continue // called dead, it would have to join anew, and ACTION_PLAN may keep it out
+				continue // if declared dead, it would have to rejoin, and ACTION_PLAN may keep it out
 			}
 			ready, shot := d.withoutDisks(s, &p, l)
 			if ready {
@@ -152,8 +158,8 @@ func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 	return out, shots
 }
 
-// withoutFencing is the proof that silence alone gives. After a forced configuration there is none: it is not known what the
-// incarnation has armed, so neither time nor the absence of an Armed fact proves anything.
+// withoutFencing returns the proof that silence alone gives. There is none after a forced configuration: what the
+// incarnation armed is unknown, so neither time nor the absence of an Armed fact proves anything.
 func (d *Duties) withoutFencing(s lease.Subject, n *state.Node, now lease.Instant) (state.Proof, bool) {
 	if n.Forced {
 		return state.Proof{}, false
@@ -171,14 +177,15 @@ func (d *Duties) withoutFencing(s lease.Subject, n *state.Node, now lease.Instan
 			s.Node, proof.Now.Sub(proof.T0).Seconds(), n.Armed.Expiry().Seconds())}, true
 }
 
-// doom stops grants to the subject and makes the proposal of a proof against it.
+// doom stops grants to the subject and returns the proposal of a proof against it.
 func (d *Duties) doom(s lease.Subject, p state.Proof) Proposal {
 	d.grantor.Doom(s)
 	p.Node, p.Incarnation = s.Node, s.Incarnation
 	return Proposal{Command: &state.Command{Proof: &p}, Doomed: s}
 }
 
-// Answered tells what became of a proposal whose outcome is known. A refused proof leaves its subject alive, and it may be granted again.
+// Answered records the known outcome of a proposal. A refused proof leaves its subject alive and eligible for grants
+// again.
 func (d *Duties) Answered(p Proposal, refused bool, now lease.Instant) {
 	if !refused {
 		return
@@ -191,16 +198,17 @@ func (d *Duties) Answered(p Proposal, refused bool, now lease.Instant) {
 	}
 }
 
-// Unanswered tells of a proposal that the log did not take, or whose outcome is unknown. The doom stays, and a proof is
-// proposed again until the log answers: where time proves nothing, a fence device's word is the only proof there is.
+// Unanswered records that the log did not take a proposal, or that its outcome is unknown. The subject stays doomed,
+// and a proof is proposed again until the log answers, because where time proves nothing, a fence device's report is
+// the only proof.
 func (d *Duties) Unanswered(p Proposal) {
 	if f := d.attempts[p.Doomed]; f != nil && p.Command.Proof.Kind == state.ProofFenced {
 		f.repeat = true
 	}
 }
 
-// Plan asks the scheduler, when something has changed since it was last asked, or by the time of the wall clock. ok is false when it
-// was not asked.
+// Plan runs the scheduler if something has changed since the last run, or if a wall-clock deadline has passed. ok is
+// false if it did not run.
 func (d *Duties) Plan(view *state.State, now lease.Instant, wall time.Time) (res scheduler.Result, ok bool) {
 	if now < d.plansAfter || d.planned == view.Index && (d.nextPlan.IsZero() || wall.Before(d.nextPlan)) {
 		return scheduler.Result{}, false
@@ -210,5 +218,5 @@ func (d *Duties) Plan(view *state.State, now lease.Instant, wall time.Time) (res
 	return res, true
 }
 
-// Replan makes the next Plan ask the scheduler: a batch of proposals is over.
+// Replan forces the next Plan to run the scheduler, after a batch of proposals has finished.
 func (d *Duties) Replan() { d.planned = 0 }

@@ -16,7 +16,8 @@ const origin = lease.Instant(1000 * time.Second)
 
 var wall = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
-// A world is a leader n1 with n2 and n3, whose clock the test moves. What it proposes is put to the real state.
+// A world is a leader n1 with nodes n2 and n3 and a clock that the test controls. Its proposals are applied to the real
+// state.
 type world struct {
 	t       *testing.T
 	s       *state.State
@@ -26,17 +27,18 @@ type world struct {
 	grantor *lease.Grantor
 	d       *Duties
 	params  lease.Params
-	shots   []Shot // of the last look that had any
+	shots   []Shot // from the last pass that had any
 }
 
-// newWorld has nodes that have booted, and whose deadmen are armed but for n3's. Fence devices are given as the levels of n2.
+// newWorld returns a world whose nodes have booted and, except for n3, armed their deadmen. levels gives the levels of
+// n2's fence devices.
 func newWorld(t *testing.T, levels ...int) *world {
 	t.Helper()
 	p, err := lease.Profile("default")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Silence = time.Second // the steps of these tests are made for it
+	p.Silence = time.Second // the steps of these tests assume this
 	w := &world{t: t, s: state.New(), now: origin, params: p, det: detector.New(detector.ParamsFor(p), origin), grantor: lease.NewGrantor(1)}
 	def := &cluster.Definition{Name: "demo", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
 	for i, l := range levels {
@@ -71,7 +73,7 @@ func (w *world) must(c state.Command) {
 	}
 }
 
-// pass lets time pass, in which the nodes named ask for their leases.
+// pass advances time while the named nodes request their leases.
 func (w *world) pass(d time.Duration, heard ...string) {
 	for end := w.now.Add(d); w.now < end; {
 		w.now = w.now.Add(100 * time.Millisecond)
@@ -82,7 +84,8 @@ func (w *world) pass(d time.Duration, heard ...string) {
 	}
 }
 
-// want takes one look and compares what is proposed ("kind node" or "proof node proof's kind") and shot at ("shot node devices").
+// want runs one pass and checks the proposals ("kind node" or "proof node proof's kind") and shots ("shot node
+// devices").
 func (w *world) want(want ...string) []Proposal {
 	w.t.Helper()
 	found, shots := w.d.Findings(Look{Now: w.now, View: w.s, Incarnation: 1, Detector: w.det,
@@ -123,7 +126,7 @@ func (w *world) want(want ...string) []Proposal {
 	return found
 }
 
-// commit puts proposals to the state, and tells what became of them.
+// commit applies proposals to the state and reports their outcomes to the leader.
 func (w *world) commit(list []Proposal) {
 	for _, p := range list {
 		w.d.Answered(p, w.apply(p.Command).Refused != "", w.now)
@@ -133,7 +136,8 @@ func (w *world) commit(list []Proposal) {
 
 func n2(incarnation uint64) lease.Subject { return lease.Subject{Node: "n2", Incarnation: incarnation} }
 
-// A node falls silent: it is lost; what has armed nothing is dead at once, what is armed when its watchdog has fired, and not before.
+// A node that falls silent is lost. If it never armed, it is dead at once; otherwise it is dead when its watchdog has
+// fired, and not before.
 func TestSilentNodes(t *testing.T) {
 	w := newWorld(t)
 	w.pass(2*time.Second, "n2", "n3")
@@ -157,7 +161,7 @@ func TestSilentNodes(t *testing.T) {
 	w.want()
 }
 
-// A node that is heard again is found, unless a proof against it is under way: then its fate is the log's.
+// A node that is heard again is found, unless a proof against it is pending, in which case the log decides.
 func TestFoundAgainUnlessDoomed(t *testing.T) {
 	w := newWorld(t)
 	w.pass(2*time.Second, "n2", "n3")
@@ -168,16 +172,16 @@ func TestFoundAgainUnlessDoomed(t *testing.T) {
 	w.pass(3*time.Second, "n3")
 	w.commit(w.want("lost n2"))
 	w.pass(20*time.Second, "n3")
-	w.want("proof n2 time") // on its way
+	w.want("proof n2 time") // in flight
 	w.pass(time.Second, "n2", "n3")
-	for _, p := range w.want("proof n2 time") { // the log has lost it: it is proposed again, nothing else
+	for _, p := range w.want("proof n2 time") { // the log lost it, so it alone is proposed again
 		if p.Command.NodeFound != nil {
 			t.Error("a doomed node was found")
 		}
 	}
 }
 
-// This node is not lost, whatever an earlier leader said, and nothing is proven against it.
+// The leader never treats itself as lost or proposes a proof against itself, whatever an earlier leader said.
 func TestItself(t *testing.T) {
 	w := newWorld(t)
 	w.pass(time.Second, "n2", "n3")
@@ -216,8 +220,8 @@ func TestRefusedProofSpares(t *testing.T) {
 	}
 }
 
-// After a forced configuration it is not known what a silent node has armed: nothing is proven by that, and only a fence device can say
-// that it is off. (A leader that proposed the other proofs was refused for ever, and never shot.)
+// After a forced configuration, what a silent node armed is unknown, so only a fence device can prove it dead. A leader
+// that proposed the other proofs would be refused for ever and never fence.
 func TestForcedNodeIsFenced(t *testing.T) {
 	w := newWorld(t, 1)
 	w.pass(2*time.Second, "n2", "n3")
@@ -235,8 +239,8 @@ func TestForcedNodeIsFenced(t *testing.T) {
 	}
 }
 
-// The levels are tried in order, all devices of one together; a shot that was called off is fired again, and after a round in vain there is
-// a pause that grows.
+// Levels are tried in order, with all devices of a level together. A cancelled shot is fired again, and each failed
+// round is followed by a longer pause.
 func TestLevels(t *testing.T) {
 	w := newWorld(t, 1, 1, 2)
 	w.must(state.Command{NewEpoch: &state.NewEpoch{Epoch: w.s.Epoch + 1}}) // time proves nothing
@@ -268,11 +272,12 @@ func TestLevels(t *testing.T) {
 	if pause != fenceRetryMax {
 		t.Errorf("the last pause was %v", pause)
 	}
-	w.d.Fenced(lease.Subject{Node: "n9", Incarnation: 1}, FenceOff, "", w.now) // of no shot of this term
+	w.d.Fenced(lease.Subject{Node: "n9", Incarnation: 1}, FenceOff, "", w.now) // matches no shot of this term
 }
 
-// A node of which only the heartbeat on the volume is left is lost, after a moment, but neither shot nor proven dead while it may hand
-// over what it holds: as long as it beats, and until L_hard has passed since its last grant.
+// A node seen only through its heartbeat on the volume is lost after a moment. It is neither fenced nor proven dead
+// while it may hand its groups over, that is, while its heartbeat continues and until L_hard has passed since its last
+// grant.
 func TestIsolatedNodes(t *testing.T) {
 	w := newWorld(t, 1)
 	w.s.Definition.ResourceGroups = []cluster.ResourceGroup{{Name: "g", Nodes: []string{"n2"}}}
@@ -315,17 +320,17 @@ func TestIsolatedNodes(t *testing.T) {
 	w.s.Groups = nil // it has handed over
 	beat(func() bool { return w.now.Sub(granted) >= time.Minute })
 	look("")
-	for range 20 { // it is heard over the network again, and beats more rarely; it has not asked for its lease yet
+	for range 20 { // back on the network, with fewer heartbeats and no lease request yet
 		w.det.Observe("n2", detector.PathRaft, w.now)
 		w.pass(100*time.Millisecond, "n3")
 		look("")
 	}
-	w.pass(5*time.Second, "n3") // and beats no more
+	w.pass(5*time.Second, "n3") // its heartbeat stops
 	look("proof")
 }
 
-// Sessions of a dead incarnation whose machine may run on end when their clients have given up: after the longest TTL and twice L_soft
-// since this leader has seen the death. A proof that says the machine is down ends them by itself.
+// If a dead incarnation's machine may still be running, its sessions end once their clients have given up: the longest
+// TTL plus twice L_soft after this leader saw the death. A proof that the machine is down ends them by itself.
 func TestLockEnds(t *testing.T) {
 	w := newWorld(t)
 	for i, ttl := range []time.Duration{5 * time.Second, 30 * time.Second} {

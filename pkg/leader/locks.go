@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// lockEnds proposes the end of lock sessions whose incarnation is over without its machine being known to have ended, when they have had
-// their time: each its TTL and twice its own L_soft, with a hundredth for the clocks, since this leader has seen that it is over. By
-// then their clients have given up (docs/locks.md).
+// lockEnds proposes ending the lock sessions of incarnations that are over but whose machine is not known to be down.
+// Each session gets its TTL plus twice its own L_soft, plus a hundredth for clock drift, from when this leader saw the
+// incarnation end. By then its clients have given up (docs/locks.md).
 func (d *Duties) lockEnds(l Look) []Proposal {
 	longest := map[lease.Subject]time.Duration{}
 	if l.View.Locks != nil {

@@ -8,26 +8,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Evidence of death counts at once; mere silence is borne for the node's tolerance. Meanwhile the leader only asks the
-// node's power switches for their status. If all switches of a level say "off", that level gets its order early, and the
-// proof is the same as after any other order. So patience only delays proofs, and an answer alone frees nothing.
+// Evidence of death counts at once, but mere silence is tolerated for the node's tolerance. Meanwhile the leader only
+// queries the status of the node's power switches. If all switches of a level report "off", that level gets its order
+// early, and the proof is the same as after any other order. So the tolerance only delays proofs, and a status answer
+// alone frees nothing.
 
-// askPause is the least pause between two questions to one level. A power controller serves few sessions.
+// askPause is the minimum pause between two status queries to one level, because a power controller supports few
+// sessions.
 const askPause = 250 * time.Millisecond
 
-// A question is the asking of one fence level during one silence.
+// A question tracks the status queries to one fence level during one silence.
 type question struct {
 	running bool
-	again   lease.Instant // not before
+	again   lease.Instant // not before this
 }
 
-// bears reports whether the silence of a node is still to be borne.
+// bears reports whether a node's silence is still tolerated.
 func (d *Duties) bears(l Look, s lease.Subject, n *state.Node) bool {
 	tolerance := state.Tolerance(l.View, s.Node)
 	if tolerance == 0 || n.Resetting != "" || d.doomed(s) {
 		return false
 	}
-	// Silence on top: a node that comes back at the last moment must connect again before it is heard.
+	// Add Silence, because a node that returns at the last moment must reconnect before it is heard.
 	limit := tolerance + l.Params.Silence
 	// Once its lease is over the node has stopped its groups, and waiting saves nothing. This also ends the wait for a
 	// daemon that answers and never asks for its lease.
@@ -45,7 +47,7 @@ func (d *Duties) leaseOver(l Look, s lease.Subject, length time.Duration) bool {
 	return t0 != 0 && l.Now.Sub(t0) >= length
 }
 
-// silence is how much of a node's silence counts. After a blackout the ports come back one by one, so what lies before
+// silence returns how much of a node's silence counts. After a blackout the ports come back one by one, so time before
 // this term does not count, unless it is only the election that the node's own silence caused.
 func (d *Duties) silence(l Look, node string) time.Duration {
 	quiet, term := l.Detector.Quiet(node, l.Now), l.Now.Sub(d.began)
@@ -55,14 +57,14 @@ func (d *Duties) silence(l Look, node string) time.Duration {
 	return quiet
 }
 
-// mayUseSwitches reports whether the node's power switches may be used at all. After a live migration the old host calls
-// the machine off while it runs elsewhere, so their word counts only when the node's lease is over anyway. The log
-// lets no migration end while its node is silent.
+// mayUseSwitches reports whether the node's power switches may be used at all. After a live migration the old host
+// reports the machine off while it runs elsewhere, so the switches count only once the node's lease is over anyway. The
+// log does not let a migration end while its node is silent.
 func (d *Duties) mayUseSwitches(l Look, s lease.Subject, n *state.Node) bool {
 	return !state.Migrating(l.View, s.Node) || n.Armed == nil || d.leaseOver(l, s, n.Armed.Expiry())
 }
 
-// askOrShoot lists what is sent to the power switches of a silent node now.
+// askOrShoot returns the queries or orders to send to a silent node's power switches now.
 func (d *Duties) askOrShoot(l Look, s lease.Subject, n *state.Node, borne bool) []Shot {
 	f, levels := d.attempts.at(s), l.View.Definition.FenceLevelsOf(s.Node)
 	switch {
@@ -82,8 +84,8 @@ func (d *Duties) askOrShoot(l Look, s lease.Subject, n *state.Node, borne bool) 
 	return f.questions(s, levels, l.Now)
 }
 
-// questions asks all levels side by side: a controller that has lost its power with the node never answers, and must not
-// hold up the power strip behind it.
+// questions queries all levels concurrently, because a controller that lost power together with the node never answers
+// and must not hold up the power strip behind it.
 func (f *fencing) questions(s lease.Subject, levels [][]*cluster.FenceDevice, now lease.Instant) (out []Shot) {
 	for len(f.asked) < len(levels) {
 		f.asked = append(f.asked, question{})
@@ -103,19 +105,19 @@ func (f *fencing) questions(s lease.Subject, levels [][]*cluster.FenceDevice, no
 	return out
 }
 
-// A Question makes a shot a mere question for the status.
+// A Question turns a shot into a status query.
 type Question struct {
 	level   int
 	silence uint64
 }
 
-// Told takes the answer to a question. off says that all its devices called the node off.
+// Told records the answer to a status query. off means that all its devices reported the node off.
 func (d *Duties) Told(shot Shot, off bool, now lease.Instant) {
 	f := d.attempts[shot.Subject]
 	if f == nil || f.silence != shot.Ask.silence {
 		return // the node was heard meanwhile
 	}
-	// Long silences are asked about more rarely.
+	// Query less often as the silence grows.
 	f.asked[shot.Ask.level] = question{again: now.Add(max(askPause, now.Sub(f.since)/10))}
 	if off && !f.running {
 		f.saidOff = shot.Ask.level + 1

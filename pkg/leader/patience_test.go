@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// patient is a world with a tolerance of 5 s, in which n2 has a long lease and has just been granted. A silence is borne
-// for 6 s, because the silence limit of these tests is 1 s.
+// patient returns a world with a tolerance of 5 s, in which n2 has a long lease and has just been granted. Silence is
+// tolerated for 6 s, because the silence limit of these tests is 1 s.
 func patient(t *testing.T, levels ...int) *world {
 	w := newWorld(t, levels...)
 	def := w.s.Definition.Clone()
@@ -50,7 +50,7 @@ func TestASilentNodeIsOnlyAskedAboutUntilTheToleranceIsOver(t *testing.T) {
 	}
 	w.want("ask n2 f1")
 	w.pass(100*time.Millisecond, "n3")
-	w.want("shot n2 f1") // the open question holds nothing up
+	w.want("shot n2 f1") // the pending query blocks nothing
 }
 
 func TestALevelThatSaysOffIsUsedAtOnce(t *testing.T) {
@@ -124,7 +124,7 @@ func TestAnIdleStandbyIsNotDeclaredDeadWithinTheTolerance(t *testing.T) {
 	w.commit(w.want("proof n3 never-armed"))
 }
 
-// A daemon that answers and never asks for its lease is not borne for ever.
+// A daemon that answers but never asks for its lease is not tolerated for ever.
 func TestPatienceEndsWithTheLease(t *testing.T) {
 	w := patient(t, 1)
 	w.lose()
@@ -158,7 +158,7 @@ func TestAFenceProofIsRepeatedUntilTheLogAnswers(t *testing.T) {
 	}
 }
 
-// The old host calls a migrated machine off.
+// The old host reports a migrated machine as off, so switches are not used until the lease is over.
 func TestNoSwitchIsUsedDuringAMigrationBeforeTheLeaseIsOver(t *testing.T) {
 	w := patient(t, 1)
 	w.must(state.Command{Migrate: &state.Migrate{Node: "n2"}})

@@ -8,30 +8,33 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// When a spare takes the place of the repository volume by itself. The rule is about usefulness only: what makes a replacement safe is
-// that each of its steps is a committed entry (docs/design/0004, "Spare volumes"), so one that was not due costs a volume that
-// still worked, never a second owner. It is careful all the same, because the volume may be the only way to a node.
+// This file decides when a spare automatically replaces the repository volume. Safety does not depend on the rule,
+// because each step of a replacement is a committed entry (docs/design/0004, "Spare volumes"). A needless replacement
+// therefore costs a working volume, but never creates a second owner. The rule is still cautious, because the volume
+// may be the only way to reach a node.
 
-// A VolumeAnswer is what one node says of the repository volumes.
+// A VolumeAnswer is one node's report on the repository volumes.
 type VolumeAnswer struct {
-	Err string // the node could not be asked; the rest is void
-	// Unusable is for how long it has not been able to use the volume in use; 0: it uses it. Why says what is wrong.
+	Err string // the node could not be queried; the other fields are invalid
+	// Unusable is how long the node has been unable to use the current volume, or 0 if it can use it. Why gives the
+	// cause.
 	Unusable time.Duration
 	Why      string
 	Stalled  bool              // its accesses hang, rather than fail
-	Spares   map[string]string // by the id of a spare volume: "" if the node can use it, else why not; one that is not there was not looked at
+	Spares   map[string]string // by spare's id: why it is unusable, "" if usable, absent if not checked
 }
 
 // StallPatience is how long a volume may hang before a backup replaces it, unless REPOSITORY_LOSS_TIME is set. An array
-// that changes its controller or its firmware holds all accesses for up to two minutes, and is well afterwards.
+// that switches its controller or firmware blocks all access for up to two minutes and then recovers.
 const StallPatience = 3 * time.Minute
 
-// VolumeLost decides whether a backup takes the place of the volume in use, which has given the leader no answer for as long as quiet.
-// c is nil if not, and why says what stands in the way; why is empty if there is nothing to say: the volume is well.
+// VolumeLost decides whether a backup replaces the volume in use, which has not answered the leader for the duration
+// quiet. If not, c is nil and why names the obstacle, or is empty if the volume is healthy.
 //
-// It is lost when every node that is not proven dead has said, itself and now, that it has not been able to use it for the whole of the
-// settable time. A node that is silent may be just cut off from the networks, and the volume its only way to hand its groups over: as
-// long as there is one nothing is replaced. The first backup that all these nodes can use is taken.
+// The volume is lost when every node that is not proven dead has itself just reported being unable to use it for the
+// whole configured time. Nothing is replaced while any node is silent, because that node may only be cut off from the
+// networks, with the volume its only way to hand its groups over. The first backup that all these nodes can use is
+// chosen.
 func VolumeLost(view *state.State, quiet time.Duration, answers map[string]VolumeAnswer) (c *state.ReplaceVolume, why string) {
 	d := view.Definition
 	if d == nil || d.Repository() == nil {

@@ -21,7 +21,7 @@ func volumeView(change func(*state.State)) *state.State {
 	return s
 }
 
-// Each thing that keeps a volume from being replaced, and that nothing but these does.
+// Each obstacle prevents the replacement of a volume, and nothing else does.
 func TestVolumeLost(t *testing.T) {
 	gone := func(backups map[string]string) VolumeAnswer {
 		return VolumeAnswer{Unusable: time.Hour, Why: "EIO", Spares: backups}

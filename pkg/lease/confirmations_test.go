@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// A voter that confirmed term 5, took part in many failed elections, and is asked by the leader of term 12, must not say that
-// its last older confirmation is as old as its process: the leader would free what a lease of term 5 still covers.
+// A voter confirms term 5, takes part in many failed elections, and is then asked by the leader of term 12. It must not
+// report its last older confirmation as being as old as its process, or the leader would free resources that a lease of
+// term 5 still covers.
 func TestA11AgeCoversConfirmationsOfTermsLongGone(t *testing.T) {
 	start := Instant(time.Second)
 	c := NewConfirmations(start)

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// A Grantor is the leader's book for one term of its leadership: when it last granted what, when its term's first entry was
-// committed, and what the voters told of older terms. It answers the one question that frees resources by time. It is not
-// safe for concurrent use: the caller holds one lock over Grant, Doom and the making of a proof (attack A9).
+// A Grantor is the leader's ledger for one term. It records the last grant to each subject, when the term's first entry
+// was committed, and what the voters reported about older terms. It alone decides whether resources may be freed by
+// time. It is not safe for concurrent use: the caller holds one lock across Granted, Doom and the creation of a proof
+// (attack A9).
 type Grantor struct {
 	term        uint64
 	firstCommit Instant
@@ -23,16 +24,16 @@ type Subject struct {
 	Incarnation uint64
 }
 
-// NewGrantor opens the book of a term.
+// NewGrantor returns the ledger for a term.
 func NewGrantor(term uint64) *Grantor {
 	return &Grantor{term: term, granted: map[Subject]Instant{}, doomed: map[Subject]bool{}, heard: map[string]Instant{}}
 }
 
-// Term is the term that the book was opened for.
+// Term returns the ledger's term.
 func (g *Grantor) Term() uint64 { return g.term }
 
-// Committed notes the completion of the first entry committed in the term, after it was applied. Later calls change nothing.
-// Until then nothing is granted and nothing expires.
+// Committed records that the term's first entry has been committed and applied. Later calls change nothing. Until then
+// nothing is granted and nothing expires.
 func (g *Grantor) Committed(now Instant) {
 	if g.firstCommit == 0 {
 		g.firstCommit = now
@@ -42,11 +43,11 @@ func (g *Grantor) Committed(now Instant) {
 // Ready reports whether the term's first entry was committed.
 func (g *Grantor) Ready() bool { return g.firstCommit != 0 }
 
-// SetVoters tells of whom a majority is counted: the voters of the leader's latest configuration.
+// SetVoters sets the voters among which a majority is counted: those of the leader's latest configuration.
 func (g *Grantor) SetVoters(voters []string) { g.voters = append(g.voters[:0], voters...) }
 
-// HeardVoter notes that a voter which is already in the book's term says it last confirmed an older term age ago; receipt is
-// the moment its answer came in. The voter has already made age conservative (see Confirmations.Age).
+// HeardVoter records that a voter already in the ledger's term last confirmed an older term age ago. receipt is when
+// its answer arrived. The voter has already made age conservative (see Confirmations.Age).
 func (g *Grantor) HeardVoter(voter string, receipt Instant, age time.Duration) {
 	at := receipt.Add(-age)
 	if old, ok := g.heard[voter]; !ok || at < old {
@@ -61,7 +62,7 @@ func (g *Grantor) MayGrant(s Subject) bool { return g.Ready() && !g.doomed[s] }
 // Granted notes a grant that is about to be sent. now is read after the round that confirmed the term.
 func (g *Grantor) Granted(s Subject, now Instant) { g.granted[s] = now }
 
-// LastGrant is the moment of the last grant to the subject in this term, 0 for none.
+// LastGrant returns the time of the last grant to the subject in this term, or 0 if there was none.
 func (g *Grantor) LastGrant(s Subject) Instant { return g.granted[s] }
 
 // Doom stops grants to the subject, because a proof against it is being proposed.
@@ -70,8 +71,8 @@ func (g *Grantor) Doom(s Subject) { g.doomed[s] = true }
 // Spare lifts Doom, because Apply refused the proof.
 func (g *Grantor) Spare(s Subject) { delete(g.doomed, s) }
 
-// T0 is a moment on the leader's clock that lies after every t_req which any leader can have granted to the subject; 0 while
-// none is known.
+// T0 returns an instant on the leader's clock that is later than every t_req that any leader can have granted to the
+// subject. It returns 0 while none is known.
 func (g *Grantor) T0(s Subject) Instant {
 	if !g.Ready() {
 		return 0
@@ -86,9 +87,9 @@ func (g *Grantor) T0(s Subject) Instant {
 	return t0
 }
 
-// votersT0 is the latest, over the best majority of voters already in the term, of the moments at which they can last have
-// confirmed an older term. An older leader needs one of each majority for a grant, so all its grants answer requests made
-// before that moment.
+// votersT0 takes the best majority of voters already in the term and returns the latest instant at which any of them
+// can have confirmed an older term. An older leader needs a member of every majority for a grant, so all its grants
+// answer requests made before that instant.
 func (g *Grantor) votersT0() Instant {
 	var at []Instant
 	for _, v := range g.voters {
@@ -117,19 +118,19 @@ func (g *Grantor) Expired(s Subject, armed Armed, now Instant) (proof TimeProof,
 	return TimeProof{T0: t0, Now: now, Armed: armed}, 0, true
 }
 
-// Confirmations is a voter's side: when it last confirmed which term. The caller holds one lock over Confirm and Answer
-// together with the reading of its own term.
+// Confirmations records when a voter last confirmed each term. The caller holds one lock across Confirm or Age and the
+// reading of its own term.
 type Confirmations struct {
-	since Instant // when the process began, or when it became a voter: nothing before is known
+	since Instant // when the process started or became a voter; nothing earlier is known
 	last  map[uint64]Instant
 }
 
-// NewConfirmations begins the record at the moment since; what happened before is taken to be a confirmation at since.
+// NewConfirmations starts the record at since. Anything earlier is treated as a confirmation at since.
 func NewConfirmations(since Instant) *Confirmations {
 	return &Confirmations{since: since, last: map[uint64]Instant{}}
 }
 
-// Restart forgets nothing but moves the beginning to now: the node became a voter.
+// Restart moves the start of the record to now, without forgetting anything. Call it when the node becomes a voter.
 func (c *Confirmations) Restart(now Instant) { c.since = now }
 
 // Confirm notes that the voter is about to confirm the term. It must be called before the voter reads its own term for the
@@ -137,8 +138,8 @@ func (c *Confirmations) Restart(now Instant) { c.since = now }
 func (c *Confirmations) Confirm(term uint64, now Instant) {
 	for t, when := range c.last {
 		if t+4 < term {
-			// Forgotten as a term, never as a moment: terms can jump by more than a few between two confirmations, and the
-			// last confirmation of any older one is what Age is asked for.
+			// Forget the term but keep its time. Terms can jump by more than a few between two confirmations, and Age
+			// needs the last confirmation of any older term.
 			c.since = max(c.since, when)
 			delete(c.last, t)
 		}

@@ -7,13 +7,13 @@ import "time"
 // means "never".
 type Instant int64
 
-// Add returns i later by d.
+// Add returns the instant i+d.
 func (i Instant) Add(d time.Duration) Instant { return i + Instant(d) }
 
 // Sub returns the time from o to i.
 func (i Instant) Sub(o Instant) time.Duration { return time.Duration(i - o) }
 
-// A Clock reads the machine's boot-time clock. Implementations may be called by any goroutine.
+// A Clock reads the machine's boot-time clock. Implementations must be safe for concurrent use.
 type Clock interface {
 	Now() Instant
 }
@@ -27,7 +27,8 @@ func stretch(d time.Duration) time.Duration {
 	return time.Duration(float64(d)*(1+Rho)/(1-Rho)) + 1
 }
 
-// shrink is stretch's inverse: what has surely passed on another clock when d has passed on this one, rounded down.
+// shrink is the inverse of stretch. It returns the time that has surely passed on another clock when d has passed on
+// this one, rounded down.
 func shrink(d time.Duration) time.Duration {
 	s := time.Duration(float64(d)*(1-Rho)/(1+Rho)) - 1
 	if s < 0 {

@@ -144,7 +144,7 @@ func TestVotersMakeT0Earlier(t *testing.T) {
 	}
 }
 
-// A9: from the moment a proof is proposed the incarnation is granted nothing, and it alone.
+// A9: once a proof is proposed, its incarnation gets no more grants, while others still do.
 func TestA9DoomedIncarnationIsNotGranted(t *testing.T) {
 	g := NewGrantor(7)
 	g.Committed(1)
@@ -176,8 +176,8 @@ func TestGrantOrderIsByTermAndIndex(t *testing.T) {
 	}
 }
 
-// The rule against which the arithmetic is argued, run on random clocks: whatever two clocks within Rho do, and whenever
-// grants, pets and commits happen in the allowed order, the holder's last side effect lies before the leader's proof.
+// The holder's last side effect precedes the leader's proof, for any two clocks within Rho and any timing of grants,
+// pets and commits in the allowed order. This is the rule behind the arithmetic, tested on random clocks.
 func TestNoOverlapOnDriftingClocks(t *testing.T) {
 	a := armed()
 	for seed := range uint64(200) {
@@ -194,7 +194,7 @@ func TestNoOverlapOnDriftingClocks(t *testing.T) {
 			treq := now
 			now += r.Float64() * 0.3 // the request travels, the round runs
 			g.Granted(s, at())
-			// The latest pet that the absolute timer lets happen, then W, then R, all on the node's clock.
+			// The latest pet that the absolute timer allows, then W, then R, all on the node's clock.
 			lastEffect = treq + (a.MaxAge+a.Margin+a.Watchdog+a.Residue).Seconds()/node
 			now += r.Float64() * 0.5
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Settings are the timings and the mode that a deadman is to keep.
+// Settings are the timings and the mode that a deadman should use.
 type Settings struct {
 	Params Params
 	Mode   Mode
@@ -27,19 +27,19 @@ type Settings struct {
 //   - A device may round a timeout up. Until its answer is known, the fact allows for that.
 //   - A break-glass start has no log to ask. It goes by the repository volume, so a longer lease is named there first.
 type Pacer struct {
-	given   Settings   // what the deadman has confirmed last
-	unknown []Settings // given since, and not confirmed: it may use any of them, now or with its next pet
+	given   Settings   // last confirmed by the deadman
+	unknown []Settings // sent since but unconfirmed; it may use any, now or at its next pet
 
-	// What is known of the device.
-	answers map[time.Duration]time.Duration // the timeout in force, by the one asked for
-	longest time.Duration                   // that it was seen to count
-	tooLong time.Duration                   // the shortest timeout above that which it refused; 0: none
+	// Known properties of the device.
+	answers map[time.Duration]time.Duration // requested timeout -> timeout in force
+	longest time.Duration                   // the longest timeout that it has accepted
+	tooLong time.Duration                   // the shortest longer timeout that it refused, or 0
 
 	proposed    Armed  // the newest proposal
-	since, last uint64 // the numbers of the first and the last proposal in a row with that content
+	since, last uint64 // first and last number of consecutive proposals with that content
 }
 
-// A Deadman is what a deadman says of itself.
+// A Deadman is the status that a deadman reports.
 type Deadman struct {
 	Armed   bool
 	Class   Class
@@ -47,7 +47,7 @@ type Deadman struct {
 	Counted time.Duration // Device, or a multiple if the device may fire late
 }
 
-// A Look is what a node knows at one moment.
+// A Look is a snapshot of what a node knows.
 type Look struct {
 	Now     Instant
 	Want    Settings
@@ -55,9 +55,9 @@ type Look struct {
 	Subject Subject
 	Waived  bool // the definition lets a deadman of class Process give proof by time
 
-	CaughtUp bool   // the node has read the log as far as a grant to this daemon
-	Logged   *Armed // the node's fact in the log; nil: none
-	Current  bool   // Logged is about the deadman's present arming
+	CaughtUp bool   // the node has read the log up to a grant to this daemon
+	Logged   *Armed // the node's fact in the log, or nil
+	Current  bool   // Logged refers to the deadman's current arming
 	Number   uint64 // the newest number of that arming in the log
 	Numbers  bool   // all daemons understand numbered facts
 
@@ -65,34 +65,34 @@ type Look struct {
 	Named  time.Duration // the lease that this node's heartbeat there is known to show; see Pacer.Lease
 }
 
-// A Step is what to do next: at most one of Propose and Give is set.
+// A Step is the next action. At most one of Propose and Give is set.
 type Step struct {
 	Propose *Armed
-	Number  uint64    // of Propose
-	Give    *Settings // to be stored, then given; the outcome is told to Gave before Next is called again
+	Number  uint64    // the number of Propose
+	Give    *Settings // store, then send; pass the outcome to Gave before the next call of Next
 }
 
-// An Outcome says what became of settings.
+// An Outcome is the result of sending settings to the deadman.
 type Outcome int
 
 // The outcomes.
 const (
 	Taken         Outcome = iota
-	DeviceRefused         // the watchdog does not count so
+	DeviceRefused         // the watchdog does not support that timeout
 	NotKnown
 )
 
-// Connected begins anew with a deadman that was given s when the connection was made.
+// Connected starts over with a deadman that was given s on connecting.
 func (p *Pacer) Connected(s Settings, d Deadman) {
 	*p = Pacer{given: s, answers: map[time.Duration]time.Duration{}, longest: d.Device, last: p.last}
 	if d.Armed && d.Device != WholeSeconds(s.Params.Watchdog) {
-		p.unknown = []Settings{s} // an armed deadman sets another timeout only with its next pet
+		p.unknown = []Settings{s} // an armed deadman changes its timeout only at its next pet
 		return
 	}
 	p.answers[s.Params.Watchdog] = d.Device
 }
 
-// Given are the settings that the deadman has confirmed last.
+// Given returns the settings that the deadman last confirmed.
 func (p *Pacer) Given() Settings { return p.given }
 
 // Settled reports whether the deadman has want, or as much of it as its watchdog allows.
@@ -103,10 +103,10 @@ func (p *Pacer) Limited(want Settings) bool {
 	return p.tooLong != 0 && want.Params.Watchdog >= p.tooLong
 }
 
-// Next says what to do now. A proposal may be lost or late; Next repeats it until the log shows it.
+// Next returns the next action. A proposal may be lost or late, so Next repeats it until the log shows it.
 func (p *Pacer) Next(l Look) Step {
 	if !l.CaughtUp || l.Deadman.Armed && (l.Logged == nil || !l.Current) {
-		return Step{} // an arming's first fact comes first
+		return Step{} // wait for the arming's first fact
 	}
 	if p.Settled(l.Want) {
 		if !l.Deadman.Armed {
@@ -121,7 +121,7 @@ func (p *Pacer) Next(l Look) Step {
 	case longer && p.Unnamed(l):
 		return Step{}
 	case !l.Deadman.Armed && longer && l.Logged != nil:
-		return Step{} // a deadman that was replaced is disarmed, while groups may run under the fact before
+		return Step{} // a replaced deadman is disarmed, but groups may still run under the previous fact
 	case !l.Deadman.Armed:
 		return p.give(want)
 	}
@@ -135,8 +135,8 @@ func (p *Pacer) Next(l Look) Step {
 	return p.give(want)
 }
 
-// Lease is what the node names on the repository volume: for how long its groups may outlive its last grant, now and
-// with the settings that it is about to give.
+// Lease returns the lease that the node advertises on the repository volume: how long its groups may outlive its last
+// grant, under both the current settings and those that it is about to give.
 func (p *Pacer) Lease(l Look) time.Duration {
 	want := p.fit(l.Want)
 	return Widest(p.Fact(l), factOf(l, want, p.expect(l, want))).Expiry()
@@ -150,7 +150,7 @@ func (p *Pacer) isNewest(l Look, fact Armed) bool {
 	return p.since != 0 && l.Number >= p.since && p.proposed.Covers(fact)
 }
 
-// tell makes the log say what the deadman does.
+// tell brings the log into line with the deadman's actual settings.
 func (p *Pacer) tell(l Look) Step {
 	fact := p.Fact(l)
 	shorter := fact.Earlier(*l.Logged)
@@ -181,7 +181,7 @@ func (p *Pacer) give(s Settings) Step {
 	return Step{Give: &s}
 }
 
-// Gave tells what became of the settings of a Step, and which timeout the device has now.
+// Gave records the outcome of a Step's settings, and the device's current timeout.
 func (p *Pacer) Gave(s Settings, o Outcome, device time.Duration) {
 	p.longest = max(p.longest, device)
 	switch w := s.Params.Watchdog; {
@@ -192,7 +192,7 @@ func (p *Pacer) Gave(s Settings, o Outcome, device time.Duration) {
 	}
 }
 
-// Fact covers all that the deadman may be doing. It is an arming's first fact.
+// Fact returns an arming's first fact, which covers all settings that the deadman may be using.
 func (p *Pacer) Fact(l Look) Armed {
 	fact := factOf(l, p.given, l.Deadman.Device)
 	for _, s := range p.unknown {
@@ -201,21 +201,22 @@ func (p *Pacer) Fact(l Look) Armed {
 	return fact
 }
 
-// fit shortens the settings for a device that has refused a timeout. Devices do not tell their limit, so it is found
-// by halving the range between what was taken and what was refused.
+// fit shortens the settings for a device that has refused a timeout. Devices do not report their limit, so it is found
+// by bisecting between accepted and refused timeouts.
 func (p *Pacer) fit(s Settings) Settings {
 	if !p.Limited(s) {
 		return s
 	}
 	s.Params = s.Params.Fit(p.longest + max(0, (p.tooLong-p.longest)/2).Truncate(time.Second))
 	if s.Params.Watchdog >= p.tooLong {
-		s.Params = p.given.Params // nothing so short is valid
+		s.Params = p.given.Params // no valid timings are that short
 	}
 	return s
 }
 
-// expect is the longest timeout that the device may have after it was given s. Drivers round up to a power of two, or
-// to whole minutes. Beside older daemons the allowance for that stays in the log until the arming or the upgrade ends.
+// expect returns the longest timeout that the device may have after it was given s. Drivers round up to a power of two,
+// or to whole minutes. While older daemons are present, the allowance for that stays in the log until the arming or the
+// upgrade ends.
 func (p *Pacer) expect(l Look, s Settings) time.Duration {
 	w := WholeSeconds(s.Params.Watchdog)
 	switch answer, known := p.answers[s.Params.Watchdog]; {
@@ -227,7 +228,7 @@ func (p *Pacer) expect(l Look, s Settings) time.Duration {
 	return w + max(w, time.Minute)
 }
 
-// factOf is the fact about a deadman with these settings and that timeout at its device.
+// factOf returns the fact for a deadman with these settings and this device timeout.
 func factOf(l Look, s Settings, device time.Duration) Armed {
 	d := l.Deadman
 	if d.Device > 0 {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Params are all timings of a cluster that safety or detection rests on. A profile gives them; the definition's settings may
-// override single values; Validate refuses a set that does not fit together.
+// Params are all timings that safety or failure detection depends on. A profile supplies them, the definition's
+// settings may override individual values, and Validate refuses an inconsistent set.
 type Params struct {
 	Profile string
 
@@ -22,11 +22,11 @@ type Params struct {
 
 	RaftHeartbeat time.Duration
 	RaftElection  time.Duration
-	RaftLease     time.Duration // how long a leader goes on without a majority; no lease of ours rests on it
+	RaftLease     time.Duration // how long a leader continues without a majority; our leases do not rely on it
 	ElectionP99   time.Duration // how long an election takes at its 99th percentile with these raft timings
-	HostTimeout   time.Duration // T_host: silence of the repository voter's host before another may claim (issue of two nodes)
+	HostTimeout   time.Duration // T_host: silence of the repository voter's host before another may claim it (two-node clusters)
 
-	Silence time.Duration // the detector's limit: a node that has sent nothing on any path for so long is lost
+	Silence time.Duration // the detector's limit: a node silent on all paths for this long is lost
 }
 
 // The profiles; docs/timing.md has their budget.
@@ -95,7 +95,7 @@ func Keys() []string {
 	return out
 }
 
-// With returns the timings with single values overridden. An unknown key is an error.
+// With returns the timings with individual values overridden. An unknown key is an error.
 func (p Params) With(overrides map[string]time.Duration) (Params, error) {
 	keys := make([]string, 0, len(overrides))
 	for k := range overrides {
@@ -112,7 +112,7 @@ func (p Params) With(overrides map[string]time.Duration) (Params, error) {
 	return p, nil
 }
 
-// Validate lists every relation between the timings that does not hold; nil means that they are safe and fit together.
+// Validate lists every violated constraint between the timings. It returns nil if they are safe and consistent.
 func (p Params) Validate() []error {
 	var bad []error
 	need := func(ok bool, format string, args ...any) {
@@ -129,7 +129,8 @@ func (p Params) Validate() []error {
 	}
 	need(p.Watchdog <= maxWatchdog, "watchdog_timeout %v is over the largest allowed, 10m", p.Watchdog)
 	need(p.Soft < p.Hard, "l_soft %v must be below l_hard %v: the difference is what an application gets for stopping", p.Soft, p.Hard)
-	// At L_hard the deadman resets by itself; a watchdog that fired before could not be told from a failure of that.
+	// The deadman resets the node itself at L_hard. A watchdog that fired earlier would be indistinguishable from a
+	// failure of that reset.
 	need(p.Hard <= p.Watchdog, "l_hard %v must not be over the watchdog timeout %v: the device is the backstop", p.Hard, p.Watchdog)
 	need(p.Renew <= p.Soft/4, "renew %v must be at most l_soft/4 = %v: three lost requests must not stop the groups", p.Renew, p.Soft/4)
 	need(p.Soft >= p.newLeader(),
@@ -140,7 +141,7 @@ func (p Params) Validate() []error {
 	return bad
 }
 
-// newLeader is how long a node may go without a grant because the leader was lost.
+// newLeader returns how long a node may go without a grant when the leader is lost.
 func (p Params) newLeader() time.Duration {
 	return p.Renew + max(p.ElectionP99, p.HostTimeout+300*time.Millisecond) + 200*time.Millisecond
 }

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Class says what stands behind a deadman.
+// Class says which mechanism backs a deadman.
 type Class string
 
 const (
 	// Independent is a watchdog outside every process of the node: a device, or the lab's. Its expiry is proof by time.
 	Independent Class = "independent"
-	// Process is a timer that is itself a process of the node (reboot(2), halt -q: what AIX has). Silence of such a node
+	// Process is a timer that is itself a process on the node (reboot(2) or halt -q, as on AIX). Silence of such a node
 	// proves nothing (attack A4).
 	Process Class = "process"
 )
@@ -24,8 +24,8 @@ const (
 	ModeEvent Mode = "e" // raise an event for a human; never proof by time
 )
 
-// Armed is the fact that a node commits before its first start in an arming: by these values, and never by the definition's,
-// its silence is judged.
+// Armed is the fact that a node commits before its first start in an arming. Its silence is judged by these values,
+// never by the definition's.
 type Armed struct {
 	Node        string        `json:"node"`
 	Incarnation uint64        `json:"incarnation"`
@@ -46,12 +46,12 @@ func (a Armed) TimeProves() bool {
 	return a.Mode == ModeReset && (a.Class == Independent || a.Class == Process && a.Waived)
 }
 
-// Earlier reports whether silence would prove something by a that it does not prove by old, or sooner.
+// Earlier reports whether silence gives a proof under a sooner than under old, or where old gives none.
 func (a Armed) Earlier(old Armed) bool {
 	return a.TimeProves() && (!old.TimeProves() || a.Expiry() < old.Expiry())
 }
 
-// Widest is a fact about b's subject under which a proof is possible no earlier than under either.
+// Widest returns a fact about b's subject that allows a proof no earlier than either a or b does.
 func Widest(a, b Armed) Armed {
 	w := b
 	w.Watchdog, w.MaxAge = max(a.Watchdog, b.Watchdog), max(a.MaxAge, b.MaxAge)
@@ -66,11 +66,11 @@ func Widest(a, b Armed) Armed {
 	return w
 }
 
-// Covers reports whether a is true of a deadman of which b is true.
+// Covers reports whether a holds for every deadman for which b holds.
 func (a Armed) Covers(b Armed) bool { return Widest(a, b) == a }
 
 // A TimeProof is the leader's statement that an incarnation's lease has certainly run out. State's Apply repeats the
-// arithmetic with Check; the two clock readings are the only thing taken on trust, and only a Grantor makes one.
+// arithmetic with Check. Only the two clock readings are taken on trust, and only a Grantor creates a TimeProof.
 type TimeProof struct {
 	T0    Instant `json:"t0"`  // on the leader's clock
 	Now   Instant `json:"now"` // on the leader's clock

@@ -5,23 +5,23 @@ import (
 	"time"
 )
 
-// The tolerance T is how long mere silence is borne: docs/design/0014-patience.md.
+// The tolerance T is how long mere silence is tolerated; see docs/design/0014-patience.md.
 const (
-	DefaultTolerance   = 5 * time.Second // of the default profile; the others have none
+	DefaultTolerance   = 5 * time.Second // for the default profile; the others have none
 	MinTolerance       = time.Second
 	MaxTolerance       = 10 * time.Minute
-	MigrationTolerance = 2 * time.Minute // of a node whose migration was announced
+	MigrationTolerance = 2 * time.Minute // for a node whose migration was announced
 )
 
 const (
-	// comeBack is what a node gets after a trouble to find the leader and be granted again.
+	// comeBack is the time that a node gets after a disruption to find the leader and obtain a grant.
 	comeBack = 400 * time.Millisecond
 	// beforeWatchdog lets the deadman reset the node before its watchdog would.
 	beforeWatchdog = 100 * time.Millisecond
-	// leastStop is the least time from L_soft to the watchdog's timeout, in which groups stop in order.
+	// leastStop is the minimum time from L_soft to the watchdog's timeout, during which groups stop cleanly.
 	leastStop = 1100 * time.Millisecond
 
-	// With power switches the lease is long: it bears a blackout and the election after it, and leaves more time to
+	// With power switches the lease is long: it outlasts a blackout and the following election, and leaves more time to
 	// stop.
 	blackout      = 30 * time.Second
 	afterBlackout = 3 * time.Second
@@ -30,16 +30,16 @@ const (
 	maxWatchdog = 10 * time.Minute
 )
 
-// A Choice is what the timings of one node follow from.
+// A Choice holds the inputs that determine one node's timings.
 type Choice struct {
 	Profile   string
-	Single    map[string]time.Duration // timings that were set one by one; see Keys
-	Tolerance time.Duration            // 0: the lease is the profile's
-	Implied   bool                     // nobody has set the tolerance, so it must never shorten or spoil the lease
+	Single    map[string]time.Duration // individual overrides; see Keys
+	Tolerance time.Duration            // 0 means the profile's lease
+	Implied   bool                     // the tolerance is a default, so it must never shorten or invalidate the lease
 	Switches  bool                     // every node has a power switch, so proof by time is only the fallback
 }
 
-// Params lays the tolerance over the profile, and the single timings over both. The error lists what does not fit.
+// Params applies the tolerance to the profile, and then the individual overrides. The error lists any inconsistencies.
 func (c Choice) Params() (Params, error) {
 	plain, err := Profile(c.Profile)
 	if err == nil {
@@ -49,7 +49,7 @@ func (c Choice) Params() (Params, error) {
 		return plain, err
 	}
 	plainErr := errors.Join(plain.Validate()...)
-	if c.Tolerance == 0 || c.Implied && plainErr != nil { // older daemons must accept what has no tolerance
+	if c.Tolerance == 0 || c.Implied && plainErr != nil { // older daemons must accept timings without a tolerance
 		return plain, plainErr
 	}
 	p := c.patient(plain)
@@ -60,7 +60,7 @@ func (c Choice) Params() (Params, error) {
 	return p, err
 }
 
-// patient derives those of L_soft, L_hard and W that were not set, so that they fit around those that were.
+// patient derives whichever of L_soft, L_hard and W are unset, so that they fit those that are set.
 func (c Choice) patient(p Params) Params {
 	soft, stop := max(c.Tolerance+p.Renew+comeBack, p.leastSoft()), p.stopTime()
 	if c.Switches {
@@ -81,7 +81,7 @@ func (c Choice) patient(p Params) Params {
 	return p
 }
 
-// stopTime is the time from L_soft to the watchdog's timeout that the profile leaves its groups.
+// stopTime returns the time that the profile gives groups to stop, from L_soft to the watchdog's timeout.
 func (p Params) stopTime() time.Duration {
 	own := profiles[p.Profile]
 	return max(leastStop, own.Hard-own.Soft+beforeWatchdog)
@@ -104,8 +104,8 @@ func (p Params) within(w time.Duration) Params {
 	return p
 }
 
-// Fit returns timings for a watchdog that counts no further than limit. They are never longer than p. If no valid
-// ones are so short, it returns p.
+// Fit returns timings for a watchdog whose timeout cannot exceed limit. They are never longer than p. If no valid
+// timings are that short, it returns p.
 func (p Params) Fit(limit time.Duration) Params {
 	if short := p.within(limit); len(short.Validate()) == 0 {
 		return short
@@ -113,8 +113,8 @@ func (p Params) Fit(limit time.Duration) Params {
 	return p
 }
 
-// Migrating returns the timings of a node during its migration. Single timings do not shorten them: the migration was
-// asked for later, and for this node.
+// Migrating returns the timings of a node during its migration. Individual overrides do not shorten them, because the
+// migration was requested later and specifically for this node.
 func (p Params) Migrating() Params {
 	if p.Bears() >= MigrationTolerance {
 		return p
@@ -125,10 +125,11 @@ func (p Params) Migrating() Params {
 	return p.Fit(maxWatchdog)
 }
 
-// Bears is the longest pause or cut of one node that its lease outlasts.
+// Bears returns the longest pause or disconnection of one node that its lease outlasts.
 func (p Params) Bears() time.Duration { return max(0, p.Soft-p.Renew-comeBack) }
 
-// BearsBlackout is the longest time without any majority that the lease outlasts. An election has to follow it.
+// BearsBlackout returns the longest time without any majority that the lease outlasts, allowing for the election that
+// must follow.
 func (p Params) BearsBlackout() time.Duration {
 	if p.Soft >= blackout+afterBlackout {
 		return p.Soft - max(afterBlackout, p.Renew+p.ElectionP99)
@@ -136,15 +137,15 @@ func (p Params) BearsBlackout() time.Duration {
 	return max(0, p.Bears()-p.ElectionP99).Truncate(beforeWatchdog)
 }
 
-// WholeSeconds rounds up to what watchdogs count in.
+// WholeSeconds rounds up to whole seconds, the unit of watchdogs.
 func WholeSeconds(d time.Duration) time.Duration { return (d + time.Second - 1).Truncate(time.Second) }
 
-// Stale is for how long a node may go without news from a leader before what it shows is called old. It does not
-// follow L_soft: a long lease keeps groups running, and makes no news fresher.
+// Stale returns how long a node may go without hearing from a leader before its status counts as stale. It does not
+// follow L_soft, because a long lease keeps groups running but does not make information fresher.
 func (p Params) Stale() time.Duration { return max(profiles[p.Profile].Soft, p.leastSoft()) }
 
-// Short takes the tolerance out of the timings: none is longer than before, or than in the profile. Valid ones stay
-// valid.
+// Short removes the tolerance from the timings. No timing ends up longer than before, or than in the profile. Valid
+// timings stay valid.
 func (p Params) Short() Params {
 	own, err := Profile(p.Profile)
 	if err != nil {

@@ -38,7 +38,7 @@ func TestTimingsOfATolerance(t *testing.T) {
 	}
 }
 
-// Every tolerance that may be set gives valid timings, and so does everything that is made of those.
+// Every permitted tolerance gives valid timings, and all timings derived from those are valid too.
 func TestEveryToleranceIsValid(t *testing.T) {
 	for _, profile := range Profiles() {
 		for tolerance := MinTolerance; tolerance <= MaxTolerance; tolerance += 250 * milli {
@@ -57,7 +57,8 @@ func TestEveryToleranceIsValid(t *testing.T) {
 	}
 }
 
-// A definition without a tolerance is valid exactly if it was so before there was one, and its lease is never shorter.
+// A definition without a tolerance is valid exactly if daemons without tolerance support accept it, and its lease is
+// never shorter.
 func TestSingleTimingsStayValid(t *testing.T) {
 	values := []time.Duration{0, 900 * milli, 3 * sec, 4600 * milli, 5 * sec, 6 * sec, 20 * sec, 10 * time.Minute}
 	for i := range len(values) * len(values) * len(values) * len(values) {

@@ -1,4 +1,5 @@
-// Package logfile has log files of bounded size: a full one is renamed, the oldest goes, and a line that cannot be written is lost.
+// Package logfile provides log files of bounded size. A full file is renamed, the oldest is removed, and a line that
+// cannot be written is dropped.
 package logfile
 
 import (
@@ -62,7 +63,7 @@ func (l *File) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// rotate goes on with the old file if the new one cannot be made.
+// rotate keeps using the old file if the new one cannot be created.
 func (l *File) rotate() {
 	for i := l.keep - 1; i >= 1; i-- {
 		_ = os.Rename(fmt.Sprintf("%s.%d", l.path, i), fmt.Sprintf("%s.%d", l.path, i+1))
@@ -79,7 +80,7 @@ func (l *File) rotate() {
 	_ = old.Close()
 }
 
-// Sync brings what was written to the disk.
+// Sync flushes the log to disk.
 func (l *File) Sync() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

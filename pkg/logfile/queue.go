@@ -12,13 +12,13 @@ import (
 // queueLimit is how many bytes may wait in a Queue. It holds minutes of a busy daemon's log.
 const queueLimit = 1 << 20
 
-// A Queue writes in the background and in order, so that a stalled disk or a reader that hangs delays nobody. When it
-// is full it drops what is new, and says so in the place of the gap. Set the exported fields before the first Write.
+// A Queue writes in order in the background, so that a stalled disk or a hung reader delays nobody. When it is full it
+// drops new lines and marks the gap. Set the exported fields before the first Write.
 type Queue struct {
 	To io.Writer
-	// Gap makes the line that stands for so many dropped lines.
+	// Gap returns the line that marks that many dropped lines.
 	Gap func(lines int) []byte
-	// Failed, if set, is told of errors of To. It must not write to this queue.
+	// Failed, if set, is called with errors from To. It must not write to this queue.
 	Failed func(error)
 	// Patience is how long Write waits for its line to be written. After one Write has waited in vain, none waits until
 	// the queue is empty. With 0, Write never waits.
@@ -27,7 +27,7 @@ type Queue struct {
 	mu      sync.Mutex
 	waiting []entry
 	size    int           // bytes in waiting
-	late    bool          // a Write has waited in vain
+	late    bool          // a Write has timed out
 	empty   chan struct{} // closed when all is written; nil while nothing waits
 }
 
@@ -105,7 +105,7 @@ func (q *Queue) Flush(limit time.Duration) bool {
 // closeLimit is how long Close waits for a stalled disk.
 const closeLimit = time.Second
 
-// Close writes what waits and closes To, if that can be closed. If the writing takes too long it leaves To open.
+// Close flushes the queue and closes To, if it can be closed. If flushing takes too long, To is left open.
 func (q *Queue) Close() error {
 	if c, ok := q.To.(io.Closer); q.Flush(closeLimit) && ok {
 		return c.Close()

@@ -92,7 +92,7 @@ func noteUses(d ast.Decl, used map[string]bool) {
 	}
 }
 
-// lastName is c of a.b.c.
+// lastName returns c for a.b.c.
 func lastName(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:

@@ -50,7 +50,7 @@ type Metrics struct {
 	backupOverdue    *prometheus.GaugeVec
 }
 
-// New makes the instruments, in a registry of their own; version is the product's.
+// New creates the instruments, in a registry of their own; version is the product's.
 func New(version string) *Metrics {
 	m := &Metrics{
 		registry: prometheus.NewRegistry(),
@@ -115,7 +115,7 @@ func (m *Metrics) SetSource(source func() Sample) {
 	}
 }
 
-// Leading notes that this node leads, or does not. Telling what is known already changes nothing.
+// Leading records whether this node leads. Repeating the current value has no effect.
 func (m *Metrics) Leading(yes bool) {
 	if m == nil {
 		return
@@ -210,18 +210,18 @@ func (m *Metrics) Event(name string) {
 	}
 }
 
-// Notification notes what became of a message, or of a try: delivered, failed or given_up. Methods are the
-// definition's.
+// Notification records the outcome of a message or an attempt: delivered, failed or given_up. method is a method from
+// the definition.
 func (m *Metrics) Notification(method, result string) {
 	if m != nil {
 		m.notifications.WithLabelValues(method, result).Inc()
 	}
 }
 
-// A Backup is how old the newest good backup of one node or group is.
+// A Backup describes the newest good backup of one node or group.
 type Backup struct {
 	Job, Of string
-	Good    time.Time // zero: there is none
+	Good    time.Time // zero if there is none
 	Overdue bool
 }
 

@@ -84,7 +84,7 @@ func TestScrape(t *testing.T) {
 	}
 }
 
-// What is not known is left out: a zero would be taken for a value.
+// Unknown values are omitted, because a zero would be mistaken for a measurement.
 func TestTheUnknownIsLeftOut(t *testing.T) {
 	m := New("x")
 	got := scrape(t, m)
@@ -118,7 +118,7 @@ func TestNilDoesNothing(t *testing.T) {
 	}
 }
 
-// Many scrape while much is noted.
+// Scrapes and updates can run concurrently.
 func TestConcurrentUse(t *testing.T) {
 	m := touched()
 	done := make(chan struct{})

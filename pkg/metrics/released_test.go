@@ -28,8 +28,7 @@ func shown(text string) []string {
 	return slices.Compact(out)
 }
 
-// Dashboards and alerts that were written for the first release go on to work: each of its series is there, with its
-// labels.
+// Every series of the first release still exists with its labels, so existing dashboards and alerts keep working.
 func TestReleasedSeriesStay(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "released.txt"))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// A Sample is what is true on this node now. Parts that are not known are nil or empty, and are then not shown.
+// A Sample is the current state of this node. Unknown parts are nil or empty, and are not exported.
 type Sample struct {
 	Nodes   []Node
 	Groups  []Group
@@ -20,7 +20,7 @@ type Sample struct {
 	Cluster *Cluster
 }
 
-// A Cluster names the cluster, and says how it is judged to be.
+// A Cluster holds the cluster's name and assessed state.
 type Cluster struct {
 	Name, UUID string
 	Problems   []Problem
@@ -45,7 +45,7 @@ type FenceDevice struct {
 	Answers bool
 }
 
-// Waiting is how many messages about events a method has still to tell. Only the node that tells shows them.
+// Waiting is the number of event messages that a method has yet to send. Only the sending node exports it.
 type Waiting struct {
 	Method   string
 	Messages int
@@ -79,7 +79,7 @@ var States = []string{"OFFLINE", "ACQUIRING", "ONLINE", "RELEASING", "ERROR", "T
 // Lease is this node's own lease.
 type Lease struct {
 	Age    time.Duration // of the newest grant, from its request
-	Margin time.Duration // until the node releases its groups (L_soft) if no other grant comes; below 0: it does
+	Margin time.Duration // until the node releases its groups (L_soft) without a new grant; negative once it does
 }
 
 // A Volume is the repository volume in use, and those that are not; nil without one.
@@ -100,7 +100,7 @@ type Raft struct {
 	Term, LastIndex, CommitIndex, AppliedIndex, SnapshotIndex uint64
 	Voter                                                     bool
 	Voters, Servers                                           int
-	Spare                                                     int // failures of voters that are survived; -1: no majority answers
+	Spare                                                     int // voter failures tolerated; -1 if no majority answers
 	Volume                                                    *Volume
 	StoreCalls                                                uint64
 	SlowestStoreCall                                          time.Duration
@@ -111,11 +111,11 @@ type Raft struct {
 type Ring struct {
 	Network string
 	Alive   int // members that answer, this node included
-	Members int // members that should
-	Score   int // memberlist's own health: 0 is well, more is worse
+	Members int // members that should answer
+	Score   int // memberlist's health score; 0 is healthy, higher is worse
 }
 
-// sampler shows the newest sample. It describes nothing in advance because what there is depends on the cluster.
+// sampler exports the newest sample. It describes no metrics in advance, because they depend on the cluster.
 type sampler struct{ m *Metrics }
 
 func gaugeDesc(name, help string, labels ...string) *prometheus.Desc {

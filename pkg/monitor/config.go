@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// Defaults of a monitor's attributes. A stabilization only bounds how long an application may take until it is first seen to be
-// well; what has been seen well once and then is not has failed at once, also within it.
+// Defaults of a monitor's attributes. Stabilization only limits how long an application may take to become healthy for
+// the first time. After that a failure counts immediately, even within the stabilization period.
 const (
 	DefaultInterval             = 60 * time.Second
 	DefaultProcessStabilization = 10 * time.Second
@@ -38,14 +38,14 @@ type Kind string
 // The kinds of events.
 const (
 	Died       Kind = "died"       // a process ended
-	Hung       Kind = "hung"       // a monitor method did not come back
-	Unhealthy  Kind = "unhealthy"  // a monitor method said so
+	Hung       Kind = "hung"       // a monitor method timed out
+	Unhealthy  Kind = "unhealthy"  // a monitor method reported a failure
 	Restarting Kind = "restarting" // the application is cleaned up and started again here
-	Recovered  Kind = "recovered"  // after a restart the monitor has seen it well
+	Recovered  Kind = "recovered"  // the monitor found it healthy after a restart
 	Failed     Kind = "failed"     // restarts are used up; Action says what the monitor wants
 )
 
-// An Event is what a monitor has seen or what is done about it.
+// An Event reports a monitor's observation, or the action taken on it.
 type Event struct {
 	App     string
 	Monitor string
@@ -54,7 +54,7 @@ type Event struct {
 	Detail  string // one sentence
 }
 
-// A Method is a script of the administrator that is to be run.
+// A Method is an administrator's script to run.
 type Method struct {
 	Op      string // monitor, notify
 	Path    string
@@ -70,14 +70,14 @@ type Outcome struct {
 	Err  error // nil: exit 0
 }
 
-// A Claim says whose a process is.
+// A Claim describes how likely a process is to belong to the application.
 type Claim int
 
 // The claims; a later one is stronger.
 const (
-	Foreign  Claim = iota // another application's, or somebody's who was here before this one was started
-	Older                 // the same, but the start may have found the application at work: where nothing else is there, and no old pid file misleads
-	Possible              // nobody's that is known, and young enough: a service manager or an operator may have started it for the application
+	Foreign  Claim = iota // belongs to another application, or predates this one's start
+	Older                 // predates it, but the start may have found the application running; counts if nothing else matches and no old pid file misleads
+	Possible              // no known owner and young enough; a service manager or operator may have started it for the application
 	Own
 )
 
@@ -89,26 +89,29 @@ type Config struct {
 
 	// Run runs a method. It returns soon after the context ended.
 	Run func(ctx context.Context, m Method) Outcome
-	// Whose says what claim the application has to a process, which started at that time (in ticks, as the system counts them). Only
-	// processes with one are watched, and the application's own come first. Nil: all are its own.
+	// Whose returns the application's claim to a process with the given start time (in system ticks). Only claimed
+	// processes are watched, the application's own first. If Whose is nil, all processes count as its own.
 	Whose func(ctx context.Context, pid int, started uint64) Claim
-	// Own lists the processes that the application has of its own now; nil: nobody knows.
+	// Own lists the application's own processes. It is nil if they are unknown.
 	Own func(ctx context.Context) []int
-	// MainProcess asks the application's service manager, as executor.Supervisor describes; nil: it has none.
+	// MainProcess queries the application's service manager, as executor.Supervisor describes. It is nil if there is
+	// none.
 	MainProcess func(ctx context.Context) (pid int, failed bool)
 	// Look asks the application's agent once, at a depth; for monitors of type agent.
 	Look func(ctx context.Context, depth int) (State, string)
-	// Cleanup ends what is left of the application, by the method if it is not empty, else by the stop script; Restart starts
-	// it again, by the method or the start script.
+	// Cleanup stops the remains of the application, using the method or, if that is empty, the stop script. Restart
+	// starts it again, using the method or the start script.
 	Cleanup func(ctx context.Context, method string) error
 	Restart func(ctx context.Context, method string) error
-	// Report is told each event, in their order. It must not block.
+	// Report is called for each event, in order. It must not block.
 	Report func(Event)
 	// Running says that the application is known to run already (it was adopted): it gets only what is left of its stabilization.
 	Running bool
-	// Suspect says that the application is known not to be well: it is told when a monitor sees it well.
+	// Suspect means that the application is known to be unhealthy, so an event is reported when a monitor finds it
+	// healthy.
 	Suspect bool
-	// Memory is what earlier watches of the application have learnt, and takes what this one learns; nil: nothing is known.
+	// Memory carries state from earlier watches of the application, and is updated by this one. It is nil if nothing is
+	// known.
 	Memory *Memory
 	// Data are the disks of the application's group. The time limits of monitors stand still while they stall. It may be nil.
 	Data   *stall.Disks
@@ -125,7 +128,7 @@ func interval(m *cluster.ApplicationMonitor) time.Duration {
 	return DefaultInterval
 }
 
-// Stabilization is how long an application may take until the monitor first sees it well.
+// Stabilization returns how long an application may take before the monitor first finds it healthy.
 func Stabilization(m *cluster.ApplicationMonitor) time.Duration {
 	switch {
 	case m.Stabilization > 0:

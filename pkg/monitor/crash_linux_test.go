@@ -56,5 +56,5 @@ func TestAgentIsAskedAtOnceAfterCrashButNotDuringRestart(t *testing.T) {
 
 	failed.Store(true)
 	kill(second.Process)
-	next(t, events, Died) // an hour before its next look
+	next(t, events, Died) // an hour before its next check
 }

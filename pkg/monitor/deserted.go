@@ -11,18 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A monitor method may say "well" for ever: a placeholder, or one that somebody has silenced. When the last process that the application
-// had of its own ends, the method is asked at once. When it says that the application is ill, that counts as ever. When it is content all
-// the same, nothing is restarted, because a method is silenced in order to work on the application; but it is told as a failure.
+// A monitor method may report success for ever, because it is a placeholder or has been silenced. When the
+// application's last own process exits, the method is run immediately. If it reports a failure, that is handled as
+// usual. If it still reports success, a failure is reported but nothing is restarted, because administrators silence a
+// method in order to work on the application.
 
-// deserted is the finding that no process of the application is left while its monitor is content. The watch goes on.
+// deserted is the finding that the application has no process left although its monitor reports success. The watch
+// continues.
 const deserted Kind = "deserted"
 
 // forgivenGap is how long an application may be without any process while it replaces itself.
 const forgivenGap = 200 * time.Millisecond
 
-// lastDeath returns a channel that is closed when the last of the application's own processes has ended. An application that has none after
-// its stabilization is run by somebody else, and nothing is said of it.
+// lastDeath returns a channel that is closed when the last of the application's own processes exits. If it has none
+// after stabilization, something else runs it and nothing is reported.
 func lastDeath(ctx context.Context, c Config, patience time.Time) <-chan struct{} {
 	gone := make(chan struct{})
 	if c.Own == nil {
@@ -46,7 +48,8 @@ func lastDeath(ctx context.Context, c Config, patience time.Time) <-chan struct{
 			}
 			had = true
 			c.Memory.noteProcess()
-			// The oldest lives longest, as a rule: the table is not read for each that comes and goes.
+			// The oldest process usually lives longest, so waiting for it avoids reading the table for each short-lived
+			// one.
 			if _, err := awaitDeath(ctx, []process{oldest}); err != nil && sleep.For(ctx, time.Second) != nil {
 				return
 			}
@@ -73,10 +76,10 @@ type healthWatch struct {
 	c       Config
 	gone    <-chan struct{}
 	crashed <-chan struct{} // see watchCrashes
-	alarm   bool            // no process was left, and that was told
+	alarm   bool            // the absence of processes was reported
 }
 
-// well tells what it means that the method is content.
+// well reports the findings that follow from a successful method.
 func (h *healthWatch) well(ctx context.Context, m *cluster.ApplicationMonitor, detail string, tell func(Kind, string)) {
 	select {
 	case <-h.gone:
@@ -97,7 +100,7 @@ func (h *healthWatch) well(ctx context.Context, m *cluster.ApplicationMonitor, d
 	}
 }
 
-// sleepUntil waits for the next look, which comes at once when the last process ends or the main one crashes.
+// sleepUntil waits for the next check, and returns early if the last process exits or the main one crashes.
 func (h *healthWatch) sleepUntil(ctx context.Context, next time.Time) bool {
 	gone := h.gone
 	select {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A method that always says "well" does not hide that nothing runs any more; an honest one is asked at once.
+// A method that always succeeds does not hide that no process is left, and a real method is run immediately.
 func TestTheLastProcessEndsBehindAContentMonitor(t *testing.T) {
 	app := newApplication(t, "hfmon-content")
 	var honest atomic.Bool
@@ -39,7 +39,7 @@ func TestTheLastProcessEndsBehindAContentMonitor(t *testing.T) {
 	if err := first.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	settled(t, second.Process.Pid) // one is left: nothing is told
+	settled(t, second.Process.Pid) // one is left, so nothing is reported
 	if err := second.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestTheLastProcessEndsBehindAContentMonitor(t *testing.T) {
 	if err := third.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	next(t, events, Unhealthy) // an hour before its next look
+	next(t, events, Unhealthy) // an hour before its next check
 	if e := next(t, events, Failed); e.Action != ActionFallover {
 		t.Errorf("%+v", e)
 	}

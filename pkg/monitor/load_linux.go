@@ -18,9 +18,9 @@ type LoadReader struct {
 	disks       map[string]float64 // milliseconds busy
 }
 
-// Read gives the load since the reading before.
+// Read returns the load since the reading before.
 func (r *LoadReader) Read() (Load, error) {
-	if host.OnAIX() { // it plays it
+	if host.OnAIX() { // emulated AIX
 		return Load{}, ErrNoLoad
 	}
 	now := time.Now()

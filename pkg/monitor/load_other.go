@@ -2,8 +2,8 @@
 
 package monitor
 
-// A LoadReader would read the machine's load; on this system it does not.
+// A LoadReader is a stub on this system.
 type LoadReader struct{}
 
-// Read says that the load is not known.
+// Read returns ErrNoLoad.
 func (*LoadReader) Read() (Load, error) { return Load{}, ErrNoLoad }

@@ -9,20 +9,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A Memory is what watches have learnt of one application. A watch is replaced when the definition changes or a suspension ends, and
-// the next one goes on from there. The zero value knows nothing. Any goroutine may use it.
+// A Memory carries knowledge of one application from one watch to the next. A watch is replaced when the definition
+// changes or a suspension ends. The zero value is empty. It is safe for concurrent use.
 type Memory struct {
 	mu         sync.Mutex
-	started    time.Time       // when the application was last started; zero: not known
+	started    time.Time       // last start of the application; zero if unknown
 	hadProcess bool            // it has had a process of its own since
-	well       map[string]bool // monitors that have seen it well since
+	well       map[string]bool // monitors that have found it healthy since
 	monitors   []cluster.ApplicationMonitor
 	expected   bool            // monitors has been set
-	untried    map[string]bool // monitors that were added or changed while it ran, and have not seen it well yet
+	untried    map[string]bool // monitors added or changed while it ran that have not yet found it healthy
 }
 
-// Expect says which monitors watch the application from now on. If it is thought to be well, one that is new or changed restarts nothing
-// until it has seen it well once: until then a mistake in the monitor is likelier than a failure of the application.
+// Expect sets the monitors that watch the application from now on. If it is believed healthy, a new or changed monitor
+// restarts nothing until its first success, because until then a mistake in the monitor is likelier than an application
+// failure.
 func (m *Memory) Expect(monitors []cluster.ApplicationMonitor, thoughtWell bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -57,7 +58,7 @@ func (m *Memory) isUntried(monitor string) bool {
 	return m.untried[monitor]
 }
 
-// patience is until when the monitor waits for the application to come up.
+// patience returns the deadline for the application to come up.
 func (m *Memory) patience(monitor *cluster.ApplicationMonitor) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A patient is an application whose custom monitor finds it ill until it is told otherwise.
+// A patient is an application whose custom monitor fails until the test says otherwise.
 type patient struct {
 	Config
 	well  atomic.Bool

@@ -49,7 +49,7 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 			processes.well(ctx, m, detail, tell)
 		}
 		next := began.Add(interval(m))
-		if !well { // look more often while it comes up, to know soon
+		if !well { // check more often during startup, to notice success soon
 			next = began.Add(startupPause(m))
 		}
 		if !processes.sleepUntil(ctx, onBeat(next)) {
@@ -61,11 +61,11 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 // over reports whether the time limit of a context has run out.
 func over(ctx context.Context) bool { return errors.Is(ctx.Err(), context.DeadlineExceeded) }
 
-// beat is the time between two moments at which methods begin. Where hundreds run every second, several begin together: to wake up costs the
-// daemon as much as to start a program.
+// beat is the interval on which method starts are aligned. With hundreds per second, several start together, because a
+// wake-up costs the daemon as much as starting a program.
 const beat = 20 * time.Millisecond
 
-// onBeat is the last beat before a time.
+// onBeat returns the last beat before a time.
 func onBeat(t time.Time) time.Time { return t.Add(-time.Duration(t.UnixNano() % int64(beat))) }
 
 // ask runs the method once, or asks the agent.
@@ -98,7 +98,7 @@ func ask(ctx context.Context, c Config, m *cluster.ApplicationMonitor, timeout t
 	return seenWell, fmt.Sprintf("monitor %s: %s ended with 0", m.Name, m.MonitorMethod)
 }
 
-// startupPause is how long to wait between two looks at an application that is coming up.
+// startupPause returns how long to wait between two checks of an application that is coming up.
 func startupPause(m *cluster.ApplicationMonitor) time.Duration {
 	return min(interval(m), max(Stabilization(m)/20, 100*time.Millisecond))
 }
@@ -143,7 +143,7 @@ func awaitUp(ctx context.Context, c Config, m *cluster.ApplicationMonitor) error
 	}
 }
 
-// A State is what monitors say when they are asked once; the words are those of a probe.
+// A State is the result of running the monitors once. The values match those of a probe.
 type State string
 
 // The states.
@@ -154,7 +154,7 @@ const (
 	StateUnknown  State = "unknown"
 )
 
-// Look asks all monitors once. Unknown without a sentence means that there is no monitor.
+// Look runs all monitors once. Unknown with an empty message means that there is no monitor.
 func Look(ctx context.Context, c Config) (State, string) {
 	if len(c.Monitors) == 0 {
 		return StateUnknown, ""

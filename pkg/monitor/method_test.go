@@ -193,7 +193,7 @@ func TestSuspendAndResume(t *testing.T) {
 			t.Errorf("resumed, yet nothing is seen")
 		}
 		w.Stop()
-		w.Suspend() // of a watch that is over: returns
+		w.Suspend() // returns even though the watch has ended
 	})
 }
 

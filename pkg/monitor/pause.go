@@ -8,11 +8,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A start that fails at once would use up all restarts within a moment, and what it needs (a disk, another service, a lock file of the one
-// before) has no time to come. So there is a pause between two restarts in a row. It is short where the group moves when the restarts are
-// used up, because service waits for that, and longer where nobody but an operator helps after the last one.
+// A start that fails immediately would use up all restarts before its prerequisites (a disk, another service, the
+// previous run's lock file) are ready, so consecutive restarts are separated by a pause. The pause is short if the
+// group moves once the restarts are used up, because service waits for that move. It is longer if only an operator can
+// help after the last restart.
 
-// restartPause is the least time between the beginnings of restart used-1 and restart used of a row; the first begins at once.
+// restartPause returns the minimum time between the starts of consecutive restarts used-1 and used. The first restart
+// is immediate.
 func restartPause(m *cluster.ApplicationMonitor, used int) time.Duration {
 	switch {
 	case used <= 1:
@@ -26,7 +28,7 @@ func restartPause(m *cluster.ApplicationMonitor, used int) time.Duration {
 // pace is when the last restart began. Its zero value is that of an application that was not restarted.
 type pace struct{ last time.Time }
 
-// wait returns when the next restart may begin: false if the context ended before.
+// wait blocks until the next restart may start. It returns false if the context ends first.
 func (p *pace) wait(ctx context.Context, m *cluster.ApplicationMonitor, used int) bool {
 	if left := time.Until(p.last.Add(restartPause(m, used))); !p.last.IsZero() && left > 0 && sleep.For(ctx, left) != nil {
 		return false

@@ -28,7 +28,7 @@ func TestRestartsThatFailAtOnceArePaced(t *testing.T) {
 	}
 }
 
-// An application that is not known to be well is told when it is.
+// An event is reported when a suspect application is found healthy.
 func TestASuspectIsToldWhenItIsWell(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{health: func(time.Duration) Outcome { return Outcome{} }}

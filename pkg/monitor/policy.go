@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A Verdict is what is to be done about a failure.
+// A Verdict is the action to take on a failure.
 type Verdict string
 
 // The verdicts.
@@ -18,14 +18,14 @@ const (
 // A RestartPolicy counts restarts. It is pure: the caller says what time it is. The zero value allows no restart.
 type RestartPolicy struct {
 	Count    int           // restarts allowed in a row
-	Interval time.Duration // when the application was well for so long, the count begins anew; 0: never
+	Interval time.Duration // the count resets after this long healthy; 0 means never
 
 	used int
-	well time.Time // since when it is well; zero: it is not
+	well time.Time // healthy since; zero if unhealthy
 }
 
-// PolicyOf is the monitor's policy. Without an interval of its own it is ten percent more than all restarts may take:
-// count x (stabilization + monitor interval).
+// PolicyOf returns the monitor's policy. Without an interval of its own it is ten percent more than all restarts may
+// take: count x (stabilization + monitor interval).
 func PolicyOf(m *cluster.ApplicationMonitor) RestartPolicy {
 	p := RestartPolicy{Count: DefaultRestartCount, Interval: m.RestartInterval}
 	if m.RestartCount != nil {
@@ -41,8 +41,8 @@ func PolicyOf(m *cluster.ApplicationMonitor) RestartPolicy {
 	return p
 }
 
-// Well notes since when the application is well. The time that a restart takes does not count: else an application that takes long to start
-// and then dies would be restarted for ever.
+// Well records since when the application has been healthy. Restart time does not count, or an application that starts
+// slowly and then dies would be restarted for ever.
 func (p *RestartPolicy) Well(since time.Time) { p.well = since }
 
 // Failed notes a failure and says what is to be done about it.
@@ -58,5 +58,5 @@ func (p *RestartPolicy) Failed(now time.Time) Verdict {
 	return Restart
 }
 
-// Used is how many restarts of the present row have been used.
+// Used returns the number of consecutive restarts used so far.
 func (p *RestartPolicy) Used() int { return p.used }

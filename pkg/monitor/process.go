@@ -30,7 +30,7 @@ type process struct {
 	args    []string // the first few after it
 	uid     int
 	started uint64 // in ticks, to tell the older from the younger
-	claim   Claim  // of those that match found
+	claim   Claim  // set on processes found by match
 }
 
 // watchProcesses waits for the death of a process that the monitor needs, as an event. Until all have been seen once, and at
@@ -82,7 +82,7 @@ func watchProcesses(ctx context.Context, c Config, m *cluster.ApplicationMonitor
 
 func lookAtProcesses(ctx context.Context, c Config, m *cluster.ApplicationMonitor) (State, string) {
 	if m.WatchesStart() {
-		return StateUnknown, "" // whoever asks knows the application's own processes as well
+		return StateUnknown, "" // the caller also knows the application's own processes
 	}
 	needed, missing := match(ctx, c, m, Older)
 	if missing != "" {
@@ -217,7 +217,7 @@ func (p process) is(name string) bool {
 // name (python3.11).
 var interpreters = []string{"sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "csh", "tcsh", "perl", "python", "ruby", "php", "node", "lua", "tclsh", "expect"}
 
-// script is the file that an interpreter runs, or "".
+// script returns the file that an interpreter runs, or "".
 func (p process) script() string {
 	name := strings.TrimLeft(strings.TrimRight(filepath.Base(p.argv0), "0123456789.-"), "-")
 	if !slices.Contains(interpreters, name) {
@@ -227,14 +227,14 @@ func (p process) script() string {
 		if !strings.HasPrefix(a, "-") {
 			return a
 		}
-		if a == "-c" || a == "-e" { // a command and no file
+		if a == "-c" || a == "-e" { // a command, not a file
 			return ""
 		}
 	}
 	return ""
 }
 
-// ownerOf is the user id that the processes must have, or -1.
+// ownerOf returns the user id that the processes must have, or -1.
 func ownerOf(m *cluster.ApplicationMonitor) (int, error) {
 	if m.Owner == "" {
 		return -1, nil

@@ -23,7 +23,7 @@ type linuxSystem struct{}
 
 func (linuxSystem) commLength() int { return 15 }
 
-// scanPause: afterwards the table is read only when a process ended.
+// scanPause is short because, after startup, the table is read only when a process exits.
 func (linuxSystem) scanPause() time.Duration { return 20 * time.Millisecond }
 
 func (linuxSystem) table() ([]process, error) {
@@ -75,7 +75,7 @@ func (linuxSystem) one(pid int) (process, bool) {
 	return p, true
 }
 
-// ofThisBoot: the file lives in memory, as /run does.
+// ofThisBoot reports whether the file is on a memory file system, such as /run.
 func (linuxSystem) ofThisBoot(path string) bool {
 	var st unix.Statfs_t
 	return unix.Statfs(path, &st) == nil && (st.Type == unix.TMPFS_MAGIC || st.Type == unix.RAMFS_MAGIC)

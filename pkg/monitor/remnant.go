@@ -13,12 +13,13 @@ import (
 // A process monitor that names neither processes nor a pid file watches what the start script has left running. The application has failed
 // when the last of these processes has ended. So a monitor can be made for an application of which nothing is known but its two scripts.
 
-// lookPause is how often such a monitor looks for the first process.
+// lookPause is how often such a monitor checks for the first process.
 const lookPause = 100 * time.Millisecond
 
-// watchOwn waits for the death of the last process that the application has of its own. A start script that leaves none has either started
-// an application that ended at once, or has told a service manager to start it. A restart would be an outage in the second case, so it is told
-// as a failure, and nothing is restarted. The watch goes on, because somebody may start the application again.
+// watchOwn waits for the application's last own process to exit. A start script that leaves no process either started
+// an application that exited immediately, or delegated to a service manager. A restart would cause an outage in the
+// second case, so a failure is reported and nothing is restarted. The watch continues, because someone may start the
+// application again.
 func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, patience time.Time, tell func(Kind, string)) {
 	starting, up := stall.WithTimeout(ctx, time.Until(patience))
 	defer up()

@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A monitor that names nothing watches what the start has left: the application fails with its last process, and not before.
+// A monitor without names watches the processes left by the start script. The application fails only when the last one
+// exits.
 func TestAMonitorWithoutNamesWatchesWhatTheStartLeft(t *testing.T) {
 	app := newApplication(t, "hfmon-own")
 	none := 0
@@ -30,7 +31,7 @@ func TestAMonitorWithoutNamesWatchesWhatTheStartLeft(t *testing.T) {
 	if err := first.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	settled(t, second.Process.Pid) // one is left: nothing is told
+	settled(t, second.Process.Pid) // one is left, so nothing is reported
 	if err := second.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +43,7 @@ func TestAMonitorWithoutNamesWatchesWhatTheStartLeft(t *testing.T) {
 	}
 }
 
-// A start that leaves no process is told, and nothing is restarted: a service manager may run the application.
+// A start that leaves no process is reported but not restarted, because a service manager may run the application.
 func TestAStartThatLeavesNothingIsToldAndNotRestarted(t *testing.T) {
 	restarted := false
 	c := Config{Running: true, Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeProcess, FailureAction: ActionFallover}},

@@ -14,7 +14,7 @@ import (
 type system interface {
 	// table lists all processes that are not zombies.
 	table() ([]process, error)
-	// one reads one process; false: it does not live.
+	// one reads a single process, and returns false if it is not alive.
 	one(pid int) (process, bool)
 	// awaitDeath returns the first of the processes that ends.
 	awaitDeath(ctx context.Context, list []process) (process, error)
@@ -26,7 +26,7 @@ type system interface {
 	scanPause() time.Duration
 }
 
-// on is the system that is asked.
+// on returns the system in use.
 func on() system {
 	if host.OnAIX() {
 		return aixSystem{}
@@ -41,7 +41,7 @@ func awaitDeath(ctx context.Context, list []process) (process, error) {
 	return on().awaitDeath(ctx, list)
 }
 
-// aixSystem asks `ps`, which is a process of its own each time: so as seldom as can be.
+// aixSystem uses `ps`, as rarely as possible because each call starts a process.
 type aixSystem struct{}
 
 const (
@@ -52,7 +52,7 @@ const (
 func (aixSystem) commLength() int          { return 32 }
 func (aixSystem) scanPause() time.Duration { return 500 * time.Millisecond }
 
-// ofThisBoot cannot be said: /var/run outlives a reboot.
+// ofThisBoot always returns false, because /var/run survives a reboot.
 func (aixSystem) ofThisBoot(string) bool { return false }
 
 func (aixSystem) table() ([]process, error) { return psTable(context.Background(), 0) }
@@ -79,7 +79,7 @@ func psTable(ctx context.Context, pid int) ([]process, error) {
 		uid, known := uids[h.User]
 		if !known {
 			if uid, err = host.UserID(ctx, h.User); err != nil {
-				uid = -2 // nobody's that a monitor can name
+				uid = -2 // matches no owner that a monitor can name
 			}
 			uids[h.User] = uid
 		}

@@ -49,7 +49,7 @@ func TestADeathIsSeenOnAIX(t *testing.T) {
 	next(t, events, Died)
 }
 
-// A process that lives is watched without a ps for each look.
+// A live process is watched without running ps for each check.
 func TestWatchingOnAIXIsCheap(t *testing.T) {
 	runs := countedPS(t)
 	p, ok := processOf(os.Getpid())

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// A Watcher watches one application. Its methods may be called by any goroutine.
+// A Watcher watches one application. It is safe for concurrent use.
 type Watcher struct {
 	c        Config
 	log      *slog.Logger
@@ -21,7 +21,7 @@ type Watcher struct {
 	done     chan struct{}
 	control  chan bool // true: suspend
 	policies []RestartPolicy
-	pace     pace // of the loop alone
+	pace     pace // accessed only from the loop goroutine
 
 	mu        sync.Mutex
 	suspended bool
@@ -35,7 +35,7 @@ type finding struct {
 	detail  string
 }
 
-// seenWell is the finding that an application is well; it is no event.
+// seenWell is the finding that an application is healthy. It is not reported as an event.
 const seenWell Kind = "well"
 
 // Watch begins to watch the application, which has just been started (or, with Config.Running, runs). It watches until the
@@ -107,9 +107,9 @@ func (w *Watcher) set(suspended bool) {
 	}
 }
 
-// loop is the life of the watch: all monitors are armed, the first failure is handled, all are armed again.
+// loop runs the watch: it arms all monitors, handles the first failure, and arms them again.
 func (w *Watcher) loop(ctx context.Context) {
-	running, pending := w.c.Running, map[int]bool{} // pending: failed and restarted, not yet seen well
+	running, pending := w.c.Running, map[int]bool{} // pending: restarted after a failure, not yet found healthy
 	for i := range w.c.Monitors {
 		pending[i] = w.c.Suspect
 	}
@@ -164,7 +164,7 @@ func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool)
 			}
 			since := time.Now()
 			if stable := began.Add(Stabilization(&w.c.Monitors[f.monitor])); !running && stable.After(since) {
-				since = stable // what is just there may still be starting
+				since = stable // a process that has just appeared may still be starting
 			}
 			w.policies[f.monitor].Well(since)
 			if pending[f.monitor] {
@@ -225,7 +225,7 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 	}
 }
 
-// usedUp says that no restart is left.
+// usedUp returns the message that no restart is left.
 func usedUp(restarts int) string {
 	switch restarts {
 	case 0:
@@ -278,7 +278,7 @@ func (w *Watcher) restart(ctx context.Context, m *cluster.ApplicationMonitor) er
 	return nil
 }
 
-// notify runs the notify method beside everything else: nothing waits for a mail to be sent.
+// notify runs the notify method in another goroutine, so that nothing waits for a mail to be sent.
 func (w *Watcher) notify(ctx context.Context, m *cluster.ApplicationMonitor, detail string) {
 	if m.NotifyMethod == "" || w.c.Run == nil {
 		return

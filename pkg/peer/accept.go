@@ -19,16 +19,17 @@ import (
 const (
 	// handshakeTimeout bounds what a stranger can hold open.
 	handshakeTimeout = 3 * time.Second
-	// Handshakes under way at once, of one host and of all. The more there are, the longer an honest one keeps its place while somebody opens
-	// connections as fast as he can: of 2,000 a second 16 places lost every second honest handshake, and 64 one in sixteen.
+	// Limits on concurrent handshakes, per host and in total. Higher limits let an honest handshake keep its place
+	// longer during a connection flood: at 2,000 connections a second, 16 places lost every second honest handshake,
+	// and 64 places one in sixteen.
 	maxHandshakesHost = 64
 	maxHandshakes     = 1024
 )
 
-// serverTLS is the listener's configuration: members' protocols under members' certificates; the API, which is
-// for tools, under clients' certificates and no others; the join, and the question for the epoch,
-// under none. Whoever was left behind by a forced configuration must hear of it also when it is no member any more, or has a void
-// certificate: two such would else have a majority of the old configuration between them, and hear nothing.
+// serverTLS returns the listener's configuration. Member protocols need a member's certificate, the API (for tools)
+// needs a client's, and joins and epoch queries need none. A node left behind by a forced configuration must learn of
+// it even if it is no longer a member or has a void certificate. Otherwise two such nodes could form a majority of the
+// old configuration and never find out.
 func (p *Peer) serverTLS() *tls.Config {
 	members := p.cfg.Identity.ServerTLS(p.member)
 	p.refuseVoid(members)
@@ -70,7 +71,7 @@ func onlyHTTP(protos []string) bool {
 	return len(protos) > 0
 }
 
-// goodClient reports why a client is not let in.
+// goodClient returns an error if the client must be refused.
 func (p *Peer) goodClient(c identity.Client) error {
 	if p.cfg.Client == nil {
 		return identity.ErrClientVoid
@@ -103,7 +104,7 @@ func (p *Peer) accept(l net.Listener) {
 	}
 }
 
-// admit makes the handshake and hands the connection to whom it is for.
+// admit performs the handshake and dispatches the connection.
 func (p *Peer) admit(t *tracked) {
 	own, turn, ring := p.cfg.Identity.Number(), p.cfg.Identity.TrustTurn(), p.cfg.Identity.Keyring()
 	c := tls.Server(t, p.server)
@@ -141,7 +142,8 @@ func (p *Peer) admit(t *tracked) {
 	p.conns.name(t, node)
 	p.conns.met(t, shown{own: own, theirs: identity.PeerNumber(state), proto: unnamed(state.NegotiatedProtocol),
 		cert: state.PeerCertificates[0], turn: turn, ring: ring})
-	// Removed, or its certificate made void, during the handshake, after which CheckMembers and CheckCertificates find the connection.
+	// The node may have been removed, or its certificate voided, during the handshake. From here on CheckMembers and
+	// CheckCertificates find the connection.
 	if !p.member(node) || p.void(node, state.PeerCertificates[0]) {
 		t.Close()
 		return
@@ -161,7 +163,7 @@ func (p *Peer) admit(t *tracked) {
 	}
 }
 
-// shake makes the handshake. Strangers decide what is read there, so a fault in it costs one connection and not the daemon.
+// shake performs the handshake. The input is untrusted, so a fault costs only this connection and not the daemon.
 func (p *Peer) shake(c *tls.Conn) (err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
@@ -173,7 +175,8 @@ func (p *Peer) shake(c *tls.Conn) (err error) {
 	return c.HandshakeContext(p.ctx)
 }
 
-// admitClient hands a client's connection to the API. It has no node's name, so that nothing that is said of nodes touches it.
+// admitClient passes a client's connection to the API. The connection has no node name, so operations on nodes never
+// affect it.
 func (p *Peer) admitClient(c *tls.Conn, t *tracked, state tls.ConnectionState) {
 	client, err := identity.ClientOf(state)
 	if err != nil {
@@ -210,8 +213,9 @@ func hostOf(a net.Addr) string {
 	return a.String()
 }
 
-// A gate bounds the handshakes under way, of one host and of all. When there is no place for a new one the oldest silent one ends, or else the
-// oldest: an honest one speaks at once and takes milliseconds. So silent connections from a member's own address do not keep its daemon out.
+// A gate limits concurrent handshakes, per host and in total. When it is full, it evicts the oldest silent handshake,
+// or else the oldest: an honest peer speaks immediately and takes milliseconds. So silent connections from a member's
+// own address cannot lock its daemon out.
 type gate struct {
 	mu      sync.Mutex
 	waiting []waiting // oldest first
@@ -222,7 +226,7 @@ type waiting struct {
 	host string
 }
 
-// enter takes a connection in, and gives the one whose place it takes; nil: there was room.
+// enter admits a connection and returns the one that it evicts, or nil if there was room.
 func (g *gate) enter(t *tracked, host string) (ends *tracked) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -72,7 +72,7 @@ func BenchmarkSparseCalls(b *testing.B) {
 	b.ReportMetric(float64(cpu()-before)/float64(n), "cpu-ns/call") // both ends
 }
 
-// BenchmarkConnect is a new connection with its handshake.
+// BenchmarkConnect measures a new connection, including its handshake.
 func BenchmarkConnect(b *testing.B) {
 	c := newCluster(b, nil, "n1", "n2")
 	defer c.close()
@@ -89,7 +89,7 @@ func BenchmarkConnect(b *testing.B) {
 	b.ReportMetric(float64(cpu()-before)/float64(b.N), "cpu-ns/op")
 }
 
-// cpu is the processor time of this process.
+// cpu returns the processor time of this process.
 func cpu() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

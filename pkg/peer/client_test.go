@@ -38,7 +38,7 @@ func clientOf(t testing.TB, id *identity.Identity, name string, number uint64, e
 	return tls.Certificate{Certificate: [][]byte{c.Raw}, PrivateKey: key}
 }
 
-// shows is what a stranger's TLS would show and ask for.
+// shows returns a TLS configuration that presents the certificate and requests the protocols.
 func shows(cert *tls.Certificate, protos ...string) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, NextProtos: protos,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -74,9 +74,9 @@ func ask(addr string, cfg *tls.Config) (string, error) {
 	return string(b), err
 }
 
-// A client that the cluster has let in reaches the API, and nothing else; nobody else reaches the API: no node, no deleted, expired or
-// foreign certificate, and nobody without one.
-// counted waits for what is counted: who is refused may hear of it before the count is raised.
+// counted waits for the refusal counters, because a caller may see its refusal before the count is raised. It serves
+// the test that an admitted client reaches only the API, and that nobody else does: no node, no deleted, expired or
+// foreign certificate, and no caller without one.
 func counted(p *Peer, enough func(Refused) bool) Refused {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -124,7 +124,7 @@ func TestDoorForClients(t *testing.T) {
 	expired := clientOf(t, c.ids["n1"], "alice", 7, time.Now().Add(-time.Hour))
 	for name, tc := range map[string]struct {
 		cert   *tls.Certificate
-		client uint64 // by how much that counter rises; else the unknown's
+		client uint64 // expected rise of that counter; otherwise Unknown rises
 	}{"a node's certificate": {node, 1}, "an expired one": {&expired, 1}, "another cluster's": {&foreign, 0}, "none": {nil, 0}} {
 		old := p.Refused()
 		if got, err := ask(addr, shows(tc.cert, ProtoHTTP1)); err == nil {
@@ -134,13 +134,13 @@ func TestDoorForClients(t *testing.T) {
 			t.Errorf("%s: counted as %+v, before as %+v", name, now, old)
 		}
 	}
-	// In the place of a node it opens nothing either, at either end.
+	// Nor is it accepted as a node's certificate, at either end.
 	for _, proto := range []string{ProtoPeer, ProtoRaft} {
 		if err := refusedBy(addr, shows(&good, proto)); err != nil {
 			t.Errorf("a client's certificate, %s: %v", proto, err)
 		}
 	}
-	// Asked for together, the members' protocols are what counts.
+	// If both are requested, the members' protocols take precedence.
 	if err := refusedBy(addr, shows(&good, ProtoHTTP1, ProtoPeer)); err != nil {
 		t.Error(err)
 	}
@@ -199,7 +199,7 @@ func refusedBy(addr string, cfg *tls.Config) error {
 	return nil
 }
 
-// Without anybody who knows clients there is no door.
+// Without Config.Client, all clients are refused.
 func TestNoDoorForClients(t *testing.T) {
 	c := newCluster(t, nil, "n1")
 	defer c.close()

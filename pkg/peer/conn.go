@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
 
-// A tracked connection lies below TLS. It is known to the Peer from the end of its handshake until it is closed, so that the
-// connections of a removed member can be found. It lies below, because http.Server wants to see the *tls.Conn itself.
+// A tracked connection sits below TLS, because http.Server needs the *tls.Conn itself. The Peer knows it from the end
+// of its handshake until it is closed, so that a removed member's connections can be found.
 type tracked struct {
 	net.Conn
 	set   *connSet
@@ -40,7 +40,7 @@ func (t *tracked) Close() error {
 	return t.err
 }
 
-// closeNow closes a connection without the farewell of TLS, which waits for locks and for the network.
+// closeNow closes a connection without the TLS close notification, which waits for locks and the network.
 func closeNow(c net.Conn) {
 	if t, ok := c.(*tls.Conn); ok {
 		t.NetConn().Close()
@@ -49,7 +49,8 @@ func closeNow(c net.Conn) {
 	c.Close()
 }
 
-// PeerOf is the verified name of the node at the other end of a connection that Dial or a Listener gave; empty for others.
+// PeerOf returns the verified name of the node at the other end of a connection that Dial or a Listener gave; empty for
+// others.
 func PeerOf(c net.Conn) string {
 	t, ok := c.(*tls.Conn)
 	if !ok {
@@ -85,9 +86,9 @@ func (s *connSet) add(c net.Conn) *tracked {
 	return t
 }
 
-// shown is what the two sides of a connection have shown of themselves.
+// shown records the identities that both ends of a connection presented.
 type shown struct {
-	out         bool   // we have called
+	out         bool   // we dialled
 	way         string // where: an address, or viaRelay and a node
 	own, theirs uint64 // the numbers of the certificates
 	proto       string // empty: still in its handshake
@@ -97,7 +98,7 @@ type shown struct {
 	ring        *identity.Keyring // likewise
 }
 
-// met notes what was shown.
+// met records the presented identities.
 func (s *connSet) met(t *tracked, v shown) {
 	s.mu.Lock()
 	t.shown = v
@@ -124,7 +125,7 @@ func (s *connSet) remove(t *tracked) {
 	s.mu.Unlock()
 }
 
-// name notes whose connection it is.
+// name records the node that the connection belongs to.
 func (s *connSet) name(t *tracked, node string) {
 	s.mu.Lock()
 	t.node = node
@@ -151,7 +152,7 @@ func (s *connSet) closeWhere(gone func(node string) bool) {
 	}
 }
 
-// close closes all, now and to come.
+// close closes all current and future connections.
 func (s *connSet) close() {
 	s.mu.Lock()
 	s.closed = true

@@ -31,7 +31,7 @@ func (p *Peer) Dial(ctx context.Context, node, proto string) (net.Conn, error) {
 	return c, err
 }
 
-// dial is Dial, and says which address it was, or which other way.
+// dial is like Dial, but also returns the address or relay used.
 func (p *Peer) dial(ctx context.Context, node, proto string) (net.Conn, string, error) {
 	addresses, ok := p.cfg.Members(node)
 	if !ok {
@@ -61,7 +61,7 @@ func (p *Peer) dial(ctx context.Context, node, proto string) (net.Conn, string, 
 	return c, address, nil
 }
 
-// dialOthers connects to a node in any way but one.
+// dialOthers connects to a node by any route except the given one.
 func (p *Peer) dialOthers(ctx context.Context, node, proto, not string) (net.Conn, string, error) {
 	var others []string
 	addresses, _ := p.cfg.Members(node)
@@ -165,7 +165,7 @@ func (p *Peer) connect(ctx context.Context, node, proto, address string) (net.Co
 	return p.secure(ctx, raw, node, proto, address)
 }
 
-// secure makes the handshake with a node on what leads to it.
+// secure performs the handshake with a node over a raw connection.
 func (p *Peer) secure(ctx context.Context, raw net.Conn, node, proto, address string) (net.Conn, error) {
 	t := p.conns.add(raw)
 	if t == nil {

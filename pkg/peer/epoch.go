@@ -12,15 +12,14 @@ import (
 	"time"
 )
 
-// A cluster whose configuration was forced has a new epoch, and what is left of the old one must not take part in it: it may have a
-// leader that grants, and votes that count, in a configuration whose majority shares nobody with the new one's (attack A12). So the
-// epoch stands in every message there is, by standing in the handshake of every connection: the protocols of an epoch after the first
-// carry its number in their names, and members of two epochs have no protocol in common but one, by which they tell each other
-// their epochs. A connection belongs to one epoch from its beginning to its end, because a member changes its epoch only by making a
-// new Peer.
+// Forcing a cluster's configuration starts a new epoch, in which the remains of the old one must not take part. They
+// may have a granting leader and valid votes, in a configuration whose majority does not overlap the new one's (attack
+// A12). So the epoch is part of every connection's handshake, and thereby of every message. Protocol names carry the
+// epoch number after the first epoch, so members of different epochs share only one protocol, which reports the epoch.
+// A connection stays in one epoch throughout, because a member changes its epoch only by creating a new Peer.
 
-// protoEpoch is the one protocol that all epochs speak: the member that was called says its epoch in one line and closes. Anybody may ask
-// (serverTLS); who asks believes a certificate of the cluster only.
+// protoEpoch is the only protocol common to all epochs: the called member sends its epoch in one line and closes.
+// Anyone may ask (see serverTLS), but the caller trusts only a certificate of the cluster.
 const protoEpoch = "holdfast-epoch/1"
 
 const (
@@ -28,10 +27,10 @@ const (
 	epochTimeout = time.Second // for the question, connection included
 )
 
-// ErrOtherEpoch says that a member belongs to another epoch of the cluster than this node. An *EpochError says which.
+// ErrOtherEpoch means that a member belongs to another epoch of the cluster than this node. An *EpochError says which.
 var ErrOtherEpoch = errors.New("it belongs to another epoch of the cluster")
 
-// An EpochError tells a member's epoch, as it has said under its certificate.
+// An EpochError carries the epoch that an authenticated member reported.
 type EpochError struct {
 	Node       string
 	Epoch, Own uint64
@@ -47,7 +46,8 @@ func (e *EpochError) Is(target error) bool { return target == ErrOtherEpoch }
 // epoch is this node's; a cluster that was never forced is in its first.
 func (p *Peer) epoch() uint64 { return max(p.cfg.Epoch, 1) }
 
-// named is the protocol as the handshake names it in this node's epoch. Daemons of versions without epochs are in the first.
+// named returns the protocol as the handshake names it in this node's epoch. Daemons of versions without epochs are in
+// the first.
 func (p *Peer) named(proto string) string {
 	if p.epoch() == 1 {
 		return proto
@@ -55,13 +55,13 @@ func (p *Peer) named(proto string) string {
 	return proto + ";epoch=" + strconv.FormatUint(p.epoch(), 10)
 }
 
-// unnamed is the protocol without its epoch, which the handshake has compared.
+// unnamed returns the protocol without its epoch, which the handshake has compared.
 func unnamed(proto string) string {
 	name, _, _ := strings.Cut(proto, ";")
 	return name
 }
 
-// tellEpoch answers who asks by protoEpoch.
+// tellEpoch answers a protoEpoch query.
 func (p *Peer) tellEpoch(c net.Conn) {
 	defer closeNow(c)
 	_ = c.SetDeadline(time.Now().Add(epochTimeout))
@@ -74,7 +74,8 @@ func noProtocol(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "tls: no application protocol")
 }
 
-// otherEpoch finds out whether a member that refused the handshake did so because it is of another epoch. nil: no, or it does not say.
+// otherEpoch checks whether a member refused the handshake because it is in another epoch. It returns nil if not, or if
+// the member does not say.
 func (p *Peer) otherEpoch(ctx context.Context, node, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, epochTimeout)
 	defer cancel()

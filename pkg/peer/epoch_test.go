@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
-// Members of two epochs have no connection of any kind, in either direction, and the one that was left behind is told so; members of one
-// epoch have, whichever it is (attack A12).
+// Members of different epochs cannot connect in either direction, and the one left behind learns why. Members of the
+// same epoch always can (attack A12).
 func TestEpochsDoNotTalk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, fake.NewLAN(), "a", "b", "d")
@@ -79,8 +79,8 @@ func TestEpochsDoNotTalk(t *testing.T) {
 	})
 }
 
-// Whoever was left behind hears of the newer epoch also when it is no member there any more and its certificate is void: two such may have
-// a majority of the old configuration between them.
+// A node left behind learns of the newer epoch even if it is no longer a member and its certificate is void, because
+// two such nodes may form a majority of the old configuration.
 func TestStrangersHearOfTheEpoch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, fake.NewLAN(), "a", "b")

@@ -47,7 +47,7 @@ func TestTheFirstCallAfterTheLossOfANetworkIsServed(t *testing.T) {
 	})
 }
 
-// Callers rely on it to turn to another node.
+// Callers rely on this timeout to fall back to another node.
 func TestACallOnAnIdleConnectionToADeadNodeEndsAtTheStall(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")

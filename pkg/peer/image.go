@@ -55,7 +55,7 @@ func (p *Peer) serveImage(c *tls.Conn) {
 	_, _ = io.Copy(io.Discard, c)
 }
 
-// readStranger reads the request of somebody who has proven nothing yet, and whose connection and memory are bounded as those of joins.
+// readStranger reads the request of an unauthenticated caller, with the same connection and memory limits as for joins.
 func (p *Peer) readStranger(c *tls.Conn) (frame, error) {
 	defer p.joining.Add(-1)
 	if p.joining.Add(1) > maxJoining {
@@ -66,7 +66,7 @@ func (p *Peer) readStranger(c *tls.Conn) (frame, error) {
 	return f, err
 }
 
-// A patient writer begins with the frame that says yes, and gives up only when nothing moves.
+// A patient writer starts with the acceptance frame, and gives up only when there is no progress.
 type patient struct {
 	c     *tls.Conn
 	begun bool

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
 
-// Whoever asks for an image has proven nothing before the request is read: only a few can make the node wait, and reserve memory for what they
-// say is coming. A rescue system gets its image when they are gone.
+// Image requests are unauthenticated until they are read, so only a few may make the node wait and reserve memory. A
+// rescue system gets its image once they are gone.
 func TestStrangersWhoAskForImagesAreBounded(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.peers["n1"].Close()

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// maxJoinFrame bounds what a stranger may send, and what the cluster may answer.
+	// maxJoinFrame limits the size of a join request and of its answer.
 	maxJoinFrame = 256 << 10
 	// joinReadTimeout bounds the wait for a stranger's request, joinTimeout the work on it.
 	joinReadTimeout = 3 * time.Second
 	joinTimeout     = 30 * time.Second
-	// Joins: so many at once, then so many a second.
+	// Rate limit for joins: the burst, and the rate per second.
 	joinBurst = 8
 	joinRate  = 2
 	// maxJoining bounds the strangers' connections that are open at once.
 	maxJoining = 32
-	// joinPatience is how long a new node goes on asking members that put it off, once in joinPause: some thirty nodes may have come
-	// before it. Asking again spends no token: who is put off was not served.
+	// joinPatience is how long a new node keeps retrying busy members, once per joinPause; some thirty nodes may be
+	// ahead of it. Retrying does not spend the token, because a deferred request was not served.
 	joinPatience = 20 * time.Second
 	joinPause    = 500 * time.Millisecond
 )
@@ -115,7 +115,7 @@ func AskToJoin(ctx context.Context, t *identity.Token, request []byte,
 	}
 }
 
-// askAll asks each address once. putOff: no member has taken the request, and one may take it later.
+// askAll tries each address once. putOff reports that no member accepted the request, but one may later.
 func askAll(ctx context.Context, t *identity.Token, request []byte,
 	dial func(context.Context, string) (net.Conn, error)) (answer []byte, putOff bool, err error) {
 	var errs []error

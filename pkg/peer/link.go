@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// wanted is for how long after its last use a link is dialled again by itself.
+	// wanted is how long after its last use a link is still redialled automatically.
 	wanted = 30 * time.Second
 	// Pauses between the starts of two rounds of dialling.
 	firstBackoff = 50 * time.Millisecond
@@ -142,7 +142,7 @@ func (l *link) conn(ctx context.Context) (*clientConn, error) {
 	}
 }
 
-// redial starts the dialling goroutine. It is called with the lock.
+// redial starts the dialling goroutine. The caller must hold the lock.
 func (l *link) redial(pause time.Duration) {
 	l.dialing = true
 	l.p.wg.Go(func() { l.dial(pause) })
@@ -191,11 +191,11 @@ func (l *link) greet(nc net.Conn) (*clientConn, error) {
 	}
 	nc.SetReadDeadline(time.Time{})
 	c.heardAt = time.Now()
-	l.p.heard(l.node) // by a new way perhaps, in the last moment before it is given up
+	l.p.heard(l.node) // possibly by a new route, just before it is given up
 	return c, nil
 }
 
-// ErrRefused says that the other node does not let this one in.
+// ErrRefused means that the other node does not let this one in.
 var ErrRefused = errors.New("the node refused this node's certificate, because it does not count this node as a member or the certificate is void")
 
 // RefusedBy lists the nodes that do not let this one in, as the last calls to them have shown.
@@ -290,7 +290,7 @@ type clientConn struct {
 	lastID  uint32
 	err     error // the connection has ended
 	heardAt time.Time
-	// Watch over silence: since is when something was sent of which nothing has come back, zero if all is answered.
+	// Silence detection: since is the send time of the unanswered traffic, or zero if everything is answered.
 	since   time.Time
 	pinged  bool
 	moving  bool // another address is being tried
@@ -381,10 +381,10 @@ func (c *clientConn) abandon(id uint32) bool {
 	return ok
 }
 
-// ticks is how often silence is looked at within the stall timeout.
+// ticks is the number of silence checks per stall timeout.
 const ticks = 4
 
-// watch arms the timer. It is called with the lock.
+// watch arms the timer. The caller must hold the lock.
 func (c *clientConn) watch() {
 	d := min(c.l.p.cfg.StallTimeout/ticks, c.l.p.cfg.MoveAfter/2)
 	c.expects = time.Now().Add(d)
@@ -430,9 +430,9 @@ func (c *clientConn) tick() {
 	}
 }
 
-// move makes a connection to another address of the node while this one is silent, and puts it into its place if this one is silent
-// still. A link whose network has died is thus on another one before its silence is taken for the node's. What waits on the old
-// connection fails, as with any connection that ends: nothing is sent twice.
+// move connects to another address of the node while this connection is silent, and replaces it if it stays silent. So
+// a link leaves a dead network before its silence is blamed on the node. Calls waiting on the old connection fail as
+// usual; nothing is sent twice.
 func (c *clientConn) move() {
 	defer func() {
 		c.mu.Lock()
@@ -442,7 +442,7 @@ func (c *clientConn) move() {
 	p, node := c.l.p, c.l.node
 	patience := p.cfg.MoveAfter
 	if addresses, _ := p.cfg.Members(node); len(addresses) < 2 {
-		// A way through another member is a longer one, and no help where packets are only lost now and then.
+		// A relayed route is longer, and does not help against occasional packet loss.
 		patience = max(2*patience, relayAfter)
 	}
 	if !c.silentFor(patience) {
@@ -452,7 +452,7 @@ func (c *clientConn) move() {
 	defer cancel()
 	nc, address, err := p.dialOthers(ctx, node, ProtoPeer, c.address)
 	if err != nil {
-		if silence(err) { // what goes through that node is as dead as it seems to be itself
+		if silence(err) { // connections relayed by that node are presumably dead too
 			p.leaveRelay(node)
 		}
 		return // this connection has its own limit
@@ -473,15 +473,15 @@ func (c *clientConn) move() {
 	p.leave(node, c.address)
 }
 
-// leaveRelay closes what leads through a node to others.
+// leaveRelay closes the connections that a node relays to others.
 func (p *Peer) leaveRelay(node string) {
 	for _, t := range p.conns.where(func(t *tracked) bool { return t.out && t.way == viaRelay+node }) {
 		t.Close()
 	}
 }
 
-// leave closes the log's streams to a node on a way that has died, so that they are made anew on one that works. By itself the log notices
-// after a second, and by then its followers look for another leader.
+// leave closes the log's streams to a node over a dead route, so that they are reopened over a working one. The log
+// alone would notice only after a second, when its followers are already seeking another leader.
 func (p *Peer) leave(node, way string) {
 	for _, t := range p.conns.where(func(t *tracked) bool { return t.out && t.proto == ProtoRaft && t.node == node && t.way == way }) {
 		t.Close()
@@ -507,7 +507,7 @@ func (l *link) replace(old, fresh *clientConn) bool {
 	return true
 }
 
-// heard takes note that the other side sent something, and takes the call that it answers, if any.
+// heard records that the other side sent a frame, and returns the call that it answers, if any.
 func (c *clientConn) heard(f frame) *call {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,17 +33,17 @@ const (
 
 // Errors that callers branch on.
 var (
-	// ErrUnreachable says that a request was not sent, because no connection could be made in time.
+	// ErrUnreachable means that a request was not sent, because no connection could be made in time.
 	ErrUnreachable = errors.New("the node cannot be reached")
-	// ErrLost says that the connection broke while the answer was awaited. The request may have been served.
+	// ErrLost means that the connection broke while the answer was awaited. The request may have been served.
 	ErrLost = errors.New("the connection was lost before the answer came")
-	// ErrUnknownMethod says that the other side has no such method: it is older.
+	// ErrUnknownMethod means that the other side has no such method: it is older.
 	ErrUnknownMethod = errors.New("the node does not know this call. It may run an older version")
-	// ErrBusy says that the other side has too many requests of ours in work already. The request was not served.
+	// ErrBusy means that the other side is already handling too many of our requests. The request was not served.
 	ErrBusy = errors.New("the node already works on too many requests of this node")
-	// ErrTooLarge says that a body does not fit into a frame. The request was not sent.
+	// ErrTooLarge means that a body does not fit into a frame. The request was not sent.
 	ErrTooLarge = errors.New("the message is too large")
-	// ErrClosed says that the Peer was closed.
+	// ErrClosed means that the Peer was closed.
 	ErrClosed = errors.New("the connections to other nodes are closed")
 )
 
@@ -64,12 +64,14 @@ type Config struct {
 	Identity *identity.Identity
 	// ListenAddrs are host:port or host (DefaultPort).
 	ListenAddrs []string
-	// Members gives a member's addresses, host:port or host, in order of preference; ok is false for a node that is no
-	// member. It is called often, by any goroutine, and must not block.
+	// Members returns a member's addresses (host:port or host) in order of preference; ok is false for a non-member. It
+	// is called often and concurrently, and must not block.
 	Members func(node string) (addresses []string, ok bool)
-	// Floor gives the lowest number of a certificate of the node that is good (identity.Number); nil: all are. As Members.
+	// Floor returns the lowest valid certificate number for the node (identity.Number). If it is nil, all are valid.
+	// The rules for Members apply.
 	Floor func(node string) uint64
-	// Client says why a client's certificate is not good now (wrapping identity.ErrClientVoid); nil: none is. As Members.
+	// Client returns an error wrapping identity.ErrClientVoid if a client's certificate is not currently valid. If it
+	// is nil, all clients are refused. The rules for Members apply.
 	Client func(identity.Client) error
 	// Logger is slog.Default() if nil.
 	Logger *slog.Logger
@@ -91,15 +93,16 @@ type Config struct {
 	// OnNewerEpoch, if set, is called when a member has said that it belongs to a newer epoch than this node. It may take as
 	// long as writing a small file.
 	OnNewerEpoch func(node string, epoch uint64)
-	// Source, if set, says from which of this node's addresses connections to an address come; the zero Addr: the system chooses.
-	// A connection whose own address leaves the machine is dead, so it must not come from one that moves.
+	// Source, if set, returns the local address for connections to an address, or the zero Addr to let the system
+	// choose. It must not return an address that moves, because a connection dies when its local address leaves the
+	// machine.
 	Source func(address string) netip.Addr
 	// Dial and Listen replace TCP.
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	Listen func(address string) (net.Listener, error)
 }
 
-// A Peer is one node's end of all links to other nodes. Its methods may be called by any goroutine.
+// A Peer is one node's end of all links to other nodes. It is safe for concurrent use.
 type Peer struct {
 	cfg    Config
 	node   string
@@ -119,8 +122,8 @@ type Peer struct {
 	refused    refusals
 	joinLines  rarely
 	relays     relays
-	checking   atomic.Bool // CheckCertificates is at work
-	otherCA    sync.Once   // a node with a certificate of another CA was told of
+	checking   atomic.Bool // CheckCertificates is running
+	otherCA    sync.Once   // logs a node with another CA's certificate once
 	handlers   atomic.Pointer[map[string]method]
 	quick      atomic.Pointer[map[string]bool] // methods
 	mu         sync.Mutex                      // guards what follows
@@ -219,7 +222,7 @@ func (p *Peer) serve(l net.Listener) {
 	p.wg.Go(func() { p.accept(l) })
 }
 
-// Addrs are the addresses that the Peer listens on now.
+// Addrs returns the addresses that the Peer listens on now.
 func (p *Peer) Addrs() []net.Addr {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -276,7 +279,7 @@ func (p *Peer) CheckMembers() {
 	p.conns.closeWhere(gone)
 }
 
-// Drop closes the connections to and from a member: it has moved, and what is on its way to its old place is lost.
+// Drop closes the connections to and from a member that has moved, because traffic to its old address is lost.
 func (p *Peer) Drop(node string) {
 	p.mu.Lock()
 	ended := p.linksTo(node)
@@ -290,7 +293,7 @@ func (p *Peer) Drop(node string) {
 	p.conns.closeWhere(func(n string) bool { return n == node })
 }
 
-// linksTo is called with the lock.
+// linksTo must be called with the lock held.
 func (p *Peer) linksTo(node string) []*link {
 	var out []*link
 	for _, links := range []map[string]*link{p.links, p.quickLinks} {

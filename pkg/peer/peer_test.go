@@ -32,7 +32,7 @@ type cluster struct {
 
 	mu      sync.Mutex
 	members map[string][]string
-	stale   map[string]map[string][]string // what a node believes that has not heard of a change
+	stale   map[string]map[string][]string // the view of nodes that have not seen a change
 	heard   map[string]int                 // "to<from"
 }
 
@@ -148,7 +148,7 @@ func (c *cluster) close() {
 		}
 	}
 	if c.lan != nil {
-		time.Sleep(time.Minute) // of fake time: what timers still hold ends
+		time.Sleep(time.Minute) // fake time; lets the remaining timers expire
 	}
 }
 
@@ -272,7 +272,7 @@ func TestHandlerSeesTheDeadline(t *testing.T) {
 	})
 }
 
-// A handler that takes long is no stall: the other side's reader answers pings.
+// A slow handler does not count as a stall, because the other side's reader answers pings.
 func TestSlowHandlerKeepsTheConnection(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.peers["n2"].Handle("slow", func(context.Context, string, []byte) ([]byte, error) {
@@ -403,7 +403,7 @@ func TestLinkMovesToTheOtherNetwork(t *testing.T) {
 		if took > 400*time.Millisecond { // of fake time: after MoveAfter, long before the stall timeout
 			t.Errorf("the move took %v", took)
 		}
-		// What waits while the link moves fails at once, and was not sent twice.
+		// A call that is waiting while the link moves fails immediately, and is not sent twice.
 		served := 0
 		c.peers["n2"].Handle("count", func(context.Context, string, []byte) ([]byte, error) { served++; return nil, nil })
 		c.lan.Heal()
@@ -549,7 +549,7 @@ func TestStrangersAreRefused(t *testing.T) {
 	})
 }
 
-// Open connections that say nothing end, and keep no member out: neither one of another host nor the one of their own.
+// Silent connections are closed, and lock out no member, whether on another host or their own.
 func TestSilentStrangersDoNotBlockMembers(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		var open []net.Conn
@@ -575,7 +575,7 @@ func TestSilentStrangersDoNotBlockMembers(t *testing.T) {
 	})
 }
 
-// A fault that a handshake meets costs one connection.
+// A fault during a handshake costs only that connection.
 func TestAFaultInAHandshakeEndsOneConnection(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		good := c.peers["n1"].cfg.Members
@@ -702,7 +702,7 @@ func TestJoin(t *testing.T) {
 		if refused < 10 {
 			t.Errorf("%d of 20 guesses were put off", refused)
 		}
-		// Whoever comes now is put off at first, and asks again: a script may join thirty nodes one after another.
+		// Later joiners are deferred and retry, because a script may join thirty nodes in a row.
 		before = asked
 		for i := range 30 {
 			if _, err := AskToJoin(ctx, tok, tok.Secret[:], h.Dial); err != nil {

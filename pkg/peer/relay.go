@@ -17,18 +17,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// Two members that cannot reach each other talk through a third that reaches both. The third is a piece of cable: it connects to the other
-// one's port and copies bytes. Through this the two make the same connection as always, with the same handshake, under their own certificates.
+// Two members that cannot reach each other talk through a third that reaches both. The relay acts like a cable: it
+// connects to the target's port and copies bytes. Over it the two set up the usual connection, with the same handshake
+// and their own certificates.
 //
-// So a relay can hold messages up and lose them, as any network can, and nothing else: it can neither read nor change them, nor say anything in
-// another's name. No rule about leases needs to know of it. A grant counts from the moment at which it was asked for, however long it
-// travelled, and a leader still needs a majority that confirms its term itself.
+// So a relay can only delay or lose messages, like any network. It cannot read or alter them, or impersonate anyone. No
+// lease rule needs to know about it: a grant counts from the moment it was requested, however long it travelled, and a
+// leader still needs a majority to confirm its term.
 //
-// The member that is called needs to know nothing of relays. One that is asked to be a relay and is too old for it has no such protocol.
+// The called member needs no knowledge of relays. A member that is too old to relay lacks the protocol.
 
 const (
 	protoRelay = "holdfast-relay/1"
-	// viaRelay begins the way to a node that leads through another one, in the place of an address.
+	// viaRelay is the prefix of a relayed route, used in place of an address.
 	viaRelay = "by way of "
 	// maxRelays is how many members are tried in one round of dialling. The next round begins with others.
 	maxRelays = 3
@@ -36,11 +37,11 @@ const (
 	relayAfter = 250 * time.Millisecond
 	// relayTimeout is for the question and the answer of a relay, its own connection to the node included.
 	relayTimeout = time.Second
-	// relayStuck is how long a relay waits for a side that takes nothing.
+	// relayStuck is how long a relay waits for a side that is not reading.
 	relayStuck = 5 * time.Second
 	// Where no relay reaches a node either, which is so when the node is down, the next round waits longer each time. One at a time is enough.
 	firstPause, lastPause = 250 * time.Millisecond, 4 * time.Second
-	// What one member may have passed on at once, and all of them.
+	// Limits on concurrently relayed connections, per member and in total.
 	maxPassedFor, maxPassed = 32, 256
 	// A node that is reached through another one is tried directly after firstLook, and then ever more rarely, at last every lookDirect. It is
 	// reached directly again when that has worked twice in a row.
@@ -51,15 +52,15 @@ const (
 	relayYes, relayNo = '+', '-'
 )
 
-// relays is what a Peer knows of ways through others, and what it passes on for them.
+// relays holds a Peer's state for using relays and for acting as one.
 type relays struct {
 	mu        sync.Mutex
-	names     []string             // who may be asked, and who may be reached so
-	first     int                  // with whom the next round begins
-	old       map[string]time.Time // who was too old, and when
-	returning map[string]bool      // whose direct way is being looked at
-	tries     map[string]*try      // by the node that nobody was seen to reach
-	passed    map[string]int       // connections that are passed on now, by who asked
+	names     []string             // members that may relay or be reached by relay
+	first     int                  // first candidate of the next round
+	old       map[string]time.Time // members found too old to relay, and when
+	returning map[string]bool      // nodes whose direct route is being probed
+	tries     map[string]*try      // by node that no relay has reached
+	passed    map[string]int       // currently relayed connections, by requester
 	all       int
 }
 
@@ -103,7 +104,7 @@ func (r *relays) end(node string, reached bool) {
 	r.first++
 }
 
-// SetRelays names the members that reach each other through one another where they have no way of their own. Without it there are none.
+// SetRelays names the members that relay for one another when they have no direct route. By default there are none.
 func (p *Peer) SetRelays(names []string) {
 	r := &p.relays
 	r.mu.Lock()
@@ -145,7 +146,7 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 	p.mu.Lock()
 	good := p.good[node]
 	p.mu.Unlock()
-	headStart := connectTimeout + time.Duration(len(addresses)-1)*stagger // a lost packet is no cut
+	headStart := connectTimeout + time.Duration(len(addresses)-1)*stagger // a lost packet is not a partition
 	relay, known := strings.CutPrefix(good, viaRelay)
 	known = known && good != not
 	if known || len(addresses) == 0 {
@@ -197,7 +198,7 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 			}
 			errs = append(errs, r.err)
 			switch {
-			case begun && running == 0, !begun && !silence(r.err): // it has answered: what it says counts
+			case begun && running == 0, !begun && !silence(r.err): // the node answered, so its answer is final
 				return nil, "", errors.Join(errs...)
 			case !begun:
 				around.Reset(0)
@@ -278,7 +279,7 @@ func (p *Peer) dialThrough(ctx context.Context, relay, node, proto string) (net.
 	return c, nil
 }
 
-// A cable is a connection to a relay, as what lies below another one. It is closed without a farewell.
+// A cable is a connection to a relay that carries another connection. It is closed without a TLS close notification.
 type cable struct{ net.Conn }
 
 func (c cable) Close() error {
@@ -295,7 +296,7 @@ func (r *relays) tooOld(node string) {
 	r.old[node] = time.Now()
 }
 
-// lookForDirect begins to look whether a node that is reached through another one can be reached directly again.
+// lookForDirect starts probing whether a relayed node can be reached directly again.
 func (p *Peer) lookForDirect(node string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -344,7 +345,7 @@ func (p *Peer) returnToDirect(node string) {
 		}
 	}
 	p.log.Info("a node is reached directly again", "node", node)
-	old := p.conns.where(around) // if the way fails again meanwhile, what replaces them is left alone
+	old := p.conns.where(around) // spares their replacements if the route fails again meanwhile
 	p.remake(p.ctx, func(t *tracked) bool { return slices.Contains(old, t) })
 }
 
@@ -384,7 +385,7 @@ func (p *Peer) passOn(c *tls.Conn, from string) {
 	<-done
 }
 
-// callFor connects to a member's port for another one; nil: it may not, or cannot.
+// callFor connects to a member's port on behalf of another. It returns nil if that is not allowed or fails.
 func (p *Peer) callFor(node, from string) net.Conn {
 	p.relays.mu.Lock()
 	known := slices.Contains(p.relays.names, node)

@@ -157,7 +157,7 @@ func TestRelayOfRemoved(t *testing.T) {
 	})
 }
 
-// A process that has died answers by its kernel's refusal, and nobody else is asked for it.
+// If a dead process's kernel refuses the connection, no relay is tried.
 func TestRefusedIsNotRelayed(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.lan.Host("n2").CloseAll()

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// Certificates that become void, and links that are made anew because of a new one.
+// Handling of void certificates, and of links that are re-established after a renewal.
 
 const (
 	// drainLimit is how long calls on a connection that was replaced may go on; drainLeast is for a call that has chosen the
@@ -51,10 +51,10 @@ func (p *Peer) void(node string, c *x509.Certificate) bool {
 	return identity.Number(c) < p.cfg.Floor(node) || p.cfg.Identity.CheckKey(node, c) != nil
 }
 
-// CheckCertificates ends what was made under certificates that have become void, whose CA is not trusted any more, or whose key the log does
-// not list: connections from nodes that showed them at once, and those to nodes that showed them by another one in their place, so that no
-// call is lost when a node has renewed its certificate. The caller calls it after each change of what Floor gives, and of whom the identity
-// trusts and which keys it knows. It does not wait.
+// CheckCertificates ends connections whose certificate is void, has an untrusted CA, or has a key that the log does not
+// list. Incoming connections are closed immediately. Outgoing ones are replaced, so that no call is lost when a node
+// renews its certificate. Call it after each change of Floor, or of the identity's trusted CAs or known keys. It does
+// not wait.
 func (p *Peer) CheckCertificates() {
 	turn, ring := p.cfg.Identity.TrustTurn(), p.cfg.Identity.Keyring()
 	void := func(t *tracked) bool { // under the lock of the connections
@@ -71,7 +71,7 @@ func (p *Peer) CheckCertificates() {
 	}
 	stale := func(t *tracked) bool { return t.out && void(t) }
 	if len(p.conns.where(stale)) == 0 || !p.checking.CompareAndSwap(false, true) {
-		return // whoever is at work finds the newest too
+		return // the running check will see this change too
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -95,9 +95,9 @@ func (p *Peer) CheckClients() {
 	}
 }
 
-// Renewed makes all connections to other nodes anew, after Identity.Renew: their new ones show the new certificate. Calls that wait on
-// the old ones get their answers; other protocols see their connections end, one node's after another's. It returns when
-// nothing is left that was made with an older certificate, or with the context's error.
+// Renewed re-establishes all connections to other nodes after Identity.Renew, so that they present the new certificate.
+// Calls waiting on the old connections get their answers; connections of other protocols are closed, one node at a
+// time. It returns when no connection with an older certificate is left, or with the context's error.
 func (p *Peer) Renewed(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -140,8 +140,8 @@ func (p *Peer) remake(ctx context.Context, stale func(*tracked) bool) {
 	}
 }
 
-// replaceLink makes another connection to the node of a link's, puts it in its place, and closes the old one when its calls are
-// answered. A node that cannot be reached anew loses the old one all the same: it will be dialled as after any loss.
+// replaceLink replaces a link's connection with a new one, and closes the old one once its calls are answered. If the
+// node cannot be reached, the old connection is closed anyway and the node is redialled as after any loss.
 func (p *Peer) replaceLink(ctx context.Context, t *tracked) {
 	p.mu.Lock()
 	links := p.linksTo(t.node)
@@ -209,14 +209,14 @@ type refusals struct {
 	lines rarely
 }
 
-// tellEvery bounds what others can write into the log.
+// tellEvery limits how often remote peers can cause a log line.
 const tellEvery = 10 * time.Second
 
-// rarely keeps what strangers cause from filling the log.
+// rarely rate-limits log lines caused by untrusted peers.
 type rarely struct {
 	mu   sync.Mutex
 	told time.Time
-	kept uint64 // since then, and not told
+	kept uint64 // lines suppressed since then
 }
 
 // tell reports whether one more line may be written, and how many were not since the last one.
@@ -236,8 +236,8 @@ func (p *Peer) Refused() Refused {
 	return Refused{Void: p.refused.void.Load(), Stranger: p.refused.stranger.Load(), Client: p.refused.client.Load(), Unknown: p.refused.unknown.Load()}
 }
 
-// refuse counts a failed handshake. Whoever holds a key of this cluster is told of in the log, at most every ten seconds; a port
-// scan, which anybody can make, is not.
+// refuse counts a failed handshake. Holders of a key of this cluster are logged, at most every ten seconds. Port scans,
+// which anyone can run, are not.
 func (p *Peer) refuse(remote string, err error) {
 	r := &p.refused
 	switch {

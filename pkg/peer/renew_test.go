@@ -33,7 +33,7 @@ func numbered(t *testing.T, f func(c *cluster, floors map[string]*atomic.Uint64)
 	})
 }
 
-// connections are those of a node that were made with an older certificate of its own.
+// older counts a node's connections that were made with an older certificate of its own.
 func older(p *Peer, number uint64) int {
 	return len(p.conns.where(func(t *tracked) bool { return t.out && t.own < number }))
 }
@@ -113,8 +113,8 @@ func TestRenewLosesNoCall(t *testing.T) {
 	})
 }
 
-// A certificate that has become void ends what was made under it at once, and is refused and counted; the name's newer one passes, also
-// at a node that has not heard of it yet.
+// Voiding a certificate immediately closes its connections, and further attempts are refused and counted. The node's
+// newer certificate is accepted, even by a node that has not seen it yet.
 func TestVoidCertificates(t *testing.T) {
 	numbered(t, func(c *cluster, floors map[string]*atomic.Uint64) {
 		c.mustCall("n3", "n1", "echo", "a")
@@ -152,8 +152,8 @@ func TestVoidCertificates(t *testing.T) {
 	})
 }
 
-// Somebody with a copy of a removed node's disk signs himself a certificate of a member's name, with any number. Once the members' keys are
-// listed his connections end and he gets no new one, while members go on.
+// An attacker with a copy of a removed node's disk signs a certificate with a member's name and any number. Once the
+// members' keys are listed, the attacker's connections are closed and refused, while members carry on.
 func TestCAKeyAloneOpensNothing(t *testing.T) {
 	numbered(t, func(c *cluster, _ map[string]*atomic.Uint64) {
 		forged, err := c.ids["n3"].As("n2", "n2")
@@ -190,7 +190,7 @@ func TestCAKeyAloneOpensNothing(t *testing.T) {
 	})
 }
 
-// What costs nothing to send costs nothing in the log: one line for many refusals.
+// Many refusals produce only one log line, so cheap traffic cannot fill the log.
 func TestRefusalsAreToldRarely(t *testing.T) {
 	numbered(t, func(c *cluster, floors map[string]*atomic.Uint64) {
 		r := &c.peers["n1"].refused

@@ -35,7 +35,7 @@ func (p *Peer) serveCalls(c *tls.Conn, node string) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
 	s.ctx = ctx
-	_ = send(&s.w, kindPong, 0, 0, "", "") // the greeting: we took you
+	_ = send(&s.w, kindPong, 0, 0, "", "") // the greeting confirms that we accepted the client
 	err := s.read(bufio.NewReaderSize(c, readBuffer))
 	closeNow(c)
 	if err != nil && p.ctx.Err() == nil {

@@ -13,10 +13,11 @@ import (
 // its processes are, so this tells of the path and the machine, not of load.
 const userTimeout = time.Second
 
-// segment is the most that one packet carries of a connection between nodes. Packets of 576 bytes pass everywhere: each IPv4 host must accept
-// them (RFC 1122, 3.3.2 and 4.2.2.6). A switch port or a tunnel with too small an MTU lets small packets pass and loses large ones in silence,
-// and Linux does not look for that unless told to (net.ipv4.tcp_mtu_probing is 0): heartbeats go on, and no change ever arrives. What nodes say to
-// each other is little, so it costs nothing that counts to do without large packets. Both directions keep to what the caller asks for.
+// segment is the maximum payload of a packet between nodes. Packets of 576 bytes pass everywhere, because every IPv4
+// host must accept them (RFC 1122, 3.3.2 and 4.2.2.6). A switch port or tunnel with too small an MTU silently drops
+// large packets, and Linux does not probe for that by default (net.ipv4.tcp_mtu_probing is 0), so heartbeats would
+// continue while no change ever arrives. Nodes exchange little data, so small packets cost next to nothing. The
+// dialler's setting applies in both directions.
 const segment = 536
 
 // keepAlive finds the ends of idle connections whose other side has vanished.
@@ -37,7 +38,7 @@ func dialer(source func(address string) netip.Addr) func(context.Context, string
 	}
 }
 
-// Go sets TCP_NODELAY by itself.
+// dialFrom relies on Go to set TCP_NODELAY.
 func dialFrom(ctx context.Context, from netip.Addr, address string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: keepAlive, Control: limitSegments}
 	if from.IsValid() {

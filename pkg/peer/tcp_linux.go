@@ -26,5 +26,5 @@ func tune(c net.Conn, timeout time.Duration) {
 // limitSegments sets TCP_MAXSEG before the connection is made, when it counts for both sides (tcp(7)). Accepted connections inherit it.
 func limitSegments(_, _ string, c syscall.RawConn) error {
 	_ = c.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment) })
-	return nil // without it all is as usual
+	return nil // failure just leaves the default
 }

@@ -56,7 +56,7 @@ func TestSocketOptions(t *testing.T) {
 	}
 }
 
-// A connection comes from the address that it should, and from one that the system chooses where the machine does not have that.
+// A connection uses the configured source address or, if the machine lacks it, one that the system chooses.
 func TestDialSource(t *testing.T) {
 	l, err := listenTCP("127.0.0.1:0")
 	if err != nil {

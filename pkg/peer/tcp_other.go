@@ -11,5 +11,5 @@ import (
 // tune does nothing: this system has no TCP_USER_TIMEOUT, so the stall timeout of calls and the keep-alive do the work alone.
 func tune(net.Conn, time.Duration) {}
 
-// limitSegments does nothing here: the system finds out by itself, or does not, what passes.
+// limitSegments does nothing here, and leaves path MTU discovery to the system.
 func limitSegments(string, string, syscall.RawConn) error { return nil }

@@ -11,7 +11,7 @@ const (
 	// inlineSize bounds what a sender writes to the connection itself. So little fits into any socket buffer, unless the
 	// path has been dead for long; more is left to a goroutine, so that no caller hangs in a write beyond its context.
 	inlineSize = 16 << 10
-	// backlogSize bounds what waits to be written; a peer that reads so slowly is given up.
+	// backlogSize limits the data waiting to be written. A peer that falls further behind is disconnected.
 	backlogSize = 8 << 20
 	// keepSize bounds the buffers that are kept between writes.
 	keepSize = 64 << 10
@@ -28,14 +28,14 @@ type writer struct {
 	conn net.Conn
 
 	mu       sync.Mutex
-	buf      []byte // waits
+	buf      []byte // waiting to be written
 	spare    []byte // the other buffer, while none is being written
 	flushing bool
 	err      error
 }
 
-// send queues one frame, and writes it unless another goroutine is writing. Its error is the connection's, which ends by it: only who
-// waits for an answer needs to look.
+// send queues one frame, and writes it unless another goroutine is writing. An error closes the connection, so only
+// callers that wait for an answer need to check it.
 func send[B string | []byte](w *writer, kind byte, id uint32, wait time.Duration, method string, body B) error {
 	w.mu.Lock()
 	if w.err == nil && len(w.buf) > backlogSize {
@@ -65,8 +65,8 @@ func send[B string | []byte](w *writer, kind byte, id uint32, wait time.Duration
 	return err
 }
 
-// flush writes what waits, once, and reports whether more has come meanwhile. It is called with the lock, which it gives up
-// while it writes.
+// flush writes the pending data once, and reports whether more has arrived. The caller must hold the lock, which is
+// released during the write.
 func (w *writer) flush() (more bool) {
 	b := w.buf
 	w.buf, w.spare = w.spare[:0], nil
@@ -95,7 +95,7 @@ func (w *writer) drain() {
 	w.conn.SetWriteDeadline(time.Time{})
 }
 
-// fail is called with the lock. Closing must not wait for it: a close of a TLS connection may write.
+// fail must be called with the lock held. It must not wait for the close, because closing a TLS connection may write.
 func (w *writer) fail(err error) {
 	w.err = err
 	w.buf = nil

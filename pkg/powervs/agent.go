@@ -14,9 +14,9 @@ import (
 
 // The exit statuses of a fence agent.
 const (
-	exitDone   = 0 // of status: the instance is on
+	exitDone   = 0 // for status: the instance is on
 	exitFailed = 1 // nothing is known
-	exitOff    = 2 // only of status
+	exitOff    = 2 // for status only
 )
 
 // askLimit bounds status, monitor and list with their retries. It is below the cluster's default TIMEOUT, so that the
@@ -99,7 +99,7 @@ func status(ctx context.Context, c *client, out io.Writer) (int, error) {
 // orders are the API's actions. Its "stop" asks the operating system, which may hang.
 var orders = map[power]string{on: "start", off: "immediate-shutdown"}
 
-// repeatAfter is how many looks may show no effect of an order before it is given again.
+// repeatAfter is how many polls may show no effect before an order is repeated.
 const repeatAfter = 10
 
 // turn brings the instance into a state. Only seeing that state counts: the API accepts orders that it never carries out.

@@ -82,7 +82,8 @@ func (c *client) order(ctx context.Context, action string) error {
 	return nil
 }
 
-// call asks the API, and again after a failure that may pass. Repeating an order is harmless: it names a state.
+// call calls the API, retrying after transient failures. Repeating an order is harmless, because it names a target
+// state.
 func (c *client) call(ctx context.Context, method, path, body string, answer any) (err error) {
 	address := c.apiURL + "/pcloud/v1/cloud-instances/" + c.workspace + "/pvm-instances" + path
 	renewed, pause := false, time.Duration(0)
@@ -167,7 +168,7 @@ func (r *refusal) denied() bool {
 	return r.status == http.StatusUnauthorized || r.status == http.StatusForbidden
 }
 
-// passing reports whether the service is only overloaded or down.
+// passing reports whether the failure is transient: the service is overloaded or down.
 func (r *refusal) passing() bool {
 	return r.status == http.StatusTooManyRequests || r.status == http.StatusRequestTimeout || r.status >= 500
 }

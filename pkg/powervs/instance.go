@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// A power is what the state of an instance says about whether it runs.
+// A power is the power state implied by an instance's status.
 type power string
 
 const (

@@ -150,7 +150,7 @@ type options struct {
 	action, key, crn, workspace, plug string
 	apiURL, iamURL, cacheDir          string
 	proxy                             *url.URL
-	roots                             *x509.CertPool // nil: the system's
+	roots                             *x509.CertPool // nil for the system's roots
 
 	powerTimeout, answerTimeout, poll, delay time.Duration
 }
@@ -238,7 +238,7 @@ func (g givenOptions) readKey(o *options) error {
 			var download struct {
 				Key string `json:"apikey"`
 			}
-			_ = json.Unmarshal(text, &download) // an error might quote the key; it is missing then
+			_ = json.Unmarshal(text, &download) // an error might quote the key; it shows up as a missing key
 			o.key = download.Key
 		}
 	}

@@ -58,7 +58,7 @@ func (o *options) tokenFile() string {
 	return filepath.Join(o.cacheDir, fmt.Sprintf("powervs-%x.token", sum[:8]))
 }
 
-// savedToken is the token of an earlier call, or an invalid one.
+// savedToken returns the token of an earlier call, or an invalid one.
 func (o *options) savedToken() (t accessToken) {
 	if text, err := readPrivate(o.tokenFile()); o.cacheDir == "" || err != nil || json.Unmarshal(text, &t) != nil {
 		return accessToken{}

@@ -8,8 +8,9 @@ import (
 // BootFiles are the paths in a rescue ISO that a boot over the network needs.
 type BootFiles struct{ Kernel, Initrd, Menu string }
 
-// FindBootFiles picks them from the output of xorriso -find, which has one quoted path on each line. ReaR names the RAM
-// disk after its compression. An ISO for Power has no such files, and an ISO without isolinux's menu has no Menu.
+// FindBootFiles picks the boot files from the output of xorriso -find, which has one quoted path per line. ReaR names
+// the RAM disk after its compression. An ISO for Power has no such files, and an ISO without isolinux's menu has no
+// Menu.
 func FindBootFiles(listing string) (files BootFiles, ok bool) {
 	for line := range strings.Lines(listing) {
 		file := strings.Trim(line, "' \r\n")

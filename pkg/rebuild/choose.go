@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// ErrGone is the cause when a disk of the old system is not there, and nobody has named another.
+// ErrGone means that a disk of the old system is missing and no replacement was named.
 var ErrGone = errors.New("the disk is gone")
 
 type goneError struct{ error }
 
 func (goneError) Is(target error) bool { return target == ErrGone }
 
-// A Target says where a disk of the old system is made anew.
+// A Target says where a disk of the old system is recreated.
 type Target struct {
 	Was string // its name in ReaR's layout
 	Now string // the disk's name in this machine now
 }
 
-// Choose finds the disks for the system among those that the machine has now. layout has the disks that ReaR would make anew. named is the serial
-// number or WWN of a new disk that takes the place of one that is gone; empty: there is none. It decides about all disks or fails, because ReaR
-// would look for the others by size.
+// Choose selects the system disks among those that the machine has now. layout lists the disks that ReaR would
+// recreate. named is the serial number or WWN of a new disk that replaces a missing one, or empty. Choose either
+// resolves all disks or fails, because ReaR would match any remaining ones by size.
 func (r *Record) Choose(layout []string, now []Disk, named string) ([]Target, error) {
 	if len(r.System) == 0 {
 		return nil, fmt.Errorf("the record of node %s names no disk: make the rescue ISO again", r.Node)
@@ -57,7 +57,7 @@ func (r *Record) Choose(layout []string, now []Disk, named string) ([]Target, er
 	return out, nil
 }
 
-// find finds the disk that was old, or the one that replaces it.
+// find returns the disk that old describes, or its replacement.
 func (r *Record) find(old *Disk, now []Disk, named string) (*Disk, error) {
 	same, err := one(now, old.is, old.ID())
 	if err != nil {
@@ -80,7 +80,8 @@ func (r *Record) find(old *Disk, now []Disk, named string) (*Disk, error) {
 	return fresh, r.allowsNew(fresh)
 }
 
-// one finds the only disk that fits. Two are two ways to one disk, or copies: neither can be told from the other.
+// one returns the only disk that fits. Two matches are either two paths to one disk or copies, and cannot be told
+// apart.
 func one(now []Disk, fits func(*Disk) bool, what string) (*Disk, error) {
 	var found *Disk
 	for i := range now {
@@ -95,7 +96,7 @@ func one(now []Disk, fits func(*Disk) bool, what string) (*Disk, error) {
 	return found, nil
 }
 
-// allows refuses a disk of the old system that has got something else since.
+// allows refuses a disk of the old system that has since been used for something else.
 func (r *Record) allows(d *Disk) error {
 	if err := r.readable(d); err != nil {
 		return err
@@ -106,7 +107,7 @@ func (r *Record) allows(d *Disk) error {
 	return nil
 }
 
-// allowsNew wants a new disk to be empty, or to carry only what an earlier try has left.
+// allowsNew requires a new disk to be empty, or to hold only the leftovers of an earlier attempt.
 func (r *Record) allowsNew(d *Disk) error {
 	if i := slices.IndexFunc(r.Others, func(o Disk) bool { return d.is(&o) }); i >= 0 {
 		return fmt.Errorf("the disk %s (%s) is not new: node %s had it beside its system disk, as %s. It is not overwritten", d.Name, d.ID(), r.Node, r.Others[i].Name)
@@ -141,7 +142,8 @@ func (r *Record) readable(d *Disk) error {
 	return nil
 }
 
-// Check refuses a record from which the disks could not be found again. It is for the node itself, while it is well.
+// Check refuses a record from which the disks could not be identified again. It runs on the node itself, while the node
+// is healthy.
 func (r *Record) Check() error {
 	for i := range r.System {
 		if d := &r.System[i]; d.Serial == "" && d.WWN == "" {

@@ -16,13 +16,13 @@ type Disk struct {
 	Fault  string `json:"fault,omitempty"` // why it cannot be read
 }
 
-// A Mark is something that lies on a disk or on one of its partitions.
+// A Mark is a signature found on a disk or on one of its partitions.
 type Mark struct {
-	What       string `json:"what"` // for people: "an XFS file system"
+	What       string `json:"what"` // for display: "an XFS file system"
 	UUID       string `json:"uuid,omitempty"`
 	Group      string `json:"group,omitempty"`      // the LVM volume group
 	Table      bool   `json:"table,omitempty"`      // only a partition table or boot record
-	Repository bool   `json:"repository,omitempty"` // a repository volume, of whatever cluster
+	Repository bool   `json:"repository,omitempty"` // a repository volume of any cluster
 }
 
 func (m Mark) String() string {
@@ -35,7 +35,7 @@ func (m Mark) String() string {
 	return m.What
 }
 
-// ID is how people name the disk.
+// ID returns the identifier by which users name the disk.
 func (d *Disk) ID() string {
 	switch {
 	case d.Serial != "":
@@ -46,7 +46,8 @@ func (d *Disk) ID() string {
 	return "no serial number"
 }
 
-// is reports whether two descriptions are of one disk. What both know must be the same; a disk without any identity is never known again.
+// is reports whether two descriptions refer to the same disk. Identifiers present in both must match; a disk without
+// any identifier never matches.
 func (d *Disk) is(o *Disk) bool {
 	known := false
 	for _, id := range [][2]string{{d.Serial, o.Serial}, {d.WWN, o.WWN}} {
@@ -60,18 +61,18 @@ func (d *Disk) is(o *Disk) bool {
 	return known
 }
 
-// A Record is what a node notes about its disks while it is well. The rescue system carries it. It has no secret.
+// A Record describes a node's disks while the node is healthy. The rescue system carries it. It contains no secrets.
 type Record struct {
 	Version int       `json:"version"`
 	Cluster Cluster   `json:"cluster"`
 	Node    string    `json:"node"`
 	Made    time.Time `json:"made"`
 	System  []Disk    `json:"system"`          // the disks that the node's own file systems are on, with their names in ReaR's layout
-	Others  []Disk    `json:"others"`          // all others that it saw: of the cluster, or with local data that is in no image
+	Others  []Disk    `json:"others"`          // all other disks: the cluster's, or with local data that is in no image
 	Groups  []string  `json:"groups"`          // the cluster's volume groups
-	NICs    []NIC     `json:"nics,omitempty"`  // by which the node can boot
-	Words   string    `json:"words,omitempty"` // for the kernel, in a boot over the network
-	// Left are directories that no image has, with what is in them: stores and the state of the daemon, which comes first.
+	NICs    []NIC     `json:"nics,omitempty"`  // interfaces that the node can boot from
+	Words   string    `json:"words,omitempty"` // kernel arguments for a network boot
+	// Left lists the directories that no image contains, with their content: the daemon's state first, then the stores.
 	Left []string `json:"left"`
 }
 
@@ -81,18 +82,18 @@ type NIC struct {
 	Addresses []string `json:"addresses"` // without prefix lengths
 }
 
-// A Cluster says how a rescue system finds the cluster, and knows it again.
+// A Cluster tells a rescue system how to find and recognise the cluster.
 type Cluster struct {
 	Name    string   `json:"name"`
 	ID      string   `json:"id"`
 	CA      string   `json:"ca"`      // the fingerprint of its CA
-	Members []string `json:"members"` // their addresses
+	Members []string `json:"members"` // the members' addresses
 }
 
-// RecordVersion is the newest form of a Record that this version knows.
+// RecordVersion is the newest Record format that this version understands.
 const RecordVersion = 1
 
-// ofCluster says which of the marks belong to the cluster or to a disk that is not the system's.
+// ofCluster returns the marks that belong to the cluster or to a non-system disk.
 func (r *Record) ofCluster(marks []Mark) []Mark {
 	var out []Mark
 	for _, m := range marks {
@@ -103,7 +104,7 @@ func (r *Record) ofCluster(marks []Mark) []Mark {
 	return out
 }
 
-// has reports whether the same mark was on the disk. Without a UUID nothing can be known again.
+// has reports whether the disk had the same mark. A mark without a UUID never matches.
 func (d *Disk) has(m Mark) bool {
 	return m.UUID != "" && slices.ContainsFunc(d.Marks, func(o Mark) bool { return o.UUID == m.UUID })
 }

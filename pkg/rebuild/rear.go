@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Layout lists the disks that ReaR would make anew, from its file disklayout.conf. What it leaves out begins with #.
+// Layout lists the disks that ReaR would recreate, from its file disklayout.conf. Lines for excluded disks start with
+// #.
 func Layout(text string) []string {
 	var out []string
 	for line := range strings.Lines(text) {
@@ -17,8 +18,9 @@ func Layout(text string) []string {
 	return out
 }
 
-// KernelWords are those with which the ISO's boot menu (isolinux.cfg) starts a recovery. A boot over the network needs
-// the same: they choose the console and the names of network interfaces. Empty: the menu has no such entry.
+// KernelWords returns the kernel arguments with which the ISO's boot menu (isolinux.cfg) starts a recovery, or "" if
+// there is no such entry. A network boot needs the same ones, because they select the console and the names of network
+// interfaces.
 func KernelWords(menu string) string {
 	for line := range strings.Lines(menu) {
 		if f := strings.Fields(line); slices.Contains(f, "auto_recover") && f[0] == "append" {
@@ -28,7 +30,7 @@ func KernelWords(menu string) string {
 	return ""
 }
 
-// Mappings is what ReaR reads as disk_mappings.
+// Mappings returns the content of ReaR's disk_mappings.
 func Mappings(targets []Target) string {
 	var b strings.Builder
 	for _, t := range targets {
@@ -37,29 +39,30 @@ func Mappings(targets []Target) string {
 	return b.String()
 }
 
-// Settings are those of ReaR for the rescue system of the record's node. program is clworker, which the rescue system gets. own is what
-// the administrator has set; the settings that keep other disks safe come after it, and count. iso is the directory for the ISO.
+// Settings returns the ReaR configuration for the rescue system of the record's node. program is clworker, which is
+// copied into the rescue system. own holds the administrator's settings; those that protect other disks follow and
+// override them. iso is the directory for the ISO.
 func (r *Record) Settings(program, iso, own string) string {
 	var b strings.Builder
 	set := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	set("# Holdfast has written this file. Settings of your own belong in /etc/holdfast/rear.conf.")
-	set("ISO_RECOVER_MODE=unattended") // else ReaR waits in a menu at its end, instead of booting the restored system
+	set("ISO_RECOVER_MODE=unattended") // otherwise ReaR ends in a menu instead of booting the restored system
 	set("%s", strings.TrimRight(own, "\n"))
 	set("OUTPUT=ISO OUTPUT_URL= ISO_DIR=%s ISO_PREFIX=%s", quote(iso), quote(r.Node))
 	set("BACKUP=EXTERNAL EXTERNAL_CHECK=true EXTERNAL_IGNORE_ERRORS=()")
-	// ReaR keeps the console in 6, 7 and 8, and sends everything else into its log.
+	// ReaR keeps the console on descriptors 6, 7 and 8, and sends everything else to its log.
 	set("EXTERNAL_RESTORE=( %s )", quote(program+" rescue restore 1>&7 2>&8"))
 	// ReaR ignores the exit status of this script: without Error it would go on, and choose a disk by its size.
 	set("PRE_RECOVERY_SCRIPT=( %s )", quote(program+` rescue disk 1>&7 2>&8 || Error "No disk was changed. The reason is above. Type: rear recover, to try again"`))
-	// In capitals, else the kernel's word "unattended" switches the mapping off.
+	// Must be upper case, or the kernel argument "unattended" disables the mapping.
 	set("MIGRATION_MODE=TRUE")
 	set("DISKS_TO_BE_WIPED=false")
 	set("COPY_AS_IS+=( %s )", quote(program))
-	for _, dir := range append([]string{"/etc/holdfast"}, r.Left...) { // no secret is in the rescue system
+	for _, dir := range append([]string{"/etc/holdfast"}, r.Left...) { // keep secrets out of the rescue system
 		set("COPY_AS_IS_EXCLUDE+=( %s %s )", quote(dir), quote(dir+"/*"))
 	}
 	set("REQUIRED_PROGS+=( tar blkid blockdev )")
-	set("PROGS+=( mount.nfs mount.nfs4 umount.nfs )") // for somebody who restores without the cluster
+	set("PROGS+=( mount.nfs mount.nfs4 umount.nfs )") // for a restore without the cluster
 	for _, d := range r.Others {
 		set("EXCLUDE_COMPONENTS+=( %s )", quote(d.Name))
 	}
@@ -75,5 +78,5 @@ func (r *Record) Settings(program, iso, own string) string {
 	return b.String()
 }
 
-// quote makes one word of the shell.
+// quote quotes s as one shell word.
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -10,7 +10,7 @@ import (
 
 const gib = 1 << 30
 
-// record is a node with its system on sda, beside a shared disk of exactly the same size and the repository.
+// record describes a node with its system on sda, plus a shared disk of exactly the same size and the repository.
 func record() *Record {
 	return &Record{Version: 1, Node: "n3", Groups: []string{"datavg"}, Left: []string{"/var/lib/holdfast", "/backup"},
 		System: []Disk{{Name: "/dev/sda", Size: 40 * gib, Serial: "SYS", Marks: []Mark{{What: "a partition table", UUID: "pt", Table: true}, {What: "ext4", UUID: "root"}}}},
@@ -23,7 +23,7 @@ func TestChoose(t *testing.T) {
 	if err := r.Check(); err != nil {
 		t.Fatal(err)
 	}
-	system := func(change func(*Disk)) []Disk { // the names have changed since: the shared disk has that of the system
+	system := func(change func(*Disk)) []Disk { // the shared disk now has the system disk's old name
 		d := r.System[0]
 		d.Name = "/dev/sdb"
 		d.Marks = nil // somebody has overwritten it
@@ -41,7 +41,7 @@ func TestChoose(t *testing.T) {
 		layout []string
 		now    []Disk
 		named  string
-		want   string // of the error; empty: it is sdb
+		want   string // part of the error; if empty, sdb is expected
 	}{
 		"the same disk under another name":            {sda, system(same), "", ""},
 		"with what was on it":                         {sda, system(func(d *Disk) { d.Marks = r.System[0].Marks }), "", ""},
@@ -91,7 +91,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// The settings are shell, and the administrator's own come before those that keep disks safe.
+// The settings are valid shell, and the administrator's come before those that protect disks.
 func TestSettings(t *testing.T) {
 	r := record()
 	r.Node = "it's"

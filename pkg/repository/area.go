@@ -31,10 +31,10 @@ const (
 // MaxRecord is the size of the largest record, in bytes.
 const MaxRecord = 8 << 20
 
-// ErrNoRoom says that the live area has no room for the records: compact first.
+// ErrNoRoom means that the live area has no room for the records: compact first.
 var ErrNoRoom = errors.New("the repository voter's area has no room for it")
 
-// copyBlocks is how many blocks one copy of the records takes as a batch. There is at least one.
+// copyBlocks returns how many blocks one copy of the records takes as a batch. There is at least one.
 func copyBlocks(records [][]byte) int64 {
 	n := 0
 	for _, r := range records {
@@ -43,10 +43,11 @@ func copyBlocks(records [][]byte) int64 {
 	return max(int64(n+areaData-1)/areaData, 1)
 }
 
-// batchBlocks is how many blocks the records take as one batch.
+// batchBlocks returns how many blocks the records take as one batch.
 func batchBlocks(records [][]byte) int64 { return 2 * copyBlocks(records) }
 
-// encodeBatch gives the blocks of a batch that begins at block start of the area whose first block on the volume is first.
+// encodeBatch returns the blocks of a batch that begins at block start of the area whose first block on the volume is
+// first.
 func (c *codec) encodeBatch(records [][]byte, writer uint16, number uint64, first int64, start uint32) ([]byte, error) {
 	var data []byte
 	for _, r := range records {
@@ -76,7 +77,7 @@ func (c *codec) encodeBatch(records [][]byte, writer uint16, number uint64, firs
 type areaBlock struct {
 	start, blocks, bytes uint32
 	data                 []byte
-	ok                   bool // it is of this claim, and can be believed
+	ok                   bool // valid, and belongs to this claim
 }
 
 // decodeAreaBlock reads block i of an area.

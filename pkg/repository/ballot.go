@@ -2,15 +2,15 @@ package repository
 
 import "encoding/binary"
 
-// A ballot is what a node's ballot block says. It lies there twice, and both copies are written, one after the other, before the
-// writer relies on it: a write that was torn leaves the other copy, and so does damage to one.
+// A ballot is the content of a node's ballot block. It is stored twice, and both copies are written in turn before the
+// writer relies on it, so that a torn write or damage to one copy leaves the other.
 type ballot struct {
 	seq  uint64 // of the block
-	mbal uint64 // the node's newest claim: nobody below it may promise anything
+	mbal uint64 // the node's newest claim; no lower ballot may promise anything
 	pub  uint64 // its newest claim that it published, 0 for none
 	area uint8  // which of its areas holds the records of pub
 	base uint32 // blocks in the area when it was published
-	// released: the node gave the claim up, in order. Another need not wait.
+	// released means that the node gave up the claim cleanly, so others need not wait.
 	released bool
 	// successor is the index of the node that is meant to claim next, noNode for any.
 	successor uint16
@@ -25,7 +25,7 @@ func nextBallot(highest uint64, index int) uint64 {
 	return (highest/ballotNodes+1)*ballotNodes + uint64(index)
 }
 
-// ballotOwner is the index of the node whose ballot it is.
+// ballotOwner returns the index of the node whose ballot it is.
 func ballotOwner(b uint64) int { return int(b % ballotNodes) }
 
 const ballotSize = 8 + 8 + 1 + 1 + 2 + 4
@@ -64,7 +64,7 @@ func decodeBallot(f frame, index int) (ballot, error) {
 	return b, nil
 }
 
-// A hostBeat is what the process that runs the repository voter says, several times per T_host.
+// A hostBeat is the heartbeat of the process that runs the repository voter, written several times per T_host.
 type hostBeat struct {
 	seq    uint64
 	ballot uint64 // under which it runs

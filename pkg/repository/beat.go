@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// A Beat is what a node says of itself in its heartbeat on the volume. It is a hint: no group is freed because of it.
+// A Beat is a node's heartbeat on the volume. It is only a hint; no group is freed because of it.
 type Beat struct {
 	Incarnation uint64 `json:"incarnation,omitempty"` // as the replicated log numbers its boots; 0: not known yet
 	Boot        string `json:"boot,omitempty"`        // id of the machine's boot
 	Generation  uint64 `json:"generation,omitempty"`  // of the volume's header that it has read; filled in by WriteBeat
-	Held        []Held `json:"held,omitempty"`        // what it may have running
-	// HeldMore counts the groups that found no place in Held.
+	Held        []Held `json:"held,omitempty"`        // groups that it may be running
+	// HeldMore counts the groups that did not fit in Held.
 	HeldMore int       `json:"held_more,omitempty"`
 	Networks []Network `json:"networks,omitempty"`
 	// WantsHost asks the repository voter's host to hand it over to this node: the networks here are better.
 	WantsHost bool `json:"wants_host,omitempty"`
-	// Leads is the term in which this node leads the cluster; 0: it does not, as far as it knows.
+	// Leads is the term in which this node leads the cluster, or 0 if it does not, as far as it knows.
 	Leads uint64 `json:"leads,omitempty"`
 	// LogMark and NextLogMark are the random values by which this node's copy of the log is known, the last and the proposed one;
 	// a copy that was restored shows an older one.
@@ -29,8 +29,8 @@ type Beat struct {
 	BreakGlass []string `json:"break_glass,omitempty"`
 	// Mail is the sequence of the newest mail to each node, by index; filled in by WriteBeat.
 	Mail []uint64 `json:"mail,omitempty"`
-	// Lease is the longest time for which this node's groups may outlive its last grant. A node names a lease here
-	// before it uses it. 0: the daemon is too old to say.
+	// Lease is the longest time for which this node's groups may outlive its last grant. A node publishes a lease here
+	// before using it. It is 0 if the daemon is too old to report it.
 	Lease time.Duration `json:"lease,omitempty"`
 	// Apart says that this node is one of two that vote, and hears the other one on no network.
 	Apart bool `json:"apart,omitempty"`
@@ -66,10 +66,10 @@ type Seen struct {
 	Node string
 	Beat Beat
 	Seq  uint64
-	// Advanced says that the heartbeat is another than at the read before: the node was alive in between. The first read of a
-	// process shows no advance.
+	// Advanced means that the heartbeat changed since the previous read, so the node was alive in between. It is false
+	// on a process's first read.
 	Advanced bool
-	// Err is why the heartbeat cannot be believed; Beat is empty then.
+	// Err is set if the heartbeat is invalid, in which case Beat is empty.
 	Err error
 }
 
@@ -83,8 +83,8 @@ type beats struct {
 	lower []time.Time
 }
 
-// WriteBeat writes this node's heartbeat. It waits at most T_io for the disk (twice that in the first call of a process whose
-// predecessor did not end in order, so that a write which that one left behind comes first).
+// WriteBeat writes this node's heartbeat. It waits at most T_io for the disk, or twice that on the first call after an
+// unclean exit, so that any write left by the previous process lands first.
 func (v *Volume) WriteBeat(b Beat) error {
 	if err := v.mustBe(RoleAgent); err != nil {
 		return err
@@ -107,14 +107,14 @@ func (v *Volume) WriteBeat(b Beat) error {
 	return v.memory.see(v.index, mark{Beat: seq}, mark{})
 }
 
-// encode gives the payload; groups that find no place are counted.
+// encode returns the payload. Groups that do not fit are only counted.
 func (b Beat) encode() []byte {
 	for {
 		p := mustJSON(b)
 		if len(p) <= maxPayload {
 			return p
 		}
-		if len(b.Held) == 0 { // cannot be in a cluster that passes validation; what is certain is kept
+		if len(b.Held) == 0 { // impossible in a valid cluster; keep the essentials
 			return mustJSON(Beat{Incarnation: b.Incarnation, Generation: b.Generation, HeldMore: b.HeldMore, BreakGlass: b.BreakGlass, Mail: b.Mail,
 				Lease: b.Lease})
 		}
@@ -221,8 +221,8 @@ func (v *Volume) judgeBeat(index int, s *Seen, floor uint64) error {
 	return nil
 }
 
-// SaveMarksSoon writes what was seen of the volume to this node's own disk, in the background and at most once a
-// second. It returns the error of the last save that has ended. Ballots are saved by themselves.
+// SaveMarksSoon saves the volume's observed state to this node's own disk, in the background and at most once a second.
+// It returns the error of the last completed save. Ballots are saved automatically.
 func (v *Volume) SaveMarksSoon() error {
 	if v.memory == nil {
 		return nil

@@ -44,7 +44,7 @@ const (
 
 var magic = [4]byte{'H', 'F', 'R', 'V'}
 
-// A kind says what a block is.
+// A kind is the type of a block.
 type kind uint16
 
 const (
@@ -57,7 +57,7 @@ const (
 	kindArea
 )
 
-// String gives the word that an error shows.
+// String returns the word that an error shows.
 func (k kind) String() string {
 	names := [...]string{kindFormat: "format", kindHeader: "header", kindBallot: "ballot", kindHostBeat: "host heartbeat",
 		kindBeat: "heartbeat", kindMail: "mailbox", kindArea: "voter's area"}
@@ -70,7 +70,7 @@ func (k kind) String() string {
 // A UUID names a cluster or a volume.
 type UUID [16]byte
 
-// String gives the usual form.
+// String returns the usual form.
 func (u UUID) String() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }
@@ -87,7 +87,7 @@ func ParseUUID(s string) (UUID, error) {
 	return u, fmt.Errorf("%.40q is not a UUID", s)
 }
 
-// What can be wrong with a block. Each is reported inside a BlockError.
+// Block errors. Each is wrapped in a BlockError.
 var (
 	errBlank     = errors.New("it was never written")
 	errNotOurs   = errors.New("it is not a block of a repository volume")
@@ -100,19 +100,19 @@ var (
 	errShape     = errors.New("its content is not valid")
 )
 
-// A BlockError says which block cannot be believed, and why.
+// A BlockError identifies an invalid block and the cause.
 type BlockError struct {
 	Block int64
 	What  string // kind and owner
 	Err   error
 }
 
-// Error is the sentence for the operator.
+// Error returns the message for the operator.
 func (e *BlockError) Error() string {
 	return fmt.Sprintf("block %d of the volume (%s) cannot be used: %v", e.Block, e.What, e.Err)
 }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *BlockError) Unwrap() error { return e.Err }
 
 // A frame is a block's content.

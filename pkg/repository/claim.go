@@ -10,17 +10,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// ErrSuperseded says that another node has claimed the repository voter, with a higher ballot.
+// ErrSuperseded means that another node has claimed the repository voter, with a higher ballot.
 var ErrSuperseded = errors.New("another node has claimed the repository voter")
 
-// A Host says who runs the repository voter, as far as the volume shows it.
+// A Host describes the node that runs the repository voter, according to the volume.
 type Host struct {
 	Node     string // name, or "" when nobody ever claimed it, or when its owner is no member any more
 	Index    int    // -1: nobody ever claimed
 	Ballot   uint64
 	Running  bool   // it published its claim and has not given it up; Claimed says nothing of whether it is alive
 	Released bool   // it gave the claim up
-	Next     string // whom it wants as its successor, or ""
+	Next     string // its preferred successor, or ""
 	Beat     uint64 // changes while it is alive
 	Tail     uint32 // blocks of its area that hold acknowledged records
 	Term     uint64
@@ -67,7 +67,7 @@ func (v *Volume) Host() (Host, error) {
 type hosts struct {
 	read    *frontRead
 	ballots []ballot
-	beats   []hostBeat // zero where it cannot be read: nothing that must hold rests on it
+	beats   []hostBeat // zero if unreadable; safety does not depend on it
 	host    Host
 }
 
@@ -97,8 +97,8 @@ func (v *Volume) readHosts() (hosts, error) {
 	return s, nil
 }
 
-// hasGoneBack compares the heartbeats of a read with what this node had seen before it. They are hints, and a write that is late may
-// show an older one for a moment; but nobody claims on a volume that shows less than it did.
+// hasGoneBack compares the heartbeats of a read with those that this node saw earlier. They are hints, and a late write
+// may briefly show an older one, but no node claims a volume that has gone back.
 func (v *Volume) hasGoneBack(r *frontRead) error {
 	for i := range v.layout.nodes {
 		var m mark
@@ -127,12 +127,13 @@ func (r *frontRead) sequence(place int, remembered uint64) uint64 {
 	return remembered + sequenceGap
 }
 
-// Claim waits until this node may run the repository voter, and takes it over: at once when its host has given it up or was this
-// node, else when the host has been silent for T_host by this node's own clock. It returns the context's cause when that ends
-// first, and any error of the volume. A claim that was lost to another node is tried again when that one is silent.
+// Claim waits until this node may run the repository voter, and takes it over. It does so immediately if the host
+// released the voter or was this node, and otherwise once the host has been silent for T_host by this node's clock. It
+// returns the context's cause if that ends first, and any volume error. A claim lost to another node is retried when
+// that node falls silent.
 //
-// When to try is a matter of time; whether the claim holds is not. Claim returns a Voter only after the records of the newest
-// published claim were copied and no higher ballot was there.
+// Timing decides only when to try, not whether the claim holds. Claim returns a Voter only after copying the records of
+// the newest published claim and finding no higher ballot.
 func (v *Volume) Claim(ctx context.Context) (*Voter, error) {
 	if v.opts.Role != RoleVoter {
 		return nil, fmt.Errorf("claim the repository voter: the volume is open as %s", v.opts.Role)
@@ -162,7 +163,7 @@ func (v *Volume) Hurry() {
 	v.hurried.Store(&now)
 }
 
-// hostLimit is how long the host must have been silent before this node tries.
+// hostLimit returns how long the host must have been silent before this node tries.
 func (v *Volume) hostLimit() time.Duration {
 	limit := v.timings().Host
 	if at := v.hurried.Load(); at != nil && time.Since(*at) < limit {
@@ -187,7 +188,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 			return err
 		}
 		h := seen.host
-		_ = v.hasGoneBack(seen.read) // remembers; it is judged when this node claims
+		_ = v.hasGoneBack(seen.read) // only records; checked when this node claims
 		v.memory.saveSoon()
 		if h.Index != last.Index || h.Ballot != last.Ballot || h.Beat != last.Beat || h.Released != last.Released {
 			last, since = h, time.Now()
@@ -209,7 +210,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 		case h.Released && h.Next != "":
 			if h.Next == v.name {
 				return nil
-			} // it has its time, also before the host that gave the claim to it
+			} // the successor gets its time, even ahead of the host that handed over
 		case h.Released || h.Index == v.index:
 			return nil
 		}
@@ -282,7 +283,7 @@ func (v *Volume) announce(b ballot) error {
 	return v.memory.save()
 }
 
-// highest is the highest ballot seen, now or ever.
+// highest returns the highest ballot seen, now or ever.
 func (v *Volume) highest(bs []ballot) uint64 {
 	var top uint64
 	for i, b := range bs {
@@ -314,7 +315,7 @@ func (v *Volume) inherit(bs []ballot, beats []hostBeat) ([][]byte, error) {
 		}
 	}
 	if source < 0 {
-		return nil, nil // nobody ever published on this volume: there is nothing that could have been promised
+		return nil, nil // nothing was ever published here, so nothing was promised
 	}
 	if v.nameOf(source) == "" {
 		return nil, fmt.Errorf("the newest claim, %d, belongs to a node that is no longer a member of the volume, so its records cannot be "+

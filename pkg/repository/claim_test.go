@@ -139,7 +139,7 @@ func TestAStaleHostCannotPromise(t *testing.T) {
 	if err := a.Append([]byte("one")); err != nil {
 		t.Fatal(err)
 	}
-	b, err := openAs(t, path, "b", RoleVoter).takeOver() // a lives: only liveness says that b should wait
+	b, err := openAs(t, path, "b", RoleVoter).takeOver() // a is alive, but b would wait only for liveness
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,7 +58,7 @@ func stream(block, key []byte) cipher.Stream {
 	return cipher.NewCTR(c, derived(key, "counter", block[:frameHead])[:aes.BlockSize])
 }
 
-// reveal gives the payload of an authenticated block as it was before conceal.
+// reveal returns the payload of an authenticated block as it was before conceal.
 func reveal(block, payload, key []byte) ([]byte, error) {
 	switch binary.BigEndian.Uint16(block[flagsAt:]) {
 	case 0:

@@ -21,8 +21,8 @@ func onDisk(t *testing.T, d *repositorytest.Disk, text string) bool {
 	return bytes.Contains(all, []byte(text))
 }
 
-// A volume of the first release shows whoever reads the disk what its records say. Once it is concealed nothing new is shown, and the other node
-// reads what was written before and after.
+// On a volume of the first release, anyone who reads the disk can read the records. Once it is concealed, new records
+// are unreadable on disk, and the other node can read both old and new ones.
 func TestRecordsAreConcealed(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b"), t.TempDir()
@@ -67,7 +67,7 @@ func TestRecordsAreConcealed(t *testing.T) {
 	}
 }
 
-// The file of a volume is its owner's alone, also one that was made with the usual umask.
+// Only its owner can access a volume's file, even if it was created with the usual umask.
 func TestTheFileOfAVolumeIsPrivate(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "repo.vol")
 	if err := os.WriteFile(path, make([]byte, MinLabSize), 0o600); err != nil {

@@ -10,15 +10,15 @@ import (
 	"syscall"
 )
 
-// DefaultSize is that of a volume's file when nobody says another: the least that works.
+// DefaultSize is the default size of a volume's file: the smallest that works.
 const DefaultSize = MinSize
 
-// inDev reports whether the path is one of devices, where nothing is ever made: a device that is missing would become a file on this machine alone,
-// and every node would have a volume of its own.
+// inDev reports whether the path is under /dev, where nothing is ever created. A missing device would otherwise become
+// a local file, giving every node its own volume.
 func inDev(path string) bool { return strings.HasPrefix(filepath.Clean(path)+"/", "/dev/") }
 
-// CreateFile makes the file of a volume where there is nothing yet, with all of its blocks written: one that has holes could find its file system
-// full later. created says whether the file was made; what was there stays as it is.
+// CreateFile creates a volume's file if the path does not exist, and writes all its blocks, because a sparse file could
+// run out of space later. An existing file is left alone; created reports which case applied.
 func CreateFile(path string, size int64, lab bool) (created bool, err error) {
 	if _, err := os.Lstat(path); err == nil {
 		return false, nil
@@ -63,7 +63,7 @@ func CreateFile(path string, size int64, lab bool) (created bool, err error) {
 	return true, nil
 }
 
-// onRoot reports whether a directory is on the machine's root file system, as the place of a mount is on which nothing is mounted.
+// onRoot reports whether a directory is on the root file system, as an unmounted mount point is.
 func onRoot(dir fs.FileInfo) bool {
 	root, err := os.Stat("/")
 	if err != nil {
@@ -81,9 +81,10 @@ func sizeText(n int64) string {
 	return fmt.Sprintf("%d MiB", n>>20)
 }
 
-// behindLinks is the device that a stable name leads to: the names below /dev/disk and /dev/mapper are symbolic links, which only root makes. A
-// link elsewhere is not followed, because somebody else might turn it. Should one lead to another disk one day, that is not taken for the volume:
-// a volume is known by what is written on it, and never by its name.
+// behindLinks resolves a stable name to its device. The names below /dev/disk and /dev/mapper are symbolic links that
+// only root can create. Links elsewhere are not followed, because another user could redirect them. If a link ever
+// leads to another disk, that disk is not mistaken for the volume, which is identified by its content and never by its
+// name.
 func behindLinks(path string) (string, error) {
 	if !inDev(path) || strings.HasPrefix(filepath.Clean(path), "/dev/shm/") { // everybody may write there
 		return path, nil

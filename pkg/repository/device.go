@@ -11,20 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// A Device is the disk below a volume. Reads and writes are whole blocks at multiples of BlockSize, from buffers that begin at
-// a multiple of BlockSize in memory. WriteAt returns nil only when the data is durable and visible to every other reader of the
-// device. A call may hang; Volume bears that. It is used by several goroutines.
+// A Device is the disk under a volume. Reads and writes cover whole blocks at multiples of BlockSize, using buffers
+// aligned to BlockSize. WriteAt returns nil only when the data is durable and visible to every other reader of the
+// device. A call may hang, which Volume tolerates. A Device must be safe for concurrent use.
 type Device interface {
 	ReadAt(p []byte, off int64) (int, error)
 	WriteAt(p []byte, off int64) (int, error)
 	Close() error
 }
 
-// ErrHung says that the disk did not answer within the time for one access. What became of a write is not known; it may still
-// happen at any later time.
+// ErrHung means that the disk did not answer within the timeout for one access. The outcome of a write is unknown; it
+// may still land at any later time.
 var ErrHung = errors.New("the disk does not answer")
 
-// alignedBlocks gives n blocks of zeros that direct I/O accepts.
+// alignedBlocks returns n blocks of zeros that direct I/O accepts.
 func alignedBlocks(n int) []byte {
 	b := make([]byte, (n+1)*BlockSize)
 	if skip := int(uintptr(unsafe.Pointer(&b[0])) % BlockSize); skip != 0 {
@@ -109,7 +109,7 @@ func (l *lane) busy() bool {
 	}
 }
 
-// readBlocks and writeBlocks are whole or fail.
+// readBlocks and writeBlocks transfer all blocks or fail.
 func readBlocks(d Device, p []byte, block int64) error {
 	n, err := d.ReadAt(p, block*BlockSize)
 	if err != nil && !(errors.Is(err, io.EOF) && n == len(p)) {
@@ -162,9 +162,9 @@ func OpenDevice(path string, writable, lab bool) (Device, int64, error) {
 	return f, size, nil
 }
 
-// keepPrivate takes a volume's file away from other users: it was made with the usual umask, most likely. A file of the first release must open, so
-// what cannot be changed is only noticed by Format. On a network file system the mode stays: the server may take root of some nodes for another
-// user, and such a node would lose the volume.
+// keepPrivate removes other users' access to a volume's file, which was probably created with the usual umask. Files of
+// the first release must still open, so only Format objects if the mode cannot be changed. On a network file system the
+// mode is kept, because the server may map root of some nodes to another user, and those nodes would lose the volume.
 func keepPrivate(f *os.File, onNetwork bool) {
 	if info, err := f.Stat(); err == nil && othersMayUse(info) && !onNetwork {
 		_ = f.Chmod(0o600)
@@ -175,7 +175,7 @@ func othersMayUse(info os.FileInfo) bool {
 	return info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0
 }
 
-// publicFile is a warning if other users may use the volume's file; empty: they may not.
+// publicFile returns a warning if other users can access the volume's file, and "" otherwise.
 func publicFile(d Device, path string) string {
 	f, ok := d.(*os.File)
 	if !ok {
@@ -206,7 +206,7 @@ func refusePublic(d Device, path string) error {
 	return nil
 }
 
-// deviceSize is the usable size in bytes.
+// deviceSize returns the usable size in bytes.
 func deviceSize(f *os.File) (int64, error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -37,8 +37,8 @@ func openDirect(path string, writable, _ bool) (*os.File, error) {
 	return f, nil
 }
 
-// onNetwork reports whether a server may decide what root of this node may do with the file. Here each file is taken for such a one: the usual
-// volume is a disk.
+// onNetwork reports whether a server may restrict this node's root access to the file. On AIX every file is assumed to
+// be like that, since the usual volume is a disk.
 func onNetwork(*os.File) bool { return true }
 
 // machineLock takes the lock of a file of this machine until the process has ended or closed it. Compiled, never run.

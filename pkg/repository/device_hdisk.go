@@ -103,8 +103,8 @@ func CheckDisk(ctx context.Context, path string) error {
 	return fitForVolume(ctx, disk)
 }
 
-// wholeDisk is what findSignature looks at. Other owners of an AIX disk write from its first block on. The record that
-// holds the PVID is not such an owner: an empty disk has it too.
+// wholeDisk returns the range that findSignature examines. Other users of an AIX disk write from its first block on.
+// The PVID record does not count as use, because an empty disk has one too.
 func wholeDisk(dev Device, size int64) (Device, int64) {
 	d, ok := dev.(*hdisk)
 	if !ok {

@@ -163,7 +163,7 @@ func TestWhatIsOnAnHdisk(t *testing.T) {
 			}
 		}
 	}
-	signature("") // a PVID alone is no content
+	signature("") // a PVID alone does not count as content
 	f, err := os.OpenFile(b.cfg.DiskFile(repositoryPVID), os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -175,7 +175,7 @@ func TestWhatIsOnAnHdisk(t *testing.T) {
 	signature("an AIX LVM physical volume")
 }
 
-// What selftest.sh runs on a spare disk works on the emulator's.
+// The tests that selftest.sh runs on a spare disk pass on an emulated one.
 func TestTheTestsOfASpareHdisk(t *testing.T) {
 	twoLPARs(t)
 	t.Setenv("HOLDFAST_SPARE_DISK", "hdisk5")

@@ -26,7 +26,8 @@ const nfsMagic = 0x6969
 // clusterFileSystems are shared, and root of each node is root on them: GFS2 and OCFS2.
 var clusterFileSystems = []int64{0x01161970, 0x7461636f}
 
-// onNetwork reports whether a server may decide what root of this node may do with the file. An unknown file system is taken for such a one.
+// onNetwork reports whether a server may restrict this node's root access to the file. It returns true for unknown file
+// systems.
 func onNetwork(f *os.File) bool {
 	var fs unix.Statfs_t
 	return unix.Fstatfs(int(f.Fd()), &fs) != nil || ofNetwork(int64(fs.Type))
@@ -37,8 +38,7 @@ func ofNetwork(fileSystem int64) bool {
 	return !local && !slices.Contains(clusterFileSystems, fileSystem)
 }
 
-// openDirect opens for direct and synchronous access: what a read returns comes from the disk, and what a write returned for is
-// on it.
+// openDirect opens for direct and synchronous access, so reads come from the disk and completed writes are on it.
 func openDirect(path string, writable, lab bool) (*os.File, error) {
 	flags := unix.O_CLOEXEC | unix.O_NOFOLLOW | unix.O_DSYNC | unix.O_NONBLOCK // a FIFO must not block us here
 	if writable {
@@ -67,7 +67,8 @@ func openDirect(path string, writable, lab bool) (*os.File, error) {
 	return os.NewFile(uintptr(fd), path), nil
 }
 
-// mustBeShared refuses a file on a file system that cannot be what the other nodes see, or that may lie about writes.
+// mustBeShared refuses a file on a file system that cannot be shared with the other nodes, or that may misreport
+// writes.
 func mustBeShared(fd int, path string) error {
 	var st unix.Stat_t
 	if err := unix.Fstat(fd, &st); err != nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// FormatOptions say what Format makes.
+// FormatOptions configure Format.
 type FormatOptions struct {
 	Path    string
 	Cluster string // the cluster's UUID
@@ -22,7 +22,7 @@ type FormatOptions struct {
 	// Room is how many bytes of records the repository voter must be able to keep; a volume that is too small for it is refused.
 	Room    int64
 	Timings Timings
-	// Conceal encrypts what the records say. Daemons of the first release cannot use such a volume.
+	// Conceal encrypts the records. Daemons of the first release cannot use such a volume.
 	Conceal bool
 	// Force overwrites whatever is there. Without it a device with a known signature is refused.
 	Force bool
@@ -34,15 +34,14 @@ type FormatOptions struct {
 	Size   int64
 }
 
-// ErrInUse says that the device holds something that Format would destroy.
+// ErrInUse means that the device holds something that Format would destroy.
 var ErrInUse = errors.New("the device holds data")
 
-// Format makes the volume: it destroys what is on the device. It is never done by itself, only on an administrator's confirmed
-// word, and nobody may have the volume open meanwhile. It returns the volume's new UUID, which is part of the repository voter's
-// server id: a volume that was formatted is another voter.
+// Format creates the volume, destroying the device's content. It never runs automatically, only on an administrator's
+// confirmation, and nobody may have the volume open meanwhile. It returns the volume's new UUID, which is part of the
+// repository voter's server id, so a reformatted volume is a different voter.
 //
-// Format does not fill the device with zeros. What is left of an earlier format is not believed, because it carries another
-// volume's UUID.
+// Format does not zero the device. Remains of an earlier format are ignored, because they carry another UUID.
 func Format(o FormatOptions) (UUID, error) {
 	h, c, l, dev, err := prepareFormat(&o)
 	if err != nil {
@@ -56,7 +55,8 @@ func Format(o FormatOptions) (UUID, error) {
 	}
 	own := h.member(o.Node).Index
 
-	// The format blocks go first and come back last: a format that was broken off leaves nothing that could be opened.
+	// Erase the format blocks first and write them last, so that an interrupted format leaves nothing that can be
+	// opened.
 	blank := alignedBlocks(1)
 	for _, b := range l.formatBlocks() {
 		if err := writeBlocks(dev, blank, b); err != nil {
@@ -167,7 +167,7 @@ func wipe(dev Device, at, n int64) error {
 	return nil
 }
 
-// writeEmpty writes every node's ballots and heartbeats: "nothing yet" must be told from "cannot be read".
+// writeEmpty writes every node's ballots and heartbeats, so that "nothing yet" can be distinguished from "unreadable".
 func (c *codec) writeEmpty(dev Device, l layout) error {
 	n := int(l.mail(0, 0) - l.ballot(0, 0))
 	buf := alignedBlocks(n)

@@ -38,7 +38,7 @@ func FuzzFrame(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) > 512 {
-			return // what lies behind is payload: it only makes the search slow
+			return // the rest is payload, which only slows the search
 		}
 		if got, err := c.decode(b, kindBallot, 1, 5); err == nil && !bytes.Equal(b, good) {
 			t.Fatalf("a block that was not written with the key was believed: %+v", got)
@@ -205,8 +205,8 @@ func FuzzArea(f *testing.F) {
 	})
 }
 
-// TestAreaComesBack: what was encoded comes back, whichever single block is lost; a batch with a part lost in both copies ends the
-// records, and is an error when a later batch is there.
+// Encoded records survive the loss of any single block. A batch with a part lost in both copies ends the records, and
+// is an error if a later batch exists.
 func TestAreaComesBack(t *testing.T) {
 	c := fuzzCodec()
 	batches := [][][]byte{{}, {[]byte("one")}, {nil, bytes.Repeat([]byte("x"), 9000), []byte("y")}, {bytes.Repeat([]byte("z"), areaData-4)}, {[]byte("end")}}

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// An Authority is this node's identity, as far as the volume needs it. A card is what others need to know of a member to seal
-// for it and to check its signatures: its certificate. Methods are called by several goroutines.
+// An Authority is this node's identity, as far as the volume needs it. A card is a member certificate, which others use
+// to seal for the member and to verify its signatures. An Authority must be safe for concurrent use.
 type Authority interface {
-	// Card is this node's own.
+	// Card returns this node's member certificate.
 	MemberCert() []byte
 	// Sign signs as this node.
 	Sign(message []byte) ([]byte, error)
@@ -31,7 +31,7 @@ type Timings struct {
 	Beat time.Duration `json:"beat"` // interval of the heartbeats
 }
 
-// Validate lists what does not fit together.
+// Validate returns an error that lists any inconsistencies.
 func (t Timings) Validate() error {
 	switch {
 	case t.Host < 100*time.Millisecond || t.Host > time.Minute:
@@ -96,7 +96,7 @@ func (h *header) check(l layout) error {
 	return h.Timings.Validate()
 }
 
-// A signedHeader is what lies on the volume.
+// A signedHeader is the header as stored on the volume.
 type signedHeader struct {
 	Header     json.RawMessage `json:"header"`
 	MemberCert []byte          `json:"card"`
@@ -111,7 +111,7 @@ func (c *codec) toSign(text []byte) []byte {
 	return slices.Concat([]byte(signedWords), c.cluster[:], c.volume[:], text)
 }
 
-// encodeHeader gives the blocks of one copy.
+// encodeHeader returns the blocks of one copy.
 func (c *codec) encodeHeader(h *header, a Authority, l layout, index, copyNo int) ([]byte, error) {
 	text, err := json.Marshal(h)
 	if err != nil {
@@ -183,11 +183,11 @@ func (c *codec) decodeHeader(b []byte, a Authority, l layout, index, copyNo int)
 	return &h, nil
 }
 
-// ErrNewer says that a newer version of Holdfast wrote what this one must not guess at.
+// ErrNewer means that a newer version of Holdfast wrote data that this one cannot safely interpret.
 var ErrNewer = errors.New("a newer version of Holdfast wrote it")
 
-// readJSON ignores keys that it does not know: a node that was upgraded first may write them, and the others must not take the volume for
-// damaged. What they must not ignore gets another format.
+// readJSON ignores unknown keys, so that keys written by an upgraded node do not make the others consider the volume
+// damaged. Changes that must not be ignored get a new format number.
 func readJSON(b []byte, v any) error {
 	if err := json.Unmarshal(b, v); err != nil {
 		return fmt.Errorf("%w: %w", errShape, err)
@@ -195,7 +195,7 @@ func readJSON(b []byte, v any) error {
 	return nil
 }
 
-// ErrNotMember says that the volume's keys are not sealed to this node.
+// ErrNotMember means that the volume's keys are not sealed to this node.
 var ErrNotMember = errors.New("this node is not a member of the repository volume, so it cannot read the volume's keys")
 
 // openKeys unseals the keys that the header holds for the node.

@@ -35,7 +35,7 @@ type layout struct {
 	area   int64 // blocks of one area
 }
 
-// defaultNodes is how many nodes a volume is made for when nobody says.
+// defaultNodes returns the default number of nodes for a volume of this size.
 func defaultNodes(blocks int64) int {
 	switch size := blocks * BlockSize; {
 	case size >= 512<<20:
@@ -65,11 +65,11 @@ func newLayout(blocks int64, nodes int) (layout, error) {
 	return l, nil
 }
 
-// room is how many bytes of records an area takes.
+// room returns how many bytes of records an area takes.
 func (l layout) room() int64 { return l.area / 2 * areaData }
 
-// chooseLayout makes a layout whose areas take room bytes of records: for as many nodes as is usual for the size, or else for fewer, but
-// for the members and one more, which a member that is rebuilt needs for a while.
+// chooseLayout returns a layout whose areas hold room bytes of records. It uses the default number of nodes for the
+// size if possible, and otherwise fewer, but at least the members plus one, which a rebuilt member needs for a while.
 func chooseLayout(blocks int64, members int, room int64) (layout, error) {
 	least := min(max(4, members+1), MaxNodes)
 	for nodes := max(defaultNodes(min(blocks, MaxSize/BlockSize)), least); ; nodes = max(nodes/2, least) {

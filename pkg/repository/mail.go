@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// A LetterKind says what a letter is about. Its body is the agent's.
+// A LetterKind is the type of a letter. The agent defines the body.
 type LetterKind uint8
 
 // The kinds of letters. Unknown ones are handed on: the reader ignores them.
@@ -24,7 +24,7 @@ type Letter struct {
 	Body []byte
 }
 
-// Mail is what one node has for another: the newest of everything, not a queue. It stays until the writer replaces it.
+// Mail holds one node's newest letters to another. It is not a queue, and stays until the writer replaces it.
 type Mail struct {
 	From    string
 	Seq     uint64 // higher than that of any earlier mail of this sender

@@ -12,12 +12,12 @@ import (
 // maxKeys is how many keys a header can hold. Two are usual: the newest, and the one that blocks may still carry.
 const maxKeys = 8
 
-// ErrKeyInUse says that a new key cannot be made now.
+// ErrKeyInUse means that a new key cannot be made now.
 var ErrKeyInUse = errors.New("too many of the volume's keys are in use: start the nodes that have not used the newest one yet, or remove them")
 
-// A Change says what is to be different in the header.
+// A Change describes a modification of the header.
 type Change struct {
-	Add     []Member // names and cards
+	Add     []Member // names and member certificates
 	Remove  []string // names; a removal always makes a new key, which is not sealed to those removed
 	NewKey  bool
 	Conceal bool // encrypt payloads from now on, for good; see FormatOptions
@@ -27,20 +27,21 @@ type Change struct {
 	Term uint64
 }
 
-// ErrNewerTerm says that a leader of a higher term has changed the header.
+// ErrNewerTerm means that a leader of a higher term has changed the header.
 var ErrNewerTerm = errors.New("a newer leader has changed the volume's header")
 
 // termShift is where the term stands in a generation; below it, changes within a term are counted.
 const termShift = 24
 
-// Change writes a new header, with a generation above all others, as this node. It is complete on the volume, and was read back,
-// before anything here uses it.
+// Change writes a new header as this node, with a generation above all others. The header is complete on the volume and
+// read back before this process uses it.
 //
-// Two nodes may do it at once, each for a leader that believes it leads. Generations and the ids of new keys are never the same
-// for two of them; the generation begins with the term, so the newer leader's is in force for good. Who finds another's header
-// after its own takes over the keys that may have been used meanwhile.
+// Two nodes may do this concurrently, each for a leader that believes it leads. They never choose the same generation
+// or new key id, and the generation starts with the term, so the newer leader's header wins permanently. A node that
+// finds another's header after writing its own adopts the keys that may have been used meanwhile.
 //
-// A node is removed only when it has stopped for good, and when the newest claim of the repository voter is another's.
+// A node is removed only when it has stopped for good and the newest claim of the repository voter belongs to another
+// node.
 func (v *Volume) Change(c Change) error {
 	if err := v.mustBe(RoleKeeper); err != nil {
 		return err
@@ -55,7 +56,7 @@ func (v *Volume) Change(c Change) error {
 	return nil
 }
 
-// changeAttempts is how often a header is written anew because another was found after it.
+// changeAttempts is how often a header is rewritten because another was found after it.
 const changeAttempts = 4
 
 func (v *Volume) change(c Change) error {
@@ -106,7 +107,7 @@ func (v *Volume) change(c Change) error {
 		if err := v.writeHeader(next, all); err != nil {
 			return err
 		}
-		// What landed before ours may have been read, and its key used, until ours was there.
+		// A header that landed before ours may have been read, and its key used, in the meantime.
 		if r, _, all, err = v.lookAtMembers(); err != nil {
 			return err
 		}
@@ -121,7 +122,7 @@ func (v *Volume) change(c Change) error {
 	return errors.New("other nodes keep changing the header")
 }
 
-// lookAtMembers reads what a change is made from: the blocks of all nodes and all headers.
+// lookAtMembers reads the input for a change: the blocks of all nodes, and all headers.
 func (v *Volume) lookAtMembers() (*frontRead, []ballot, []placedHeader, error) {
 	r, err := v.readFront(true)
 	if err != nil {
@@ -135,7 +136,7 @@ func (v *Volume) lookAtMembers() (*frontRead, []ballot, []placedHeader, error) {
 	return r, bs, all, err
 }
 
-// nextGeneration is the lowest generation of this node that is above all others and not below the term's first.
+// nextGeneration returns the lowest generation of this node that is above all others and not below the term's first.
 func (v *Volume) nextGeneration(all []placedHeader, term uint64) uint64 {
 	top := term << termShift
 	for _, h := range all {
@@ -144,7 +145,7 @@ func (v *Volume) nextGeneration(all []placedHeader, term uint64) uint64 {
 	return nextOf(top, v.index)
 }
 
-// nextKeyID is the lowest id of a key that only this node can give, above all others.
+// nextKeyID returns the lowest id of a key that only this node can give, above all others.
 func (v *Volume) nextKeyID(all []placedHeader) uint32 {
 	top := v.codec.ring.Load().newest + 1
 	for _, h := range all {
@@ -153,12 +154,13 @@ func (v *Volume) nextKeyID(all []placedHeader) uint32 {
 	return uint32(nextOf(uint64(top), v.index))
 }
 
-// nextOf is the lowest number from the least on that belongs to the node of the index: two nodes never make the same.
+// nextOf returns the lowest number, from least on, that belongs to the node with this index. No two nodes get the same
+// number.
 func nextOf(least uint64, index int) uint64 {
 	return least + (uint64(index)+MaxNodes-least%MaxNodes)%MaxNodes
 }
 
-// keysOf are the keys that the members' headers hold for this node.
+// keysOf returns the keys that the members' headers hold for this node.
 func (v *Volume) keysOf(all []placedHeader, next *header) map[uint32][]byte {
 	out := maps.Clone(v.codec.ring.Load().keys)
 	for _, h := range all {
@@ -180,9 +182,9 @@ func (v *Volume) keysOf(all []placedHeader, next *header) map[uint32][]byte {
 
 // newMembers applies the change to the list of members.
 //
-// Who comes with another card is another machine as far as the volume knows: it gets a place of its own, where the former one, should
-// it run on somewhere, cannot write. A place whose ballot is the newest claim is nobody's until another node has taken over what its
-// owner promised.
+// To the volume, a node with a different member certificate is a different machine. It gets a new place, where the
+// former machine cannot write if it is still running. A place whose ballot is the newest claim is not reassigned until
+// another node has taken over its owner's promises.
 func (v *Volume) newMembers(now *header, c Change, bs []ballot) ([]Member, error) {
 	var out []Member
 	taken, left := map[int]bool{}, map[int]bool{}
@@ -200,7 +202,7 @@ func (v *Volume) newMembers(now *header, c Change, bs []ballot) ([]Member, error
 			return nil, fmt.Errorf("the newest claim of the repository voter belongs to %s: let another node take it over first", m.Name)
 		}
 	}
-	used := func(i int) int { // the less, the better as somebody's new place
+	used := func(i int) int { // lower is better as a new place
 		switch {
 		case left[i]:
 			return 2
@@ -228,7 +230,8 @@ func (v *Volume) newMembers(now *header, c Change, bs []ballot) ([]Member, error
 	return out, nil
 }
 
-// newestClaim are the places of the highest ballot and of the highest published one: what was promised last lies with them.
+// newestClaim returns the places of the highest ballot and of the highest published ballot, which hold the latest
+// promises.
 func newestClaim(bs []ballot) map[int]bool {
 	var mbal, pub uint64
 	for _, b := range bs {
@@ -277,11 +280,11 @@ func (v *Volume) keysInUse(next *header, r *frontRead, known map[uint32][]byte) 
 	return ring
 }
 
-// prepareSlots writes the ballots and heartbeats of places that become a member's: what lies there may be under a key that is gone.
-// These are nobody's blocks until the header that follows.
+// prepareSlots writes the ballots and heartbeats of newly assigned places, whose content may use a key that is gone.
+// These blocks have no owner until the next header.
 //
-// What the former owner promised there is dropped; it is not the newest claim (newMembers), so others have inherited it. Sequences go
-// on above the former ones, or those who saw these would take the volume for an older copy.
+// The former owner's promises are dropped; its claim is not the newest (see newMembers), so others have inherited them.
+// Sequences continue above the former ones, or nodes that saw those would mistake the volume for an older copy.
 func (v *Volume) prepareSlots(now, next *header, bs []ballot, r *frontRead) error {
 	for _, m := range next.Members {
 		if was := now.member(m.Name); was != nil && was.Index == m.Index && bytes.Equal(was.MemberCert, m.MemberCert) {

@@ -37,8 +37,8 @@ func openRebuilt(t *testing.T, d *repositorytest.Disk, dir, node string, role Ro
 	return v, err
 }
 
-// A node that comes back under a new certificate gets a place of its own: it can open the volume, host the voter and inherits; the
-// former one is out; and what the former one wrote there does not count against it.
+// A node that returns with a new certificate gets a new place, and can open the volume, host the voter and inherit its
+// records. The former identity is locked out, and its writes do not count against the new one.
 func TestARebuiltNodeGetsAPlaceOfItsOwn(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b"), t.TempDir()
@@ -76,7 +76,7 @@ func TestARebuiltNodeGetsAPlaceOfItsOwn(t *testing.T) {
 	if _, err := former.Host(); err == nil {
 		t.Fatal("the former node reads on")
 	}
-	// And back, and once more: places that were used are used again, but not by who has just left them.
+	// Rebuild it twice more. Places are reused, but not by the node that has just left them.
 	if err := b.HandOver("a"); err != nil {
 		t.Fatal(err)
 	}
@@ -124,8 +124,9 @@ func (r nth) Open(sealed []byte) ([]byte, error) {
 	return nil, errors.New("it is not sealed for this card")
 }
 
-// A node can be rebuilt as often as it must, while the other one hosts the voter all the time: each time there is a new key, and the host
-// is asked in time to write its area anew, after which the older keys are in use no more. A host that does not do so shows why it must.
+// A node can be rebuilt any number of times while the other hosts the voter. Each rebuild creates a key, and the host
+// is asked in time to rewrite its area, which retires the older keys. A host that does not comply shows why that is
+// necessary.
 func TestRebuiltAgainAndAgain(t *testing.T) {
 	unhurried(t)
 	for _, obeys := range []bool{true, false} {
@@ -164,7 +165,7 @@ func TestRebuiltAgainAndAgain(t *testing.T) {
 			if err := a.Append(want[i]); err != nil {
 				t.Fatal(err)
 			}
-			if i%5 == 4 { // whoever was rebuilt can read it all
+			if i%5 == 4 { // the rebuilt node can read everything
 				o := openOptions(t, d, dir, "b", RoleVoter)
 				o.Dir, o.Authority = filepath.Join(dir, "b", string(rune('a'+i))), nth{"b", byte(i)}
 				v, err := Open(o)
@@ -279,7 +280,7 @@ func TestADeposedLeadersChangeIsNeverInForce(t *testing.T) {
 	}
 }
 
-// What landed between another leader's read and its write, and was used: its key is taken over.
+// If a header lands and is used between another leader's read and write, that leader adopts its key.
 func TestAKeyThatWasUsedMeanwhileIsKept(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b", "c"), t.TempDir()
@@ -333,7 +334,7 @@ func TestLayoutUsesTheRoomThereIs(t *testing.T) {
 		members int
 		room    int64
 		nodes   int    // 0: refused
-		says    string // by what
+		says    string // expected error text
 	}{
 		{64, 2, 0, 8, ""},
 		{64, 2, 1 << 20, 8, ""},

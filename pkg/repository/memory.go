@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// ErrLocked says that another process of this machine writes this node's blocks, or that one which was killed has not ended yet
-// because the disk has not answered it.
+// ErrLocked means that another local process writes this node's blocks, or that a killed one has not exited yet because
+// it is waiting for the disk.
 var ErrLocked = errors.New("another process of this machine uses the repository volume in this role")
 
-// ErrFailed says that the volume shows less than this node has seen on it: it was restored from an older copy, exchanged, or it
-// loses writes. Nothing on it can be believed; it must be replaced.
+// ErrFailed means that the volume shows an older state than this node has seen: it was restored from a copy, was
+// swapped, or loses writes. It cannot be trusted and must be replaced.
 var ErrFailed = errors.New("the repository volume has failed: it shows an older state than this node has seen on it; replace it")
 
-// A mark is the highest that was seen of one writer.
+// A mark holds the highest values seen from one writer.
 type mark struct {
 	Beat   uint64 `json:"beat"`   // sequence of its heartbeat
 	Mail   uint64 `json:"mail"`   // highest sequence of its mail to this node
@@ -61,8 +61,8 @@ type memory struct {
 
 const maxMemory = 64 << 10
 
-// openMemory takes the role's lock for the volume and reads what was remembered of it. Each volume has files of its own: while one is
-// being replaced a node uses two, and a volume that was formatted anew begins anew.
+// openMemory takes the role's lock for the volume and loads its saved marks. Each volume has its own files, because a
+// node uses two volumes during a replacement, and a reformatted volume starts afresh.
 func openMemory(dir, role string, volume UUID) (*memory, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make the directory of the volume's marks: %w", err)
@@ -113,7 +113,7 @@ func (y *memory) load(volume UUID) error {
 	return nil
 }
 
-// now gives all marks: taken before a read, they are what the read must not fall behind. What is seen meanwhile by others may be newer.
+// now returns all marks. Taken before a read, they are the floor for that read; others may see newer values meanwhile.
 func (y *memory) now(nodes int) []mark {
 	out := make([]mark, nodes)
 	if y == nil {
@@ -127,8 +127,8 @@ func (y *memory) now(nodes int) []mark {
 	return out
 }
 
-// see remembers what was seen of a writer, and fails if it is less than the floor: the marks from before the read. A zero is not
-// compared. It does not write to the disk: save does.
+// see records the values seen from a writer, and fails if they are below floor, the marks from before the read. Zero
+// values are not compared. It does not write to disk; save does.
 func (y *memory) see(writer int, seen, floor mark) error {
 	if y == nil {
 		return nil
@@ -176,7 +176,7 @@ func (y *memory) seeGeneration(g uint64) error {
 	return nil
 }
 
-// wasClean reports whether the process before ended in order, and says from now on that this one did not.
+// wasClean reports whether the previous process exited cleanly, and marks this one as unclean for now.
 func (y *memory) wasClean() (bool, error) {
 	y.mu.Lock()
 	clean := y.m.Clean
@@ -204,7 +204,7 @@ func (y *memory) noteTail(index int, h hostBeat) {
 	}
 }
 
-// tailOf is how many blocks of the ballot's records were seen acknowledged.
+// tailOf returns how many blocks of the ballot's records were seen acknowledged.
 func (y *memory) tailOf(ballot uint64) uint32 {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -217,10 +217,10 @@ func (y *memory) tailOf(ballot uint64) uint32 {
 	return tail
 }
 
-// saveEvery is how old what is on the local disk may be, of what has no save of its own.
+// saveEvery is the maximum age on the local disk of marks that are not saved explicitly.
 const saveEvery = time.Second
 
-// saveSoon saves beside the caller, at most once per saveEvery: a local disk that hangs delays nobody.
+// saveSoon saves in another goroutine, at most once per saveEvery, so that a hung local disk delays nobody.
 func (y *memory) saveSoon() {
 	y.mu.Lock()
 	defer y.mu.Unlock()

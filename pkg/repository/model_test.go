@@ -19,16 +19,16 @@ type modelBug int
 
 const (
 	sound            modelBug = iota
-	bugNoReread               // an acknowledgement without a look at the ballots after the write
-	bugCheckFirst             // a look before the write, none after it
-	bugClock                  // a lease by the clock: what was found valid before a pause is taken to be valid after it
+	bugNoReread               // acknowledges without re-reading the ballots after the write
+	bugCheckFirst             // checks before the write but not after it
+	bugClock                  // a clock-based lease: a check before a pause is trusted after it
 	bugOneRecord              // one record that all hosts write, in place of one per host
 	bugSameArea               // one area for all hosts
 	bugInPlace                // compaction overwrites the live area
 	bugGhost                  // a host starts again while a write of its former process is under way
 	bugNewLimit               // compaction looks for ballots above its new one, and not above its old one
-	bugNoPublishLook          // a claim serves without a look after it published: harmless, see TestModelOfWhatIsNotNeeded
-	bugNoCopyLook             // no look between the copy and the publication: harmless too
+	bugNoPublishLook          // serves without a check after publishing; harmless, see TestModelOfWhatIsNotNeeded
+	bugNoCopyLook             // no check between copying and publishing; also harmless
 	bugTornIsEmpty            // both copies of a ballot written at once, and what cannot be read counts as never written
 )
 
@@ -58,7 +58,7 @@ const (
 	mPubAgain0
 	mPubAgain1
 	mLookPubAgain
-	mConfirm // a look for an answer that depends on no write
+	mConfirm // a check for an answer that depends on no write
 )
 
 const modelHosts = 3 // at most
@@ -80,7 +80,7 @@ type modelHost struct {
 	at      uint8 // next host to look at
 	snap    uint8 // items in memory
 	item    uint8 // being written, as a bit
-	stale   bool  // when the look began, another host served with a higher ballot
+	stale   bool  // another host served with a higher ballot when the check began
 	pending modelWrite
 }
 
@@ -114,7 +114,7 @@ func (m *model) slotOwner(i int) int {
 	return i
 }
 
-// slot is what a reader makes of a host's two copies; ok is false if neither can be read.
+// slot returns the ballot that a reader derives from a host's two copies; ok is false if neither is readable.
 func (m *model) slot(s *modelState, i int) (modelSlot, bool) {
 	c := s.slots[m.slotOwner(i)]
 	switch {
@@ -133,7 +133,7 @@ func (m *model) area(i int, no uint8) (int, uint8) {
 	return i, no
 }
 
-// running is the ballot that a host serves with.
+// running returns the ballot that a host serves with.
 func (h *modelHost) running() uint8 {
 	if h.old != 0 {
 		return h.old
@@ -141,8 +141,8 @@ func (h *modelHost) running() uint8 {
 	return h.b
 }
 
-// wrong tells what is wrong in a state: a host that serves with the highest ballot lacks what was acknowledged, or the next one to
-// claim could not read it.
+// wrong describes a violation in a state: a host serving with the highest ballot lacks an acknowledged item, or the
+// next claimant could not read it.
 func (m *model) wrong(s *modelState) string {
 	var newest modelSlot
 	owner, readable := 0, true
@@ -175,14 +175,14 @@ func (m *model) wrong(s *modelState) string {
 	return ""
 }
 
-// A modelStep is a way on from a state.
+// A modelStep is a transition from a state.
 type modelStep struct {
 	what string
 	s    modelState
 	bad  string
 }
 
-// next lists the ways on.
+// next lists the transitions from a state.
 func (m *model) next(s modelState, out []modelStep) []modelStep {
 	for i := range m.hosts {
 		out = m.hostSteps(s, i, out)
@@ -266,7 +266,7 @@ var modelNames = map[uint8]string{mBallot0: "ballot copy 0", mBallot1: "ballot c
 	mLookPub: "after the publication", mLookItem: "after the item, and acknowledges", mLookFirst: "before the write",
 	mLookAgain: "after the new ballot", mLookCopyAgain: "after the new copy", mLookPubAgain: "after the new publication", mConfirm: "to confirm"}
 
-// choose gives a host's smallest ballot above all, or 0 when the bound is reached.
+// choose returns a host's smallest ballot above all, or 0 when the bound is reached.
 func (m *model) choose(s *modelState, i int) uint8 {
 	var top uint8
 	for j := range m.hosts {
@@ -284,7 +284,7 @@ func (m *model) choose(s *modelState, i int) uint8 {
 	return 0
 }
 
-// spare is the area that a take-over writes.
+// spare returns the area that a take-over writes.
 func (m *model) spare(s *modelState, i int) uint8 {
 	h := &s.host[i]
 	if h.pc >= mServe {
@@ -300,7 +300,7 @@ func (m *model) spare(s *modelState, i int) uint8 {
 	return 1 - c.area
 }
 
-// write is what the host's present step writes.
+// write returns the write of the host's current step.
 func (m *model) write(s *modelState, i int) modelWrite {
 	h := &s.host[i]
 	own, _ := m.slot(s, i)
@@ -331,10 +331,10 @@ func (m *model) write(s *modelState, i int) modelWrite {
 	}
 }
 
-// published is the area that a publication names: the one just copied. It is kept in from until then.
+// published returns the area that a publication names: the one just copied. It is kept in from until then.
 func (m *model) published(s *modelState, i int) uint8 { return s.host[i].from }
 
-// land makes a write happen.
+// land applies a write.
 func (m *model) land(t *modelState, i int, w modelWrite) {
 	o, no := m.area(i, w.area)
 	switch w.what {
@@ -351,7 +351,7 @@ func (m *model) land(t *modelState, i int, w modelWrite) {
 	}
 }
 
-// tear makes a write happen in part.
+// tear applies a write partially.
 func (m *model) tear(t *modelState, i int, w modelWrite) {
 	switch w.what {
 	case 1, 2:
@@ -361,10 +361,10 @@ func (m *model) tear(t *modelState, i int, w modelWrite) {
 	case 4:
 		o, no := m.area(i, w.area)
 		t.areas[o][no] = modelArea{}
-	} // a torn item is one that is not there: its batch is not whole
+	} // a torn item counts as absent, because its batch is incomplete
 }
 
-// after goes on behind a write.
+// after advances the host past a write.
 func (m *model) after(t *modelState, h *modelHost, i int) {
 	switch h.pc {
 	case mCopy, mCopyAgain:
@@ -386,7 +386,7 @@ func (m *model) after(t *modelState, h *modelHost, i int) {
 	}
 }
 
-// look reads one other host's ballot; behind the last one it goes on.
+// look reads one other host's ballot, and advances after the last.
 func (m *model) look(t *modelState, h *modelHost, i int) string {
 	j := int(h.at)
 	if j == i {
@@ -414,7 +414,7 @@ func (m *model) look(t *modelState, h *modelHost, i int) string {
 	return m.looked(t, h, i)
 }
 
-// looked goes on behind a look that found nothing above.
+// looked advances the host past a check that found no higher ballot.
 func (m *model) looked(t *modelState, h *modelHost, i int) string {
 	switch h.pc {
 	case mLook:
@@ -545,7 +545,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestModelFindsBugs plants each bug into the model. What the search cannot find it cannot rule out either.
+// The search finds each bug planted in the model. It could not rule out a bug that it cannot find.
 func TestModelFindsBugs(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -571,8 +571,8 @@ func TestModelFindsBugs(t *testing.T) {
 	}
 }
 
-// TestModelOfWhatIsNotNeeded shows two looks of a claim not to be needed for safety: the one before an acknowledgement is. The code
-// keeps them, so that a claim that is lost ends early.
+// Safety needs only the check before an acknowledgement, not the two checks during a claim. The code keeps those so
+// that a lost claim ends early.
 func TestModelOfWhatIsNotNeeded(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -46,7 +46,8 @@ var signatures = []struct {
 	{65536 + 52, "ReIsEr", "a ReiserFS file system"},
 }
 
-// Signature names what lies on a disk, which is only read; empty: it shows nothing, which for a disk that an application uses as it is says little.
+// Signature names the content of a disk, without writing to it. It returns "" if it recognises nothing, which proves
+// little if an application uses the raw disk.
 func Signature(path string) (string, error) {
 	dev, size, err := OpenDevice(path, false, false)
 	if err != nil {
@@ -59,7 +60,8 @@ func Signature(path string) (string, error) {
 	return findSignature(dev, size)
 }
 
-// findSignature names what lies on the device, or gives "" for a device that shows nothing. It knows the usual owners, not all.
+// findSignature names the content of the device, or returns "" if it recognises nothing. It knows only the common
+// formats.
 func findSignature(dev Device, size int64) (string, error) {
 	dev, size = wholeDisk(dev, size)
 	front := alignedBlocks(33) // over 128 KiB

@@ -48,7 +48,7 @@ type simDisk struct {
 	acked   []simAck
 	served  uint64 // the highest ballot of a claim that was completed
 	counts  map[string]int
-	broken  []string // what must not happen
+	broken  []string // violations found
 }
 
 // A simFlaw is a rule of the real code that the driver leaves out.
@@ -56,9 +56,9 @@ type simFlaw int
 
 const (
 	flawNone       simFlaw = iota
-	flawNoReread           // acknowledges without a look after the write
-	flawCheckFirst         // looks before the write only
-	flawClock              // takes its claim to be valid for T_host after the last look
+	flawNoReread           // acknowledges without a check after the write
+	flawCheckFirst         // checks only before the write
+	flawClock              // trusts its claim for T_host after the last check
 	flawSameArea           // all areas are one
 )
 
@@ -76,7 +76,7 @@ type simIO struct {
 	p      []byte
 	order  []int // blocks that are still to be done
 	hung   bool
-	fault  error // what it ends with
+	fault  error // the error to return
 	nop    bool  // it is lost
 	ended  chan error
 	region string
@@ -214,7 +214,7 @@ func (d *simDisk) fail(io *simIO) {
 	}
 }
 
-// tear writes a part of each block that was not done yet, and makes the rest of the write happen no more.
+// tear partially writes each remaining block, and cancels the rest of the write.
 func (d *simDisk) tear(io *simIO) {
 	for _, i := range io.order {
 		at := io.off + int64(i)*BlockSize
@@ -229,8 +229,8 @@ func (d *simDisk) tear(io *simIO) {
 
 func (d *simDisk) count(what string) { d.counts[what]++ }
 
-// crash ends a host's process. What it had under way happens, happens in part, never happens, or happens later, but before the
-// next process of the host begins: the machine's lock and the wait after a boot see to that.
+// crash kills a host's process. Its pending accesses complete, complete partially, are lost, or land later, but always
+// before the host's next process starts. The machine's lock and the wait after a boot guarantee that.
 func (d *simDisk) crash(host int) {
 	p := d.procs[host]
 	d.count("crash")
@@ -258,7 +258,7 @@ func (d *simDisk) crash(host int) {
 	}
 }
 
-// land makes orphans happen, or forgets them: those of one host, or some of all.
+// land applies or drops orphaned writes: those of one host, or some from all hosts.
 func (d *simDisk) land(host int) {
 	d.orphans = slices.DeleteFunc(d.orphans, func(io *simIO) bool {
 		if io.proc.host != host && (host >= 0 || d.rng.IntN(3) > 0) {
@@ -343,7 +343,7 @@ func (d *simDisk) ackedSoFar() []simAck {
 	return slices.Clone(d.acked)
 }
 
-// compare looks for what was acknowledged before the claim began.
+// compare checks for the records that were acknowledged before the claim began.
 func (d *simDisk) compare(p *simProc, ballot uint64, records [][]byte, before []simAck) {
 	have := map[string]bool{}
 	for _, r := range records {
@@ -423,7 +423,7 @@ func (p *simProc) use(w *Voter, records [][]byte) {
 
 func (w *Voter) ballotLocked() uint64 { return w.Ballot() }
 
-// append is Append, or what a flaw makes of it.
+// append is Append, or its flawed variant.
 func (p *simProc) append(w *Voter, r []byte) error {
 	switch p.d.flaw {
 	case flawNoReread, flawCheckFirst, flawClock:
@@ -595,7 +595,7 @@ func (d *simDisk) finish() error {
 	}
 }
 
-// simulate is one run; it returns what must not happen, and whether the last claim succeeded.
+// simulate performs one run. It returns the violations, and whether the last claim succeeded.
 func simulate(t *testing.T, seed uint64, steps, budget int, flaw simFlaw, counts map[string]int) (broken []string, last error) {
 	synctest.Test(t, func(t *testing.T) {
 		hosts := 2 + int(seed%4)/3 // two, and sometimes three
@@ -607,7 +607,7 @@ func simulate(t *testing.T, seed uint64, steps, budget int, flaw simFlaw, counts
 		}
 		broken = d.broken
 		synctest.Wait()
-		time.Sleep(time.Minute) // what still waits for a deadline
+		time.Sleep(time.Minute) // lets pending deadlines expire
 	})
 	return broken, last
 }

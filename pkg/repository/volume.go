@@ -14,7 +14,7 @@ type Role string
 
 // The roles.
 const (
-	RoleReader Role = "reader" // looks, and writes nothing
+	RoleReader Role = "reader" // only reads
 	RoleAgent  Role = "agent"  // writes the node's heartbeat and its mail
 	RoleVoter  Role = "voter"  // runs the repository voter: claims, and its records
 	RoleKeeper Role = "keeper" // writes the header: who the members are, and their keys
@@ -37,7 +37,7 @@ type Options struct {
 	Size   int64
 }
 
-// A Volume is an open repository volume. Its methods may be called by several goroutines.
+// A Volume is an open repository volume. It is safe for concurrent use.
 type Volume struct {
 	opts   Options
 	dev    Device
@@ -73,7 +73,7 @@ type frontRead struct {
 	floor []mark
 }
 
-// ErrNotFormatted says that the device is no repository volume (any more).
+// ErrNotFormatted means that the device is not a repository volume (any more).
 var ErrNotFormatted = errors.New("it is not a repository volume")
 
 // Open opens the volume. It fails when the volume belongs to another cluster, does not admit this node, or shows less than this
@@ -105,10 +105,10 @@ func Open(o Options) (*Volume, error) {
 	return v, nil
 }
 
-// Public is a warning if other users may use the volume's file; empty: they may not.
+// Public returns a warning if other users can access the volume's file, and "" otherwise.
 func (v *Volume) Public() string { return v.public }
 
-// openLimit is T_io until the header has told it.
+// openLimit is used as T_io until the header has been read.
 const openLimit = 5 * time.Second
 
 func (v *Volume) open(size int64) error {
@@ -212,12 +212,12 @@ func (v *Volume) Refresh() error {
 	return nil
 }
 
-// headerLook is the interval at which those who use the volume all the time look whether the header has changed. Whoever meets a block
-// under a new key learns it at once; this is how the first one does.
+// headerLook is how often long-running users of the volume check for a new header. A node that meets a block under a
+// new key learns of it immediately; this check is how the first node finds out.
 const headerLook = 15 * time.Second
 
-// refreshIfNewer is Refresh if a member's header is newer than that in use, as the first block of each says. An error of the look itself
-// is none: it was only a look.
+// refreshIfNewer calls Refresh if the first block of a member's header shows that it is newer than the one in use.
+// Errors of the check itself are ignored.
 func (v *Volume) refreshIfNewer() error {
 	now := v.head.Load()
 	buf := alignedBlocks(1)
@@ -249,7 +249,7 @@ func (v *Volume) newestHeader() (*header, error) {
 	return best, nil
 }
 
-// A placedHeader is a header that can be believed, with the place where it lies.
+// A placedHeader is a valid header with its location.
 type placedHeader struct {
 	*header
 	index, copyNo int
@@ -299,13 +299,14 @@ func (v *Volume) Timings() Timings { return v.timings() }
 // UUID names this format of the volume.
 func (v *Volume) UUID() UUID { return v.codec.volume }
 
-// ServerID is the repository voter's server id in the replicated log. Another format of the volume is another voter.
+// ServerID returns the repository voter's server id in the replicated log. Another format of the volume is another
+// voter.
 func (v *Volume) ServerID() string { return "repository-" + v.codec.volume.String() }
 
 // Conceals reports whether payloads are encrypted.
 func (v *Volume) Conceals() bool { return v.head.Load().Format >= concealedFormat }
 
-// Members are the nodes of the header, by index.
+// Members returns the nodes of the header, by index.
 func (v *Volume) Members() []Member { return append([]Member(nil), v.head.Load().Members...) }
 
 // Close gives the lock up and closes the device. While an access hangs the lock stays until the process has ended.
@@ -380,7 +381,7 @@ func (v *Volume) ballotsOf(r *frontRead) ([]ballot, error) {
 		}
 		switch {
 		case bad[0] != nil && bad[1] != nil && v.nameOf(i) == "":
-			continue // nobody's: no member of the newest header has this place
+			continue // unassigned in the newest header
 		case bad[0] != nil && bad[1] != nil:
 			return nil, &BlockError{v.layout.ballot(i, 0), fmt.Sprintf("ballot of node %d, and its copy", i), bad[0]}
 		case bad[0] != nil:

@@ -233,7 +233,7 @@ func TestBeatsAndMail(t *testing.T) {
 	}
 }
 
-// TestA10ARestoredVolumeHasFailed: the volume is put back to an older copy (an array's snapshot), all blocks of which are valid.
+// A volume that is restored to an older copy (an array's snapshot) counts as failed, although all its blocks are valid.
 func TestA10ARestoredVolumeHasFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), t.TempDir()
@@ -276,7 +276,7 @@ func TestA10ARestoredVolumeHasFailed(t *testing.T) {
 	})
 }
 
-// TestB7ANodeAloneOpensWhatAnotherRotated: one node makes a new key and stops; the other comes up alone and has never heard of it.
+// One node creates a new key and stops. The other starts alone, unaware of that key, and can still open the volume.
 func TestB7ANodeAloneOpensWhatAnotherRotated(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b"), t.TempDir()
@@ -399,7 +399,7 @@ func TestHandOverIsNotTakenBack(t *testing.T) {
 		if took := time.Since(began); took > vb.Timings().Host/4 {
 			t.Errorf("the new host waited %v", took)
 		}
-		if err := b.HandOver("a"); err != nil { // which is asleep, it turns out
+		if err := b.HandOver("a"); err != nil { // which turns out to be asleep
 			t.Fatal(err)
 		}
 		began = time.Now()
@@ -413,7 +413,7 @@ func TestHandOverIsNotTakenBack(t *testing.T) {
 	})
 }
 
-// TestGarbageInEveryBlockInTurn: whatever one block becomes, a claim inherits all that was acknowledged.
+// A claim inherits all acknowledged records, whichever single block is corrupted.
 func TestGarbageInEveryBlockInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, base := memoryDisk(t, "a", "b"), fastTemp(t)
@@ -538,7 +538,7 @@ func TestB8TheDiskLoadOfAnIdleClusterIsSmall(t *testing.T) {
 	})
 }
 
-// TestADiskThatNeverAnswersBlocksNobody: calls end, nothing newer is written after a write that hangs, and the lock stays.
+// On a hung disk, calls still return, nothing is written after a hung write, and the lock is kept.
 func TestADiskThatNeverAnswersBlocksNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), fastTemp(t)
@@ -600,8 +600,8 @@ func TestADiskThatNeverAnswersBlocksNobody(t *testing.T) {
 	})
 }
 
-// A node whose former process was not ended in order writes nothing while one of its accesses may be under way; but the silence of the
-// voter's host counts from the start, so that its death just then costs no more than another.
+// After an unclean exit, a node writes nothing while an access of its former process may be pending. It still counts
+// the silence of the voter's host from the start, so that a host failure at that moment costs no extra time.
 func TestAReturnedNodeWatchesTheHostFromTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), fastTemp(t)

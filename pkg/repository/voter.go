@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ErrClosed says that the claim was given up by this process.
+// ErrClosed means that the claim was given up by this process.
 var ErrClosed = errors.New("the claim of the repository voter was given up")
 
 // A Voter is the durable record store of the repository voter, open after a claim. It is safe for concurrent use.
@@ -21,11 +21,11 @@ type Voter struct {
 
 	mu     sync.Mutex
 	own    ballot // as written last
-	before ballot // while own is being written: what may still be there
+	before ballot // the previous ballot, while own is being written
 	limit  uint64 // no other node may show a ballot above
 	tail   uint32 // blocks of the live area
 	term   uint64
-	key    uint32 // the newest when the live area was begun: what is in it is under this one or later ones
+	key    uint32 // newest key when the live area was started; its blocks use this or later keys
 	err    error
 	next   *look // the read of the ballots that has not begun
 	active bool  // a goroutine reads
@@ -34,7 +34,7 @@ type Voter struct {
 	halted chan struct{} // closed when the heartbeat has ended
 }
 
-// A look is one read of all ballots, for all who waited when it began.
+// A look is one read of all ballots, shared by all callers that were waiting when it began.
 type look struct {
 	done chan struct{}
 	err  error
@@ -139,8 +139,8 @@ func (w *Voter) read() error {
 	if err != nil {
 		return err
 	}
-	// While this node's ballot is being written a read may find any of: the one before, the new one, and the one that is begun
-	// while the read is under way. There are no more: whoever writes one waits for the next read before the one after it.
+	// While this node's ballot is being written, a read may find the previous ballot, the new one, or one begun during
+	// the read. There can be no others, because a writer waits for the next read before writing again.
 	w.mu.Lock()
 	newest := w.own
 	w.mu.Unlock()
@@ -230,9 +230,9 @@ func (w *Voter) writeOwn(b ballot) error {
 	return nil
 }
 
-// Room is how many bytes of records one more Append should take, and how many the area has when it is empty. None is free when the
-// area is to be written anew for another reason: many keys are kept because its oldest blocks may be under the first of them. Each new key
-// is the reason once at most, so this has an end whatever else keeps keys in use.
+// Room returns how many bytes of records the next Append should accept, and the capacity of an empty area. It reports
+// no free space if the area needs rewriting because its oldest blocks keep many keys in use. Each new key triggers that
+// at most once, so the rewrites end even if something else keeps keys in use.
 func (w *Voter) Room() (free, size int64) {
 	ring := w.v.codec.ring.Load()
 	w.mu.Lock()
@@ -253,14 +253,14 @@ func (w *Voter) NoteTerm(term uint64) {
 // Done is closed when the claim is over: by the first error, which Err gives, or by Close.
 func (w *Voter) Done() <-chan struct{} { return w.done }
 
-// Err is why the claim is over; nil while it is not.
+// Err returns the reason why the claim ended, or nil while it holds.
 func (w *Voter) Err() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.err
 }
 
-// Ballot is that of the claim.
+// Ballot returns the claim's ballot.
 func (w *Voter) Ballot() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -318,7 +318,7 @@ func (w *Voter) beat(seq uint64) {
 			err = w.v.memory.see(w.v.index, mark{Host: seq}, mark{})
 		}
 		if err != nil {
-			// A host that cannot show that it lives will lose the voter; it ends before, so that nobody has to wait.
+			// A host that cannot show that it is alive will lose the voter. It stops first, so that nobody has to wait.
 			_ = w.fail(err)
 			return
 		}
@@ -355,7 +355,7 @@ func (w *Voter) state() (ballot, uint32, error) {
 
 func (w *Voter) giveTurn() { w.turn <- struct{}{} }
 
-// fail makes the first error the last word. It returns that word, or nil for no error.
+// fail records the first error as final and returns it, or nil if there is no error.
 func (w *Voter) fail(err error) error {
 	if err == nil {
 		return nil

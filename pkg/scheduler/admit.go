@@ -11,9 +11,9 @@ import (
 
 // An Admission is the answer to an operator's request before it is proposed.
 type Admission struct {
-	// Refused is one sentence with subject and cause; empty if the request may be proposed.
+	// Refused gives the subject and cause of a refusal in one sentence. It is empty if the request may be proposed.
 	Refused string
-	// Already: it is so already. The request succeeds and nothing is to be done.
+	// Already means that the requested state already holds, so the request succeeds without any action.
 	Already bool
 }
 
@@ -25,8 +25,9 @@ func refused(parts ...string) Admission {
 	return Admission{Refused: s}
 }
 
-// Admit says whether an operator's request makes sense in the state. Requests of other kinds are admitted: Apply judges them. among are the groups
-// of the same request, where it names several: those that were asked for before this one are on their way.
+// Admit decides whether an operator's request makes sense in the state. Requests of other kinds are admitted, and Apply
+// judges them. among lists the groups of a request that names several; those requested before this one count as in
+// progress.
 func Admit(v *state.State, c *state.Command, now time.Time, among ...string) Admission {
 	if v == nil || v.Definition == nil {
 		return refused("there is no cluster yet")
@@ -65,7 +66,7 @@ func Admit(v *state.State, c *state.Command, now time.Time, among ...string) Adm
 	return Admission{}
 }
 
-// admitKnown asks only that the group exists.
+// admitKnown requires only that the group exists.
 func (m *model) admitKnown(name string, f func(*group) Admission) Admission {
 	i, ok := m.grpIdx[name]
 	if !ok {
@@ -74,7 +75,7 @@ func (m *model) admitKnown(name string, f func(*group) Admission) Admission {
 	return f(&m.groups[i])
 }
 
-// admitTouch asks that the cluster may touch the group.
+// admitTouch requires that the cluster may act on the group.
 func (m *model) admitTouch(name string, f func(*group) Admission) Admission {
 	return m.admitKnown(name, func(g *group) Admission {
 		if g.st.Suspended {
@@ -98,7 +99,8 @@ func (m *model) admitSuspend(name string) Admission {
 	})
 }
 
-// earlierBoot says what frees a group that an earlier boot of a node holds, while the node is up again; empty if none does.
+// earlierBoot says how to free a group that is held by an earlier boot of a node that is up again. It returns "" if no
+// earlier boot holds it.
 func (m *model) earlierBoot(g *group) string {
 	if g.def.Concurrent() || g.status != unknown || !m.nodes[g.holder].st.Alive() || g.inst.Incarnation == m.nodes[g.holder].st.Incarnation {
 		return ""
@@ -108,7 +110,7 @@ func (m *model) earlierBoot(g *group) string {
 		n + " has. If you know that nothing of it runs there: clmgr confirm node_down " + n
 }
 
-// admitMove is for `move RG NODE` and `online RG NODE`.
+// admitMove handles `move RG NODE` and `online RG NODE`.
 func (m *model) admitMove(name, to string, move bool) Admission {
 	return m.admitTouch(name, func(g *group) Admission {
 		k, ok := m.nodeIdx[to]
@@ -136,7 +138,7 @@ func (m *model) admitMove(name, to string, move bool) Admission {
 	})
 }
 
-// admitPlace asks whether the node can take the group, with its same-node set, if the operator wants it.
+// admitPlace checks whether the node can take the group, with its same-node set, at the operator's request.
 func (m *model) admitPlace(g *group, k int) Admission {
 	members := []int{g.index}
 	runs := g.status == online || g.status == acquiring
@@ -172,7 +174,7 @@ func (m *model) admitPlace(g *group, k int) Admission {
 	kept := make([]*state.Group, len(members))
 	for x, i := range members {
 		st := *m.groups[i].st
-		st.Tried = nil // the request begins a new chain
+		st.Tried = nil // the request starts a new recovery chain
 		kept[x], m.groups[i].st = m.groups[i].st, &st
 	}
 	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
@@ -188,8 +190,8 @@ func (m *model) admitPlace(g *group, k int) Admission {
 	return Admission{}
 }
 
-// admitDependencies refuses what would break an order: a child without its parent, a source without its target, a move of
-// what others stand on.
+// admitDependencies refuses a request that would break a dependency: a child without its parent, a source without its
+// target, or a move of a group that others depend on.
 func (m *model) admitDependencies(g *group, move bool) Admission {
 	name := g.def.Name
 	for _, p := range g.parents {
@@ -208,7 +210,7 @@ func (m *model) admitDependencies(g *group, move bool) Admission {
 	return Admission{}
 }
 
-// admitStop refuses to stop what others stand on.
+// admitStop refuses to stop a group that others depend on.
 func (m *model) admitStop(g *group, verb string) Admission {
 	name := g.def.Name
 	for _, c := range g.children {
@@ -224,17 +226,17 @@ func (m *model) admitStop(g *group, verb string) Admission {
 	return Admission{}
 }
 
-// stopsToo reports whether the group was taken offline by the same request: then the plan has it stop first.
+// stopsToo reports whether the same request took the group offline, in which case the plan stops it first.
 func (m *model) stopsToo(g *group) bool {
 	return slices.Contains(m.among, g.def.Name) && g.st.Offline && !g.st.Suspended
 }
 
-// comes reports whether the group was asked for by the same request, so that it is on its way.
+// comes reports whether the same request asked for the group, so that it is about to start.
 func (m *model) comes(g *group) bool {
 	return slices.Contains(m.among, g.def.Name) && !g.st.Offline && !g.st.Suspended
 }
 
-// InOrder sorts groups as an operator who names them all means it: what others stand on is asked for before them, and is to stop after them.
+// InOrder sorts the groups of one request so that dependencies start before their dependants and stop after them.
 func InOrder(d *cluster.Definition, groups []string, stop bool) []string {
 	var out []string
 	seen := map[string]bool{}
@@ -309,7 +311,7 @@ func (m *model) admitOnline(name string) Admission {
 			if !held {
 				return refused("group ", name, " cannot be brought online: ", strings.Join(why, "; "))
 			}
-			return Admission{Already: !g.st.Offline && len(g.st.OfflineOn) == 0} // else it is just being released
+			return Admission{Already: !g.st.Offline && len(g.st.OfflineOn) == 0} // otherwise it is being released
 		case g.status == online || g.status == acquiring:
 			return Admission{Already: !g.st.Offline}
 		case g.status == unknown:
@@ -322,7 +324,7 @@ func (m *model) admitOnline(name string) Admission {
 	})
 }
 
-// admitSomewhere asks that some node of the list can take a group that is brought online.
+// admitSomewhere requires that some node of the list can take a group that is being brought online.
 func (m *model) admitSomewhere(g *group) Admission {
 	if g.status == stuck {
 		return Admission{} // its release is tried again first

@@ -42,7 +42,7 @@ func bigCluster(nodes, groups int) *cluster.Definition {
 	return d
 }
 
-// bigState has all nodes up; settled, all groups are online too.
+// bigState returns a state with all nodes up. If settled is set, all groups are online too.
 func bigState(tb testing.TB, nodes, groups int, settled bool) *state.State {
 	d := bigCluster(nodes, groups)
 	s, index := state.New(), uint64(0)

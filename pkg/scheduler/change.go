@@ -8,13 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A change that interrupts the service of a group is an outage of the parent for its children: they stop before the node begins, and start
-// when it has reported the end. Both sides read that from the changes that the log keeps with the instance.
+// A change that interrupts a group's service is an outage for its children. They stop before the node starts the
+// change, and start once it has reported completion. Both sides learn this from the changes that the log keeps with the
+// instance.
 
 // childrenFormat is the format of daemons that stop children for a change. A node must not wait for a leader that would not.
 const childrenFormat = 10
 
-// interrupted reports whether a change that is still to be tried interrupts the service of a group that has children.
+// interrupted reports whether a pending change interrupts the service of a group that has children.
 func interrupted(v *state.State, g *group) bool {
 	return changing(v, g, func(node string, i *state.Instance) bool {
 		untried := slices.ContainsFunc(i.Changes, func(c state.Change) bool { return c.Failed == "" })
@@ -27,7 +28,8 @@ func downByChange(v *state.State, g *group) bool {
 	return interrupted(v, g) || changing(v, g, func(_ string, i *state.Instance) bool { return len(i.FailedApps()) > 0 })
 }
 
-// changing reports whether a parent has an instance with changes that its node can act on, and of which is holds.
+// changing reports whether a parent has an instance that satisfies the predicate and has changes that its node can act
+// on.
 func changing(v *state.State, g *group, is func(node string, i *state.Instance) bool) bool {
 	if len(g.children) == 0 || g.st.Suspended {
 		return false
@@ -39,7 +41,7 @@ func changing(v *state.State, g *group, is func(node string, i *state.Instance) 
 	})
 }
 
-// ChangeWaits reports whether the node must wait with the changes of a group until its children have stopped.
+// ChangeWaits reports whether the node must delay a group's changes until its children have stopped.
 func ChangeWaits(v *state.State, name string) bool {
 	m := newModel(v, time.Time{})
 	g := &m.groups[m.grpIdx[name]]

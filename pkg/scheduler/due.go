@@ -6,11 +6,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Dues says, by group, what its being offline is due to, for the groups of which no instance runs.
+// Dues maps each group without a running instance to the reason why it is offline.
 type Dues map[string]state.DueTo
 
-// Of is what an OFFLINE instance is due to: what its release was for, else what keeps the group from starting. Empty if it is
-// neither, or if the group runs elsewhere.
+// Of returns why an instance is OFFLINE: the cause of its release, or else the obstacle to starting the group. It
+// returns "" if there is neither, or if the group runs elsewhere.
 func (d Dues) Of(v *state.State, group, node string) state.DueTo {
 	if due, ok := d[group]; ok {
 		if due == "" {
@@ -21,7 +21,7 @@ func (d Dues) Of(v *state.State, group, node string) state.DueTo {
 	return ""
 }
 
-// OfflineDueTo finds what clRGinfo shows as "OFFLINE due to ...". A group that runs somewhere is not in the answer.
+// OfflineDueTo computes the reasons that clRGinfo shows as "OFFLINE due to ...". Groups that run somewhere are omitted.
 func OfflineDueTo(v *state.State, now time.Time) Dues {
 	out := Dues{}
 	if v == nil || v.Definition == nil {
@@ -47,7 +47,7 @@ func OfflineDueTo(v *state.State, now time.Time) Dues {
 			out[g.def.Name] = state.DueToLackOfNode
 			for _, n := range g.def.Nodes {
 				if g.st.Instances[n] != nil && g.st.Instances[n].DueTo == state.DueToFallover {
-					out[g.def.Name] = "" // displaced: as its release said
+					out[g.def.Name] = "" // displaced, so the release's reason applies
 				}
 			}
 		}

@@ -17,24 +17,25 @@ type Explanation struct {
 	Nodes     []NodeVerdict `json:"nodes"` // in the group's order
 }
 
-// A NodeVerdict says whether a node could take the group now in a failover, and why (not).
+// A NodeVerdict says whether a node could take the group in a failover now, and why or why not.
 type NodeVerdict struct {
 	Node   string `json:"node"`
 	Can    bool   `json:"can"`
 	Reason string `json:"reason"`
 }
 
-// Explain answers for one group. A group that the definition does not have gets one sentence that says so.
+// Explain explains one group. For an undefined group it returns one sentence that says so.
 func Explain(v *state.State, name string, now time.Time) Explanation {
 	return ExplainWith(v, name, now, nil)
 }
 
-// ExplainWith is Explain by somebody who has counted the votes: what needs a decision that nobody could take is not promised.
+// ExplainWith is like Explain, but considers the votes, so that it does not promise a decision for which there would be
+// no majority.
 func ExplainWith(v *state.State, name string, now time.Time, votes *Votes) Explanation {
 	return ExplainKnowing(v, name, now, votes, func(_, _ string) string { return "" })
 }
 
-// ExplainKnowing is ExplainWith by somebody who also knows where a start would fail.
+// ExplainKnowing is like ExplainWith, but also considers where a start would fail.
 func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, unfit Unfit) Explanation {
 	out := Explanation{Group: name}
 	if v == nil || v.Definition == nil {
@@ -55,7 +56,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 		}
 	}
 	m.votes = votes
-	if votes != nil && (!votes.Have || votes.Stalled != "") { // what the log says may be over
+	if votes != nil && (!votes.Have || votes.Stalled != "") { // the log may be out of date
 		for _, s := range m.standing(g) {
 			say("last known state: " + s)
 		}
@@ -125,7 +126,7 @@ func (m *model) standing(g *group) []string {
 	return out
 }
 
-// conditions are what the operator, failures and timers have left behind.
+// conditions describes the lasting effects of operator requests, failures and timers.
 func (m *model) conditions(g *group) []string {
 	var out []string
 	if o := g.st.Override; o != nil {
@@ -143,7 +144,7 @@ func (m *model) conditions(g *group) []string {
 	}
 	for _, k := range g.list {
 		n := m.nodes[k].name
-		if mk := g.st.Marks[n]; mk != nil && !(g.status == online && g.holder == k) { // where it runs by now it is over
+		if mk := g.st.Marks[n]; mk != nil && !(g.status == online && g.holder == k) { // a failure is irrelevant on the node where the group runs again
 			what := "its application failed on "
 			if mk.Kind == state.MarkAcquisition {
 				what = "it could not be started on "
@@ -169,7 +170,7 @@ func (m *model) conditions(g *group) []string {
 	return out
 }
 
-// troubles says which applications do not run as they should where the group is ONLINE.
+// troubles describes the unhealthy applications of an ONLINE instance.
 func troubles(group, node string, i *state.Instance) []string {
 	var names, out []string
 	for name := range i.Apps {
@@ -196,7 +197,7 @@ func troubles(group, node string, i *state.Instance) []string {
 	return out
 }
 
-// verdict says whether the node at a place of the list could take the group in a failover now.
+// verdict says whether the node at position r of the list could take the group in a failover now.
 func (m *model) verdict(g *group, r int) NodeVerdict {
 	k := g.list[r]
 	n := &m.nodes[k]

@@ -33,7 +33,7 @@ func TestPlanOfNothing(t *testing.T) {
 	}
 }
 
-// TestNextIsWhenTheSameStateIsPlannedOtherwise: the leader sleeps until Next.
+// Next, until which the leader sleeps, is when the plan for an unchanged state changes.
 func TestNextIsWhenTheSameStateIsPlannedOtherwise(t *testing.T) {
 	w := newLocalWorld(t)
 	d := *w.s.Definition

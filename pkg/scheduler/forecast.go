@@ -9,21 +9,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// An Outlook answers questions about many groups of one state. It makes each plan that they need only once.
+// An Outlook answers questions about many groups of one state, computing each plan only once.
 type Outlook struct {
 	v       *state.State
 	now     time.Time
-	present *model            // the plan as things stand
+	present *model            // the current plan
 	ends    map[string]ending // by silent node
 }
 
-// An ending is the plan after a node's end is proven, or why the state would refuse the proof.
+// An ending is the plan after a node's death is proven, or the reason why the state would refuse the proof.
 type ending struct {
 	plan    *model
 	refused string
 }
 
-// NewOutlook makes an outlook for one goroutine.
+// NewOutlook returns an outlook, which is not safe for concurrent use.
 func NewOutlook(v *state.State, now time.Time) *Outlook {
 	return &Outlook{v: v, now: now, ends: map[string]ending{}}
 }
@@ -33,9 +33,9 @@ func Forecast(v *state.State, name string, now time.Time) string {
 	return NewOutlook(v, now).Forecast(name)
 }
 
-// Forecast says, of a group whose node is silent, where and when it will start; empty of any other group. The time is the latest: the lease ran
-// from before the node was called silent, and a fence device may prove the end sooner. It is for people, and measured by the wall clock; what
-// decides is the proof in the log.
+// Forecast says where and when a group on a silent node will start, and returns "" for any other group. The time is an
+// upper bound, because the lease began before the node was declared silent and a fence device may prove its death
+// sooner. The forecast uses the wall clock and is for display only; the proof in the log decides.
 func (o *Outlook) Forecast(name string) string {
 	v, now := o.v, o.now
 	if v == nil || v.Definition == nil || v.Definition.Group(name) == nil || v.Definition.Group(name).Concurrent() {
@@ -68,7 +68,7 @@ func (o *Outlook) Forecast(name string) string {
 	return name + " will start on " + to + " " + when
 }
 
-// provenBy says when the silent node's end will be proven. certain is false if time alone does not prove it.
+// provenBy says when the silent node's death will be proven. certain is false if time alone does not prove it.
 func provenBy(v *state.State, n *state.Node, inst *state.Instance, now time.Time) (when string, certain bool) {
 	confirm := "if you know that it is off, clmgr confirm node_down " + n.Name
 	devices := len(v.Definition.FenceLevelsOf(n.Name)) > 0
@@ -90,9 +90,9 @@ func provenBy(v *state.State, n *state.Node, inst *state.Instance, now time.Time
 	return fmt.Sprintf("in at most %d s, %s", int(math.Ceil(left.Seconds())), lease), true
 }
 
-// fenceFailure is the newest failure to fence a silent node; empty if there was none since it fell silent.
+// fenceFailure returns the latest failure to fence a silent node, or "" if there was none since it fell silent.
 func fenceFailure(v *state.State, n *state.Node) string {
-	const recent = 64 // this is asked for each group, and a fencing that fails is repeated
+	const recent = 64 // bounded, because this runs for each group and failed fencing repeats
 	for _, e := range slices.Backward(v.Events(max(v.LastEvent(), recent) - recent)) {
 		if e.Name == state.EventNodeFenceFailed && e.Node == n.Name && e.Index > n.Lost.Index {
 			return e.Sentence
@@ -101,7 +101,7 @@ func fenceFailure(v *state.State, n *state.Node) string {
 	return ""
 }
 
-// after plans as if the node's end were proven, and says where the group would start, or why nowhere.
+// after plans as if the node's death were proven, and returns where the group would start or why it could not.
 func (o *Outlook) after(n *state.Node, group string) (to, why string) {
 	end, known := o.ends[n.Name]
 	if !known {
@@ -124,7 +124,7 @@ func (o *Outlook) after(n *state.Node, group string) (to, why string) {
 	return m.nodes[g.target].name, g.why
 }
 
-// Verdicts says of each node of a defined group whether it could take the group, as Explain does.
+// Verdicts says whether each node of a defined group could take it, as Explain does.
 func (o *Outlook) Verdicts(name string) []NodeVerdict {
 	if o.present == nil {
 		o.present = newModel(o.v, o.now)

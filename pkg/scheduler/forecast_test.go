@@ -12,7 +12,7 @@ func (w *localWorld) lost(node string) {
 	w.do(state.Command{NodeLost: &state.NodeLost{Node: node, Incarnation: 1, Sentence: "no sign of life"}})
 }
 
-// During an outage everybody wants to know where the group starts, and when.
+// During an outage, the forecast says where and when the group will start.
 func TestForecast(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
@@ -39,7 +39,7 @@ func TestForecast(t *testing.T) {
 	want(0, "a is suspended, so no other node takes it over: clmgr resume resource_group a")
 }
 
-// Time proves nothing of a group that runs outside every lease.
+// Time proves nothing about a group that runs outside any lease.
 func TestForecastWithoutALease(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
@@ -83,7 +83,7 @@ func TestExplainCountsVotes(t *testing.T) {
 	}
 }
 
-// A failure is over where the group runs again.
+// A failure is no longer mentioned once the group runs on that node again.
 func TestExplainForgetsFailuresThatArePast(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeAcquireFailed)
@@ -97,7 +97,7 @@ func TestExplainForgetsFailuresThatArePast(t *testing.T) {
 	}
 }
 
-// A group whose application is dead is ONLINE, and that is not the whole truth.
+// Explain mentions a dead application although its group is ONLINE.
 func TestExplainNamesDeadApplications(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)

@@ -6,21 +6,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// ForeignStops are a node's stops of something of a group that runs there although the log does not give it to the node: an address that
-// was configured by hand, a mount that the system makes at each boot. It is stopped at once, and again if that did not help or if it
-// comes back; but with growing pauses, and only the first stop is an event.
+// ForeignStops tracks a node's stops of a group's resources that run there although the log does not assign the group
+// to it, such as a manually configured address or a mount made at each boot. The resource is stopped at once, and again
+// with growing pauses if it persists or comes back. Only the first stop raises an event.
 type ForeignStops struct {
 	Count int
-	At    lease.Instant // of the last
+	At    lease.Instant // time of the last stop
 }
 
 const (
 	foreignPause  = time.Second // after the first stop; it doubles
 	foreignMost   = time.Minute
-	foreignForget = time.Hour // a stop after so long is a first one again
+	foreignForget = time.Hour // after this long, a stop counts as the first again
 )
 
-// Next is when the next stop may begin; 0: at once.
+// Next returns when the next stop may start, or 0 for immediately.
 func (f ForeignStops) Next() lease.Instant {
 	if f.Count == 0 {
 		return 0
@@ -28,7 +28,7 @@ func (f ForeignStops) Next() lease.Instant {
 	return f.At.Add(min(foreignPause<<min(f.Count-1, 10), foreignMost))
 }
 
-// Again counts a stop that begins now, and reports whether it is news.
+// Again counts a stop that starts now, and reports whether it should raise an event.
 func (f ForeignStops) Again(now lease.Instant) (ForeignStops, bool) {
 	if f.Count == 0 || now.Sub(f.At) > foreignForget {
 		return ForeignStops{Count: 1, At: now}, true

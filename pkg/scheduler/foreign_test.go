@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What runs here and is not this node's is stopped at once, and then with growing pauses: it may be there for ever.
+// A group that runs on a node that does not hold it is stopped at once, and then with growing pauses, because it may
+// never go away.
 func TestForeignStopsArePaced(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
@@ -35,7 +36,8 @@ func TestForeignStopsArePaced(t *testing.T) {
 	}
 }
 
-// A boot says of each group that an earlier boot held whether it is stopped: one that cannot be seen does not keep the others.
+// A new boot reports separately on each group that an earlier boot held, so a group that cannot be probed does not
+// block the others.
 func TestEachGroupOfAnEarlierBootIsFreedByItself(t *testing.T) {
 	world := func(format int) *localWorld {
 		w := newLocalWorld(t)

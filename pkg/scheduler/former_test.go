@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A concurrent parent that is shown UNMANAGED on a node which has died since is nothing that a child could stand on.
+// A concurrent parent shown as UNMANAGED on a node that has since died does not satisfy its child's dependency.
 func TestChildWaitsForAParentThatIsUnmanagedOnADeadNode(t *testing.T) {
 	d := &cluster.Definition{Name: "demo", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
 		ResourceGroups: []cluster.ResourceGroup{

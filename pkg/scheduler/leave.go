@@ -7,13 +7,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// wantsOffline is why a group is released that the operator takes offline. When it is acquired again that is over.
+// wantsOffline is the reason for releasing a group that the operator takes offline. It no longer applies once the group
+// is acquired again.
 const wantsOffline = "the operator wants it offline"
 
-// servicesStop begins the reason why groups are released on a node whose services stop.
+// servicesStop returns the start of the reason for releasing groups on a node whose services are stopping.
 func servicesStop(node string) string { return "cluster services of " + node + " are being stopped" }
 
-// freedBy is what made the group free, as long as that is a cause of what happens to it now: not the stop of services that run again.
+// freedBy returns why the group became free, as long as that is still relevant. A stop of services that are running
+// again is not.
 func freedBy(g *group, nodes []node) string {
 	for k := range nodes {
 		if nodes[k].st.Up() && strings.HasPrefix(g.st.Freed, servicesStop(nodes[k].name)) {
@@ -23,7 +25,7 @@ func freedBy(g *group, nodes []node) string {
 	return g.st.Freed
 }
 
-// mustLeave finds what has to stop where it is, wherever it may go then.
+// mustLeave finds the instances that must stop, regardless of where they go next.
 func (m *model) mustLeave() {
 	m.evacuations()
 	for i := range m.groups {
@@ -43,8 +45,8 @@ func (m *model) mustLeave() {
 	}
 }
 
-// evacuations finds the nodes that will give up their lease because a release has failed there. Not for a group that no node could take and that is
-// only tried again: one node after another would be reset, with all that runs there.
+// evacuations finds the nodes that will give up their lease because a release failed there. It ignores a group that no
+// node could take and that is only being retried, or one node after another would be reset with everything on it.
 func (m *model) evacuations() {
 	reset := func(g *group, k int, inst *state.Instance) {
 		if !inst.Retry && !g.retries && (inst.Again == nil || inst.Again.At.IsZero()) && g.def.OnReleaseFailure == cluster.OnReleaseFailureReset && !g.st.Suspended {
@@ -67,12 +69,12 @@ func (m *model) evacuations() {
 	}
 }
 
-// again is the release of an instance whose release has failed and is to be tried once more.
+// again returns the decision to retry an instance's failed release.
 func again(inst *state.Instance) leaving {
 	return leaving{cause: inst.Cause, to: -1, why: "the operator has asked for another try of its failed release"}
 }
 
-// forced says why an instance must be released, the strongest cause first; the zero value if it need not.
+// forced returns the strongest reason why an instance must be released, or the zero value if there is none.
 func (m *model) forced(g *group, k int, inst *state.Instance) leaving {
 	n := &m.nodes[k]
 	switch {
@@ -133,7 +135,7 @@ func (g *group) setLeave(r int, l leaving) {
 	g.leaves[r] = l
 }
 
-// placeRunning plans a unit of which something runs: where it goes if it must, and whether it should go.
+// placeRunning plans a unit that is at least partly running: where it goes if it must move, and whether it should move.
 func (m *model) placeRunning(u *unit, p parts) []int {
 	at := m.home(u)
 	if len(u.groups) > 1 {
@@ -151,17 +153,17 @@ func (m *model) placeRunning(u *unit, p parts) []int {
 	return m.followers(p, at)
 }
 
-// home is the node where a unit stands: that of its most important held member.
+// home returns a unit's current node, which is that of its most important held member.
 func (m *model) home(u *unit) int {
 	for _, i := range u.groups { // in order of importance
 		if g := &m.groups[i]; g.status == online || g.status == acquiring {
 			return g.holder
 		}
 	}
-	return -1 // not reached: the caller has seen one
+	return -1 // unreachable: the caller has seen a held member
 }
 
-// leader is the most important group of the unit that runs or is to run: its policies are those of the set.
+// leader returns the unit's most important group that runs or should run. Its policies apply to the whole set.
 func (m *model) leader(u *unit) *group {
 	for _, i := range u.groups {
 		if g := &m.groups[i]; g.status != free || notWanted(g) == "" {
@@ -171,7 +173,8 @@ func (m *model) leader(u *unit) *group {
 	return &m.groups[u.lead]
 }
 
-// gather lets members of a set that stand elsewhere come to the others: a definition may have joined them only now.
+// gather moves members of a set that run elsewhere to the others. A new definition may only just have put them in one
+// set.
 func (m *model) gather(p parts, at int) {
 	for _, i := range p.staying {
 		if g := &m.groups[i]; g.holder != at && g.status == online {
@@ -181,7 +184,7 @@ func (m *model) gather(p parts, at int) {
 	}
 }
 
-// moves reports whether a release for the cause is meant to be followed by a start.
+// moves reports whether a release for this cause should be followed by a start.
 func moves(c state.Cause) bool {
 	return c == state.CauseStopMove || c == state.CauseFailure || c == state.CauseEvacuate || c == state.CauseDisplaced
 }
@@ -262,10 +265,11 @@ func (m *model) followers(p parts, at int) []int {
 	return displaced
 }
 
-// goOn moves a set on to the next common node, because one member failed where it is; only if the node can take all.
+// goOn moves a set to the next common node because one member failed on the current one, provided that the node can
+// take all members.
 func (m *model) goOn(p parts, failed *group, at int) ([]int, bool) {
 	if failed.retries {
-		return nil, false // what runs is not disturbed for one try after another
+		return nil, false // do not disturb running members for repeated retries
 	}
 	for _, i := range p.staying {
 		if m.groups[i].status != online {
@@ -276,7 +280,7 @@ func (m *model) goOn(p parts, failed *group, at int) ([]int, bool) {
 	lead := m.leader(&m.units[failed.unit])
 	in := intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true}
 	c := m.choose(all, in, at)
-	if c.node < 0 && failed == lead { // no node can take all: the most important decides
+	if c.node < 0 && failed == lead { // no node can take all, so the most important decides
 		in.alone = true
 		c = m.choose([]int{lead.index}, in, at)
 	}
@@ -332,7 +336,8 @@ func (m *model) goesOn(u *unit, p parts, at int) ([]int, bool) {
 	return nil, false
 }
 
-// mayLeave looks for a better place for a unit that could stay: the operator's placement, a network, a fallback.
+// mayLeave looks for a better node for a unit that could stay, because of the operator's placement, a network or a
+// fallback.
 func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int) {
 	for _, i := range p.staying {
 		if g := &m.groups[i]; g.status != online || g.leave.cause != "" {
@@ -344,11 +349,11 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 		m.unreserve(&m.groups[i], at)
 	}
 	all := p.staying
-	if len(p.wanted) > 0 { // they must start together with those that run: a node that cannot take them is no better one
+	if len(p.wanted) > 0 { // they must start with the running members, so a better node must take them too
 		all = append(append([]int(nil), p.staying...), p.wanted...)
 	}
 	cause, c, why, timer := m.better(all, lead, at)
-	if cause == state.CauseFallback || cause == state.CauseNetwork { // now, before others are placed where it would make room
+	if cause == state.CauseFallback || cause == state.CauseNetwork { // do it now, before others are placed in the room that it frees
 		for _, i := range p.staying {
 			if cause != "" && m.tooDear(&m.groups[i]) {
 				cause = ""
@@ -372,7 +377,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	return true, m.displace(c)
 }
 
-// better says whether, why and whereto the members should move.
+// better decides whether, why and where the members should move.
 func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c choice, why, timer string) {
 	here := m.nodes[at].name
 	override := m.override(&m.units[lead.unit])
@@ -401,7 +406,7 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 	return m.fallback(members, lead, at)
 }
 
-// override is the operator's placement of a unit.
+// override returns the operator's placement of a unit.
 func (m *model) override(u *unit) *state.Override {
 	for _, i := range u.groups {
 		if o := m.groups[i].st.Override; o != nil {
@@ -437,7 +442,7 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 			break
 		}
 		if lead.st.Dynamic != 0 && m.nodes[k].st.AbleSince <= lead.st.Dynamic {
-			continue // it was able already when dynamic node priority chose another
+			continue // it was already available when dynamic node priority chose another
 		}
 		o, _ := m.obstacle(members, k, situation{leaving: -1, fallback: true})
 		if o.bar != barNone || m.anyMark(members, k) {
@@ -457,7 +462,8 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 	return "", c, "", ""
 }
 
-// together adds what must stop because something else stops. A move that need not be and costs too much was not planned at all: see tooDear.
+// together adds the groups that must stop because another stops. Optional moves that cost too much were never planned;
+// see tooDear.
 func (m *model) together() {
 	for i := range m.groups {
 		if g := &m.groups[i]; g.leave.cause == "" && interrupted(m.v, g) {
@@ -483,7 +489,7 @@ func (m *model) together() {
 	}
 }
 
-// tooDear reports whether a move that need not be would stop a group that must be offline before, or is not to be touched.
+// tooDear reports whether an optional move would stop a group that must be offline first, or that must not be touched.
 func (m *model) tooDear(g *group) bool {
 	for _, t := range g.stopTargets {
 		if m.isActive(&m.groups[t]) {
@@ -500,7 +506,7 @@ func (m *model) tooDear(g *group) bool {
 	return false
 }
 
-// drag lets a running dependant leave, to come back where it was.
+// drag stops a running dependant, which later restarts on the same node.
 func (m *model) drag(g *group, cause state.Cause, due state.DueTo, why string) bool {
 	if g.st.Suspended {
 		return false

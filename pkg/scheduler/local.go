@@ -7,46 +7,48 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A LocalView is what a node's agent knows of its own machine, as plain values. The agent calls Local after every change of
-// it, of the state, or of the grant; it carries out the actions asynchronously, each at most once at a time, and calls again
-// when their effect shows. All actions are idempotent and are repeated until something changes.
+// A LocalView is what a node's agent knows about its own machine, as plain values. The agent calls Local after every
+// change to the view, the state or the grant. It runs the actions asynchronously, each at most once at a time, and
+// calls again when they take effect. All actions are idempotent and are repeated until something changes.
 type LocalView struct {
-	// BootID and Life are this boot's; Incarnation is what the log answered to its NodeBoot, 0 while that is not known.
+	// BootID and Life identify this boot. Incarnation is the log's answer to its NodeBoot, or 0 while that is unknown.
 	BootID      string
 	Incarnation uint64
 	// Armed is the deadman's state; Arming is the nonce of its current arming, empty when disarmed.
 	Armed  bool
 	Arming string
-	// GrantArming is the arming under which the grant was requested: empty if the deadman was disarmed then.
+	// GrantArming is the arming under which the grant was requested. It is empty if the deadman was disarmed then.
 	GrantArming string
-	// Soft: no new grant came within L_soft. The agent releases its groups in order; nothing may start.
+	// Soft means that no new grant came within L_soft. The agent releases its groups cleanly, and nothing may start.
 	Soft bool
-	// Isolated: the newest grant came by the repository volume. The agent releases its groups in order, under grants that allow that
-	// much; nothing may start. Its own state may be old, and no grant says more of it: stopping is never wrong.
+	// Isolated means that the newest grant came through the repository volume. The agent releases its groups cleanly,
+	// under grants that allow only that, and nothing may start. Its own state may be stale and no grant tells it more,
+	// but stopping is always safe.
 	Isolated bool
-	// ToldDead: a leader that was asked for a grant has answered that this incarnation is dead by proof. An incarnation stays dead for ever, so
-	// this is as true as the log's own word, which may take seconds longer to arrive here.
+	// ToldDead means that a leader answered a grant request by saying that this incarnation is proven dead. An
+	// incarnation stays dead for ever, so this is as reliable as the log, which may take seconds longer to arrive.
 	ToldDead bool
-	// CaughtUp was true once since the agent's process began (the function). Before, the state of a daemon that was started again may be
-	// old: of before a group was defined, was given a file system, or was managed again, and was started or adopted here by the process
-	// before. Nothing that it sees stopped says that nothing runs; to disarm would let the others prove by time, with the Armed fact of
-	// that start, that what runs here is gone. So it does not disarm, and is reset if no grant comes.
+	// CaughtUp records that the function CaughtUp has been true at least once in this process. Until then, a restarted
+	// daemon's state may predate a group being defined, given a file system or managed again, and then started or
+	// adopted here by the previous process. Seeing everything stopped therefore does not prove that nothing runs.
+	// Disarming would let the others prove by time, with the Armed fact of that start, that groups still running here
+	// are gone. So the node does not disarm, and is reset if no grant comes.
 	CaughtUp bool
-	// Groups by name. A group that is missing has not been looked at: its zero value.
+	// Groups holds the groups by name. A missing group has not been probed, and has the zero value.
 	Groups map[string]LocalGroup
 	// Now is the agent's own clock, for LocalGroup.Foreign and LocalGroup.Releases.
 	Now lease.Instant
 }
 
-// Seen is what the newest probe found, as a whole for all resources of a group.
+// Seen is the combined result of the latest probe of all of a group's resources.
 type Seen string
 
 const (
-	NotProbed   Seen = ""        // not probed since the process began, or since the last action, or an older action still runs
+	NotProbed   Seen = ""        // not probed since process start or the last action, or an older action still runs
 	SeenStopped Seen = "stopped" // all of it is gone
 	SeenRunning Seen = "running" // all of it runs
-	SeenPartly  Seen = "partly"  // some of it runs, or not well
-	SeenUnclear Seen = "unclear" // it cannot be said: never to be taken for stopped
+	SeenPartly  Seen = "partly"  // partly running, or unhealthy
+	SeenUnclear Seen = "unclear" // unknown; must never be treated as stopped
 )
 
 // Busy is the action on a group that is under way.
@@ -63,56 +65,61 @@ const (
 type LocalGroup struct {
 	Seen Seen
 	Busy Busy
-	// Tombstone is the highest generation that this node has promised never to start (again); on its own disk.
+	// Tombstone is the highest generation that this node has promised never to start (again). It is stored on the
+	// node's own disk.
 	Tombstone uint64
-	// Started is the generation that this process has started or adopted with success; 0 when it has not, or has begun to stop it.
+	// Started is the generation that this process has successfully started or adopted. It is 0 if there is none, or
+	// once a stop has begun.
 	Started uint64
 	// StartFailed is the generation whose start has failed in this process, with a sentence.
 	StartFailed uint64
 	StartWhy    string
-	// StopFailed is set when the last stop did not end in stopped: StopFailedSince is the instance's Since for which it was tried,
-	// 0 for a stop that the node itself began.
+	// StopFailed is set if the last stop did not leave the group stopped. StopFailedSince is the instance's Since for
+	// that attempt, or 0 if the node itself initiated the stop.
 	StopFailed      bool
 	StopFailedSince uint64
 	StopWhy         string
-	// Releases are the tries to release it that have failed in a row.
+	// Releases tracks the consecutive failed attempts to release the group.
 	Releases ReleaseTries
-	// StopFor is the failure for which it is being stopped; empty: it is stopped for another reason.
+	// StopFor is the failure for which the group is being stopped. It is empty for a stop with another reason.
 	StopFor string
-	// Empty: the group has no resources, and whether it runs is the log's word alone. A group that others depend on is often so.
+	// Empty means that the group has no resources, so only the log says whether it runs. That is common for groups that
+	// others depend on.
 	Empty bool
-	// AppFailed is the generation whose application has failed beyond its restarts, action fallover.
+	// AppFailed is the generation whose application has used up its restarts, with the failure action fallover.
 	AppFailed uint64
 	AppWhy    string
-	// Restarted is the newest wish of an operator to start its applications again that this process has carried out, or tried to.
+	// Restarted is the operator's latest restart request that this process has carried out or attempted.
 	Restarted uint64
-	// Leaving: a release that the node itself began (soft, or not listed) is not finished. It is finished even if a grant comes back.
+	// Leaving means that a release initiated by the node itself (soft, or not listed) is unfinished. It is completed
+	// even if a grant arrives.
 	Leaving bool
-	// Foreign are the stops of what runs here and is not this node's.
+	// Foreign tracks the stops of a group that runs here but is not held by this node.
 	Foreign ForeignStops
-	// Suspended: it was when the agent last looked. Resumed: it is not any more, and what runs was not looked at since. Both are the agent's.
+	// Suspended means that the group was suspended when the agent last checked. Resumed means that it no longer is, and
+	// has not been probed since. The agent maintains both.
 	Suspended, Resumed bool
 }
 
-// LocalKind is what a node is to do.
+// LocalKind is the kind of a node's local action.
 type LocalKind string
 
 const (
 	DoArm          LocalKind = "arm"           // arm the deadman (a new arming)
 	DoProposeArmed LocalKind = "propose-armed" // commit the Armed fact of the current arming
-	DoRequestGrant LocalKind = "request-grant" // ask for a grant at once, out of turn
+	DoRequestGrant LocalKind = "request-grant" // request a grant at once, ahead of schedule
 	DoProbe        LocalKind = "probe"
-	DoStart        LocalKind = "start"     // start, in resource order; what runs is left alone
-	DoAdopt        LocalKind = "adopt"     // take what runs as started: begin its monitors
+	DoStart        LocalKind = "start"     // start in resource order, skipping running resources
+	DoAdopt        LocalKind = "adopt"     // treat the running group as started, and start its monitors
 	DoStop         LocalKind = "stop"      // cancel a start under way, stop, probe
-	DoUnmanage     LocalKind = "unmanage"  // end the monitors and let it run
-	DoRestart      LocalKind = "restart"   // stop its applications and start them again, and nothing else of it: state.Instance.Restart
+	DoUnmanage     LocalKind = "unmanage"  // stop the monitors and leave the group running
+	DoRestart      LocalKind = "restart"   // restart only its applications; see state.Instance.Restart
 	DoTombstone    LocalKind = "tombstone" // write (group, generation) durably; only when stopped
 	DoReport       LocalKind = "report"    // propose Outcome for (group, generation)
 	DoDisarm       LocalKind = "disarm"
 	DoTellDisarmed LocalKind = "tell-disarmed" // commit Disarmed for the arming named
 	DoReset        LocalKind = "reset"         // reset the node
-	DoNewLife      LocalKind = "new-life"      // begin a new incarnation of the same boot: nothing runs here
+	DoNewLife      LocalKind = "new-life"      // start a new incarnation of the same boot; nothing runs here
 )
 
 // A LocalAction is one thing to do. Reason is one sentence.
@@ -121,22 +128,23 @@ type LocalAction struct {
 	Group      string        `json:"group,omitempty"`
 	Generation uint64        `json:"generation,omitempty"`
 	Outcome    state.Outcome `json:"outcome,omitempty"`
-	// Since is the instance's Since, for StopFailedSince; 0 for a stop that the node itself begins.
+	// Since is the instance's Since, for StopFailedSince. It is 0 for a stop that the node itself initiates.
 	Since  uint64 `json:"since,omitempty"`
 	Arming string `json:"arming,omitempty"`
-	// Foreign: the group was found running although the log gives it to nobody here: raise an event.
+	// Foreign means that the group was found running although the log does not assign it to this node, which raises an
+	// event.
 	Foreign bool   `json:"foreign,omitempty"`
 	Reason  string `json:"reason"`
-	// Former is the incarnation that a report speaks of, where that is an earlier boot of the node.
+	// Former is the incarnation that a report refers to, if that is an earlier boot of the node.
 	Former uint64 `json:"former,omitempty"`
 }
 
-// Local says what a node does about its own instances. v is the node's own state at its own applied index; grant is the
-// newest by (term, applied index) among those requested after the agent's process began, nil for none.
+// Local returns the actions that a node takes on its own instances. v is the node's state at its own applied index.
+// grant is the newest by (term, applied index) among those requested since the agent's process started, or nil.
 //
-// The order of an acquisition is: arm; commit Armed; ask for a grant under that arming; first executor step. Nothing starts or
-// is adopted that the grant does not list, or before the node has applied what the grant's list rests on (attack A1); nothing
-// starts at a generation with a tombstone (A7); what runs and is not listed is stopped.
+// An acquisition goes in this order: arm, commit Armed, request a grant under that arming, first executor step. A group
+// is started or adopted only if the grant lists it and the node has applied the entries that the list is based on
+// (attack A1). Nothing starts at a generation with a tombstone (A7). A running group that is not listed is stopped.
 func Local(v *state.State, node string, grant *lease.Grant, local LocalView) []LocalAction {
 	l := localPlan{v: v, name: node, n: v.Nodes[node], grant: grant, view: local}
 	if l.n == nil || v.Definition == nil {
@@ -168,9 +176,9 @@ type localPlan struct {
 	n       *state.Node
 	grant   *lease.Grant
 	view    LocalView
-	newBoot bool // the log has not numbered this boot yet: nothing that runs here is ours
-	oldBoot bool // the log has numbered a later boot: this one is over
-	current bool // the log knows this incarnation, and it lives
+	newBoot bool // the log has not numbered this boot yet, so nothing running here is ours
+	oldBoot bool // the log has numbered a later boot, so this one is over
+	current bool // the log knows this incarnation, and it is alive
 	wantArm bool // something here runs, may run, or is to run
 	ask     bool // a grant is wanted at once
 	out     []LocalAction
@@ -194,8 +202,9 @@ func (l *localPlan) ends() bool {
 		l.do(LocalAction{Kind: DoReset, Reason: l.n.Resetting})
 		return true
 	case !over && l.n.Dead == nil && l.view.ToldDead && l.holds():
-		// A machine that its hypervisor had paused for longer than the proof of its death took: by its own clocks its lease goes on, and
-		// another node may have the groups. Each second counts. Where nothing runs the log says what follows.
+		// A hypervisor may have paused the machine for longer than the proof of its death took. By its own clocks the
+		// lease still runs, while another node may have the groups, so every second counts. If nothing runs here, the
+		// log decides what follows.
 		l.do(LocalAction{Kind: DoReset, Reason: "the cluster has declared this node dead, so its groups may run on other nodes by now"})
 		return true
 	case !over && l.n.Dead == nil:
@@ -206,8 +215,8 @@ func (l *localPlan) ends() bool {
 		l.do(LocalAction{Kind: DoNewLife, Reason: "the cluster had declared this node dead, but it had started nothing"})
 		return true
 	}
-	// What went by an old state at first, a daemon that was started again, may have armed after a death that the log had not needed an arming for.
-	// The log never took that arming, so nothing was started under it.
+	// A restarted daemon that first acted on a stale state may have armed after a death whose proof needed no arming.
+	// The log never accepted that arming, so nothing was started under it.
 	spared := l.n.Dead != nil && (l.n.Dead.Kind == state.ProofTime ||
 		l.view.Armed && (l.n.Dead.Kind == state.ProofCleanStop || l.n.Dead.Kind == state.ProofNeverArmed))
 	if !over && spared && l.survived() {
@@ -217,8 +226,8 @@ func (l *localPlan) ends() bool {
 	return true
 }
 
-// survived deals with a node that let go of everything in order while its lease ran out: it needs no reset to come back. It
-// reports false if something may still run here.
+// survived handles a node that released everything cleanly while its lease ran out, and so needs no reset to come back.
+// It returns false if something may still run here.
 func (l *localPlan) survived() bool {
 	probing := false
 	for _, name := range l.v.GroupNames() {
@@ -244,8 +253,8 @@ func (l *localPlan) survived() bool {
 	return true
 }
 
-// holds reports whether this process has started or adopted something, or is about to. What is UNMANAGED here does not count: that lies outside
-// every lease.
+// holds reports whether this process has started or adopted something, or is about to. UNMANAGED groups do not count,
+// because they are outside any lease.
 func (l *localPlan) holds() bool {
 	for _, g := range l.view.Groups {
 		if g.Busy == Starting || g.Busy == Stopping || g.Started != 0 {
@@ -255,7 +264,7 @@ func (l *localPlan) holds() bool {
 	return false
 }
 
-// untouched reports whether nothing is armed, and nothing runs here but what was left running.
+// untouched reports whether nothing is armed and nothing runs here, except groups that were deliberately left running.
 func (l *localPlan) untouched() bool {
 	if l.view.Armed {
 		return false
@@ -275,7 +284,7 @@ func (l *localPlan) outside(name string, g LocalGroup) bool {
 	return g.Started == 0 && g.Busy != Starting && g.Busy != Stopping && contains(l.v.RunsOutside(l.name, l.view.Incarnation), name)
 }
 
-// granted reports whether the node's own state has reached the grant, and whether the grant lists the group.
+// granted reports whether the node's own state has caught up with the grant, and whether the grant lists the group.
 func (l *localPlan) granted(group string, generation uint64) (reached, listed, onlyStop bool) {
 	if l.grant == nil || l.grant.Incarnation != l.view.Incarnation {
 		return false, false, false
@@ -312,10 +321,11 @@ func (l *localPlan) group(name string, g LocalGroup) {
 	}
 }
 
-// missed is the generation at which a grant by the volume lists a group that is stopped here, if the own state has not
-// reached that acquisition; else 0. The log gave the group to this node just after the cut, and the entry cannot come
-// while the cut lasts, so the node gives the group back by the grant alone. No process of this incarnation has started
-// that generation: none starts what it has not applied, and this state is as new as theirs (CaughtUp).
+// missed returns the generation at which a grant through the volume lists a group that is stopped here, if the local
+// state has not reached that acquisition, and 0 otherwise. The log gave the group to this node just after it was cut
+// off, and the entry cannot arrive while it is, so the node gives the group back based on the grant alone. No process
+// of this incarnation has started that generation: a process starts only what it has applied, and this state is as new
+// as theirs (CaughtUp).
 func (l *localPlan) missed(name string, g LocalGroup) uint64 {
 	if !l.current || !l.view.Isolated || !l.view.CaughtUp || l.grant == nil || l.grant.Incarnation != l.view.Incarnation ||
 		g.Busy != Idle || g.Seen != SeenStopped || g.Started != 0 {
@@ -329,9 +339,10 @@ func (l *localPlan) missed(name string, g LocalGroup) uint64 {
 	return 0
 }
 
-// waits reports whether what runs here is left alone until the own state has caught up. A daemon that was started again may have a state of
-// long ago, by which the group was to be released, or had been, at an older generation: what runs is of a newer one then, and healthy. A
-// grant is asked for at once, and if none comes the group is stopped when the lease has run out (Soft), as always.
+// waits reports whether a running group is left alone until the local state has caught up. A restarted daemon may have
+// a stale state in which an older generation of the group was being released, or had been, while a newer, healthy
+// generation is running. A grant is requested at once. If none comes, the group is stopped as usual when the lease runs
+// out (Soft).
 func (l *localPlan) waits(g LocalGroup) bool {
 	if l.view.CaughtUp || l.view.Soft || l.view.Isolated || l.newBoot || g.Leaving || g.Busy == Starting || !l.runsHere(g) {
 		return false
@@ -340,7 +351,7 @@ func (l *localPlan) waits(g LocalGroup) bool {
 	return true
 }
 
-// promised repeats the report of what was released, and never starts it again.
+// promised repeats the report of a released generation, and never starts it again.
 func (l *localPlan) promised(name string, g LocalGroup, inst state.Instance) {
 	switch {
 	case l.waits(g):
@@ -353,7 +364,7 @@ func (l *localPlan) promised(name string, g LocalGroup, inst state.Instance) {
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "to report what runs here"})
 	case g.StartFailed == inst.Generation:
 		l.report(name, inst, state.OutcomeAcquireFailed, g.StartWhy)
-	case inst.Cause == state.CauseFailure && l.v.Definition.Group(name).Concurrent(): // it stays in ERROR with these words
+	case inst.Cause == state.CauseFailure && l.v.Definition.Group(name).Concurrent(): // it stays in ERROR with this message
 		l.report(name, inst, state.OutcomeReleased, "stopped: "+inst.Sentence)
 	default:
 		l.report(name, inst, state.OutcomeReleased, "stopped")
@@ -368,8 +379,8 @@ func (l *localPlan) report(name string, inst state.Instance, o state.Outcome, wh
 func (l *localPlan) held(name string, g LocalGroup, inst state.Instance) {
 	reached, listed, onlyStop := l.granted(name, inst.Generation)
 	missing := reached && !listed && inst.Since <= l.grant.Applied // the list is newer than the instance, and lacks it
-	// A release that has ended in stopped is over, however it came to that: what is to run here now is another generation, which
-	// would else be given back as fast as it comes.
+	// A release is over once the group is seen stopped, however that happened. Anything due to run now is a new
+	// generation, which would otherwise be given back as soon as it arrives.
 	leaving := g.Leaving && g.Busy == Idle && g.Seen != SeenStopped
 	switch {
 	case (inst.State == state.Releasing || inst.State == state.Unknown) && l.waits(g):
@@ -380,8 +391,8 @@ func (l *localPlan) held(name string, g LocalGroup, inst state.Instance) {
 	case leaving || l.view.Soft && l.runsHere(g):
 		l.stop(name, g, inst, 0, "the lease was not renewed in time")
 	case l.view.Isolated && (l.grant == nil || inst.Since <= l.grant.Applied) && (l.runsHere(g) || g.Busy == Idle && g.Seen == SeenStopped):
-		// Not what was given after that grant: this node is not cut off any more, or leads itself, and only has no newer grant yet. It
-		// would give it back as fast as it comes.
+		// This excludes groups assigned after that grant. In that case the node is no longer cut off, or is the leader,
+		// and merely lacks a newer grant. It would give such groups back as soon as they arrive.
 		l.stop(name, g, inst, 0, "this node is cut off from the networks, so it hands over its groups")
 	case missing || reached && onlyStop && inst.Since <= l.grant.Applied:
 		l.stop(name, g, inst, 0, "the leader no longer grants it to this node")
@@ -397,7 +408,7 @@ func (l *localPlan) runsHere(g LocalGroup) bool {
 	return g.Busy == Starting || g.Started != 0 || g.Seen == SeenRunning || g.Seen == SeenPartly || g.Seen == SeenUnclear
 }
 
-// stop goes from whatever there is to stopped, tombstoned, reported.
+// stop takes a group from any state to stopped, then tombstoned, then reported.
 func (l *localPlan) stop(name string, g LocalGroup, inst state.Instance, since uint64, why string) {
 	failed := g.StopFailed && g.StopFailedSince == since
 	switch {
@@ -416,7 +427,7 @@ func (l *localPlan) stop(name string, g LocalGroup, inst state.Instance, since u
 func (l *localPlan) heal(name string, g LocalGroup, inst state.Instance) {
 	switch {
 	case g.Busy != Idle:
-	case g.Seen == SeenStopped && g.Started != 0: // its monitors may still run, and start it again
+	case g.Seen == SeenStopped && g.Started != 0: // its monitors may still run and restart it
 		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: inst.Since, Reason: "its release has failed"})
 	case g.Seen == SeenStopped:
 		l.do(LocalAction{Kind: DoTombstone, Group: name, Generation: inst.Generation, Reason: "it is stopped now"})
@@ -444,11 +455,11 @@ func (l *localPlan) run(name string, g LocalGroup, inst state.Instance, listed b
 	}
 	switch {
 	case g.Busy != Idle:
-	case g.Started != 0: // of another generation: it would not be this process's to adopt
+	case g.Started != 0: // another generation, which this process must not adopt
 		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: 0, Reason: "it belongs to an earlier start"})
 	case g.Seen == NotProbed:
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "to see what runs here first"})
-	case inst.State == state.Online && g.Seen == SeenStopped && !g.Empty: // it ran before this process began
+	case inst.State == state.Online && g.Seen == SeenStopped && !g.Empty: // it ran before this process started
 		l.do(LocalAction{Kind: DoTombstone, Group: name, Generation: inst.Generation, Reason: "it was assigned to this node, but it is stopped"})
 	case !l.underLease() || !listed:
 		l.ask = true
@@ -456,7 +467,7 @@ func (l *localPlan) run(name string, g LocalGroup, inst state.Instance, listed b
 	case g.Seen == SeenRunning || g.Empty && inst.State == state.Online:
 		l.do(LocalAction{Kind: DoAdopt, Group: name, Generation: inst.Generation, Reason: "it already runs here, and the leader grants it to this node"})
 	case g.Seen == SeenPartly && (inst.State == state.Online || inst.Outside) && (len(inst.Changes) > 0 || l.v.Groups[name].Suspended):
-		// A start would touch a suspended group, or put the new things of a change on top of the old ones.
+		// A start would touch a suspended group, or put a change's new resources on top of the old ones.
 		l.do(LocalAction{Kind: DoAdopt, Group: name, Generation: inst.Generation, Reason: "part of it runs here, and it is suspended or being changed"})
 	case g.Seen == SeenUnclear && inst.State == state.Online:
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "what runs here could not be seen"})
@@ -465,8 +476,9 @@ func (l *localPlan) run(name string, g LocalGroup, inst state.Instance, listed b
 	}
 }
 
-// restart starts applications again where they run: only under the lease and the grant under which the group could be started here now.
-// Without them it is not even stopped. A restart under way is broken off by whatever makes the group leave, as a start is.
+// restart restarts applications in place, but only under a lease and grant that would allow starting the group here
+// now. Without them the applications are not even stopped. Like a start, a restart in progress is aborted by anything
+// that makes the group leave.
 func (l *localPlan) restart(name string, g LocalGroup, inst state.Instance, listed bool) {
 	switch {
 	case g.Restarted >= inst.Restart.Number || g.Busy != Idle || l.v.Groups[name].Suspended:
@@ -482,7 +494,7 @@ func (l *localPlan) underLease() bool {
 	return l.view.Armed && l.view.Arming != "" && l.n.Arming == l.view.Arming && l.n.Armed != nil && l.view.GrantArming == l.view.Arming
 }
 
-// notOurs stops what runs here although the log does not give it to this incarnation.
+// notOurs stops a group that runs here although the log does not assign it to this incarnation.
 func (l *localPlan) notOurs(name string, g LocalGroup) {
 	if g.Busy == Idle && g.Seen == NotProbed {
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "to know what runs here"})
@@ -497,8 +509,8 @@ func (l *localPlan) notOurs(name string, g LocalGroup) {
 		return
 	}
 	reached, _, _ := l.granted(name, 0)
-	// Within one boot the own state may be old: only a grant, and what it rests on, says that the group is not ours. In a new
-	// boot nothing that runs can be ours.
+	// Within one boot the local state may be stale, so only a grant and the entries it is based on show that the group
+	// is not ours. In a new boot nothing that runs can be ours.
 	if !l.newBoot && !reached && !g.Leaving && !l.view.Soft {
 		l.ask = true
 		return
@@ -511,8 +523,8 @@ func (l *localPlan) notOurs(name string, g LocalGroup) {
 		Reason: "it runs here, but it is not assigned to this node"})
 }
 
-// former frees a group that an earlier boot of this node held, and that this boot has found stopped. Each group by itself: one that cannot
-// be seen stopped does not keep the others.
+// former frees a group that an earlier boot of this node held and that this boot has found stopped. Groups are freed
+// individually, so one that cannot be confirmed stopped does not block the others.
 func (l *localPlan) former(name string) {
 	inst := l.v.Instance(name, l.name)
 	if !l.current || !inst.Held || inst.Incarnation == 0 || inst.Incarnation >= l.view.Incarnation ||
@@ -530,7 +542,7 @@ func (l *localPlan) newest(name string) uint64 {
 	return 0
 }
 
-// deadman arms, commits, asks and disarms, as the groups need it.
+// deadman arms, commits the arming, requests grants and disarms, as the groups require.
 func (l *localPlan) deadman() {
 	switch {
 	case l.wantArm && !l.view.Armed:
@@ -571,8 +583,9 @@ func (l *localPlan) allStopped() bool {
 	return true
 }
 
-// CaughtUp reports whether the node's own state is as new as the grant, if there is one. Once it was, for a grant requested since the
-// agent's process began, the state is at least as new as what an earlier process of this node had acted on: see LocalView.CaughtUp.
+// CaughtUp reports whether there is a grant and the node's own state is as new as it. Once that has held for a grant
+// requested since the agent's process started, the state is at least as new as any that an earlier process on this node
+// acted on; see LocalView.CaughtUp.
 func CaughtUp(v *state.State, grant *lease.Grant) bool {
 	return grant != nil && v.Index >= grant.Applied
 }

@@ -10,7 +10,7 @@ import (
 
 // localCase is one combination of what a node can know of a group.
 type localCase struct {
-	inst     state.InstanceState // of the group here; Offline: not held
+	inst     state.InstanceState // the group's state here; Offline means not held
 	foreign  bool                // not held here, but on the other node
 	g        LocalGroup
 	armed    bool // armed, committed, and the grant requested under it
@@ -18,12 +18,12 @@ type localCase struct {
 	soft     bool
 	newBoot  bool
 	suspect  string // the incarnation is over: "dead", "reset"
-	restart  bool   // the operator wants its applications started again
+	restart  bool   // the operator has requested a restart of its applications
 	instance state.Instance
 }
 
-// TestLocalInEverySituation goes through every combination of what a node can know of one group, and checks the rules that keep
-// data safe, and that something always happens where something must. The rules are written here once more, not taken from Local.
+// TestLocalInEverySituation tries every combination of what a node can know about one group. It checks the data safety
+// rules, and that the node always acts when it must. The rules are restated here independently of Local.
 func TestLocalInEverySituation(t *testing.T) {
 	count := 0
 	logs := map[string]*localWorld{}
@@ -111,7 +111,7 @@ func caseLog(t *testing.T, c *localCase) *localWorld {
 	return w
 }
 
-// look completes the case: what the node knows.
+// look completes the case with the node's local view.
 func (c *localCase) look(w *localWorld) {
 	c.instance = w.s.Instance("a", "n1")
 	gen := c.instance.Generation
@@ -155,7 +155,7 @@ func (c *localCase) makeGrant(w *localWorld, gen uint64) {
 	}
 }
 
-// unsafe says which rule an action breaks; empty if none.
+// unsafe returns the rule that an action breaks, or "" if there is none.
 func unsafe(c *localCase, w *localWorld, acts []LocalAction) string {
 	g, gen := c.g, c.instance.Generation
 	mine := c.inst != state.Offline && !c.newBoot && c.suspect == ""

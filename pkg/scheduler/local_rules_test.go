@@ -7,14 +7,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// dead makes the node's incarnation over, by a proof of the kind. The proof itself is pkg/state's business.
+// dead ends the node's incarnation with a proof of the given kind. The proof itself is tested in pkg/state.
 func (w *localWorld) dead(kind state.ProofKind) {
 	w.t.Helper()
 	w.do(state.Command{Proof: &state.Proof{Node: "n1", Incarnation: 1, Kind: state.ProofOperator}})
 	w.s.Nodes["n1"].Dead.Kind = kind
 }
 
-// mayRun is every way in which something may still run of a group.
+// mayRun lists every way in which part of a group may still be running.
 var mayRun = map[string]LocalGroup{
 	"starting": {Seen: SeenStopped, Busy: Starting},
 	"stopping": {Seen: SeenStopped, Busy: Stopping},
@@ -35,7 +35,7 @@ func TestNodeThatLetGoInTimeBeginsANewLife(t *testing.T) {
 	w.want("probe a")
 	w.set(LocalGroup{Busy: Probing})
 	w.want()
-	w.set(LocalGroup{Seen: SeenStopped, Busy: Probing}) // what it saw before may be old
+	w.set(LocalGroup{Seen: SeenStopped, Busy: Probing}) // the earlier probe may be stale
 	w.want()
 	w.set(LocalGroup{})
 	delete(w.view.Groups, "b")
@@ -55,7 +55,7 @@ func TestNodeThatLetGoInTimeBeginsANewLife(t *testing.T) {
 	}
 }
 
-// After a stop in order, and after a proof that it has never armed, only a node on which nothing runs is spared the reset.
+// After a clean stop or a never-armed proof, a node is spared the reset only if nothing runs on it.
 func TestUntouchedNodeIsSparedTheReset(t *testing.T) {
 	for kind, spared := range map[state.ProofKind][]string{state.ProofCleanStop: nil, state.ProofNeverArmed: {"new-life"}} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -66,7 +66,7 @@ func TestUntouchedNodeIsSparedTheReset(t *testing.T) {
 			w.want(spared...)
 			w.set(LocalGroup{Busy: Probing})
 			w.want(spared...)
-			w.view.Armed = true // the log knows of no arming, so nothing was started under it; it is looked at all the same
+			w.view.Armed = true // no arming in the log, so nothing was started under it; still probed
 			w.want()
 			w.set(LocalGroup{})
 			w.want("probe a")
@@ -88,7 +88,7 @@ func TestUntouchedNodeIsSparedTheReset(t *testing.T) {
 	}
 }
 
-// What the log says of an older or a later life is not this one's.
+// Log entries about an earlier or later life do not apply to this one.
 func TestLivesOfOneBoot(t *testing.T) {
 	t.Run("the own state is behind", func(t *testing.T) {
 		w := newLocalWorld(t)
@@ -103,7 +103,7 @@ func TestLivesOfOneBoot(t *testing.T) {
 		w.s.Nodes["n1"].Incarnation = 2
 		w.want("reset")
 		for _, kind := range []state.ProofKind{state.ProofTime, state.ProofCleanStop, state.ProofNeverArmed} {
-			w.s.Nodes["n1"].Dead = &state.Death{Kind: kind} // of the later life: it says nothing of this one
+			w.s.Nodes["n1"].Dead = &state.Death{Kind: kind} // applies to the later life, not this one
 			w.want("reset")
 		}
 	})
@@ -151,7 +151,7 @@ func TestNothingIsArmedBeforeTheLogKnowsTheIncarnation(t *testing.T) {
 // Something that may run keeps the deadman armed, whatever the log says of it.
 func TestWhatMayRunArms(t *testing.T) {
 	for how, g := range mayRun {
-		if how == "started" { // it was seen stopped since: it is stopped once more, and no more than that
+		if how == "started" { // seen stopped since, so it is only stopped once more
 			continue
 		}
 		w := newLocalWorld(t)
@@ -164,10 +164,10 @@ func TestWhatMayRunArms(t *testing.T) {
 	}
 	w := newLocalWorld(t)
 	w.set(LocalGroup{})
-	w.want("probe a") // what was not looked at is looked at first
+	w.want("probe a") // an unprobed group is probed first
 }
 
-// A group of which the definition knows nothing any more is looked at, and stopped.
+// A group that is no longer defined is probed and stopped.
 func TestGroupsThatAreNoLongerDefined(t *testing.T) {
 	w := newLocalWorld(t)
 	w.view.Groups["zz"], w.view.Groups["gone"] = LocalGroup{}, LocalGroup{}
@@ -184,8 +184,8 @@ func TestGroupsThatAreNoLongerDefined(t *testing.T) {
 	}
 }
 
-// What is not ours is stopped with the generation that the log gave out last, and said to be foreign only if this process has
-// not started it.
+// A group that the node does not hold is stopped with the log's latest generation, and is called foreign only if this
+// process did not start it.
 func TestStopOfWhatIsNotOurs(t *testing.T) {
 	w := newLocalWorld(t)
 	gen := w.acquire("n2")
@@ -211,13 +211,13 @@ func TestStopOfWhatIsNotOurs(t *testing.T) {
 			t.Fatalf("%+v: the node does %+v", c.g, a)
 		}
 	}
-	w.set(LocalGroup{Seen: SeenUnclear, StopFailed: true}) // a stop that failed: it may have ended since
+	w.set(LocalGroup{Seen: SeenUnclear, StopFailed: true}) // the stop failed, but the group may have stopped since
 	w.want("probe a")
 	w.set(LocalGroup{Seen: SeenRunning, Busy: Probing})
 	w.want()
 }
 
-// Within one boot only a grant, a release that has begun, or a lease that is old says that a group is not ours.
+// Within one boot, only a grant, a release in progress or an expired lease shows that a group is not ours.
 func TestNothingIsStoppedOnAnOldState(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
@@ -236,7 +236,7 @@ func TestNothingIsStoppedOnAnOldState(t *testing.T) {
 	w.want("stop a")
 }
 
-// A stop that failed is reported for that stop only: an order of a later time is tried again.
+// A failed stop is reported only for its own order. A later order is attempted again.
 func TestFailedStopIsReportedForItsOwnOrder(t *testing.T) {
 	w, gen := withGroup(t)
 	w.release(gen)
@@ -259,7 +259,7 @@ func TestFailedStopIsReportedForItsOwnOrder(t *testing.T) {
 	if a[0].Since != since || a[0].Generation != gen {
 		t.Fatalf("the node does %+v", a)
 	}
-	w.set(LocalGroup{}) // not looked at: it may run
+	w.set(LocalGroup{}) // not probed, so it may be running
 	w.want("stop a")
 	w.view.Armed, w.view.Arming = false, ""
 	w.want("stop a", "arm")
@@ -267,7 +267,7 @@ func TestFailedStopIsReportedForItsOwnOrder(t *testing.T) {
 	w.want("report a release-failed", "arm")
 }
 
-// A group in ERROR is looked at until it is found stopped; then it is promised.
+// A group in ERROR is probed until it is found stopped, and is then tombstoned.
 func TestGroupInErrorIsProbed(t *testing.T) {
 	w, gen := withGroup(t)
 	w.release(gen)
@@ -282,12 +282,12 @@ func TestGroupInErrorIsProbed(t *testing.T) {
 		w.set(LocalGroup{Seen: seen})
 		w.want("probe a")
 	}
-	w.view.Armed, w.view.Arming = false, "" // what cannot be released may run: the deadman is armed again
+	w.view.Armed, w.view.Arming = false, "" // an unreleased group may be running, so the deadman is armed again
 	w.set(LocalGroup{})
 	w.want("probe a", "arm")
 }
 
-// What was started at another generation is stopped before this one starts; what runs is adopted; what runs in part is started.
+// Before a start, another generation is stopped, a running group is adopted, and a partly running group is started.
 func TestWhatIsFoundBeforeAStart(t *testing.T) {
 	w, gen := withGroup(t)
 	for _, c := range []struct {
@@ -324,7 +324,7 @@ func TestWhatIsFoundBeforeAStart(t *testing.T) {
 	w.want("tombstone a")
 }
 
-// An application's failure is said once.
+// An application's failure is reported once.
 func TestApplicationFailureIsSaidOnce(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
@@ -336,7 +336,7 @@ func TestApplicationFailureIsSaidOnce(t *testing.T) {
 	w.want()
 }
 
-// Of a grant counts what it lists, unless the instance is newer than what it rests on.
+// A grant's list applies unless the instance is newer than the entries that the grant is based on.
 func TestGrantThatIsOlderThanTheInstance(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
@@ -348,7 +348,7 @@ func TestGrantThatIsOlderThanTheInstance(t *testing.T) {
 	w.want("request-grant")
 	since, gen := w.s.Instance("a", "n1").Since, w.s.Instance("a", "n1").Generation
 	w.set(LocalGroup{Seen: SeenRunning})
-	w.grant.Applied, w.grant.Hold = since, nil // it rests on the very entry that gave the group away, and lacks it
+	w.grant.Applied, w.grant.Hold = since, nil // based on the very entry that assigned the group, yet omits it
 	w.want("stop a")
 	w.grant.Hold = []lease.Held{{Group: "a", Generation: gen, Releasing: true}}
 	w.want("stop a")
@@ -358,7 +358,7 @@ func TestGrantThatIsOlderThanTheInstance(t *testing.T) {
 	w.want("adopt a")
 }
 
-// A report of a promise waits for a look at the machine.
+// A tombstoned group is reported only after a probe.
 func TestPromiseIsReportedAfterALook(t *testing.T) {
 	w, gen := withGroup(t)
 	w.set(LocalGroup{Tombstone: gen})
@@ -376,7 +376,8 @@ func TestPromiseIsReportedAfterALook(t *testing.T) {
 	w.want("report a released", "disarm")
 }
 
-// The deadman is disarmed only when every group is known to be stopped and promised, or is UNMANAGED with nothing under way.
+// The deadman is disarmed only when every group is known to be stopped and tombstoned, or is UNMANAGED with no action
+// in progress.
 func TestDisarm(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
@@ -400,7 +401,7 @@ func TestDisarm(t *testing.T) {
 	w.want("probe b")
 }
 
-// The log hears that the deadman is disarmed only from this incarnation, and only while nothing is held.
+// Only the current incarnation commits Disarmed, and only while it holds nothing.
 func TestTellDisarmed(t *testing.T) {
 	w := newLocalWorld(t)
 	w.want() // it was never armed

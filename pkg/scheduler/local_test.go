@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// localWorld is a log, and one node's view of it.
+// localWorld is a log and one node's view of it.
 type localWorld struct {
 	t     *testing.T
 	s     *state.State
@@ -49,7 +49,7 @@ func (w *localWorld) acquire(node string) uint64 {
 	return w.s.Instance("a", node).Generation
 }
 
-// withGroup is a world in which n1 is to have group a, has its deadman armed and a grant.
+// withGroup returns a world in which n1 is assigned group a, has armed its deadman and has a grant.
 func withGroup(t *testing.T) (w *localWorld, generation uint64) {
 	t.Helper()
 	w = newLocalWorld(t)
@@ -59,13 +59,13 @@ func withGroup(t *testing.T) (w *localWorld, generation uint64) {
 	return w, generation
 }
 
-// report is n1's word on what became of group a.
+// report commits n1's report on group a.
 func (w *localWorld) report(generation uint64, outcome state.Outcome) {
 	w.t.Helper()
 	w.do(state.Command{Report: &state.Report{Node: "n1", Incarnation: 1, Group: "a", Generation: generation, Outcome: outcome}})
 }
 
-// release is the order to n1 to give up group a.
+// release orders n1 to release group a.
 func (w *localWorld) release(generation uint64) {
 	w.t.Helper()
 	w.do(state.Command{Release: &state.Release{Node: "n1", Incarnation: 1, Group: "a", Generation: generation, Cause: state.CauseMove, Reason: "test"}})
@@ -73,14 +73,14 @@ func (w *localWorld) release(generation uint64) {
 
 func (w *localWorld) armed() {
 	w.view.Armed, w.view.Arming = true, "x"
-	for contains(w.s.Nodes["n1"].OldArmings, w.view.Arming) { // a nonce is drawn once
+	for contains(w.s.Nodes["n1"].OldArmings, w.view.Arming) { // nonces are never reused
 		w.view.Arming += "x"
 	}
 	w.do(state.Command{Armed: &state.Armed{Arming: w.view.Arming, Fact: lease.Armed{Node: "n1", Incarnation: 1, Class: lease.Independent, Mode: lease.ModeReset,
 		Watchdog: time.Second, MaxAge: time.Second}}})
 }
 
-// granted gives the node a grant of what the log says now, requested under its arming.
+// granted gives the node a grant based on the current log, requested under its arming.
 func (w *localWorld) granted() {
 	w.grant = &lease.Grant{Node: "n1", Incarnation: 1, Term: 1, Applied: w.s.Index, Hold: w.s.Holds("n1", 1)}
 	w.view.GrantArming = w.view.Arming
@@ -176,7 +176,7 @@ func TestA1OldStateStartsNothing(t *testing.T) {
 		w.report(gen, state.OutcomeOnline)
 		w.grant = &lease.Grant{Node: "n1", Incarnation: 1, Term: 2, Applied: w.s.Index}
 		w.want("stop a")
-		w.grant.Applied = w.s.Index + 9 // not before this node has applied what the list rests on
+		w.grant.Applied = w.s.Index + 9 // not until this node has applied the entries behind the list
 		w.want()
 	})
 }
@@ -193,7 +193,7 @@ func TestA5GrantFromBeforeArming(t *testing.T) {
 	w.want("request-grant")
 }
 
-// A7: a promise is kept: a tombstoned generation never starts, and the report is repeated.
+// A7: a tombstoned generation never starts, and the report is repeated.
 func TestA7TombstonedGenerationNeverStarts(t *testing.T) {
 	w, gen := withGroup(t)
 	w.set(LocalGroup{Seen: SeenStopped, Tombstone: gen})
@@ -224,9 +224,9 @@ func TestA7SoftReleaseIsFinished(t *testing.T) {
 	w.want("report a released", "disarm")
 }
 
-// Attack B2: a grant that came by the repository volume has what runs stopped, though the node cannot apply what the grant's list rests
-// on, and starts nothing; the promise and its report follow, and the deadman is disarmed. A grant by the networks ends that, and a
-// release that has begun is finished.
+// Attack B2: a grant through the repository volume stops running groups and starts none, although the node cannot apply
+// the entries behind the grant's list. The tombstone and its report follow, and the deadman is disarmed. A grant over
+// the network ends this, but a release in progress is completed.
 func TestB2IsolatedHandsOver(t *testing.T) {
 	w := newLocalWorld(t)
 	gen := w.acquire("n1")
@@ -251,8 +251,8 @@ func TestB2IsolatedHandsOver(t *testing.T) {
 	w.want("stop a")
 }
 
-// What the log gave to the node just after the cut is known here only by the grant. It is promised and reported, once it is seen
-// stopped, and only by a daemon that knows all that an earlier one may have started.
+// A node learns of a group assigned just after it was cut off only from the grant. The group is tombstoned and reported
+// once it is seen stopped, and only by a daemon that knows everything that an earlier one may have started.
 func TestB2IsolatedGivesBackWhatItMissed(t *testing.T) {
 	w := newLocalWorld(t)
 	old := w.acquire("n1")
@@ -290,8 +290,9 @@ func TestB2IsolatedGivesBackWhatItMissed(t *testing.T) {
 	}
 }
 
-// What is given to the node after the grant by the volume is not given back: the next grant is asked for. (A node that was isolated and
-// then leads gives itself its groups before its first grant; it would release and acquire them as fast as the log takes it.)
+// A group assigned after the grant through the volume is not given back; the node requests the next grant instead. An
+// isolated node that becomes leader assigns itself groups before its first grant, and would otherwise release and
+// acquire them in a tight loop.
 func TestB2IsolationEndsWithWhatIsNewer(t *testing.T) {
 	w := newLocalWorld(t)
 	w.acquire("n1")
@@ -304,8 +305,9 @@ func TestB2IsolationEndsWithWhatIsNewer(t *testing.T) {
 	w.want("start a")
 }
 
-// What is UNMANAGED as far as the node knows runs on, though the leader may know that it is managed again and lists it for stopping; once
-// the node knows so too it hands it over as the rest, without having armed for it.
+// A group that the node believes to be UNMANAGED keeps running, even if the leader knows that it is managed again and
+// lists it for stopping. Once the node knows that too, it hands the group over like the rest, without having armed for
+// it.
 func TestB2IsolatedLeavesWhatIsUnmanaged(t *testing.T) {
 	w := newLocalWorld(t)
 	gen := w.acquire("n1")
@@ -314,7 +316,7 @@ func TestB2IsolatedLeavesWhatIsUnmanaged(t *testing.T) {
 	w.do(state.Command{UnmanageGroup: &state.UnmanageGroup{Group: "a"}})
 	w.view.Isolated = true
 	w.grant = &lease.Grant{Node: "n1", Incarnation: 1, Term: 2, Applied: w.s.Index + 10, Isolated: true, Hold: []lease.Held{{Group: "a", Generation: gen, Releasing: true}}}
-	w.view.CaughtUp = false // a daemon that was started again, and does not know what the one before has seen
+	w.view.CaughtUp = false // a restarted daemon, unaware of what its predecessor saw
 	w.set(LocalGroup{Seen: SeenRunning})
 	w.want()
 	w.set(LocalGroup{Seen: SeenStopped})
@@ -330,8 +332,9 @@ func TestB2IsolatedLeavesWhatIsUnmanaged(t *testing.T) {
 	w.want("stop a")
 }
 
-// A4: the state of a daemon that was started again may be older than what the one before has started: a group that it has not heard of runs
-// here, and the others prove by time that the node is reset. So what it sees stopped is no reason to disarm before it has caught up.
+// A4: a restarted daemon's state may predate a group that its predecessor started. That group runs here while the
+// others prove by time that the node is reset. So seeing everything stopped is no reason to disarm before the daemon
+// has caught up.
 func TestA4ADaemonStartedAgainDoesNotDisarmByAnOldState(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
@@ -354,11 +357,11 @@ func TestA4ADaemonStartedAgainDoesNotDisarmByAnOldState(t *testing.T) {
 	w.view.CaughtUp = true
 	w.want("probe c")
 	w.s = old
-	w.want("disarm") // by a process that never knew more, it is right
+	w.want("disarm") // correct for a process that never knew more
 }
 
-// The state of a daemon that was started again may be of long ago, by which what runs here was to be released, or had been: it runs at a newer
-// generation, and is stopped by nothing but a state that has caught up, or the end of the lease.
+// A restarted daemon may have a stale state in which a group was being released, or had been, while a newer generation
+// runs here. Only a state that has caught up, or the end of the lease, stops that group.
 func TestADaemonStartedAgainStopsNothingByAnOldState(t *testing.T) {
 	for _, released := range []bool{false, true} {
 		w, gen := withGroup(t)
@@ -383,7 +386,7 @@ func TestADaemonStartedAgainStopsNothingByAnOldState(t *testing.T) {
 	}
 }
 
-// A stop that fails at once, because an action of an earlier daemon still hangs, is not tried again without a pause.
+// A stop that fails at once, because an earlier daemon's action still hangs, is retried only after a pause.
 func TestAStopOfWhatWasPromisedIsPaced(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
@@ -393,7 +396,7 @@ func TestAStopOfWhatWasPromisedIsPaced(t *testing.T) {
 	w.want("stop a")
 }
 
-// What the log gave to the node just before it was cut off is not started, and is given back.
+// A group assigned to the node just before it was cut off is given back without being started.
 func TestB2IsolatedStartsNothing(t *testing.T) {
 	w := newLocalWorld(t)
 	gen := w.acquire("n1")
@@ -417,7 +420,7 @@ func TestEndedReleaseDoesNotStickToTheNextGeneration(t *testing.T) {
 	w.want()
 }
 
-// A8: what an older action may still do is not probed, and so not reported.
+// A8: while an older action may still be running, the group is neither probed nor reported.
 func TestA8NothingIsReportedBeforeItIsSeen(t *testing.T) {
 	w, gen := withGroup(t)
 	w.set(LocalGroup{})
@@ -428,7 +431,7 @@ func TestA8NothingIsReportedBeforeItIsSeen(t *testing.T) {
 	w.want("report a release-failed")
 }
 
-// A9: what hears that it is dead resets.
+// A9: a node that learns that it is dead resets.
 func TestA9DeadNodeResets(t *testing.T) {
 	t.Run("armed", func(t *testing.T) {
 		w := newLocalWorld(t)
@@ -470,9 +473,9 @@ func TestAdoptAfterAgentRestart(t *testing.T) {
 	w.want("adopt a")
 	w.set(LocalGroup{Seen: SeenRunning, Started: gen})
 	w.want()
-	w.set(LocalGroup{Seen: SeenStopped}) // it has ended meanwhile
+	w.set(LocalGroup{Seen: SeenStopped}) // it has stopped in the meantime
 	w.want("tombstone a")
-	w.set(LocalGroup{Seen: SeenStopped, Empty: true}) // there is nothing that could have ended
+	w.set(LocalGroup{Seen: SeenStopped, Empty: true}) // it has no resources that could have stopped
 	w.want("adopt a")
 }
 
@@ -506,15 +509,15 @@ func TestUnmanagedIsLeftAlone(t *testing.T) {
 	w.do(state.Command{Disarmed: &state.Disarmed{Node: "n1", Incarnation: 1, Arming: "x"}})
 	w.want()
 	w.do(state.Command{NodeServices: &state.NodeServices{Nodes: []string{"n1"}, Start: state.StartAuto}})
-	w.want("arm") // the order of acquisition holds for taking back, too
+	w.want("arm") // adoption follows the acquisition order too
 	w.armed()
 	w.want("request-grant")
 	w.granted()
 	w.want("adopt a")
 }
 
-// What was left running is no reason for a reset, though its node was silent for so long that it is dead for the cluster, and though the daemon
-// that was started again has seen what runs before it heard of that.
+// A group that was deliberately left running causes no reset, even if its node was silent long enough to be declared
+// dead, and the restarted daemon saw the group running before it learnt that.
 func TestWhatIsUnmanagedOutlivesADeath(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
@@ -526,18 +529,18 @@ func TestWhatIsUnmanagedOutlivesADeath(t *testing.T) {
 		w.set(LocalGroup{Seen: seen})
 		w.want("new-life")
 	}
-	w.view.Armed, w.view.Arming = true, "y" // by an old state, before it heard of any of this
+	w.view.Armed, w.view.Arming = true, "y" // on a stale state, before it learnt any of this
 	w.want("disarm")
 	w.view.Armed, w.view.Arming = false, ""
 	w.set(LocalGroup{Seen: SeenRunning})
-	w.view.Groups["b"] = LocalGroup{Seen: SeenRunning} // that one nobody left here
+	w.view.Groups["b"] = LocalGroup{Seen: SeenRunning} // this one was not left running deliberately
 	w.want("reset")
 	w.view.Groups["b"] = LocalGroup{Seen: SeenStopped}
-	w.set(LocalGroup{Seen: SeenRunning, Started: gen}) // this process still looks after it
+	w.set(LocalGroup{Seen: SeenRunning, Started: gen}) // this process still manages it
 	w.want("reset")
 	w.set(LocalGroup{Seen: SeenRunning})
 	w.do(state.Command{Proof: &state.Proof{Node: "n1", Incarnation: 1, Kind: state.ProofOperator}})
-	w.want("reset") // by that word it may run elsewhere
+	w.want("reset") // after that proof it may run elsewhere
 }
 
 func TestFailedReleaseIsReportedOnceAndTriedAgainWhenCleared(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// model is the state with its relations as indexes, made once per plan, and the plan as it grows.
+// model holds the state with its relations indexed, and the plan under construction. It is built once per plan.
 type model struct {
 	among []string // the groups of the operator's request (Admit)
 
@@ -27,11 +27,11 @@ type model struct {
 	sets    int     // number of different-nodes sets
 	setOf   [][]int // their members
 	dueNow  map[string]bool
-	old     bool   // a node's daemon does not know of retries
-	votes   *Votes // for explanations alone; nil: nobody has counted them
+	old     bool   // some node's daemon does not support retries
+	votes   *Votes // for explanations only; nil if not counted
 }
 
-// node is a member, and what the plan has put on it.
+// node is a member with the load that the plan has put on it.
 type node struct {
 	name   string
 	st     *state.Node
@@ -42,10 +42,10 @@ type node struct {
 	actual int   // weights that are held now
 	spread int   // groups with startup OUDP, as planned
 	inSet  []int // by different-nodes set: the group that has the node, as planned; -1 for none
-	evac   bool  // it must be emptied, because it will give up its lease
+	evac   bool  // must be evacuated, because it will give up its lease
 }
 
-// status is how an exclusive group stands.
+// status is the condition of an exclusive group.
 type status int
 
 const (
@@ -55,7 +55,7 @@ const (
 	releasing
 	stuck     // its release has failed
 	unknown   // held on a silent node, or by a boot whose end is not proven
-	unmanaged // outside the cluster's care (its holder may be proven dead)
+	unmanaged // not managed by the cluster (its holder may be proven dead)
 )
 
 type group struct {
@@ -64,40 +64,40 @@ type group struct {
 	list   []int // node indexes in the group's order
 	nets   []string
 	status status
-	holder int // node index, -1
+	holder int // node index, or -1
 	inst   *state.Instance
-	insts  []*state.Instance // concurrent groups: by place in the list
+	insts  []*state.Instance // for concurrent groups, by position in the list
 
 	parents, children        []int // parent/child
-	targets, sources         []int // start-after: what I wait for, who waits for me
-	stopTargets, stopSources []int // stop-after: what must be offline before I stop, what stops after me
+	targets, sources         []int // start-after: groups that this one waits for, and that wait for it
+	stopTargets, stopSources []int // stop-after: groups that stop before this one, and after it
 	index, unit              int
 	member                   []membership
 	priority, depth          int // priority raised to that of dependants; longest chain of parents and targets above
 
-	target  int    // where the plan wants it, -1
+	target  int    // the planned node, or -1
 	why     string // why there
 	dynamic bool   // chosen there by dynamic node priority
 	wait    string // why it is not placed
 	leave   leaving
-	leaves  []leaving // concurrent groups: by place in the list
-	retries bool      // no node could take it, and it is tried again by itself
+	leaves  []leaving // for concurrent groups, by position in the list
+	retries bool      // no node could take it, and it is retried automatically
 	blocked bool      // waits for a parent or a start-after target that nobody brings online
 }
 
 type membership struct{ set, tier int }
 
-// leaving is a decision to release, before its order among others is known.
+// leaving is a decision to release that has not been ordered relative to others yet.
 type leaving struct {
 	cause     state.Cause
-	to        int // node index, -1
+	to        int // node index, or -1
 	dueTo     state.DueTo
 	why       string
-	voluntary bool // may be put off for ever
+	voluntary bool // may be postponed indefinitely
 	timer     string
 }
 
-// unit is what is placed as one: a group, or a same-node set. lead is its most important group.
+// unit is a group or a same-node set, which is placed as a whole. lead is its most important group.
 type unit struct {
 	groups []int
 	lead   int
@@ -191,7 +191,7 @@ next:
 	return out
 }
 
-// locate finds where the group stands.
+// locate finds the group's status and holder.
 func (m *model) locate(g *group) {
 	if g.def.Concurrent() {
 		g.insts = make([]*state.Instance, len(g.list))
@@ -216,7 +216,7 @@ func (m *model) locate(g *group) {
 			m.nodes[k].actual += g.def.Weight
 		}
 		if s == free || g.holder >= 0 && (s < g.status || s == g.status && k > g.holder) {
-			continue // only after a forced configuration are there several: the worst counts
+			continue // several only after a forced configuration; the worst counts
 		}
 		g.status, g.holder, g.inst = s, k, i
 	}
@@ -294,7 +294,8 @@ func (m *model) link(first, second string, f func(int, int)) {
 	}
 }
 
-// sameNode makes one unit of a set; its lead has the highest priority, then comes first in the definition.
+// sameNode turns a set into one unit. Its lead is the member with the highest priority, with ties broken by definition
+// order.
 func (m *model) sameNode(names []string) {
 	var u unit
 	for _, name := range names {
@@ -318,9 +319,9 @@ func (m *model) sameNode(names []string) {
 	m.units = append(m.units, u)
 }
 
-// rank raises a group's priority to that of what depends on it, and counts the depth of what it depends on.
+// rank raises each group's priority to that of its dependants, and computes the depth of its dependencies.
 func (m *model) rank() {
-	for pass := 0; pass < len(m.groups); pass++ { // a chain is at most that long; a cycle is refused before
+	for pass := 0; pass < len(m.groups); pass++ { // no chain is longer, and cycles are refused earlier
 		changed := false
 		for i := range m.groups {
 			g := &m.groups[i]
@@ -342,8 +343,9 @@ func (m *model) rank() {
 	}
 }
 
-// sortUnits puts the most important first: by priority, then what others depend on, then, for the startup by distribution,
-// the shorter list, then the definition's order. Inside a different-nodes set the higher tier comes first.
+// sortUnits puts the most important units first. It sorts by priority, then dependencies before dependants, then (for
+// startup by distribution) by shorter node list, then by definition order. Within a different-nodes set the higher tier
+// comes first.
 func (m *model) sortUnits() {
 	m.order = make([]int, len(m.units))
 	for i := range m.order {
@@ -384,7 +386,7 @@ func compare(x, y *group) int {
 	return cmp.Compare(x.def.Name, y.def.Name)
 }
 
-// sortTiers permutes the units that have a member in the set among their own places.
+// sortTiers reorders the units that have a member in the set, using only the positions that they already occupy.
 func (m *model) sortTiers(set int, placeOf []int) {
 	var places []int
 	for _, i := range m.setOf[set] {
@@ -439,7 +441,7 @@ func (m *model) note(g *group, sentence string) {
 	m.res.Notes = append(m.res.Notes, Note{Group: g.def.Name, Sentence: sentence})
 }
 
-// isOnline reports whether the group serves: dependants may run.
+// isOnline reports whether the group is in service, so that its dependants may run.
 func (m *model) isOnline(g *group) bool {
 	if !g.def.Concurrent() {
 		return g.status == online || g.status == unmanaged && g.inst.Held && m.nodes[g.holder].st.Alive()
@@ -452,8 +454,8 @@ func (m *model) isOnline(g *group) bool {
 	return false
 }
 
-// runs reports whether the instance of a concurrent group runs: held by the boot that its node is in now. One that is shown
-// UNMANAGED after its node has died or booted is nothing to stand on.
+// runs reports whether the instance of a concurrent group is running, held by its node's current boot. An instance
+// shown as UNMANAGED after its node died or rebooted cannot support dependants.
 func (m *model) runs(g *group, r int, i *state.Instance) bool {
 	if i == nil || !i.Held || i.State != state.Online && i.State != state.Unmanaged {
 		return false
@@ -462,7 +464,7 @@ func (m *model) runs(g *group, r int, i *state.Instance) bool {
 	return st.Alive() && i.Incarnation == st.Incarnation
 }
 
-// serves reports whether the group is online and goes on to be: what depends on it may start.
+// serves reports whether the group is online and will stay so, so that its dependants may start.
 func (m *model) serves(g *group) bool {
 	if !g.def.Concurrent() {
 		return m.isOnline(g) && g.leave.cause == ""
@@ -475,7 +477,7 @@ func (m *model) serves(g *group) bool {
 	return false
 }
 
-// isUnknown reports whether it cannot be said whether the group serves.
+// isUnknown reports whether it is unknown if the group is in service.
 func (m *model) isUnknown(g *group) bool {
 	if !g.def.Concurrent() {
 		return g.status == unknown || g.status == unmanaged && g.inst.Held && !m.nodes[g.holder].st.Alive()
@@ -491,7 +493,7 @@ func (m *model) isUnknown(g *group) bool {
 	return false
 }
 
-// isActive reports whether the group runs, starts or stops somewhere where the cluster can still order it.
+// isActive reports whether the group is running, starting or stopping on a node that the cluster can still control.
 func (m *model) isActive(g *group) bool {
 	if !g.def.Concurrent() {
 		return g.status == acquiring || g.status == online || g.status == releasing

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// bar is why a node cannot take a group. Kept as a number until somebody wants the sentence.
+// bar is the reason why a node cannot take a group. It stays a number until the sentence is needed.
 type bar int
 
 const (
@@ -32,7 +32,7 @@ const (
 	barHere
 )
 
-// nodeBar is why the node can take nothing at all.
+// nodeBar returns why the node can take no group at all.
 func nodeBar(n *state.Node) bar {
 	switch {
 	case n.Incarnation == 0:
@@ -51,7 +51,7 @@ func nodeBar(n *state.Node) bar {
 	return barNone
 }
 
-// obstacle is a bar with what its sentence needs.
+// obstacle is a bar with the details for its sentence.
 type obstacle struct {
 	bar   bar
 	other string // a network, or a group
@@ -99,7 +99,7 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 	return n.name + " can take it"
 }
 
-// failure is why the group failed on the node in the present recovery chain, as the end of a sentence.
+// failure returns why the group failed on the node in the current recovery chain, as the end of a sentence.
 func failure(g *group, node string) string {
 	why := causeOn(g, node)
 	if why == "" {
@@ -113,7 +113,7 @@ func failure(g *group, node string) string {
 	return " (" + shorten.Middle(why, max(360/len(causes), 120)) + ")"
 }
 
-// causeOn is the node's own report of why the group failed there.
+// causeOn returns the node's own report of why the group failed there.
 func causeOn(g *group, node string) string {
 	if mk := g.st.Marks[node]; mk != nil && mk.Kind == state.MarkApplication {
 		return mk.Sentence
@@ -124,18 +124,18 @@ func causeOn(g *group, node string) string {
 	return ""
 }
 
-// situation is what a placement is for: it decides which bars count.
+// situation is the purpose of a placement, which decides which bars apply.
 type situation struct {
 	startup  bool // automatic starts only
-	fallback bool // marked nodes never; nobody is displaced
-	request  bool // the operator wants it: marks count less
+	fallback bool // never use marked nodes or displace a group
+	request  bool // the operator requested it, so marks count less
 	retry    bool // no node could take it before: likewise
 	displace bool // lower tiers may be displaced
-	leaving  int  // a node that it must leave; -1
+	leaving  int  // a node that it must leave, or -1
 }
 
-// obstacle says why the unit's wanted members cannot go to the node as things are planned. Marks are not looked at: see usable.
-// The members are looked at one by one, so that the sentence can name the group.
+// obstacle says why the unit's wanted members cannot go to the node under the current plan. It ignores marks; see
+// marked. It checks the members one by one, so that the sentence can name the group.
 func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 	n := &m.nodes[k]
 	first := &m.groups[members[0]]
@@ -167,7 +167,7 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 		if by := m.excludedBy(g, n, s.displace); by >= 0 {
 			return obstacle{bar: barExclusion, other: m.groups[by].def.Name}, g
 		}
-		for _, mb := range g.member { // what it displaces makes room
+		for _, mb := range g.member { // displaced groups make room
 			if o := n.inSet[mb.set]; o >= 0 && o != i && m.plannedOn(&m.groups[o], k) {
 				weight -= m.groups[o].def.Weight
 			}
@@ -186,8 +186,8 @@ func inList(g *group, k int) bool {
 	return slices.Contains(g.list, k)
 }
 
-// excludedBy finds a group on the node with which g must not share it; -1 for none. With displace, groups of a lower tier that
-// may be moved are no hindrance.
+// excludedBy finds a group on the node that g must not share it with, or returns -1. If displace is set, movable groups
+// of a lower tier are ignored.
 func (m *model) excludedBy(g *group, n *node, displace bool) int {
 	for _, mb := range g.member {
 		o := n.inSet[mb.set]
@@ -195,7 +195,7 @@ func (m *model) excludedBy(g *group, n *node, displace bool) int {
 			continue
 		}
 		if other := &m.groups[o]; other.status == free && g.status == free && m.standsOn(other, g) {
-			continue // it is only planned, and waits for g: it must not keep g from starting
+			continue // only planned, and waiting for g, so it must not block g
 		}
 		if displace && m.rankIn(&m.groups[o], mb.set, 0) < mb.tier && m.canEvict(&m.groups[o], g) {
 			continue
@@ -205,8 +205,8 @@ func (m *model) excludedBy(g *group, n *node, displace bool) int {
 	return -1
 }
 
-// canEvict reports whether low, with its same-node set, may be released for the sake of high: none of them is to be left alone,
-// and high does not stand on any of them.
+// canEvict reports whether low, with its same-node set, may be released to make room for high. The cluster must be
+// allowed to touch all of them, and high must depend on none.
 func (m *model) canEvict(low, high *group) bool {
 	for _, i := range m.units[low.unit].groups {
 		if o := &m.groups[i]; o.status != free && !m.movable(o) || m.standsOn(high, o) {
@@ -254,7 +254,8 @@ func (m *model) ready(g *group) bool {
 	return true
 }
 
-// rankIn is the tier that a group must be beaten by: its own, or that of a child that would go down with it.
+// rankIn returns the tier that must be exceeded to displace a group: its own, or that of a child that would stop with
+// it.
 func (m *model) rankIn(g *group, set, depth int) int {
 	tier := m.tierIn(g, set)
 	if depth > maxDepth {

@@ -25,10 +25,10 @@ func (m *model) place() {
 	}
 }
 
-// parts of a unit, by how its groups stand. Each holds indexes of groups, the most important first.
+// parts splits a unit by the status of its groups. Each list holds group indexes, the most important first.
 type parts struct {
 	wanted  []int // free, and to be placed
-	staying []int // held where the cluster can order them, and not leaving
+	staying []int // held on a controllable node, and not leaving
 	leaving []int // likewise, and must leave
 	pinned  []int // held, and the cluster cannot or must not touch them
 	moving  bool  // something is being released
@@ -79,13 +79,13 @@ func join(list, one []int) []int {
 	return append(list, one...)
 }
 
-// wants reports whether a free group is to be placed at all, and notes why not.
+// wants reports whether a free group should be placed at all, and records the reason if not.
 func (m *model) wants(g *group) bool {
 	g.wait = notWanted(g)
 	return g.wait == "" && !m.isBlocked(g)
 }
 
-// notWanted says why a free group is not to start at all; empty if it is.
+// notWanted returns why a free group should not start at all, or "" if it should.
 func notWanted(g *group) string {
 	switch {
 	case g.st.Offline:
@@ -100,7 +100,7 @@ func notWanted(g *group) string {
 	return ""
 }
 
-// isBlocked reports whether what the group waits for is not online and not about to be.
+// isBlocked reports whether a dependency of the group is neither online nor about to be.
 func (m *model) isBlocked(g *group) bool {
 	for kind, list := range [2][]int{g.parents, g.targets} {
 		word := [2]string{"its parent ", "the group after which it starts, "}[kind]
@@ -151,7 +151,7 @@ func (m *model) placeUnit(at int) []int {
 	return nil
 }
 
-// followPinned puts the free members of a set where one that cannot be moved stands.
+// followPinned places the free members of a set on the node of a member that cannot be moved.
 func (m *model) followPinned(p parts) {
 	at := m.groups[p.pinned[0]].holder
 	for _, i := range p.wanted {
@@ -164,7 +164,7 @@ func (m *model) followPinned(p parts) {
 	}
 }
 
-// placeFree plans a unit of which nothing is held.
+// placeFree plans a unit that has no held member.
 func (m *model) placeFree(wanted []int) []int {
 	lead := &m.groups[wanted[0]]
 	if wait := m.settling(lead); wait != "" {
@@ -172,7 +172,7 @@ func (m *model) placeFree(wanted []int) []int {
 		return nil
 	}
 	c := m.choose(wanted, m.purpose(wanted, lead), -1)
-	if c.node < 0 && len(wanted) > 1 && m.tried(wanted) { // no node can take all: the most important decides
+	if c.node < 0 && len(wanted) > 1 && m.tried(wanted) { // no node can take all, so the most important decides
 		in := m.purpose(wanted[:1], lead)
 		in.alone = true
 		c = m.choose(wanted[:1], in, -1)
@@ -199,7 +199,7 @@ func (m *model) placeFree(wanted []int) []int {
 	return m.displace(c)
 }
 
-// waitsToDisplace puts off a placement that would stop something that runs, while the members could not start yet.
+// waitsToDisplace postpones a placement that would stop a running group while the members cannot start yet.
 func (m *model) waitsToDisplace(wanted []int, c choice) bool {
 	runs := false
 	for _, i := range c.members {
@@ -237,7 +237,7 @@ func (m *model) tried(members []int) bool {
 	return false
 }
 
-// settling says that an OFAN group waits for a better node; empty if not.
+// settling returns the note that an OFAN group waits for a better node, or "" if it does not.
 func (m *model) settling(g *group) string {
 	until := g.st.SettleUntil
 	if g.st.Phase != state.PhaseStart || g.def.Startup != cluster.OnlineOnFirstAvailable || until.IsZero() || !m.now.Before(until) ||
@@ -256,7 +256,7 @@ func (m *model) settling(g *group) string {
 	return "it waits (settling time) until " + until.UTC().Format(time.RFC3339) + ", because a better node may still join"
 }
 
-// settle books a group on a node.
+// settle assigns a group to a node in the plan.
 func (m *model) settle(g *group, k int, why string) {
 	g.target, g.why = k, why
 	m.reserve(g, k)
@@ -286,8 +286,8 @@ func (m *model) unreserve(g *group, k int) {
 	}
 }
 
-// occupy books what stays where it is. What is being released, or must leave, does not count for what is planned; it does for
-// what may start now (see mayStart).
+// occupy accounts for the groups that stay where they are. Groups that are being released or must leave do not count
+// for placement, but do count for what may start now (see startsAfter).
 func (m *model) occupy() {
 	for i := range m.groups {
 		g := &m.groups[i]
@@ -305,7 +305,7 @@ func (m *model) occupy() {
 	}
 }
 
-// choice is what choose found: node -1 if none, and why (or why not).
+// choice is the result of choose: the node (-1 if none) and the reason.
 type choice struct {
 	node    int
 	why     string
@@ -313,7 +313,7 @@ type choice struct {
 	dynamic bool // by dynamic node priority
 }
 
-// purpose says for what, and with which policy, a free unit is placed.
+// purpose returns the intent and policy with which a free unit is placed.
 func (m *model) purpose(wanted []int, lead *group) intent {
 	in := intent{phase: lead.st.Phase, startup: lead.def.Startup, fallover: lead.def.Fallover, lead: lead, displace: !lead.retries, retry: lead.retries}
 	if in.phase == state.PhaseError { // as after clear
@@ -334,7 +334,7 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 			in.phase = state.PhaseRecover
 		}
 	}
-	for _, i := range wanted { // the operator wants one of a set: all start, wherever they can
+	for _, i := range wanted { // the operator requested one member, so all start wherever they can
 		if m.groups[i].st.Phase == state.PhaseRequest && !m.tried(wanted) {
 			in.phase = state.PhaseRequest
 		}
@@ -343,7 +343,7 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 		switch lead.st.Intent.Cause {
 		case state.CauseStopMove, state.CauseMove, state.CauseEvacuate, state.CauseDisplaced, state.CauseParent, state.CauseSameNode,
 			state.CauseDependency, state.CauseFallback:
-			in.fallover = cluster.FalloverToNextPriority // it was released in order, to run elsewhere
+			in.fallover = cluster.FalloverToNextPriority // it was released cleanly in order to move
 		}
 	}
 	return in
@@ -356,19 +356,20 @@ type intent struct {
 	fallover cluster.Fallover
 	lead     *group
 	override string // the operator's placement
-	to, from string // where its release meant it to go
+	to, from string // the move intended by its release
 	displace bool
-	retry    bool // nobody could take it before: marks count less, and no group is disturbed
-	alone    bool // the most important of a set, because no node can take all
-	calm     bool // only where it fits without harm to anybody, and no marked node
+	retry    bool // no node could take it before; marks count less, and no group is disturbed
+	alone    bool // only the most important member, because no node can take all
+	calm     bool // only unmarked nodes where it disturbs no other group
 }
 
-// byMeasure reports whether dynamic node priority chooses.
+// byMeasure reports whether dynamic node priority chooses the node.
 func (in *intent) byMeasure(s situation) bool {
 	return in.fallover == cluster.FalloverUsingDNP && !s.startup && !s.request
 }
 
-// wasDynamic reports whether dynamic node priority chose the node for which the group was released, or where it comes back to.
+// wasDynamic reports whether dynamic node priority chose the node that the group was released for, or that it returns
+// to.
 func (in *intent) wasDynamic() bool {
 	to := in.lead.st.Intent
 	if in.fallover != cluster.FalloverUsingDNP || to == nil {
@@ -383,7 +384,7 @@ func (in *intent) wasDynamic() bool {
 	return true
 }
 
-// choose finds the node for the members, which must all go to one; leaving is a node that they must not take, or -1.
+// choose finds one node for all the members. leaving is a node that they must not use, or -1.
 func (m *model) choose(members []int, in intent, leaving int) choice {
 	s := situation{leaving: leaving, displace: in.displace, retry: in.retry}
 	for _, first := range [2]string{in.override, in.to} {
@@ -434,8 +435,8 @@ func (m *model) candidates(in *intent, s *situation) (list []int, none string) {
 	return g.list, ""
 }
 
-// pick takes the first candidate without harm; else the one where the lowest tier is displaced; and only then one where the
-// group has failed before, if that is long ago or the operator wants it.
+// pick prefers the first candidate where no group is displaced, then the one where the lowest tier is displaced. It
+// picks a node where the group has failed only as a last resort, if the failure is old or the operator requested it.
 func (m *model) pick(members, candidates []int, in intent, s situation) choice {
 	for _, worst := range [2]marking{unmarked, markedOld} {
 		best, bestTier := -1, 0
@@ -468,7 +469,7 @@ func (m *model) pick(members, candidates []int, in intent, s situation) choice {
 	return m.nobody(members, candidates, in, s)
 }
 
-// marking is how a node stands to groups that have failed there.
+// marking classifies a node by the groups' earlier failures on it.
 type marking int
 
 const (
@@ -477,8 +478,8 @@ const (
 	marked
 )
 
-// marked finds the worst mark of the members on the node. In the middle of a same-node set's recovery chain the whole set counts,
-// and a failed acquisition as well: it would only go round in circles. alone asks for the members by themselves.
+// marked finds the members' worst mark on the node. During a same-node set's recovery chain, the whole set and failed
+// acquisitions count too, or the set would go round in circles. If alone is set, only the members count.
 func (m *model) marked(members []int, k int, alone bool) marking {
 	worst := unmarked
 	window := m.window()
@@ -507,8 +508,8 @@ func (m *model) marked(members []int, k int, alone bool) marking {
 	return worst
 }
 
-// anyMark reports whether one of the members, or of their same-node set, has failed on the node at all: it is no target of a
-// voluntary move then.
+// anyMark reports whether any member, or any group of their same-node set, has failed on the node. Such a node is never
+// the target of a voluntary move.
 func (m *model) anyMark(members []int, k int) bool {
 	for _, i := range m.units[m.groups[members[0]].unit].groups {
 		st := m.groups[i].st
@@ -523,7 +524,8 @@ func contains(list []string, s string) bool {
 	return slices.Contains(list, s)
 }
 
-// displacedTier is the highest tier among the groups that must leave the node if the members come; -1 if none must.
+// displacedTier returns the highest tier among the groups that the members would displace from the node, or -1 if there
+// are none.
 func (m *model) displacedTier(members []int, k int) int {
 	tier := -1
 	for _, i := range members {
@@ -555,7 +557,7 @@ func (m *model) whyHere(k int, in intent, s situation) string {
 	return n + " is the next available node"
 }
 
-// nobody says why no candidate can take the members, node by node.
+// nobody explains, node by node, why no candidate can take the members.
 func (m *model) nobody(members, candidates []int, in intent, s situation) choice {
 	c := choice{node: -1}
 	var why []string
@@ -590,7 +592,7 @@ func (m *model) nobody(members, candidates []int, in intent, s situation) choice
 	return c
 }
 
-// wakeForMarks plans again when the node's marks are older than the failure window.
+// wakeForMarks schedules a new plan for when the node's marks become older than the failure window.
 func (m *model) wakeForMarks(members []int, k int) {
 	var until time.Time
 	for _, i := range members {
@@ -605,7 +607,7 @@ func (m *model) wakeForMarks(members []int, k int) {
 	}
 }
 
-// window is how long an application's failure keeps a node from being taken.
+// window returns how long a node is avoided after an application fails there.
 func (m *model) window() time.Duration {
 	if w := m.def.Settings.FailureWindow; w > 0 {
 		return w
@@ -622,7 +624,7 @@ func (m *model) markedMember(members []int, k int) *group {
 	return &m.groups[members[0]]
 }
 
-// displace lets the groups of lower tiers leave the chosen node, and returns their units.
+// displace evicts the groups of lower tiers from the chosen node, and returns their units.
 func (m *model) displace(c choice) []int {
 	var units []int
 	for _, i := range c.members {
@@ -646,7 +648,7 @@ func (m *model) plannedOn(g *group, k int) bool {
 	return g.target == k || g.target < 0 && g.holder == k && (g.status == online || g.status == acquiring) && g.leave.cause == ""
 }
 
-// evict takes a group off a node for the sake of another.
+// evict takes a group off a node to make room for another.
 func (m *model) evict(low *group, k int, high *group) {
 	for _, i := range m.units[low.unit].groups {
 		o := &m.groups[i]
@@ -676,7 +678,7 @@ func (m *model) byMeasure(g *group) []int {
 	return list
 }
 
-// measure is what the group's policy sees of a node, made so that more is better.
+// measure returns the node's metric under the group's policy, signed so that higher is better.
 func (m *model) measure(g *group, k int) (float64, bool) {
 	ms := m.nodes[k].st.Measures
 	get := func(v *float64, sign float64) (float64, bool) {

@@ -12,9 +12,9 @@ type Op string
 const (
 	OpAcquire Op = "acquire" // start the group on the node
 	OpRelease Op = "release" // stop it there
-	OpGiveUp  Op = "give-up" // nobody can take it after a failure: ERROR on the node
+	OpGiveUp  Op = "give-up" // no node can take it after a failure: ERROR on the node
 	OpReset   Op = "reset"   // the node gives up its lease, because a group could not be released there
-	OpTimer   Op = "timer"   // a fallback timer has fired and everything due to it is under way
+	OpTimer   Op = "timer"   // a fallback timer has fired and all its moves are under way
 )
 
 // A Decision is one step that can be committed now. Decisions of one plan are in the order in which they are to be proposed.
@@ -23,24 +23,24 @@ type Decision struct {
 	Group       string `json:"group,omitempty"`
 	Node        string `json:"node,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"`
-	// Generation is what an acquire is based on, and what a release ends.
+	// Generation is the generation that an acquire is based on, or that a release ends.
 	Generation uint64      `json:"generation,omitempty"`
 	Cause      state.Cause `json:"cause,omitempty"`
-	To         string      `json:"to,omitempty"` // of a release: where the group is meant to start next
+	To         string      `json:"to,omitempty"` // for a release, where the group should start next
 	DueTo      state.DueTo `json:"due_to,omitempty"`
 	ForNetwork bool        `json:"for_network,omitempty"`
-	// Retry is when a group that is given up is tried again.
+	// Retry says when a group that is given up is retried.
 	Retry   *state.Retry `json:"retry,omitempty"`
 	Dynamic bool         `json:"dynamic,omitempty"` // the node was chosen by dynamic node priority
 	Timer   string       `json:"timer,omitempty"`
 	Due     time.Time    `json:"due,omitzero"`
 	// Reason is one sentence without a full stop.
 	Reason string `json:"reason"`
-	// Requires are the facts in the log on which the decision stands, for the reader.
+	// Requires lists the facts in the log that the decision is based on, for display.
 	Requires []string `json:"requires,omitempty"`
 }
 
-// Command is the decision as a command for the log. The proposer adds ID, At and By.
+// Command returns the decision as a command for the log. The proposer adds ID, At and By.
 func (d Decision) Command() state.Command {
 	switch d.Op {
 	case OpAcquire:
@@ -71,12 +71,12 @@ type Note struct {
 type Result struct {
 	Decisions []Decision
 	Notes     []Note
-	// Next is when a timer will change the plan of this same state; zero: never.
+	// Next is when a timer will change the plan for this same state, or zero if never.
 	Next time.Time
 }
 
-// Plan says what to do next in the state. The decisions can all be committed now; what must wait for them is planned when
-// their effects are in the state.
+// Plan returns the next steps for the state. All its decisions can be committed now. Steps that depend on them are
+// planned once their effects are in the state.
 func Plan(v *state.State, now time.Time) Result {
 	if v == nil || v.Definition == nil {
 		return Result{}
@@ -86,16 +86,16 @@ func Plan(v *state.State, now time.Time) Result {
 	return m.res
 }
 
-// decide is the plan, step by step.
+// decide builds the plan, step by step.
 func (m *model) decide() {
-	m.mustLeave()  // what has to stop where it is, wherever it may go
-	m.occupy()     // who stays where: nodes' loads and exclusions
+	m.mustLeave()  // groups that must stop, wherever they go next
+	m.occupy()     // loads and exclusions from groups that stay
 	m.place()      // a node for each group that needs or wants one
-	m.swaps()      // who can fall back only by changing places
-	m.together()   // what must stop because something else stops
+	m.swaps()      // groups that can fall back only by swapping nodes
+	m.together()   // groups that must stop because another stops
 	m.releases()   // dependants first
-	m.acquires()   // what dependants need first
-	m.giveUps()    // failures that nobody can take
+	m.acquires()   // dependencies first
+	m.giveUps()    // failed groups that no node can take
 	m.resets()     // nodes that must give up their lease
 	m.timersFire() // delayed fallbacks that are under way
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// planWorld is a log for tests of the planner alone: what the scenarios cannot reach, because their nodes obey at once.
+// planWorld is a log for testing the planner alone, in states that the scenarios cannot reach because their nodes obey
+// at once.
 type planWorld struct {
 	t     *testing.T
 	s     *state.State
@@ -96,7 +97,7 @@ func (w *planWorld) want(want ...string) {
 	}
 }
 
-// What is being released is not released once more, on one node of a concurrent group either.
+// An instance that is being released is not released again, even in a concurrent group.
 func TestOneReleaseForEachInstance(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{concurrent("c"), {Name: "a"}}})
 	for _, n := range []string{"n1", "n2", "n3"} {
@@ -119,8 +120,8 @@ func TestOneReleaseForEachInstance(t *testing.T) {
 	w.want()
 }
 
-// A node gives up its lease only when nothing on it can still be ordered: no instance of any kind of group that is being
-// released, started, or that runs.
+// A node gives up its lease only when it has no controllable instance left, of any kind of group, that is running,
+// starting or being released.
 func TestResetWaitsForAllThatCanStillLeave(t *testing.T) {
 	reset := concurrent("c")
 	reset.OnReleaseFailure = cluster.OnReleaseFailureReset
@@ -147,10 +148,10 @@ func TestResetWaitsForAllThatCanStillLeave(t *testing.T) {
 		t.Fatalf("%+v", d)
 	}
 	w.do(p.Decisions[0].Command())
-	w.want() // it is said once
+	w.want() // it is decided only once
 }
 
-// A node on which a group is being acquired is not empty either, and a group that failed elsewhere is nothing to it.
+// A node that is acquiring a group is not empty, and a group that failed elsewhere does not affect it.
 func TestResetWaitsForAnAcquisition(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1"}}, concurrent("d"),
 		{Name: "r", Nodes: []string{"n1"}, Startup: cluster.OnlineOnFirstAvailable, Fallover: cluster.FalloverToNextPriority, Fallback: cluster.NeverFallback,
@@ -167,10 +168,11 @@ func TestResetWaitsForAnAcquisition(t *testing.T) {
 	w.report("a", "n1", state.OutcomeReleased)
 	w.want("release d n1")
 	w.do(state.Command{SuspendGroup: &state.SuspendGroup{Group: "d"}})
-	w.want("reset n1") // what the cluster must not touch does not keep it
+	w.want("reset n1") // a group that the cluster must not touch does not delay the reset
 }
 
-// A node where nobody is displaced comes before one where a group of a lower tier would be, wherever the definition has that group.
+// A node where no group is displaced is preferred to one where a lower-tier group would be, regardless of definition
+// order.
 func TestNobodyIsDisplacedWhereThereIsAnotherNode(t *testing.T) {
 	for _, names := range [][]string{{"low", "high"}, {"high", "low"}, {"x", "low", "high"}} {
 		d := &cluster.Definition{Dependencies: []cluster.Dependency{{DifferentNodes: &cluster.DifferentNodes{High: []string{"high"}, Low: []string{"low"}}}}}
@@ -186,7 +188,7 @@ func TestNobodyIsDisplacedWhereThereIsAnotherNode(t *testing.T) {
 	}
 }
 
-// After a forced configuration the nodes report one by one what they do not hold.
+// After a forced configuration, the nodes report one by one which groups they do not hold.
 func TestNothingStartsBesideAGroupThatOtherNodesMayHoldToo(t *testing.T) {
 	for _, nodes := range [][2]string{{"n1", "n2"}, {"n2", "n1"}} {
 		w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
@@ -199,7 +201,7 @@ func TestNothingStartsBesideAGroupThatOtherNodesMayHoldToo(t *testing.T) {
 	}
 }
 
-// Of several nodes where somebody would be displaced the one with the lowest tier is taken.
+// If every node would displace a group, the node with the lowest tier is chosen.
 func TestTheLowestTierIsDisplaced(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "mid", Nodes: []string{"n1", "n2"}}, {Name: "low", Nodes: []string{"n1", "n2"}}, {Name: "high", Nodes: []string{"n1", "n2"}}},
@@ -209,7 +211,7 @@ func TestTheLowestTierIsDisplaced(t *testing.T) {
 	w.want("release low n2")
 }
 
-// A group whose release has failed is not displaced: no higher group is placed where it would wait for it.
+// A group whose release has failed is not displaced, so no higher group is placed where it would wait for it.
 func TestWhatCannotBeOrderedIsNotDisplaced(t *testing.T) {
 	def := func() *cluster.Definition {
 		return &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "high", Nodes: []string{"n1"}}, {Name: "low"}},
@@ -248,13 +250,13 @@ func TestWhatCannotBeOrderedIsNotDisplaced(t *testing.T) {
 	w := newPlanWorld(t, def())
 	w.online("low", "n1")
 	w.want("release low n1")
-	w.releasing("low", "n1") // it is on its way: the higher is planned there, and waits
+	w.releasing("low", "n1") // it is leaving, so the higher group is planned there and waits
 	w.want()
 	w.report("low", "n1", state.OutcomeReleased)
 	w.want("acquire high n1", "acquire low n2")
 }
 
-// What is only planned gives way like what runs, and starts nowhere until it has another node.
+// A group that is only planned gives way like a running one, and does not start until it has another node.
 func TestPlannedGroupGivesWay(t *testing.T) {
 	for _, lows := range [][]string{{"n1"}, {"n1", "n3"}} {
 		w := newPlanWorld(t, &cluster.Definition{
@@ -280,7 +282,7 @@ func TestPlannedGroupGivesWay(t *testing.T) {
 	}
 }
 
-// The answer to a request leaves the plan as it was: what is taken off a node to look is put back.
+// Answering a request leaves the plan unchanged: groups taken off a node for the check are put back.
 func TestAdmitPlaceLeavesNoTrace(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1", Capacity: 10}, {Name: "n2", Capacity: 10}, {Name: "n3", Capacity: 10}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "a", Weight: 3}, {Name: "b", Weight: 2}, {Name: "c", Weight: 1},
@@ -314,7 +316,7 @@ func TestAdmitPlaceLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// startedNow is about what this very plan decides.
+// startedNow considers only the decisions of the current plan.
 func TestStartedNow(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, {Name: "b"}}})
 	m := newModel(w.s, start)
@@ -336,7 +338,7 @@ func TestStartedNow(t *testing.T) {
 	}
 }
 
-// A capacity of one, and a weight of one, are limits too; none is none.
+// A capacity or weight of one counts as a limit, and zero means no limit.
 func TestSmallestCapacity(t *testing.T) {
 	for _, c := range []struct{ capacity, held, weight int }{{1, 1, 1}, {2, 1, 2}, {1, 0, 2}} {
 		d := &cluster.Definition{Nodes: []cluster.Node{{Name: "n1", Capacity: c.capacity}, {Name: "n2"}}, ResourceGroups: []cluster.ResourceGroup{
@@ -354,7 +356,7 @@ func TestSmallestCapacity(t *testing.T) {
 	w.want("acquire c n2")
 }
 
-// OFFLINE is due to something only for a group that the cluster wants to run, and that runs nowhere.
+// OFFLINE has a reason only for a group that the cluster wants to run and that runs nowhere.
 func TestOfflineDueTo(t *testing.T) {
 	d := &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p", Nodes: []string{"n1"}}, {Name: "ch"}, {Name: "after"}, {Name: "run"}, {Name: "home", Nodes: []string{"n1"}},
 		concurrent("con")}, Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}, {Start: "after", After: "p"}}}
@@ -410,7 +412,7 @@ func TestAdmitOfConcurrentGroups(t *testing.T) {
 			return "cluster services of " + n + " were started manually, so nothing starts there by itself"
 		}
 		check(t, request(w, ""), "group c cannot be brought online: "+manual("n1")+"; "+manual("n2")+"; "+manual("n3"), false)
-		check(t, request(w, "n2"), "", false) // there it is the operator's word
+		check(t, request(w, "n2"), "", false) // there the operator's request decides
 	})
 	t.Run("services stopped", func(t *testing.T) {
 		w := fresh()
@@ -439,7 +441,7 @@ func TestAdmitOfConcurrentGroups(t *testing.T) {
 	})
 }
 
-// Nothing is ordered on a node that is silent, nor of an earlier boot, whatever the operator wants.
+// No orders go to a silent node or an earlier boot, whatever the operator wants.
 func TestNothingIsReleasedWhereNobodyHears(t *testing.T) {
 	for what, spoil := range map[string]func(*planWorld){
 		"silent":          func(w *planWorld) { w.s.Nodes["n1"].Lost = &state.Loss{Sentence: "test"} },
@@ -457,7 +459,7 @@ func TestNothingIsReleasedWhereNobodyHears(t *testing.T) {
 	}
 }
 
-// A recovery chain of a group that must not start is not given up: it goes on when the group may start again.
+// The recovery chain of a group that must not start is not given up. It resumes when the group may start again.
 func TestNobodyGivesUpForAGroupThatMayNotStart(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p", Nodes: []string{"n1"}}, {Name: "ch", Nodes: []string{"n2"}}},
 		Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}}})
@@ -475,7 +477,7 @@ func TestNobodyGivesUpForAGroupThatMayNotStart(t *testing.T) {
 	w.want() // it waits for its parent
 }
 
-// What would move a group is said only of one that runs, and that the cluster may move.
+// Explain says what would move a group only if the group runs and the cluster may move it.
 func TestWhatWouldMoveIsSaidOfWhatRuns(t *testing.T) {
 	says := func(w *planWorld, group string) bool {
 		e := Explain(w.s, group, start)
@@ -500,7 +502,7 @@ func TestWhatWouldMoveIsSaidOfWhatRuns(t *testing.T) {
 	}
 }
 
-// The instances of a concurrent child stop before its parent does, on all nodes where they can be ordered.
+// The instances of a concurrent child stop before its parent does, on all controllable nodes.
 func TestConcurrentChildStopsWithItsParent(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p"}, concurrent("c")},
 		Dependencies: []cluster.Dependency{{Parent: "p", Child: "c"}}})
@@ -518,7 +520,7 @@ func TestConcurrentChildStopsWithItsParent(t *testing.T) {
 	w.want("release p n1")
 }
 
-// A start names the facts on which it stands: what freed the group, and what must be online first.
+// A start lists the facts that it is based on: what freed the group, and what must be online first.
 func TestAStartNamesWhatItRequires(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p"}, {Name: "q"}, {Name: "ch"}},
 		Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}, {Start: "ch", After: "q"}}})
@@ -544,7 +546,7 @@ func TestAStartNamesWhatItRequires(t *testing.T) {
 	}
 }
 
-// standsOn follows parents and start-after targets through others, and nothing else.
+// standsOn follows parents and start-after targets transitively, and nothing else.
 func TestStandsOn(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "top"}, {Name: "left"}, {Name: "right"}, {Name: "low"}, {Name: "other"}, {Name: "apart"}},
 		Dependencies: []cluster.Dependency{{Parent: "top", Child: "left"}, {Parent: "top", Child: "right"}, {Start: "low", After: "left"}, {Start: "low", After: "right"},
@@ -570,7 +572,7 @@ func TestOfEqualTiersTheFirstNode(t *testing.T) {
 	w.want("release l1 n1")
 }
 
-// What stands on what stops is found through all levels, in whatever order the definition has them.
+// All transitive dependants of a stopping group are found, regardless of definition order.
 func TestAllLevelsStop(t *testing.T) {
 	for _, names := range [][]string{{"gc", "ch", "p"}, {"p", "ch", "gc"}, {"ch", "p", "gc"}} {
 		d := &cluster.Definition{Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}, {Parent: "ch", Child: "gc"}}}
@@ -586,7 +588,7 @@ func TestAllLevelsStop(t *testing.T) {
 	}
 }
 
-// A node that the state does not have yet takes nothing, and is said not to have been seen.
+// A node that is not in the state yet takes no groups, and is reported as never seen.
 func TestNodeThatTheStateDoesNotHave(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n3", "n1"}}}})
 	delete(w.s.Nodes, "n3")
@@ -596,7 +598,7 @@ func TestNodeThatTheStateDoesNotHave(t *testing.T) {
 	}
 }
 
-// What a start waits for is noted.
+// The plan has a note on what a start waits for.
 func TestWhatAStartWaitsForIsNoted(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p"}, {Name: "ch"}}, Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}}})
 	if notes := Plan(w.s, start).Notes; !slices.Contains(notes, Note{Group: "ch", Sentence: "it starts after its parent p is online"}) {
@@ -604,7 +606,7 @@ func TestWhatAStartWaitsForIsNoted(t *testing.T) {
 	}
 }
 
-// One group that can still be ordered keeps a node from giving up its lease, however it stands.
+// A single controllable group, in any state, keeps a node from giving up its lease.
 func TestOneGroupKeepsTheLease(t *testing.T) {
 	for what, stand := range map[string]func(*planWorld){
 		"acquiring": func(w *planWorld) { w.acquiring("a", "n1") },
@@ -631,7 +633,7 @@ func TestOneGroupKeepsTheLease(t *testing.T) {
 	}
 }
 
-// The measure is shown as the node gave it: a disk that is not busy is at 0.
+// The measure is shown as the node reported it, so an idle disk shows 0.
 func TestMeasureIsShownAsItIs(t *testing.T) {
 	for value, want := range map[float64]string{0: "(disk: 0 % busy)", 7.5: "(disk: 7.5 % busy)"} {
 		g := cluster.ResourceGroup{Name: "a", Startup: cluster.OnlineOnFirstAvailable, Fallover: cluster.FalloverUsingDNP, Fallback: cluster.NeverFallback,
@@ -646,7 +648,7 @@ func TestMeasureIsShownAsItIs(t *testing.T) {
 	}
 }
 
-// What is still being released has its weight, on the smallest node too.
+// A group that is being released still counts towards the load, even on the smallest node.
 func TestAStartWaitsForTheWeightThatLeaves(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1", Capacity: 1}, {Name: "n2"}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1", "n2"}, Weight: 1}, {Name: "b", Nodes: []string{"n1"}, Weight: 1}}})
@@ -660,7 +662,7 @@ func TestAStartWaitsForTheWeightThatLeaves(t *testing.T) {
 	w.want("acquire b n1")
 }
 
-// A dependency on a group that there is not is none.
+// A dependency on a group that does not exist is ignored.
 func TestDependencyOnNothing(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, {Name: "b"}}})
 	def := *w.s.Definition

@@ -13,7 +13,8 @@ func member(name string, fallback cluster.Fallback, nodes ...string) cluster.Res
 	return cluster.ResourceGroup{Name: name, Nodes: nodes, Startup: cluster.OnlineOnFirstAvailable, Fallover: cluster.FalloverToNextPriority, Fallback: fallback}
 }
 
-// The members of a same-node set that do not run yet wait while the set moves: they do not start where it leaves.
+// Members of a same-node set that are not running wait while the set moves, rather than starting on the node that it
+// leaves.
 func TestWaitingMembersDoNotStartWhereTheSetLeaves(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{
 		member("a", cluster.FallbackToHigherPriority, "n1", "n2"), member("b", cluster.FallbackToHigherPriority, "n1", "n2")},
@@ -24,7 +25,7 @@ func TestWaitingMembersDoNotStartWhereTheSetLeaves(t *testing.T) {
 	w.want("release a n2", "release b n2")
 }
 
-// A member that is to stay offline does not lead its same-node set: the policies of those that run count.
+// A member that must stay offline does not lead its same-node set, so the running members' policies apply.
 func TestOfflineMemberDoesNotLeadTheSet(t *testing.T) {
 	a := member("a", cluster.NeverFallback, "n1", "n2")
 	a.Priority = 5
@@ -77,7 +78,7 @@ func TestSetDoesNotFollowToWhereOneHasFailed(t *testing.T) {
 	}
 }
 
-// A member of a set that nobody can take ends its chain, unless another of the set is on its way or about to start.
+// A set member that no node can take ends its recovery chain, unless another member is moving or about to start.
 func TestGivingUpInASet(t *testing.T) {
 	def := func() *cluster.Definition {
 		return &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1"}}, {Name: "b", Nodes: []string{"n1"}}},
@@ -112,7 +113,7 @@ func TestTheMostImportantOfASetDoesNotWaitForTheOthersToGiveUp(t *testing.T) {
 	w.want("acquire a n1")
 }
 
-// A request for one of a same-node set needs room for those that start together with it, each once, and for no others.
+// A request for one member of a same-node set needs room only for the members that start with it, each counted once.
 func TestAdmitCountsTheWaitingMembersOnce(t *testing.T) {
 	fresh := func(b int) *planWorld {
 		return newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1", Capacity: 10}, {Name: "n2"}}, ResourceGroups: []cluster.ResourceGroup{
@@ -147,7 +148,8 @@ func TestAdmitCountsTheWaitingMembersOnce(t *testing.T) {
 	}
 }
 
-// A definition that validation would refuse does not confuse the planner: a same-node set has only the groups that can be in one.
+// The planner copes with a definition that validation would refuse, by leaving ineligible groups out of a same-node
+// set.
 func TestSameNodeSetTakesOnlyWhatCanBeInOne(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, concurrent("c"), {Name: "b"}, {Name: "d"}}})
 	def := *w.s.Definition
@@ -167,7 +169,8 @@ func TestSameNodeSetTakesOnlyWhatCanBeInOne(t *testing.T) {
 	w.want("acquire a n1", "acquire b n1", "acquire d n1", "acquire c n1", "acquire c n2", "acquire c n3")
 }
 
-// A set whose chain is under way is placed as a whole where all can go, on the first node of the definition too.
+// A set in a recovery chain is placed as a whole on a node that can take all members, even the first node of the
+// definition.
 func TestSetGoesOnTogether(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, {Name: "b"}},
 		Dependencies: []cluster.Dependency{{SameNode: []string{"a", "b"}}}})
@@ -176,7 +179,8 @@ func TestSetGoesOnTogether(t *testing.T) {
 	w.want("acquire a n1", "acquire b n1")
 }
 
-// If one of a set recovers, all are placed as in a recovery, whatever the leader's startup policy: they must be together.
+// If one member of a set is recovering, all are placed as in a recovery, whatever the leader's startup policy, because
+// they must stay together.
 func TestSetIsRecoveredWithAMemberThatStarts(t *testing.T) {
 	for _, phase := range []state.Phase{state.PhaseRecover, state.PhaseActive} {
 		a := member("a", cluster.NeverFallback, "n1", "n2")

@@ -6,15 +6,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Start is the start of a group that has not begun yet.
+// A Start is a pending start of a group.
 type Start struct {
 	Node   string
 	Reason string // what it waits for, or else why it starts there
 }
 
-// Queued names the groups that the cluster will start without anybody's help, if all that is under way succeeds: a
-// group between its stop on one node and its start on the next, or one that waits for a group that is being started.
-// It is for people and monitoring, to tell a move from an outage, and decides nothing.
+// Queued returns the groups that the cluster will start unaided if all work in progress succeeds: those between their
+// stop on one node and their start on the next, and those waiting for a group that is starting. It lets operators and
+// monitoring tell a move from an outage, and decides nothing.
 func Queued(v *state.State, now time.Time) map[string]Start {
 	if v == nil || v.Definition == nil {
 		return nil
@@ -47,13 +47,13 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 	return out
 }
 
-// A rehearsal is a state to which commands are applied that are in no log.
+// A rehearsal applies commands to a state without logging them.
 type rehearsal struct {
 	s   *state.State
 	now time.Time
 }
 
-// apply reports whether the state has taken the command.
+// apply reports whether the state accepted the command.
 func (r *rehearsal) apply(c state.Command) bool {
 	c.At = r.now
 	next, res := state.Apply(r.s, state.Entry{Index: r.s.Index + 1, Term: r.s.Term, Command: &c})
@@ -64,7 +64,7 @@ func (r *rehearsal) apply(c state.Command) bool {
 	return true
 }
 
-// finish lets each start and stop succeed that is under way on a node that answers.
+// finish completes every start and stop in progress on a responsive node.
 func (r *rehearsal) finish() {
 	for _, g := range r.s.Definition.ResourceGroups {
 		for _, node := range g.Nodes {

@@ -51,7 +51,7 @@ func TestAChildIsQueuedWhileItsParentIsOnItsWay(t *testing.T) {
 	w.release(gen)
 	w.queued("b n2")
 
-	// Nothing is promised that needs an operator, or a node that does not answer.
+	// No start is promised if it needs an operator or an unresponsive node.
 	running := w.s
 	w.lost("n1")
 	w.queued("")

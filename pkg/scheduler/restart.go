@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// admitRestart says whether the applications of a group, or one of them, can be started again where they run.
+// admitRestart decides whether a group's applications, or one of them, can be restarted in place.
 func (m *model) admitRestart(c *state.RestartGroup) Admission {
 	name := c.Group
 	return m.admitTouch(name, func(g *group) Admission {

@@ -8,18 +8,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Many failures pass: a disk array that starts more slowly than the servers, an address that somebody else had, a full file system. So a
-// group that no node could take is tried again by itself, first soon and then less and less often. Between the tries it is in ERROR. A try
-// disturbs nobody: it displaces no group, and moves no member of a same-node set that runs.
+// Many failures are transient: a disk array that starts more slowly than the servers, an address in use elsewhere, a
+// full file system. So a group that no node could take is retried automatically with growing pauses, and is in ERROR in
+// between. A retry disturbs nothing: it displaces no group and moves no running member of a same-node set.
 
 // retryPauses are the pauses after the first, the second, ... time that no node could take a group. The last one is repeated.
 var retryPauses = []time.Duration{15 * time.Second, 15 * time.Second, 30 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute}
 
-// calm is how long after a failure a group that was online since begins with the first pause again. One that starts well and fails soon,
-// over and over, does not.
+// calm is how long after a failure the backoff resets for a group that has been online since. It does not reset for a
+// group that keeps starting and then failing quickly.
 const calm = 30 * time.Minute
 
-// nextRetry is what a decision to give the group up says about the next try; nil while a node's daemon would not understand it.
+// nextRetry returns the retry for a decision to give the group up. It returns nil while some node's daemon would not
+// understand it.
 func (m *model) nextRetry(g *group) *state.Retry {
 	if m.old {
 		return nil
@@ -31,7 +32,7 @@ func (m *model) nextRetry(g *group) *state.Retry {
 	return r
 }
 
-// after is the next try after a failure now; was is what is known of those before, nil for none.
+// after returns the next retry after a failure that happens now. was describes the earlier failures, or is nil.
 func (m *model) after(was *state.Retry) *state.Retry {
 	r := &state.Retry{Tries: 1, Failed: m.now.UTC()}
 	if was != nil && (!was.At.IsZero() || m.now.Sub(was.Failed) < calm) {
@@ -41,12 +42,13 @@ func (m *model) after(was *state.Retry) *state.Retry {
 	return r
 }
 
-// due reports whether it is time for the next try. Clocks differ, and are set: a failure of the far future is one of the past.
+// due reports whether it is time for the next retry. Clocks differ and can be set, so a failure far in the future is
+// treated as past.
 func (m *model) due(r *state.Retry) bool {
 	return !m.now.Before(r.At) || m.now.Before(r.Failed.Add(-time.Minute))
 }
 
-// giveUpInstance says when an instance of a concurrent group that has failed is tried again.
+// giveUpInstance schedules the retry of a concurrent group's failed instance.
 func (m *model) giveUpInstance(g *group, r int) {
 	inst := g.insts[r]
 	if m.old || inst == nil || inst.Held || inst.State != state.Error || inst.Again != nil && !inst.Again.At.IsZero() || g.st.Offline || g.st.Suspended {
@@ -60,7 +62,7 @@ func (m *model) giveUpInstance(g *group, r int) {
 	m.res.Decisions = append(m.res.Decisions, Decision{Op: OpGiveUp, Group: g.def.Name, Node: n, Generation: inst.Generation, Retry: m.after(inst.Again), Reason: why})
 }
 
-// instanceInError says what a failed instance of a concurrent group waits for; empty if it is tried now.
+// instanceInError returns what a failed instance of a concurrent group waits for, or "" if it is retried now.
 func (m *model) instanceInError(inst *state.Instance) string {
 	r := inst.Again
 	if r == nil || r.At.IsZero() {
@@ -73,7 +75,8 @@ func (m *model) instanceInError(inst *state.Instance) string {
 	return "it is in ERROR there; the cluster tries again at " + r.At.UTC().Format(time.RFC3339)
 }
 
-// staysDown reports whether the group is only started again by an operator or a node that joins: BO says so for an application that failed.
+// staysDown reports whether only an operator or a joining node restarts the group, as BO prescribes after an
+// application failure.
 func (m *model) staysDown(g *group) bool {
 	if g.def.Fallover != cluster.FalloverBringOffline {
 		return false
@@ -84,14 +87,14 @@ func (m *model) staysDown(g *group) bool {
 	})
 }
 
-// lookAtRetry finds out whether a group in ERROR is to be tried now, and when else.
+// lookAtRetry decides whether a group in ERROR is retried now or, if not, when.
 func (m *model) lookAtRetry(g *group) {
 	r := g.st.Retry
 	switch {
 	case g.def.Concurrent():
 	case g.st.Phase != state.PhaseError:
 		g.retries = r != nil && !r.At.IsZero()
-	case r == nil: // given up by a leader that knew no retries
+	case r == nil: // given up by a leader without retry support
 		g.retries = !m.old && !m.staysDown(g)
 	case r.At.IsZero():
 	case m.due(r):
@@ -101,7 +104,7 @@ func (m *model) lookAtRetry(g *group) {
 	}
 }
 
-// inError says what a group in ERROR waits for; empty if it is tried now.
+// inError returns what a group in ERROR waits for, or "" if it is retried now.
 func inError(g *group) string {
 	switch r := g.st.Retry; {
 	case g.retries:
@@ -112,7 +115,8 @@ func inError(g *group) string {
 	return "it is in ERROR until a node of its list joins, or until clmgr clear, online or move"
 }
 
-// oldestFirst puts the nodes where an application of the members has failed longest ago first: all of them get their turn.
+// oldestFirst sorts the nodes by when an application of the members failed there, oldest first, so that every node gets
+// its turn.
 func (m *model) oldestFirst(members, nodes []int) []int {
 	failed := func(k int) time.Time {
 		var at time.Time

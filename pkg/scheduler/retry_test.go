@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// inErrorOn is a world in which nobody could take group a, given up by a leader of the given format.
+// inErrorOn returns a world in which no node could take group a, and a leader of the given format gave it up.
 func inErrorOn(t *testing.T, format int) *localWorld {
 	t.Helper()
 	w := newLocalWorld(t)
@@ -39,8 +39,8 @@ func inErrorOn(t *testing.T, format int) *localWorld {
 	return w
 }
 
-// While one daemon is older, nothing is committed that it would not understand: a group in ERROR waits, as it always did. When all are new, what
-// an older leader has given up is tried at once.
+// While any daemon is older, nothing is committed that it would not understand, so a group in ERROR waits. Once all are
+// new, a group that an older leader gave up is retried at once.
 func TestRetriesWaitForAllDaemons(t *testing.T) {
 	w := inErrorOn(t, 8)
 	if w.s.Groups["a"].Retry != nil {
@@ -61,7 +61,7 @@ func TestRetriesWaitForAllDaemons(t *testing.T) {
 	}
 }
 
-// The planner says when it wants to be asked again, and not before.
+// The planner asks to be run again when the retry is due, and not before.
 func TestARetryWakesThePlanner(t *testing.T) {
 	w := inErrorOn(t, 9)
 	p := Plan(w.s, start)
@@ -73,8 +73,8 @@ func TestARetryWakesThePlanner(t *testing.T) {
 	}
 }
 
-// The clean-up of a try fails, and the group says that its node is to be reset then. That is for a release that others wait for: a try in vain resets no
-// node, or one after another would go, with all that runs there.
+// A retry's clean-up fails, and the group's policy is to reset the node. That policy is meant for a release that others
+// wait for. A failed retry resets no node, or one node after another would go down with everything on it.
 func TestATryResetsNoNode(t *testing.T) {
 	w := inErrorOn(t, 9)
 	d := w.s.Definition.Clone()

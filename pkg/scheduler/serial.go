@@ -6,11 +6,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Groups start and stop on a node side by side, unless the definition has them do it one after another (PowerHA's processing order). A
-// group waits only for what is under way on its node, never for what has yet to begin: so no order, however it contradicts a
-// dependency, can hold up a group for ever.
+// Groups start and stop concurrently on a node, unless the definition serialises them (PowerHA's processing order). A
+// group waits only for work in progress on its node, never for work that has yet to start. So no order can block a
+// group for ever, even if it contradicts a dependency.
 
-// listed are the groups of such an order.
+// listed returns the groups of such an order.
 func (m *model) listed(order []string) []*group {
 	var out []*group
 	for _, name := range order {
@@ -21,7 +21,7 @@ func (m *model) listed(order []string) []*group {
 	return out
 }
 
-// inTurn names the group for whose start on the node this one waits; empty if it is its turn.
+// inTurn returns the group whose start on the node this one waits for, or "" if it is this one's turn.
 func (m *model) inTurn(g *group, k int) string {
 	for _, o := range m.listed(m.def.Settings.AcquisitionOrder) {
 		if o != g && m.underWay(o, k, OpAcquire, state.Acquiring) {
@@ -31,7 +31,7 @@ func (m *model) inTurn(g *group, k int) string {
 	return ""
 }
 
-// lastInTurn names the group for whose stop on the node this one waits; empty if it is its turn.
+// lastInTurn returns the group whose stop on the node this one waits for, or "" if it is this one's turn.
 func (m *model) lastInTurn(g *group, k int) string {
 	if !slices.Contains(m.def.Settings.ReleaseOrder, g.def.Name) {
 		return ""
@@ -44,7 +44,7 @@ func (m *model) lastInTurn(g *group, k int) string {
 	return ""
 }
 
-// underWay reports whether the group is in the state on the node, or begins to be by this plan.
+// underWay reports whether the group is in the state on the node, or enters it through this plan.
 func (m *model) underWay(o *group, k int, op Op, s state.InstanceState) bool {
 	node := &m.nodes[k]
 	if o.st.Suspended {

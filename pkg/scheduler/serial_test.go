@@ -11,7 +11,7 @@ func ordered(first, last []string, groups ...cluster.ResourceGroup) *cluster.Def
 	return &cluster.Definition{ResourceGroups: groups, Settings: cluster.Settings{AcquisitionOrder: first, ReleaseOrder: last}}
 }
 
-// Those of the list start one after another, in its order; then the others, side by side. Each node for itself.
+// On each node, the listed groups start one at a time in list order, and then the others start concurrently.
 func TestAcquisitionOrder(t *testing.T) {
 	w := newPlanWorld(t, ordered([]string{"c", "a"}, nil, cluster.ResourceGroup{Name: "a"}, cluster.ResourceGroup{Name: "b"}, cluster.ResourceGroup{Name: "c"},
 		cluster.ResourceGroup{Name: "d"}, cluster.ResourceGroup{Name: "e", Nodes: []string{"n2"}}))
@@ -23,7 +23,7 @@ func TestAcquisitionOrder(t *testing.T) {
 	w.want("acquire a n1")
 	w.acquiring("a", "n1")
 	w.want()
-	w.report("a", "n1", state.OutcomeAcquireFailed) // what has failed here holds up nobody here
+	w.report("a", "n1", state.OutcomeAcquireFailed) // a group that failed here blocks no others here
 	w.want("acquire a n2", "acquire b n1", "acquire d n1")
 }
 
@@ -40,7 +40,7 @@ func TestDependenciesComeBeforeTheAcquisitionOrder(t *testing.T) {
 	w.want("release child n1")
 }
 
-// A release mirrors it: the others side by side, then those of the list one after another.
+// Release is the mirror image: the unlisted groups stop concurrently, then the listed ones one at a time.
 func TestReleaseOrder(t *testing.T) {
 	w := newPlanWorld(t, ordered(nil, []string{"c", "a"}, cluster.ResourceGroup{Name: "a"}, cluster.ResourceGroup{Name: "b"}, cluster.ResourceGroup{Name: "c"},
 		concurrent("d")))

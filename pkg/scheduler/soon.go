@@ -2,8 +2,8 @@ package scheduler
 
 import "github.com/holdfast-ha/holdfast/pkg/state"
 
-// StartsSoon reports whether a group whose node is silent will start elsewhere without anybody's help: its node's lease runs out, or a fence
-// device is at work. It goes with Forecast, which says so in words.
+// StartsSoon reports whether a group on a silent node will start elsewhere unaided, because the node's lease is running
+// out or a fence device is at work. Forecast says the same in words.
 func (o *Outlook) StartsSoon(name string) bool {
 	v, now := o.v, o.now
 	if o.Forecast(name) == "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// releases decides what can stop now: what depends on it has stopped before.
+// releases decides which groups can stop now because their dependants have stopped.
 func (m *model) releases() {
 	last := m.def.Settings.ReleaseOrder
 	for i := range m.groups {
@@ -58,7 +58,8 @@ func (m *model) releasesConcurrent(g *group) {
 	}
 }
 
-// lastRunning reports whether no instance would serve after those that leave have left: only then do dependants stop first.
+// lastRunning reports whether no instance would remain in service once the leaving ones are gone. Only then do
+// dependants stop first.
 func (m *model) lastRunning(g *group) bool {
 	for r, inst := range g.insts {
 		if inst != nil && inst.State == state.Online && g.leaves[r].cause == "" && m.nodes[g.list[r]].st.Alive() {
@@ -68,7 +69,7 @@ func (m *model) lastRunning(g *group) bool {
 	return true
 }
 
-// stopsBefore names a group that must be offline before g stops; empty if none is in the way.
+// stopsBefore returns a group that must be offline before g stops, or "" if there is none.
 func (m *model) stopsBefore(g *group) string {
 	for _, list := range [2][]int{g.children, g.stopTargets} {
 		for _, o := range list {
@@ -89,7 +90,7 @@ func (m *model) decideRelease(g *group, k int, inst *state.Instance, l *leaving)
 		Generation: inst.Generation, Cause: l.cause, To: to, DueTo: l.dueTo, Reason: l.why})
 }
 
-// acquires decides what can start now: what it depends on is online, and nothing stands in the way in fact.
+// acquires decides which groups can start now because their dependencies are online and nothing actually blocks them.
 func (m *model) acquires() {
 	first := m.def.Settings.AcquisitionOrder
 	for _, g := range m.listed(first) {
@@ -140,7 +141,7 @@ func (m *model) acquiresConcurrent(g *group) {
 	}
 }
 
-// concurrentBar says why no instance starts on the node at this place of the list; empty if one may.
+// concurrentBar returns why no instance starts on the node at position r of the list, or "" if one may.
 func (m *model) concurrentBar(g *group, r int) string {
 	n := &m.nodes[g.list[r]]
 	inst := g.insts[r]
@@ -163,7 +164,7 @@ func (m *model) concurrentBar(g *group, r int) string {
 	return m.concurrentLack(g, n)
 }
 
-// concurrentLack says what the node lacks for an instance; empty if it has all.
+// concurrentLack returns what the node lacks for an instance, or "" if it lacks nothing.
 func (m *model) concurrentLack(g *group, n *node) string {
 	switch {
 	case n.evac:
@@ -193,7 +194,7 @@ func (m *model) startIfClear(g *group, k int, based uint64, why string) {
 		reason = "another try after an error; " + why
 	case freed == why && g.st.Intent != nil:
 		reason = why + "; it has left " + g.st.Intent.From
-	case freed != "" && freed != why && freed != wantsOffline && g.st.Phase != state.PhaseStart: // how the last start of services ended is no cause of this one
+	case freed != "" && freed != why && freed != wantsOffline && g.st.Phase != state.PhaseStart: // how the previous run of services ended is not a cause of this start
 		reason = freed + "; " + why
 	}
 	d := Decision{Op: OpAcquire, Group: g.def.Name, Node: n.name, Incarnation: n.st.Incarnation, Generation: based, Dynamic: g.dynamic, Reason: reason}
@@ -209,7 +210,7 @@ func (m *model) startIfClear(g *group, k int, based uint64, why string) {
 	m.res.Decisions = append(m.res.Decisions, d)
 }
 
-// startsAfter says what an acquisition waits for; empty if it can begin.
+// startsAfter returns what an acquisition waits for, or "" if it can start.
 func (m *model) startsAfter(g *group, k int) string {
 	for _, p := range g.parents {
 		if up := &m.groups[p]; !m.serves(up) {
@@ -244,7 +245,7 @@ func (m *model) startsAfter(g *group, k int) string {
 	for _, mb := range g.member {
 		for _, i := range m.setOf[mb.set] {
 			o := &m.groups[i]
-			// Not by its holder: after a forced configuration a group may be held on several nodes.
+			// Do not go by the holder, because after a forced configuration a group may be held on several nodes.
 			if there := o.st.Instances[m.nodes[k].name]; o != g && (there != nil && there.Held || m.startedNow(o, k)) {
 				return "it starts after " + o.def.Name + " has left " + m.nodes[k].name
 			}
@@ -271,7 +272,7 @@ func (m *model) isStopping(g *group) bool {
 		}
 		going := i.State == state.Releasing || g.leaves != nil && g.leaves[r].cause != ""
 		if !going && (i.State == state.Online || i.State == state.Acquiring) {
-			return false // it goes on elsewhere
+			return false // it keeps running elsewhere
 		}
 		stopping = stopping || going
 	}
@@ -291,7 +292,7 @@ func (m *model) startedNow(o *group, k int) bool {
 	return false
 }
 
-// giveUps ends the recovery chains that nobody can take.
+// giveUps ends the recovery chains of groups that no node can take.
 func (m *model) giveUps() {
 	for i := range m.groups {
 		g := &m.groups[i]
@@ -319,7 +320,7 @@ func (m *model) giveUps() {
 	}
 }
 
-// unitMoves reports whether another member of the group's set is on its way: the group will follow it.
+// unitMoves reports whether another member of the group's set is moving, in which case the group will follow it.
 func (m *model) unitMoves(g *group) bool {
 	for _, i := range m.units[g.unit].groups {
 		if o := &m.groups[i]; o != g && (o.status == releasing || o.status == acquiring || o.leave.cause != "" && o.status == online) {
@@ -329,7 +330,7 @@ func (m *model) unitMoves(g *group) bool {
 	return false
 }
 
-// unitPlanned reports whether another member of the set is about to start: the group may follow it.
+// unitPlanned reports whether another member of the set is about to start, in which case the group may follow it.
 func (m *model) unitPlanned(g *group) bool {
 	for _, i := range m.units[g.unit].groups {
 		if o := &m.groups[i]; o != g && o.status == free && o.target >= 0 {

@@ -20,7 +20,7 @@ func stuckOnN1() *state.State {
 	return v
 }
 
-// Only what the node has seen stopped may lead to a tombstone, and so to the report that frees the group.
+// Only a group that the node has seen stopped gets a tombstone, and with it the report that frees the group.
 func TestAFailedReleaseIsTriedAgainAndFreesNothingByItself(t *testing.T) {
 	tries := ReleaseTries{}.Failed(1)
 	for _, c := range []struct {

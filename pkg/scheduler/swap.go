@@ -7,12 +7,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Groups that may not share a node can stand in each other's way: each wants to return to the node that another one has, and a fallback
-// displaces nobody. So they change places together: two of them, or several in a ring.
+// Groups that may not share a node can block each other: each wants to return to a node that another one occupies, and
+// a fallback displaces no group. So they swap nodes together, as a pair or in a ring.
 //
-// Two that exclude each other are never on one node: all of them are released first, and none starts before the log says that the one before has
-// left its node (startsAfter). No group is held twice: that is the gate of state.Apply, as in every move. And it comes to an end: everyone gets to
-// a node that comes earlier in its own list, so the same exchange cannot be wanted back.
+// Two groups that exclude each other are never on one node, because all are released first, and none starts until the
+// log says that its predecessor has left the node (startsAfter). No group is held twice, which state.Apply enforces as
+// in every move. The process terminates, because every group moves to an earlier node in its own list, so none can want
+// the exchange reversed.
 
 // swaps plans such exchanges among the groups that the plan leaves where they are.
 func (m *model) swaps() {
@@ -28,14 +29,15 @@ func (m *model) swaps() {
 	}
 }
 
-// wantsAway reports whether a group that stays may fall back now: by itself, at this time, and alone.
+// wantsAway reports whether a group that is staying may fall back now, automatically and on its own.
 func (m *model) wantsAway(g *group) bool {
 	return len(g.member) > 0 && len(m.units[g.unit].groups) == 1 && g.status == online && g.leave.cause == "" && !g.st.Suspended &&
 		g.def.Fallback == cluster.FallbackToHigherPriority && g.st.Override == nil && g.st.Dynamic == 0 && (g.def.FallbackAt == "" || m.dueNow[g.def.FallbackAt])
 }
 
-// ring looks for the shortest ring of groups that each want the node of the next, the last that of the first; to has the node that each gets. No
-// group is looked at twice: with one list for all of many groups there would be as many ways through them as there are subsets.
+// ring finds the shortest ring of groups in which each wants the next one's node, and the last wants the first one's.
+// to holds each group's new node. No group is visited twice, because many groups with the same list would give as many
+// paths as there are subsets.
 func (m *model) ring(first *group) (ring, to []int) {
 	before := map[int]int{first.index: -1}
 	for next := []int{first.index}; len(next) > 0; next = next[1:] {
@@ -70,7 +72,7 @@ func (m *model) ring(first *group) (ring, to []int) {
 	return nil, nil
 }
 
-// fits reports whether each could run where it would get, with all the others of the ring in their new places.
+// fits reports whether each group could run on its new node, with the rest of the ring on theirs.
 func (m *model) fits(ring, to []int) bool {
 	for _, i := range ring {
 		m.unreserve(&m.groups[i], m.groups[i].holder)

@@ -9,22 +9,22 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Gap says why a group that runs would run nowhere after the crash of a node.
+// A Gap says why a running group would have nowhere to run after a node crashes.
 type Gap struct {
-	Node string // that crashes
+	Node string // the node that crashes
 	Why  string
-	// ByDesign means that the definition wants it so, and that nothing is broken.
+	// ByDesign means that the definition intends this, and nothing is broken.
 	ByDesign bool
-	// Advice and Command close the gap; empty if no single command does.
+	// Advice and Command say how to close the gap. They are empty if no single command does.
 	Advice, Command string
 }
 
-// Unfit says why a node could not start a group although the log knows no obstacle; empty if nothing is known against it.
+// Unfit returns why a node could not start a group although the log shows no obstacle, or "" if no reason is known.
 type Unfit func(group, node string) string
 
-// Gaps lets each node crash in turn, plans the takeover, and returns the running groups that would find no node, by name.
-// It asks the planner itself, so that its answer cannot differ from what a crash would bring. A node where the start would
-// be tried in vain does not count. Gaps is for people and monitoring, and decides nothing.
+// Gaps simulates the crash of each node in turn, plans the takeover, and returns by name the running groups that would
+// find no node. It uses the real planner, so its answer matches what a crash would bring. A node where the start would
+// fail does not count. Gaps is for operators and monitoring, and decides nothing.
 func Gaps(v *state.State, now time.Time, unfit Unfit) map[string]Gap {
 	if v == nil || v.Definition == nil {
 		return nil
@@ -54,7 +54,7 @@ func Gaps(v *state.State, now time.Time, unfit Unfit) map[string]Gap {
 type gapFinder struct {
 	before *model
 	unfit  Unfit
-	atRest bool // no group is on its way, so each wait in a plan is one that lasts
+	atRest bool // no group is moving, so any wait in a plan is permanent
 	gaps   map[string]Gap
 }
 
@@ -91,7 +91,7 @@ func (f *gapFinder) crash(k int) {
 	}
 }
 
-// provable reports whether the end of a node that holds the instance would be proven without an operator.
+// provable reports whether the death of the node that holds the instance would be proven without an operator.
 func provable(v *state.State, n *state.Node, inst *state.Instance) bool {
 	if !inst.Outside && !n.Forced && n.Armed != nil && n.Armed.TimeProves() {
 		return true
@@ -101,7 +101,7 @@ func provable(v *state.State, n *state.Node, inst *state.Instance) bool {
 	})
 }
 
-// doomed says why the planner would try a node in vain; empty if the start is expected to work.
+// doomed returns why a start on the node would fail, or "" if it is expected to work.
 func (unfit Unfit) doomed(g *group, node string) string {
 	if why := unfit(g.def.Name, node); why != "" {
 		return why
@@ -126,7 +126,7 @@ func (f *gapFinder) excludeUnfit(m *model, g *group) {
 	}
 }
 
-// explain says why the plan has no node for a group of the crashed node. lasts is false if the cause may only be that
+// explain says why the plan has no node for a group of the crashed node. lasts is false if the only cause may be that
 // other groups are moving.
 func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts bool) {
 	gap = Gap{Node: m.nodes[crashed].name, ByDesign: true}
@@ -157,7 +157,8 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 	return gap, lasts
 }
 
-// waits is the gap of a group that some node could take by itself, but not with its same-node set or without its parent.
+// waits returns the gap of a group that some node could take alone, but not with its same-node set or without its
+// parent.
 func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
 	gap := Gap{Node: crashed, Why: g.wait}
 	for _, i := range slices.Concat(g.parents, g.targets) {
@@ -186,7 +187,7 @@ func (f *gapFinder) obstacle(m *model, g *group, k int) (bar, string) {
 	return o.bar, m.sentence(of, n, o)
 }
 
-// remedy is the command that removes an obstacle; empty if there is none.
+// remedy returns the command that removes an obstacle, or "" if there is none.
 func remedy(b bar, group, node string) (advice, command string) {
 	switch b {
 	case barServices:
@@ -203,7 +204,7 @@ func remedy(b bar, group, node string) (advice, command string) {
 	return "", ""
 }
 
-// concurrent finds the gap of a group that is meant to run on all its nodes: it has one if a single instance is left.
+// concurrent finds the gap of a group that should run on all its nodes. It has one if only a single instance is left.
 func (f *gapFinder) concurrent(g *group) {
 	m := f.before
 	gap := Gap{ByDesign: true}

@@ -50,8 +50,8 @@ func TestGaps(t *testing.T) {
 		name         string
 		change       func(*state.State)
 		unfit        bool   // n2 reports that it cannot start db
-		groups       string // that have a gap
-		why, command string // of the first of them
+		groups       string // the groups that have a gap
+		why, command string // for the first of them
 		byDesign     bool
 	}{
 		{name: "healthy"},

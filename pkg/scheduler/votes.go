@@ -5,22 +5,23 @@ import (
 	"slices"
 )
 
-// Votes are a cluster's votes, as somebody counts them. The planner needs none: it plans for a leader, and a leader has a majority. Who says
-// what a failure would do needs them, because a failure may take the majority with it: then nothing is decided, and nothing moves.
+// Votes is a count of the cluster's votes. The planner does not need it, because it plans for a leader, which has a
+// majority. Predicting the effect of a failure does, because the failure may cost the majority, and then nothing is
+// decided and nothing moves.
 type Votes struct {
-	Have   bool     // a majority is known to decide now
+	Have   bool     // a working majority is known to exist
 	Total  int      // servers that vote
-	Alive  int      // of them those that answer
-	Nodes  []string // of those the nodes; the others are repository volumes
-	Remedy string   // what is missing and how it is mended, as a sentence; empty: nothing that is known
-	// Stalled says why a majority that answers cannot decide all the same; empty: it can.
+	Alive  int      // voters that answer
+	Nodes  []string // the nodes among those; the rest are repository volumes
+	Remedy string   // what is missing and how to fix it; empty if nothing is known
+	// Stalled says why a responding majority still cannot decide. It is empty if the majority can.
 	Stalled string
 }
 
-// Needed is how many must answer.
+// Needed returns how many voters must answer.
 func (v *Votes) Needed() int { return v.Total/2 + 1 }
 
-// Without says what the loss of nodes would leave; empty if that is enough to decide.
+// Without describes the votes left after losing the nodes, or returns "" if they are enough to decide.
 func (v *Votes) Without(nodes ...string) string {
 	if v == nil || v.Total == 0 {
 		return ""

@@ -14,11 +14,11 @@ import (
 // Masked stands in the place of a secret.
 const Masked = "***"
 
-// A Scrubber takes secrets out of texts that leave the node: those that this node knows, wherever they stand, and whatever looks like a
-// private key, a join token or a password that is given a value. It errs towards taking too much. What a program has printed of
-// secrets of its own, in words of its own, it cannot know.
+// A Scrubber removes secrets from text that leaves the node: the secrets that this node knows, wherever they appear,
+// and anything that looks like a private key, a join token or a password assignment. It errs towards removing too much.
+// It cannot recognise a program's own secrets in the program's own wording.
 type Scrubber struct {
-	known *strings.Replacer // nil: none
+	known *strings.Replacer // nil if there are none
 	prose bool              // the text is a sentence of ours, in which a colon usually leads to a cause
 	Hits  int               // how many secrets were taken out
 }
@@ -26,13 +26,13 @@ type Scrubber struct {
 // leastSecret is the shortest value that is looked for: shorter ones would take words out of every line.
 const leastSecret = 5
 
-// New makes a Scrubber that looks for these secrets, too.
+// New creates a Scrubber that looks for these secrets, too.
 func New(secrets []string) *Scrubber {
 	secrets = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(secrets))), func(s string) bool { return len(s) < leastSecret })
 	if len(secrets) == 0 {
 		return &Scrubber{}
 	}
-	// Longer ones first: of two that begin alike the longer is the whole of it.
+	// Longest first, so that a secret is not cut short by one that is its prefix.
 	slices.SortStableFunc(secrets, func(a, b string) int { return len(b) - len(a) })
 	var pairs []string
 	for _, s := range secrets {
@@ -58,7 +58,8 @@ var (
 	assigned = regexp.MustCompile(`^(?:\\?["'])?([ \t]*[:=][ \t]*|[ \t]+)((?:\\?["'])[^"'\\\n]+|[^\s"',;&}\])]+)`)
 )
 
-// Clean returns the text without secrets. The daemon shares a machine with applications: what is not there is looked for cheaply.
+// Clean returns the text without secrets. It is cheap on text that has none, because the daemon shares its machine with
+// applications.
 func (s *Scrubber) Clean(b []byte) []byte {
 	if s.known != nil {
 		if t := s.known.Replace(string(b)); t != string(b) {
@@ -152,7 +153,7 @@ func (s *Scrubber) assigns(name string, inPath bool, between, value string) bool
 	return secret.Ends(name) && value[0] != '/' && strings.Trim(value, "abcdefghijklmnopqrstuvwxyz:.") != ""
 }
 
-// harmless are values that say no secret.
+// harmless reports whether a value is clearly not a secret.
 func harmless(value string) bool {
 	switch strings.ToLower(strings.Trim(value, `\"'`)) {
 	case "", Masked, "...", "null", "true", "false", "none", "yes", "no":

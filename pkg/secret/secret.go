@@ -1,5 +1,5 @@
-// Package secret has the one list of names that mark a value as a secret. The definition, the agents' output, messages
-// and collected logs are all masked by it. The package is pure.
+// Package secret holds the single list of names that mark a value as secret. It is used to mask the definition, the
+// agents' output, messages and collected logs. The package is pure.
 package secret
 
 import (
@@ -9,13 +9,13 @@ import (
 
 // Names are compared in lower case and without separators, so that api_key, API-KEY and apiKey are the same.
 var (
-	// anywhere mark a secret wherever they stand in a name.
+	// anywhere lists words that mark a secret at any position in a name.
 	anywhere = []string{"passw", "password", "passwd", "passphrase", "passcode", "secret", "token", "community",
 		"credential", "credentials", "snmppriv", "hexadecimalkg", "apikey", "accesskey", "accountkey", "appkey",
 		"applicationkey", "authkey", "encryptionkey", "privatekey", "secretkey", "sessionkey", "sharedkey", "signingkey"}
-	// atEnd mark one only at the end: passive and use_cookies are harmless.
+	// atEnd lists words that mark a secret only at the end, since passive and use_cookies are harmless.
 	atEnd = []string{"pass", "pwd", "cookie"}
-	// places end a name that says where a secret is kept.
+	// places lists the suffixes of names that only say where a secret is kept.
 	places = []string{"script", "file"}
 )
 
@@ -32,7 +32,7 @@ func Ends(name string) bool {
 	return endsWith(name, anywhere) || endsWith(name, atEnd)
 }
 
-// Mentioned reports whether a text may have a name that Name accepts. It is much cheaper than trying each word.
+// Mentioned reports whether a text may contain a name that Name accepts. It is much cheaper than trying each word.
 func Mentioned(text string) bool {
 	text = squeeze(text)
 	return contains(text, anywhere) || contains(text, atEnd)

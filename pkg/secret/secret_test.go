@@ -28,12 +28,13 @@ func TestName(t *testing.T) {
 // suspect is much wider than the list, and does not depend on it.
 var suspect = regexp.MustCompile(`(?i)pass|pw|secret|token|key|kg|cookie|cred|auth|communit|phrase`)
 
-// harmless are the suspects of the packages fence-agents and resource-agents that hold no secret, by their descriptions.
+// harmless lists the suspect parameters in the packages fence-agents and resource-agents that, by their descriptions,
+// hold no secret.
 var harmless = strings.Fields(`
 	snmpwalk_path auth auth_url snmp_auth_prot use_cookies smb_passdb_backend ARP_BACKGROUND background diskgroup
 	key key_value tlskey replication_master_ssl_key`) // a SCSI reservation, a value in etcd, and two paths
 
-// Each parameter of an installed agent that sounds like a secret is masked, or somebody has read that it is none.
+// Every parameter of an installed agent that sounds like a secret is either masked or has been reviewed as harmless.
 func TestTheListCoversTheInstalledAgents(t *testing.T) {
 	found := map[string]string{}
 	collect := func(pattern string, parameter *regexp.Regexp) {

@@ -21,8 +21,8 @@ type Access struct {
 	ViewGroups    []int // group ids whose members view, and users who do
 	ViewUsers     []int
 	EveryoneViews bool
-	// CommandGroups and CommandUsers may run free commands, as root may. They view at least. No other role includes
-	// this.
+	// CommandGroups and CommandUsers may run arbitrary commands, as root may, and have at least the view role. No other
+	// role includes this right.
 	CommandGroups []int
 	CommandUsers  []int
 }
@@ -33,8 +33,8 @@ type credentials struct {
 	groups []int
 }
 
-// mode is the permission that the socket file needs for this access, and the group it is given to (-1: unchanged). The
-// credentials are checked on each connection all the same.
+// mode returns the permission that the socket file needs for this access, and the group it is given to (-1: unchanged).
+// The credentials are checked on each connection all the same.
 func (a Access) mode() (os.FileMode, int) {
 	groups := slices.Concat(a.AdminGroups, a.OperateGroups, a.ViewGroups, a.CommandGroups)
 	switch {
@@ -61,13 +61,13 @@ func (a Access) role(c credentials) api.Role {
 	return api.RoleNone
 }
 
-// commands reports whether the caller may run free commands.
+// commands reports whether the caller may run arbitrary commands.
 func (a Access) commands(c credentials) bool {
 	return c.uid == 0 || c.uid == os.Geteuid() || slices.Contains(a.CommandUsers, c.uid) ||
 		slices.ContainsFunc(a.CommandGroups, func(g int) bool { return slices.Contains(c.groups, g) })
 }
 
-// caller is who stands at the other end of a unix socket.
+// caller identifies the peer of a unix socket.
 func (a Access) caller(c net.Conn) (api.Caller, error) {
 	u, ok := c.(*net.UnixConn)
 	if !ok {
@@ -97,8 +97,8 @@ func lookUpUser(uid int) string {
 	return "uid " + id
 }
 
-// ListenLocal makes the unix socket at path with the mode that the access needs, and takes the place of a socket that a
-// dead daemon left. It refuses if a living one answers there.
+// ListenLocal creates the unix socket at path with the mode that the access needs, replacing any socket left by a dead
+// daemon. It fails if a live daemon answers there.
 func ListenLocal(path string, access Access) (*net.UnixListener, error) {
 	mode, gid := access.mode()
 	if err := clearStale(path); err != nil {

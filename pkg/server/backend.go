@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A Backend is what the server serves. All methods may be called by many goroutines at once. An error that is an
-// *api.Error travels as it is; any other becomes api.CodeInternal with its text. A context ends when the caller goes
-// away or the server stops.
+// A Backend implements the calls that the server serves. It must be safe for concurrent use. An *api.Error is passed on
+// unchanged; any other error becomes api.CodeInternal with its text. A context is cancelled when the caller disconnects
+// or the server stops.
 type Backend interface {
 	// Answers has a function for each call of api.Calls but those that the server answers from the methods below. The
 	// server has checked the caller's right to ask. Answers are the caller's: the backend does not change them
@@ -33,9 +33,9 @@ type Backend interface {
 	Version() (instance string, version uint64)
 	// Wait returns when the status has another version than since, or when the context ends; the version then current.
 	Wait(ctx context.Context, since uint64) uint64
-	// Confirm returns when what this node answers next has in it all that was acknowledged to anybody, on any node,
-	// before the call; with api.CodeUnavailable if there is no quorum that could say so. Without it an answer may be as
-	// old as the status says.
+	// Confirm returns once this node's next answers will include everything acknowledged on any node before the call.
+	// It fails with api.CodeUnavailable if there is no quorum. Without Confirm, an answer may be as old as the status
+	// says.
 	Confirm(ctx context.Context) error
 	// Events lists up to limit events with an id above since, oldest first. since = 0 with a limit lists the newest
 	// ones.

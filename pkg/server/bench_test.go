@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// BenchmarkWatchers is what one change costs the daemon's door when 500 clients wait for it, without the kernel's part
-// and without the making of the status, which a real backend does at a cost of its own. The status is of 3 nodes with 4
-// groups, and of 32 with 256.
+// BenchmarkWatchers measures the server's cost of one change with 500 waiting clients, excluding the kernel's share and
+// the building of the status, which a real backend pays for. It uses a status of 3 nodes with 4 groups, and of 32 with
+// 256.
 func BenchmarkWatchers(b *testing.B) {
 	for _, size := range [][2]int{{3, 4}, {32, 256}} {
 		for _, shared := range []bool{true, false} {

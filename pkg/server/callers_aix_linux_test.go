@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// The access that a node file without a word about it gives, where the system plays AIX: the kernel names user and
-// group of a caller, and `id` its other groups.
+// Default access works on emulated AIX, where the kernel reports the caller's user and group, and `id` its other
+// groups.
 func TestDefaultAccessOnAIX(t *testing.T) {
 	dir := t.TempDir()
 	id := "#!/bin/sh\n[ \"$1 $2\" = \"-G 7501\" ] && echo 7777 7001 || echo 7777\n"

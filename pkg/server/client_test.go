@@ -139,7 +139,7 @@ func (d *door) call(cert *tls.Certificate, method, path, body string) (int, stri
 	tr := &http.Transport{TLSClientConfig: cfg}
 	defer tr.CloseIdleConnections()
 	req, _ := http.NewRequestWithContext(context.Background(), method, "https://"+d.addr+path, strings.NewReader(body))
-	req.Header.Set("Holdfast-On-Behalf-Of", `{"user":"root","uid":0,"role":"admin"}`) // nobody's word but the certificate's counts
+	req.Header.Set("Holdfast-On-Behalf-Of", `{"user":"root","uid":0,"role":"admin"}`) // ignored; only the certificate counts
 	req.Header.Set(api.LoginHeader, d.login)
 	res, err := tr.RoundTrip(req)
 	if err != nil {
@@ -224,7 +224,7 @@ func TestAuditOfClients(t *testing.T) {
 	}
 }
 
-// What a client asks for is checked before it reaches the backend, and no private key is asked for or told.
+// Requests for new clients are validated before they reach the backend, and no private key is requested or returned.
 func TestNewClients(t *testing.T) {
 	d := startDoor(t)
 	alice := d.ca.issue("holdfast-client://u/alice")

@@ -18,10 +18,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// BenchmarkCrowd is what one user without rights can do to a node by 50 connections, of the 512 that it may have, in
-// the process that renews the node's lease: how late a goroutine wakes that wants to each 10 ms, as the daemon's loop
-// does, and how much memory is in use. By it the numbers of the turnstile were chosen; with "free" it lets everything
-// through.
+// BenchmarkCrowd measures the effect of an unprivileged user with 50 connections (of 512 allowed) on the process that
+// renews the node's lease. It reports memory use, and the lateness of a goroutine that wakes every 10 ms like the
+// daemon's loop. The turnstile's limits were chosen with it; "free" disables them.
 func BenchmarkCrowd(b *testing.B) {
 	var text strings.Builder // a fifth of what a definition may have
 	text.WriteString("name: c\nnodes: [a, b, c]\nnetworks: [n]\nservice_ips:\n")

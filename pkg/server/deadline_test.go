@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// patient tells how the contexts of waits and writes ended.
+// patient records how the contexts of waits and writes ended.
 type patient struct {
 	*servertest.Backend
 	ended chan error
@@ -56,7 +56,7 @@ func startPatient(t *testing.T, cfg Config) (*patient, string) {
 	return p, path
 }
 
-// TestWaitsOutliveTheReadDeadline: the time that a caller has for its body must not end what it then waits for.
+// The deadline for reading the request body must not cancel the wait that follows.
 func TestWaitsOutliveTheReadDeadline(t *testing.T) {
 	p, path := startPatient(t, Config{WriteTimeout: 200 * time.Millisecond})
 	c := client.New(path)

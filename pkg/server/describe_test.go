@@ -291,7 +291,7 @@ func indented(t *testing.T, v any) []byte {
 	return b.Bytes()
 }
 
-// table is the part of docs/api.md that is made from the calls.
+// table returns the part of docs/api.md that is made from the calls.
 func table() string {
 	var b strings.Builder
 	b.WriteString("| call | role | what | body | answer |\n|---|---|---|---|---|\n")

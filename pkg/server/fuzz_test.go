@@ -30,7 +30,7 @@ func FuzzWire(f *testing.F) {
 	h := s.handler(func(*http.Request) (api.Caller, error) { return api.Caller{User: "root", Role: api.RoleAdmin}, nil })
 	f.Fuzz(func(t *testing.T, method, target, body string) {
 		if strings.Contains(target, "wait=") {
-			return // a wait for a change that nobody makes
+			return // would wait for a change that never comes
 		}
 		r, err := http.NewRequest(method, "http://x/"+strings.TrimPrefix(target, "/"), strings.NewReader(body))
 		if err != nil {

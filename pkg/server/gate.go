@@ -69,7 +69,7 @@ func (g *gate) leave(c net.Conn) {
 	}
 }
 
-// key names whom a connection counts for: the local user, or the host it comes from.
+// key returns the owner that a connection is counted against: the local user, or the remote host.
 func (g *gate) key(c net.Conn) string {
 	if c.LocalAddr().Network() == "unix" {
 		who, err := g.access.caller(c)

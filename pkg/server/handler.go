@@ -28,12 +28,12 @@ type call struct {
 	w    http.ResponseWriter
 	r    *http.Request
 	who  api.Caller
-	note string // what is asked, for the audit line
-	// known says that it goes on with what a record was written of: there is none for this call, if it ends well.
+	note string // the request, for the audit line
+	// known means that the call continues an operation that was already audited, so it gets no record if it succeeds.
 	known bool
 	// login says that a shared console calls for a person.
 	login bool
-	// leave ends what the turnstile has let in; nil: nothing.
+	// leave releases the turnstile slot. It is nil if none is held.
 	leave func()
 }
 
@@ -84,7 +84,7 @@ func (s *Server) handler(caller func(*http.Request) (api.Caller, error)) http.Ha
 	return mux
 }
 
-// run is the way of every call: who asks, may he, what did he get, and the audit line.
+// run handles every call: it identifies and authorises the caller, answers, and writes the audit line.
 func (s *Server) run(rt route, caller func(*http.Request) (api.Caller, error), w http.ResponseWriter, r *http.Request) {
 	c := &call{s: s, w: w, r: r}
 	defer c.left()
@@ -103,7 +103,7 @@ func (s *Server) run(rt route, caller func(*http.Request) (api.Caller, error), w
 	s.answer(w, http.StatusOK, answer, c.left)
 }
 
-// left ends what the turnstile has let in.
+// left releases the call's turnstile slot.
 func (c *call) left() {
 	if c.leave != nil {
 		c.leave()
@@ -111,14 +111,14 @@ func (c *call) left() {
 	}
 }
 
-// encoded is an answer that is JSON already, with its line's end: it is neither read nor copied again.
+// encoded is an answer that is already JSON, including its newline. It is not parsed or copied again.
 type encoded []byte
 
 // answered is the answer of a call that has written its own.
 type answered struct{}
 
 func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error)) (answer any, err error) {
-	// A panic of one call must not take the daemon's door away; it is logged with its place, and the caller is told.
+	// A panic in one call must not take the server down. It is logged with its location and reported to the caller.
 	defer func() {
 		if p := recover(); p != nil {
 			c.s.cfg.Log.Error("a call of the API failed with a panic", "path", rt.String(), "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
@@ -153,7 +153,7 @@ func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error))
 	if err := c.confirm(rt); err != nil {
 		return nil, err
 	}
-	if !rt.Heavy { // only the confirmation was; an event stream goes on for days
+	if !rt.Heavy { // only the confirmation was heavy; an event stream lasts for days
 		c.left()
 	}
 	question, err := c.read(rt)
@@ -185,7 +185,7 @@ func (c *call) confirm(rt route) error {
 	return c.s.cfg.Backend.Confirm(ctx)
 }
 
-// read reads the question, notes it for the record, and refuses what cannot be done or is not for this caller.
+// read parses the request, notes it for the audit log, and refuses it if it is invalid or not allowed for this caller.
 func (c *call) read(rt route) (any, error) {
 	c.note = rt.Record
 	q := rt.NewQuestion()
@@ -228,7 +228,7 @@ func bounded(s string, n int) string {
 	return shorten.Middle(s, n)
 }
 
-// answer encodes an answer, calls made, and sends it: a caller who reads slowly takes no processor.
+// answer encodes an answer, calls made, and then sends it, so that a slow reader does not hold a processor.
 func (s *Server) answer(w http.ResponseWriter, status int, v any, made func()) {
 	b, ok := v.(encoded)
 	var err error
@@ -246,7 +246,7 @@ func (s *Server) answer(w http.ResponseWriter, status int, v any, made func()) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write(b) // the caller has gone: nobody to tell
+	_, _ = w.Write(b) // an error means that the caller has gone
 }
 
 func (s *Server) fail(w http.ResponseWriter, err error) {
@@ -280,7 +280,7 @@ func (c *call) body(v any) error {
 	return api.Errorf(api.CodeInvalid, "cannot read the request: %v", err)
 }
 
-// bounds gives the backend its time; 0: that of a write.
+// bounds returns a context with the backend's timeout. A limit of 0 means the write timeout.
 func (c *call) bounds(limit time.Duration) (context.Context, context.CancelFunc) {
 	switch limit {
 	case api.NoLimit:

@@ -30,7 +30,7 @@ var (
 	root = api.Caller{User: "root", Role: api.RoleAdmin}
 )
 
-// A desk calls a server as whoever it likes.
+// A desk calls a server under any identity.
 type limitedServer struct {
 	t *testing.T
 	s *Server
@@ -56,8 +56,7 @@ func (d limitedServer) call(who api.Caller, call *api.Call, body io.Reader) *htt
 	return w
 }
 
-// A caller without rights cannot push what an administrator did out of the record of changes by repeating what is
-// refused.
+// An unprivileged caller cannot push an administrator's changes out of the audit log by repeating refused calls.
 func TestRefusalsDoNotWashTheRecordAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -68,7 +67,7 @@ func TestRefusalsDoNotWashTheRecordAway(t *testing.T) {
 				t.Fatalf("a viewer's call: %d", w.Code)
 			}
 		}
-		d.call(otto, api.CallLeave.Call, nil) // another caller has room of his own
+		d.call(otto, api.CallLeave.Call, nil) // each caller has a separate quota
 		time.Sleep(refusalWindow + time.Second)
 		synctest.Wait()
 		var records []api.AuditRecord
@@ -101,8 +100,8 @@ func TestRefusalsDoNotWashTheRecordAway(t *testing.T) {
 	})
 }
 
-// Nor can one who has thousands of user numbers, as for containers, or sends long texts. But a change is never left out, even if its answer
-// got lost or only a part of it was done.
+// Nor can a caller with thousands of user ids, as for containers, or with long texts. A change is always logged, even
+// if its answer was lost or it was only partly applied.
 func TestNoChangeHidesBehindRefusals(t *testing.T) {
 	var log bytes.Buffer
 	b := servertest.New(api.Status{})
@@ -146,7 +145,7 @@ func TestNoChangeHidesBehindRefusals(t *testing.T) {
 	}
 }
 
-// A stopping daemon counts what it has not written yet, and what an administrator is refused is never left out.
+// A stopping daemon writes its pending refusal counts, and an administrator's refused calls are always logged.
 func TestRefusalsAreCountedAtTheEnd(t *testing.T) {
 	var log bytes.Buffer
 	d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
@@ -175,8 +174,8 @@ func (b *countedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// What a few callers ask for cannot take the whole node, which has leases to renew: only some heavy calls run at once,
-// and the others are refused before their body is read. An administrator's run beside them.
+// A few callers cannot monopolise a node, which has leases to renew. Only some heavy calls run at once, and the others
+// are refused before their body is read. Administrators' calls run regardless.
 func TestHeavyCallsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := servertest.New(api.Status{})
@@ -258,7 +257,7 @@ func TestConfirmedStreamsEndBeingHeavy(t *testing.T) {
 	})
 }
 
-// Short calls wait for their turn. One that hangs waits for none, and takes none.
+// Short calls wait for their turn. A call that hangs neither waits for a turn nor holds one.
 func TestShortCallsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := servertest.New(api.Status{})
@@ -300,8 +299,7 @@ func TestShortCallsTakeTurns(t *testing.T) {
 	})
 }
 
-// A port for metrics that somebody else has is no reason to end: the daemon warns, and serves them when the port is
-// free.
+// If the metrics port is in use, the daemon warns instead of exiting, and serves metrics once the port is free.
 func TestMetricsWaitForTheirPort(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -340,7 +338,7 @@ type writerFunc func([]byte)
 
 func (f writerFunc) Write(b []byte) (int, error) { f(b); return len(b), nil }
 
-// The record of changes also goes to the system's log, which may be restarted or hang.
+// The audit log also goes to the system log, which may restart or hang.
 func TestSyslogWriter(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	w := &SyslogWriter{Path: path}
@@ -379,7 +377,7 @@ func TestSyslogWriter(t *testing.T) {
 	}
 }
 
-// What any caller can cause as often as he likes has one line in the daemon's log for each caller and a while.
+// Messages that any caller can trigger at will are logged once per caller and time window.
 func TestSeldomSaid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s seldom

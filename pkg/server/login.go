@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// loginCalls are the calls of the console's pages. A login can make no others, whatever its role: its secret passes
-// through the console's machine, which must not become a way to secrets or to root on the nodes.
+// loginCalls are the calls that the console's pages make. A login can make no others, whatever its role, because its
+// secret passes through the console's machine, which must not become a route to secrets or to root on the nodes.
 var loginCalls = []*api.Call{api.CallStatus.Call, api.CallEvents.Call, api.CallExplain.Call, api.CallHealth.Call,
 	api.CallWhatIf.Call, api.CallPreview.Call, api.CallRequest.Call, api.CallAccess.Call, api.CallSettings.Call,
 	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call}

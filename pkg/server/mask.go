@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
-// marshal encodes everything that the server sends, so that no sentence leaves it with a secret.
+// marshal encodes everything that the server sends, masking secrets in its messages.
 func marshal(answer any) ([]byte, error) {
 	b, err := json.Marshal(answer)
 	return scrub.JSON(b), err
 }
 
-// withoutSecrets is an answer for those who may look at a definition and may not know its secrets.
+// withoutSecrets masks an answer for callers that may see a definition but not its secrets.
 func withoutSecrets(answer any) (any, error) {
 	switch a := answer.(type) {
 	case api.Definition:
@@ -28,7 +28,7 @@ func withoutSecrets(answer any) (any, error) {
 	return answer, nil
 }
 
-// masked is the definition for those who may look at it and may not know its secrets.
+// masked returns the definition with its secrets masked.
 func masked(text api.Definition) (api.Definition, error) {
 	d, err := config.DecodeCluster("the active definition", []byte(text.YAML))
 	if err != nil {

@@ -26,11 +26,11 @@ func (c *call) metrics(any) (any, error) {
 	maps.Copy(c.w.Header(), page.header)
 	// Fails only for a writer that is no connection.
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(answerTimeout))
-	_, _ = c.w.Write(page.body.Bytes()) // the caller has gone: nobody to tell
+	_, _ = c.w.Write(page.body.Bytes()) // an error means that the caller has gone
 	return answered{}, nil
 }
 
-// A page is what a handler writes, before anybody gets it.
+// A page buffers a handler's output before it is sent.
 type page struct {
 	header http.Header
 	status int

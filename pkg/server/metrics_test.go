@@ -19,7 +19,7 @@ func (p aPage) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, string(p))
 }
 
-// Metrics are text. Whoever has no role gets none, and what goes wrong is an error like that of any other call.
+// Metrics are served as text. A caller without a role gets none, and errors look like those of any other call.
 func TestMetrics(t *testing.T) {
 	failing := func(status int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "two series of one name", status) }

@@ -15,11 +15,12 @@ type userNames struct {
 
 	mu      sync.Mutex
 	known   map[int]string
-	pending chan struct{} // closed when the lookup under way has ended; nil: there is none
-	late    bool          // somebody has waited for it in vain
+	pending chan struct{} // closed when the running lookup ends; nil if there is none
+	late    bool          // a caller has timed out waiting for it
 }
 
-// of is the user's name: the present one if the database answers in time, else the last one known, else the number.
+// of returns the user's name: the current one if the database answers in time, else the last known one, else the
+// number.
 func (n *userNames) of(uid int) string {
 	limit := time.NewTimer(lookupPatience)
 	defer limit.Stop()

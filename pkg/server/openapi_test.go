@@ -115,7 +115,7 @@ func TestCallsAreAsDescribed(t *testing.T) {
 	}
 }
 
-// TestDescriptionNoticesDifferences: without it the test above might pass whatever is served.
+// The comparison detects mismatches. Otherwise the test above might pass whatever is served.
 func TestDescriptionNoticesDifferences(t *testing.T) {
 	f := filler{words: readWords(t)}
 	base := testServer(t, &fullBackend{fill: func(v any) { f.fill(reflect.ValueOf(v).Elem()) }})
@@ -205,8 +205,8 @@ func answerOf(t *testing.T, base, method, path string, body []byte) answer {
 	return answer{res, text, body}
 }
 
-// exchange makes one call and says what in it is not as described, or why it was refused. An empty query is made from
-// the description.
+// exchange makes one call, and returns an error if it was refused or does not match the description. An empty query is
+// generated from the description.
 func exchange(t *testing.T, doc *openapi3.T, base string, f filler, c *api.Call, query string, full bool) error {
 	t.Helper()
 	item := doc.Paths.Value(c.Path)
@@ -248,7 +248,7 @@ func exchange(t *testing.T, doc *openapi3.T, base string, f filler, c *api.Call,
 	return hold(t, doc, got, c.Path)
 }
 
-// askable makes of a request with everything set one that is not refused.
+// askable adjusts a fully populated request so that it is not refused.
 func askable(v any) {
 	switch r := v.(type) {
 	case *api.Request:

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// TryCallers makes a socket at path for a moment, calls itself, and looks whether the system says who it was.
+// TryCallers creates a temporary socket at path, connects to it, and checks that the system identifies the caller.
 func TryCallers(path string) error {
 	l, err := ListenLocal(path, Access{EveryoneViews: true})
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
-// The record of attempted writes has bounded files. A caller who repeats a refused call must not push out what
-// administrators did, so only the first refusals of each caller have lines of their own; one more line then counts the
-// others. Administrators are not limited, and nothing that was done is ever left out.
+// A recorder writes the audit log of attempted writes, whose files are bounded. Repeated refused calls must not push
+// out administrators' changes, so only a caller's first refusals get their own lines, and one more line counts the
+// rest. Administrators are not limited, and no applied change is ever omitted.
 type recorder struct {
 	log *slog.Logger
 
@@ -32,11 +32,11 @@ type refusals struct {
 const (
 	refusalLines  = 20
 	refusalWindow = 10 * time.Minute
-	// refusalCallers have lines of their own in one window, and the others together those of one more: a local user may have thousands of
-	// user numbers, for containers.
+	// refusalCallers is how many callers get their own lines in one window. All others share one more quota, because a
+	// local user may have thousands of user ids for containers.
 	refusalCallers = 50
 	others         = "others"
-	// maxRefused bounds what a record says of a refused call: its sender chooses the text.
+	// maxRefused limits the text logged for a refused call, because the sender controls it.
 	maxRefused = 500
 )
 
@@ -96,7 +96,7 @@ func (r *recorder) count(key string, f *refusals) {
 	r.log.LogAttrs(context.Background(), slog.LevelInfo, "audit", attrs...)
 }
 
-// close writes what is still to be counted.
+// close writes the pending counts.
 func (r *recorder) close() {
 	r.mu.Lock()
 	open := make(map[string]*refusals, len(r.refused))
@@ -110,13 +110,13 @@ func (r *recorder) close() {
 	}
 }
 
-// seldom lets the daemon's log have one line for each caller in a refusalWindow, of what anybody can cause as often as he likes.
+// seldom limits messages that any caller can trigger at will to one log line per caller and refusalWindow.
 type seldom struct {
 	mu   sync.Mutex
 	told map[string]time.Time
 }
 
-// first reports whether there was none for the caller.
+// first reports whether this is the caller's first message in the window.
 func (s *seldom) first(caller string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,7 +151,7 @@ func (s *Server) record(rt route, c *call, answer any, err error, took time.Dura
 	if err != nil {
 		result, detail = string(api.CodeOf(err)), err.Error()
 	}
-	// An outcome that is not known may be a change, and so may a part of what was asked: neither is ever left out.
+	// An unknown outcome or a partial success may be a change, so neither is ever omitted.
 	refused := index == 0 && (result == "refused" || err != nil && api.CodeOf(err) != api.CodeUncertain && api.CodeOf(err) != api.CodeInternal)
 	what, detail := scrub.Sentence(c.note), scrub.Sentence(detail)
 	if refused {

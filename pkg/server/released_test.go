@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Programs that were written for the first release go on to work: every call that it described is there, takes what it
-// took, and answers with what it answered. Answers and questions may grow.
+// Programs written for the first release keep working: every call that it described still exists, accepts the same
+// input and returns the same fields. Requests and answers may grow.
 func TestReleasedCallsStay(t *testing.T) {
 	read := func(path string) any {
 		text, err := os.ReadFile(path)
@@ -32,7 +32,7 @@ func TestReleasedCallsStay(t *testing.T) {
 	}
 }
 
-// missing lists what the old description has and the new one lacks or says otherwise.
+// missing lists the parts of the old description that the new one lacks or changes.
 func missing(path string, old, now any) []string {
 	var out []string
 	switch old := old.(type) {

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// Free commands are a right of their own: an administrator without it has it not, and who has it is no more than a
-// viewer besides. File collections and users are an administrator's, comparing them an operator's.
+// Running arbitrary commands is a separate right: administrators do not have it implicitly, and it implies only the
+// view role. File collections and users need an administrator; comparing them needs an operator.
 func TestRightsToOperationsOnNodes(t *testing.T) {
 	r := start(t, server.Access{AdminUsers: []int{7601}, OperateUsers: []int{7602}, ViewUsers: []int{7603}, CommandUsers: []int{7604}, CommandGroups: []int{7020}})
 	r.backend.OnRemote = func(who api.Caller, q api.RemoteRequest) (api.RemoteOperation, error) {
@@ -62,7 +62,7 @@ func TestRightsToOperationsOnNodes(t *testing.T) {
 	}
 }
 
-// What cannot be an operation does not reach the backend.
+// Invalid operations do not reach the backend.
 func TestImpossibleOperationsOnNodes(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.OnRemote = func(_ api.Caller, q api.RemoteRequest) (api.RemoteOperation, error) {

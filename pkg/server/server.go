@@ -30,15 +30,15 @@ const (
 type Config struct {
 	Backend Backend
 	Log     *slog.Logger
-	// Metrics answers calls for the metrics; nil: there are none.
+	// Metrics serves the metrics call. If it is nil, there are no metrics.
 	Metrics http.Handler
-	// Audit receives one record for each attempted write; nil: Log.
+	// Audit receives one record for each attempted write. It defaults to Log.
 	Audit *slog.Logger
 	// Access gives local callers their roles.
 	Access Access
-	// Client says who is at the other end of a TLS connection, whose handshake has checked the certificate, and with
-	// which role; from is its address. An error refuses the call. It is asked at each call, so that a role taken away
-	// counts at once. nil refuses every client.
+	// Client returns the identity and role of a TLS peer whose certificate the handshake has checked; from is its
+	// address. An error refuses the call. It is called for each call, so that revoking a role takes effect immediately.
+	// If it is nil, all clients are refused.
 	Client func(cs tls.ConnectionState, from string) (api.Caller, error)
 	// Login finds the person with that secret, for whom a shared console calls. It is asked at each call, too. nil
 	// refuses every login.
@@ -56,7 +56,7 @@ type Server struct {
 	routes []route
 	audit  *recorder
 	body   time.Duration
-	// patience is how long the client of a stream may take nothing, beat the time between signs of life.
+	// patience is how long a stream's client may go without reading; beat is the keep-alive interval.
 	patience, beat time.Duration
 	watched        watched
 	turnstile      *turnstile
@@ -73,7 +73,7 @@ type Server struct {
 // gone.
 var ErrClosed = errors.New("the daemon is stopping")
 
-// New makes a server. It starts nothing.
+// New creates a server. It starts nothing.
 func New(cfg Config) (*Server, error) {
 	if cfg.Backend == nil || cfg.Log == nil {
 		return nil, errors.New("make the server: a backend and a logger are required")
@@ -156,15 +156,15 @@ func (s *Server) Close() {
 	s.closed = true
 	s.stop(ErrClosed)
 	for _, h := range s.servers {
-		_ = h.Close() // the listener's close error tells nobody anything at this point
+		_ = h.Close() // a close error is of no use at this point
 	}
 	s.servers = nil
 }
 
 func (s *Server) serve(l net.Listener, h http.Handler, conn func(context.Context, net.Conn) context.Context) error {
-	// ReadTimeout bounds the sending of a request and not the waiting after it: the HTTP server takes the deadline away
-	// once it has the body (a test holds it to that). There is no WriteTimeout, which would count from the request's
-	// begin; an answer has a deadline of its own.
+	// ReadTimeout limits the sending of a request, not the wait after it, because the HTTP server clears the deadline
+	// once it has the body (a test checks this). There is no WriteTimeout, which would count from the start of the
+	// request; each answer has its own deadline.
 	srv := &http.Server{
 		Handler:           h,
 		ReadHeaderTimeout: readHeaderTimeout,
@@ -193,7 +193,7 @@ func (s *Server) serve(l net.Listener, h http.Handler, conn func(context.Context
 
 type connKey struct{}
 
-// localCaller is the caller on a unix socket.
+// localCaller returns the caller on a unix socket.
 func (s *Server) localCaller(r *http.Request) (api.Caller, error) {
 	c, ok := r.Context().Value(connKey{}).(net.Conn)
 	if !ok {
@@ -202,7 +202,7 @@ func (s *Server) localCaller(r *http.Request) (api.Caller, error) {
 	return s.cfg.Access.caller(c)
 }
 
-// clientCaller is the caller on a TLS listener.
+// clientCaller returns the caller on a TLS listener.
 func (s *Server) clientCaller(r *http.Request) (api.Caller, error) {
 	if r.TLS == nil || !r.TLS.HandshakeComplete || len(r.TLS.PeerCertificates) == 0 {
 		return api.Caller{}, errors.New("the connection has no verified client certificate")
@@ -211,7 +211,7 @@ func (s *Server) clientCaller(r *http.Request) (api.Caller, error) {
 	if err != nil {
 		return api.Caller{}, err
 	}
-	who.UID, who.Command, who.Node = -1, false, "" // no local user, and free commands are local users' alone
+	who.UID, who.Command, who.Node = -1, false, "" // not a local user, and only those may run arbitrary commands
 	who.Certificate, who.From = r.TLS.PeerCertificates[0].Subject.String(), r.RemoteAddr
 	return who, nil
 }

@@ -374,7 +374,7 @@ func TestSocketOfADeadDaemonIsReplacedAndOfALivingOneNot(t *testing.T) {
 	}
 }
 
-// A read that is to be confirmed is, or it is no answer; what cannot be confirmed is refused.
+// A read that asks for confirmation is either confirmed or fails. Calls that cannot be confirmed are refused.
 func TestConfirmedReads(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.SetYAML("name: c1\n")

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// weigh says of each event how serious it is and what to do about it, as the notifications do.
+// weigh adds the severity and advice to each event, as notifications do.
 func weigh(list []api.Event) {
 	for i := range list {
 		e := &list[i]

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// TestEventsSayHowSerious: each event has its severity and what to do, in an answer and in the stream.
+// Each event carries its severity and advice, both in an answer and in the stream.
 func TestEventsSayHowSerious(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.AddEvent(api.Event{Kind: "node_quarantined", Node: "n1", Sentence: "n1 was reset three times"})

@@ -13,16 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Events as a stream (server-sent events, as browsers and curl read them). Nothing is kept for a client but its place
-// in the history, which all share and which is bounded: a slow client costs its connection and one batch, and is
-// dropped when it takes nothing for a while, or when its place is no longer kept. It may come back with the id of the
-// last event that it saw.
+// Events are streamed as server-sent events, which browsers and curl can read. The only state per client is its
+// position in the shared, bounded history. A slow client costs its connection and one batch, and is dropped when it
+// reads nothing for a while or its position is no longer kept. It can reconnect with the id of the last event that it
+// saw.
 
 const (
 	streamBatch    = 64               // events written at once
 	streamPatience = 20 * time.Second // for a client to take a batch
-	streamBeat     = 15 * time.Second // between signs of life
-	streamRetry    = 2 * time.Second  // after which a client should come back; said in the stream
+	streamBeat     = 15 * time.Second // between keep-alives
+	streamRetry    = 2 * time.Second  // reconnect delay announced in the stream
 )
 
 // follow streams what comes after the event that the client names; without one, after the newest limit events.
@@ -53,10 +53,10 @@ type follower struct {
 	c     *call
 	w     *http.ResponseController
 	since uint64 // the last event sent
-	slow  bool   // it did not take what was written
+	slow  bool   // it did not read in time
 }
 
-// begin finds the place to begin at, while an error can still be told as one, and sends the heading.
+// begin finds the starting position while errors can still be returned normally, and then sends the header.
 func (f *follower) begin(limit int) error {
 	newest, err := f.c.s.events(0, max(limit, 1))
 	if err != nil {
@@ -75,7 +75,8 @@ func (f *follower) begin(limit int) error {
 	h.Set("Cache-Control", "no-store")
 	f.c.w.WriteHeader(http.StatusOK)
 	var b bytes.Buffer
-	// An id without data is no message, and the place that a reader comes back to if it hears nothing more.
+	// An id without data is not a message. It sets the position from which a reader resumes if it receives nothing
+	// more.
 	fmt.Fprintf(&b, "id: %d\nretry: %d\n: the newest event here is %d\n\n", f.since, streamRetry.Milliseconds(), newest.Next)
 	_ = f.send(&b) // a client that has gone is found by what follows
 	for len(first) > 0 {
@@ -88,14 +89,14 @@ func (f *follower) begin(limit int) error {
 	return nil
 }
 
-// run ends with the client, the daemon, or a client too slow.
+// run returns when the client leaves, the daemon stops, or the client is too slow.
 func (f *follower) run() error {
 	ctx, backend := f.c.r.Context(), f.c.s.cfg.Backend
 	for {
 		_, version := backend.Version() // read before the events: one that comes in between ends the wait
 		list, err := f.c.s.events(f.since, streamBatch)
 		switch {
-		case err != nil: // no member any more
+		case err != nil: // no longer a member
 			return f.note(api.StreamEnd, err.Error())
 		case list.Lost && f.since > 0:
 			if err := f.note(api.StreamLost, fmt.Sprintf("events after %d are no longer available; the stream continues with the oldest one that is", f.since)); err != nil {

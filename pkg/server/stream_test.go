@@ -186,8 +186,7 @@ func TestStreamRefusesBadPlaces(t *testing.T) {
 	}
 }
 
-// TestSlowReaderOfAStreamIsDropped: one that takes nothing costs its connection and no more, is named in the log, and
-// hinders nobody.
+// A client that stops reading loses its connection and is named in the log, without affecting others.
 func TestSlowReaderOfAStreamIsDropped(t *testing.T) {
 	r := startStreams(t, func(s *Server) { s.patience = 2 * time.Second })
 	dropped := make(chan struct{})
@@ -220,7 +219,7 @@ func TestSlowReaderOfAStreamIsDropped(t *testing.T) {
 	}
 }
 
-// TestFollowGoesOn: a client hears each event once and in order, over restarts of the daemon.
+// A client receives each event once and in order, across daemon restarts.
 func TestFollowGoesOn(t *testing.T) {
 	r := startStreams(t, nil)
 	r.event(10)
@@ -291,7 +290,7 @@ func TestFollowEndsWithTheHearersError(t *testing.T) {
 	}
 }
 
-// TestWatchersShareOneStatus: those who wait for the same change are given the same text, made once.
+// Clients that wait for the same change receive the same text, which is encoded only once.
 func TestWatchersShareOneStatus(t *testing.T) {
 	b := &counting{Backend: servertest.New(api.Status{Cluster: api.Cluster{Name: "c1"}})}
 	var w watched

@@ -11,14 +11,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// The daemon that serves these calls also renews the node's lease. A turnstile therefore bounds the work that all
-// callers but administrators can cause, before it starts and before a body is read. Connections are bounded by the
-// gate.
+// A turnstile limits the work that non-administrators can cause, because the daemon that serves their calls also renews
+// the node's lease. It acts before the work starts and before the body is read. The gate limits connections.
 //
-// Heavy calls decode a definition, or make all nodes look for something. A caller who has enough of them running is
-// refused at once with api.CodeBusy, and so is everybody when enough run in all; clients then try again by themselves.
-// All other calls are short and wait for their turn instead, so that hundreds of callers do not compete with the
-// daemon's loop for the processors.
+// Heavy calls decode a definition or query all nodes. They are refused immediately with api.CodeBusy if the caller, or
+// all callers together, already have too many running; clients then retry automatically. All other calls are short and
+// wait for their turn instead, so that hundreds of callers do not compete with the daemon's loop for processors.
 type turnstile struct {
 	turns chan struct{}
 
@@ -40,7 +38,7 @@ func newTurnstile() *turnstile {
 	return &turnstile{turns: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), heavy: map[string]int{}}
 }
 
-// callerKey names whom a limit counts for.
+// callerKey returns the key under which a caller's limits are counted.
 func callerKey(who api.Caller) string {
 	if who.UID >= 0 {
 		return "uid " + strconv.Itoa(who.UID)

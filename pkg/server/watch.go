@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// watched keeps the newest status as text for those who wait for a change. All of them wake at once, and each would
-// otherwise make and encode the whole of it anew: with hundreds of watchers that is most of what a change costs a node.
-// A plain question is never answered from here, because it may follow a write whose effect it must show.
+// watched caches the newest encoded status for long polls. All watchers wake at once and would otherwise each build and
+// encode the whole status, which with hundreds of them is most of the cost of a change. Plain requests never use the
+// cache, because they may follow a write whose effect they must show.
 type watched struct {
 	mu       sync.Mutex
 	instance string
@@ -17,8 +17,8 @@ type watched struct {
 	text     encoded
 }
 
-// watchedAge bounds the ages in a status that is given again, which grow while its version does not. Its time says when
-// it was made.
+// watchedAge limits how long a cached status is reused, because the ages in it grow while its version stays the same.
+// Its time field shows when it was built.
 const watchedAge = 200 * time.Millisecond
 
 func (w *watched) status(b Backend) (encoded, error) {

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// How long one stall is borne. After that the limits run again, because a disk that never comes back must not hide
+// How long one stall is tolerated. After that the timeouts resume, because a disk that never recovers must not hide
 // failures for ever.
 const (
-	// NodeLimit is for the node's own disks. It is longer than the daemon bears a stall of its state directory.
+	// NodeLimit applies to the node's own disks. It is longer than the daemon tolerates a stall of its state directory.
 	NodeLimit = 5 * time.Minute
 	// DataLimit is for a group's file systems. It is twice the longest usual failover of a storage path. A longer stall may
 	// be this node's alone, so that a move helps.
@@ -20,7 +20,7 @@ const (
 const (
 	slow    = 50 * time.Millisecond  // the wait for a test that takes this long is not counted
 	stalled = time.Second            // a test that takes this long has met a stall
-	fresh   = 200 * time.Millisecond // for this long a quick test answers for others too
+	fresh   = 200 * time.Millisecond // how long a quick test's result is shared
 )
 
 // Disks are tested together, by one test at a time.
@@ -38,7 +38,8 @@ type trial struct {
 	done         chan struct{}
 }
 
-// New makes disks whose stalls are borne for limit. test returns when all of them have answered, even with an error.
+// New returns disks whose stalls are tolerated for limit. test must return once all of them have answered, even with an
+// error.
 func New(limit time.Duration, test func()) *Disks { return &Disks{test: test, limit: limit} }
 
 var node atomic.Pointer[Disks]
@@ -67,8 +68,8 @@ func disksOf(ctx context.Context) []*Disks {
 	return list
 }
 
-// Await tests the disks, waits until they answer, and reports whether they had stalled. It does not wait for a stall
-// that has lasted longer than is borne, nor beyond ctx.
+// Await tests the disks, waits until they answer, and reports whether they had stalled. It stops waiting when ctx ends
+// or the stall exceeds its limit.
 func Await(ctx context.Context) (hadStalled bool) {
 	for _, d := range disksOf(ctx) {
 		hadStalled = d.await(ctx) || hadStalled
@@ -89,7 +90,7 @@ func (d *Disks) await(ctx context.Context) bool {
 	return false
 }
 
-// trial is the one that runs or has only just passed, or else a new one.
+// trial returns the running or just passed trial, or else starts a new one.
 func (d *Disks) trial() *trial {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,10 +1,10 @@
-// Package stall has time limits that stand still while disks stall.
+// Package stall provides timeouts that pause while disks stall.
 //
-// A storage path needs up to a minute to fail over. A monitor or a script that waits for it has not failed, and neither a
-// restart nor a stop could work meanwhile. So work that takes long has the disks tested, and the time for which they do
-// not answer is not counted. While all work is quick, no disk is touched.
+// A storage path needs up to a minute to fail over. A monitor or script that waits for it has not failed, and neither a
+// restart nor a stop could work meanwhile. So slow work triggers a test of the disks, and the time during which they do
+// not answer is not counted. As long as all work is quick, no disk is touched.
 //
-// No lease and no proof depends on these limits.
+// No lease or proof depends on these timeouts.
 package stall
 
 import (
@@ -51,7 +51,7 @@ func WithTimeoutCause(parent context.Context, limit time.Duration, cause error) 
 	}
 }
 
-// count lets the limit pass, of which one step has passed already. It reports false if ctx ends first.
+// count waits for the rest of the limit, of which one step has already passed. It returns false if ctx ends first.
 func count(ctx context.Context, limit, step time.Duration) bool {
 	latest := time.Now().Add(limit - step + NodeLimit)
 	ctx, cancel := context.WithDeadline(ctx, latest)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// stalling makes disks that stall between two times from now, and otherwise answer after latency.
+// stalling returns disks that stall between two offsets from now, and otherwise answer after latency.
 func stalling(t *testing.T, borne, from, to, latency time.Duration) (*Disks, *atomic.Int32) {
 	began, tests := time.Now(), &atomic.Int32{}
 	return New(borne, func() {

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What starts on a node that is back, by the plan and by how its last boot ended.
+// The action plan and the way its last boot ended decide what starts on a returning node.
 func TestActionPlan(t *testing.T) {
 	silent := func(l *log) { l.ok(Command{NodeLost: &NodeLost{Node: "n1", Incarnation: 1, Sentence: "silent"}}) }
 	dead := func(kind ProofKind) func(*log) {

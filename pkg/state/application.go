@@ -7,39 +7,40 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What a node says of the applications of a group that it holds, and the operator's wish to have them started again where they are.
+// This file handles a node's reports on the applications of a group that it holds, and the operator's requests to
+// restart them in place.
 //
-// Safety. Nothing here changes who holds a group, its generation or its node's lease: a wish is a note on an instance that is held and ONLINE,
-// and goes with it (turn, begins). The node that finds the note restarts under the rules by which its own monitors restart an application:
-// only what it has started or adopted at this very generation, and not once its lease is running out or the group is to leave. So a restart
-// can start an application nowhere but where the log has it run.
+// Safety. Nothing here changes a group's holder, its generation or its node's lease. A request is a note on an instance
+// that is held and ONLINE, and disappears with it (turn, begins). The node restarts under the same rules as its own
+// monitors: only what it has started or adopted at this very generation, and not once its lease is running out or the
+// group is to leave. So a restart can start an application only where the log says that it runs.
 
 // Trouble says what is wrong with an application.
 type Trouble string
 
 const (
-	TroubleFailed     Trouble = "failed"     // it does not run, or not well, and the cluster does nothing more about it
-	TroubleRestarting Trouble = "restarting" // it has failed, and its node starts it again
-	TroubleUnwatched  Trouble = "unwatched"  // it has monitors, and they do not work
+	TroubleFailed     Trouble = "failed"     // stopped or unhealthy, and the cluster takes no further action
+	TroubleRestarting Trouble = "restarting" // it has failed, and its node is restarting it
+	TroubleUnwatched  Trouble = "unwatched"  // its monitors do not work
 )
 
-// An AppState is the newest word about an application that does not run as it should.
+// An AppState is the latest report on an unhealthy application.
 type AppState struct {
 	Trouble  Trouble   `json:"trouble"`
 	Sentence string    `json:"sentence,omitempty"`
 	At       time.Time `json:"at"` // when this trouble began
 }
 
-// A Restart is the operator's wish to have applications of an instance started again where they are.
+// A Restart is the operator's request to restart applications of an instance in place.
 type Restart struct {
-	Number       uint64   `json:"number"`                 // index of the wish
-	Applications []string `json:"applications,omitempty"` // none: all of the group
-	// IfFailed leaves alone what is found to run by now: somebody may have repaired and started it.
+	Number       uint64   `json:"number"`                 // log index of the request
+	Applications []string `json:"applications,omitempty"` // empty means all in the group
+	// IfFailed skips applications that are found running, because someone may have repaired and started them.
 	IfFailed bool   `json:"if_failed,omitempty"`
 	By       string `json:"by,omitempty"`
 }
 
-// AppReport is a node's word about one application of a group that it holds. No trouble: it is well.
+// AppReport is a node's report on one application of a group that it holds. An empty trouble means that it is healthy.
 type AppReport struct {
 	Node        string  `json:"node"`
 	Incarnation uint64  `json:"incarnation"`
@@ -50,13 +51,14 @@ type AppReport struct {
 	Sentence    string  `json:"sentence,omitempty"`
 }
 
-// RestartGroup wants the group's applications, or one of them, started again where they run. Nothing else of the group is touched.
+// RestartGroup requests an in-place restart of the group's applications, or of one of them. The rest of the group is
+// not touched.
 type RestartGroup struct {
 	Group       string `json:"group"`
 	Application string `json:"application,omitempty"`
 }
 
-// Restarted is a node's word that it has done what a Restart wants, or could not.
+// Restarted is a node's report that it has carried out a Restart, or could not.
 type Restarted struct {
 	Node        string `json:"node"`
 	Incarnation uint64 `json:"incarnation"`
@@ -67,7 +69,8 @@ type Restarted struct {
 	Failed      bool   `json:"failed,omitempty"`
 }
 
-// serving finds the instance of which a node speaks, if it is ONLINE there at that generation; else it refuses.
+// serving returns the instance that a node reports on, if it is ONLINE there at that generation. Otherwise it refuses
+// the command.
 func (t *tx) serving(what, group, node string, incarnation, generation uint64) *Instance {
 	if t.subject(node, incarnation, what) == nil {
 		return nil
@@ -93,7 +96,7 @@ func (t *tx) appReport(c *AppReport) {
 	sentence := bounded(c.Sentence)
 	switch {
 	case c.Trouble == "" && old == nil, old != nil && old.Trouble == c.Trouble && old.Sentence == sentence:
-		return // it is known
+		return // already known
 	case c.Trouble != "" && !slices.Contains(t.s.definition(c.Group).Applications, c.Application):
 		t.refuse("group %s has no application %s", c.Group, c.Application)
 		return
@@ -104,7 +107,7 @@ func (t *tx) appReport(c *AppReport) {
 	if c.Trouble != "" {
 		fresh := &AppState{Trouble: c.Trouble, Sentence: sentence, At: t.at()}
 		if old != nil && (old.Trouble == c.Trouble || old.Trouble == TroubleRestarting) {
-			fresh.At = old.At // it has not been well in between
+			fresh.At = old.At // it has not recovered in between
 		}
 		w.Apps[c.Application] = fresh
 	}
@@ -137,7 +140,8 @@ func (t *tx) restartGroup(c *RestartGroup) {
 	}
 }
 
-// wantRestart notes the wish on each instance that serves, and for which pick names applications (none: all) and says true.
+// wantRestart records the request on each serving instance for which pick returns true, with the applications that pick
+// names (none means all).
 func (t *tx) wantRestart(d *cluster.ResourceGroup, pick func(*Instance) ([]string, bool), ifFailed bool) bool {
 	asked := false
 	for _, node := range d.Nodes {
@@ -151,7 +155,7 @@ func (t *tx) wantRestart(d *cluster.ResourceGroup, pick func(*Instance) ([]strin
 		}
 		asked = true
 		r := &Restart{Number: t.e.Index, Applications: apps, IfFailed: ifFailed, By: t.by()}
-		if old := i.Restart; old != nil { // what was asked for before is not forgotten
+		if old := i.Restart; old != nil { // keep the earlier request
 			r.IfFailed = r.IfFailed && old.IfFailed
 			if len(old.Applications) == 0 || len(r.Applications) == 0 {
 				r.Applications = nil
@@ -171,10 +175,10 @@ func (t *tx) wantRestart(d *cluster.ResourceGroup, pick func(*Instance) ([]strin
 	return asked
 }
 
-// restartFailed lets the nodes start again what the operator has cleared: applications that have failed and were left alone.
+// restartFailed asks the nodes to restart the failed, abandoned applications that the operator has cleared.
 func (t *tx) restartFailed(d *cluster.ResourceGroup) {
 	t.wantRestart(d, func(i *Instance) ([]string, bool) {
-		if i.Failed { // it was to fail over, and could not
+		if i.Failed { // it should have failed over, but could not
 			return nil, true
 		}
 		failed := i.FailedApps()
@@ -185,11 +189,11 @@ func (t *tx) restartFailed(d *cluster.ResourceGroup) {
 func (t *tx) restarted(c *Restarted) {
 	i := t.serving("the report of a restart", c.Group, c.Node, c.Incarnation, c.Generation)
 	if i == nil || i.Restart == nil || i.Restart.Number != c.Number {
-		return // another wish has come meanwhile, or it is known
+		return // superseded by a newer request, or already known
 	}
 	w := t.instance(c.Group, c.Node)
 	if w.Failed && !c.Failed && mends(i.Restart, i) {
-		w.Failed = false // the group needs no other node any more; if the application still fails, its node says so again
+		w.Failed = false // no failover needed now; the node reports again if the application still fails
 		t.unmark(c.Group, c.Node)
 	}
 	w.Restart = nil
@@ -200,7 +204,7 @@ func (t *tx) restarted(c *Restarted) {
 	t.event(name, c.Node, c.Group, "%s", c.Sentence)
 }
 
-// mends reports whether a restart that went well leaves no application of the instance in trouble.
+// mends reports whether a successful restart leaves no application of the instance in trouble.
 func mends(r *Restart, i *Instance) bool {
 	for name := range i.Apps {
 		if len(r.Applications) > 0 && !slices.Contains(r.Applications, name) {

@@ -11,7 +11,8 @@ import (
 // first is the first generation of a cluster.
 const first = 1<<generationBits | 1
 
-// servingApps is a cluster whose group rg, with the applications db and web, is ONLINE on a; say gives the next entry, and answers.
+// servingApps returns a cluster whose group rg, with the applications db and web, is ONLINE on a. say applies the next
+// entry and returns its result.
 func servingApps(t *testing.T) (say func(Command) Result, now func() *State) {
 	t.Helper()
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "a"}, {Name: "b"}},
@@ -48,7 +49,7 @@ func servingApps(t *testing.T) (say func(Command) Result, now func() *State) {
 	return say, func() *State { return s }
 }
 
-// What a node says of an application is known to all, and ends with the instance.
+// A node's report on an application is replicated to all nodes, and ends with the instance.
 func TestApplicationsAreKnownToAll(t *testing.T) {
 	say, now := servingApps(t)
 	report := AppReport{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Application: "db", Trouble: TroubleFailed, Sentence: "licence expired"}
@@ -75,7 +76,8 @@ func TestApplicationsAreKnownToAll(t *testing.T) {
 	}
 }
 
-// clear starts again what has failed and was left alone, and nothing else; a daemon that knows nothing of that is respected.
+// clear restarts only applications that failed and were left alone, and stays compatible with daemons that lack this
+// feature.
 func TestClearRestartsWhatFailed(t *testing.T) {
 	say, now := servingApps(t)
 	say(Command{AppReport: &AppReport{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Application: "db", Trouble: TroubleFailed}})
@@ -102,8 +104,8 @@ func TestClearRestartsWhatFailed(t *testing.T) {
 	}
 }
 
-// After a restart that went well a group whose application had failed, with no other node to go to, is as good as any: it does not move when
-// another node comes up. One that left a failed application alone, or did not work, changes nothing.
+// After a successful restart, a group that had a failed application and no other node is healthy again, and does not
+// move when another node comes up. A restart that skipped a failed application, or did not work, changes nothing.
 func TestARestartMendsAFailedGroup(t *testing.T) {
 	say, now := servingApps(t)
 	say(Command{Report: &Report{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Outcome: OutcomeAppFailed, Sentence: "db died"}})

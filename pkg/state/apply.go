@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// Apply gives the state after the entry, and what it answers. It never changes s. See the package comment for what it
-// promises. A command that is not well formed (none or several of its forms set) is a broken invariant of the caller, which
-// decodes with DecodeCommand, and panics.
+// Apply returns the state after the entry, and the entry's result. It never changes s. See the package comment for its
+// guarantees. It panics on a malformed command (none or several of its forms set), because the caller must decode with
+// DecodeCommand.
 func Apply(s *State, e Entry) (*State, Result) {
 	if s == nil {
 		s = New()
@@ -47,7 +47,7 @@ func Apply(s *State, e Entry) (*State, Result) {
 	return t.s, t.res
 }
 
-// apply is the table of commands.
+// apply dispatches the command.
 func (t *tx) apply(c *Command) {
 	if c.Create == nil && c.Noop == nil && c.Note == nil && t.s.Definition == nil {
 		t.refuse("there is no cluster yet")
@@ -176,7 +176,7 @@ func (t *tx) apply(c *Command) {
 	}
 }
 
-// A tx is one Apply under way: the new state, of which it owns what it has copied.
+// A tx is one Apply in progress. It holds the new state, and owns the parts that it has copied.
 type tx struct {
 	s        *State
 	e        Entry
@@ -189,7 +189,7 @@ type tx struct {
 	ownLocks struct{ all, sessions, locks bool }
 	ownCerts bool
 	ownCA    bool
-	fences   bool // what is known of fence devices has changed
+	fences   bool // the fence devices' state has changed
 }
 
 func begin(s *State, e Entry) *tx {
@@ -203,7 +203,7 @@ func begin(s *State, e Entry) *tx {
 
 func (t *tx) at() time.Time { return t.e.Command.At }
 
-// refuse answers that the command changes nothing. It must come before the first change.
+// refuse rejects the command, which then changes nothing. Call it before the first change.
 func (t *tx) refuse(format string, args ...any) {
 	t.res.Refused = bounded(fmt.Sprintf(format, args...))
 }
@@ -325,7 +325,7 @@ func mark(m *map[string]bool, name string) {
 	(*m)[name] = true
 }
 
-// without returns a copy of the list that lacks the name.
+// without returns a copy of the list with the name removed.
 func without(list []string, name string) []string {
 	if !slices.Contains(list, name) {
 		return list
@@ -339,7 +339,7 @@ func without(list []string, name string) []string {
 	return out
 }
 
-// with returns a copy of the list that has the name, at its end if it is new.
+// with returns a copy of the list with the name appended, unless it is already there.
 func with(list []string, name string) []string {
 	if slices.Contains(list, name) {
 		return list
@@ -347,7 +347,7 @@ func with(list []string, name string) []string {
 	return append(slices.Clip(slices.Clone(list)), name)
 }
 
-// withSorted is with, in alphabetical order.
+// withSorted is like with, but keeps alphabetical order.
 func withSorted(list []string, name string) []string {
 	out := slices.Clone(with(list, name))
 	slices.Sort(out)

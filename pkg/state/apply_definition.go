@@ -30,7 +30,7 @@ func (t *tx) setDefinition(c *SetDefinition) {
 		return
 	}
 	if s := t.s.Staged; s != nil {
-		// It was made from a definition that would then be gone, and its sync would undo this change.
+		// The staged definition is based on the one being replaced, so its sync would undo this change.
 		t.refuse("changes are staged since %s by %s: sync or undo them first", s.Since.UTC().Format("2006-01-02 15:04"), orSomebody(s.By))
 		return
 	}
@@ -53,7 +53,7 @@ func orSomebody(by string) string {
 	return by
 }
 
-// stage keeps a definition, or drops the one that is kept. Neither touches what nodes and groups are judged by.
+// stage stores a staged definition, or drops the stored one. Neither affects the active definition.
 func (t *tx) stage(c *Stage) {
 	switch {
 	case t.s.Definition == nil:
@@ -83,8 +83,8 @@ func (t *tx) stage(c *Stage) {
 	t.event(EventStaged, "", "", "changes are staged; version %d of the definition stays active until a sync", t.s.DefinitionVersion)
 }
 
-// activate is the one entry that makes the staged definition active. While one is staged no other change is taken, so it was made
-// from the active one; the check of its base repeats that.
+// activate makes the staged definition active in a single entry. No other change is accepted while one is staged, so it
+// is based on the active definition; the check of its base confirms that.
 func (t *tx) activate(c *Activate) {
 	s := t.s.Staged
 	switch {
@@ -112,7 +112,7 @@ func (t *tx) activate(c *Activate) {
 	t.event(EventConfiguration, "", "", "definition version %d is active, by a sync", t.s.DefinitionVersion)
 }
 
-// replaceVolume puts a backup of the repository volume in the place of the one that is lost.
+// replaceVolume replaces the lost repository volume with a backup.
 func (t *tx) replaceVolume(c *ReplaceVolume) {
 	if t.s.Definition.Settings.NoRepositoryReplacement {
 		t.refuse("a lost repository volume is not replaced by itself: REPOSITORY_AUTO_REPLACE is false")
@@ -131,16 +131,16 @@ func (t *tx) replaceVolume(c *ReplaceVolume) {
 	if old := t.s.Staged; old != nil {
 		staged := *old
 		staged.Base = t.s.DefinitionVersion
-		if d, err := old.Definition.ReplaceLostRepository(c.From, c.To); err == nil { // else it is about other volumes
+		if d, err := old.Definition.ReplaceLostRepository(c.From, c.To); err == nil { // otherwise it concerns other volumes
 			staged.Definition = d
-			t.s.StagedVersion++ // what was verified for a sync is not this
+			t.s.StagedVersion++ // invalidates any verification done for a sync
 		}
 		t.s.Staged = &staged
 	}
 	t.event(EventRepositoryReplaced, "", "", "%s", c.Sentence)
 }
 
-// unsafeDefinition says what a new definition would hide or double; empty if nothing.
+// unsafeDefinition describes what a new definition would hide or duplicate, or returns "" if it is safe.
 func (s *State) unsafeDefinition(d *cluster.Definition, keep bool) string {
 	for _, name := range s.NodeNames() {
 		if n := s.Nodes[name]; d.Node(name) == nil && n != nil {
@@ -237,7 +237,7 @@ func (t *tx) install(d *cluster.Definition) {
 	t.s.Concerns = t.s.Concerns.OfNodes(func(node string) bool { return d.Node(node) != nil })
 }
 
-// retire forgets a node that was removed, but for the number of its last boot.
+// retire forgets a removed node, except for the number of its last boot.
 func (t *tx) retire(name string) {
 	if last := t.s.Nodes[name].Incarnation; last > 0 {
 		t.s.Retired = copyMap(t.s.Retired)
@@ -248,7 +248,7 @@ func (t *tx) retire(name string) {
 	delete(t.s.Nodes, name)
 }
 
-// fitGroup makes or trims the state of one group.
+// fitGroup creates or trims the state of one group.
 func (t *tx) fitGroup(d *cluster.ResourceGroup) {
 	g := t.s.Groups[d.Name]
 	if g == nil {
@@ -341,8 +341,8 @@ func (t *tx) setMember(c *SetMember) {
 	t.event(EventMember, c.Node, "", "node %s takes part under the server id %q", c.Node, c.RaftID)
 }
 
-// newEpoch follows a forced configuration. What other nodes hold is unknown then: each is taken to hold every group of its
-// list, so the exclusive rule blocks every start until it is proven otherwise.
+// newEpoch follows a forced configuration. What other nodes hold is then unknown, so each is assumed to hold every
+// group that lists it. The exclusive rule then blocks every start until the contrary is proven.
 func (t *tx) newEpoch(c *NewEpoch) {
 	if c.Epoch != t.s.Epoch+1 || c.Epoch > maxEpoch {
 		t.refuse("the epoch is %d, it cannot become %d", t.s.Epoch, c.Epoch)

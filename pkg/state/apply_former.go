@@ -6,13 +6,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// reportFormer frees one group that an earlier boot of the reporting node held, because the present boot has found it stopped.
+// reportFormer frees one group that an earlier boot of the reporting node held, because the current boot has found it
+// stopped.
 //
-// It is the boot's proof (ProofBoot) for one group instead of all. The machine has booted since, so nothing of the earlier boot runs any
-// more; what the present boot may have activated by itself (a mount in /etc/fstab) is what the node has looked for, in this group. So a
-// group that cannot be seen stopped stays held, and does not keep the others. The report counts only as long as the reporter is the
-// node's newest incarnation, and for the very instance that it names. As with every proof by a boot, it proves nothing where the
-// platform may run a second copy of the node.
+// This is the boot proof (ProofBoot) for one group instead of all. The machine has rebooted, so nothing from the
+// earlier boot still runs, and the node has probed this group for anything that the current boot activated by itself (a
+// mount in /etc/fstab). A group that cannot be confirmed stopped therefore stays held without blocking the others. The
+// report counts only while the reporter is the node's newest incarnation, and only for the instance that it names. Like
+// every boot proof, it proves nothing where the platform may run a second copy of the node.
 func (t *tx) reportFormer(d *cluster.ResourceGroup, c *Report, n *Node, i *Instance) {
 	cannot := "node " + c.Node + " cannot free group " + d.Name + " of its earlier boot: "
 	switch {

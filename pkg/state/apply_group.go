@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// acquire is the gate of promises P1 and P2: see the package comment.
+// acquire enforces promises P1 and P2; see the package comment.
 func (t *tx) acquire(c *Acquire) {
 	d, g := t.s.definition(c.Group), t.s.Groups[c.Group]
 	if d == nil || g == nil {
@@ -37,7 +37,7 @@ func (t *tx) acquire(c *Acquire) {
 	t.begins(d, c)
 }
 
-// startForbidden says why the group must not start on the node; empty if it may.
+// startForbidden returns why the group must not start on the node, or "" if it may.
 func (s *State) startForbidden(d *cluster.ResourceGroup, g *Group, n *Node) string {
 	cannot := "group " + d.Name + " cannot start on node " + n.Name + ": "
 	switch {
@@ -129,7 +129,7 @@ func (t *tx) giveUp(c *GiveUp) {
 		t.refuse("giving up group %s was planned on generation %d, the newest is %d", c.Group, c.Based, t.s.Based(c.Group, c.Node))
 	case !free(g) && !d.Concurrent():
 		t.refuse("group %s is held: it cannot be given up", c.Group)
-	case d.Concurrent() && c.Retry != nil: // the other instances go on
+	case d.Concurrent() && c.Retry != nil: // the other instances keep running
 		if i := g.Instances[c.Node]; i == nil || i.Held || i.State != Error {
 			t.refuse("group %s has not failed on node %s", c.Group, c.Node)
 			return
@@ -147,7 +147,7 @@ func (t *tx) giveUp(c *GiveUp) {
 	}
 }
 
-// turn changes an instance's state, and forgets what belonged to the old one.
+// turn changes an instance's state and clears the fields that belonged to the old one.
 func (t *tx) turn(i *Instance, s InstanceState, sentence string) {
 	i.State, i.Sentence, i.Since = s, bounded(sentence), t.e.Index
 	i.DueTo, i.Cause, i.Failed, i.Retry = "", "", false, false
@@ -195,7 +195,7 @@ func (t *tx) report(c *Report) {
 func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	switch i.State {
 	case Online, Unmanaged:
-		return // it is so
+		return // already the case
 	case Acquiring:
 	default:
 		t.refuse("group %s is %s on node %s: it cannot become online", d.Name, i.State, c.Node)
@@ -217,7 +217,7 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	t.event(EventGroupMoveComplete, c.Node, d.Name, "group %s is online on node %s%s", d.Name, c.Node, colon(c.Sentence))
 }
 
-// reportStopped takes the three outcomes after which the group may start elsewhere.
+// reportStopped handles the three outcomes after which the group may start elsewhere.
 func (t *tx) reportStopped(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	how, name := freedByRelease, EventGroupRelease
 	if c.Outcome == OutcomeAcquireFailed && i.State == Acquiring {
@@ -240,7 +240,7 @@ func (t *tx) reportStuck(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	}
 	cause := i.Cause
 	if cause == "" {
-		cause = CauseLease // the node itself had begun the release
+		cause = CauseLease // the node itself initiated the release
 	}
 	w := t.instance(d.Name, c.Node)
 	t.turn(w, Error, "its release failed: "+c.Sentence)
@@ -284,11 +284,12 @@ func (t *tx) freed(d *cluster.ResourceGroup, node string, how freeing, sentence 
 	due := was.DueTo
 	t.turn(i, next, sentence)
 	i.Held, i.Outside, i.DueTo, i.Again = false, false, due, i.Again.served()
-	if how != freedByDeath { // the node has stopped all that it had; a dead one may have to do so yet, before it comes back without a reset
+	if how != freedByDeath { // the node has stopped everything; a dead one may still have to before it returns without a reset
 		i.Changes, i.GrownAt = nil, 0
 		t.dropFormers()
 	}
-	// An application's mark weighs more, and stays. One of an acquisition says what was wrong at the last of several tries.
+	// An application's mark takes precedence and is kept. An acquisition's mark records the failure of the latest
+	// attempt.
 	k, again := t.s.Groups[d.Name].Marks[node], t.s.Groups[d.Name].Retry != nil
 	if how == freedByFailure && (k == nil || again && k.Kind == MarkAcquisition) {
 		t.marks(d.Name)[node] = &Mark{Kind: MarkAcquisition, At: t.at(), Sentence: bounded(sentence)}
@@ -316,7 +317,7 @@ func (t *tx) freed(d *cluster.ResourceGroup, node string, how freeing, sentence 
 		if how == freedByRelease && was.State != Unmanaged {
 			g.Intent = &Intent{Cause: CauseLease, From: node}
 		}
-		// An isolated node that hands over fails as one that dies does: the operator's placement there ends.
+		// As with a node that dies, a handover by an isolated node ends the operator's placement there.
 		if n := t.s.Nodes[node]; how == freedByRelease && n != nil && n.Lost != nil && g.Override != nil && g.Override.Node == node {
 			g.Override = nil
 		}
@@ -354,7 +355,7 @@ func (t *tx) timerFired(c *TimerFired) {
 	default:
 		after := c.Due
 		if t.at().After(after) {
-			after = t.at() // firings that were missed are one
+			after = t.at() // missed firings count as one
 		}
 		t.timers()[c.Timer] = &Timer{Name: c.Timer, Fired: c.Due, Due: NextFiring(*rule, after)}
 		t.event(EventTimer, "", "", "the fallback timer %s has fired", c.Timer)
@@ -370,7 +371,7 @@ func (t *tx) tokenAdd(c *TokenAdd) {
 		t.refuse("%s", why)
 		return
 	}
-	if len(t.s.Tokens) >= 256 { // bounded: drop those that are of no use any more
+	if len(t.s.Tokens) >= 256 { // bound the map by dropping unusable tokens
 		for _, h := range t.s.tokenHashes() {
 			if tok := t.s.Tokens[h]; tok.UsedBy != "" || t.at().After(tok.Expires) {
 				delete(t.tokens(), h)
@@ -406,7 +407,8 @@ func (t *tx) tokenUse(c *TokenUse) {
 	t.tokens()[c.Hash] = &used
 }
 
-// RefusesToken says why a token lets nobody join; empty: it does. Strangers can ask as often as they like, so a leader asks here before it writes.
+// RefusesToken returns why a token cannot be used to join, or "" if it can. Strangers can try as often as they like, so
+// a leader checks this before it writes to the log.
 func (s *State) RefusesToken(c *TokenUse, at time.Time) string {
 	tok := s.Tokens[c.Hash]
 	switch why := s.noJoinNow(); {

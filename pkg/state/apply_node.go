@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Restraint: after so many resets within the window a node starts quarantined.
+// After this many resets within the window, a node starts quarantined.
 const (
 	quarantineResets = 3
 	quarantineWindow = 30 * time.Minute
@@ -47,7 +47,8 @@ func (t *tx) bootAgain(n *Node, c *NodeBoot) {
 	}
 }
 
-// endedUnarmed reports whether the incarnation surely holds nothing without a reboot: it never armed, or stopped in order.
+// endedUnarmed reports whether the incarnation is certain to hold nothing even without a reboot, because it never armed
+// or stopped cleanly.
 func endedUnarmed(n *Node) bool {
 	if n.Forced {
 		return false
@@ -58,12 +59,12 @@ func endedUnarmed(n *Node) bool {
 	return n.Armed == nil
 }
 
-// endedByTime reports whether the incarnation's lease ran out. Its node let go of everything in order, or it would have been
-// reset: with a probe that found everything stopped it may come back within the same boot. What it held is free already, so
-// its word frees nothing; it only bounds what the new incarnation starts from.
+// endedByTime reports whether the incarnation's lease ran out. Its node released everything cleanly, or it would have
+// been reset, so it may come back within the same boot once a probe finds everything stopped. Its groups are already
+// free, so its report frees nothing and only bounds the new incarnation's starting point.
 func endedByTime(n *Node) bool { return !n.Forced && n.Dead != nil && n.Dead.Kind == ProofTime }
 
-// newIncarnation numbers the boot, and settles what the one before it held.
+// newIncarnation numbers the boot and resolves what the previous one held.
 func (t *tx) newIncarnation(c *NodeBoot) {
 	old := t.s.Nodes[c.Node]
 	def := t.s.Definition.Node(c.Node)
@@ -108,7 +109,7 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 	w.NetworksDown, w.Measures = nil, Measures{}
 	w.Services, w.StopMode, w.UpSince, w.AbleSince = ServicesOff, "", 0, 0
 	t.each(c.Node, func(d *cluster.ResourceGroup, g *Group) {
-		if i := g.Instances[c.Node]; i != nil && !i.Held && (len(i.Changes) > 0 || i.GrownAt != 0) { // it found everything stopped, these things too
+		if i := g.Instances[c.Node]; i != nil && !i.Held && (len(i.Changes) > 0 || i.GrownAt != 0) { // it found everything stopped, including these things
 			w := t.instance(d.Name, c.Node)
 			w.Changes, w.GrownAt = nil, 0
 		}
@@ -124,8 +125,8 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 	joinedAnew(t, c.Node)
 }
 
-// takenForDead reports whether the cluster had given the incarnation up: it was silent, and nothing but silence, a fence device or the
-// operator said that it ended. To the log a crash and a split are the same.
+// takenForDead reports whether the cluster had given the incarnation up: it was silent, and only silence, a fence
+// device or the operator showed that it had ended. The log cannot tell a crash from a split.
 func takenForDead(n *Node) bool {
 	return n.Lost != nil || n.Dead != nil && (n.Dead.Kind == ProofTime || n.Dead.Kind == ProofFenced || n.Dead.Kind == ProofOperator)
 }
@@ -153,7 +154,7 @@ func afterReset(why string) string {
 	return ", after a reset: " + why
 }
 
-// outlive keeps the old incarnation in mind if it still holds something, because the boot did not prove its end.
+// outlive remembers the old incarnation if it still holds something because the boot did not prove its end.
 func (t *tx) outlive(node string, old *Node) {
 	if t.s.incarnationHolds(node, old.Incarnation) {
 		w := t.node(node)
@@ -161,10 +162,11 @@ func (t *tx) outlive(node string, old *Node) {
 	}
 }
 
-// carryOver hands what runs UNMANAGED, or did and has not been adopted since, to the next incarnation of the same boot: it is the same machine, still running it.
+// carryOver passes instances that run UNMANAGED, or did and have not been adopted since, to the next incarnation of the
+// same boot, because the same machine is still running them.
 func (t *tx) carryOver(node string, from uint64) {
 	for _, group := range t.s.RunsOutside(node, from) {
-		t.instance(group, node).Incarnation = from + 1 // the next, as within one boot nothing was retired
+		t.instance(group, node).Incarnation = from + 1 // the next number, since nothing is retired within one boot
 	}
 }
 
@@ -215,7 +217,7 @@ func (t *tx) bootRandom(c *BootRandom) {
 	t.node(c.Node).Random = bounded(c.Value)
 }
 
-// subject checks that (node, incarnation) is what the log listens to.
+// subject checks that the log accepts reports from (node, incarnation).
 func (t *tx) subject(node string, incarnation uint64, what string) *Node {
 	n := t.s.Nodes[node]
 	switch {
@@ -263,8 +265,8 @@ func (t *tx) armed(c *Armed) {
 	}
 }
 
-// armingOver remembers the present arming as over: a fact about it that comes late, or twice, must not stand in the way of the
-// newer one by which silence is judged.
+// armingOver marks the current arming as over, so that a late or duplicate fact about it cannot displace the newer one
+// by which silence is judged.
 func (n *Node) armingOver() {
 	n.ArmedNumber = 0
 	if n.Arming == "" {
@@ -347,7 +349,7 @@ func (t *tx) networkState(c *NetworkState) {
 		return
 	}
 	if n.NetworkDown(c.Network) != c.Up {
-		return // it is so already
+		return // already the case
 	}
 	w := t.node(c.Node)
 	if !c.Up {
@@ -417,7 +419,7 @@ func (t *tx) proof(c *Proof) {
 	if former >= 0 {
 		t.free(c.Node, c.Incarnation, c.Kind, c.Sentence)
 		t.formerOver(c.Node, c.Incarnation)
-		t.stopped(c.Node) // it may be what the node's services were waiting for
+		t.stopped(c.Node) // a stop of the node's services may have been waiting for this
 		t.event(EventNodeDead, c.Node, "", "incarnation %d of node %s is dead: proof %s%s", c.Incarnation, c.Node, c.Kind, colon(c.Sentence))
 		return
 	}
@@ -428,7 +430,8 @@ func (t *tx) proof(c *Proof) {
 	t.die(c.Node, c.Incarnation, c.Kind, c.Sentence)
 }
 
-// proofFails says why a proof does not prove; empty if it does. former is the index of an older incarnation in n.Former, or -1.
+// proofFails returns why a proof is invalid, or "" if it is valid. former is the index of an older incarnation in
+// n.Former, or -1.
 func (s *State) proofFails(c *Proof, n *Node, former int) string {
 	armed, forced := n.Armed, n.Forced
 	if former >= 0 {
@@ -480,7 +483,7 @@ func (s *State) proofFails(c *Proof, n *Node, former int) string {
 	return ""
 }
 
-// strong reports whether the proof also frees what lies outside the lease (UNMANAGED).
+// strong reports whether the proof also frees instances outside the lease (UNMANAGED).
 func (k ProofKind) strong() bool { return k == ProofFenced || k == ProofOperator || k == ProofBoot }
 
 // die records the death of the current incarnation and frees what it holds.
@@ -503,12 +506,12 @@ func (t *tx) die(node string, incarnation uint64, kind ProofKind, sentence strin
 	t.lastNodeGone(false)
 }
 
-// free ends everything that the incarnation holds, as far as the proof reaches.
+// free frees everything that the incarnation holds and that the proof covers.
 func (t *tx) free(node string, incarnation uint64, kind ProofKind, sentence string) {
 	t.each(node, func(d *cluster.ResourceGroup, _ *Group) { t.freeOne(d, node, incarnation, kind, sentence) })
 }
 
-// freeOne is free for one group.
+// freeOne is like free, for one group.
 func (t *tx) freeOne(d *cluster.ResourceGroup, node string, incarnation uint64, kind ProofKind, sentence string) {
 	i := t.s.Groups[d.Name].Instances[node]
 	if i == nil || !i.Held || i.Incarnation != incarnation {
@@ -516,7 +519,7 @@ func (t *tx) freeOne(d *cluster.ResourceGroup, node string, incarnation uint64, 
 	}
 	if i.State == Unmanaged {
 		if kind.strong() {
-			w := t.instance(d.Name, node) // shown UNMANAGED still: nobody takes it over until the operator says so
+			w := t.instance(d.Name, node) // still shown as UNMANAGED; no takeover until the operator asks
 			w.Held = false
 			t.unreleased(d, node, kind)
 			t.event(EventGroupFreed, node, d.Name, "group %s is free of node %s: proof %s%s", d.Name, node, kind, colon(sentence))
@@ -527,15 +530,15 @@ func (t *tx) freeOne(d *cluster.ResourceGroup, node string, incarnation uint64, 
 		return
 	}
 	t.event(EventGroupFreed, node, d.Name, "group %s is free of node %s: proof %s%s", d.Name, node, kind, colon(sentence))
-	t.freed(d, node, freedByDeath, node+ended[kind]) // how that is proven stands in the events
+	t.freed(d, node, freedByDeath, node+ended[kind]) // the events record how it was proven
 	t.unreleased(d, node, kind)
 }
 
-// ended says in a group's own reasons what became of its node. They are read when the node may long be up again.
+// ended words a node's fate for a group's own reasons, which may be read long after the node is up again.
 var ended = map[ProofKind]string{ProofFenced: " failed", ProofTime: " failed", ProofNeverArmed: " failed", ProofOperator: " failed", ProofBoot: " has booted",
 	ProofCleanStop: " has stopped"}
 
-// unreleased notes that a holder is gone that did not release the group. A node that stopped in order has.
+// unreleased records that a holder is gone without releasing the group. A node that stopped cleanly has released it.
 func (t *tx) unreleased(d *cluster.ResourceGroup, node string, kind ProofKind) {
 	if kind != ProofCleanStop && !d.Concurrent() {
 		t.group(d.Name).Unreleased = node + " is dead: proof " + string(kind)
@@ -551,8 +554,8 @@ func (t *tx) dropOverrides(node string) {
 	})
 }
 
-// lastNodeGone puts every free group under its startup policy again when no node is up; after an orderly stop of the cluster
-// the operator's wishes end too.
+// lastNodeGone puts every free group back under its startup policy when no node is up. After a clean stop of the
+// cluster, the operator's requests are dropped too.
 func (t *tx) lastNodeGone(inOrder bool) {
 	for _, name := range t.s.NodeNames() {
 		if t.s.Nodes[name].takesPart() {

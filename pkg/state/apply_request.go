@@ -16,7 +16,7 @@ func (t *tx) requested(group string) (*cluster.ResourceGroup, *Group) {
 	return d, g
 }
 
-// moveGroup makes the node the group's first priority; for a concurrent group it wants an instance there.
+// moveGroup makes the node the group's first priority. For a concurrent group it requests an instance there.
 func (t *tx) moveGroup(group, node string, anew bool) {
 	d, g := t.requested(group)
 	switch {
@@ -31,7 +31,7 @@ func (t *tx) moveGroup(group, node string, anew bool) {
 	}
 	holder, i := g.Holder()
 	if holder == node && (i.State == Online || i.State == Acquiring) && !g.Offline && g.Override != nil && g.Override.Node == node {
-		return // it is so
+		return // already the case
 	}
 	t.event(EventExternalStateChange, node, group, "group %s is to run on node %s: asked by %s", group, node, t.by())
 	w := t.group(group)
@@ -45,7 +45,8 @@ func (t *tx) moveGroup(group, node string, anew bool) {
 	}
 }
 
-// supersede forgets the operator's older placements of the group's same-node set, and its groups' failures on the node: they move as one.
+// supersede forgets the operator's older placements of the group's same-node set, and its members' failures on the
+// node, because the set moves as a whole.
 func (t *tx) supersede(group, node string) {
 	for _, dep := range t.s.Definition.Dependencies {
 		if !slices.Contains(dep.SameNode, group) {
@@ -83,8 +84,9 @@ func (t *tx) onlineGroup(c *OnlineGroup) {
 	}
 }
 
-// afterRelease lets an exclusive group that is being released to stay offline be started when that has ended: the operator's newest word
-// counts. The release itself goes on, and until it is reported nobody else can have the group.
+// afterRelease lets an exclusive group that is being taken offline start again once the release finishes, because the
+// operator's latest request wins. The release itself continues, and no other node can have the group until it is
+// reported.
 func (t *tx) afterRelease(d *cluster.ResourceGroup) {
 	for _, node := range d.Nodes {
 		i := t.s.Groups[d.Name].Instances[node]
@@ -106,7 +108,7 @@ func (t *tx) again(d *cluster.ResourceGroup, phase Phase) {
 	t.startOver(d)
 }
 
-// startOver tries failed releases once more; whatever they were for, the group is to run now.
+// startOver retries failed releases. Whatever their original purpose, the group should now run.
 func (t *tx) startOver(d *cluster.ResourceGroup) {
 	t.releaseAgain(d)
 	for _, node := range d.Nodes {
@@ -116,7 +118,7 @@ func (t *tx) startOver(d *cluster.ResourceGroup) {
 	}
 }
 
-// releaseAgain lets the planner ask the nodes once more to release what they could not. Nothing is taken to be gone.
+// releaseAgain lets the planner ask the nodes to retry their failed releases. Nothing is assumed to have stopped.
 func (t *tx) releaseAgain(d *cluster.ResourceGroup) {
 	for _, node := range d.Nodes {
 		i := t.s.Groups[d.Name].Instances[node]
@@ -131,7 +133,7 @@ func (t *tx) onlineConcurrent(d *cluster.ResourceGroup, node string) {
 	t.event(EventExternalStateChange, node, d.Name, "group %s is to be online%s: asked by %s", d.Name, onNode(node), t.by())
 	g := t.group(d.Name)
 	g.Offline = false
-	if n := t.s.Nodes[node]; n != nil && n.Services == ServicesManual { // there it starts only for the operator
+	if n := t.s.Nodes[node]; n != nil && n.Services == ServicesManual { // there it starts only at the operator's request
 		g.Override = &Override{Node: node, By: t.e.Command.By, At: t.at()}
 	}
 	if g.Phase == PhaseError || g.Phase == PhaseParked {
@@ -170,7 +172,7 @@ func (t *tx) offlineGroup(c *OfflineGroup) {
 	if holder, _ := g.Holder(); c.Node != "" && holder != c.Node {
 		i := g.Instances[c.Node]
 		if i == nil || i.State != Error && i.State != TempError {
-			return // it is so
+			return // already the case
 		}
 	}
 	t.event(EventExternalStateChange, c.Node, c.Group, "group %s is to be offline: asked by %s", c.Group, t.by())
@@ -217,7 +219,7 @@ func (t *tx) clearGroup(c *ClearGroup) {
 	w := t.group(c.Group)
 	w.Dynamic, w.Retry = 0, nil
 	if holder, i := g.Holder(); c.Changes && g.Override != nil && g.Marks[g.Override.Node] != nil && i != nil && i.State == Online && holder != g.Override.Node {
-		w.Override = nil // the move has failed; only its mark kept the planner from stopping the group to try it again
+		w.Override = nil // the move failed, and only its mark kept the planner from stopping the group to retry it
 	}
 	if c.Restart && !g.Suspended {
 		t.restartFailed(d)
@@ -225,7 +227,7 @@ func (t *tx) clearGroup(c *ClearGroup) {
 	for _, node := range d.Nodes {
 		t.unmark(c.Group, node)
 		if i := t.s.Groups[c.Group].Instances[node]; i != nil && i.Failed && i.State == Online {
-			t.instance(c.Group, node).Failed = false // if it still fails, its node says so again
+			t.instance(c.Group, node).Failed = false // if it still fails, its node reports that again
 		}
 	}
 	switch g = t.s.Groups[c.Group]; {

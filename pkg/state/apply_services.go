@@ -72,8 +72,8 @@ func (s *State) servicesRefused(name string, c *NodeServices) string {
 	return ""
 }
 
-// stopIsStuck reports whether the node's services are being stopped, and all that it still holds has failed to stop.
-// Starting them again frees nothing: those groups stay held until their release is seen to have worked.
+// stopIsStuck reports whether the node's services are being stopped and every group that it still holds has failed to
+// stop. Starting the services again frees nothing: those groups stay held until their release is confirmed.
 func (n *Node) stopIsStuck(groups map[string]*Group) bool {
 	for _, g := range groups {
 		if i := g.Instances[n.Name]; i != nil && i.Held && i.State != Error {
@@ -83,7 +83,7 @@ func (n *Node) stopIsStuck(groups map[string]*Group) bool {
 	return n.Services == ServicesStopping
 }
 
-// stopWaits says for which suspended groups a stop of the node's services waits, as a clause.
+// stopWaits returns a clause that names the suspended groups that a stop of the node's services waits for.
 func (s *State) stopWaits(name string) string {
 	for _, group := range s.GroupNames() {
 		if s.Groups[group].Suspended && s.Instance(group, name).Held {
@@ -107,7 +107,7 @@ func (s *State) stopsAll(nodes []string) bool {
 	return true
 }
 
-// startServices starts them; a node that runs them already, however started, is left as it is.
+// startServices starts the node's services. If they are already running, in any mode, it does nothing.
 func (t *tx) startServices(name string, mode StartMode) {
 	n := t.s.Nodes[name]
 	if n.Services == ServicesOn || n.Services == ServicesManual {
@@ -122,14 +122,15 @@ func (t *tx) startServices(name string, mode StartMode) {
 	t.event(EventNodeUp, name, "", "cluster services of node %s have started (%s)", name, mode)
 	t.each(name, func(d *cluster.ResourceGroup, g *Group) {
 		if i := g.Instances[name]; i != nil && i.State == Offline && i.DueTo == DueToNodeForcedDown {
-			t.instance(d.Name, name).DueTo = "" // it was for as long as the services were stopped
+			t.instance(d.Name, name).DueTo = "" // the reason applied only while the services were stopped
 		}
 	})
 	t.adopt(name, w.Incarnation)
 	t.joined(name, mode == StartAuto)
 }
 
-// adopt takes back what runs unmanaged on the node: it keeps node, incarnation and generation, and the node adopts it.
+// adopt resumes managing the node's unmanaged instances. Each keeps its node, incarnation and generation, and the node
+// adopts it.
 func (t *tx) adopt(node string, incarnation uint64) {
 	t.each(node, func(d *cluster.ResourceGroup, g *Group) {
 		if i := g.Instances[node]; i != nil && i.State == Unmanaged {
@@ -138,7 +139,8 @@ func (t *tx) adopt(node string, incarnation uint64) {
 	})
 }
 
-// manage ends UNMANAGED of one instance. That it lies outside every lease ends only when its node says that it has adopted it.
+// manage ends the UNMANAGED state of one instance. It stays outside any lease until its node reports that it has
+// adopted it.
 func (t *tx) manage(d *cluster.ResourceGroup, node string, incarnation uint64) {
 	w := t.instance(d.Name, node)
 	w.Outside = w.Held
@@ -146,7 +148,7 @@ func (t *tx) manage(d *cluster.ResourceGroup, node string, incarnation uint64) {
 	case w.Held && w.Incarnation == incarnation:
 		t.turn(w, Acquiring, "node "+node+" takes it back from UNMANAGED")
 		t.group(d.Name).Phase = PhaseActive
-	case w.Held: // of an earlier boot: the proof of its end is still wanted
+	case w.Held: // held by an earlier boot, whose end is not proven yet
 		t.turn(w, Error, "it ran UNMANAGED on an earlier boot of node "+node+" whose end is not proven")
 	default:
 		t.turn(w, Offline, "node "+node+" has booted since it ran there UNMANAGED")
@@ -156,7 +158,7 @@ func (t *tx) manage(d *cluster.ResourceGroup, node string, incarnation uint64) {
 	}
 }
 
-// joined tells the groups of a node's list that the node is able again. A manual start acquires nothing on its account.
+// joined notifies the groups that list a node that it is available again. A manual start triggers no acquisitions.
 func (t *tx) joined(node string, auto bool) {
 	t.each(node, func(d *cluster.ResourceGroup, g *Group) {
 		t.unmark(d.Name, node)
@@ -183,7 +185,8 @@ func (t *tx) joined(node string, auto bool) {
 	})
 }
 
-// onlyUp reports whether no other node has its services started. A silent node may: it is not gone before that is proven.
+// onlyUp reports whether no other node has its services started. A silent node may have, because it is not gone until
+// that is proven.
 func (s *State) onlyUp(node string) bool {
 	for name, n := range s.Nodes {
 		if name != node && n.takesPart() {
@@ -218,7 +221,7 @@ func (t *tx) restart(d *cluster.ResourceGroup) {
 	t.endErrors(d)
 }
 
-// retry ends ERROR of a free group: a new recovery chain begins.
+// retry clears the ERROR of a free group and starts a new recovery chain.
 func (t *tx) retry(d *cluster.ResourceGroup) {
 	if d.Fallover == cluster.FalloverBringOffline {
 		t.restart(d)
@@ -230,12 +233,12 @@ func (t *tx) retry(d *cluster.ResourceGroup) {
 	t.endErrors(d)
 }
 
-// retried ends the wait for the next try by itself, and keeps in mind how many there were. The caller owns the group.
+// retried ends the wait for the next automatic retry, but keeps the count of retries. The caller must own the group.
 func (g *Group) retried() {
 	g.Retry = g.Retry.served()
 }
 
-// endErrors shows OFFLINE where an ERROR stood that holds nothing.
+// endErrors turns ERROR instances that hold nothing into OFFLINE.
 func (t *tx) endErrors(d *cluster.ResourceGroup) {
 	for _, node := range d.Nodes {
 		if i := t.s.Groups[d.Name].Instances[node]; i != nil && !i.Held && (i.State == Error || i.State == TempError) {
@@ -253,7 +256,7 @@ func (t *tx) stopServices(name string, mode StopMode) {
 		return
 	case ServicesStopping:
 		if n.StopMode == mode || mode == StopUnmanage {
-			return // what is being released is finished
+			return // releases in progress are completed
 		}
 	case ServicesUnmanaged:
 		return
@@ -276,7 +279,7 @@ func (t *tx) stopServices(name string, mode StopMode) {
 	t.stopped(name)
 }
 
-// stopped completes a stop when the node holds nothing any more.
+// stopped completes a stop once the node no longer holds anything.
 func (t *tx) stopped(name string) {
 	n := t.s.Nodes[name]
 	if n.Services != ServicesStopping {

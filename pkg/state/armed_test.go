@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Two Armed facts of one node are on their way at once, and the older one arrives last. Silence must be judged by the newer one, under which
-// groups run; and the node must not be left with an arming that the log takes for over.
+// Two Armed facts of one node are in flight at once, and the older one arrives last. Silence must be judged by the
+// newer one, under which groups run, and the node must not be left with an arming that the log considers over.
 func TestAnOvertakenArmedFactIsRefused(t *testing.T) {
 	s, index := New(), uint64(0)
 	do := func(c Command) string {
@@ -36,7 +36,7 @@ func TestAnOvertakenArmedFactIsRefused(t *testing.T) {
 		{"first", "", 5 * time.Second, ""},
 		{"third", "first", 15 * time.Second, ""},
 		{"second", "first", 5 * time.Second, "overtaken"}, // sent before the third
-		{"third", "first", 20 * time.Second, ""},          // the same arming, told again
+		{"third", "first", 20 * time.Second, ""},          // the same arming, repeated
 		{"fourth", "third", 5 * time.Second, ""},
 		{"third", "third", 20 * time.Second, "is over"},
 	} {

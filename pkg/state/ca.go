@@ -16,40 +16,41 @@ import "slices"
 // away holds the next step up, not the cluster. Only the operator's word leaves it out; to the cluster it is then a node that is silent, and
 // its lease runs out as any other's does.
 
-// CA is what the log knows of the cluster's CAs.
+// CA is the log's record of the cluster's CAs.
 type CA struct {
-	// Name is the digest (SHA-256, hexadecimal) of the certificate of the CA in force; empty: the one of the founding, which no entry names.
+	// Name is the digest (SHA-256, hexadecimal) of the current CA's certificate. It is empty for the original CA, which
+	// no entry names.
 	Name string `json:"name,omitempty"`
-	// Since is the lowest number of a certificate or gossip key that was made by it.
+	// Since is the lowest number of a certificate or gossip key issued by the current CA.
 	Since uint64 `json:"since,omitempty"`
-	// Next takes its place; nil: no rotation is under way.
+	// Next is the CA that will replace it, or nil if no rotation is in progress.
 	Next *NextCA `json:"next,omitempty"`
-	// Heirs are the certificates of CAs, each as the one before it has signed it, oldest first: by them a client that knows an old CA finds
-	// out about the new one.
+	// Heirs are the cross-signed CA certificates, each signed by the previous CA, oldest first. They let a client that
+	// trusts an old CA verify the new one.
 	CrossSignedChain [][]byte `json:"heirs,omitempty"`
-	// Cards are digests of the certificates by which members are known on repository volumes, by node. They stay good when the CA that
-	// has signed them is forgotten.
+	// Cards holds, by node, the digests of the member certificates used on repository volumes. They stay valid after
+	// the CA that signed them is retired.
 	MemberCerts map[string]string `json:"cards,omitempty"`
-	// Left are the members that were left out of a rotation: they must join anew.
+	// Left holds the members that were left out of a rotation and must rejoin.
 	Left map[string]bool `json:"left,omitempty"`
 }
 
-// NextCA is a CA on its way.
+// NextCA is the incoming CA of a rotation.
 type NextCA struct {
-	Name        string `json:"name,omitempty"` // empty: it is not made yet
+	Name        string `json:"name,omitempty"` // empty until it is created
 	CrossSigned []byte `json:"heir,omitempty"` // its certificate, signed by the CA in force (DER)
-	// Held are the members that have stored its key, with the digests of their cards.
+	// Held maps the members that have stored its key to the digests of their member certificates.
 	Held map[string]string `json:"held,omitempty"`
 	// Without are members that the operator leaves out.
 	Without map[string]bool `json:"without,omitempty"`
-	// Used is the entry from which on certificates and gossip keys are made by it; 0: none is yet.
+	// Used is the index of the entry from which it issues certificates and gossip keys, or 0 if it does not yet.
 	Used uint64 `json:"used,omitempty"`
 }
 
 // CAStepName names a step.
 type CAStepName string
 
-// The steps; hold is a member's own word, and without the operator's.
+// The steps. A member proposes hold itself, and the operator proposes without.
 const (
 	CABegin   CAStepName = "begin"
 	CAOffer   CAStepName = "offer"
@@ -62,14 +63,15 @@ const (
 // CAStep is a step of the rotation of the CA.
 type CAStep struct {
 	Step CAStepName `json:"step"`
-	Name string     `json:"name,omitempty"` // of the next CA; not of begin and without
-	// Former and Heir are offer's: the name of the CA in force, and the next one's certificate as that has signed it.
+	Name string     `json:"name,omitempty"` // the next CA's name; unused by begin and without
+	// Former and Heir are used by offer. They are the current CA's name, and the next CA's certificate as cross-signed
+	// by it.
 	Former      string `json:"former,omitempty"`
 	CrossSigned []byte `json:"heir,omitempty"`
-	// Node and Card are hold's: who has the key, and the digest of its card.
+	// Node and Card are used by hold. They are the member that has the key, and the digest of its member certificate.
 	Node       string `json:"node,omitempty"`
 	MemberCert string `json:"card,omitempty"`
-	// Nodes are without's.
+	// Nodes is used by the without step.
 	Nodes []string `json:"nodes,omitempty"`
 }
 
@@ -79,7 +81,7 @@ const (
 	digestLen           = 64
 )
 
-// NextCA is the CA that takes the place of the one in force; nil: none does.
+// NextCA returns the CA that is replacing the current one, or nil if there is none.
 func (s *State) NextCA() *NextCA {
 	if s.CA == nil {
 		return nil
@@ -105,14 +107,14 @@ func (s *State) CAWaits() []string {
 	return out
 }
 
-// CAExcludes reports whether the node was left out of a rotation of the CA, and has not joined anew. One that held the new CA's key and came
-// back just before the old one was forgotten says only after that which certificate it uses: it is in.
+// CAExcludes reports whether the node was left out of a CA rotation and has not rejoined. A node that held the new CA's
+// key and came back just before the old CA was retired may report its certificate only afterwards, and is not excluded.
 func (s *State) CAExcludes(node string) bool {
 	return s.CA != nil && (s.CA.Left[node] && s.CertFloor(node) < s.CA.Since || s.CA.Next != nil && s.CA.Next.Without[node])
 }
 
-// SigningCA is the name of the CA that makes certificates, and trusted are the names of all that are trusted. Empty names: the one of
-// the founding.
+// SigningCA returns the name of the CA that issues certificates, and the names of all trusted CAs. An empty name means
+// the original CA.
 func (s *State) SigningCA() (name string, trusted []string) {
 	if s.CA == nil {
 		return "", []string{""}
@@ -127,7 +129,7 @@ func (s *State) SigningCA() (name string, trusted []string) {
 	return next.Name, []string{next.Name, s.CA.Name}
 }
 
-// GossipKeyCA is the name of the CA from whose key the gossip key of this number is made.
+// GossipKeyCA returns the name of the CA from whose key the gossip key with this number is derived.
 func (s *State) GossipKeyCA(number uint64) string {
 	if s.CA == nil {
 		return ""
@@ -138,7 +140,7 @@ func (s *State) GossipKeyCA(number uint64) string {
 	return s.CA.Name
 }
 
-// ca returns what is known of CAs for writing.
+// ca returns the CA state for writing.
 func (t *tx) ca() *CA {
 	if t.ownCA {
 		return t.s.CA
@@ -191,8 +193,8 @@ func (t *tx) caStep(c *CAStep) {
 	}
 }
 
-// caOffer names the next CA. One that nobody uses yet may be replaced: a leader that has not its key, because the one before it was lost
-// with it, makes another.
+// caOffer names the next CA. An offered CA that is not in use yet may be replaced: if its key was lost with the
+// previous leader, the new leader creates another.
 func (t *tx) caOffer(c *CAStep, next *NextCA) {
 	switch {
 	case next.Used != 0:
@@ -231,7 +233,7 @@ func (t *tx) caHold(c *CAStep, next *NextCA) {
 func (t *tx) caUse(next *NextCA) {
 	switch waits := t.s.CAWaits(); {
 	case next.Used != 0:
-		return // it is so
+		return // already the case
 	case len(waits) > 0:
 		t.refuse("node %s does not trust the new CA yet", waits[0])
 		return
@@ -249,7 +251,7 @@ func (t *tx) caUse(next *NextCA) {
 	}
 	t.s.GossipKeys = []uint64{t.s.GossipKeyNumbers()[0], t.e.Index}
 	void := 0
-	for _, hash := range t.s.tokenHashes() { // they pin the old CA, whose thief could answer for the cluster
+	for _, hash := range t.s.tokenHashes() { // they pin the old CA, so a thief of its key could pose as the cluster
 		if t.s.Tokens[hash].UsedBy == "" {
 			void++
 		}
@@ -279,14 +281,14 @@ func (t *tx) caForget(next *NextCA) {
 	w.CrossSignedChain = w.CrossSignedChain[max(0, len(w.CrossSignedChain)-maxCrossSignedChain):]
 	w.MemberCerts, w.Left = n.Held, copyMap(w.Left)
 	for name := range n.Without {
-		if t.s.CertFloor(name) < n.Used { // else it came back in time
+		if t.s.CertFloor(name) < n.Used { // otherwise it came back in time
 			w.Left[name] = true
 		}
 	}
 	t.event(EventCertificate, "", "", "the old CA is forgotten: whoever holds its key is refused from now on")
 }
 
-// caWithout leaves members out for which a rotation waits.
+// caWithout excludes members that a rotation is waiting for.
 func (t *tx) caWithout(c *CAStep, next *NextCA) {
 	if len(c.Nodes) == 0 {
 		t.refuse("no node is named")
@@ -313,7 +315,7 @@ func (t *tx) caWithout(c *CAStep, next *NextCA) {
 	}
 }
 
-// caAnew forgets what is known of a node that joins, which has what the leader gives it then and no more, or that is removed.
+// caAnew clears the CA state of a node that joins or is removed. A joining node has only what the leader gives it then.
 func (t *tx) caAnew(name string) {
 	if t.s.CA == nil {
 		return
@@ -329,7 +331,7 @@ func (t *tx) caAnew(name string) {
 	}
 }
 
-// noJoinNow says why nobody can join while certificates change from one CA to the other; empty: one can.
+// noJoinNow returns why no node can join while certificates switch from one CA to the next, or "" if nodes can join.
 func (s *State) noJoinNow() string {
 	if next := s.NextCA(); next != nil && next.Used != 0 {
 		return "the cluster's CA is being replaced, and nobody can join until that is done: clmgr rotate ca says what it waits for"
@@ -337,7 +339,7 @@ func (s *State) noJoinNow() string {
 	return ""
 }
 
-// checkCA says what is wrong with a decoded state's CAs; empty if nothing.
+// checkCA describes any problem with a decoded state's CAs, or returns "".
 func (s *State) checkCA() string {
 	if next := s.NextCA(); next != nil && (next.Name == "" && (next.Used != 0 || len(next.Held) > 0) || next.Name != "" && s.CA.Name == "") {
 		return "the rotation of the CA is not well formed"

@@ -33,7 +33,7 @@ func newCALog(t *testing.T) *caLog {
 	return l
 }
 
-// apply gives the refusal; empty: it was taken. Each state goes through its encoding, as by a snapshot.
+// apply returns the refusal, or "" if the command was accepted. Each state is encoded and decoded, as by a snapshot.
 func (l *caLog) apply(c Command) string {
 	l.t.Helper()
 	l.n++
@@ -83,7 +83,8 @@ func step(s CAStepName, name string) Command {
 	return Command{CA: c}
 }
 
-// The new CA signs nothing before every member trusts it, and the old one is trusted for as long as a member may show a certificate of it.
+// The new CA signs nothing until every member trusts it, and the old one is trusted for as long as a member may present
+// a certificate that it issued.
 func TestCASteps(t *testing.T) {
 	l := newCALog(t)
 	l.must(Command{TokenAdd: &TokenAdd{Hash: digest("f"), Node: "never", Expires: t0.AddDate(1, 0, 0)}})
@@ -94,7 +95,7 @@ func TestCASteps(t *testing.T) {
 	l.refused("another CA", l.hold("a", "1"))
 	l.must(step(CAOffer, "1"))
 	l.must(l.hold("a", "1"))
-	// A leader without the key makes another: who holds the first one must take the second.
+	// A leader without the key creates another CA, which holders of the first must then store too.
 	l.must(step(CAOffer, "2"))
 	l.refused("another CA", l.hold("a", "1"))
 	l.signs(digest("0"), digest("0"), digest("2"))
@@ -134,7 +135,7 @@ func TestCASteps(t *testing.T) {
 	l.must(Command{SetMember: &SetMember{Node: "never", RaftID: "n-1"}})
 }
 
-// Only a member that is away can be left out, by its name; it must join anew, and nothing is expected of it until then.
+// Only an absent member can be left out, by name. It must rejoin, and nothing is expected of it until then.
 func TestCAWithout(t *testing.T) {
 	l := newCALog(t)
 	without := func(nodes ...string) Command { return Command{CA: &CAStep{Step: CAWithout, Nodes: nodes}} }
@@ -152,7 +153,7 @@ func TestCAWithout(t *testing.T) {
 		t.Error("c is back in time, and left out")
 	}
 	l.must(l.hold("b", "1"))
-	l.must(step(CAOffer, "2")) // all begins anew
+	l.must(step(CAOffer, "2")) // everything starts over
 	l.must(l.hold("a", "2"))
 	l.must(l.hold("b", "2"))
 	l.must(without("c"))
@@ -170,7 +171,7 @@ func TestCAWithout(t *testing.T) {
 	if l.s.CAExcludes("c") {
 		t.Error("c has joined anew, and is left out")
 	}
-	// One that has the key, and is back so late that it shows its new certificate when the old CA is forgotten.
+	// A member has the key, but returns so late that it presents its new certificate only once the old CA is retired.
 	l.must(Command{CA: &CAStep{Step: CABegin}})
 	offer := step(CAOffer, "3")
 	offer.CA.Former = digest("2")

@@ -7,27 +7,32 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What a running group consists of can change with the definition: a file system is taken out of it, an address comes. The definition is
-// active as soon as a majority has it; the node that holds the group may not have heard of it, may be cut off, or may not get the file
-// system unmounted. Two nodes could then have it: the old holder, and whoever has the group that the file system belongs to now. So each
-// held instance keeps what it may still have of former definitions (Changes), from the very entry that makes a definition active, until
-// its node says that it has seen it stopped, or the instance is free. A definition that gives such a thing to another group is refused,
-// and a release counts only when the node has stopped these things too (package agent). Test: TestNoThingIsHeldTwice.
+// A new definition can change a running group's resources, for example by removing a file system or adding an address.
+// The definition is active as soon as a majority has it, but the group's holder may not have heard of it, may be cut
+// off, or may fail to unmount the file system. Two nodes could then have it: the old holder, and the holder of the
+// group that it now belongs to. So each held instance records what it may still have from former definitions (Changes),
+// from the very entry that activates a definition until its node reports it stopped or the instance is free. A
+// definition that gives such a thing to another group is refused, and a release counts only once the node has stopped
+// these things too (package agent). Test: TestNoThingIsHeldTwice.
 
-// A Change is what a held group has gained or lost with a definition, until its node has said that it is done.
+// A Change is a thing that a held group has gained or lost through a definition. It is kept until the node reports it
+// done.
 type Change struct {
 	Thing string `json:"thing"`           // cluster.Thing.Key
 	Name  string `json:"name"`            // cluster.Thing.Name
 	Holds string `json:"holds,omitempty"` // cluster.Thing.Holds
-	// Gone: the group has lost it, and the node may have it still. Else the group has gained it, and the node may not have it yet.
+	// Gone means that the group has lost the thing, and the node may still have it. Otherwise the group has gained it,
+	// and the node may not have it yet.
 	Gone    bool   `json:"gone,omitempty"`
 	Version uint64 `json:"version"`        // of the definition that changed it
-	From    uint64 `json:"from,omitempty"` // with Gone: the newest version that had it, one of State.Formers
-	// Failed is why the node could not do it. It tries again when the operator clears or restarts the group.
+	From    uint64 `json:"from,omitempty"` // if Gone, the newest version that had it (in State.Formers)
+	// Failed says why the node could not make the change. The node retries when the operator clears or restarts the
+	// group.
 	Failed string `json:"failed,omitempty"`
 }
 
-// Sentence says what is still to be done on the node, and why it was not: "file_system data is to be released on node n1 ...".
+// Sentence describes the pending work on the node and why it is not done: "file_system data is to be released on node
+// n1 ...".
 func (c *Change) Sentence(node string) string {
 	verb := "acquired"
 	if c.Gone {
@@ -48,14 +53,15 @@ type Changed struct {
 	Done        []ChangeState `json:"done"`
 }
 
-// A ChangeState is how one change stands: seen done, or why not.
+// A ChangeState is the status of one change: confirmed done, or the reason why not.
 type ChangeState struct {
 	Thing   string `json:"thing"`
 	Version uint64 `json:"version"`
 	Failed  string `json:"failed,omitempty"`
 }
 
-// Taken says which thing the definition would give to a group although another group's holder may have it; empty if none.
+// Taken names a thing that the definition would give to a group while another group's holder may still have it. It
+// returns "" if there is none.
 func (s *State) Taken(d *cluster.Definition) string {
 	type holder struct {
 		group, node string
@@ -102,7 +108,8 @@ func (s *State) Taken(d *cluster.Definition) string {
 	return ""
 }
 
-// keepChanges notes with each held instance what the new definition takes from its group, and gives to it. It comes before install.
+// keepChanges records on each held instance the things that the new definition removes from or adds to its group. Call
+// it before install.
 func (t *tx) keepChanges(d *cluster.Definition) {
 	old, from := t.s.Definition, t.s.DefinitionVersion
 	version := from + 1
@@ -173,7 +180,8 @@ func (t *tx) dropFormers() {
 	t.s.Formers = needed
 }
 
-// changes takes a node's word on the changes of a group that it holds. What it says of another version of a change is about what is over.
+// changes applies a node's report on the changes of a group that it holds. A report on another version of a change is
+// stale and ignored.
 func (t *tx) changes(c *Changed) {
 	what := "the report on changes of group " + c.Group
 	if t.subject(c.Node, c.Incarnation, what) == nil {
@@ -224,8 +232,8 @@ func (t *tx) changes(c *Changed) {
 	}
 }
 
-// clearChanges forgets why changes of a group have failed, at which their nodes try again, and reports whether any had. The changes
-// themselves stay, and with them the knowledge of what a node may still hold.
+// clearChanges clears the failures of a group's changes, which makes their nodes retry, and reports whether there were
+// any. The changes themselves stay, so the log still knows what a node may hold.
 func clearChanges(t *tx, d *cluster.ResourceGroup) (cleared bool) {
 	for _, node := range heldNodes(t.s.Groups[d.Name]) {
 		list := slices.Clone(t.s.Instance(d.Name, node).Changes)

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// withThings gives groups a and b what stands in the map: names of file systems ("fs1"), addresses ("ip1"), applications ("app1").
+// withThings gives groups a and b the resources in the map: file systems ("fs1"), addresses ("ip1") and applications
+// ("app1").
 func withThings(in map[string][]string) *cluster.Definition {
 	d := three()
 	d.ResourceGroups = d.ResourceGroups[:2]
@@ -43,7 +44,7 @@ func (l *log) define(d *cluster.Definition) Command {
 	return Command{SetDefinition: &SetDefinition{Base: l.s.DefinitionVersion, Definition: d, Keep: true}}
 }
 
-// says makes a node's report on all changes of a group; failed are the names of those that failed.
+// says builds a node's report on all changes of a group. failed names those that failed.
 func (l *log) says(group, node, why string, failed ...string) Command {
 	i := l.s.Instance(group, node)
 	c := &Changed{Node: node, Incarnation: i.Incarnation, Group: group, Generation: i.Generation}
@@ -80,7 +81,7 @@ func TestWhatAGroupLosesStaysWithItsHolder(t *testing.T) {
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")
 
-	// In one step to a group that nobody holds: refused, and the sentence says what to do.
+	// Moving it in one step to a group that no node holds is refused, with advice on what to do.
 	why := l.refused(l.define(withThings(map[string][]string{"a": {"ip1", "app1"}, "b": {"fs1"}})))
 	for _, part := range []string{"file_system fs1", "node n1 holds it with group a", "/dev/vg/lv1", "take it out of group a first"} {
 		if !strings.Contains(why, part) {
@@ -97,7 +98,7 @@ func TestWhatAGroupLosesStaysWithItsHolder(t *testing.T) {
 	if why := l.refused(l.define(withThings(map[string][]string{"a": {"ip1", "app1", "fs2"}, "b": {"fs1"}}))); !strings.Contains(why, "has not said yet") {
 		t.Error(why)
 	}
-	// It could not be unmounted: it stays with n1, and the history says so once.
+	// The unmount failed, so it stays with n1, and the history records that once.
 	failed := l.says("a", "n1", "it is busy", "file_system fs1")
 	l.ok(failed)
 	l.pending("a", "n1", "-file_system fs1 (it is busy)")
@@ -136,7 +137,7 @@ func TestWhatAGroupLosesStaysWithItsHolder(t *testing.T) {
 	l.ok(l.define(withThings(map[string][]string{"a": {"ip1", "app1"}, "b": {"fs1", "fs2"}})))
 }
 
-// What ends a hold ends the changes; a death by time leaves them to the node that comes back without a reset, and to nobody else.
+// Changes end when the hold ends. After a death by time they remain only for the node that comes back without a reset.
 func TestChangesEndWithTheHold(t *testing.T) {
 	begin := func(t *testing.T) *log {
 		l := newLog(t, withThings(map[string][]string{"a": {"fs1", "ip1"}}))
@@ -176,7 +177,7 @@ func TestChangesEndWithTheHold(t *testing.T) {
 	l.refused(l.define(given))
 }
 
-// A daemon that was started again, with a state of before the group was given a file system, does not see that it is mounted.
+// A restarted daemon whose state predates a file system being added to the group does not see that it is mounted.
 func TestAReportByAnOldStateSaysNothingOfWhatWasAdded(t *testing.T) {
 	l := newLog(t, withThings(map[string][]string{"a": {"ip1"}}))
 	l.up("n1", "n2", "n3")
@@ -193,7 +194,7 @@ func TestAReportByAnOldStateSaysNothingOfWhatWasAdded(t *testing.T) {
 		t.Error(why)
 	}
 	again := *r.Report
-	again.Stale = false // by a daemon that only has not heard of it, and so never mounted it
+	again.Stale = false // from a daemon that never heard of it, and so never mounted it
 	l.ok(Command{Report: &again})
 
 	l = newLog(t, withThings(map[string][]string{"a": {"ip1"}}))
@@ -225,8 +226,9 @@ func TestChangesNeedTheirFormat(t *testing.T) {
 	}
 }
 
-// TestNoThingIsHeldTwice plays random definitions, moves, deaths and nodes that know only an old state, and looks at what each node
-// really has. Without Keep it must find two nodes with one thing: a test that cannot find the fault proves nothing.
+// TestNoThingIsHeldTwice plays random definitions, moves and deaths with nodes on stale states, and checks what each
+// node really has. Without Keep it must find two nodes with the same thing, because a test that cannot find the fault
+// proves nothing.
 func TestNoThingIsHeldTwice(t *testing.T) {
 	for seed := range uint64(300) {
 		if why := playThings(t, seed, true); why != "" {
@@ -245,7 +247,7 @@ func TestNoThingIsHeldTwice(t *testing.T) {
 	t.Logf("without Keep %d of 60 seeds end with one thing on two nodes", caught)
 }
 
-// A thingNode does what an agent does, by a state that may be old.
+// A thingNode acts like an agent, on a state that may be stale.
 type thingNode struct {
 	name    string
 	boot    uint64 // its incarnation
@@ -294,7 +296,7 @@ func playThings(t *testing.T, seed uint64, keep bool) string {
 				do(Command{NodeServices: &NodeServices{Nodes: []string{name}, Start: StartAuto}})
 				do(Command{Armed: &Armed{Fact: armedFact(name, inc+1), Arming: fmt.Sprintf("%s-%d", name, inc+1)}})
 			}
-		case k < 12: // the node hears of something, not of all
+		case k < 12: // the node receives some entries, but not all
 			for _, s := range states[r.IntN(len(states)):] {
 				if s.Index > n.view.Index && r.IntN(3) == 0 {
 					n.view = s
@@ -331,7 +333,7 @@ func randomThings(r *rand.Rand) *cluster.Definition {
 	return withThings(in)
 }
 
-// act does one thing with one group, by what the node knows.
+// act takes one action on one group, based on the node's own state.
 func (n *thingNode) act(r *rand.Rand, group string, do func(Command)) {
 	v := n.view
 	node := v.Nodes[n.name]
@@ -373,8 +375,8 @@ func (n *thingNode) act(r *rand.Rand, group string, do func(Command)) {
 	}
 }
 
-// A group that has all file systems of a volume group has them by no name; its holder keeps them all the same, until it says that nothing of the
-// volume group is mounted any more. So it is with a raw disk.
+// A group with all file systems of a volume group does not name them, but its holder still keeps them until it reports
+// that nothing on the volume group is mounted. The same goes for a raw disk.
 func TestAllFileSystemsAndRawDisksStayWithTheirHolder(t *testing.T) {
 	with := func(a, b func(g *cluster.ResourceGroup)) *cluster.Definition {
 		d := withThings(nil)
@@ -395,7 +397,7 @@ func TestAllFileSystemsAndRawDisksStayWithTheirHolder(t *testing.T) {
 	l.refused(l.define(with(none, all)))
 	l.ok(l.define(with(none, none)))
 	l.pending("a", "n1", "-volume_group vg1, -file_systems_of vg1, -raw_disk redo")
-	l.ok(l.says("a", "n1", "it is busy", "file_systems_of vg1", "raw_disk redo")) // whatever it says of the volume group
+	l.ok(l.says("a", "n1", "it is busy", "file_systems_of vg1", "raw_disk redo")) // whatever it reports about the volume group
 	for _, b := range []func(*cluster.ResourceGroup){all, group, func(g *cluster.ResourceGroup) { g.RawDisks = []string{"redo"} }} {
 		if why := l.refused(l.define(with(none, b))); !strings.Contains(why, "has not said yet") {
 			t.Error(why)

@@ -7,35 +7,37 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/clients"
 )
 
-// Which certificates of clients (administrators' workstations, programs) are good is decided in the log. A client's certificate is good
-// only while the log lists its name with its number and its key: so a deleted one is void on every node that has the entry, at once
-// and for ever, a copy of the CA's key alone makes nobody an administrator, and a node that does not know the newest log lets no
-// newcomer in. This is a list of what is good and not of what is bad, as it may be here: no member needs a client to reach the log.
+// The log decides which client certificates (of administrators' workstations and programs) are valid. A certificate is
+// valid only while the log lists its name with its number and key. So a deleted certificate is void at once and for
+// ever on every node that has the entry, a copy of the CA's key alone makes nobody an administrator, and a node that
+// lacks the newest log admits no new client. An allowlist rather than a denylist is possible here because no member
+// needs a client to reach the log.
 //
-// Safety. Nothing here touches a lease, a vote or an instance. Expiry goes by the wall clocks of the nodes: a wrong clock lets a client
-// in for longer, or shuts it out; it starts and stops nothing.
+// Safety. Nothing here touches a lease, a vote or an instance. Expiry uses the nodes' wall clocks. A wrong clock admits
+// a client for longer or locks it out, but starts and stops nothing.
 
-// A Client is a client's certificate that is good, or a login.
+// A Client is a valid client certificate or a login.
 type Client = clients.Client
 
-// ClientAdd allows a certificate or a login. Refused: a name that has one that has not expired; too many clients.
+// ClientAdd allows a certificate or a login. It is refused if the name already has an unexpired one, or if there are
+// too many clients.
 type ClientAdd = clients.Add
 
-// LoginOpen uses the link of a login. Refused: a link that was used, has expired or was deleted.
+// LoginOpen redeems a login link. It is refused if the link was used, has expired or was deleted.
 type LoginOpen = clients.Open
 
-// ClientDelete makes clients' certificates void. Refused, as a whole, if one of the names has none.
+// ClientDelete revokes client certificates. It is refused as a whole if one of the names has none.
 type ClientDelete struct {
 	Names []string `json:"names"`
 }
 
-// MaxClients bounds the list; what has expired makes room.
+// MaxClients bounds the list. Expired clients are dropped to make room.
 const MaxClients = 256
 
 // ClientNames lists the clients, sorted.
 func (s *State) ClientNames() []string { return slices.Sorted(maps.Keys(s.Clients)) }
 
-// Client finds the client's certificate; nil if it has none that is good. The caller compares number, key and expiry.
+// Client returns the client's certificate, or nil if it has no valid one. The caller compares number, key and expiry.
 func (s *State) Client(name string) *Client { return s.Clients[name] }
 
 func (t *tx) clients() map[string]*Client {
@@ -90,7 +92,7 @@ func (t *tx) clientDelete(c *ClientDelete) {
 		return
 	}
 	for _, name := range c.Names {
-		if old := t.s.Clients[name]; old != nil { // a name may stand twice
+		if old := t.s.Clients[name]; old != nil { // a name may be listed twice
 			delete(t.clients(), name)
 			t.event(EventCertificate, "", "", "%s %d of client %s is void from now on (by %s)",
 				old.Kind(), old.Number, name, t.e.Command.By)
@@ -98,7 +100,7 @@ func (t *tx) clientDelete(c *ClientDelete) {
 	}
 }
 
-// checkClients says what is wrong with a decoded state's clients; empty if nothing.
+// checkClients describes any problem with a decoded state's clients, or returns "".
 func (s *State) checkClients() string {
 	for name, c := range s.Clients {
 		if !c.WellFormed(name) {

@@ -10,7 +10,8 @@ import (
 
 var clientKey = strings.Repeat("ab", 32)
 
-// A name has one good certificate; deleting it, and its expiry, end it, and a later one of the name has another number.
+// A name has one valid certificate, which ends on deletion or expiry. A later certificate for the name has a different
+// number.
 func TestClients(t *testing.T) {
 	apply := founded(t, "a")
 	add := Command{By: "root", ClientAdd: &ClientAdd{Name: "alice", Role: "operate", Key: clientKey, Expires: t0.Add(time.Hour)}}
@@ -49,7 +50,7 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// The list is bounded; only what has expired makes room.
+// The list is bounded, and only expired clients are dropped to make room.
 func TestClientsAreBounded(t *testing.T) {
 	apply := founded(t, "a")
 	var s *State

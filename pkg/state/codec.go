@@ -12,16 +12,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/ring"
 )
 
-// Limits of what is decoded.
+// Size limits for decoding.
 const (
 	maxCommand  = 4 << 20  // bytes of one encoded command
 	maxSnapshot = 64 << 20 // bytes of an encoded state
 )
 
-// ErrUnknown is wrapped by the decoders' errors for what a newer version has written: the caller must stop, and never guess.
+// ErrUnknown is wrapped by decoding errors for data that a newer version wrote. The caller must stop rather than guess.
 var ErrUnknown = envelope.ErrUnknown
 
-// Encode gives the bytes of a command for the log.
+// Encode serialises a command for the log.
 func (c *Command) Encode() ([]byte, error) {
 	if c.kind() == "" {
 		return nil, errors.New("encode the command: none or several of its forms are set")
@@ -43,8 +43,8 @@ func (c *Command) Encode() ([]byte, error) {
 	return out, nil
 }
 
-// DecodeCommand reads what Encode wrote, of this or an older format. Anything unknown is an error that wraps ErrUnknown where
-// a newer format says so: a replica that does not understand an entry must stop.
+// DecodeCommand decodes the output of Encode in this or an older format. Anything unknown is an error, which wraps
+// ErrUnknown if a newer format is the cause. A replica that does not understand an entry must stop.
 func DecodeCommand(b []byte) (*Command, error) {
 	if len(b) > maxCommand {
 		return nil, fmt.Errorf("decode the command: %d bytes are over the limit of %d", len(b), maxCommand)
@@ -73,7 +73,7 @@ type snapshot struct {
 	Applied []appliedID `json:"applied,omitempty"`
 }
 
-// Encode gives the bytes of the state for a snapshot. Equal states give equal bytes.
+// Encode serialises the state for a snapshot. Equal states give equal bytes.
 func (s *State) Encode() ([]byte, error) {
 	body, err := json.Marshal(snapshot{State: s, Events: s.events.List(), Applied: s.applied.List()})
 	if err != nil {
@@ -82,7 +82,7 @@ func (s *State) Encode() ([]byte, error) {
 	return json.Marshal(envelope.Envelope{Format: s.needs(), State: body})
 }
 
-// Decode reads what Encode wrote, of this or an older format.
+// Decode decodes the output of Encode in this or an older format.
 func Decode(b []byte) (*State, error) {
 	if len(b) > maxSnapshot {
 		return nil, fmt.Errorf("decode the state: %d bytes are over the limit of %d", len(b), maxSnapshot)
@@ -107,7 +107,7 @@ func Decode(b []byte) (*State, error) {
 	return in.State, nil
 }
 
-// check refuses a decoded state on which Apply could not work: what it takes for granted about maps and names.
+// check refuses a decoded state that violates Apply's assumptions about maps and names.
 func (s *State) check() error {
 	if s.Definition == nil && (len(s.Nodes) > 0 || len(s.Groups) > 0) {
 		return errors.New("nodes or groups without a definition")

@@ -48,7 +48,7 @@ func TestDecodeRefusesWhatItDoesNotKnow(t *testing.T) {
 	}
 }
 
-// goldenState is what format 1 has written: newer code must read it for ever.
+// goldenState was written in format 1, which newer code must always be able to read.
 const goldenState = `{"format":1,"state":{"format":1,"cluster_id":"id","epoch":1,"generation":1099511627777,"index":6,"term":1,` +
 	`"definition":{"name":"demo","nodes":[{"name":"n1"}],"resource_groups":[{"name":"a","nodes":["n1"],"startup":"OHN","fallover":"FNPN","fallback":"NFB"}],"settings":{}},` +
 	`"definition_version":1,"nodes":{"n1":{"name":"n1","incarnation":1,"boot_id":"b","services":"on","up_since":3,"measures":{}}},` +

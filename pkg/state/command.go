@@ -17,16 +17,19 @@ type Entry struct {
 
 // A Command is one fact, decision or request. Exactly one of the pointers is set. The proposer stamps ID, At and By.
 type Command struct {
-	// ID makes the command apply once: a second entry with the same id changes nothing and gets the first's result. Empty:
-	// the command may repeat (it is idempotent by its own subject). At most 64 bytes.
+	// ID makes the command apply only once: a second entry with the same id changes nothing and gets the first one's
+	// result. If it is empty, the command may repeat, because it is idempotent by its own subject. It is at most 64
+	// bytes long.
 	ID string `json:"id,omitempty"`
-	// At is the proposer's wall time, UTC: for the history, settling and fallback timers, and marks; never for safety.
+	// At is the proposer's wall time in UTC. It is used for the history, settling and fallback timers, and marks, but
+	// never for safety.
 	At time.Time `json:"at"`
-	// Term is the term of the leader that decided this; 0: nobody's decision. Apply refuses the command in an entry of another
-	// term: a proof or a decision that was under way when its leader was deposed must not come back when that node leads
-	// again, because another leader may have granted, found or started something in between (attack A9).
+	// Term is the term of the leader that decided this, or 0 if it is not a leader's decision. Apply refuses the
+	// command in an entry of another term. A proof or decision that was in flight when its leader was deposed must not
+	// resurface when that node leads again, because another leader may have granted, found or started something in
+	// between (attack A9).
 	Term uint64 `json:"term,omitempty"`
-	// By is who asked: an operator, or a node.
+	// By is the operator or node that made the request.
 	By string `json:"by,omitempty"`
 
 	Create        *Create        `json:"create,omitempty"`
@@ -92,58 +95,64 @@ type Command struct {
 	Migrate  *Migrate        `json:"migrate,omitempty"`
 }
 
-// A Result is what Apply answers. A refusal is a normal result: Refused is one sentence that names subject and cause.
+// A Result is the outcome of Apply. A refusal is a normal result, in which Refused names the subject and cause in one
+// sentence.
 type Result struct {
 	Index    uint64
 	Refused  string
 	Repeated bool // the id was applied before, at Index
-	// Incarnation is NodeBoot's answer; Generation is Acquire's.
+	// Incarnation is the result of NodeBoot, and Generation that of Acquire.
 	Incarnation uint64
 	Generation  uint64
-	// DefinitionVersion is the definition's after a SetDefinition or Activate that was taken. An Activate that is repeated does not know it: 0.
+	// DefinitionVersion is the definition's version after an accepted SetDefinition or Activate. It is 0 for a repeated
+	// Activate.
 	DefinitionVersion uint64
-	// Token is the fencing token of a lock that is held; Waits says that the session waits for it. Both are LockAcquire's.
+	// Token and Waits are the result of LockAcquire. Token is the fencing token if the lock is held, and Waits means
+	// that the session is waiting for it.
 	Token  uint64
 	Waits  bool
 	Busy   bool    // refused because others hold it
-	Events []Event // what was added to the history
+	Events []Event // the events added to the history
 }
 
-// Create makes the cluster: once, as the first command.
+// Create creates the cluster. It is the first command, and occurs once.
 type Create struct {
 	ClusterID  string              `json:"cluster_id"`
 	Definition *cluster.Definition `json:"definition"`
 }
 
-// SetDefinition replaces the whole definition, which the proposer has validated. Nodes and groups come and go with it.
-// Refused: another base version; anything that would hide or double something held.
+// SetDefinition replaces the whole definition, which the proposer has validated. It adds and removes nodes and groups
+// accordingly. It is refused if the base version differs, or if it would hide or duplicate something that is held.
 type SetDefinition struct {
-	Base       uint64              `json:"base"` // State.DefinitionVersion that it was made from
+	Base       uint64              `json:"base"` // the State.DefinitionVersion that it is based on
 	Definition *cluster.Definition `json:"definition"`
-	// Keep: held instances keep what their nodes may still have of the old definition (Change). Set when all nodes understand it.
+	// Keep makes held instances record what their nodes may still have from the old definition (Change). It is set once
+	// all nodes understand it.
 	Keep bool `json:"keep,omitempty"`
 }
 
-// Stage replaces what waits for a sync, or with no definition drops it (undo). It has no effect on nodes or groups. Refused: a
-// Version that is not State.StagedVersion (somebody else has staged or synced meanwhile); a Base, if one is given, that is not the
-// version of the active definition (somebody has changed that meanwhile, and a sync would undo it); a drop of nothing.
+// Stage replaces the staged definition or, without a definition, drops it (undo). It has no effect on nodes or groups.
+// It is refused if Version is not State.StagedVersion (someone else has staged or synced in the meantime), if Base is
+// given and is not the active definition's version (someone has changed that, and a sync would undo the change), or if
+// there is nothing to drop.
 type Stage struct {
 	Version    uint64              `json:"version"`
-	Base       uint64              `json:"base,omitempty"` // the active version that the definition was made from; 0, from a daemon before format 6: not said
+	Base       uint64              `json:"base,omitempty"` // the active version that it is based on; 0 from daemons before format 6
 	Definition *cluster.Definition `json:"definition,omitempty"`
 }
 
-// Activate makes the staged definition the active one: all of it, in this one entry. Refused: a Version that is not the staged
-// one's, so that what becomes active is what was verified; and whatever SetDefinition refuses.
+// Activate makes the whole staged definition active in this one entry. It is refused if Version is not the staged
+// version, which ensures that the verified definition is the one activated, and in all cases that SetDefinition
+// refuses.
 type Activate struct {
 	Version uint64 `json:"version"`
-	Keep    bool   `json:"keep,omitempty"` // as SetDefinition's
+	Keep    bool   `json:"keep,omitempty"` // as in SetDefinition
 }
 
-// ReplaceVolume puts a backup in the place of the repository volume that is lost, in the definition: the leader's own decision, so it is
-// proposed with its Term. Nothing of nodes and groups changes, and no vote: the log's servers follow the definition (package agent).
-// What is staged is changed in the same way, so that a sync does not bring the lost volume back. Refused: From is not in use any more;
-// To is no backup; the settings forbid it.
+// ReplaceVolume replaces the lost repository volume with a backup in the definition. It is the leader's own decision,
+// so it is proposed with its Term. It changes no nodes, groups or votes; the log's servers follow the definition
+// (package agent). The staged definition is changed in the same way, so that a sync does not bring the lost volume
+// back. It is refused if From is no longer in use, if To is not a backup, or if the settings forbid it.
 type ReplaceVolume struct {
 	From     string `json:"from"` // ids of the volumes' formats
 	To       string `json:"to"`
@@ -154,30 +163,31 @@ type ReplaceVolume struct {
 type SetMember struct {
 	Node   string `json:"node"`
 	RaftID string `json:"raft_id"`
-	// Cert is the number of the certificate that the node was admitted with; those of the name with lower numbers are void. 0: not told.
+	// Cert is the number of the certificate that the node was admitted with, or 0 if not given. Its certificates with
+	// lower numbers are void.
 	Cert uint64 `json:"cert,omitempty"`
-	// Key is the digest of its key; empty: a daemon is there that knows of none.
+	// Key is the digest of its key. It is empty if the cluster has a daemon that does not support member keys.
 	Key string `json:"key,omitempty"`
 }
 
-// NewEpoch follows a forced configuration: the epoch rises, and every node not named in Dead is taken to hold every group of
-// its list from now on under unknown timings. Nodes in Dead are dead by the operator's word.
+// NewEpoch follows a forced configuration. The epoch increases, and from now on every node not named in Dead is assumed
+// to hold every group that lists it, under unknown timings. Nodes in Dead are dead by the operator's confirmation.
 type NewEpoch struct {
 	Epoch uint64   `json:"epoch"` // must be the old one + 1
 	Dead  []string `json:"dead,omitempty"`
 }
 
-// NodeBoot numbers a boot. The leader proposes it only for the newest nonce that it gave the node. The same boot id and life
-// again get the same incarnation. Refused: a known older boot id; a Replaces that is not the newest incarnation; the boot id
-// of a dead incarnation (the node must reset), except with a new Life after a death by never-armed or clean-stop, where the
-// node has started nothing since.
+// NodeBoot numbers a boot. The leader proposes it only for the newest nonce that it gave the node. Repeating the same
+// boot id and life yields the same incarnation. It is refused for a known older boot id, for a Replaces that is not the
+// newest incarnation, and for the boot id of a dead incarnation (the node must reset). The exception to the last is a
+// new Life after a death by never-armed or clean-stop, if the node has started nothing since.
 type NodeBoot struct {
 	Node     string `json:"node"`
 	BootID   string `json:"boot_id"`
 	Life     string `json:"life,omitempty"` // distinguishes incarnations within one boot
 	Replaces uint64 `json:"replaces"`       // the incarnation that it follows; 0 for the first
-	// AllStopped: this boot's first probe found every exclusive resource of the node stopped. With it the boot is proof of
-	// the replaced incarnation's end, unless the platform may run two copies of the node.
+	// AllStopped means that this boot's first probe found every exclusive resource of the node stopped. The boot then
+	// proves the end of the replaced incarnation, unless the platform may run two copies of the node.
 	AllStopped bool `json:"all_stopped"`
 	// Reset says that the machine was reset by its own deadman or watchdog, as far as it knows (a note that the deadman left
 	// behind, or the device's boot status), and why. Too many such boots in a row quarantine the node; a crash or a power-off
@@ -198,7 +208,7 @@ type NodeServices struct {
 	Nodes []string  `json:"nodes,omitempty"`
 	Start StartMode `json:"start,omitempty"`
 	Stop  StopMode  `json:"stop,omitempty"`
-	// Cancel lets a start take back a stop that only waits for failed releases. Older daemons do not know this.
+	// Cancel lets a start cancel a stop that is only waiting for failed releases. Older daemons do not support it.
 	Cancel bool `json:"cancel,omitempty"`
 }
 
@@ -210,22 +220,22 @@ const (
 	StartManual StartMode = "manual"
 )
 
-// Armed is the fact that a node commits before its first start in an arming. Refused for a dead, silent-and-dead, or old
-// incarnation. A node counts it only when Apply took it and State's Arming is its own.
+// Armed is the fact that a node commits before its first start in an arming. It is refused for a dead, silent-and-dead,
+// or old incarnation. A node relies on it only once Apply has accepted it and State's Arming is its own.
 type Armed struct {
 	Fact   lease.Armed `json:"fact"`
-	Arming string      `json:"arming"` // nonce of the arming, drawn by the deadman
-	// After is the newest arming that the node knew in the log ("": none). The fact is refused while another one is in force: it was
-	// overtaken by a newer one then, under which groups may run, and silence would be judged by the wrong timings. Nil: not said, by
-	// daemons before format 7.
+	Arming string      `json:"arming"` // nonce of the arming, generated by the deadman
+	// After is the newest arming that the node knew to be in the log, or "" if none. The fact is refused while a
+	// different arming is in force, because it was then overtaken by a newer one under which groups may run, and
+	// silence would be judged by the wrong timings. Daemons before format 7 leave it nil.
 	After *string `json:"after,omitempty"`
-	// Number orders the later facts of one arming: one that is not above the newest is refused. A fact may make a proof
-	// earlier only if it has a number and follows one that has. 0: none, as before format 10.
+	// Number orders the later facts of one arming. A number that is not above the newest is refused. A fact may make a
+	// proof earlier only if both it and its predecessor have a number. 0 means none, as before format 10.
 	Number uint64 `json:"number,omitempty"`
 }
 
-// Disarmed says that the arming is over: done first, then committed. Refused while something is held there, or for another
-// arming than the newest.
+// Disarmed says that the arming is over. The node disarms first and commits afterwards. It is refused while the node
+// holds something, or for any arming but the newest.
 type Disarmed struct {
 	Node        string `json:"node"`
 	Incarnation uint64 `json:"incarnation"`
@@ -239,13 +249,13 @@ type NodeLost struct {
 	Sentence    string `json:"sentence"`
 }
 
-// NodeFound takes NodeLost back.
+// NodeFound reverses NodeLost.
 type NodeFound struct {
 	Node        string `json:"node"`
 	Incarnation uint64 `json:"incarnation"`
 }
 
-// ProofKind is what proves that an incarnation holds nothing and never will.
+// ProofKind is the kind of evidence that an incarnation holds nothing and never will.
 type ProofKind string
 
 const (
@@ -254,7 +264,7 @@ const (
 	ProofFenced     ProofKind = "fenced"      // a fence device says that its power is off
 	ProofBoot       ProofKind = "boot"        // its successor By found everything stopped
 	ProofOperator   ProofKind = "operator"    // clmgr confirm node_down
-	ProofCleanStop  ProofKind = "clean-stop"  // it stopped in order and holds nothing
+	ProofCleanStop  ProofKind = "clean-stop"  // it stopped cleanly and holds nothing
 )
 
 // Proof ends an incarnation.
@@ -265,17 +275,18 @@ type Proof struct {
 	Time        *lease.TimeProof `json:"time,omitempty"`
 	By          uint64           `json:"by,omitempty"` // ProofBoot: the current incarnation, whose probe found everything stopped
 	Sentence    string           `json:"sentence"`     // e.g. "fence device ipmi1 says off"
-	// Disks says which storage fence devices have taken the node's disks from it, after its lease had run out. ProofTime needs it for a node
-	// that has such devices: so a machine that its hypervisor paused wakes up without its disks (docs/design/0012-reservations.md).
+	// Disks says which storage fence devices revoked the node's disk access after its lease ran out. ProofTime requires
+	// it for a node that has such devices, so that a machine that its hypervisor paused wakes up without its disks
+	// (docs/design/0012-reservations.md).
 	Disks string `json:"disks,omitempty"`
 }
 
-// Fence records the beginning of a fencing, before the shot, and its failure. Success is recorded by a Proof.
+// Fence records the start of fencing, before the shot, or its failure. Success is recorded by a Proof.
 type Fence struct {
 	Node        string `json:"node"`
 	Incarnation uint64 `json:"incarnation"`
 	Device      string `json:"device"`
-	Failed      string `json:"failed,omitempty"` // empty: it begins
+	Failed      string `json:"failed,omitempty"` // empty when fencing starts
 }
 
 // NetworkState is the loss or return of all of a node's interfaces on a network.
@@ -287,15 +298,16 @@ type NetworkState struct {
 	Sentence    string `json:"sentence,omitempty"`
 }
 
-// Measure is a node's reading for dynamic node priority; what is nil keeps its old value.
+// Measure is a node's reading for dynamic node priority. Nil fields keep their old values.
 type Measure struct {
 	Node        string   `json:"node"`
 	Incarnation uint64   `json:"incarnation"`
 	Measures    Measures `json:"measures"`
 }
 
-// Acquire is the decision to start a group on a node. It is the only command that raises a generation. Refused: a Based that
-// is not current (State.Based); the subject is not the node's living incarnation; for an exclusive group, anything else held.
+// Acquire is the decision to start a group on a node. It is the only command that raises a generation. It is refused if
+// Based is not current (State.Based), if the subject is not the node's live incarnation, or if an exclusive group has
+// any other held instance.
 type Acquire struct {
 	Group       string `json:"group"`
 	Node        string `json:"node"`
@@ -318,19 +330,21 @@ type Release struct {
 	Anew        bool   `json:"anew,omitempty"` // as in OnlineGroup: the operator may want it online by the time this is committed
 }
 
-// GiveUp is the decision that nobody can take the group after a failure: the last node tried shows ERROR.
+// GiveUp is the decision that no node can take the group after a failure. The last node tried shows ERROR.
 type GiveUp struct {
 	Group string `json:"group"`
 	Node  string `json:"node"`
 	Based uint64 `json:"based"`
-	// ForNetwork: a node was left out for the lack of a network, so its return is a reason to try again.
+	// ForNetwork means that a node was skipped because it lacked a network, so the network's return triggers a retry.
 	ForNetwork bool   `json:"for_network,omitempty"`
 	Reason     string `json:"reason"`
-	// Retry is when it is tried again. Nil, of leaders before format 9: when an operator says so, or a node joins.
+	// Retry says when the group is retried. Leaders before format 9 leave it nil, and the group then waits for an
+	// operator or a joining node.
 	Retry *Retry `json:"retry,omitempty"`
 }
 
-// ResetNode is the decision that a node gives up its lease, because a group could not be released there and says so.
+// ResetNode is the decision that a node gives up its lease, because a group could not be released there and its policy
+// demands a reset.
 type ResetNode struct {
 	Node        string `json:"node"`
 	Incarnation uint64 `json:"incarnation"`
@@ -344,12 +358,13 @@ const (
 	OutcomeOnline        Outcome = "online"
 	OutcomeAcquireFailed Outcome = "acquire-failed" // cleaned up, probed stopped, tombstoned
 	OutcomeReleased      Outcome = "released"       // probed stopped, tombstoned
-	OutcomeReleaseFailed Outcome = "release-failed" // the outcome is unknown: still held
-	OutcomeFoundStopped  Outcome = "found-stopped"  // it was to run, and was found stopped; tombstoned
-	OutcomeAppFailed     Outcome = "app-failed"     // beyond its restarts, action fallover
+	OutcomeReleaseFailed Outcome = "release-failed" // outcome unknown, so still held
+	OutcomeFoundStopped  Outcome = "found-stopped"  // should have been running, but was found stopped; tombstoned
+	OutcomeAppFailed     Outcome = "app-failed"     // restarts used up, and the action is fallover
 )
 
-// Report is a node's word about one instance. It is taken only if node, incarnation, group and generation are all current.
+// Report is a node's report on one instance. It is accepted only if node, incarnation, group and generation are all
+// current.
 type Report struct {
 	Node        string  `json:"node"`
 	Incarnation uint64  `json:"incarnation"`
@@ -358,21 +373,21 @@ type Report struct {
 	Outcome     Outcome `json:"outcome"`
 	Sentence    string  `json:"sentence,omitempty"`
 	Applied     uint64  `json:"applied,omitempty"` // index of the state that the node knew when it made the report
-	// Stale: the daemon was started again and has not caught up since with what the one before had acted on. What it calls stopped is what
-	// the state of index Applied has of the group.
+	// Stale means that the daemon was restarted and has not yet caught up with the state that its predecessor acted on.
+	// "Stopped" then covers only the resources that the group had at index Applied.
 	Stale bool `json:"stale,omitempty"`
-	// Former is an earlier incarnation of the node, of an earlier boot, that holds the instance: this boot has found the group stopped. Only
-	// with OutcomeFoundStopped. 0: the instance is the reporter's own.
+	// Former is an incarnation from an earlier boot of the node that holds the instance, which this boot has found
+	// stopped. It is used only with OutcomeFoundStopped. 0 means that the instance is the reporter's own.
 	Former uint64 `json:"former,omitempty"`
 }
 
 // TimerFired says that a delayed fallback timer has fired and that its groups were planned for it.
 type TimerFired struct {
 	Timer string    `json:"timer"`
-	Due   time.Time `json:"due"` // must be the state's
+	Due   time.Time `json:"due"` // must match the state
 }
 
-// The operator's requests. Whether one makes sense is scheduler.Admit's; Apply only checks that the names exist.
+// The operator's requests. scheduler.Admit decides whether one makes sense; Apply only checks that the names exist.
 type (
 	// MoveGroup makes the node the group's first priority.
 	MoveGroup struct {
@@ -380,15 +395,16 @@ type (
 		Node  string `json:"node"`
 		Anew  bool   `json:"anew,omitempty"` // as in OnlineGroup
 	}
-	// OnlineGroup wants the group online; with a Node it is a MoveGroup (a concurrent group: on that node).
+	// OnlineGroup brings the group online. With a Node it acts as a MoveGroup, or starts a concurrent group on that
+	// node.
 	OnlineGroup struct {
 		Group string `json:"group"`
 		Node  string `json:"node,omitempty"`
-		// Anew: where the group is just being released to stay offline, it is started when that has ended. Without it, which older daemons do
-		// not know, it would stay offline after all.
+		// Anew starts the group again afterwards if it is being released to stay offline. Without it the group would
+		// stay offline after all. Older daemons do not support it.
 		Anew bool `json:"anew,omitempty"`
 	}
-	// OfflineGroup wants the group offline, everywhere or (concurrent) on one node.
+	// OfflineGroup takes the group offline everywhere, or a concurrent group on one node.
 	OfflineGroup struct {
 		Group string `json:"group"`
 		Node  string `json:"node,omitempty"`
@@ -405,24 +421,23 @@ type (
 	ResumeGroup struct {
 		Group string `json:"group"`
 	}
-	// ClearGroup forgets ERROR, marks and chain. The operator answers for an instance whose release failed: it is released
-	// again, not taken to be gone.
+	// ClearGroup clears ERROR, the marks and the recovery chain. An instance whose release failed is released again, on
+	// the operator's responsibility, and is not assumed to be gone.
 	ClearGroup struct {
 		Group string `json:"group"`
-		// Restart: applications that have failed and were left alone are started again. Older daemons do not know this.
+		// Restart restarts applications that have failed and were left alone. Older daemons do not support it.
 		Restart bool `json:"restart,omitempty"`
-		// Changes: changes of the definition that have failed are tried again, and a move that has failed is
-		// forgotten. Older daemons do not know this.
+		// Changes retries failed definition changes and forgets a failed move. Older daemons do not support it.
 		Changes bool `json:"changes,omitempty"`
 	}
-	// UnmanageGroup leaves the group running, outside the cluster's care, where it runs.
+	// UnmanageGroup stops managing the group and leaves it running where it is.
 	UnmanageGroup struct {
 		Group string `json:"group"`
-		// Anew: where its node's services are being stopped, and it is the last that they wait for, they are stopped with that. Older daemons
-		// do not know this.
+		// Anew also completes a stop of the node's services if this is the last group that the stop waits for. Older
+		// daemons do not support it.
 		Anew bool `json:"anew,omitempty"`
 	}
-	// ManageGroup takes it back: its node probes it and adopts or starts it.
+	// ManageGroup resumes managing the group. Its node probes it, and adopts or starts it.
 	ManageGroup struct {
 		Group string `json:"group"`
 	}
@@ -437,10 +452,11 @@ type TokenAdd struct {
 	Hash    string    `json:"hash"`
 	Node    string    `json:"node,omitempty"`
 	Expires time.Time `json:"expires"`
-	Sole    bool      `json:"sole,omitempty"` // tokens that were made for the node before are void
+	Sole    bool      `json:"sole,omitempty"` // revokes the node's earlier tokens
 }
 
-// TokenUse takes it: refused if unknown, used, for another node, or expired at the command's At.
+// TokenUse redeems a join token. It is refused if the token is unknown, used, for another node, or expired at the
+// command's At.
 type TokenUse struct {
 	Hash string `json:"hash"`
 	Node string `json:"node"`

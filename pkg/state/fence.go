@@ -8,19 +8,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Fence devices as the log knows them. Whether one answers is news for people: a device that did not answer is tried all the same when
-// it is needed. Only one that has called a running node off is distrusted (leader.Lies).
+// This file holds the log's view of fence devices. Whether a device answers is for information only: one that did not
+// answer is still tried when it is needed. Only a device that has reported a running node as off is distrusted
+// (leader.Lies).
 
-// FenceCheck says that a fence device answers, or does not. It is proposed when that has changed, and refused for a device that is not
-// defined.
+// FenceCheck records whether a fence device answers. It is proposed when that changes, and is refused for an undefined
+// device.
 type FenceCheck struct {
 	Device string `json:"device"`
-	Failed string `json:"failed,omitempty"` // why not, one sentence; empty: it answers
+	Failed string `json:"failed,omitempty"` // why not, in one sentence; empty if it answers
 }
 
-// A FenceState is what was found when a fence device was last asked with another result than before.
+// A FenceState is the result of the last check that changed a fence device's status.
 type FenceState struct {
-	Failed string    `json:"failed,omitempty"` // empty: it answers
+	Failed string    `json:"failed,omitempty"` // empty if it answers
 	Since  time.Time `json:"since"`
 }
 
@@ -42,7 +43,7 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 	}
 	since := t.at()
 	if known && old.Failed != "" && failed != "" {
-		since = old.Since // the reason is another, the outage is the same
+		since = old.Since // same outage, different reason
 	}
 	t.s.FenceChecks = copyMap(t.s.FenceChecks)
 	t.s.FenceChecks[c.Device] = FenceState{Failed: failed, Since: since}
@@ -55,7 +56,7 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 	}
 }
 
-// fitFenceChecks forgets what was found of devices that are gone, or are others now.
+// fitFenceChecks drops the results of devices that were removed or changed.
 func (t *tx) fitFenceChecks(old, d *cluster.Definition) {
 	if len(t.s.FenceChecks) == 0 {
 		return
@@ -71,11 +72,11 @@ func (t *tx) fitFenceChecks(old, d *cluster.Definition) {
 	}
 }
 
-// fencesInUse says why the storage fence devices cannot become others; empty if they can, or do not change.
+// fencesInUse returns why the storage fence devices cannot be changed, or "" if they can or are unchanged.
 //
-// The first "on" of such a device reserves its disks, and from then on only nodes that have registered can write to them. A node registers
-// before its first start (package agent), and not while it holds something. So whatever is held must be free when the devices change: else a
-// group that runs well would lose its disks.
+// The first "on" of such a device reserves its disks, and from then on only registered nodes can write to them. A node
+// registers before its first start (package agent), and not while it holds something. So nothing may be held when the
+// devices change, or a healthy group would lose its disks.
 func (s *State) fencesInUse(d *cluster.Definition) string {
 	if sameText(storageFences(s.Definition), storageFences(d)) {
 		return ""
@@ -89,7 +90,7 @@ func (s *State) fencesInUse(d *cluster.Definition) string {
 	return ""
 }
 
-// storageFences are those parts of the devices by which nodes register with disks.
+// storageFences returns the parts of the devices that determine how nodes register with disks.
 func storageFences(d *cluster.Definition) []cluster.FenceDevice {
 	var out []cluster.FenceDevice
 	for _, f := range d.FenceDevices {
@@ -100,7 +101,7 @@ func storageFences(d *cluster.Definition) []cluster.FenceDevice {
 	return out
 }
 
-// sameText compares by what is written of both, so that all replicas find the same, whether they have read a log or a snapshot.
+// sameText compares the serialised forms, so that all replicas agree whether they have read a log or a snapshot.
 func sameText(a, b any) bool {
 	x, err1 := json.Marshal(a)
 	y, err2 := json.Marshal(b)

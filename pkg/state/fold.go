@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// The history holds about a thousand events. What says the same again and again must not push out what explains it.
+// The history holds about a thousand events. Repetitive events must not push out those that explain them.
 
-// retryEvents come again with each try of a group that nobody can take.
+// retryEvents recur with each retry of a group that no node can take.
 var retryEvents = []string{EventGroupAcquire, EventGroupAcquireFailed, EventGroupError, EventNodeArmed, EventNodeDisarmed}
 
 const (
-	loudTries = 4             // so many rounds over all nodes are told in full
-	foldFor   = 6 * time.Hour // and then each of their events once in this time
+	loudTries = 4             // rounds over all nodes that are recorded in full
+	foldFor   = 6 * time.Hour // after that, each event is recorded once in this period
 )
 
-// folds reports whether an event is left out. It depends on nothing that a daemon before format 9 could not have (Group.Retry), so all replicas
-// leave out the same.
+// folds reports whether an event is omitted. It depends on Group.Retry, which no daemon before format 9 can have, so
+// all replicas omit the same events.
 func (t *tx) folds(e *Event) bool {
 	if !slices.Contains(retryEvents, e.Name) {
 		return false
 	}
 	tiresome := false
 	for name, g := range t.s.Groups {
-		if e.Group != "" && e.Group != name { // what others do is told
+		if e.Group != "" && e.Group != name { // events of other groups are always recorded
 			continue
 		}
 		tiresome = tiresome || g.Retry.tiresome()
@@ -41,13 +41,14 @@ func (t *tx) folds(e *Event) bool {
 
 func (r *Retry) tiresome() bool { return r != nil && !r.At.IsZero() && r.Tries > loudTries }
 
-// says reports whether two events say the same.
+// says reports whether two events have the same content.
 func (e *Event) says(o *Event) bool {
 	return e.Name == o.Name && e.Node == o.Node && e.Group == o.Group && e.Sentence == o.Sentence
 }
 
-// Noted reports whether the last word about the note's node and group is the same as the note, and not older than that: it need not be
-// told again. What comes and goes (an interface that fails and works again) is told each time.
+// Noted reports whether the latest event about the note's node and group equals the note and is not older than since,
+// so that it need not be recorded again. A condition that comes and goes, such as an interface that fails and recovers,
+// is recorded each time.
 func (s *State) Noted(n *Note, since time.Time) bool {
 	same := false
 	e := Event{Name: bounded(n.Event), Node: n.Node, Group: n.Group, Sentence: bounded(n.Sentence)}

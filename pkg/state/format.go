@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 )
 
-// Needs is the oldest format in which the command can be written. A leader proposes it only when every node of the cluster
-// understands that format (BehindFormat): a replica that does not understand an entry must stop.
+// Needs returns the oldest format in which the command can be written. A leader proposes it only when every node
+// understands that format (BehindFormat), because a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
 	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes, c.NodeServices != nil && c.NodeServices.Cancel,
@@ -51,7 +51,7 @@ func (c *Command) Needs() int {
 	return 1
 }
 
-// needs is the oldest format in which the state can be written.
+// needs returns the oldest format in which the state can be written.
 func (s *State) needs() int {
 	least := formats.OfDefinition(s.Definition)
 	if len(s.Concerns) > 0 || usesTolerance(s) {
@@ -63,10 +63,10 @@ func (s *State) needs() int {
 	if len(s.Clients) > 0 {
 		least = max(least, 6)
 	}
-	if s.CA != nil || len(s.FenceChecks) > 0 { // an older daemon would not follow another CA, and be shut out
+	if s.CA != nil || len(s.FenceChecks) > 0 { // an older daemon would not follow a new CA, and would be locked out
 		least = max(least, 7)
 	}
-	if s.Certs != nil && len(s.Certs.Keys) > 0 { // an older daemon would let in whoever has the CA's key
+	if s.Certs != nil && len(s.Certs.Keys) > 0 { // an older daemon would admit anyone with the CA's key
 		least = max(least, 9)
 	}
 	if len(s.Rebuilds) > 0 || clients.List(s.Clients).Any((*Client).OfConsole) {
@@ -100,7 +100,7 @@ func (s *State) needs() int {
 	return least
 }
 
-// startsAnew reports whether a group is being released of which older daemons would think that it stays offline.
+// startsAnew reports whether a group is being released that older daemons would wrongly expect to stay offline.
 func (s *State) startsAnew() bool {
 	for _, g := range s.Groups {
 		for _, i := range g.Instances {
@@ -112,7 +112,7 @@ func (s *State) startsAnew() bool {
 	return false
 }
 
-// keeps reports whether there is anything in the state that only format 5 can say.
+// keeps reports whether the state contains anything that needs format 5.
 func (s *State) keeps() bool {
 	if s.KeptVersion != 0 || len(s.Formers) > 0 {
 		return true
@@ -127,8 +127,8 @@ func (s *State) keeps() bool {
 	return false
 }
 
-// SetAnew lets a command do what only newer daemons know how to, if every node's is such: the newest word of the operator counts over a release
-// that is just under way, and a clear starts again what it clears.
+// SetAnew enables a command's newer behaviour if every node's daemon supports it: the operator's latest request
+// overrides a release in progress, and a clear restarts what it clears.
 func (s *State) SetAnew(c *Command) {
 	var anew *bool
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What an older daemon can read is written so that it can: no new format, no new word.
+// Data that an older daemon can read is written without a new format or new keys.
 func TestTheOldestFormatThatCanSayIt(t *testing.T) {
 	plain := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "a"}}}
 	plain.Defaults()
@@ -113,7 +113,7 @@ func TestTheOldestFormatThatCanSayIt(t *testing.T) {
 		if s.needs() != tc.want {
 			t.Errorf("%s: the state needs %d", name, s.needs())
 		}
-		// What is staged comes into the log, too.
+		// The staged definition goes into the log too.
 		s.Definition, s.Staged = plain, &Staged{Definition: d}
 		if stage := (&Command{Stage: &Stage{Definition: d}}).Needs(); stage != max(2, tc.want) || s.needs() != stage {
 			t.Errorf("%s: staging it needs %d, the state then %d", name, stage, s.needs())

@@ -2,7 +2,7 @@ package state
 
 import "testing"
 
-// The proof against an earlier boot may free the last thing that a node's services were waiting for with their stop.
+// A proof against an earlier boot may free the last group that a stop of the node's services was waiting for.
 func TestServicesStopWhenAnEarlierBootIsProvenGone(t *testing.T) {
 	d := three()
 	d.Nodes[0].PlatformRestart = true

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 )
 
-// Every event that can come into the history has its severity, and what to do, in one table.
+// One table gives the severity and advice for every event that can enter the history.
 func TestEveryEventIsKnown(t *testing.T) {
 	var sources []string
 	for _, pattern := range []string{"*.go", "../agent/*.go", "../agent/*/*.go"} {

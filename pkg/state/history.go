@@ -13,7 +13,7 @@ type Event struct {
 	Sentence string    `json:"sentence"`
 }
 
-// The events that Apply itself makes. Notes bring others.
+// The events that Apply itself generates. Notes add others.
 const (
 	EventNodeUp                       = "node_up"
 	EventNodeUpComplete               = "node_up_complete"
@@ -32,10 +32,10 @@ const (
 	EventNodeDisarmed                 = "node_disarmed"
 	EventNetworkUp                    = "network_up"
 	EventNetworkDown                  = "network_down"
-	EventFailInterface                = "fail_interface"        // one of several interfaces of a node on a network
+	EventFailInterface                = "fail_interface"        // one of a node's several interfaces on a network
 	EventJoinInterface                = "join_interface"        // it works again
 	EventSwapAdapter                  = "swap_adapter"          // an address goes to another interface of its node
-	EventSwapAdapterComplete          = "swap_adapter_complete" // it is there
+	EventSwapAdapterComplete          = "swap_adapter_complete" // the address has moved
 	EventGroupMove                    = "rg_move"               // a decision to release, with the reason
 	EventGroupAcquire                 = "rg_move_acquire"       // a decision to acquire, with the reason
 	EventGroupRelease                 = "rg_move_release"       // an instance was released
@@ -50,22 +50,22 @@ const (
 	EventConfiguration                = "reconfig_configuration_complete"
 	EventTimer                        = "fallback_timer"
 	EventMember                       = "member"
-	EventRebuild                      = "node_rebuild"        // a step of a node whose system comes back from an image
-	EventRebuildFailed                = "node_rebuild_failed" // ... or does not
+	EventRebuild                      = "node_rebuild"        // a step in rebuilding a node from an image
+	EventRebuildFailed                = "node_rebuild_failed" // the rebuild failed
 	EventEpoch                        = "forced_configuration"
 	EventConfigTooLong                = "config_too_long"
 	EventForeignResource              = "foreign_resource" // found running where the log gives it to another node
-	EventResourceModify               = "resource_modify"  // a running group has gained or lost something by a change of the definition
-	EventError                        = "event_error"      // ... or could not
+	EventResourceModify               = "resource_modify"  // a definition change added a resource to a running group or removed one
+	EventError                        = "event_error"      // such a change failed
 	EventStaged                       = "reconfig_staged"
-	EventVerification                 = "verification"        // what a verification by the cluster itself found or lost
-	EventActionPlan                   = "action_plan"         // a node that was taken for dead is back, and not all of it starts again
-	EventRepositoryReplaced           = "repository_replaced" // a backup takes the place of the volume that is lost
-	EventLock                         = "lock"                // an operator took one, or a node's sessions ended with it
-	EventCertificate                  = "certificate"         // a rotation begins, or a node uses its new one
+	EventVerification                 = "verification"        // findings that an automatic verification raised or cleared
+	EventActionPlan                   = "action_plan"         // a node declared dead is back, but not fully restarted
+	EventRepositoryReplaced           = "repository_replaced" // a backup replaces the lost volume
+	EventLock                         = "lock"                // an operator broke a lock, or a node's sessions ended with it
+	EventCertificate                  = "certificate"         // a rotation starts, or a node uses its new certificate
 	EventGossipKey                    = "gossip_key"          // a step of its rotation
 	EventRemote                       = "cspoc"               // an operation on several nodes has ended
-	EventNotify                       = "cluster_notify"      // the cluster waits for somebody
+	EventNotify                       = "cluster_notify"      // the cluster waits for an operator
 	maxEvents                         = 1024
 	maxAppliedIDs                     = 512
 	maxOldBoots                       = 64
@@ -75,8 +75,8 @@ const (
 	maxEpoch                   uint64 = 1<<24 - 1
 )
 
-// Events lists the history, oldest first, from the given event id on. The history is bounded: what is older than its
-// newest 1024 events or so is gone.
+// Events lists the history from the given event id on, oldest first. The history keeps only about the newest 1024
+// events.
 func (s *State) Events(from uint64) []Event {
 	var out []Event
 	s.events.Each(func(e *Event) {
@@ -87,7 +87,7 @@ func (s *State) Events(from uint64) []Event {
 	return out
 }
 
-// LastEvent is the id of the newest event, 0 for none.
+// LastEvent returns the id of the newest event, or 0 if there is none.
 func (s *State) LastEvent() uint64 {
 	if e := s.events.Last(); e != nil {
 		return e.ID

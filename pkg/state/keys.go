@@ -1,28 +1,32 @@
 package state
 
-// Which certificates and gossip keys are good is decided in the log; the keys themselves never enter it.
+// The log decides which certificates and gossip keys are valid. The keys themselves never enter it.
 //
-// Each certificate that is made by a decision of the log carries the index of that decision as its number, so that of two
-// certificates of one name the later one has the higher number, for ever. The log keeps one number for each name, its floor:
-// certificates below it are void. A floor and not a list of serial numbers, because it is bounded by the number of names; and a
-// floor and not the number of the one good certificate, because a node that was away and knows an older log must go on to take
-// certificates that are newer than what it knows, or nobody could ever bring it the newer log.
+// A certificate issued by a decision of the log has that decision's index as its number, so a later certificate for a
+// name always has a higher number. The log keeps one number per name, its floor, below which certificates are void. It
+// keeps a floor rather than a list of serial numbers because floors are bounded by the number of names. It keeps a
+// floor rather than the number of the one valid certificate because a node that was away and has an older log must
+// still accept newer certificates, or no peer could ever bring it the newer log.
 //
-// Since format 9 the log also lists the digest of each member's key: the CA's key, which every member and each copy of its disk has, then
-// opens nothing by itself (docs/design/0013-keys-of-members.md says how a node that knows an older log goes on to know the others).
+// Since format 9 the log also lists the digest of each member's key, so the CA's key, which is on every member and
+// every copy of its disk, grants no access by itself (docs/design/0013-keys-of-members.md says how a node with an older
+// log still recognises the others).
 //
-// Safety. Nothing here touches a lease, a vote or an instance. A floor rises only by the node's own word that it uses the newer
-// certificate, by its admission under a new server id, and by its removal from the definition (which unsafeDefinition refuses
-// while it may hold anything): so it never shuts out the certificate by which a living member speaks. A node that it does shut
-// out (a restored image, a copied disk) is to the cluster a node that is silent: its lease runs out as any other's does.
+// Safety. Nothing here touches a lease, a vote or an instance. A floor rises only when the node reports that it uses
+// the newer certificate, when it is admitted under a new server id, and when it is removed from the definition (which
+// unsafeDefinition refuses while it may hold anything). So a floor never locks out the certificate that a live member
+// uses. A node that it does lock out (a restored image, a copied disk) looks silent to the cluster, and its lease runs
+// out like any other.
 
-// Certs is what the log knows of certificates.
+// Certs is the log's record of certificates.
 type Certs struct {
-	// Floors by name: certificates of that name with a lower number are refused. Names of removed nodes stay.
+	// Floors maps each name to its floor; certificates with a lower number are refused. Names of removed nodes are
+	// kept.
 	Floors map[string]uint64 `json:"floors,omitempty"`
-	// Wanted by node: it shall make itself a certificate with this number. Gone when it has.
+	// Wanted maps each node to the number of the certificate that it should issue itself. The entry is removed once it
+	// has.
 	Wanted map[string]uint64 `json:"wanted,omitempty"`
-	// Keys by node: the SHA-256 of the public key of the certificate in use, 64 hexadecimal digits.
+	// Keys maps each node to the SHA-256 of the public key of its current certificate, as 64 hexadecimal digits.
 	Keys map[string]string `json:"keys,omitempty"`
 }
 
@@ -32,30 +36,31 @@ type RenewCerts struct {
 	Nodes []string `json:"nodes,omitempty"`
 }
 
-// CertInUse is a node's word that it stores and uses the certificate of this number: older ones of its name are void.
+// CertInUse is a node's report that it has stored and is using the certificate with this number. Its older certificates
+// become void.
 type CertInUse struct {
 	Node   string `json:"node"`
 	Number uint64 `json:"number"`
-	Key    string `json:"key,omitempty"` // the digest of its key; empty: a daemon is there that knows of none
+	Key    string `json:"key,omitempty"` // digest of its key; empty if some daemon does not support that
 }
 
 // KeyStep is a step of the rotation of a key.
 type KeyStep string
 
-// The steps, in their order. Between two of them every living node has taken the one before.
+// The steps, in order. Every live node completes a step before the next one starts.
 const (
-	KeyAdd    KeyStep = "add"    // a new key, whose number is the entry's index, is understood beside the old one
-	KeyUse    KeyStep = "use"    // the new key is sent with; the old one is still understood
+	KeyAdd    KeyStep = "add"    // a new key, numbered by the entry's index, is accepted alongside the old one
+	KeyUse    KeyStep = "use"    // the new key is used for sending; the old one is still accepted
 	KeyRemove KeyStep = "remove" // the old key is forgotten
 )
 
-// GossipKey is one step of the rotation of the gossip key. Key names the key of the step use or remove.
+// GossipKey is one step of the rotation of the gossip key. Key names the key for the steps use and remove.
 type GossipKey struct {
 	Step KeyStep `json:"step"`
 	Key  uint64  `json:"key,omitempty"`
 }
 
-// CertFloor is the lowest number of a certificate of the name that is good.
+// CertFloor returns the lowest valid certificate number for the name.
 func (s *State) CertFloor(name string) uint64 {
 	if s.Certs == nil {
 		return 0
@@ -63,7 +68,7 @@ func (s *State) CertFloor(name string) uint64 {
 	return s.Certs.Floors[name]
 }
 
-// CertWanted is the number of the certificate that the node shall make itself; 0: none.
+// CertWanted returns the number of the certificate that the node should issue itself, or 0 if there is none.
 func (s *State) CertWanted(node string) uint64 {
 	if s.Certs == nil {
 		return 0
@@ -71,7 +76,8 @@ func (s *State) CertWanted(node string) uint64 {
 	return s.Certs.Wanted[node]
 }
 
-// MemberKeys are the digests of the members' keys, and the members that have not told theirs. Without any key the log lists none yet.
+// MemberKeys returns the digests of the members' keys, and the members that have not reported theirs. If it returns no
+// keys, the log does not list any yet.
 func (s *State) MemberKeys() (keys map[string]string, open []string) {
 	if s.Certs == nil || len(s.Certs.Keys) == 0 {
 		return nil, nil
@@ -84,7 +90,7 @@ func (s *State) MemberKeys() (keys map[string]string, open []string) {
 	return s.Certs.Keys, open
 }
 
-// GossipKeyNumbers are the gossip keys in force, the one to send with first.
+// GossipKeyNumbers returns the numbers of the gossip keys in force, the sending key first.
 func (s *State) GossipKeyNumbers() []uint64 {
 	if len(s.GossipKeys) == 0 {
 		return []uint64{0}
@@ -92,7 +98,7 @@ func (s *State) GossipKeyNumbers() []uint64 {
 	return s.GossipKeys
 }
 
-// NextGossipStep is the step that a rotation which has begun needs next; nil if none is under way.
+// NextGossipStep returns the next step of the rotation in progress, or nil if there is none.
 func (s *State) NextGossipStep() *GossipKey {
 	switch k := s.GossipKeyNumbers(); {
 	case len(k) < 2:
@@ -104,7 +110,7 @@ func (s *State) NextGossipStep() *GossipKey {
 	}
 }
 
-// certs returns what is known of certificates for writing.
+// certs returns the certificate state for writing.
 func (t *tx) certs() *Certs {
 	if t.ownCerts {
 		return t.s.Certs
@@ -153,12 +159,12 @@ func (t *tx) certInUse(c *CertInUse) {
 	case c.Number < t.s.CertFloor(c.Node):
 		return // late
 	case c.Number == t.s.CertFloor(c.Node) && (c.Key == "" || t.s.Certs != nil && t.s.Certs.Keys[c.Node] != ""):
-		return // it is known
+		return // already known
 	}
 	w := t.certs()
 	news := c.Number > w.Floors[c.Node]
 	w.useKey(c.Node, c.Key)
-	if !news { // the first key that the log lists of a node that has used it for long
+	if !news { // the log's first record of a key that the node has long been using
 		return
 	}
 	w.Floors[c.Node] = c.Number
@@ -168,7 +174,7 @@ func (t *tx) certInUse(c *CertInUse) {
 	t.event(EventCertificate, c.Node, "", "node %s uses certificate %d; those before it are void", c.Node, c.Number)
 }
 
-// useKey notes a node's key; empty: it is not known.
+// useKey records a node's key, which is empty if unknown.
 func (c *Certs) useKey(node, key string) {
 	if key == "" {
 		delete(c.Keys, node)
@@ -180,8 +186,8 @@ func (c *Certs) useKey(node, key string) {
 	c.Keys[node] = key
 }
 
-// revoke makes the certificates of a removed node void for ever: a node that gets the name later has one of a higher number. While
-// nothing was ever numbered there may be daemons that know nothing of this, and all must come to the same state.
+// revoke permanently voids the certificates of a removed node; a node that reuses the name gets a higher number. Until
+// some certificate has been numbered, there may be daemons that do not support this, and all must reach the same state.
 func (t *tx) revoke(name string) {
 	if t.s.Certs == nil {
 		return
@@ -216,7 +222,7 @@ func (t *tx) gossipKey(c *GossipKey) {
 	t.event(EventGossipKey, "", "", "gossip key %d is removed; key %d is the only one", keys[1], keys[0])
 }
 
-// checkKeys says what is wrong with a decoded state's gossip keys; empty if nothing.
+// checkKeys describes any problem with a decoded state's gossip keys, or returns "".
 func (s *State) checkKeys() string {
 	if k := s.GossipKeys; len(k) > 2 || len(k) == 2 && k[0] == k[1] {
 		return "there are more gossip keys than a rotation has"

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// founded is a cluster of the nodes, and apply the next entry of its log, which must be taken.
+// founded creates a cluster of the nodes. apply applies the next log entry, which must be accepted.
 func founded(t *testing.T, nodes ...string) (apply func(Command) *State) {
 	t.Helper()
 	d := &cluster.Definition{Name: "c"}
@@ -42,7 +42,8 @@ func founded(t *testing.T, nodes ...string) (apply func(Command) *State) {
 	return apply
 }
 
-// A floor rises by the node's own word, by its admission and by its removal, and never falls: what is void stays void.
+// A floor rises on the node's own report, its admission and its removal. It never falls, so a void certificate stays
+// void.
 func TestCertificateFloors(t *testing.T) {
 	apply := founded(t, "a", "b", "c")
 	s := apply(Command{SetMember: &SetMember{Node: "b", RaftID: "b-1", Cert: 2}})
@@ -84,7 +85,7 @@ func TestCertificateFloors(t *testing.T) {
 	}
 }
 
-// While no certificate was ever numbered there may be daemons that know nothing of this: a removal must write nothing that is new.
+// Until some certificate has been numbered, older daemons may be present, so a removal must write no new fields.
 func TestRemovalBeforeAnyNumber(t *testing.T) {
 	apply := founded(t, "a", "b", "c", "d")
 	s := apply(Command{Noop: &Noop{}})
@@ -96,8 +97,8 @@ func TestRemovalBeforeAnyNumber(t *testing.T) {
 	}
 }
 
-// The steps of a gossip key's rotation come in their order, and at no step does anybody send with a key that the step before did not
-// give to all.
+// The steps of a gossip key rotation come in order, and no node ever sends with a key that the previous step did not
+// distribute to all.
 func TestGossipKeySteps(t *testing.T) {
 	apply := founded(t, "a", "b", "c")
 	s := apply(Command{Noop: &Noop{}})
@@ -114,7 +115,7 @@ func TestGossipKeySteps(t *testing.T) {
 			t.Fatalf("the rotation went %v", seen)
 		}
 		for i := range seen[1:] {
-			// One node may be a step behind: each understands what the other sends with.
+			// A node may be one step behind, so each must accept the other's sending key.
 			if !slices.Contains(seen[i], seen[i+1][0]) || !slices.Contains(seen[i+1], seen[i][0]) {
 				t.Errorf("between %v and %v nodes do not understand each other", seen[i], seen[i+1])
 			}
@@ -122,8 +123,8 @@ func TestGossipKeySteps(t *testing.T) {
 	}
 }
 
-// The log lists a member's key by the member's own word, by its admission and its renewal, and forgets it with the member: so the CA's key
-// alone makes nobody a member again.
+// The log records a member's key on the member's own report, its admission and its renewal, and forgets it with the
+// member. The CA's key alone therefore cannot restore membership.
 func TestMemberKeys(t *testing.T) {
 	apply := founded(t, "a", "b", "c", "d")
 	key := func(c string) string { return strings.Repeat(c, digestLen) }
@@ -137,7 +138,7 @@ func TestMemberKeys(t *testing.T) {
 		t.Fatalf("b has told its key, d never joined: %v, %v, format %d", keys, open, before.needs())
 	}
 	apply(Command{CertInUse: &CertInUse{Node: "a", Number: 0, Key: key("a")}})
-	apply(Command{CertInUse: &CertInUse{Node: "a", Number: 0, Key: key("e")}}) // under the same number: somebody else's
+	apply(Command{CertInUse: &CertInUse{Node: "a", Number: 0, Key: key("e")}}) // a different key under the same number is not the node's
 	s = apply(Command{RenewCerts: &RenewCerts{Nodes: []string{"b"}}})          // 7
 	apply(Command{CertInUse: &CertInUse{Node: "b", Number: s.Index, Key: key("f")}})
 	s = apply(Command{CertInUse: &CertInUse{Node: "b", Number: 3, Key: key("b")}}) // late

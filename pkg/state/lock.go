@@ -10,11 +10,11 @@ import (
 
 // Limits of the locks, so that no client can fill the log's state.
 const (
-	MaxLocks            = 2048 // names that somebody holds or waits for
+	MaxLocks            = 2048 // names that are held or waited for
 	MaxLockSessions     = 2048 // in the cluster
-	MaxNodeLockSessions = 512  // of one node
-	MaxSessionLocks     = 64   // that one session holds or waits for
-	MaxLockWaiters      = 512  // for one lock
+	MaxNodeLockSessions = 512  // per node
+	MaxSessionLocks     = 64   // held or waited for by one session
+	MaxLockWaiters      = 512  // per lock
 	MaxLockName         = 64   // bytes
 	MinLockTTL          = 5 * time.Second
 	MaxLockTTL          = 10 * time.Minute
@@ -22,20 +22,20 @@ const (
 
 // Locks are the cluster's named locks and the sessions that hold them.
 //
-// For each lock, in every state that Apply can reach: either no session holds it, or one holds it exclusively, or several hold it
-// shared. Those who wait are served in the order in which they came; nobody who comes later, or only tries, overtakes them. Each
-// grant has a token that is larger than every token given before, for whatever lock.
+// In every state that Apply can reach, each lock is free, held exclusively by one session, or shared by several.
+// Waiters are served in order of arrival, and neither later arrivals nor try-locks overtake them. Each grant has a
+// token larger than every earlier token of any lock.
 //
-// A session ends by its own node's word (its client has gone, or kept silent for the TTL), by an operator for one lock, or with its
-// node: see LocksEnd. Never by a node's silence alone.
+// A session ends when its own node says so (its client has gone, or was silent for the TTL), when an operator breaks it
+// for one lock, or with its node; see LocksEnd. A node's silence alone never ends it.
 //
-// What a lock does not promise: that the program that holds it still runs, or has noticed that it holds it no longer. Only the resource
-// itself can refuse a program that is late, by the token.
+// A lock does not guarantee that its holder is still running, or has noticed that it lost the lock. Only the resource
+// itself can reject a late program, by checking the token.
 type Locks struct {
-	Token    uint64                  `json:"token"`   // the newest given out: epoch<<40 | count, as generations are
+	Token    uint64                  `json:"token"`   // the newest issued: epoch<<40 | count, like generations
 	Changed  uint64                  `json:"changed"` // index of the last change of anything here
 	Sessions map[string]*LockSession `json:"sessions,omitempty"`
-	Locks    map[string]*Lock        `json:"locks,omitempty"` // those that somebody holds or waits for
+	Locks    map[string]*Lock        `json:"locks,omitempty"` // those that are held or waited for
 }
 
 // A LockSession is one client on one node.
@@ -47,10 +47,10 @@ type LockSession struct {
 	TTL         time.Duration `json:"ttl"` // how long the client may be silent before its node ends it
 	Opened      uint64        `json:"opened"`
 	At          time.Time     `json:"at"`
-	Seq         uint64        `json:"seq,omitempty"`   // of its newest command: what has a lower one is late
+	Seq         uint64        `json:"seq,omitempty"`   // of its newest command; a lower one is late
 	Locks       []string      `json:"locks,omitempty"` // held or waited for, sorted
-	// Soft is the longest time for which its node keeps it without a grant, whatever the timings become. 0, if it was
-	// opened beside older daemons: L_soft without any tolerance.
+	// Soft is the longest that its node keeps the session without a grant, however the timings change. It is 0 if the
+	// session was opened while older daemons were present, which means L_soft without any tolerance.
 	Soft time.Duration `json:"soft,omitempty"`
 }
 
@@ -67,7 +67,7 @@ type LockShare struct {
 	Mode    LockMode `json:"mode"`
 	Token   uint64   `json:"token,omitempty"` // 0 while it waits
 	Since   uint64   `json:"since"`           // index at which it was granted, or began to wait
-	// At is that entry's wall time, for people.
+	// At is that entry's wall time, for display.
 	At time.Time `json:"at"`
 }
 
@@ -81,10 +81,11 @@ const (
 
 // The commands of locks. All but LocksEnd and LockBreak come from the session's own node, in the order of Seq.
 type (
-	// LockOpen opens a session, or with Again finds an open one after a restart of its node's daemon. Refused: a node or incarnation
-	// that is not current; an id that is in use, or with Again one that is not; too many.
+	// LockOpen opens a session or, with Again, reattaches to an open one after its node's daemon restarts. It is
+	// refused if the node or incarnation is not current, if the id is in use (with Again, if it is not), or if there
+	// are too many sessions.
 	LockOpen struct {
-		Session     string        `json:"session"` // 16 to 64 letters and digits, drawn by the proposer, never used again
+		Session     string        `json:"session"` // 16 to 64 letters and digits, generated by the proposer, never reused
 		Node        string        `json:"node"`
 		Incarnation uint64        `json:"incarnation"`
 		Who         string        `json:"who,omitempty"`
@@ -92,14 +93,15 @@ type (
 		Again       bool          `json:"again,omitempty"`
 		Soft        time.Duration `json:"soft,omitempty"` // see LockSession
 	}
-	// LockClose ends a session and frees what it holds. One that is not there is closed already.
+	// LockClose ends a session and frees its locks. An unknown session counts as already closed.
 	LockClose struct {
 		Session string `json:"session"`
 		Node    string `json:"node"`
 		Cause   string `json:"cause,omitempty"`
 	}
-	// LockAcquire takes a lock, or with Wait gets in line. The same again, by the same Seq, gets the present answer. Refused: a session
-	// that is not there or whose node is over; held otherwise (without Wait); another mode than the session has; too many.
+	// LockAcquire takes a lock or, with Wait, joins the queue. Repeating it with the same Seq returns the current
+	// answer. It is refused if the session does not exist or its node has ended, if the lock is held incompatibly and
+	// Wait is not set, if the session has it in another mode, or if a limit is exceeded.
 	LockAcquire struct {
 		Session string   `json:"session"`
 		Node    string   `json:"node"`
@@ -108,7 +110,7 @@ type (
 		Mode    LockMode `json:"mode"`
 		Wait    bool     `json:"wait,omitempty"`
 	}
-	// LockRelease gives a lock back, or leaves the line. What is not held is released already.
+	// LockRelease releases a lock or leaves its queue. A lock that is not held counts as already released.
 	LockRelease struct {
 		Session string `json:"session"`
 		Node    string `json:"node"`
@@ -120,16 +122,17 @@ type (
 		Session string `json:"session"`
 		Name    string `json:"name"`
 	}
-	// LocksEnd ends the sessions of an incarnation that is over without its machine being known to have ended: dead because it never
-	// armed or stopped in order, or followed by a boot that proves nothing. The leader proposes it when those sessions' TTL has passed
-	// since it has seen that; by then the clients have given up, see docs/locks.md. Refused for an incarnation that is current.
+	// LocksEnd ends the sessions of an incarnation that is over but whose machine is not known to be down: it is dead
+	// because it never armed or stopped cleanly, or was followed by a boot that proves nothing. The leader proposes it
+	// once the sessions' TTL has passed since it saw that. By then the clients have given up; see docs/locks.md. It is
+	// refused for a current incarnation.
 	LocksEnd struct {
 		Node        string `json:"node"`
 		Incarnation uint64 `json:"incarnation"`
 	}
 )
 
-// Lock finds a lock; nil if nobody holds it or waits for it.
+// Lock returns a lock, or nil if it is neither held nor waited for.
 func (s *State) Lock(name string) *Lock {
 	if s.Locks == nil {
 		return nil
@@ -137,7 +140,7 @@ func (s *State) Lock(name string) *Lock {
 	return s.Locks.Locks[name]
 }
 
-// LockSession finds a session; nil if it is not open.
+// LockSession returns a session, or nil if it is not open.
 func (s *State) LockSession(id string) *LockSession {
 	if s.Locks == nil {
 		return nil
@@ -145,7 +148,7 @@ func (s *State) LockSession(id string) *LockSession {
 	return s.Locks.Sessions[id]
 }
 
-// LocksChanged is the index of the last change of a lock or a session; 0: there never was one.
+// LocksChanged returns the index of the last change to a lock or session, or 0 if there never was one.
 func (s *State) LocksChanged() uint64 {
 	if s.Locks == nil {
 		return 0
@@ -153,10 +156,10 @@ func (s *State) LocksChanged() uint64 {
 	return s.Locks.Changed
 }
 
-// Holder is the session's share if it holds the lock; nil if it does not.
+// Holder returns the session's share, or nil if it does not hold the lock.
 func (l *Lock) Holder(session string) *LockShare { return shareOf(l, session, false) }
 
-// Waiter is the session's place in the line; nil if it does not wait.
+// Waiter returns the session's place in the queue, or nil if it is not waiting.
 func (l *Lock) Waiter(session string) *LockShare { return shareOf(l, session, true) }
 
 func shareOf(l *Lock, session string, waits bool) *LockShare {
@@ -175,7 +178,8 @@ func shareOf(l *Lock, session string, waits bool) *LockShare {
 	return nil
 }
 
-// GoodLockName reports whether the name can be a lock's: 1 to 64 letters, digits and . _ : / @ + -, not beginning with '-'.
+// GoodLockName reports whether name is a valid lock name: 1 to 64 letters, digits and . _ : / @ + -, not starting with
+// '-'.
 func GoodLockName(name string) bool {
 	if name == "" || len(name) > MaxLockName || name[0] == '-' {
 		return false
@@ -203,8 +207,9 @@ func goodSession(id string) bool {
 	return true
 }
 
-// endsLocks reports whether the proof says that no client of the incarnation runs any more, or that its node has told them to end.
-// A node that never armed, or stopped its services in order, may run on with all its programs: LocksEnd ends those.
+// endsLocks reports whether the proof shows that no client of the incarnation still runs, or that its node has told
+// them to stop. A node that never armed, or stopped its services cleanly, may keep running all its programs; LocksEnd
+// ends those sessions.
 func (k ProofKind) endsLocks() bool {
 	return k == ProofTime || k == ProofFenced || k == ProofOperator || k == ProofBoot
 }
@@ -238,7 +243,7 @@ func (t *tx) session(id string) *LockSession {
 	return &c
 }
 
-// lock returns the lock for writing, a new one if nobody had to do with it.
+// lock returns the lock for writing, creating it if necessary.
 func (t *tx) lock(name string) *Lock {
 	l := t.locks()
 	if !t.ownLocks.locks {
@@ -274,7 +279,7 @@ func (t *tx) lockOpen(c *LockOpen) {
 	case c.Again && (old == nil || old.Node != c.Node || old.Incarnation != c.Incarnation || old.Who != c.Who):
 		t.refuse("the lock session is not open any more: what it held is lost")
 	case c.Again, old != nil && old.Node == c.Node && old.Incarnation == c.Incarnation && old.Who == c.Who:
-		// It is open: a repetition, or the daemon was restarted.
+		// Already open: this is a repeat, or the daemon was restarted.
 	case old != nil:
 		t.refuse("the id of the lock session is in use")
 	case count >= MaxLockSessions:
@@ -298,7 +303,7 @@ func (t *tx) lockClose(c *LockClose) {
 	}
 }
 
-// lockSubject finds the session of a command, and refuses one that is late or not its node's.
+// lockSubject finds the session of a command, and refuses a command that is late or from another node.
 func (t *tx) lockSubject(session, node string, seq uint64) *LockSession {
 	x := t.s.LockSession(session)
 	switch {
@@ -367,15 +372,15 @@ func (t *tx) seq(x *LockSession, seq uint64) {
 	}
 }
 
-// free reports whether one more could hold the lock at once, without overtaking anybody.
+// free reports whether another session could take the lock at once without overtaking a waiter.
 func (l *Lock) free(mode LockMode) bool { return l == nil || len(l.Waiters) == 0 && l.admits(mode) }
 
-// admits reports whether the holders let another one in.
+// admits reports whether the current holders are compatible with another in this mode.
 func (l *Lock) admits(mode LockMode) bool {
 	return len(l.Holders) == 0 || mode == LockShared && l.Holders[0].Mode == LockShared
 }
 
-// lockHolders names them for a refusal.
+// lockHolders names a lock's holders for a refusal.
 func (s *State) lockHolders(l *Lock) string {
 	if len(l.Holders) == 0 {
 		return "nobody, and others wait for it"
@@ -396,7 +401,7 @@ func (t *tx) lockRelease(c *LockRelease) {
 	if x == nil {
 		return
 	}
-	t.seq(x, c.Seq) // an acquisition that comes later than this is late
+	t.seq(x, c.Seq) // an older acquisition that arrives after this is late
 	if slices.Contains(x.Locks, c.Name) {
 		t.leaveLock(c.Session, c.Name)
 	}
@@ -424,7 +429,7 @@ func (t *tx) locksEnd(c *LocksEnd) {
 	}
 }
 
-// leaveLock takes a session out of a lock and lets the next in.
+// leaveLock removes a session from a lock and grants it to the next waiter.
 func (t *tx) leaveLock(session, name string) {
 	w := t.session(session)
 	w.Locks = without(w.Locks, name)
@@ -435,7 +440,7 @@ func (t *tx) leaveLock(session, name string) {
 	t.grantLock(name)
 }
 
-// grantLock lets those in who are next and admitted; a lock that nobody needs is forgotten.
+// grantLock grants the lock to the next compatible waiters, and deletes a lock that is unused.
 func (t *tx) grantLock(name string) {
 	l := t.lock(name)
 	for len(l.Waiters) > 0 && l.admits(l.Waiters[0].Mode) {
@@ -458,7 +463,7 @@ func (t *tx) endSession(id string) {
 	delete(t.sessions(), id)
 }
 
-// endSessions ends all sessions of an incarnation, in an order that every replica has.
+// endSessions ends all sessions of an incarnation, in the same order on every replica.
 func (t *tx) endSessions(node string, incarnation uint64, why string) {
 	ids := t.s.sessionsOf(node, incarnation)
 	for _, id := range ids {
@@ -481,7 +486,8 @@ func (t *tx) endRemoved(d *cluster.Definition) {
 	}
 }
 
-// carrySessions hands the sessions to the next incarnation of the same boot: it is the same machine, and their clients run on.
+// carrySessions passes the sessions to the next incarnation of the same boot, because their clients keep running on the
+// same machine.
 func (t *tx) carrySessions(node string, from, to uint64) {
 	for _, id := range t.s.sessionsOf(node, from) {
 		t.session(id).Incarnation = to

@@ -62,7 +62,7 @@ func locksOf(t *testing.T) *log {
 	return l
 }
 
-// Exclusive, shared, waiting in order, tokens.
+// Locks can be exclusive or shared, serve waiters in order, and issue tokens.
 func TestLocks(t *testing.T) {
 	l := locksOf(t)
 	first := l.ok(acquire("n1", 1, "db", LockExclusive, false)).Token
@@ -85,7 +85,7 @@ func TestLocks(t *testing.T) {
 	if x.Holders[0].Token <= first || x.Holders[1].Token <= x.Holders[0].Token {
 		t.Fatalf("the tokens do not grow: %d, %+v", first, x.Holders)
 	}
-	// Who shares it does not let a third in while an exclusive one waits.
+	// A third session cannot share the lock while an exclusive request is waiting.
 	l.ok(acquire("n1", 1, "db", LockExclusive, true))
 	l.open("n1", 4)
 	l.refused(acquire("n1", 4, "db", LockShared, false))
@@ -95,7 +95,7 @@ func TestLocks(t *testing.T) {
 	l.wantHolders("db", "3 | 1 4")
 	l.ok(releaseLock("n3", 3, "db"))
 	l.wantHolders("db", "1 | 4")
-	l.refused(acquire("n1", 1, "db", LockShared, false)) // another mode than it has
+	l.refused(acquire("n1", 1, "db", LockShared, false)) // a different mode from its own
 	l.ok(Command{LockClose: &LockClose{Session: sid(1), Node: "n1"}})
 	l.wantHolders("db", "4 |")
 	l.ok(Command{LockClose: &LockClose{Session: sid(1), Node: "n1"}}) // closed already
@@ -110,7 +110,7 @@ func TestLocks(t *testing.T) {
 	}
 }
 
-// What comes late, twice, or from another node changes nothing.
+// Late or duplicate commands, and commands from another node, change nothing.
 func TestLateLockCommands(t *testing.T) {
 	l := locksOf(t)
 	a := acquire("n1", 1, "db", LockExclusive, false)
@@ -144,7 +144,7 @@ func TestLateLockCommands(t *testing.T) {
 	l.refused(acquire("n1", 1, "x", "sideways", true))
 }
 
-// Silence frees nothing. What ends sessions is what says that their clients have ended.
+// Silence frees no locks. Sessions end only on evidence that their clients have ended.
 func TestLocksOfANodeThatEnds(t *testing.T) {
 	for name, tc := range map[string]struct {
 		armed bool
@@ -165,7 +165,7 @@ func TestLocksOfANodeThatEnds(t *testing.T) {
 			l.proof(ProofNeverArmed, nil)
 			l.ok(Command{NodeBoot: &NodeBoot{Node: "n1", BootID: "n1-boot1", Life: "2", Replaces: 1, AllStopped: true}})
 			l.refused(Command{LocksEnd: &LocksEnd{Node: "n1", Incarnation: 2}})
-			l.ok(Command{LocksEnd: &LocksEnd{Node: "n1", Incarnation: 1}}) // there are none of it
+			l.ok(Command{LocksEnd: &LocksEnd{Node: "n1", Incarnation: 1}}) // it has no sessions
 		}, "1 | 2"},
 		"a boot":         {true, func(l *log) { l.boot("n1", "n1-boot2", 1, true) }, "2 |"},
 		"an unsure boot": {true, func(l *log) { l.boot("n1", "n1-boot2", 1, false) }, "2 |"},
@@ -191,7 +191,7 @@ func TestLocksOfANodeThatEnds(t *testing.T) {
 	}
 }
 
-// A platform that may run a second copy of a node: its boot does not say that the first copy's programs have ended.
+// If the platform may run a second copy of a node, a boot does not prove that the first copy's programs have ended.
 func TestLocksOfASecondCopy(t *testing.T) {
 	d := three()
 	d.Nodes[0].PlatformRestart = true
@@ -270,8 +270,9 @@ func TestLockLimits(t *testing.T) {
 	}
 }
 
-// TestRandomLocks applies random commands of locks among all others, late and repeated ones too, and holds them against rules of
-// its own: one exclusive holder, the order of those who wait, tokens that only grow, and what may end a session.
+// TestRandomLocks applies random lock commands mixed with all others, including late and repeated ones. It
+// independently checks that there is one exclusive holder, that waiters keep their order, that tokens only grow, and
+// that sessions end only for valid reasons.
 func TestRandomLocks(t *testing.T) {
 	runs, steps := 60, 400
 	if testing.Short() {
@@ -358,7 +359,7 @@ func (m *lockModel) random(w *randomWorld) Command {
 	return Command{LockAcquire: &LockAcquire{Session: id, Node: node, Seq: m.seq, Name: name, Mode: []LockMode{LockExclusive, LockShared}[r.IntN(2)], Wait: r.IntN(3) > 0}}
 }
 
-// broken is the checker: it knows nothing of how Apply works.
+// broken checks the invariants, independently of how Apply works.
 func (m *lockModel) broken(before, after *State, c *Command, res Result) string {
 	if after.Locks == nil {
 		return ""
@@ -377,7 +378,7 @@ func (m *lockModel) broken(before, after *State, c *Command, res Result) string 
 				if h.Token <= m.last {
 					return fmt.Sprintf("token %d after %d", h.Token, m.last)
 				}
-				// Nobody who was there before and still waits is overtaken.
+				// No earlier waiter is overtaken.
 				if b != nil {
 					for _, w := range l.Waiters {
 						was := slices.IndexFunc(b.Waiters, func(x LockShare) bool { return x.Session == w.Session })

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// A4: what ran UNMANAGED is outside the lease until its node has said, knowing that it is managed again, that it holds it under an
-// arming. Before that neither time nor the lack of an arming frees it: the node may have disarmed while it was UNMANAGED, and be cut
-// off before it hears of the change.
+// A4: an instance that ran UNMANAGED stays outside the lease until its node, knowing that it is managed again, reports
+// that it holds it under an arming. Until then neither time nor the lack of an arming frees it, because the node may
+// have disarmed while it was UNMANAGED and be cut off before it hears of the change.
 func TestA4ManagedAgainIsOutsideTheLeaseUntilAdopted(t *testing.T) {
 	begin := func(t *testing.T, disarm bool) *log {
 		l := newLog(t, three())
@@ -43,7 +43,7 @@ func TestA4ManagedAgainIsOutsideTheLeaseUntilAdopted(t *testing.T) {
 		l.ok(l.acquire("a", "n2"))
 	}
 
-	// A report from before does not end it, one from after does.
+	// An earlier report does not end that, but a later one does.
 	l := begin(t, false)
 	r := l.report("a", "n1", OutcomeOnline)
 	r.Report.Applied = l.s.Instance("a", "n1").Since - 1

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// TestRandomCommandsNeverGiveAGroupTwice applies random commands - among them stale, repeated and foreign ones - and checks
-// after each what the package promises, by rules of its own (attacks A1, A4, A5, A6, A7, A9).
+// TestRandomCommandsNeverGiveAGroupTwice applies random commands, including stale, repeated and foreign ones, and
+// independently checks the package's guarantees after each (attacks A1, A4, A5, A6, A7, A9).
 func TestRandomCommandsNeverGiveAGroupTwice(t *testing.T) {
 	runs, steps := 100, 300
 	if testing.Short() {
@@ -78,7 +78,7 @@ func (w *randomWorld) step(seed, i int) {
 	}
 }
 
-// broken is the checker: it knows nothing of how Apply works.
+// broken checks the invariants, independently of how Apply works.
 func (w *randomWorld) broken(before *State, c *Command, res Result) string {
 	for name, g := range w.s.Groups {
 		concurrent := w.s.Definition.Group(name).Concurrent()
@@ -198,7 +198,7 @@ func (w *randomWorld) freedWrongly(before *State, group, node string, was *Insta
 	return ""
 }
 
-// codec: what is written and read again answers alike.
+// codec checks that the state behaves the same after it is encoded and decoded.
 func (w *randomWorld) codec(seed, i int) {
 	b := mustEncode(w.t, w.s)
 	s, err := Decode(b)

@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// A Rebuild is a node's system on its way back from an image. The node's rescue system asks for each step; the log says which steps were taken. So
-// any leader can answer it, and no step is taken twice.
+// A Rebuild tracks the restore of a node's system from an image. The node's rescue system requests each step, and the
+// log records the steps taken, so any leader can answer it and no step is taken twice.
 type Rebuild struct {
-	// Key is the hash of the secret that the rescue system has drawn. It is also the hash of the token with which the node joins afterwards.
+	// Key is the hash of the secret that the rescue system generated. It is also the hash of the token with which the
+	// node joins afterwards.
 	Key      string      `json:"key"`
 	Image    string      `json:"image"`          // JOB/NODE/NUMBER
 	Disk     string      `json:"disk,omitempty"` // the serial number or WWN of a new disk that an administrator has named
@@ -19,10 +20,10 @@ type Rebuild struct {
 	Changed  time.Time   `json:"changed"`
 }
 
-// A RebuildStep is how far a rebuild is.
+// A RebuildStep is the progress of a rebuild.
 type RebuildStep string
 
-// The steps, in their order. It can fail before it is restored.
+// The steps, in order. A rebuild can fail until it is restored.
 const (
 	RebuildAdmitted  RebuildStep = "admitted"  // an administrator has compared the code of the rescue system
 	RebuildRestoring RebuildStep = "restoring" // the disks were chosen, and the image is on its way
@@ -41,16 +42,17 @@ func (s RebuildStep) follows(before RebuildStep) bool {
 	case RebuildFailed:
 		return before == RebuildAdmitted || before == RebuildRestoring
 	}
-	return false // an administrator admits, and a token joins
+	return false // only an administrator admits, and only a token joins
 }
 
-// RebuildNode admits the rescue system of a node. Refused: a node that may still live. The system's key becomes a join token of the node.
+// RebuildNode admits the rescue system of a node, and its key becomes a join token for the node. It is refused if the
+// node may still be alive.
 type RebuildNode struct {
 	Node    string    `json:"node"`
 	Key     string    `json:"key"`
 	Image   string    `json:"image"`
 	Disk    string    `json:"disk,omitempty"`
-	Expires time.Time `json:"expires"` // the token
+	Expires time.Time `json:"expires"` // when the token expires
 }
 
 // RebuildNews is the next step of a rebuild, as the rescue system reports it.
@@ -61,7 +63,7 @@ type RebuildNews struct {
 	Sentence string      `json:"sentence,omitempty"`
 }
 
-// RefusesRebuild says why a node's system cannot be overwritten; empty: it can.
+// RefusesRebuild returns why a node's system cannot be overwritten, or "" if it can.
 func (s *State) RefusesRebuild(node string) string {
 	n := s.Nodes[node]
 	switch {
@@ -115,14 +117,14 @@ func (t *tx) rebuildNews(c *RebuildNews) {
 	}
 }
 
-// joinsAgain reports whether a token that was used lets its node in once more: the leader may have ended before its answer, and nobody is at a node
-// that rebuilds itself.
+// joinsAgain reports whether a used token admits its node once more. The leader may have failed before answering, and a
+// node that rebuilds itself is unattended.
 func (s *State) joinsAgain(node, token string) bool {
 	r := s.Rebuilds[node]
 	return r != nil && r.Key == token && r.Step == RebuildRestored
 }
 
-// joinedAnew ends the rebuild of a node whose daemon has begun after it was let in.
+// joinedAnew completes the rebuild of a node whose daemon has started after it was admitted.
 func joinedAnew(t *tx, node string) {
 	r := t.s.Rebuilds[node]
 	if r == nil || r.Step != RebuildRestored {
@@ -140,7 +142,7 @@ func stepRebuild(t *tx, node string, step RebuildStep, sentence string) {
 	setRebuild(t, node, &next)
 }
 
-// setRebuild never changes the map of an older state.
+// setRebuild sets a node's rebuild without modifying the map of an older state.
 func setRebuild(t *tx, node string, r *Rebuild) {
 	now := maps.Clone(t.s.Rebuilds)
 	if now == nil {

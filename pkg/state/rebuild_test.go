@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// While a cluster is half upgraded, an older daemon must not get an entry or a snapshot with a rebuild in it. A cluster that rebuilds nothing is
-// written as before.
+// While a cluster is half upgraded, an older daemon must not get an entry or a snapshot that contains a rebuild. A
+// cluster without rebuilds keeps the older format.
 func TestARebuildNeedsNewerDaemons(t *testing.T) {
 	apply := founded(t, "a", "b")
 	apply(Command{NodeBoot: &NodeBoot{Node: "a", BootID: "a-1", AllStopped: true, Format: 9}})

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/envelope"
 )
 
-// What released versions have stored: every later version reads it, and loses nothing of it. testdata/released was written by the
-// first release, whose newest format is 8; each format before it is there too. Lines are only ever added.
+// Every later version must read the data stored by released versions without loss. testdata/released was written by the
+// first release, whose newest format is 8, and has each earlier format too. Lines are only ever added.
 
 // lines gives the stored values of one file.
 func lines(t *testing.T, name string) []string {
@@ -39,7 +39,7 @@ func lines(t *testing.T, name string) []string {
 	return out
 }
 
-// lost names the first value of old that is missing from now, or another there. The number of the format may grow.
+// lost names the first value of old that is missing or different in now. The format number may grow.
 func lost(path string, old, now any) string {
 	switch old := old.(type) {
 	case map[string]any:
@@ -128,7 +128,7 @@ func TestReleasedStatesAreRead(t *testing.T) {
 			continue
 		}
 		sameAfter(t, line, again)
-		// The log goes on from there.
+		// The log can continue from that state.
 		if _, r := Apply(s, Entry{Index: s.Index + 1, Term: s.Term + 1, Command: &Command{At: time.Unix(1, 0), Noop: &Noop{}}}); r.Refused != "" {
 			t.Errorf("the next entry was refused: %s", r.Refused)
 		}
@@ -140,7 +140,7 @@ func TestReleasedStatesAreRead(t *testing.T) {
 	}
 }
 
-// keysOf lists the keys that a type has in JSON, with those of what it contains. A map's keys are data.
+// keysOf lists the JSON keys of a type and of the types that it contains. A map's keys are data.
 func keysOf(t reflect.Type, path string, above []reflect.Type, out map[string]bool) {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
 		t = t.Elem()
@@ -165,9 +165,9 @@ func keysOf(t reflect.Type, path string, above []reflect.Type, out map[string]bo
 	}
 }
 
-// A key that was stored once stays for ever: it may be neither renamed nor removed, because the decoder refuses what it does not know. A new one
-// is refused by older daemons in the same way, so it needs a format of its own: Needs and needs must say it, or a cluster that is half upgraded
-// stops. Whoever adds a key adds it to downgrade/keys.txt too, with the format that brought it.
+// A key that was ever stored must not be renamed or removed, because the decoder refuses unknown keys. Older daemons
+// refuse a new key in the same way, so it needs its own format, which Needs and needs must report, or a half-upgraded
+// cluster stops. When you add a key, add it to downgrade/keys.txt too, with the format that introduced it.
 func TestStoredKeys(t *testing.T) {
 	now := map[string]bool{}
 	keysOf(reflect.TypeFor[cluster.Definition](), "definition", nil, now)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// When a group is tried again is kept from one failure to the next, and ends with the operator's word.
+// A group's retry state carries over from one failure to the next, and is cleared by an operator's request.
 func TestWhenAGroupIsTriedAgain(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -48,7 +48,7 @@ func TestWhenAGroupIsTriedAgain(t *testing.T) {
 	}
 }
 
-// What an older daemon does not know is written as the newest format, and everything else as before.
+// Data that an older daemon does not know is written in the newest format, and everything else in the older one.
 func TestRetriesAndFormerBootsNeedFormat9(t *testing.T) {
 	for want, list := range map[int][]Command{
 		9: {{GiveUp: &GiveUp{Retry: &Retry{}}}, {Report: &Report{Former: 1}}},
@@ -66,7 +66,7 @@ func TestRetriesAndFormerBootsNeedFormat9(t *testing.T) {
 	}
 }
 
-// A boot that could not see everything stopped frees group by group what it has seen stopped.
+// A boot that could not confirm everything stopped frees each group that it has seen stopped.
 func TestABootFreesGroupByGroup(t *testing.T) {
 	d := three()
 	d.ResourceGroups[0].Nodes = []string{"n1", "n2", "n3"}
@@ -114,7 +114,7 @@ func TestABootFreesGroupByGroup(t *testing.T) {
 	}
 }
 
-// Where the platform may run a second copy of a node its boot proves nothing, of no group.
+// If the platform may run a second copy of a node, its boot proves nothing for any group.
 func TestABootThatMayBeASecondCopyFreesNothing(t *testing.T) {
 	d := three()
 	d.Nodes[0].PlatformRestart = true
@@ -126,7 +126,8 @@ func TestABootThatMayBeASecondCopyFreesNothing(t *testing.T) {
 		Former: 1, Applied: l.s.Index}})
 }
 
-// What a group was given while the node did not know it was not looked for.
+// A resource that was added to a group without the node's knowledge was not probed, so the boot does not free the
+// group.
 func TestABootThatDoesNotKnowTheGroupFreesNothing(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -144,7 +145,7 @@ func TestABootThatDoesNotKnowTheGroupFreesNothing(t *testing.T) {
 	l.ok(Command{Report: &now})
 }
 
-// A group that nobody can take for days leaves in the history how it began, and a word now and then.
+// If no node can take a group for days, the history keeps how it began, plus an occasional event.
 func TestTriesDoNotPushOutTheHistory(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -155,7 +156,7 @@ func TestTriesDoNotPushOutTheHistory(t *testing.T) {
 			l.ok(l.acquire("a", n))
 			l.ok(l.report("a", n, OutcomeAcquireFailed))
 			l.ok(Command{Disarmed: &Disarmed{Node: n, Incarnation: 1, Arming: l.s.Nodes[n].Arming}})
-			l.s.Nodes[n].OldArmings = nil // the helper's armings have one name
+			l.s.Nodes[n].OldArmings = nil // the helper reuses one arming name
 		}
 		l.ok(Command{GiveUp: &GiveUp{Group: "a", Node: "n3", Based: l.s.Based("a", "n3"), Reason: "nobody can",
 			Retry: &Retry{Tries: tries, Failed: l.at, At: l.at.Add(5 * time.Minute)}}})
@@ -169,7 +170,7 @@ func TestTriesDoNotPushOutTheHistory(t *testing.T) {
 	}
 }
 
-// What happens to other groups meanwhile is told each time.
+// Events of other groups are still recorded every time.
 func TestOthersAreToldInFull(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")

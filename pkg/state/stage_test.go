@@ -63,7 +63,7 @@ func (x *stager) changed(name string) *cluster.Definition {
 	return d
 }
 
-// What is staged has no effect until one entry activates all of it.
+// A staged definition has no effect until one entry activates all of it.
 func TestStageAndActivate(t *testing.T) {
 	x := newStager(t)
 	v := x.s.DefinitionVersion
@@ -82,7 +82,7 @@ func TestStageAndActivate(t *testing.T) {
 	x.do(&Command{Activate: &Activate{Version: 2}}, "nothing is staged")
 }
 
-// Two administrators: one wins, and the other is told.
+// If two administrators stage at once, one wins and the other is refused.
 func TestTwoStage(t *testing.T) {
 	x := newStager(t)
 	mine, yours := x.changed("mine"), x.changed("yours")
@@ -95,7 +95,7 @@ func TestTwoStage(t *testing.T) {
 	}
 }
 
-// A live change that came after what the staged one was made from is not undone by it.
+// A staged change does not undo a live change that was made after its base version.
 func TestStageNamesWhatItWasMadeFrom(t *testing.T) {
 	x := newStager(t)
 	v := x.s.DefinitionVersion
@@ -117,13 +117,13 @@ func TestUndo(t *testing.T) {
 	if x.s.Staged != nil {
 		t.Fatal("it is still staged")
 	}
-	// The same number does not come twice: a late sync of what was undone finds another version.
+	// Version numbers are not reused, so a late sync of an undone change finds a different version.
 	x.do(&Command{Stage: &Stage{Version: 2, Definition: x.changed("two")}}, "")
 	x.do(&Command{Activate: &Activate{Version: 1}}, "the newest is 3")
 	x.do(&Command{SetDefinition: &SetDefinition{Base: x.s.DefinitionVersion, Definition: x.s.Definition}}, "sync or undo")
 }
 
-// What a live change must not do a sync must not do either: a group that is held cannot be taken away by it.
+// Like a live change, a sync cannot remove a group that is held.
 func TestActivateKeepsWhatIsHeld(t *testing.T) {
 	x := newStager(t)
 	d := x.s.Definition.Clone()

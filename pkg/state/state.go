@@ -28,15 +28,14 @@ import (
 //	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts
 const Format = 10
 
-// A State is everything that the log has decided. It is a value that never changes once made: Apply returns a new one, which
-// shares what did not change. All methods may be called by any goroutine. The zero value (or New) is the state before the
-// first entry.
+// A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
+// parts. It is safe for concurrent use. The zero value (or New) is the state before the first entry.
 type State struct {
 	Format    int    `json:"format"`
-	ClusterID string `json:"cluster_id,omitempty"` // UUID, given once by Create
-	// Epoch counts forced configurations; it stands in every RPC and in the high bits of every generation.
+	ClusterID string `json:"cluster_id,omitempty"` // UUID, set once by Create
+	// Epoch counts forced configurations. It appears in every RPC and in the high bits of every generation.
 	Epoch uint64 `json:"epoch"`
-	// Generation is the newest generation given out, for whatever group: epoch<<40 | count.
+	// Generation is the newest generation issued to any group: epoch<<40 | count.
 	Generation uint64 `json:"generation"`
 
 	Index uint64 `json:"index"` // of the last entry applied
@@ -45,44 +44,46 @@ type State struct {
 	Definition        *cluster.Definition `json:"definition,omitempty"`
 	DefinitionVersion uint64              `json:"definition_version"` // raised by each accepted SetDefinition
 
-	// Staged waits for a sync; nil: nothing does. StagedVersion is raised by each Stage and Activate, and by nothing else: who
-	// stages, syncs or undoes names the version that he has seen.
+	// Staged is the definition that waits for a sync, or nil. Only Stage and Activate raise StagedVersion, and they
+	// always do. Every stage, sync or undo names the version that its author has seen.
 	Staged        *Staged `json:"staged,omitempty"`
 	StagedVersion uint64  `json:"staged_version,omitempty"`
 
 	Nodes map[string]*Node `json:"nodes,omitempty"`
-	// Retired keeps the last incarnation of nodes that were removed: a node of that name is numbered on from there, so that what
-	// comes late about the old one stays late.
+	// Retired keeps the last incarnation of removed nodes. A new node with the same name continues from that number, so
+	// that late messages about the old node stay stale.
 	Retired map[string]uint64 `json:"retired,omitempty"`
 	Groups  map[string]*Group `json:"groups,omitempty"`
 	Timers  map[string]*Timer `json:"timers,omitempty"` // delayed fallback timers, by name
 	Tokens  map[string]*Token `json:"tokens,omitempty"` // join tokens, by hash
 
-	// Rebuilds are the nodes whose system comes back from an image, and the last rebuild of the others, by node.
+	// Rebuilds holds each node's current or last rebuild from an image.
 	Rebuilds map[string]*Rebuild `json:"rebuilds,omitempty"`
 
-	// Locks are the named locks; nil until there was one.
+	// Locks are the named locks. It is nil until the first one is used.
 	Locks *Locks `json:"locks,omitempty"`
 
-	// CAKeys and the like are no part of the state: secrets do not enter the log. What does is which of them are good.
+	// Secrets such as CA keys never enter the log, so they are not part of the state. The log only records which of
+	// them are valid.
 
-	// Certs is nil until a certificate was numbered.
+	// Certs is nil until a certificate has been numbered.
 	Certs *Certs `json:"certs,omitempty"`
-	// GossipKeys are the numbers of the gossip keys in force: the first is sent with, all are understood. None: key 0 alone, with
-	// which the cluster was founded. See GossipKey.
+	// GossipKeys are the numbers of the gossip keys in force. The first is used for sending, and all are accepted. An
+	// empty list means only key 0, with which the cluster was created. See GossipKey.
 	GossipKeys []uint64 `json:"gossip_keys,omitempty"`
-	// CA is nil until the cluster's CA was rotated.
+	// CA is nil until the cluster's CA is first rotated.
 	CA *CA `json:"ca,omitempty"`
-	// Clients are the clients' certificates that are good, by name.
+	// Clients are the valid client certificates, by name.
 	Clients map[string]*Client `json:"clients,omitempty"`
 
-	// FenceChecks are the newest news of each fence device, by name; a device that is missing was not asked yet.
+	// FenceChecks holds the latest status of each fence device, by name. A missing device has not been checked yet.
 	FenceChecks map[string]FenceState `json:"fence_checks,omitempty"`
 
 	// Concerns are the known failures that nodes have reported. The planner never reads them.
 	Concerns concern.Board `json:"concerns,omitempty"`
 
-	// Formers are the definitions by which nodes still let go of what groups have lost, by version; see Change.
+	// Formers holds, by version, the old definitions that nodes still need in order to release resources that groups
+	// have lost; see Change.
 	Formers map[uint64]*cluster.Definition `json:"formers,omitempty"`
 	// KeptVersion is the newest definition that was made active with Keep.
 	KeptVersion uint64 `json:"kept_version,omitempty"`
@@ -91,13 +92,13 @@ type State struct {
 	applied ring.Ring[appliedID]
 }
 
-// New is the state before the first entry.
+// New returns the state before the first entry.
 func New() *State { return &State{Format: Format} }
 
 // A Staged definition waits for a sync. Nothing acts on it.
 type Staged struct {
 	Definition *cluster.Definition `json:"definition"`
-	Base       uint64              `json:"base"`  // the active version from which the first change was made
+	Base       uint64              `json:"base"`  // the active version that the first change was based on
 	Since      time.Time           `json:"since"` // of the first change
 	By         string              `json:"by,omitempty"`
 }
@@ -108,7 +109,7 @@ type Services string
 const (
 	ServicesOff       Services = "off"       // the daemon may run, but takes part in nothing
 	ServicesOn        Services = "on"        // started with automatic acquisition
-	ServicesManual    Services = "manual"    // started; this start acquires nothing, later failovers may use the node
+	ServicesManual    Services = "manual"    // started without acquiring groups; later failovers may use the node
 	ServicesStopping  Services = "stopping"  // to be stopped in the node's StopMode; becomes off when nothing is held there
 	ServicesUnmanaged Services = "unmanaged" // stopped with its groups left running, UNMANAGED
 )
@@ -119,14 +120,14 @@ type StopMode string
 const (
 	StopOffline  StopMode = "offline"  // release the groups and leave them offline
 	StopMove     StopMode = "move"     // move the groups to other nodes
-	StopUnmanage StopMode = "unmanage" // leave the groups running, outside the cluster's care
+	StopUnmanage StopMode = "unmanage" // leave the groups running, unmanaged
 )
 
-// A Node is what the log knows of one member.
+// A Node is the log's record of one member.
 type Node struct {
 	Name   string `json:"name"`
 	RaftID string `json:"raft_id,omitempty"` // the node's server id; a wiped node rejoins under a new one
-	// Incarnation numbers the node's boots, as the log saw them; 0: never seen.
+	// Incarnation numbers the node's boots as the log saw them. It is 0 if the node was never seen.
 	Incarnation uint64   `json:"incarnation"`
 	BootID      string   `json:"boot_id,omitempty"`
 	Life        string   `json:"life,omitempty"`      // see NodeBoot
@@ -137,43 +138,45 @@ type Node struct {
 
 	Services Services `json:"services,omitempty"`
 	StopMode StopMode `json:"stop_mode,omitempty"` // while stopping
-	// UpSince is the index at which these services started; 0 while off. AbleSince is that, or of the last return of a network.
+	// UpSince is the index at which the services started, or 0 while they are off. AbleSince is the same, or the index
+	// at which a network last came back.
 	UpSince   uint64 `json:"up_since,omitempty"`
 	AbleSince uint64 `json:"able_since,omitempty"`
 
-	// Dead is the proof of the current incarnation's death; nil while it lives or is only silent.
+	// Dead is the proof of the current incarnation's death. It is nil while the incarnation is alive or only silent.
 	Dead *Death `json:"dead,omitempty"`
-	// Lost is set while the current incarnation is silent: nothing of it is known, nothing of it may start elsewhere.
+	// Lost is set while the current incarnation is silent. Its status is then unknown, and none of its groups may start
+	// elsewhere.
 	Lost *Loss `json:"lost,omitempty"`
 	// Former are older incarnations that still hold something, because their boot proof did not count.
 	Former []Former `json:"former,omitempty"`
 
-	// Armed is the newest Armed fact of the current incarnation; nil: it has started nothing (attack A4).
+	// Armed is the newest Armed fact of the current incarnation. Nil means that it has started nothing (attack A4).
 	Armed  *lease.Armed `json:"armed,omitempty"`
 	Arming string       `json:"arming,omitempty"` // the nonce of that arming
-	// OldArmings are those of this incarnation that are over, newest last, bounded.
+	// OldArmings is a bounded list of this incarnation's past armings, newest last.
 	OldArmings []string `json:"old_armings,omitempty"`
-	// Forced: a forced configuration made it unknown what the incarnation armed and holds. Time and the absence of an Armed
-	// fact prove nothing until it arms or boots again.
+	// Forced means that after a forced configuration it is unknown what the incarnation armed and holds. Time and the
+	// absence of an Armed fact prove nothing until it arms or boots again.
 	Forced bool `json:"forced,omitempty"`
 
 	// Resetting is set when a failed release made the planner tell the node to give up its lease (on_release_failure: reset).
-	Resetting string `json:"resetting,omitempty"` // the sentence; empty: no
+	Resetting string `json:"resetting,omitempty"` // the reason; empty if not resetting
 
 	// NetworksDown lists the networks on which the node has lost all its interfaces, sorted.
 	NetworksDown []string `json:"networks_down,omitempty"`
 	Measures     Measures `json:"measures"`
 
-	Quarantined string      `json:"quarantined,omitempty"` // why; empty: no
+	Quarantined string      `json:"quarantined,omitempty"` // the reason; empty if not quarantined
 	Resets      []time.Time `json:"resets,omitempty"`      // wall times of the latest boots after an unclean end
 	Fencing     *Fencing    `json:"fencing,omitempty"`     // in progress, or the last result
 
-	Migration *Migration `json:"migration,omitempty"` // nil: none was announced
-	// ArmedNumber is that of the newest numbered fact of the arming; see Armed.Number.
+	Migration *Migration `json:"migration,omitempty"` // nil if none was announced
+	// ArmedNumber is the number of the arming's newest numbered fact; see Armed.Number.
 	ArmedNumber uint64 `json:"armed_number,omitempty"`
 }
 
-// Up reports whether the node is there and its services are started: it may take groups.
+// Up reports whether the node is present and its services are started, so that it may take groups.
 func (n *Node) Up() bool {
 	return n != nil && n.Alive() && (n.Services == ServicesOn || n.Services == ServicesManual)
 }
@@ -194,24 +197,24 @@ type Death struct {
 	At       time.Time `json:"at"`
 }
 
-// String is "proof fenced: fence device ipmi1 says off".
+// String returns text such as "proof fenced: fence device ipmi1 says off".
 func (d *Death) String() string { return "proof " + string(d.Kind) + colon(d.Sentence) }
 
-// A Loss says since when, and why, a node is taken to be silent.
+// A Loss says since when, and why, a node is considered silent.
 type Loss struct {
 	Sentence string    `json:"sentence"`
 	Index    uint64    `json:"index"`
 	At       time.Time `json:"at"`
 }
 
-// A Former incarnation is over by its successor's word only; it holds what it held until a proof that counts.
+// A Former incarnation is over only according to its successor. It keeps what it held until there is a valid proof.
 type Former struct {
 	Incarnation uint64       `json:"incarnation"`
 	Armed       *lease.Armed `json:"armed,omitempty"`
 	Forced      bool         `json:"forced,omitempty"`
 }
 
-// Measures are what dynamic node priority sees. Nil: not known.
+// Measures are the inputs of dynamic node priority. Nil means unknown.
 type Measures struct {
 	CPU    *float64           `json:"cpu,omitempty"`    // idle, percent
 	Memory *float64           `json:"memory,omitempty"` // free, MiB
@@ -229,7 +232,7 @@ type Fencing struct {
 	Result      string    `json:"result,omitempty"` // one sentence, when not running
 }
 
-// A Group is what the log knows of one resource group.
+// A Group is the log's record of one resource group.
 type Group struct {
 	Name string `json:"name"`
 	// Generation is that of the newest Acquire; decisions are based on it.
@@ -237,47 +240,47 @@ type Group struct {
 	Instances  map[string]*Instance `json:"instances,omitempty"` // by node; a missing one is OFFLINE and was never touched
 
 	Phase Phase `json:"phase"`
-	// Tried are the nodes tried in vain in the current recovery chain, in order.
+	// Tried lists, in order, the nodes that failed in the current recovery chain.
 	Tried []string `json:"tried,omitempty"`
-	// Intent is what the last Release was for: it guides the next placement, and ends with it.
+	// Intent is the purpose of the last Release. It guides the next placement, which clears it.
 	Intent *Intent `json:"intent,omitempty"`
-	// ErrorForNetwork: the group is in ERROR, and a node was left out for the lack of a network.
+	// ErrorForNetwork means that the group is in ERROR and a node was skipped because it lacked a network.
 	ErrorForNetwork bool `json:"error_for_network,omitempty"`
-	// Retry is nil until nobody could take the group, and after an operator's word about it.
+	// Retry is set when no node could take the group, and is cleared by an operator's request for it.
 	Retry *Retry `json:"retry,omitempty"`
 
-	// Dynamic is the index at which it was acquired on a node that dynamic node priority chose, 0 if its node was chosen
-	// otherwise: only a node that has become able since is a reason to fall back.
+	// Dynamic is the index at which the group was acquired on a node chosen by dynamic node priority, or 0 if the node
+	// was chosen otherwise. Only a node that has become available since then triggers a fallback.
 	Dynamic uint64 `json:"dynamic,omitempty"`
 
 	// Override is the operator's placement (priority override location).
 	Override *Override `json:"override,omitempty"`
-	// Offline: the operator wants it offline, everywhere, or (concurrent groups) on these nodes.
+	// Offline means that the operator wants the group offline, everywhere or (for concurrent groups) on these nodes.
 	Offline   bool     `json:"offline,omitempty"`
 	OfflineOn []string `json:"offline_on,omitempty"`
 	Suspended bool     `json:"suspended,omitempty"`
 
 	Marks map[string]*Mark `json:"marks,omitempty"` // by node
-	// SettleUntil ends the settling time of an OFAN group; zero: none runs.
+	// SettleUntil is the end of an OFAN group's settling time, or zero if none is running.
 	SettleUntil time.Time `json:"settle_until,omitzero"`
 	LastReason  string    `json:"last_reason,omitempty"` // of the last decision about it
-	// Freed is what made the group free, as the beginning of the next decision's reason; empty while it is held.
+	// Freed says why the group became free, and starts the next decision's reason. It is empty while the group is held.
 	Freed string `json:"freed,omitempty"`
-	// Unreleased says that the last holder did not release it, and by which proof it is gone; empty once the group was online
-	// again. What that holder left in storage (the guard of a mount) is known to be nobody's by it. It frees nothing: that is
-	// Held's; and without it an executor refuses more, never less.
+	// Unreleased says that the last holder did not release the group, and by which proof it is gone. It is cleared once
+	// the group is online again. It shows that anything that holder left in storage (the guard of a mount) has no
+	// owner. It frees nothing, which only Held governs, and without it an executor refuses more, never less.
 	Unreleased string `json:"unreleased,omitempty"`
 }
 
-// A Retry says how often all nodes have failed to take a group, and when they are tried again. It outlives a start that succeeds: an
-// application that starts well and dies soon, everywhere, is tried less and less often.
+// A Retry says how often all nodes have failed to take a group, and when they are tried again. It survives a successful
+// start, so that an application that starts but soon dies on every node is retried less and less often.
 type Retry struct {
-	Tries  int       `json:"tries"`       // how often nobody could take it, the first time included
-	Failed time.Time `json:"failed"`      // the last of them
-	At     time.Time `json:"at,omitzero"` // not before; zero: it was online since
+	Tries  int       `json:"tries"`       // times that no node could take it, including the first
+	Failed time.Time `json:"failed"`      // time of the last failure
+	At     time.Time `json:"at,omitzero"` // earliest retry; zero if it has been online since
 }
 
-// served ends the wait for the next try, and keeps in mind how many there were.
+// served ends the wait for the next retry, but keeps the count of retries.
 func (r *Retry) served() *Retry {
 	if r == nil || r.At.IsZero() {
 		return r
@@ -294,7 +297,7 @@ const (
 	PhaseRecover Phase = "recover" // it was active, and lost its node: the failover policy
 	PhaseRequest Phase = "request" // the operator wants it online: the first node of the list that can take it
 	PhaseParked  Phase = "parked"  // its node's services stopped: waits for a node of the list to join
-	PhaseError   Phase = "error"   // nobody could take it: waits for clear, online, move, or a join
+	PhaseError   Phase = "error"   // no node could take it: waits for clear, online, move, or a join
 )
 
 // InstanceState is PowerHA's state of a group on a node.
@@ -314,34 +317,36 @@ const (
 // An Instance is a group on a node.
 type Instance struct {
 	State InstanceState `json:"state"`
-	// Held: the node may have resources of the group, or may still start them. See the package comment.
+	// Held means that the node may have resources of the group, or may still start them. See the package comment.
 	Held        bool   `json:"held,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"` // of the node, when it was acquired
 	Generation  uint64 `json:"generation,omitempty"`
-	// DueTo refines OFFLINE, as clRGinfo -v shows it; while RELEASING it is what OFFLINE will be due to.
+	// DueTo refines OFFLINE, as clRGinfo -v shows it. While RELEASING, it is the reason that OFFLINE will have.
 	DueTo DueTo `json:"due_to,omitempty"`
-	// Cause is what the release is for, while RELEASING and after a failed release.
+	// Cause is the reason for the release, while RELEASING and after a failed release.
 	Cause Cause `json:"cause,omitempty"`
-	// Failed: the application has failed beyond its restarts and asks for a failover; only while ONLINE.
+	// Failed means that the application has used up its restarts and needs a failover. It is set only while ONLINE.
 	Failed bool `json:"failed,omitempty"`
-	// Retry: the release has failed, and the operator wants it tried again; the planner decides when it is its turn.
+	// Retry means that the release has failed and the operator wants it retried. The planner decides when.
 	Retry    bool   `json:"retry,omitempty"`
 	Since    uint64 `json:"since,omitempty"`    // index of the last change of State
-	Sentence string `json:"sentence,omitempty"` // why it is so
-	// Outside: it ran UNMANAGED, and its node has not said yet, knowing that it is managed again, that it holds it under a lease.
-	// Until then it lies outside every lease as if it were UNMANAGED still: the node may have disarmed meanwhile (attack A4).
+	Sentence string `json:"sentence,omitempty"` // the reason for the state
+	// Outside means that the instance ran UNMANAGED, and that its node has not yet reported, knowing that it is managed
+	// again, that it holds it under a lease. Until then it stays outside any lease as if still UNMANAGED, because the
+	// node may have disarmed in the meantime (attack A4).
 	Outside bool `json:"outside,omitempty"`
-	// Changes are what a new definition has taken from the group, or given to it, while it was held here, and of which the node has not
-	// said yet that it is done. Of an instance that is free because its node was proven dead: what that node may have to stop yet.
+	// Changes are the things that new definitions removed from or added to the group while it was held here, and that
+	// the node has not reported done yet. If the instance is free because its node was proven dead, they are the things
+	// that the node may still have to stop.
 	Changes []Change `json:"changes,omitempty"`
-	// Again is when an instance of a concurrent group that has failed is tried again: what Group.Retry is for the others.
+	// Again says when a failed instance of a concurrent group is retried, as Group.Retry does for other groups.
 	Again *Retry `json:"again,omitempty"`
-	// Apps are the applications that do not run as they should while the group is ONLINE here, as its node has said last.
+	// Apps are the unhealthy applications while the group is ONLINE here, as last reported by its node.
 	Apps map[string]*AppState `json:"apps,omitempty"`
-	// Restart is the operator's wish to have applications started again here; nil: none waits.
+	// Restart is the operator's pending request to restart applications here, or nil.
 	Restart *Restart `json:"restart,omitempty"`
-	// GrownAt is the index at which the group was given something while it was held here: a daemon that was started again and does not
-	// know of it cannot say that all is stopped.
+	// GrownAt is the index at which the group gained a resource while it was held here. A restarted daemon that does
+	// not know about that cannot confirm that everything is stopped.
 	GrownAt uint64 `json:"grown_at,omitempty"`
 }
 
@@ -356,7 +361,7 @@ const (
 	DueToNodeForcedDown DueTo = "NODE FORCED DOWN" //
 )
 
-// An Intent is what a release is for.
+// An Intent is the purpose of a release.
 type Intent struct {
 	Cause Cause  `json:"cause"`
 	From  string `json:"from"`
@@ -367,13 +372,13 @@ type Intent struct {
 type Cause string
 
 const (
-	CauseOffline    Cause = "offline"     // the operator's offline
-	CauseMove       Cause = "move"        // the operator's move
+	CauseOffline    Cause = "offline"     // the operator took it offline
+	CauseMove       Cause = "move"        // the operator moved it
 	CauseStop       Cause = "stop"        // services stop, groups stay offline
 	CauseStopMove   Cause = "stop-move"   // services stop, groups move
 	CauseFailure    Cause = "failure"     // the application failed
 	CauseNetwork    Cause = "network"     // the node lost a network that the group needs
-	CauseFallback   Cause = "fallback"    // a better node is there
+	CauseFallback   Cause = "fallback"    // a better node is available
 	CauseParent     Cause = "parent"      // its parent is not online
 	CauseDisplaced  Cause = "displaced"   // a group of a higher tier takes the node
 	CauseSameNode   Cause = "same-node"   // its set moves
@@ -381,7 +386,7 @@ const (
 	CauseLease      Cause = "lease"       // the node itself gave it up (reported, never planned)
 	CauseDependency Cause = "dependency"  // stops so that another can stop or move
 	CauseReload     Cause = "reconfigure" // the definition no longer wants it there
-	CauseAnew       Cause = "anew"        // it was to stay offline, and the operator wants it online by now
+	CauseAnew       Cause = "anew"        // it was going offline, but the operator now wants it online
 )
 
 // An Override is the operator's placement.
@@ -402,29 +407,29 @@ type Mark struct {
 type MarkKind string
 
 const (
-	MarkApplication MarkKind = "application" // failed beyond its restarts
-	MarkAcquisition MarkKind = "acquisition" // could not be acquired: no target of fallback until something changes there
+	MarkApplication MarkKind = "application" // failed and used up its restarts
+	MarkAcquisition MarkKind = "acquisition" // could not be acquired; no fallback there until something changes
 )
 
 // A Timer is one delayed fallback timer of the definition.
 type Timer struct {
 	Name  string    `json:"name"`
-	Due   time.Time `json:"due,omitzero"`   // next firing, UTC; zero: never again
+	Due   time.Time `json:"due,omitzero"`   // next firing, UTC; zero if there is none
 	Fired time.Time `json:"fired,omitzero"` // last firing
 }
 
 // A Token lets one node join once.
 type Token struct {
 	Hash    string    `json:"hash"` // SHA-256 of the secret, hexadecimal
-	Node    string    `json:"node"` // empty: any new name
+	Node    string    `json:"node"` // empty means any new name
 	Expires time.Time `json:"expires"`
 	By      string    `json:"by,omitempty"`
-	UsedBy  string    `json:"used_by,omitempty"` // node; empty: not used
+	UsedBy  string    `json:"used_by,omitempty"` // the node that used it; empty if unused
 }
 
 type appliedID struct {
 	ID      string `json:"id"`
 	Index   uint64 `json:"index"`
 	Refused string `json:"refused,omitempty"`
-	Value   uint64 `json:"value,omitempty"` // incarnation or generation that it gave
+	Value   uint64 `json:"value,omitempty"` // the incarnation or generation that it returned
 }

@@ -60,7 +60,7 @@ func (l *log) refused(c Command) string {
 	return r.Refused
 }
 
-// strip leaves out what every entry changes.
+// strip removes the fields that every entry changes.
 func strip(s *State) *State {
 	c := *s
 	c.Index, c.Term, c.applied = 0, 0, ring.Ring[appliedID]{}
@@ -157,7 +157,7 @@ func TestAcquireIsRefusedWhileAnotherNodeHolds(t *testing.T) {
 	l.state("a", "n1", Error)
 	l.refused(l.acquire("a", "n2"))
 	l.ok(Command{ClearGroup: &ClearGroup{Group: "a"}})
-	l.refused(l.acquire("a", "n2")) // it is released again, not taken to be gone
+	l.refused(l.acquire("a", "n2")) // it is released again, not assumed to be gone
 	l.ok(l.release("a", "n1"))
 	l.state("a", "n1", Releasing)
 	l.ok(l.report("a", "n1", OutcomeReleased))
@@ -210,7 +210,7 @@ func TestA4TimeProvesOnlyWhatWasArmed(t *testing.T) {
 	other.Watchdog = time.Second // the definition's value, not the armed one
 	l.refused(proof(timeProof(other, time.Hour)))
 
-	slow := fact // an arming with a larger watchdog counts from its fact on
+	slow := fact // a longer watchdog timeout counts once its fact is committed
 	slow.Watchdog = 20 * time.Second
 	l.ok(Command{Armed: &Armed{Fact: slow, Arming: "n1-slow"}})
 	l.refused(proof(timeProof(fact, fact.Expiry()+time.Second)))
@@ -227,7 +227,7 @@ func TestA4TimeProvesOnlyWhatWasArmed(t *testing.T) {
 	l.ok(Command{Armed: &Armed{Fact: fact, Arming: "n1-again"}})
 	l.ok(proof(timeProof(fact, fact.Expiry())))
 	l.ok(l.acquire("a", "n2"))
-	l.refused(Command{Armed: &Armed{Fact: fact, Arming: "n1-late"}}) // a dead incarnation arms no more
+	l.refused(Command{Armed: &Armed{Fact: fact, Arming: "n1-late"}}) // a dead incarnation cannot arm
 }
 
 // A4 (b): an UNMANAGED instance lies outside every lease.
@@ -243,7 +243,7 @@ func TestA4UnmanagedIsNotFreedByTime(t *testing.T) {
 		l.ok(Command{Proof: &Proof{Node: "n1", Incarnation: 1, Kind: ProofNeverArmed}})
 		l.refused(l.acquire("a", "n2"))
 		l.ok(Command{Proof: &Proof{Node: "n1", Incarnation: 1, Kind: kind}})
-		l.state("a", "n1", Unmanaged) // nobody takes it over by himself
+		l.state("a", "n1", Unmanaged) // no node takes it over automatically
 		l.ok(l.acquire("a", "n2"))
 		l.state("a", "n1", Offline)
 	}
@@ -261,7 +261,7 @@ func TestA4DisarmedCountsOnlyForItsOwnArming(t *testing.T) {
 	l.ok(Command{Disarmed: &Disarmed{Node: "n1", Incarnation: 1, Arming: "second"}})
 }
 
-// A5: what is declared dead before it armed can never arm.
+// A5: an incarnation that is declared dead before it armed can never arm.
 func TestA5ArmingAfterDeathIsRefused(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -274,7 +274,7 @@ func TestA5ArmingAfterDeathIsRefused(t *testing.T) {
 	}
 }
 
-// A6: a boot is a proof only with its first probe, in order, and where there can be no second copy.
+// A6: a boot is a proof only with its first probe, in the right order, and if there can be no second copy.
 func TestA6BootProof(t *testing.T) {
 	boot := func(id string, replaces uint64, stopped bool) Command {
 		return Command{NodeBoot: &NodeBoot{Node: "n1", BootID: id, Replaces: replaces, AllStopped: stopped}}
@@ -359,7 +359,7 @@ func TestA9ForeignAndStaleFactsChangeNothing(t *testing.T) {
 	old := l.s.Instance("a", "n1")
 	l.boot("n1", "n1-boot2", 1, true)
 	l.online("a", "n1")
-	l.refused(Command{Proof: &Proof{Node: "n1", Incarnation: 1, Kind: ProofFenced}}) // a fencing that came late
+	l.refused(Command{Proof: &Proof{Node: "n1", Incarnation: 1, Kind: ProofFenced}}) // a late fencing result
 	l.refused(Command{Proof: &Proof{Node: "n1", Incarnation: 3, Kind: ProofFenced}})
 	l.refused(Command{Proof: &Proof{Node: "nx", Incarnation: 1, Kind: ProofFenced}})
 	l.refused(Command{Proof: &Proof{Node: "n1", Incarnation: 2, Kind: "hearsay"}})
@@ -512,7 +512,7 @@ func TestNextFiring(t *testing.T) {
 	}
 }
 
-// A9: what comes late about a node that was removed says nothing about the node that has its name now.
+// A9: late messages about a removed node do not affect a new node with the same name.
 func TestA9RemovedNodeIsNumberedOn(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -532,7 +532,7 @@ func TestA9RemovedNodeIsNumberedOn(t *testing.T) {
 	l.refused(Command{NodeLost: &NodeLost{Node: "n3", Incarnation: 2}})
 }
 
-// A6: a boot that found everything stopped frees also what the proof by time before it could not.
+// A6: a boot that found everything stopped also frees the instances that an earlier proof by time could not.
 func TestA6BootFreesWhatTimeCouldNot(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -545,7 +545,7 @@ func TestA6BootFreesWhatTimeCouldNot(t *testing.T) {
 	l.ok(l.acquire("a", "n2"))
 }
 
-// A new life of one boot ends what the old one was given and never began.
+// A new life of the same boot frees groups that the old life was assigned but never started.
 func TestNewLifeFreesWhatWasNeverBegun(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -588,8 +588,8 @@ func TestApplyOfNothing(t *testing.T) {
 	}
 }
 
-// What a dead holder left in storage is known to be nobody's from its death until the group is online again, and at no other
-// time: after a release nothing is left, so what is found then is somebody's.
+// A dead holder's leftovers in storage are known to be ownerless only from its death until the group is online again. A
+// release leaves nothing behind, so anything found after one has an owner.
 func TestUnreleased(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
@@ -616,8 +616,8 @@ func TestUnreleased(t *testing.T) {
 	want("online again", "")
 }
 
-// The operator's placement on a node ends when the node fails: by its death, or by handing over what it holds because no network reaches
-// it. A node that gives a group up while it is heard keeps its placement.
+// The operator's placement on a node ends when the node fails, that is, when it dies or hands its groups over because
+// no network reaches it. A reachable node that gives a group up keeps its placement.
 func TestAPlacementEndsWithItsNode(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		l := newLog(t, three())

@@ -19,8 +19,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the stories anew; review the difference")
 
-// TestStories applies long sequences that use every command, and compares what each answered, what it added to the history, and
-// what it changed, with testdata. A change there is to be read as a change of what a cluster does.
+// TestStories applies long sequences that use every command, and compares each command's result, events and state
+// changes with testdata. A change to testdata is a change in the cluster's behaviour.
 func TestStories(t *testing.T) {
 	used := map[string]bool{}
 	for name, commands := range storyCommands() {
@@ -58,7 +58,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// story plays commands. A command is made from the state before it.
+// story plays commands, each built from the preceding state.
 func story(commands []func(*State) Command, used map[string]bool) string {
 	s := New()
 	var b strings.Builder
@@ -154,7 +154,8 @@ func define(in map[string][]string) func(*State) Command {
 	}
 }
 
-// changed is the node's report on all changes of the group; why is that none of them could be done, empty that all are.
+// changed builds the node's report on all changes of the group. why is the reason that they all failed, or empty if all
+// succeeded.
 func changed(group, node, why string) func(*State) Command {
 	return func(s *State) Command {
 		i := s.Instance(group, node)
@@ -190,7 +191,7 @@ func stop(group, node string, cause Cause, to string) func(*State) Command {
 	}
 }
 
-// withFences has a fence device, and one that takes disks away if storage is set.
+// withFences adds a fence device, and a storage fence device if storage is set.
 func withFences(d *cluster.Definition, storage bool) *cluster.Definition {
 	c := d.Clone()
 	c.FenceDevices = []cluster.FenceDevice{{Name: "ilo", Agent: "/sbin/fence", Nodes: []string{"n2"}}}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A9: a decision that was under way when its leader was deposed is refused in a later term, whatever it says.
+// A9: any decision that was in flight when its leader was deposed is refused in a later term.
 func TestA9ADecisionOfAnOlderTermIsRefused(t *testing.T) {
 	s := New()
 	s.Term = 4

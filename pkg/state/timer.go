@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/zone"
 )
 
-// NextFiring is the first moment after the given one at which the timer fires, in UTC; zero if it never fires again. A
-// monthly or yearly timer on a day that a month does not have is skipped in that month.
+// NextFiring returns when the timer next fires after the given time, in UTC, or zero if it never fires again. A monthly
+// or yearly timer skips months that do not have its day.
 func NextFiring(t cluster.FallbackTimer, after time.Time) time.Time {
 	z := zone.Of(t.TimeZone)
 	y, m, d := z.Reading(after).Date()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A new token for a node withdraws the one before; and what would be refused can be known without an entry.
+// A new token for a node revokes the previous one, and a refusal can be determined without a log entry.
 func TestANewTokenWithdrawsTheOneBefore(t *testing.T) {
 	apply := founded(t, "a", "b")
 	hash := func(c string) string { return strings.Repeat(c, 64) }

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Tolerance is how long the silence of the node is borne; without a node, of any node that does not migrate. It is 0
-// in profiles that have none, and while an older daemon takes part.
+// Tolerance returns how long the node's silence is tolerated. An empty name stands for any node that is not migrating.
+// The result is 0 in profiles without a tolerance, and while an older daemon is in the cluster.
 func Tolerance(s *State, node string) time.Duration {
 	if Migrating(s, node) {
 		return max(timingChoice(s).Tolerance, lease.MigrationTolerance)
@@ -21,8 +21,8 @@ func Migrating(s *State, node string) bool {
 	return s.Nodes[node] != nil && s.Nodes[node].Migration != nil
 }
 
-// Timings are those that the node is to work by; without a node, those of any node that does not migrate. Its watchdog
-// may allow less, and it may not know of them yet: a proof goes by Node.Armed alone.
+// Timings returns the timings that the node should use. An empty name stands for any node that is not migrating. The
+// node's watchdog may allow less, and the node may not know of them yet, so a proof relies on Node.Armed alone.
 func Timings(s *State, node string) lease.Params {
 	p, err := timingChoice(s).Params()
 	if err != nil { // a definition is validated before it is committed
@@ -34,7 +34,7 @@ func Timings(s *State, node string) lease.Params {
 	return p
 }
 
-// InForce is Timings as far as the node's Armed fact bears them out. It is for showing them.
+// InForce returns Timings as far as the node's Armed fact confirms them. It is for display only.
 func InForce(s *State, node string) lease.Params {
 	if n := s.Nodes[node]; n != nil && n.Armed != nil {
 		return Timings(s, node).Fit(n.Armed.Watchdog)
@@ -50,13 +50,13 @@ func timingChoice(s *State) lease.Choice {
 		return lease.Choice{}
 	}
 	c := cluster.TimingChoice(s.Definition)
-	if c.Implied && !NumbersFacts(s) { // a tolerance that was set keeps older daemons out
+	if c.Implied && !NumbersFacts(s) { // an explicit tolerance keeps older daemons out
 		c.Tolerance = 0
 	}
 	return c
 }
 
-// SessionSoft is the longest time for which a node keeps the lock session without a grant.
+// SessionSoft returns the longest time that a node keeps the lock session without a grant.
 func SessionSoft(s *State, x *LockSession) time.Duration {
 	if x.Soft != 0 {
 		return x.Soft
@@ -73,11 +73,11 @@ type Migration struct {
 	By    string    `json:"by,omitempty"`
 }
 
-// Migrate announces a migration, again if need be, or ends it. Both are refused for a silent node: it would not learn
-// of the beginning, and after the end its power switch might call it off while it runs on another host.
+// Migrate announces a migration, repeatedly if necessary, or ends it. Both are refused for a silent node: it would not
+// learn of the start, and after the end its power switch might report it off while it runs on another host.
 type Migrate struct {
 	Node string `json:"node"`
-	End  string `json:"end,omitempty"` // why it ends; empty: it begins
+	End  string `json:"end,omitempty"` // why it ends; empty when it starts
 }
 
 // Events of migrations.
@@ -102,7 +102,7 @@ func applyMigrate(t *tx, c *Migrate) {
 	}
 }
 
-// usesTolerance reports whether the state has something of this file that older daemons cannot read.
+// usesTolerance reports whether the state uses any feature of this file that older daemons cannot read.
 func usesTolerance(s *State) bool {
 	uses := false
 	for _, n := range s.Nodes {

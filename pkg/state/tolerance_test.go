@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A timedLog is a cluster of three nodes that have booted with today's daemon.
+// A timedLog is a cluster of three nodes that have booted with the current daemon.
 type timedLog struct{ s *State }
 
 func newTimedLog() *timedLog {
@@ -63,8 +63,8 @@ func TestALateShortFactIsRefused(t *testing.T) {
 		{0, 38, ""},
 		{5, 7, "earlier"}, // the first number shortens nothing
 		{10, 38, ""},
-		{30, 38, ""},         // the node is about to lengthen again
-		{20, 7, "overtaken"}, // what it had proposed before that
+		{30, 38, ""},         // the node is about to lengthen its timings again
+		{20, 7, "overtaken"}, // its earlier proposal
 		{0, 7, "earlier"},
 		{40, 7, ""},
 		{40, 5, "overtaken"},
@@ -77,19 +77,19 @@ func TestALateShortFactIsRefused(t *testing.T) {
 	}
 }
 
-// A pacedNode is an armed node with the real Pacer before the real Apply. Its deadman is a model: settings wait for
-// the next pet, as in package keeper.
+// A pacedNode is an armed node that runs the real Pacer against the real Apply. Its deadman is a model in which
+// settings take effect at the next pet, as in package keeper.
 type pacedNode struct {
 	*timedLog
-	counts func(time.Duration) time.Duration // 0: the device refuses
+	counts func(time.Duration) time.Duration // returns 0 if the device refuses
 	now    lease.Instant
 	want   lease.Settings
 
 	pacer  lease.Pacer
-	view   *State // the node's, which lags
+	view   *State // the node's state, which lags
 	file   lease.Settings
 	staged *lease.Settings
-	waits  bool // the daemon for the outcome of staged
+	waits  bool // the daemon waits for the outcome of staged
 	device time.Duration
 	flying []Command
 }
@@ -144,9 +144,9 @@ func (n *pacedNode) restart() {
 	n.pacer.Connected(n.file, n.look().Deadman)
 }
 
-// The timings change at random under an arming, while proposals come late and out of order, answers of the deadman are
-// lost, and the daemon restarts. The fact in the log must always cover the device. In the end both are what is wanted,
-// or as much of it as the device counts.
+// The timings change at random under an arming, while proposals arrive late and out of order, the deadman's answers are
+// lost, and the daemon restarts. The fact in the log must always cover the device. In the end both match the wanted
+// timings, as far as the device supports them.
 func TestTheLogAlwaysCoversTheWatchdog(t *testing.T) {
 	const s = time.Second
 	for name, d := range map[string]struct {

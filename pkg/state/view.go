@@ -7,13 +7,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Node finds a node; nil if the definition does not have it.
+// Node returns a node, or nil if it is not defined.
 func (s *State) Node(name string) *Node { return s.Nodes[name] }
 
-// Group finds a group; nil if the definition does not have it.
+// Group returns a group, or nil if it is not defined.
 func (s *State) Group(name string) *Group { return s.Groups[name] }
 
-// Instance finds a group on a node. It is never nil for the caller's comfort: what was never touched is OFFLINE.
+// Instance returns a group's instance on a node. For convenience it never returns nil; an untouched instance is
+// OFFLINE.
 func (s *State) Instance(group, node string) Instance {
 	if g := s.Groups[group]; g != nil {
 		if i := g.Instances[node]; i != nil {
@@ -23,14 +24,16 @@ func (s *State) Instance(group, node string) Instance {
 	return Instance{State: Offline}
 }
 
-// Current reports whether incarnation is the node's newest and lives, or is only silent: whether the log still listens to it.
+// Current reports whether incarnation is the node's newest and is alive or only silent, so that the log still accepts
+// its reports.
 func (s *State) Current(node string, incarnation uint64) bool {
 	n := s.Nodes[node]
 	return n != nil && incarnation > 0 && n.Incarnation == incarnation && n.Dead == nil
 }
 
-// Holds is the list for a grant: all that the incarnation may hold, sorted by group. Instances being released, and those
-// whose release has failed, may only be stopped. UNMANAGED ones are outside the lease and not listed.
+// Holds returns the list for a grant: all groups that the incarnation may hold, sorted by name. Instances being
+// released, and those whose release has failed, may only be stopped. UNMANAGED ones are outside the lease and not
+// listed.
 func (s *State) Holds(node string, incarnation uint64) []lease.Held {
 	if !s.Current(node, incarnation) {
 		return nil
@@ -63,7 +66,7 @@ func (s *State) RunsOutside(node string, incarnation uint64) []string {
 	return out
 }
 
-// Holder is the node that holds an exclusive group, with its instance; "" and nil when it is free.
+// Holder returns the node that holds an exclusive group, and its instance. It returns "" and nil if the group is free.
 func (g *Group) Holder() (string, *Instance) {
 	found := ""
 	for node, i := range g.Instances {
@@ -77,8 +80,8 @@ func (g *Group) Holder() (string, *Instance) {
 	return found, g.Instances[found]
 }
 
-// Based is what an Acquire of the group on the node must name as its base: the group's generation, and for a concurrent
-// group the instance's.
+// Based returns the base that an Acquire of the group on the node must name: the group's generation or, for a
+// concurrent group, the instance's.
 func (s *State) Based(group, node string) uint64 {
 	g := s.Groups[group]
 	if g == nil {
@@ -98,7 +101,7 @@ type Shown struct {
 	Failed   bool          `json:"failed,omitempty"`
 }
 
-// Shown says how the group stands on the node.
+// Shown returns the group's displayed status on the node.
 func (s *State) Shown(group, node string) Shown {
 	i := s.Instance(group, node)
 	out := Shown{State: i.State, DueTo: i.DueTo, Sentence: i.Sentence, Failed: i.Failed}

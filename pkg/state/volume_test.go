@@ -18,8 +18,8 @@ func withVolumes() *cluster.Definition {
 	return d
 }
 
-// A lost volume is replaced by a decision of the leader of the term, once, and what is staged follows, so that its sync does not put the
-// lost one to use again. Nothing of groups and nodes changes by it.
+// A lost volume is replaced once, by a decision of the current term's leader. The staged definition follows, so that
+// its sync does not bring the lost volume back. Groups and nodes are unaffected.
 func TestReplaceVolume(t *testing.T) {
 	s, index := New(), uint64(0)
 	do := func(c Command, want string) {

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel's sock_diag interface (man 7 sock_diag). A look reads up to MaxListed connections each second, so it is
-// done here with one buffer, and the kernel leaves out what belongs to other addresses.
+// The kernel's sock_diag interface (man 7 sock_diag). A scan reads up to MaxListed connections every second, so it uses
+// a single buffer and has the kernel filter out other addresses.
 
 const (
 	messageHeader = 16 // struct nlmsghdr
@@ -50,7 +50,7 @@ type entry struct {
 	id     [idSize]byte // names it to the kernel
 }
 
-// Kernel is what Linux can do.
+// Kernel returns the operations that Linux supports.
 func Kernel() System {
 	return System{List: listOpen, Opened: countOpened, Close: closeAll, SendACKs: SendACKs, Took: processorTime}
 }
@@ -65,7 +65,7 @@ func closeAll(ctx context.Context, address netip.Addr) (open []Conn, closed int,
 	var left []entry
 	err = list([]netip.Addr{address}, func(e *entry) {
 		open = append(open, e.conn)
-		if e.state != stateFinWait1 { // the remote end is being told
+		if e.state != stateFinWait1 { // the remote end is already being notified
 			left = append(left, *e)
 		}
 	})
@@ -139,7 +139,7 @@ func diagSocket() (int, error) {
 	return fd, nil
 }
 
-// message begins one to the kernel.
+// message starts a message to the kernel.
 func message(kind uint16, flags uint16, size int) []byte {
 	b := make([]byte, size)
 	binary.NativeEndian.PutUint32(b, uint32(size))
@@ -169,8 +169,8 @@ func closeRequest(e *entry) []byte {
 	return b
 }
 
-// filter is a program for the kernel that takes sockets with one of the local addresses. Each condition jumps to the
-// end if it is met, else to the next one; behind the last one the jump leads beyond the end, which means no.
+// filter returns a kernel program that selects sockets with one of the local addresses. Each condition jumps to the end
+// if it is met, and otherwise to the next one. After the last, the jump goes past the end, which rejects the socket.
 func filter(addresses []netip.Addr) []byte {
 	var b []byte // written from the end, because jumps are relative
 	for i, a := range slices.Backward(addresses) {

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Kernel can only send here.
+// Kernel returns a System that can only send.
 func Kernel() System { return System{SendACKs: SendACKs} }
 
 // receiveNothing keeps a raw socket, which gets a copy of what comes for its address, from queueing much of it.

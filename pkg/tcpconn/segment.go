@@ -10,9 +10,10 @@ const (
 	flagACK     = 0x10
 )
 
-// Numbers are those to give to SendACKs, one after another, in one try. A firewall that tracks the client's connections
-// takes a segment for invalid if its sequence or its acknowledgement lies ahead of the connection's own. Each is
-// behind in one half of the range, so one of these four gets through. No window has the numbers of two of 8 tries.
+// Numbers returns the numbers to pass to SendACKs in turn for one attempt. A firewall that tracks the client's
+// connections treats a segment as invalid if its sequence or acknowledgement is ahead of the connection's. Each is
+// behind in one half of the range, so one of these four gets through. No window contains the numbers of two out of 8
+// attempts.
 func Numbers(try int) [4]uint32 {
 	n := uint32(try) << 28
 	return [4]uint32{n, n | 1, n | 2, n | 3}
@@ -34,8 +35,8 @@ func ackSegment(c Conn, number uint32) []byte {
 	return b
 }
 
-// checksum is that of the segment and of the pseudo-header. The prefix of a mapped IPv4 address adds 0xffff for each of
-// the two, which is zero in this arithmetic, so both families have one sum.
+// checksum returns the checksum of the segment and the pseudo-header. The prefix of a mapped IPv4 address adds 0xffff
+// for each of the two addresses, which is zero in this arithmetic, so one sum serves both families.
 func checksum(c Conn, segment []byte) uint16 {
 	sum := uint32(protocolTCP + len(segment))
 	for _, part := range [][]byte{c.local[:], c.remote[:], segment} {

@@ -15,7 +15,7 @@ type Conn struct {
 	localPort, remotePort uint16
 }
 
-// New makes a Conn from its two ends.
+// New creates a Conn from its two ends.
 func New(local, remote netip.AddrPort) Conn {
 	return Conn{local.Addr().As16(), remote.Addr().As16(), local.Port(), remote.Port()}
 }
@@ -25,18 +25,18 @@ func (c Conn) Local() netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom16(c.local).Unmap(), c.localPort)
 }
 
-// Remote is the other end.
+// Remote returns the other end.
 func (c Conn) Remote() netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom16(c.remote).Unmap(), c.remotePort)
 }
 
 func (c Conn) String() string { return c.Local().String() + " - " + c.Remote().String() }
 
-// A System is what can be done with this machine's TCP connections. What is nil it cannot do.
+// A System holds the operations on this machine's TCP connections. Unsupported ones are nil.
 type System struct {
 	// List lists the open connections of local addresses, at most MaxListed.
 	List func(addresses []netip.Addr) ([]Conn, error)
-	// Opened is another number when there are new connections.
+	// Opened returns a counter that changes when a connection opens.
 	Opened func() (uint64, error)
 	// Close ends the connections of a local address that an application has left open, so that the remote ends are
 	// reset. It returns all that were open before, with those that are being closed already, and how many it ended. It
@@ -45,7 +45,7 @@ type System struct {
 	// SendACKs makes the remote ends of connections that this machine does not have notice it: see the function
 	// SendACKs.
 	SendACKs func(list []Conn, number uint32) error
-	// Took runs a function and returns how much processor time it used; nil: as much as time has passed.
+	// Took runs a function and returns the processor time that it used. If Took is nil, elapsed time is used instead.
 	Took func(func()) time.Duration
 }
 

@@ -106,8 +106,8 @@ var addresses = []struct{ name, listen, address string }{
 	{"IPv4", "127.0.0.2:0", "127.0.0.2"}, {"IPv4 and a socket for both", "[::]:0", "127.0.0.3"}, {"IPv6", "[::1]:0", "::1"},
 }
 
-// A client that waits on a connection to a machine that is gone learns it from one segment; one whose connection is
-// alive notices nothing.
+// One segment tells a waiting client that its connection's machine is gone. A client with a live connection notices
+// nothing.
 func TestClientsOfADeadConnectionAreReset(t *testing.T) {
 	for _, a := range addresses {
 		t.Run(a.name, func(t *testing.T) {
@@ -262,7 +262,7 @@ func used(b *testing.B) func() {
 	return func() { b.ReportMetric(float64((took()-before).Microseconds())/float64(b.N), "cpu-us/op") }
 }
 
-// BenchmarkList is a look at 20,000 connections.
+// BenchmarkList measures a scan of 20,000 connections.
 func BenchmarkList(b *testing.B) {
 	var limit unix.Rlimit
 	check(b, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))

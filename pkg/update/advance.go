@@ -7,53 +7,53 @@ import (
 	"time"
 )
 
-// A Node is what the leader sees of one.
+// A Node is the leader's view of a node.
 type Node struct {
 	Up     bool   // cluster services run
 	Off    bool   // it is a member, cluster services are stopped, and it has no group
 	State  string // in one word
-	Groups int    // that it has
+	Groups int    // number of groups that it holds
 	Stays  string // why one of its groups cannot run on another node
 	Stale  string // why its newest backup is not good enough
 	Bare   bool   // no backup covers it
 }
 
-// A Program is what the node under update tells of its program.
+// A Program is the status of the update program, as reported by its node.
 type Program struct {
 	Answers bool   // the node answers
-	Boot    string // of the node now
-	Try     int    // of the rest
+	Boot    string // the node's current boot
+	Try     int    // the attempt that the following fields describe
 	State   ProgramState
 	Exit    int
-	Said    string // its last line, or why its end is not known
+	Said    string // its last line of output, or why its result is unknown
 	Reached Reached
 }
 
-// A ProgramState is how far a program is.
+// A ProgramState is the progress of a program.
 type ProgramState string
 
-// The states of a program. Empty: it has not begun.
+// The states of a program. Empty means that it has not started.
 const (
 	ProgramRuns  ProgramState = "runs"
 	ProgramEnded ProgramState = "ended"
-	ProgramLost  ProgramState = "lost" // it has ended, and nobody knows how
+	ProgramLost  ProgramState = "lost" // it has ended with an unknown result
 )
 
 // Seen is the cluster as the leader sees it.
 type Seen struct {
 	Leader string
 	Nodes  map[string]Node
-	// Trouble is why the cluster as a whole is not as it should be. Risk is why it would not survive the loss of a node.
+	// Trouble says why the cluster as a whole is unhealthy. Risk says why it would not survive the loss of a node.
 	Trouble, Risk string
 	Busy          bool // something is planned or being done
 	Program       Program
-	// Faults are the errors that the last verification found; Verified: there was one for this step.
+	// Faults are the errors that the last verification found. Verified means that one ran for this step.
 	Faults   []string
 	Verified bool
 
 	Groups []Group
-	Event  uint64 // the newest of the history
-	// Findings are the groups that were not healthy, by name; Checked: the nodes were asked since the last decision.
+	Event  uint64 // the newest event in the history
+	// Findings are the unhealthy groups, by name. Checked means that the nodes were queried since the last decision.
 	Findings map[string]Finding
 	Checked  bool
 }
@@ -65,19 +65,19 @@ func (s *Seen) group(name string) *Group {
 	return nil
 }
 
-// An Order is what is to be done now.
+// An Order is the next action to take.
 type Order string
 
-// The orders. Each may be given again.
+// The orders. Each may be repeated.
 const (
 	Nothing  Order = ""
-	StopNode Order = "stop" // cluster services, and move the groups
+	StopNode Order = "stop" // stop cluster services and move the groups
 	Begin    Order = "begin"
 	Reboot   Order = "reboot"
-	Start    Order = "start" // cluster services
+	Start    Order = "start" // start cluster services
 	Verify   Order = "verify"
-	Check    Order = "check"     // the applications of all groups
-	MoveBack Order = "move back" // the moves that are due
+	Check    Order = "check"     // check the applications of all groups
+	MoveBack Order = "move back" // make the moves that are due
 )
 
 // RebootNeeded is the exit status of a program that needs a reboot.
@@ -90,7 +90,7 @@ const (
 	bootLimit   = 30 * time.Minute
 	joinLimit   = 15 * time.Minute
 	verifyLimit = 3 * time.Minute
-	restLimit   = time.Hour // until the cluster stays quiet, beside the time that it must
+	restLimit   = time.Hour // until the cluster stays quiet, on top of the required quiet time
 )
 
 // Advance decides what happens next.
@@ -142,7 +142,7 @@ func (r *Run) Advance(s Seen, now time.Time) Order {
 	return Nothing
 }
 
-// choose finds the next node: the leader last, and before it the one with the fewest groups.
+// choose picks the next node: the one with the fewest groups, leaving the leader for last.
 func (r *Run) choose(s Seen) *Part {
 	var best *Part
 	for i := range r.Parts {
@@ -161,7 +161,7 @@ func before(a, b string, s Seen) bool {
 	return s.Nodes[a].Groups < s.Nodes[b].Groups
 }
 
-// Order lists the nodes as they would come now.
+// Order lists the nodes in the order in which they would be updated now.
 func (r *Run) Order(s Seen) []string {
 	out := make([]string, 0, len(r.Parts))
 	for i := range r.Parts {
@@ -181,7 +181,7 @@ func (r *Run) Order(s Seen) []string {
 	return out
 }
 
-// Whole says why the cluster is not whole, apart from one node; empty: it is.
+// Whole returns why the cluster is not whole, ignoring one node, or "" if it is.
 func (s *Seen) Whole(nodes []Part, but string) string {
 	for i := range nodes {
 		if name := nodes[i].Node; name != but && !s.Nodes[name].Up {
@@ -206,7 +206,7 @@ func (s *Seen) Whole(nodes []Part, but string) string {
 	return ""
 }
 
-// Refuses says why a node must not be touched now, for a reason that waiting does not change.
+// Refuses returns a reason why the node must not be touched that waiting will not resolve.
 func (n *Node) Refuses() string {
 	if n.Stays != "" {
 		return n.Stays
@@ -220,7 +220,7 @@ func (r *Run) leave(p *Part, n Node, s *Seen, now time.Time) Order {
 	case n.Up:
 		order = r.stop(p, n, s, now)
 		p.Untouched = p.Failed != "" && p.Step == Waiting
-	case p.Step == Waiting: // nobody has stopped it for this update
+	case p.Step == Waiting: // it was not stopped for this update
 		p.Untouched = r.trouble(p, "node "+p.Node+" is "+n.State, calmLimit, now)
 	default:
 		if order = r.handOver(p, n, s, now); p.Failed != "" && n.Off {
@@ -258,7 +258,7 @@ func (r *Run) stop(p *Part, n Node, s *Seen, now time.Time) Order {
 	return StopNode
 }
 
-// handOver begins the program when the node is stopped, and all groups have proven healthy on the other nodes.
+// handOver starts the program once the node is stopped and all groups have proven healthy on the other nodes.
 func (r *Run) handOver(p *Part, n Node, s *Seen, now time.Time) Order {
 	if f := r.firstFault(p, s); f != nil {
 		r.retreatFrom(p, f, s, now)
@@ -315,7 +315,7 @@ func (r *Run) run(p *Part, n Node, s Seen, now time.Time) Order {
 	case !g.Answers || g.Try != p.Try:
 		r.trouble(p, "node "+p.Node+" does not answer", bootLimit, now)
 	case g.State == "":
-		if !n.Off || s.Whole(r.Parts, p.Node) != "" || p.missing(&s) != "" { // since the decision
+		if !n.Off || s.Whole(r.Parts, p.Node) != "" || p.missing(&s) != "" { // changed since the decision
 			p.to(Leaving, now)
 			return Nothing
 		}
@@ -401,7 +401,7 @@ func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
 		return Nothing
 	}
 	if why := cmp.Or(s.Whole(r.Parts, ""), p.missing(s), r.restarted(p, s)); why != "" {
-		p.Since, p.Well, p.Event = now, time.Time{}, s.Event // from the beginning
+		p.Since, p.Well, p.Event = now, time.Time{}, s.Event // start over
 		if !r.trouble(p, why, calmLimit, now) {
 			r.expired(p, "the cluster does not stay quiet ("+why+")", p.Joined, r.Soak+restLimit, now)
 		}
@@ -424,7 +424,7 @@ func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
 	}
 	p.to(Done, now)
 	p.Ended, p.Ran, p.Left, p.Restarted = now, nil, nil, nil
-	for i := range r.Parts { // their time to wait begins now
+	for i := range r.Parts { // their wait starts now
 		if r.Parts[i].Step == Waiting {
 			r.Parts[i].Since, r.Parts[i].Trouble = now, time.Time{}
 		}
@@ -432,20 +432,20 @@ func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
 	return Nothing
 }
 
-// Refused notes that an order was not carried out. It is given again until that takes too long.
+// Refused records that an order was not carried out. The order is repeated until it times out.
 func (r *Run) Refused(why string, now time.Time) {
 	if p := r.Current(); p != nil && p.Failed == "" {
 		r.trouble(p, why, calmLimit, now)
 	}
 }
 
-// trouble waits for something to be right again, and fails when that takes too long.
+// trouble waits for a problem to clear, and fails on timeout.
 func (r *Run) trouble(p *Part, why string, limit time.Duration, now time.Time) (failed bool) {
 	p.lasts(limit, now)
 	return r.expired(p, why, p.Trouble, limit, now)
 }
 
-// lasts notes that something is not right, and reports whether that has been so for the given time.
+// lasts records a problem, and reports whether it has lasted for the given time.
 func (p *Part) lasts(d time.Duration, now time.Time) bool {
 	if p.Trouble.IsZero() || now.Before(p.Trouble) {
 		p.Trouble = now
@@ -453,7 +453,7 @@ func (p *Part) lasts(d time.Duration, now time.Time) bool {
 	return now.Sub(p.Trouble) >= d
 }
 
-// late waits for the end of a step, and fails when that takes too long.
+// late waits for a step to finish, and fails on timeout.
 func (r *Run) late(p *Part, why string, limit time.Duration, now time.Time) (failed bool) {
 	p.Trouble = time.Time{}
 	if now.Before(p.Since) {

@@ -8,7 +8,8 @@ import (
 
 const goOn = "Repair the cause, then run clmgr start update to go on"
 
-// Advice is how to go on and how to go back after a failure, given how the cluster is now; empty: there is none.
+// Advice says how to continue or roll back after a failure, given the cluster's current state. It returns "" if there
+// is no advice.
 func (r *Run) Advice(s *Seen) string {
 	if p := r.FailedPart(); p != nil {
 		sentences := []string{r.done(p), standing(p, s), down(p, s), r.wayOn(p, s), r.wayBack(p, s)}
@@ -28,7 +29,7 @@ func (r *Run) work() string {
 	return "program"
 }
 
-// changed reports whether the node may differ from what it was before the update.
+// changed reports whether the update may have changed the node.
 func (r *Run) changed(p *Part) bool {
 	if r.Source != "" && p.Over && !p.Reached.Installs {
 		return false
@@ -53,7 +54,7 @@ func (r *Run) done(p *Part) string {
 	return ""
 }
 
-// standing says how the node is now.
+// standing describes the node's current state.
 func standing(p *Part, s *Seen) string {
 	n, known := s.Nodes[p.Node]
 	switch {
@@ -77,7 +78,7 @@ func standing(p *Part, s *Seen) string {
 	return text
 }
 
-// down names the groups that should work and do not.
+// down names the groups that should be working but are not.
 func down(p *Part, s *Seen) string {
 	var names []string
 	for _, g := range p.watched(s) {
@@ -114,7 +115,7 @@ func (r *Run) wayOn(p *Part, s *Seen) string {
 	return goOn
 }
 
-// wayBack says how to undo the update of the node that has failed, or of the one on which a group has.
+// wayBack says how to undo the update of the node that failed, or on which a group failed.
 func (r *Run) wayBack(p *Part, s *Seen) string {
 	if i := slices.IndexFunc(r.Parts, func(o Part) bool { return o.Node == p.Suspect }); i >= 0 {
 		p = &r.Parts[i]
@@ -141,10 +142,10 @@ func (r *Run) wayBack(p *Part, s *Seen) string {
 		n + ", and clmgr start node " + n
 }
 
-// programPatience is how long a program may run before that is worth a warning. All other steps have time limits.
+// programPatience is how long a program may run before a warning is raised. All other steps have timeouts.
 const programPatience = time.Hour
 
-// Stuck says why a run that has not ended needs attention, and what to do; empty if it does not.
+// Stuck returns why an unfinished run needs attention and what to do. Both are empty if it does not.
 func (r *Run) Stuck(now time.Time) (why, advice string) {
 	p := r.Current()
 	if r.Ended() || p == nil || p.Step != Running || now.Sub(p.Since) < programPatience {

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// A Disk is one that an AIX node sees. Fields that AIX does not show are empty.
+// A Disk is a disk that an AIX node sees. Fields that AIX does not show are empty.
 type Disk struct {
 	Name  string `json:"name"`
-	ID    string `json:"id,omitempty"` // given by the storage
+	ID    string `json:"id,omitempty"` // assigned by the storage system
 	PVID  string `json:"pvid,omitempty"`
 	Group string `json:"group,omitempty"` // its volume group
 }
@@ -26,8 +26,8 @@ func (d Disk) mayBe(o Disk) bool {
 	return strings.Contains(d.ID, o.ID) || strings.Contains(o.ID, d.ID)
 }
 
-// Taken says why the disk must not get a copy of rootvg, as far as its own node knows; empty: no reason is known.
-// reserved are the devices and PVIDs in the cluster's definition.
+// Taken returns why the disk must not receive a copy of rootvg, as far as its own node knows, or "" if no reason is
+// known. reserved lists the devices and PVIDs in the cluster's definition.
 func (d Disk) Taken(reserved []string) string {
 	named := func(r string) bool { return r != "" && (r == d.PVID || r == "/dev/"+d.Name || r == "/dev/r"+d.Name) }
 	switch {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Group is what the leader sees of a resource group.
+// A Group is the leader's view of a resource group.
 type Group struct {
 	Name       string
 	Nodes      []string // where it may run
@@ -16,7 +16,7 @@ type Group struct {
 	Placed     bool // it has a priority override, or a group of its same-node set has one
 
 	Failure    Incident          // it is in ERROR, or an application has failed and is not restarted
-	Restarting Incident          // an application has failed, and its node starts it again
+	Restarting Incident          // an application has failed, and its node is restarting it
 	Last       Incident          // the newest failure of an application in the history
 	Marks      map[string]string // nodes on which it has failed since they joined, with the cause
 }
@@ -34,18 +34,18 @@ type Finding struct {
 	Is   Health `json:"is"`
 }
 
-// Health is how sure a finding is.
+// Health says how certain a finding is.
 type Health string
 
 // The kinds of findings.
 const (
-	Unknown  Health = "unknown"   // nobody could tell
+	Unknown  Health = "unknown"   // could not be determined
 	NotYet   Health = "not-yet"   // the application may still be starting; if not, its monitors will report it
 	NotAlive Health = "not-alive" // the application does not run, and no monitor will report it
 )
 
-// How long a group must stay healthy after it has moved. Between these limits it is the run's soak time. The upper one
-// exists because the node that the group has left cannot take over meanwhile.
+// Bounds on how long a group must stay healthy after it has moved. Within them, the run's soak time applies. The upper
+// bound exists because the node that the group left cannot take over in the meantime.
 const (
 	minProbation = 10 * time.Second
 	maxProbation = 5 * time.Minute
@@ -53,7 +53,7 @@ const (
 
 func (r *Run) probation() time.Duration { return min(max(r.Soak, minProbation), maxProbation) }
 
-// remember notes which groups run before the node leaves, and which of them on the node.
+// remember records which groups run before the node leaves, and which of those run on it.
 func (p *Part) remember(s *Seen) {
 	for i := range s.Groups {
 		g := &s.Groups[i]
@@ -69,7 +69,8 @@ func (p *Part) remember(s *Seen) {
 
 func (p *Part) left(g *Group) bool { return slices.Contains(p.Left, g.Name) }
 
-// watched lists the groups that must be healthy before the update goes on: those that run, or ran before the node left.
+// watched lists the groups that must be healthy before the update continues: those that run, or ran before the node
+// left.
 func (p *Part) watched(s *Seen) []*Group {
 	var out []*Group
 	for i := range s.Groups {
@@ -81,7 +82,7 @@ func (p *Part) watched(s *Seen) []*Group {
 	return out
 }
 
-// missing names a watched group that is ONLINE on no node; empty if there is none.
+// missing returns a watched group that is not ONLINE on any node, or "" if there is none.
 func (p *Part) missing(s *Seen) string {
 	for _, g := range p.watched(s) {
 		if len(g.On) == 0 {
@@ -91,8 +92,8 @@ func (p *Part) missing(s *Seen) string {
 	return ""
 }
 
-// restarted names a watched group whose application has failed since the part last looked; empty if there is none. It
-// notes the groups that have failed on updated nodes.
+// restarted names a watched group whose application has failed since the part's last check, or returns "". It records
+// the groups that have failed on updated nodes.
 func (r *Run) restarted(p *Part, s *Seen) (why string) {
 	for _, g := range p.watched(s) {
 		if g.Last.Event <= p.Event {
@@ -125,7 +126,7 @@ func (r *Run) answersFor(p *Part, g *Group, node string) bool {
 	return node != "" && (r.updated(node) || p.Step == Leaving && p.left(g))
 }
 
-// faultOf finds a failure of the group that counts against the update. A group that has just left must not fail even
+// faultOf finds a failure of the group that counts against the update. A group that has just moved must not fail even
 // once. Later on, its first restart only delays the update.
 func (r *Run) faultOf(p *Part, g *Group) *fault {
 	switch {
@@ -162,7 +163,7 @@ func (r *Run) blame(p *Part, f *fault) string {
 	return "group " + f.group.Name + " failed on " + where + ": " + f.Why
 }
 
-// Marked lists the groups that have failed on an updated node. The update cannot go on until that is cleared.
+// Marked lists the groups that have failed on an updated node. The update cannot continue until they are cleared.
 func (r *Run) Marked(s *Seen) []string {
 	var out []string
 	for i := range s.Groups {
@@ -175,8 +176,8 @@ func (r *Run) Marked(s *Seen) []string {
 	return out
 }
 
-// proveOrRetreat has the applications of all watched groups checked, waits for the probation, and has them checked
-// again. Until both checks have passed it returns what to do next.
+// proveOrRetreat checks the applications of all watched groups, waits out the probation, and checks them again. Until
+// both checks have passed, it returns the next order.
 func (r *Run) proveOrRetreat(p *Part, s *Seen, probation time.Duration, now time.Time) (proven bool, next Order) {
 	watched := p.watched(s)
 	if len(watched) == 0 {

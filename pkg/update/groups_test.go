@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A flaw is what the program does to the application of the group db.
+// A flaw is the damage that the program does to the application of the group db.
 type flaw string
 
 const (
@@ -33,7 +33,7 @@ type site struct {
 	groups   []*service
 	flaw     flaw
 	fallback bool   // groups return to the first node of their list
-	room     int    // groups that a node other than n1 can hold; 0: all
+	room     int    // groups that a node other than n1 can hold; 0 means all
 	crashed  string // a node that is dead
 	checked  bool
 	event    uint64
@@ -176,7 +176,7 @@ func (w *site) finish(r *Run) {
 
 func (w *site) run() *Run { return New("run", "/patch", "root", time.Second, w.names, w.now) }
 
-// spared checks that the update has failed, and that all groups work, db on a node without the patch.
+// spared checks that the update has failed and that all groups work, with db on an unpatched node.
 func (w *site) spared(t interface{ Fatalf(string, ...any) }, r *Run) {
 	for range 10 {
 		w.tick()

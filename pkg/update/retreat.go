@@ -14,7 +14,7 @@ type Move struct {
 	Node  string `json:"node"`
 }
 
-// retreatFrom begins the retreat because of a fault.
+// retreatFrom starts the retreat because of a fault.
 func (r *Run) retreatFrom(p *Part, f *fault, s *Seen, now time.Time) {
 	p.retreat(r.blame(p, f), now)
 	if !f.over {
@@ -22,7 +22,7 @@ func (r *Run) retreatFrom(p *Part, f *fault, s *Seen, now time.Time) {
 	}
 }
 
-// retreat begins the retreat. A node on which the program has failed stays stopped, unless an operator has run groups
+// retreat starts the retreat. A node on which the program has failed stays stopped, unless an operator has run groups
 // there since.
 func (p *Part) retreat(why string, now time.Time) {
 	if p.Step == Leaving && p.Touched && len(p.Left) == 0 {
@@ -33,7 +33,7 @@ func (p *Part) retreat(why string, now time.Time) {
 	p.to(p.Step, now)
 }
 
-// recall notes that the group is to move back, if there is a node for it.
+// recall records that the group should move back, if there is a node for it.
 func (r *Run) recall(p *Part, g *Group, s *Seen) {
 	if g.Concurrent || slices.ContainsFunc(p.Moves, func(m Move) bool { return m.Group == g.Name }) {
 		return
@@ -43,7 +43,7 @@ func (r *Run) recall(p *Part, g *Group, s *Seen) {
 	}
 }
 
-// refuge is where a group that has failed should run: the node that it has just left, or else one without the update.
+// refuge returns where a failed group should run: the node that it has just left, or else one without the update.
 func (r *Run) refuge(p *Part, g *Group, s *Seen) string {
 	if p.Step == Leaving && p.left(g) {
 		return p.Node

@@ -1,9 +1,9 @@
-// Package update has the rules of a rolling update: which node comes next, and what is to be done with it, given what the leader sees. It has no
-// I/O and no clock.
+// Package update has the rules of a rolling update: which node comes next and what to do with it, given the leader's
+// view. It has no I/O and no clock.
 //
-// A run may be advanced by any leader, from any copy of it that is not newer than what was done: each order can be given again without harm. Two
-// nodes never hold one group because of an update, because it asks only for what operators ask for: to stop and to start cluster services, and
-// to move a group.
+// Any leader may advance a run from any copy that is not ahead of the work actually done, because each order can safely
+// be repeated. An update never makes two nodes hold one group, because it only issues requests that operators issue
+// too: stopping and starting cluster services, and moving a group.
 package update
 
 import (
@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A Step is how far a node is.
+// A Step is the progress of a node's update.
 type Step string
 
 // The steps, in their order.
@@ -30,23 +30,24 @@ const (
 type Part struct {
 	Node  string    `json:"node"`
 	Step  Step      `json:"step"`
-	Since time.Time `json:"since,omitzero"` // of the step
+	Since time.Time `json:"since,omitzero"` // start of the step
 	Begun time.Time `json:"begun,omitzero"`
 	Ended time.Time `json:"ended,omitzero"`
-	// Try counts how often the program was to run. Over means that this try has ended, so that the next one is another.
+	// Try counts the attempts to run the program. Over means that this attempt has ended, so the next run is a new
+	// attempt.
 	Try  int  `json:"try,omitempty"`
 	Over bool `json:"over,omitempty"`
 	// Boot is the boot in which the program has asked for a reboot.
 	Boot string `json:"boot,omitempty"`
-	// Trouble is since when something is not as it must be; zero: all is well.
+	// Trouble is when the current problem began, or zero if there is none.
 	Trouble time.Time `json:"trouble,omitzero"`
-	// Joined is when the node was in the cluster again.
+	// Joined is when the node rejoined the cluster.
 	Joined  time.Time `json:"joined,omitzero"`
 	Failed  string    `json:"failed,omitempty"` // why the update has ended here
 	Warning string    `json:"warning,omitempty"`
-	// Untouched, with Failed, means that nothing was done with the node.
+	// Untouched, with Failed, means that nothing was done to the node.
 	Untouched bool `json:"untouched,omitempty"`
-	// Disk gets a copy of rootvg before an lpp_source is installed; zero: there is no free one.
+	// Disk receives a copy of rootvg before an lpp_source is installed. It is zero if there is no free disk.
 	Disk    Disk    `json:"disk,omitzero"`
 	Reached Reached `json:"reached,omitzero"`
 	// Touched means that the program may have changed the node before the update was resumed.
@@ -57,7 +58,8 @@ type Part struct {
 	Left []string `json:"left,omitempty"`
 	// Restarted are the groups that have failed once on an updated node since this one joined.
 	Restarted []string `json:"restarted,omitempty"`
-	// Event is the newest one of the history when the step began. Well is since when all groups are healthy.
+	// Event is the newest event in the history when the step started. Well is the time since which all groups have been
+	// healthy.
 	Event uint64    `json:"event,omitempty"`
 	Well  time.Time `json:"well,omitzero"`
 	// Retreat is why the update will fail, once the Moves are done.
@@ -68,7 +70,7 @@ type Part struct {
 	Victim  string `json:"victim,omitempty"`
 }
 
-// Reached is how far the installation of an lpp_source has come on a node. The way back depends on it.
+// Reached is the progress of an lpp_source installation on a node, which determines how to roll it back.
 type Reached struct {
 	Copied   bool `json:"copied,omitempty"`   // the old system is on the part's disk
 	Installs bool `json:"installs,omitempty"` // the running system may have been changed
@@ -84,17 +86,18 @@ type Run struct {
 	Begun   time.Time     `json:"begun"`
 	Parts   []Part        `json:"parts"` // in the order of the definition
 	Stop    bool          `json:"stop,omitempty"`
-	Told    bool          `json:"told,omitempty"` // its end is in the history
-	// Known are the errors that a verification found before the first node was touched. Looked: there was one.
+	Told    bool          `json:"told,omitempty"` // its end is recorded in the history
+	// Known are the errors that a verification found before the first node was touched. Looked means that this
+	// verification has run.
 	Known  []string `json:"known,omitempty"`
 	Looked bool     `json:"looked,omitempty"`
-	// Waits is what the run waits for now.
+	// Waits describes what the run is waiting for.
 	Waits string `json:"waits,omitempty"`
 	// Dismissed means that an operator has given up the failed run.
 	Dismissed bool `json:"dismissed,omitempty"`
 }
 
-// New is a run that begins.
+// New returns a new run.
 func New(id, command, by string, soak time.Duration, nodes []string, now time.Time) *Run {
 	r := &Run{ID: id, Command: command, By: by, Soak: soak, Begun: now}
 	for _, n := range nodes {
@@ -103,7 +106,7 @@ func New(id, command, by string, soak time.Duration, nodes []string, now time.Ti
 	return r
 }
 
-// Clone is a copy that shares nothing.
+// Clone returns a deep copy.
 func (r *Run) Clone() *Run {
 	if r == nil {
 		return nil
@@ -118,19 +121,19 @@ func (r *Run) Clone() *Run {
 	return &c
 }
 
-// A State is that of a whole run.
+// A State is the status of a whole run.
 type State string
 
 // The states.
 const (
 	Goes     State = "running"
-	Stopping State = "stopping" // it ends when the present node is done
+	Stopping State = "stopping" // it ends when the current node is done
 	Stopped  State = "stopped"
 	Failed   State = "failed"
 	Success  State = "success"
 )
 
-// State is how the run is.
+// State returns the run's status.
 func (r *Run) State() State {
 	left := false
 	for i := range r.Parts {
@@ -150,13 +153,13 @@ func (r *Run) State() State {
 	return Goes
 }
 
-// Ended reports whether the run does nothing more by itself.
+// Ended reports whether the run will take no further action by itself.
 func (r *Run) Ended() bool {
 	s := r.State()
 	return s == Stopped || s == Failed || s == Success
 }
 
-// FailedPart is the part at which the run has failed; nil: none.
+// FailedPart returns the part at which the run failed, or nil.
 func (r *Run) FailedPart() *Part {
 	if i := slices.IndexFunc(r.Parts, func(p Part) bool { return p.Failed != "" }); i >= 0 {
 		return &r.Parts[i]
@@ -164,7 +167,7 @@ func (r *Run) FailedPart() *Part {
 	return nil
 }
 
-// Current is the part that is being done; nil: none.
+// Current returns the part in progress, or nil.
 func (r *Run) Current() *Part {
 	for i := range r.Parts {
 		if s := r.Parts[i].Step; s != Waiting && s != Done || r.Parts[i].Retreat != "" {
@@ -174,10 +177,10 @@ func (r *Run) Current() *Part {
 	return nil
 }
 
-// Resume lets a run that has ended early go on, with the nodes that the cluster has now. Failures of applications up to
-// that event of the history do not count any more.
+// Resume continues a run that ended early, with the cluster's current nodes. Application failures up to the given event
+// of the history no longer count.
 func (r *Run) Resume(nodes []string, event uint64, now time.Time) {
-	if !r.Ended() { // it was only to stop
+	if !r.Ended() { // it had only been asked to stop
 		r.Stop = false
 		return
 	}

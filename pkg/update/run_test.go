@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A world is three nodes that do what they are told, each order in its own time.
+// A world is three nodes that obey orders, each after its own delay.
 type world struct {
 	nodes   map[string]*node
 	leader  string
@@ -20,15 +20,15 @@ type world struct {
 	found   bool
 	stale   string
 	stays   string
-	began   []string // nodes, each time the program began
+	began   []string // the node of each program start
 	order   []string // nodes, in the order in which they were stopped
 	reboots int
-	most    int // nodes that were away at once
+	most    int // most nodes that were away at once
 }
 
 type node struct {
 	up, off, down bool
-	next          func() // what it becomes after one more look
+	next          func() // the change to apply after one more pass
 	boot          int
 	program       map[int]ProgramState
 	lost, dead    bool // the program was lost; the node does not come back from a reboot
@@ -63,7 +63,7 @@ func (w *world) see(r *Run) Seen {
 	return s
 }
 
-// pass is one look of a leader: it decides, and does what was decided.
+// pass runs one pass of a leader, which decides and then acts.
 func (w *world) pass(t interface{ Fatalf(string, ...any) }, r *Run) {
 	seen := w.see(r)
 	do := r.Advance(seen, w.now)
@@ -149,7 +149,7 @@ func (w *world) finish(t interface{ Fatalf(string, ...any) }, r *Run) {
 
 func (w *world) run() *Run { return New("run", "/patch", "root", time.Minute, names, w.now) }
 
-// One node after another is updated, the one with the fewest groups first and the leader last, and only one is away at any time.
+// Nodes are updated one at a time, the one with the fewest groups first and the leader last. Only one is ever away.
 func TestOneNodeAfterAnother(t *testing.T) {
 	for _, exit := range []int{0, RebootNeeded} {
 		w := newWorld(exit)
@@ -164,14 +164,14 @@ func TestOneNodeAfterAnother(t *testing.T) {
 	}
 }
 
-// The first failure ends the update, with what to do now, and the update can go on.
+// The first failure ends the update with advice, and the update can be resumed.
 func TestFailures(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault, repair func(*world)
 		exit          int
 		step          Step
 		why, advice   string
-		began         int // programs, after the repair
+		began         int // programs started, after the repair
 	}{
 		"a group that cannot move": {func(w *world) { w.stays = "group db can run on n2 only" }, func(w *world) { w.stays = "" }, 0, Waiting, "group db", "Nothing was changed on node n2", 3},
 		"an old backup":            {func(w *world) { w.stale = "the backup is old" }, func(w *world) { w.stale = "" }, 0, Waiting, "backup is old", "clmgr start update", 3},
@@ -205,7 +205,7 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// A new error of the verification ends the update; one that was there before does not.
+// A new verification error ends the update, but an existing one does not.
 func TestNewErrorsCount(t *testing.T) {
 	w := newWorld(0)
 	w.faults = []string{"old"}
@@ -220,7 +220,7 @@ func TestNewErrorsCount(t *testing.T) {
 	}
 }
 
-// A cluster that is quiet for a moment again and again, and never for long enough, ends the update, which can go on later.
+// If the cluster never stays quiet for long enough, the update ends and can be resumed later.
 func TestAClusterThatIsNeverQuiet(t *testing.T) {
 	w := newWorld(0)
 	r := w.run()
@@ -242,7 +242,7 @@ func TestAClusterThatIsNeverQuiet(t *testing.T) {
 	}
 }
 
-// A stopped update finishes its node first, and goes on when it is started again.
+// A stopped update finishes its current node first, and resumes when it is started again.
 func TestStopAndGoOn(t *testing.T) {
 	w := newWorld(RebootNeeded)
 	r := w.run()
@@ -264,8 +264,8 @@ func TestStopAndGoOn(t *testing.T) {
 	}
 }
 
-// Whenever a leader is lost, with the newest decision or before it, and whoever follows it: the program runs once on each node, one node is away
-// at a time, and the update ends well.
+// Whenever a leader is lost, with or without its latest decision, and whichever node succeeds it, the program runs once
+// on each node, one node is away at a time, and the update succeeds.
 func TestAnyLeaderGoesOn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.SampledFrom([]int{0, RebootNeeded}).Draw(t, "exit"))
@@ -275,7 +275,7 @@ func TestAnyLeaderGoesOn(t *testing.T) {
 				break
 			}
 			switch rapid.IntRange(0, 9).Draw(t, "fate") {
-			case 0: // the decision is lost with the leader: nothing was done, because that comes after all members know it
+			case 0: // the decision is lost with the leader before it was replicated or acted on
 				r.Clone().Advance(w.see(r), w.now)
 				w.leader, w.found = rapid.SampledFrom(names).Draw(t, "leader"), false
 			case 1: // the decision is known, but the leader could not carry it out

@@ -1,8 +1,9 @@
-// Package zone has the time zones of schedules and timers. It reads no file: AIX may have no zone files, and all nodes
-// must compute the same moments. Its table has only the rules from 2025 on, which takes a thirtieth of the whole database.
+// Package zone has the time zones of schedules and timers. It reads no files, because AIX may have no zone files and
+// all nodes must compute the same times. Its table has only the rules from 2025 on, which take a thirtieth of the whole
+// database.
 //
-// The table is a part of the replicated state's format, because state.Apply computes the times of fallback timers. A
-// zone whose rule changes must be withheld from older daemons, like a new attribute (pkg/state/formats).
+// The table is part of the replicated state's format, because state.Apply computes the times of fallback timers. A zone
+// whose rule changes must be withheld from older daemons, like a new attribute (pkg/state/formats).
 package zone
 
 import (
@@ -22,8 +23,8 @@ type Zone struct {
 	rules *time.Location
 }
 
-// Load finds a zone by its IANA name, in any case. A rule of POSIX with the dates of summer time, as in AIX's TZ,
-// serves where a law has changed since the table was made. The empty name is UTC.
+// Load finds a zone by its IANA name, ignoring case. It also accepts a POSIX rule with the dates of summer time, as in
+// AIX's TZ, for zones whose law has changed since the table was generated. The empty name is UTC.
 func Load(name string) (Zone, error) {
 	if name == "" {
 		return Zone{}, nil
@@ -51,14 +52,14 @@ func Load(name string) (Zone, error) {
 	return Zone{}, fmt.Errorf("unknown time zone %.64q: use a name such as Europe/Berlin or America/New_York%s", name, hint)
 }
 
-// Of is the zone of a valid definition.
+// Of returns the named zone of a valid definition.
 func Of(name string) Zone {
 	z, _ := Load(name) // UTC for a name that validation would have refused
 	return z
 }
 
-// build makes a zone from a rule of POSIX and the changes before it applies, each SECONDS=OFFSET. Package time takes
-// these only in the form of RFC 8536.
+// build creates a zone from a POSIX rule and the transitions before it applies, each written SECONDS=OFFSET. Package
+// time accepts these only in the format of RFC 8536.
 func build(name string, fields []string) (Zone, error) {
 	var times, kinds []byte
 	periods := make([]byte, 6)
@@ -79,7 +80,7 @@ func build(name string, fields []string) (Zone, error) {
 	return Zone{name, rules}, err
 }
 
-// String is the zone's name, as the database spells it.
+// String returns the zone's name, as the database spells it.
 func (z Zone) String() string {
 	if z.rules == nil {
 		return "UTC"
@@ -95,11 +96,11 @@ func (z Zone) offset(at time.Time) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// Reading is what the local clock shows at a moment.
+// Reading returns the local clock's reading at a moment.
 func (z Zone) Reading(at time.Time) time.Time { return at.UTC().Add(z.offset(at)) }
 
-// Moment is when the local clock first reaches a reading, in UTC. In a repeated hour that is the first pass, and in a
-// skipped hour the moment of the jump.
+// Moment returns when the local clock first reaches a reading, in UTC. In a repeated hour that is the first pass, and
+// in a skipped hour the moment of the jump.
 func (z Zone) Moment(reading time.Time) time.Time {
 	const day = 24 * time.Hour // more than any offset, and less than the time between two changes
 	before, after := reading.Add(-z.offset(reading.Add(-day))), reading.Add(-z.offset(reading.Add(day)))

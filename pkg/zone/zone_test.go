@@ -18,7 +18,7 @@ var database = flag.String("database", "", "write table.go from this zoneinfo.zi
 
 var first = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// ruleOf is a zone's line in the table: its last rule, and the changes until that rule alone is right.
+// ruleOf returns a zone's line in the table: its last rule, and the transitions until that rule alone is correct.
 func ruleOf(t *testing.T, name string, data []byte) string {
 	lines := strings.Split(string(data), "\n")
 	rule := lines[len(lines)-2]
@@ -83,7 +83,7 @@ func TestTableBelongsToTheFormat(t *testing.T) {
 	}
 }
 
-// The past does not change, so any recent database can judge it.
+// The past does not change, so any recent database can serve as the reference.
 func TestAgreesWithTheSystem(t *testing.T) {
 	for _, name := range strings.Fields("Europe/Berlin Europe/Dublin America/New_York America/Santiago America/Nuuk Australia/Lord_Howe Asia/Kathmandu Africa/Casablanca Africa/Cairo UTC") {
 		want, err := time.LoadLocation(name)

@@ -1,5 +1,5 @@
-// Package addresses knows where the members of the cluster are reached: by the definition or, until the log is open and caught up, by a
-// list that this node keeps.
+// Package addresses finds the addresses of the cluster's members: in the definition or, until the log is open and
+// caught up, in a list stored on this node.
 package addresses
 
 import (
@@ -20,15 +20,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// Addresses are those of the members, as host:port. Any goroutine may use them.
+// Addresses holds the members' addresses, as host:port. It is safe for concurrent use.
 type Addresses struct {
 	*member.Member
 	node   *config.Node
 	voters []string                            // the ports of a repository voter
-	kept   atomic.Pointer[map[string][]string] // by member, as the definition had them last, or a token
+	kept   atomic.Pointer[map[string][]string] // by member, from the latest definition or a token
 }
 
-// New reads the list that this node has kept. A repository voter has one of the ports voters.
+// New reads the list stored on this node. voters are the ports that a repository voter may use.
 func New(own *member.Member, node *config.Node, voters []string) *Addresses {
 	m := &Addresses{Member: own, node: node, voters: voters}
 	list, err := Read(node.StateDir)
@@ -41,7 +41,7 @@ func New(own *member.Member, node *config.Node, voters []string) *Addresses {
 
 func file(dir string) string { return filepath.Join(dir, "members.json") }
 
-// Read gives the list that is kept in a state directory; it is empty if there is none.
+// Read returns the list stored in a state directory, or an empty list if there is none.
 func Read(dir string) (map[string][]string, error) {
 	list := map[string][]string{}
 	b, err := os.ReadFile(file(dir))
@@ -63,10 +63,10 @@ func Keep(dir string, list map[string][]string) error {
 	return durable.Write(file(dir), b, 0o600)
 }
 
-// Members are the names on the list, in order.
+// Members returns the names on the list, sorted.
 func (ad *Addresses) Members() []string { return slices.Sorted(maps.Keys(*ad.kept.Load())) }
 
-// Follow takes the list from a new definition, and stores it beside the loop.
+// Follow updates the list from a new definition and stores it in another goroutine.
 func (ad *Addresses) Follow(d *cluster.Definition) (stored <-chan struct{}) {
 	list := map[string][]string{}
 	for i := range d.Nodes {
@@ -81,7 +81,7 @@ func (ad *Addresses) Follow(d *cluster.Definition) (stored <-chan struct{}) {
 	})
 }
 
-// Of gives a member's addresses; not ok: it is none.
+// Of returns a member's addresses; ok is false if node is not a member.
 func (ad *Addresses) Of(node string) (list []string, ok bool) {
 	if member.IsRepository(node) {
 		return ad.ofVoter()
@@ -97,8 +97,8 @@ func (ad *Addresses) Of(node string) (list []string, ok bool) {
 	return list, ok
 }
 
-// ofVoter is where a repository voter may be: on any node, at the first port or, while a volume is being replaced, at the second.
-// Only its present host accepts.
+// ofVoter returns the possible addresses of a repository voter: any node, at the first port or, while a volume is being
+// replaced, at the second. Only its current host accepts connections.
 func (ad *Addresses) ofVoter() ([]string, bool) {
 	var out []string
 	if d := ad.View().Definition; d != nil {
@@ -109,7 +109,7 @@ func (ad *Addresses) ofVoter() ([]string, bool) {
 		}
 		return out, len(d.Repositories) > 0
 	}
-	// The log is not open yet, or behind: whoever proves to be the voter is one.
+	// The log is not open yet, or is behind, so accept any peer that authenticates as the voter.
 	for _, port := range ad.voters {
 		for _, name := range ad.Members() {
 			for _, a := range (*ad.kept.Load())[name] {
@@ -122,10 +122,10 @@ func (ad *Addresses) ofVoter() ([]string, bool) {
 	return out, len(out) > 0
 }
 
-// Port is the one on which nodes talk to each other.
+// Port returns the port on which nodes talk to each other.
 func (ad *Addresses) Port() string { return fmt.Sprint(ad.node.Port) }
 
-// Listen is where this node is reached.
+// Listen returns the addresses on which this node listens.
 func (ad *Addresses) Listen() []string {
 	if len(ad.node.Listen) > 0 {
 		var out []string

@@ -31,21 +31,21 @@ import (
 
 // Calls between nodes.
 const (
-	rpcTry     = "backup-try"     // a question about one try
+	rpcTry     = "backup-try"     // starts, stops or polls one try
 	rpcShare   = "backup-share"   // the leader's records
 	rpcFetch   = "backup-book"    // a member's records
-	rpcLook    = "backup-look"    // whether stores and programs can be used there
+	rpcLook    = "backup-look"    // checks that stores and programs are usable there
 	rpcRestore = "backup-restore" // restore an image there
 )
 
-// Backups is this node's part in the backups.
+// Backups is the backup feature on this node.
 type Backups struct {
 	*member.Member
 	imageService
 	signatures
 	needs   Needs
-	ledger  *ledger.Ledger // of the records
-	reports string         // the directory for reports of processes
+	ledger  *ledger.Ledger // holds the records
+	reports string         // directory for the workers' reports
 	tries   tries
 	wake    chan struct{}
 	bulk    feature.Links
@@ -53,18 +53,18 @@ type Backups struct {
 
 	mu        sync.Mutex
 	records   *records
-	next      time.Time // before that moment no job becomes due, and nothing becomes overdue
-	version   uint64    // of the definition for which next holds
+	next      time.Time // no job becomes due or overdue before this time
+	version   uint64    // definition version for which next was computed
 	measured  []metrics.Backup
 	unstable  time.Time // since when the active runs have seen an unstable cluster
 	checked   time.Time // when this leader last looked for an image to verify
 	checking  bool
-	listening bool // for this node's processes that use a store of members
+	listening bool // for local processes that use a member store
 
 	reading    sync.Map // volume group -> chan struct{}: one backup at a time reads it
 	limits     map[limitKey]time.Time
 	storeTried map[string]time.Time
-	unprepared map[string]error // why stores could not be prepared
+	unprepared map[string]error // errors from preparing stores
 	watch      storeWatch
 	stuck      map[string]stuckProcess // stores in which a process hangs
 }
@@ -75,19 +75,19 @@ type limitKey struct {
 	last   time.Time
 }
 
-// Needs are what backups need of the rest of the daemon.
+// Needs holds the dependencies of backups on the rest of the daemon.
 type Needs struct {
 	feature.Runner
 	Cluster          Cluster
 	ClusterID        string
-	Identity         *identity.Identity // signs images; nil: they are unsigned
+	Identity         *identity.Identity // signs images; if nil, they are unsigned
 	StateDir, RunDir string
 	Metrics          *metrics.Metrics
-	// Snapshots make snapshots of volume groups. Nil: savevg reads the mounted files.
+	// Snapshots takes snapshots of volume groups. If it is nil, savevg reads the mounted files.
 	Snapshots executor.Snapshotter
 }
 
-// Cluster shows whether the cluster is busy moving groups.
+// Cluster reports whether the cluster is busy moving groups.
 type Cluster interface {
 	Status() api.Status
 }
@@ -117,7 +117,7 @@ func New(own *member.Member, needs Needs) (*Backups, error) {
 	return b, nil
 }
 
-// Start begins to follow the jobs.
+// Start starts scheduling the jobs.
 func (b *Backups) Start() {
 	b.Go(b.finishOld)
 	b.Go(func(ctx context.Context) {
@@ -155,7 +155,7 @@ func (b *Backups) Encode() ([]byte, error) {
 	return json.Marshal(b.records)
 }
 
-// The pace of the leader's passes, and the time limits of its calls.
+// Intervals between the leader's passes, and timeouts for its calls.
 const (
 	idlePace   = 5 * time.Second
 	busyPace   = time.Second
@@ -169,7 +169,7 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 	b.tries.mend(b.Wall())
 	if term == nil || !term.Ready() || view.Definition == nil || len(view.Definition.Stores)+len(view.Definition.Backups) == 0 && !b.busy() {
 		b.measure(nil)
-		if view.Definition != nil { // a follower's list counts as soon as it leads
+		if view.Definition != nil { // a follower's list takes effect once it leads
 			b.raise(view.Definition, b.Wall())
 			if len(view.Definition.Stores) == 0 {
 				b.Concerns.RaiseForCluster(sourceStores, nil)
@@ -179,11 +179,11 @@ func (b *Backups) pass(ctx context.Context) time.Duration {
 	}
 	b.gather(ctx, term.Number)
 	b.makeStores(ctx, view.Definition)
-	now := b.Wall().Round(0) // the time of day alone, because it may be set
+	now := b.Wall().Round(0) // wall clock only, because the clock may be reset
 	changed := b.begin(view, now)
 	asked, advanced := b.advance(now)
 	if changed || advanced {
-		b.keep(ctx) // before anything begins
+		b.keep(ctx) // before any work starts
 	}
 	if b.ask(ctx, asked) {
 		b.keep(ctx)
@@ -217,14 +217,15 @@ func (b *Backups) others() []string { return ledger.Peers(b.Member) }
 // gather merges the other members' records into a new leader's. Late ones can be merged at any time.
 func (b *Backups) gather(ctx context.Context, term uint64) { b.ledger.Gather(ctx, term) }
 
-// keep saves the records and sends them to the other members. One that misses them gets the next.
+// keep saves the records and sends them to the other members. A member that misses an update catches up with the next
+// one.
 func (b *Backups) keep(ctx context.Context) {
 	if err := b.ledger.Publish(ctx); err != nil {
 		b.Log().Warn("the list of backups cannot be saved", "error", err)
 	}
 }
 
-// subjects are what a job backs up.
+// subjects lists the subjects that a job backs up.
 func subjects(d *cluster.Definition, j *cluster.Backup) []string {
 	switch {
 	case len(j.VolumeGroups) > 0:
@@ -283,7 +284,7 @@ func (b *Backups) begin(view *state.State, now time.Time) (changed bool) {
 	return changed
 }
 
-// advance decides what happens next in each run, and lists what to ask the nodes.
+// advance decides the next step of each run, and returns the questions for the nodes.
 func (b *Backups) advance(now time.Time) (asked []question, changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -324,8 +325,8 @@ func (b *Backups) advance(now time.Time) (asked []question, changed bool) {
 // calmGrace is how long runs wait for a stable cluster.
 const calmGrace = 10 * time.Minute
 
-// see is the cluster as this leader sees it. A group that moves at this moment must not look like one that is nowhere, so the cluster is stable
-// before and after the look, or it is not.
+// see returns the leader's view of the cluster. A group that is moving must not appear to run nowhere, so the cluster
+// counts as stable only if it is stable both before and after the view is read.
 func (b *Backups) see(now time.Time) (*state.State, rules.Seen) {
 	s := rules.Seen{Stable: b.needs.stable(), Nodes: map[string]rules.NodeState{}, Home: map[string]string{}}
 	view := b.View()
@@ -398,7 +399,7 @@ func (b *Backups) ask(ctx context.Context, asked []question) (changed bool) {
 	return changed
 }
 
-// announce adds ended runs and overdue backups to the history.
+// announce adds finished runs and overdue backups to the history.
 func (b *Backups) announce(view *state.State, now time.Time) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -421,7 +422,7 @@ func (b *Backups) announce(view *state.State, now time.Time) (changed bool) {
 					delete(b.records.Overdue, key)
 					changed = true
 				}
-			case b.records.Overdue[key].Before(limit): // an earlier limit is that of an alarm which has ended
+			case b.records.Overdue[key].Before(limit): // an earlier deadline belongs to a cleared alarm
 				b.records.Overdue[key], changed = limit, true
 				text := fmt.Sprintf("backup %s: %s has no good backup yet", j.Name, of)
 				if g := b.records.Good[key]; !g.Ended.IsZero() {
@@ -435,7 +436,7 @@ func (b *Backups) announce(view *state.State, now time.Time) (changed bool) {
 	return changed
 }
 
-// overdue reports whether a subject lacks a recent good backup, and from when on it does. The caller holds the lock.
+// overdue reports whether a subject lacks a recent good backup, and returns its deadline. The caller holds the lock.
 func (b *Backups) overdue(j *cluster.Backup, of string, now time.Time) (limit time.Time, is bool) {
 	last := b.records.lastGood(j, of)
 	if last.IsZero() { // a follower has not heard of the job yet
@@ -445,7 +446,7 @@ func (b *Backups) overdue(j *cluster.Backup, of string, now time.Time) (limit ti
 	return limit, !limit.IsZero() && (now.After(limit) || last.After(now.Add(rules.ClockError)))
 }
 
-// limit is from when on a subject is overdue. It is cached, because every pass needs it.
+// limit returns the time at which a subject becomes overdue. The result is cached, because every pass needs it.
 func (b *Backups) limit(j *cluster.Backup, last time.Time) time.Time {
 	key := limitKey{j.When(), j.MaxAge, last}
 	limit, known := b.limits[key]
@@ -517,13 +518,13 @@ func concerned(d *cluster.Definition, job string, p rules.Part) (node, group str
 	return p.Of, ""
 }
 
-// reasonsTold is how many reasons an event gives: it is stored on all nodes, and read in a mail.
+// reasonsTold caps the reasons listed in an event, because events are stored on all nodes and read in emails.
 const reasonsTold = 5
 
-// summary is the end of a run in one sentence.
+// summary describes the outcome of a run in one sentence.
 func summary(r rules.Run) string {
 	var good, bad []string
-	reasons := map[bool]int{} // counted apart, so that notes of good parts leave room for the failures
+	reasons := map[bool]int{} // counted separately, so that successes do not crowd out failures
 	for _, p := range r.Parts {
 		text := p.Of
 		if p.Reason != "" {
@@ -551,7 +552,7 @@ func summary(r rules.Run) string {
 	return text
 }
 
-// measure shows the ages in the metrics, if they have changed.
+// measure publishes the backup ages as metrics, if they have changed.
 func (b *Backups) measure(now []metrics.Backup) {
 	if !slices.Equal(now, b.measured) {
 		b.measured = now

@@ -33,21 +33,21 @@ type rig struct {
 	mu    sync.Mutex
 	done  []string // what ran on which node: "n1 take", "n2 /ha/after"
 	takes time.Duration
-	slow  time.Duration     // what other programs take
+	slow  time.Duration     // how long other programs take
 	fail  map[string]string // node -> why its backups fail
 	// images are those in the store.
 	images []catalog.Image
-	rotten string // the image that has changed on its disk
-	hangs  bool   // processes report an end and cannot be killed
+	rotten string // the image that is corrupt on disk
+	hangs  bool   // processes report a result, then hang unkillably
 	broken string // a program that fails
 	full   bool   // the store has no room
-	silent string // why lists may lack images
+	silent string // reason why listings may be incomplete
 }
 
 func newRig(t *testing.T, names ...string) *rig {
 	r := &rig{t: t, nodes: map[string]*Backups{}, dirs: map[string]string{}, takes: 10 * time.Second, fail: map[string]string{}}
 	for _, name := range names {
-		r.dirs[name] = t.TempDir() // removed when the members have ended
+		r.dirs[name] = t.TempDir() // removed after the members have stopped
 	}
 	r.Cluster = membertest.New(t, names...)
 	for _, name := range names {
@@ -88,7 +88,7 @@ func (r runner) CheckScript(path string) error {
 	return nil
 }
 
-// run is what the runner does.
+// run simulates a command for the runner.
 func (r *rig) run(ctx context.Context, node string, c executor.Command) executor.Outcome {
 	if c.Stdin == nil {
 		if !c.Keep {
@@ -202,7 +202,7 @@ func (r *rig) remove(names ...string) {
 	})
 }
 
-// with changes what the nodes read.
+// with applies f to the state that the nodes read.
 func (r *rig) with(f func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -244,7 +244,7 @@ func (r *rig) states(node string) string {
 	return strings.Join(out, ", ")
 }
 
-// events lists the history's events of backups.
+// events lists the backup events in the history.
 func (r *rig) events() []string {
 	var out []string
 	for _, e := range r.Member("n1").View().Events(0) {
@@ -267,7 +267,8 @@ func (r *rig) down(node string) {
 	r.Commit(&state.Command{Proof: &state.Proof{Node: node, Incarnation: 1, Kind: state.ProofFenced, Sentence: "switched off"}})
 }
 
-// A job runs once for each planned time, on each node that is there, and the history and every node's list tell the truth about the one that is down.
+// A job runs once per planned time on each node that is up. The history and every node's list correctly report the node
+// that is down.
 func TestDueJobRunsOnceOnEachLivingNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
@@ -297,7 +298,7 @@ func TestDueJobRunsOnceOnEachLivingNode(t *testing.T) {
 		if e := r.events(); len(e) != 1 || !strings.Contains(e[0], "backup_failed") || !strings.Contains(e[0], "good for n1, n2; not done for n3: n3 is down") {
 			t.Errorf("%q", e)
 		}
-		// Half an hour after the next planned time, silence about n3 is an alarm, once.
+		// Half an hour after the next planned time, n3's missing backup raises a single alarm.
 		time.Sleep(2 * time.Hour)
 		synctest.Wait()
 		overdue := slices.DeleteFunc(r.events(), func(e string) bool { return !strings.HasPrefix(e, "backup_overdue") })
@@ -307,7 +308,7 @@ func TestDueJobRunsOnceOnEachLivingNode(t *testing.T) {
 	})
 }
 
-// Another leader goes on with a run that has begun: no node begins its part twice.
+// A new leader continues a run in progress, and no node starts its part twice.
 func TestNewLeaderContinuesRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
@@ -358,7 +359,7 @@ func TestOperatorStopsRun(t *testing.T) {
 	})
 }
 
-// A daemon that comes back reports what its predecessor did not finish, and runs the program that ends the application's pause.
+// A restarted daemon reports its predecessor's unfinished try, and runs the program that resumes the application.
 func TestRestartedDaemonFinishesInterruptedTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
@@ -377,7 +378,7 @@ func TestRestartedDaemonFinishesInterruptedTry(t *testing.T) {
 	})
 }
 
-// What no node could use is refused before it is taken.
+// A definition that no node could use is refused before it is activated.
 func TestUnusableDefinitionIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
@@ -398,7 +399,8 @@ func TestUnusableDefinitionIsRefused(t *testing.T) {
 	})
 }
 
-// A backup of a group's files ends as soon as the group is to leave the node: its release finds nobody who reads them.
+// A backup of a group's files stops as soon as the group is due to leave the node, so that no reader blocks the
+// release.
 func TestBackupEndsWhenItsGroupMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
@@ -432,7 +434,7 @@ func TestBackupEndsWhenItsGroupMoves(t *testing.T) {
 			t.Errorf("%+v", x.Part)
 		}
 		r.nodes["n1"].tries.mu.Unlock()
-		with("n2", state.Online) // it begins again there
+		with("n2", state.Online) // the backup restarts there
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
 		if r.did("n2 take") != 1 || r.did("n1 take") != 1 {

@@ -11,14 +11,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// Sources of concerns. They are apart because a new leader knows the runs at once, but must first look at the stores.
+// Sources of concerns. They are separate because a new leader knows the runs at once, but must first check the stores.
 const (
 	sourceBackups = "backups"
 	sourceStores  = "stores"
-	sourceAfter   = "backup programs" // of each node
+	sourceAfter   = "backup programs" // per node
 )
 
-// raise shows the subjects whose last backup has failed, or that have no recent one. Both have events of their own.
+// raise raises concerns for subjects whose last backup failed, or that have no recent backup. Both cases have their own
+// events.
 func (b *Backups) raise(d *cluster.Definition, now time.Time) {
 	b.raiseAfter(d)
 	b.mu.Lock()
@@ -60,8 +61,8 @@ func (b *Backups) raise(d *cluster.Definition, now time.Time) {
 	b.Concerns.RaiseForCluster(sourceBackups, list)
 }
 
-// raiseAfter shows the jobs whose program after the backup has failed on this node. The image may be good, but that program
-// is what resumes the application.
+// raiseAfter raises concerns for jobs whose post-backup program failed on this node. The image may be good, but that
+// program resumes the application.
 func (b *Backups) raiseAfter(d *cluster.Definition) {
 	newest := map[string]try{} // by JOB/OF
 	b.tries.mu.Lock()
@@ -87,8 +88,8 @@ func (b *Backups) raiseAfter(d *cluster.Definition) {
 	b.Concerns.Raise(sourceAfter, list)
 }
 
-// lastFailure says why the newest finished backup of a subject has failed; empty if it has not. One that an operator has
-// stopped proves nothing either way.
+// lastFailure returns the reason why a subject's latest finished backup failed, or "" if it did not fail. A backup that
+// an operator stopped counts as neither success nor failure.
 func lastFailure(runs []rules.Run, of string, newest good) string {
 	for _, r := range slices.Backward(runs) {
 		i := slices.IndexFunc(r.Parts, func(p rules.Part) bool { return p.Of == of })
@@ -105,26 +106,27 @@ func lastFailure(runs []rules.Run, of string, newest good) string {
 	return ""
 }
 
-// How often the leader looks at the stores: rarely while they work, because each look is a login or a mount.
+// How often the leader checks the stores. Healthy stores are checked rarely, because each check needs a login or a
+// mount.
 const (
 	probeEvery   = 5 * time.Minute
 	probeFailing = 30 * time.Second
 	probeLimit   = 3 * time.Minute
 )
 
-// A storeWatch looks at the stores, on the leader. Its fields are under Backups.mu.
+// A storeWatch monitors the stores from the leader. Its fields are guarded by Backups.mu.
 type storeWatch struct {
 	b             *Backups
 	busy          bool
 	failing       bool
-	at            time.Time // zero: look at once
+	at            time.Time // if zero, check at once
 	term, version uint64
-	awaited       chan struct{} // closed after the next look; nil: nobody waits
-	unread        []string      // stores whose last list lacked the part of a keeper that is up
+	awaited       chan struct{} // closed after the next check; nil if nobody waits
+	unread        []string      // stores whose last listing missed a keeper that is up
 }
 
-// reconcile begins to look at all stores if that is due. Without it, a store that is full, emptied or gone would be
-// noticed only by the next backup, and would seem broken until the one after that.
+// reconcile starts a check of all stores if one is due. Without it, only the next backup would notice a full, emptied
+// or missing store, and the store would appear broken until the backup after that.
 func (w *storeWatch) reconcile(ctx context.Context, term, version uint64, d *cluster.Definition, now time.Time) {
 	b := w.b
 	b.mu.Lock()
@@ -156,8 +158,9 @@ func (w *storeWatch) reconcile(ctx context.Context, term, version uint64, d *clu
 	})
 }
 
-// lookAtAll looks at each store. A store of members works while one keeper does, so the others show only in its list.
-// One that is up and does not answer counts at the second look in a row: at the first it may have just crashed.
+// lookAtAll checks each store. A member store works as long as one keeper does, so failures of the others show only in
+// its listing. A keeper that is up but does not answer is reported only on the second consecutive check, because on the
+// first it may have just crashed.
 func (w *storeWatch) lookAtAll(ctx context.Context, d *cluster.Definition, unreadBefore []string) (list []concern.Concern, unread []string) {
 	down := func(node string) bool { return !w.b.View().Node(node).Alive() }
 	for i := range d.Stores {
@@ -186,7 +189,7 @@ func (w *storeWatch) probe(ctx context.Context, d *cluster.Definition, s *cluste
 		o.Subjects = append(o.Subjects, x.Subject)
 	}
 	b.mu.Lock()
-	err := b.unprepared[s.Name] // the cause, where the process would only find that this is not a store
+	err := b.unprepared[s.Name] // the root cause; the process would only report "not a store"
 	b.mu.Unlock()
 	var r report
 	if err == nil {
@@ -196,7 +199,7 @@ func (w *storeWatch) probe(ctx context.Context, d *cluster.Definition, s *cluste
 	switch {
 	case err == nil:
 		return nil
-	case r.Full: // the error has the free space, which changes all the time
+	case r.Full: // the error includes the free space, which keeps changing
 		c.Code, c.What, c.Why = "store_full", "store "+s.Name+" is full", s.Where()+" has no room for the next backup"
 		c.Advice, c.Command = "Make it larger, or delete images with clmgr delete image", "clmgr query image"
 	default:

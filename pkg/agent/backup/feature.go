@@ -56,8 +56,8 @@ func (Feature) FitsAlone(ctx context.Context, env feature.Env, node string, d *c
 	return FitsAlone(ctx, Needs{Runner: env.Runner, StateDir: env.Node.StateDir, RunDir: env.Node.RunDir}, node, d, file)
 }
 
-// Cleanup resumes the applications and removes the snapshots of the backups that a panic has interrupted. It works from
-// the file, as the next daemon would, because the data in memory may be locked or inconsistent.
+// Cleanup resumes the applications and removes the snapshots of backups that a panic interrupted. It works from the
+// file, as the next daemon would, because the data in memory may be locked or inconsistent.
 func (b *Backups) Cleanup(ctx context.Context) {
 	fresh := &Backups{Member: b.Member, needs: b.needs, tries: tries{path: filepath.Join(b.needs.StateDir, triesFile)}}
 	if err := fresh.tries.load(); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
-// rigFeature opens the backups of a rig's node behind the door.
+// rigFeature exposes the backups of a rig's node through the feature interface.
 type rigFeature struct {
 	Feature
 	rig *rig

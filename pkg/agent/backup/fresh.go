@@ -2,7 +2,8 @@ package backup
 
 import "slices"
 
-// Fresh says whether a job backs up the whole node, and why its newest image is not good enough to change the node.
+// Fresh reports whether a job backs up the whole node, and why its newest image, if inadequate, does not permit
+// changing the node.
 func (b *Backups) Fresh(node string) (covered bool, why string) {
 	d := b.View().Definition
 	if d == nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// hostHomes are the nodes that read the machines: those that are up take turns.
+// hostHomes assigns a reading node to each machine. The nodes that are up take turns.
 func hostHomes(view *state.State, j *cluster.Backup, nodes map[string]rules.NodeState) map[string]string {
 	from, home := j.Nodes, map[string]string{}
 	if len(from) == 0 {

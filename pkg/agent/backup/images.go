@@ -22,11 +22,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// imageService is the part of Backups that answers questions about the images which exist.
+// imageService is the part of Backups that answers queries about existing images.
 type imageService struct {
 	b *Backups
-	// unread has the images that could not be checked, and when: they must not keep the others from their turn. It is
-	// under Backups.mu.
+	// unread records which images could not be verified, and when, so that they do not starve the others. Guarded by
+	// Backups.mu.
 	unread map[string]time.Time
 }
 
@@ -116,7 +116,7 @@ func (svc *imageService) serveRestore(ctx context.Context, _ string, q api.Resto
 	return restored{ImageRestored: out}, nil
 }
 
-// codeOf tells what does not exist from all other failures of the work on an image.
+// codeOf distinguishes "not found" from all other failures of an image operation.
 func codeOf(err error) api.Code {
 	if api.CodeOf(err) == api.CodeNotFound {
 		return api.CodeNotFound
@@ -157,8 +157,8 @@ func (svc *imageService) restoreHere(ctx context.Context, q api.RestoreImage) (a
 	return answer.Restored(b.Name(), catalog.Viewed{Restored: r.Restored, Content: r.Content, More: r.More}), err
 }
 
-// withImage does something in the store that has the image: the one that is named, that of its job, or if the job is gone,
-// the first that knows it.
+// withImage calls do on the store that holds the image: the named store, else the store of the image's job, or, if the
+// job is gone, the first store that knows the image.
 func withImage(d *cluster.Definition, image, named string, do func(*cluster.Store, catalog.Ref) (report, error)) (report, error) {
 	ref, err := catalog.ParseRef(image)
 	if err != nil {
@@ -181,7 +181,7 @@ func withImage(d *cluster.Definition, image, named string, do func(*cluster.Stor
 			return r, nil
 		case r.Missing:
 			missing = api.Errorf(api.CodeNotFound, "%v", failed)
-		case r.Restored.Signature != "": // the image is here, and one with its name in another store would be another one
+		case r.Restored.Signature != "": // found here; a namesake in another store would be a different image
 			return r, failed
 		default: // this store may have it
 			err = failed
@@ -203,7 +203,8 @@ func storeNamed(d *cluster.Definition, name string) (*cluster.Store, error) {
 	return nil, api.Errorf(api.CodeNotFound, "no store %q; there are: %s", name, text.ListOr(names, "none"))
 }
 
-// ChangeImage keeps, accepts or deletes an image, or takes a store over. This node does it, because all have the same stores.
+// ChangeImage keeps, accepts or deletes an image, or adopts a store. It runs locally, because all nodes share the same
+// stores.
 func (svc *imageService) ChangeImage(ctx context.Context, _ api.Caller, q api.ChangeImage) (api.Reply, error) {
 	b := svc.b
 	view := b.View()
@@ -228,7 +229,7 @@ func (svc *imageService) ChangeImage(ctx context.Context, _ api.Caller, q api.Ch
 		return b.once(ctx, order{Do: q.Do, Image: q.Image, Address: b.Address(s)}, 0)
 	})
 	if err != nil {
-		if codeOf(err) == api.CodeNotFound { // after any other error, the image may be gone all the same
+		if codeOf(err) == api.CodeNotFound { // after any other error, the image may still have been deleted
 			over()
 		}
 		return api.Reply{}, api.Errorf(codeOf(err), "%v", err)
@@ -239,7 +240,7 @@ func (svc *imageService) ChangeImage(ctx context.Context, _ api.Caller, q api.Ch
 	return api.Reply{Index: view.Index}, nil
 }
 
-// adoptStore lets this cluster write into the store of a lost one. It can be repeated, to name more signers.
+// adoptStore lets this cluster write to the store of a lost cluster. It can be repeated to add signers.
 func (svc *imageService) adoptStore(ctx context.Context, d *cluster.Definition, q api.ChangeImage) error {
 	b := svc.b
 	s, err := storeNamed(d, q.Store)
@@ -261,7 +262,7 @@ func (svc *imageService) adoptStore(ctx context.Context, d *cluster.Definition, 
 	return nil
 }
 
-// damaged raises the alarm for an image that was just found damaged, whoever has found it.
+// damaged raises the alarm for an image that was just found to be damaged, regardless of who found it.
 func (svc *imageService) damaged(ctx context.Context, i *catalog.Image) {
 	b := svc.b
 	name := i.String()
@@ -272,8 +273,8 @@ func (svc *imageService) damaged(ctx context.Context, i *catalog.Image) {
 	b.recount(ctx, i.Subject)
 }
 
-// recount finds out which image is the newest good one of a subject, after one has changed, and tells all members. It
-// reports whether it could.
+// recount determines a subject's newest good image after an image has changed, and notifies all members. It reports
+// whether it succeeded.
 func (svc *imageService) recount(ctx context.Context, subject catalog.Subject) bool {
 	b := svc.b
 	d := b.View().Definition

@@ -22,17 +22,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
-// In a store of members, the process of a backup talks to a process on the keeper. The two daemons only carry the bytes:
-// they have the certificates, and must not touch a disk that may hang.
+// With a member store, the backup process talks to a process on the keeper. The two daemons only relay the bytes: they
+// hold the certificates, but must not touch a disk that may hang.
 
 const (
-	routeLimit = 10 * time.Second // for the beginning of a connection, and for a refusal
-	// maxVisits bounds the processes of a keeper. One that hangs in the disk keeps its place.
+	routeLimit = 10 * time.Second // for connection setup, and for sending a refusal
+	// maxVisits caps the number of processes on a keeper. A process that hangs in disk I/O keeps its slot.
 	maxVisits = 128
-	dialTries = 3 // the links give a handshake little time, and a backup can wait
+	dialTries = 3 // links have a short handshake timeout, and a backup can wait
 )
 
-// Connect lets other members reach this node's stores, and this node's processes theirs.
+// Connect lets other members reach this node's stores, and local processes reach the other members' stores.
 func (b *Backups) Connect(links feature.Links) {
 	b.bulk = links
 	b.accept(links.Listener(peer.ProtoBulk), func(ctx context.Context, c net.Conn, route wire.Route) error {
@@ -40,7 +40,7 @@ func (b *Backups) Connect(links feature.Links) {
 	})
 }
 
-// Address is how a process of this node reaches a store.
+// Address returns the address at which local processes reach a store.
 func (b *Backups) Address(s *cluster.Store) catalog.Address {
 	a := catalog.Address{Store: s.Where(), Key: s.KeyFile, Owner: b.needs.ClusterID, Keepers: s.Nodes}
 	if len(s.Nodes) > 0 && b.bulk != nil {
@@ -50,7 +50,7 @@ func (b *Backups) Address(s *cluster.Store) catalog.Address {
 	return a
 }
 
-// listen opens the socket when it is first needed: most clusters have no store of members.
+// listen opens the socket on first use, because most clusters have no member store.
 func (b *Backups) listen(socket string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,7 +66,7 @@ func (b *Backups) listen(socket string) {
 	b.accept(l, b.carry)
 }
 
-// accept serves connections until the daemon ends. An error of serve is told to the process that has connected.
+// accept serves connections until the daemon stops. An error from serve is sent to the connecting process.
 func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, wire.Route) error) {
 	one := func(ctx context.Context, c net.Conn) {
 		defer c.Close()
@@ -126,8 +126,8 @@ func (b *Backups) dialKeeper(ctx context.Context, node string) (c net.Conn, err 
 	return c, err
 }
 
-// exchange copies in both directions until one of them ends, or the other node is dead: TCP would wait for minutes.
-// The caller closes all ends.
+// exchange copies in both directions until either ends or the other node is dead, which TCP would take minutes to
+// notice. The caller closes all ends.
 func (b *Backups) exchange(ctx context.Context, other string, c net.Conn, from io.Reader, to io.Writer) {
 	ctx, ended := context.WithCancel(ctx)
 	defer ended()
@@ -135,7 +135,7 @@ func (b *Backups) exchange(ctx context.Context, other string, c net.Conn, from i
 		go func() {
 			defer b.Recover()
 			defer ended()
-			_, _ = io.Copy(w, r) // the processes notice what is missing
+			_, _ = io.Copy(w, r) // the processes detect missing data
 		}()
 	}
 	pass(to, c)
@@ -160,7 +160,8 @@ func keptHere(d *cluster.Definition, node string) []string {
 	return out
 }
 
-// keepFor has a process answer a member. That process ends when its input ends, and so with the daemon, too.
+// keepFor starts a process to serve a member. The process exits when its input closes, so it does not outlive the
+// daemon.
 func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wire.Route) error {
 	if d := b.View().Definition; d == nil || !slices.Contains(keptHere(d, b.Name()), route.Directory) {
 		return fmt.Errorf("it has no store in %s", route.Directory)
@@ -182,7 +183,7 @@ func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wi
 		return err
 	}
 	process := exec.Command(program, "backup")
-	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it lowers the priority of its whole group
+	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it lowers the priority of its whole process group
 	in, out, err := host.StartPiped(ctx, process)
 	if _, notStarted := errors.AsType[*fs.PathError](err); notStarted {
 		return worker.Unusable(program, err)
@@ -201,7 +202,7 @@ func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wi
 		defer b.Recover()
 		defer b.visits.Add(-1)
 		defer spare()
-		_ = process.Wait() // it has given its answer
+		_ = process.Wait() // it has already answered
 	}()
 	return err
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// seed gives a node what the members have kept.
+// seed gives a node the records that the members have saved.
 func (r *rig) seed(name string, kept *records) {
 	r.t.Helper()
 	kept.Cluster = "c"
@@ -50,7 +50,7 @@ func (r *rig) stopRun(node string) api.Reply {
 	})
 }
 
-// An operator has stopped a run. A leader that takes over at that moment does not go on with it.
+// A leader that takes over just after an operator has stopped a run does not resume the run.
 func TestNewLeaderDoesNotResumeStoppedRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
@@ -72,7 +72,7 @@ func TestNewLeaderDoesNotResumeStoppedRun(t *testing.T) {
 	})
 }
 
-// A leader that does not know yet what the one before has begun begins no second run.
+// A new leader does not start a second run while it is still unaware of its predecessor's runs.
 func TestNewLeaderGathersBeforeStartingRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
@@ -91,7 +91,7 @@ func TestNewLeaderGathersBeforeStartingRun(t *testing.T) {
 	})
 }
 
-// A job that is deleted while it runs ends on all nodes.
+// A job that is deleted while it runs stops on all nodes.
 func TestDeletingJobStopsItsRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
@@ -116,8 +116,8 @@ func TestDeletingJobStopsItsRun(t *testing.T) {
 	})
 }
 
-// A leader whose clock was days ahead has run the job for a time that is yet to come. With the right clock, the job runs at each planned time once,
-// and no node takes the old result for the new one.
+// A leader whose clock was days ahead has run the job for a future time. Once the clock is corrected, the job runs once
+// at each planned time, and no node mistakes the old result for the new one.
 func TestScheduleRecoversFromClockSetAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
@@ -147,7 +147,7 @@ func TestScheduleRecoversFromClockSetAhead(t *testing.T) {
 	})
 }
 
-// A member may still know of an alarm that has ended. The next one is raised all the same.
+// A member that still remembers a cleared alarm does not suppress the next one.
 func TestOverdueAlarmIsRaisedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
@@ -164,7 +164,8 @@ func TestOverdueAlarmIsRaisedAgain(t *testing.T) {
 	})
 }
 
-// An administrator deletes the newest image, and then the last one, on a node that does not lead: all nodes know what is left.
+// When an administrator deletes the newest image, and then the last one, through a follower, all nodes know which
+// images remain.
 func TestDeletedImagesDoNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2", "n3")
@@ -198,7 +199,8 @@ func TestDeletedImagesDoNotCount(t *testing.T) {
 	})
 }
 
-// An image that was not read for a month is read again. If it has changed, it does not count any more, and there is an alarm.
+// An image that has not been read for a month is verified again. If it has changed, it no longer counts and an alarm is
+// raised.
 func TestOldImagesAreVerifiedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
@@ -220,7 +222,7 @@ func TestOldImagesAreVerifiedAgain(t *testing.T) {
 	})
 }
 
-// The first definition of a cluster is judged as each later one.
+// A cluster's first definition gets the same checks as later ones.
 func TestFirstDefinitionIsChecked(t *testing.T) {
 	r := &rig{t: t}
 	dir := t.TempDir()
@@ -238,7 +240,7 @@ func TestFirstDefinitionIsChecked(t *testing.T) {
 	}
 }
 
-// A store whose share is mounted too late is prepared as soon as it is there.
+// A store whose share is mounted late is prepared as soon as the share appears.
 func TestStoreIsPreparedOnceMounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
@@ -259,13 +261,13 @@ func TestStoreIsPreparedOnceMounted(t *testing.T) {
 	})
 }
 
-// The program that ends an application's pause runs before the daemon that comes back reports the failure: the next try begins at once, and would
-// find the application paused, or resumed in the middle of its backup.
+// A restarted daemon resumes the application before it reports the failure. The next try starts at once, so otherwise
+// the application would be paused already, or be resumed in the middle of its backup.
 func TestAfterProgramRunsBeforeNextTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		r.with(func() { r.slow = 30 * time.Second })
-		synctest.Wait() // the first daemon has saved that there is nothing
+		synctest.Wait() // the first daemon has saved its empty state
 		kept := `[{"of":"n1","try":1,"state":"running","key":"conf@x n1 1","job":"conf","after_program":"/ha/after"}]`
 		if err := os.WriteFile(filepath.Join(r.dirs["n1"], "backup-tries.json"), []byte(kept), 0o600); err != nil {
 			t.Fatal(err)

@@ -16,19 +16,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Before a definition is taken, the nodes look at the stores and programs that it adds or changes. A node that does not answer refuses nothing: there
-// the backup would fail, with the same reason.
+// Before a definition is accepted, the nodes check the stores and programs that it adds or changes. A node that does
+// not answer does not block the definition; a backup on that node would fail later with the same reason.
 
 // lookLimit is how long a store may take to answer.
 const lookLimit = 8 * time.Second
 
-// A lookRequest asks a node to look. The keys are those of the definition: stores[0], backups[2].before.
+// A lookRequest asks a node to check stores and programs. The keys are paths in the definition: stores[0],
+// backups[2].before.
 type lookRequest struct {
 	Stores   map[string]cluster.Store `json:"stores,omitempty"`
 	Programs map[string]string        `json:"programs,omitempty"` // paths
 }
 
-// A lookAnswer says what is wrong, by the same keys.
+// A lookAnswer lists the problems under the request's keys.
 type lookAnswer struct {
 	Faults map[string]string `json:"faults,omitempty"`
 }
@@ -48,14 +49,14 @@ func (b *Backups) serveLook(ctx context.Context, _ string, q lookRequest) (lookA
 	return out, nil
 }
 
-// once has a process do an order that belongs to no try.
+// once runs a process for an order that is not part of a try.
 func (b *Backups) once(ctx context.Context, o order, limit time.Duration) (report, error) {
 	path := filepath.Join(b.reports, o.Do+"-"+member.NewID()+".json")
 	defer os.Remove(path)
 	return b.run(ctx, o, path, limit)
 }
 
-// newFor lists what a definition adds or changes that the node would use.
+// newFor lists the additions and changes in a definition that the node would use.
 func newFor(node string, before, d *cluster.Definition) lookRequest {
 	q := lookRequest{Stores: map[string]cluster.Store{}, Programs: map[string]string{}}
 	if before == nil {
@@ -88,7 +89,7 @@ func newFor(node string, before, d *cluster.Definition) lookRequest {
 	return q
 }
 
-// Fits asks this node and the other members. Each fault is told with all nodes that find it.
+// Fits checks a definition on this node and the other members. Each fault is reported with all nodes that found it.
 func (b *Backups) Fits(ctx context.Context, d *cluster.Definition, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit+askLimit)
 	defer cancel()
@@ -113,7 +114,7 @@ func (b *Backups) Fits(ctx context.Context, d *cluster.Definition, file string) 
 			answers <- reply{node, a}
 		}()
 	}
-	faults := map[string][]string{} // key and what is wrong -> nodes
+	faults := map[string][]string{} // key and problem -> nodes
 	for range asked {
 		a := <-answers
 		for key, text := range a.Faults {
@@ -123,7 +124,7 @@ func (b *Backups) Fits(ctx context.Context, d *cluster.Definition, file string) 
 	return unfit(faults, file)
 }
 
-// FitsAlone is Fits of a node that founds a cluster, and is its only member.
+// FitsAlone is Fits for a node that founds a cluster and is its only member.
 func FitsAlone(ctx context.Context, needs Needs, node string, d *cluster.Definition, file string) error {
 	b := &Backups{needs: needs, reports: filepath.Join(needs.RunDir, "backup")}
 	if err := os.MkdirAll(b.reports, 0o700); err != nil {
@@ -140,7 +141,7 @@ func FitsAlone(ctx context.Context, needs Needs, node string, d *cluster.Definit
 	return unfit(faults, file)
 }
 
-// unfit is the refusal of a definition, nil if there is nothing wrong with it.
+// unfit returns the error that rejects a definition, or nil if there are no faults.
 func unfit(faults map[string][]string, file string) error {
 	if len(faults) == 0 {
 		return nil
@@ -157,8 +158,8 @@ func unfit(faults map[string][]string, file string) error {
 // storePause is how long the leader waits before it tries again to prepare a store.
 const storePause = 30 * time.Second
 
-// makeStores prepares the directories of new stores. Nodes use only what was prepared, so that a share that is not mounted is not taken for an empty
-// store.
+// makeStores prepares the directories of new stores. Nodes use only prepared stores, so that an unmounted share is not
+// mistaken for an empty store.
 func (b *Backups) makeStores(ctx context.Context, d *cluster.Definition) {
 	b.mu.Lock()
 	maps.DeleteFunc(b.records.Stores, func(name, _ string) bool { return d.Store(name) == nil }) // it may come back with an empty disk

@@ -44,14 +44,14 @@ func TestStoresArePreparedLater(t *testing.T) {
 	})
 }
 
-// set makes everything fail on a node that its processes do.
+// set makes all worker processes on a node fail.
 func (r *rig) set(node, failure string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.fail[node] = failure
 }
 
-// The daemon leaves a process that hangs in a store, and starts no further ones there for a while.
+// The daemon abandons a process that hangs in a store, and starts no more processes for that store for a while.
 func TestUnkillableProcessSuspendsItsStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
@@ -76,7 +76,7 @@ func TestUnkillableProcessSuspendsItsStore(t *testing.T) {
 	})
 }
 
-// A process that was only slow to end does not close its store for further backups and restores.
+// A process that was merely slow to exit does not block later backups and restores in its store.
 func TestStoreIsUsableOnceStuckProcessEnds(t *testing.T) {
 	process := exec.CommandContext(t.Context(), "sleep", "600")
 	if err := process.Start(); err != nil {
@@ -90,7 +90,7 @@ func TestStoreIsUsableOnceStuckProcessEnds(t *testing.T) {
 	}
 }
 
-// A backup of a group's files outlasts a moment without a leader, but ends before the node must release the group.
+// A backup of a group's files survives a brief loss of the leader, but stops before the node must release the group.
 func TestBackupWithoutLeaderEndsBeforeGroupIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")

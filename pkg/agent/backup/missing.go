@@ -14,17 +14,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Images can leave a store behind the cluster's back. The records say what each subject had after its last backup, and the
-// leader compares that with the store. Other members only ask it to look, because their books may be out of date.
+// Images can disappear from a store without the cluster's knowledge. The records list each subject's images as of its
+// last backup, and the leader compares them with the store. Other members only ask the leader to check, because their
+// records may be out of date.
 
-// rpcWatch asks the leader to look at the stores now.
+// rpcWatch asks the leader to check the stores now.
 const rpcWatch = "backup-watch"
 
-// A loss is what a store lacks of a subject's images.
+// A loss describes which of a subject's images are missing from a store.
 type loss struct {
-	Newest bool `json:"newest,omitempty"` // the newest good one
-	Older  int  `json:"older,omitempty"`  // at least so many others
-	Copies int  `json:"copies,omitempty"` // of the newest good one, in a store of members
+	Newest bool `json:"newest,omitempty"` // the newest good image
+	Older  int  `json:"older,omitempty"`  // at least this many others
+	Copies int  `json:"copies,omitempty"` // of the newest good image, in a member store
 }
 
 // sentence describes the loss; newest is the number of the newest good image.
@@ -40,23 +41,24 @@ func (l loss) sentence(subject string, newest uint64) string {
 	return fmt.Sprintf("the store no longer has at least %d of the images before %s/%d", l.Older, subject, newest)
 }
 
-// A deletion is announced before an operator's command deletes an image, and holds until the records have the new count.
+// A deletion is announced before an operator's command deletes an image, and stays in effect until the records have the
+// new count.
 type deletion struct {
 	At    time.Time `json:"at"`
 	Image string    `json:"image"`
 	Over  bool      `json:"over,omitempty"`
 }
 
-// A holding is what a store should have of a subject.
+// A holding describes the images that a store should have for a subject.
 type holding struct {
 	good    good
 	keep    int
 	copies  int
-	lastRun string // with good, it shows whether a backup has changed the store since
+	lastRun string // together with good, detects a later backup to the store
 }
 
-// holdings lists what the store should have. It leaves out subjects whose backup is under way, because that prunes, and
-// those whose newest image went into another store. The caller holds the lock.
+// holdings lists the store's expected contents. It skips subjects with a backup in progress, because a backup prunes
+// images, and subjects whose newest image is in another store. The caller holds the lock.
 func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[catalog.Subject]holding {
 	records, made := w.b.records, w.b.signed.Facts()
 	out := map[catalog.Subject]holding{}
@@ -76,7 +78,7 @@ func (w *storeWatch) holdings(d *cluster.Definition, s *cluster.Store) map[catal
 
 // lossOf compares a holding with a complete list of the store. The caller holds the lock.
 func (w *storeWatch) lossOf(subject catalog.Subject, h holding, images []catalog.Image) loss {
-	present, replaced := map[uint64]int{}, false // the copies of each image
+	present, replaced := map[uint64]int{}, false // number of copies of each image
 	for _, i := range images {
 		if i.Subject == subject && i.State != rules.Incomplete && !i.Gone() {
 			present[i.Number]++
@@ -88,7 +90,7 @@ func (w *storeWatch) lossOf(subject catalog.Subject, h holding, images []catalog
 			present[ref.Number] = max(1, h.copies)
 		}
 	}
-	// Another job that needs room may delete what is beyond KEEP, but no more.
+	// Another job that needs room may delete images in excess of KEEP, but no others.
 	l := loss{Newest: present[h.good.Image] == 0 && !replaced}
 	if copies := present[h.good.Image]; copies > 0 && !replaced {
 		l.Copies = max(0, h.copies-copies)
@@ -101,8 +103,8 @@ func (w *storeWatch) lossOf(subject catalog.Subject, h holding, images []catalog
 	return l
 }
 
-// count lists a store, and notes which images have gone or come back. A list that may be incomplete changes nothing,
-// and unread says why it is.
+// count lists a store and records which images have disappeared or returned. If the listing may be incomplete, nothing
+// changes and unread gives the reason.
 func (w *storeWatch) count(ctx context.Context, d *cluster.Definition, s *cluster.Store) (unread string) {
 	b := w.b
 	b.mu.Lock()
@@ -139,7 +141,7 @@ func (w *storeWatch) count(ctx context.Context, d *cluster.Definition, s *cluste
 	return ""
 }
 
-// surprising reports whether a list of the store, or of one job in it, differs from what this node's records say.
+// surprising reports whether a listing of the store, or of one job in it, differs from this node's records.
 func (w *storeWatch) surprising(d *cluster.Definition, s *cluster.Store, job string, r *report) bool {
 	if r.Silent != "" {
 		return strings.Contains(r.Silent, catalog.ErrNoStore.Error())
@@ -154,14 +156,14 @@ func (w *storeWatch) surprising(d *cluster.Definition, s *cluster.Store, job str
 	return false
 }
 
-// askLeader has the leader look at the stores, and waits a moment for that, so that the next command shows the result.
+// askLeader asks the leader to check the stores, and waits briefly so that the next command shows the result.
 func (w *storeWatch) askLeader(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	_, _, _ = member.AskLeader[struct{}](ctx, w.b.Member, rpcWatch, struct{}{}) // it looks every few minutes in any case
+	_, _, _ = member.AskLeader[struct{}](ctx, w.b.Member, rpcWatch, struct{}{}) // the leader checks every few minutes anyway
 }
 
-// serveWatch answers when a look that began after the question has ended.
+// serveWatch answers once a check that started after the request has finished.
 func (w *storeWatch) serveWatch(ctx context.Context, _ string, _ struct{}) (struct{}, error) {
 	w.b.mu.Lock()
 	if w.at = (time.Time{}); w.awaited == nil {
@@ -178,8 +180,8 @@ func (w *storeWatch) serveWatch(ctx context.Context, _ string, _ struct{}) (stru
 	return struct{}{}, nil
 }
 
-// announce tells all members that an image is about to be deleted, so that the leader does not take it for lost. The
-// result ends that.
+// announce notifies all members that an image is about to be deleted, so that the leader does not report it as lost.
+// The returned function ends the announcement.
 func (w *storeWatch) announce(ctx context.Context, image catalog.Ref) (over func()) {
 	b, id := w.b, member.NewID()
 	note := func(over bool) {

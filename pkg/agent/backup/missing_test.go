@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// withImages runs a test on two nodes, of which n1 leads and has the images 3 to 5. The older ones were pruned.
+// withImages runs a test on two nodes. n1 leads and has images 3 to 5; the older ones were pruned.
 func withImages(t *testing.T, test func(r *rig, d *cluster.Definition)) {
 	synctest.Test(t, func(t *testing.T) {
 		r, d := newRig(t, "n1", "n2"), definition("n1", "n2")

@@ -25,7 +25,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// A question is what the leader asks a node about one try: begin it if you have not, or end it, and say how far it is.
+// A question is the leader's request to a node about one try: start it unless it has started, or stop it, and report
+// its progress.
 type question struct {
 	Run     string     `json:"run"`
 	Job     string     `json:"job"`
@@ -39,11 +40,11 @@ func (q question) key() string { return fmt.Sprintf("%s %s %d", q.Run, q.Part.Of
 type news struct {
 	rules.Part
 	Kept int `json:"kept,omitempty"` // good images in the store
-	// Whole is set if the part has failed only because of the program after it: the backup itself is good.
+	// Whole is set if only the post-backup program failed, and the backup itself is good.
 	Whole bool `json:"whole,omitempty"`
 }
 
-// A try is one that this node has begun. It is stored, so that it is begun once.
+// A try is a backup attempt that this node has started. It is persisted so that it starts only once.
 type try struct {
 	news
 	Key     string    `json:"key"`
@@ -51,21 +52,21 @@ type try struct {
 	Planned time.Time `json:"planned,omitzero"`        // of the run
 	After   string    `json:"after_program,omitempty"` // still to run
 	Volume  string    `json:"volume_group,omitempty"`  // may have a snapshot of this try
-	// AfterFailed is why the program after the backup has failed.
+	// AfterFailed is the reason why the post-backup program failed.
 	AfterFailed string `json:"after_failed,omitempty"`
 
 	report string
 	stop   context.CancelCauseFunc
 }
 
-// tries are those of this node, oldest first.
+// tries holds this node's tries, oldest first.
 type tries struct {
 	mu   sync.Mutex
 	path string
 	list []*try
 }
 
-// triesKept is how many ended tries a node remembers.
+// triesKept is how many finished tries a node remembers.
 const triesKept = 200
 
 func (t *tries) load() error {
@@ -79,7 +80,7 @@ func (t *tries) load() error {
 	return err
 }
 
-// save is called with the lock.
+// save must be called with the lock held.
 func (t *tries) save() error {
 	for len(t.list) > triesKept && t.list[0].State != rules.Running {
 		t.list = t.list[1:]
@@ -98,8 +99,9 @@ func (t *tries) find(key string) *try {
 	return nil
 }
 
-// finishOld ends what an earlier daemon had begun: its processes are gone, and an application may still wait for the program that ends its pause. Only
-// then it reports the failure, because the next try begins at once, and would pause the application again.
+// finishOld finishes the tries that an earlier daemon started. Their processes are gone, and an application may still
+// be waiting for the program that resumes it. The failure is reported only afterwards, because the next try starts at
+// once and would pause the application again.
 func (b *Backups) finishOld(ctx context.Context) {
 	b.tries.mu.Lock()
 	old := slices.Clone(b.tries.list)
@@ -155,7 +157,7 @@ func (b *Backups) serveTry(_ context.Context, _ string, q question) (news, error
 	own := job.Clone()
 	x.After = own.After
 	if len(own.VolumeGroups) > 0 {
-		own.VolumeGroups, x.Volume = []string{q.Part.Of}, q.Part.Of // this try's
+		own.VolumeGroups, x.Volume = []string{q.Part.Of}, q.Part.Of // only this try's volume group
 	}
 	b.tries.list = append(b.tries.list, x)
 	if err := b.tries.save(); err != nil {
@@ -169,14 +171,14 @@ func (b *Backups) serveTry(_ context.Context, _ string, q question) (news, error
 	return out, nil
 }
 
-// Why a backup was broken off.
+// Reasons for aborting a backup.
 var (
 	errStopped = errors.New("an operator has stopped it")
 	errMoves   = errors.New("the group leaves this node")
 	errAlone   = errors.New("the node heard no leader, and had to be ready to release the group")
 )
 
-// do makes one try, and notes its result.
+// do runs one try and records its result.
 func (b *Backups) do(ctx context.Context, x *try, job *cluster.Backup, def *cluster.Definition, q question) {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -206,7 +208,7 @@ func (b *Backups) do(ctx context.Context, x *try, job *cluster.Backup, def *clus
 		thaw()
 	}
 	if err != nil && context.Cause(ctx) == nil && slices.ContainsFunc(held, func(g string) bool { return !has(b.View(), g, b.Name()) }) {
-		err = errMoves // the release was quicker than breakOff
+		err = errMoves // the release happened before breakOff noticed
 	}
 	if cause := context.Cause(ctx); cause != nil && err != nil {
 		err = cause
@@ -225,7 +227,7 @@ func (b *Backups) do(ctx context.Context, x *try, job *cluster.Backup, def *clus
 	}
 }
 
-// conclude notes the result of a try. told is what is known of its snapshot.
+// conclude records the result of a try. told is a remark about its snapshot.
 func (x *try) conclude(out report, told string, err error) {
 	notes := []string{told, out.Notes}
 	if i := out.Image; i != nil {
@@ -240,7 +242,7 @@ func (x *try) conclude(out report, told string, err error) {
 	case err != nil:
 		x.State, x.Final = rules.Failed, out.Final || errors.Is(err, executor.ErrUnsafe)
 		notes = []string{short(err.Error()) + x.afterFailure(), out.Notes}
-	case x.After != "": // the daemon stops, and the next one runs it
+	case x.After != "": // the daemon is stopping; the next one runs the program
 		x.State, x.Whole = rules.Failed, true
 		notes = slices.Insert(notes, 0, "the backup is good, but the daemon ended before the program after it")
 	case x.AfterFailed != "": // another try would only pause the application again
@@ -253,10 +255,10 @@ func (x *try) conclude(out report, told string, err error) {
 	x.Reason = shorten.Middle(strings.Join(strings.Fields(text), " "), longestResult)
 }
 
-// longestResult has room for a failure and for the names of what was left out.
+// longestResult leaves room for an error and for the names of skipped items.
 const longestResult = 1000
 
-// afterFailure continues a sentence about a try whose program after the backup has failed.
+// afterFailure returns the rest of the message for a try whose post-backup program failed.
 func (x *try) afterFailure() string {
 	if x.AfterFailed == "" {
 		return ""
@@ -264,7 +266,7 @@ func (x *try) afterFailure() string {
 	return "; the program after it (AFTER) has failed, so the application may still be paused: " + x.AfterFailed
 }
 
-// short bounds a reason, which travels and is stored on all nodes.
+// short truncates a reason, because reasons are sent to and stored on all nodes.
 func short(text string) string {
 	return shorten.Middle(strings.Join(strings.Fields(text), " "), 400)
 }
@@ -293,8 +295,8 @@ func (b *Backups) orderFor(job *cluster.Backup, def *cluster.Definition, q quest
 	return o
 }
 
-// scriptLimit is how long a program before or after a backup may take. What it leaves behind lives on: a session that holds a lock, or the application
-// that it has started again.
+// scriptLimit is the timeout for a pre- or post-backup program. Processes that the program leaves behind keep running,
+// such as a session that holds a lock or the restarted application.
 const scriptLimit = 10 * time.Minute
 
 func (b *Backups) runBefore(ctx context.Context, job *cluster.Backup, env []string) error {
@@ -313,7 +315,7 @@ func (b *Backups) runBefore(ctx context.Context, job *cluster.Backup, env []stri
 	return nil
 }
 
-// runAfter runs the program after a backup, whatever has become of that.
+// runAfter runs the post-backup program, whatever the outcome of the backup.
 func (b *Backups) runAfter(ctx context.Context, x *try, env []string) {
 	if x.After == "" {
 		return
@@ -371,7 +373,7 @@ func (b *Backups) run(ctx context.Context, o order, path string, limit time.Dura
 		b.mu.Unlock()
 	}
 	switch {
-	case r.Error != "" && errors.Is(out.Err, executor.ErrTimeout): // the process knows only of a signal
+	case r.Error != "" && errors.Is(out.Err, executor.ErrTimeout): // the process saw only a signal
 		return r, fmt.Errorf("it took longer than %s and was ended (%s)", cluster.FormatDuration(limit), r.Error)
 	case r.Done && r.Error != "":
 		return r, errors.New(r.Error)
@@ -385,7 +387,8 @@ func (b *Backups) run(ctx context.Context, o order, path string, limit time.Dura
 	return r, nil
 }
 
-// leaveDone ends a process that has reported its result and does not end, because one of its threads hangs in the store.
+// leaveDone stops a process that has reported its result but does not exit, because one of its threads hangs in the
+// store.
 func leaveDone(ctx context.Context, stop context.CancelFunc, path string) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
@@ -403,7 +406,7 @@ func leaveDone(ctx context.Context, stop context.CancelFunc, path string) {
 	}
 }
 
-// heldGroups lists the groups of this node whose files the job reads: their release must not wait for it.
+// heldGroups lists the local groups whose files the job reads. Their release must not wait for the job.
 func heldGroups(view *state.State, node string, job *cluster.Backup) []string {
 	var out []string
 	d := view.Definition
@@ -430,14 +433,16 @@ func has(view *state.State, group, node string) bool {
 	return i.Held && i.State == state.Online
 }
 
-// breakOff ends a backup as soon as a group that it reads is to leave the node, or this node cannot tell because it hears no leader.
+// breakOff aborts a backup as soon as a group that it reads is due to leave the node, or the node cannot tell because
+// it has lost contact with the leader.
 func (b *Backups) breakOff(ctx context.Context, stop context.CancelCauseFunc, groups []string) {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	for heard := time.Now(); ; {
 		news := b.News()
 		view := b.View()
-		// Only a newer contact counts: for a moment, a leader that steps down shows the one from before it led.
+		// Count only newer contacts, because a leader that steps down briefly reports its last contact from before it
+		// led.
 		if ago, _ := b.LastContact(); ago < time.Since(heard) {
 			heard = time.Now().Add(-ago)
 		}

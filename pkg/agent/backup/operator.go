@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/zone"
 )
 
-// StartRun begins a run now. Only the leader is asked.
+// StartRun starts a run now. It is called only on the leader.
 func (b *Backups) StartRun(ctx context.Context, _ api.Caller, r api.Request) (api.Reply, error) {
 	return b.order(ctx, r.Backup, func(j *cluster.Backup, active *rules.Run) (rules.Run, api.Reply) {
 		switch {
@@ -31,7 +31,7 @@ func (b *Backups) StartRun(ctx context.Context, _ api.Caller, r api.Request) (ap
 	})
 }
 
-// StopRun ends the run of a job. Only the leader is asked.
+// StopRun stops a job's run. It is called only on the leader.
 func (b *Backups) StopRun(ctx context.Context, _ api.Caller, r api.Request) (api.Reply, error) {
 	return b.order(ctx, r.Backup, func(j *cluster.Backup, active *rules.Run) (rules.Run, api.Reply) {
 		if active == nil {
@@ -85,7 +85,7 @@ func (b *Backups) job(d *cluster.Definition, name string) (*cluster.Backup, erro
 	return nil, api.Errorf(api.CodeNotFound, "no backup %q; there are: %s", name, text.ListOr(jobNames(d), "none"))
 }
 
-// List is the leader's list of backups, or this node's copy of it.
+// List returns the leader's list of backups, or this node's copy of it.
 func (b *Backups) List(ctx context.Context) (api.BackupList, error) {
 	r, err := b.ledger.Read(ctx)
 	if err != nil {
@@ -156,7 +156,7 @@ func runToAPI(r rules.Run) api.BackupRun {
 	return out
 }
 
-// sentence is the remark that is shown next to a part's state.
+// sentence returns the remark shown next to a part's state.
 func sentence(p rules.Part) string {
 	switch {
 	case p.State == rules.Success && p.Changed > 0:

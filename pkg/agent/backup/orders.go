@@ -17,7 +17,7 @@ type (
 	report = orders.Report
 )
 
-// errFinal marks causes that another try would meet again.
+// errFinal marks failures that a retry would not fix.
 var errFinal = errors.New("another try would fail too")
 
 type finalError struct{ error }
@@ -37,7 +37,7 @@ func sharesOf(d *cluster.Definition, s *cluster.Store) []orders.Share {
 	return out
 }
 
-// cleanReports removes what processes of an earlier daemon have written.
+// cleanReports removes the reports written by an earlier daemon's processes.
 func cleanReports(dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err

@@ -11,23 +11,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// records are the content of the ledger: what the cluster knows of its backups. Copies can be merged in any order, so
+// records is the content of the ledger: the cluster's knowledge of its backups. Copies can be merged in any order, so
 // the next leader loses nothing.
 type records struct {
-	Cluster string               `json:"cluster"` // its id: another cluster's records are ignored
+	Cluster string               `json:"cluster"` // cluster ID; other clusters' records are ignored
 	Runs    map[string]rules.Run `json:"runs,omitempty"`
 	Good    map[string]good      `json:"good,omitempty"`    // the newest good image, by JOB/OF
 	Since   map[string]beginning `json:"since,omitempty"`   // by job
 	Told    map[string]bool      `json:"told,omitempty"`    // runs whose end is in the history
-	Overdue map[string]time.Time `json:"overdue,omitempty"` // JOB/OF -> the limit that has passed and was reported
+	Overdue map[string]time.Time `json:"overdue,omitempty"` // JOB/OF -> missed deadline that was reported
 	Stores  map[string]string    `json:"stores,omitempty"`  // stores that are ready, with their directories
 
-	Deletions map[string]deletion `json:"deletions,omitempty"` // by an id of their own
+	Deletions map[string]deletion `json:"deletions,omitempty"` // by deletion ID
 }
 
 // good describes the newest good image of a subject. If Ended is zero, an administrator has deleted all of them.
 type good struct {
-	At      time.Time `json:"at"`      // when this was found out: the newest answer counts
+	At      time.Time `json:"at"`      // when this was determined; the newest answer wins
 	Planned time.Time `json:"planned"` // of the run
 	Ended   time.Time `json:"ended"`
 	Node    string    `json:"node"`
@@ -35,16 +35,16 @@ type good struct {
 	Size    int64     `json:"size,omitempty"`
 	Kept    int       `json:"kept,omitempty"`
 	Damaged uint64    `json:"damaged,omitempty"` // a newer image, which was found damaged
-	Lost    loss      `json:"lost,omitzero"`     // what the store lacked when it was listed last
+	Lost    loss      `json:"lost,omitzero"`     // images missing at the last listing
 }
 
-// beginning is when a job got its schedule. Runs that were planned before that are not caught up.
+// beginning records when a job got its schedule. Runs planned before then are not made up.
 type beginning struct {
 	At    string    `json:"at"`
 	Since time.Time `json:"since"`
 }
 
-// runsKept is how many ended runs of a job are remembered.
+// runsKept is how many finished runs of a job are remembered.
 const runsKept = 5
 
 func newRecords(cluster string) *records {
@@ -53,7 +53,7 @@ func newRecords(cluster string) *records {
 	return b
 }
 
-// fill makes the maps that a decoder has left out.
+// fill creates the maps that decoding left nil.
 func (rec *records) fill() {
 	ensure(&rec.Runs)
 	ensure(&rec.Good)
@@ -70,8 +70,8 @@ func ensure[V any](m *map[string]V) {
 	}
 }
 
-// mend corrects times from a clock that was days ahead. Otherwise nothing would be due, and no result would count,
-// until then.
+// mend corrects timestamps from a clock that was days ahead. Otherwise no job would be due, and no result would count,
+// until that time arrived.
 func (rec *records) mend(now time.Time) {
 	future := func(t time.Time) bool { return t.After(now.Add(rules.ClockError)) }
 	for id, r := range rec.Runs {
@@ -94,8 +94,8 @@ func (rec *records) mend(now time.Time) {
 	}
 }
 
-// mend forgets tries that were made for a planned time which is yet to come, as a leader with a wrong clock asks for. Otherwise the real try of that
-// time would get the old answer.
+// mend drops tries for a planned time in the future, which a leader with a wrong clock may have requested. Otherwise
+// the real try for that time would get the old answer.
 func (t *tries) mend(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -104,7 +104,7 @@ func (t *tries) mend(now time.Time) {
 	})
 }
 
-// merge takes in another copy, and reports whether anything changed.
+// merge merges in another copy, and reports whether anything changed.
 func (rec *records) merge(o *records) bool {
 	if o == nil || o.Cluster != rec.Cluster {
 		return false
@@ -150,7 +150,7 @@ func (rec *records) merge(o *records) bool {
 	return changed
 }
 
-// lastGood is the planned time of the newest good backup, or when the job got its schedule.
+// lastGood returns the planned time of the newest good backup, or else the time when the job got its schedule.
 func (rec *records) lastGood(j *cluster.Backup, of string) time.Time {
 	if g := rec.Good[j.Name+"/"+of]; !g.Ended.IsZero() {
 		return g.Planned
@@ -175,7 +175,7 @@ func (rec *records) of(job string) []rules.Run {
 	return out
 }
 
-// active is the run of a job that has not ended; nil: there is none.
+// active returns the job's unfinished run, or nil if there is none.
 func (rec *records) active(job string) *rules.Run {
 	for _, r := range rec.of(job) {
 		if !r.Done() {

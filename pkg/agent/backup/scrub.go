@@ -10,15 +10,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A disk may lose what was good when it was written. So the leader reads each image again from time to time, one after another.
+// Data can become corrupt after it is written, so the leader periodically rereads each image, one at a time.
 const (
-	checkEvery = time.Hour           // how often it looks for one
-	checkAge   = 30 * 24 * time.Hour // since the image was read last
-	checkAgain = 24 * time.Hour      // after a check that has failed
-	checkSpeed = 20 << 20            // bytes a second, because nobody waits for it
+	checkEvery = time.Hour           // how often to search for an image to verify
+	checkAge   = 30 * 24 * time.Hour // time since the image was last read
+	checkAgain = 24 * time.Hour      // delay after a failed check
+	checkSpeed = 20 << 20            // bytes per second; nobody is waiting for the result
 )
 
-// checkImages begins to read the image that nobody has read for the longest time, if that is long enough, and nothing else is being read.
+// checkImages starts verifying the least recently read image, if it has gone unread for long enough and nothing else is
+// being read.
 func (b *Backups) checkImages(ctx context.Context, d *cluster.Definition, now time.Time) {
 	b.reconcileSignatures(now)
 	b.mu.Lock()
@@ -28,7 +29,7 @@ func (b *Backups) checkImages(ctx context.Context, d *cluster.Definition, now ti
 	}
 	first := b.checked.IsZero()
 	if b.checked = now; first {
-		return // a leader that has just begun has other worries
+		return // a new leader has more urgent work
 	}
 	b.checking = true
 	b.Go(func(context.Context) {
@@ -50,7 +51,7 @@ func (b *Backups) checkOldest(ctx context.Context, d *cluster.Definition, now ti
 	for i := range d.Stores {
 		r, err := b.once(ctx, order{Do: "list", Address: b.Address(&d.Stores[i])}, 0)
 		if err != nil {
-			continue // the look at the stores raises that
+			continue // the store check reports this
 		}
 		for _, image := range r.Images {
 			due := image.State.Counts() && now.Sub(image.Checked) > checkAge || image.State == rules.Unknown

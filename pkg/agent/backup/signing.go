@@ -15,17 +15,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// rpcLedger gives a member what this one knows of signatures, and returns what that one knows.
+// rpcLedger exchanges signature facts with another member.
 const rpcLedger = "backup-ledger"
 
-// ledgerEvery is how often the leader brings all ledgers up to date, if no member comes or goes.
+// ledgerEvery is how often the leader updates all ledgers while no member joins or leaves.
 const ledgerEvery = 10 * time.Minute
 
 // signatures is the part of Backups that signs, and keeps the ledger.
 type signatures struct {
 	b      *Backups
 	signed *ledger.Ledger
-	// Under Backups.mu: when this leader has last shared the ledger, and with which members.
+	// When this leader last shared the ledger, and with which members. Guarded by Backups.mu.
 	shared   time.Time
 	sharedBy string
 }
@@ -49,7 +49,7 @@ func (sig *signatures) remember(facts ...ledger.Facts) {
 	}
 }
 
-// Signer is the key that signs for the cluster now. From here on it is trusted, also after the CA is replaced.
+// Signer returns the cluster's current signing key. The key is trusted from then on, even after the CA is replaced.
 func (sig *signatures) Signer() (*seal.Key, error) {
 	b := sig.b
 	if b.needs.Identity == nil {
@@ -64,21 +64,21 @@ func (sig *signatures) Signer() (*seal.Key, error) {
 	return key, nil
 }
 
-// Made notes on all members that the cluster has made an image. signer is empty if it is unsigned.
+// Made records on all members that the cluster has created an image. signer is empty if the image is unsigned.
 func (sig *signatures) Made(ctx context.Context, where string, r catalog.Ref, signer string) {
 	b := sig.b
 	b.remember(ledger.Made(where, r.Subject.String(), r.Number, signer))
 	b.shareSignatures(ctx)
 }
 
-// Trust says what the signature of an image must be.
+// Trust returns the signature requirements for an image.
 func (sig *signatures) Trust(ctx context.Context, s *cluster.Store, r catalog.Ref) seal.Trust {
 	b := sig.b
 	facts := b.shareSignatures(ctx)
 	return facts.Trust(s.Where(), r.Subject.String(), r.Number)
 }
 
-// shareSignatures exchanges the ledger with the members that answer, and returns what is known then.
+// shareSignatures exchanges the ledger with the members that answer, and returns the merged facts.
 func (sig *signatures) shareSignatures(ctx context.Context) ledger.Facts {
 	b := sig.b
 	ctx, cancel := context.WithTimeout(ctx, shareLimit)
@@ -96,7 +96,7 @@ func (sig *signatures) shareSignatures(ctx context.Context) ledger.Facts {
 	return sig.signed.Facts()
 }
 
-// madeByOlder finds the images of recent runs that nobody has signed: daemons of an older version have made them.
+// madeByOlder finds unsigned images of recent runs, which older daemons created.
 func (sig *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
 	b := sig.b
 	d := b.View().Definition
@@ -119,7 +119,8 @@ func (sig *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
 	return out
 }
 
-// reconcileSignatures gives the ledger to members that are new or were away, before those that have it are gone. The leader calls it.
+// reconcileSignatures sends the ledger to new and returning members, before the members that hold it are gone. The
+// leader calls it.
 func (sig *signatures) reconcileSignatures(now time.Time) {
 	b := sig.b
 	members := strings.Join(slices.Sorted(slices.Values(b.others())), " ")
@@ -129,12 +130,12 @@ func (sig *signatures) reconcileSignatures(now time.Time) {
 		sig.shared, sig.sharedBy = now, members
 		b.Go(func(ctx context.Context) {
 			b.shareSignatures(ctx)
-			b.shareSignatures(ctx) // what one member has just told, for the others
+			b.shareSignatures(ctx) // pass newly learned facts on to the others
 		})
 	}
 }
 
-// learn takes from the report of a process what must outlast it.
+// learn saves the facts from a process's report that must outlive the process.
 func (sig *signatures) learn(o *order, r *report) {
 	b := sig.b
 	if i := r.Image; i != nil && o.Do == "take" {

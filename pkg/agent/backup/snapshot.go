@@ -11,10 +11,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// A volume group is backed up on the node that has it. On Linux the daemon makes a snapshot, and the process of the backup mounts and reads it. On AIX
-// that process runs savevg. The group may leave the node at any moment: the executor of volume groups ends the process then, by its scope.
+// A volume group is backed up on the node that holds it. On Linux the daemon takes a snapshot, which the backup process
+// mounts and reads. On AIX that process runs savevg. The group may leave the node at any moment; the volume group
+// executor then kills the process through its scope.
 
-// volumeHomes are the nodes that have the volume groups of a job.
+// volumeHomes returns the nodes that hold a job's volume groups.
 func volumeHomes(view *state.State, j *cluster.Backup) map[string]string {
 	home := map[string]string{}
 	for i := range view.Definition.ResourceGroups {
@@ -45,14 +46,14 @@ func (b *Backups) awaitTurn(ctx context.Context, job *cluster.Backup) (leave fun
 	}
 }
 
-// freeze makes the snapshot that the order reads, if it is for a volume group. thaw removes it again. told is what the administrator should know of a
-// backup that succeeds.
+// freeze takes the snapshot that the order reads, if the order is for a volume group. thaw removes the snapshot. told
+// is a remark for the administrator if the backup succeeds.
 func (b *Backups) freeze(ctx context.Context, job *cluster.Backup, o *order) (told string, thaw func(), err error) {
 	thaw = func() {}
 	if len(job.VolumeGroups) == 0 {
 		return "", thaw, nil
 	}
-	name := job.VolumeGroups[0] // the try's own
+	name := job.VolumeGroups[0] // this try's volume group
 	o.Volumes = &orders.Volumes{Group: name, Save: b.needs.Snapshots == nil}
 	if o.Volumes.Save {
 		return "", thaw, nil
@@ -78,7 +79,7 @@ func volumeGroup(name string) executor.Resource {
 	return executor.Resource{Kind: executor.KindVolumeGroup, Name: name, VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: name}}}
 }
 
-// removeSnapshot removes what a backup has made, if the volume group is still here.
+// removeSnapshot removes a backup's snapshot, if the volume group is still on this node.
 func (b *Backups) removeSnapshot(ctx context.Context, name string) {
 	if b.needs.Snapshots == nil || name == "" {
 		return

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A keeper notes which snapshots are made and removed.
+// A keeper records which snapshots are created and removed.
 type keeper struct {
 	*rig
 	node, live string
@@ -30,14 +30,15 @@ func (k keeper) EndSnapshot(_ context.Context, r executor.Resource) error {
 	return nil
 }
 
-// A volume group is backed up on the node that has it. The application waits only for the snapshot, and the snapshot goes in any case.
+// A volume group is backed up on the node that holds it. The application waits only for the snapshot, and the snapshot
+// is always removed.
 func TestVolumeGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		synctest.Wait()
 		r.nodes["n1"].needs.Snapshots, r.nodes["n2"].needs.Snapshots = keeper{r, "n1", ""}, keeper{r, "n2", "nothing is free"}
 		d := definition("n1", "n2")
-		d.VolumeGroups = []cluster.VolumeGroup{{Name: "datavg"}, {Name: "n1"}} // the name of a node, too
+		d.VolumeGroups = []cluster.VolumeGroup{{Name: "datavg"}, {Name: "n1"}} // also the name of a node
 		d.ResourceGroups = []cluster.ResourceGroup{{Name: "g", Nodes: []string{"n1", "n2"}, VolumeGroups: []string{"datavg"}}, {Name: "h", Nodes: []string{"n1", "n2"}, VolumeGroups: []string{"n1"}}}
 		d.Backups = []cluster.Backup{{Name: "data", VolumeGroups: []string{"datavg", "n1"}, Before: "/ha/suspend", After: "/ha/resume"}}
 		d.Defaults()

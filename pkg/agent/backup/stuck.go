@@ -11,16 +11,18 @@ import (
 )
 
 const (
-	// stuckPause is how long nobody uses a store in which a process hangs that cannot be killed: each try would leave another one.
+	// stuckPause is how long a store is avoided after an unkillable process hangs in it, because each try would leave
+	// another such process.
 	stuckPause = 10 * time.Minute
-	// stuckWait is how long a backup waits for such a process. On a busy node, one with the lowest priority is slow to end.
+	// stuckWait is how long a backup waits for such a process. On a busy node, a process with the lowest priority is
+	// slow to exit.
 	stuckWait = time.Minute
 )
 
-// A stuckProcess did not end when it was killed.
+// A stuckProcess is a process that did not exit when it was killed.
 type stuckProcess struct {
 	since time.Time
-	pid   int // 0: not known
+	pid   int // 0 if unknown
 }
 
 func (p stuckProcess) blocks(now time.Time) bool {

@@ -38,13 +38,13 @@ type bench struct {
 	world *sim.World
 	o     Options
 	out   bytes.Buffer
-	audit bytes.Buffer // the record of changes
+	audit bytes.Buffer // the audit log
 
 	executors  executor.Registry
 	openVolume func(repository.Options) (*repository.Volume, error)
-	register   func(node string, devices []cluster.FenceDevice) error // with disks that know reservations
+	register   func(node string, devices []cluster.FenceDevice) error // for disks that support reservations
 
-	ctx    context.Context // of the command
+	ctx    context.Context // the command's context
 	cancel func()
 }
 
@@ -72,14 +72,14 @@ func newBench(t *testing.T, definition string) *bench {
 	return b
 }
 
-// know makes the definition what this node knew last.
+// know stores d as this node's last known definition.
 func (b *bench) know(d *cluster.Definition) {
 	b.t.Helper()
 	view := state.New()
 	view.Definition, view.DefinitionVersion, view.Index = d, 7, 99
 	view.Groups = map[string]*state.Group{"g": {Generation: 5}}
 	view.Nodes = map[string]*state.Node{}
-	for _, n := range []string{"n2", "b"} { // all others have never been seen
+	for _, n := range []string{"n2", "b"} { // the other nodes have never been seen
 		view.Nodes[n] = &state.Node{Name: n, Armed: &lease.Armed{Node: n, Class: lease.Independent, Mode: lease.ModeReset, Watchdog: 20 * time.Second}}
 	}
 	if err := os.MkdirAll(b.o.Node.StateDir, 0o755); err != nil {
@@ -98,7 +98,8 @@ func logEndsAt(index uint64) LogEnd {
 	return func() (uint64, uint64, error) { return index, 1, nil }
 }
 
-// A daemon that starts goes through old states: it stays at its snapshot without a leader, and replays the log with one.
+// A starting daemon passes through old states: without a leader it stays at its snapshot, and with one it replays the
+// log. Neither may overwrite the stored definition.
 func TestAnOlderStateNeverReplacesTheStoredDefinition(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader       string
@@ -126,7 +127,7 @@ func TestAnOlderStateNeverReplacesTheStoredDefinition(t *testing.T) {
 	}
 }
 
-// needs are the daemon's parts that a command uses.
+// needs returns the daemon's parts that a command uses.
 func (b *bench) needs() (Needs, error) {
 	dir := b.o.Node.StateDir
 	runner, err := executor.NewRunner(executor.RunnerOptions{Dir: filepath.Join(dir, "runner"), Node: "n1", BootID: "boot1", CgroupRoot: "none"})
@@ -191,7 +192,7 @@ func (b *bench) marks() []*Mark {
 	return marks
 }
 
-// daemon starts the daemon as far as the marks: nil means that they do not keep it from starting.
+// daemon runs the daemon's startup check of the marks. It returns nil if they allow the daemon to start.
 func (b *bench) daemon(boot string) error {
 	b.t.Helper()
 	return MayStart(b.o.Node.StateDir, boot, slog.New(slog.DiscardHandler))
@@ -222,7 +223,7 @@ func refusedWith(t *testing.T, err error, words ...string) {
 	}
 }
 
-// A start takes the steps in the daemon's order, keeps the daemon of this boot out, and a stop releases in reverse.
+// A start runs the steps in the daemon's order and blocks the daemon for this boot; a stop releases in reverse order.
 func TestStartAndStop(t *testing.T) {
 	b := newBench(t, testCluster)
 	b.o.Confirm = "g n3 n2"
@@ -266,7 +267,7 @@ func TestStartAndStop(t *testing.T) {
 	}
 }
 
-// Whatever is refused changes nothing.
+// A refused command changes nothing.
 func TestRefusals(t *testing.T) {
 	good := "g n2 n3"
 	refuse := func(what string, set func(b *bench), words ...string) {
@@ -331,7 +332,8 @@ func TestRefusals(t *testing.T) {
 	}, "give a cluster file with -f")
 }
 
-// A cluster file does where nothing is known; a machine that answers without a daemon is told.
+// A cluster file is enough when the node has no stored definition. A machine that responds but runs no daemon is
+// reported.
 func TestByFile(t *testing.T) {
 	b := newBench(t, "")
 	b.o.File, b.o.Confirm = filepath.Join(b.dir, "cluster.yaml"), "g n2 n3"
@@ -343,13 +345,13 @@ func TestByFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.said("the cluster file "+b.o.File, "the machine of node n2 is up (no daemon listens", "is started")
-	b.o.File = "" // the mark says what was started
+	b.o.File = "" // the mark records what was started
 	if err := b.stop(); err != nil || b.held() != "" {
 		t.Errorf("held: %s, %v", b.held(), err)
 	}
 }
 
-// A step that fails undoes those before it, in reverse; what cannot be undone keeps the mark.
+// When a step fails, the earlier steps are undone in reverse order. If one cannot be undone, the mark stays.
 func TestUndo(t *testing.T) {
 	b := newBench(t, testCluster)
 	b.o.Confirm = "g n2 n3"
@@ -380,7 +382,7 @@ func TestUndo(t *testing.T) {
 	}
 }
 
-// At a terminal each step is asked for; what ran already is kept, by the undoing too.
+// At a terminal, each step needs confirmation. Resources that were already running are left alone, even by an undo.
 func TestAsks(t *testing.T) {
 	b := newBench(t, testCluster)
 	b.o.Ask = strings.NewReader("g n2 n3\ny\nyes\nn\n")
@@ -398,7 +400,7 @@ func TestAsks(t *testing.T) {
 	}
 }
 
-// Who interrupts a start between two steps gets back what there was before.
+// Interrupting a start between two steps restores the previous state.
 func TestInterruptedBetweenSteps(t *testing.T) {
 	b := newBench(t, testCluster)
 	r, w := io.Pipe()
@@ -406,7 +408,7 @@ func TestInterruptedBetweenSteps(t *testing.T) {
 	b.ctx, b.cancel = context.WithCancel(t.Context())
 	go func() {
 		defer b.cancel()
-		for _, line := range []string{"g n2 n3\n", "y\n", "y\n"} { // the last is read when the one before was taken for an answer
+		for _, line := range []string{"g n2 n3\n", "y\n", "y\n"} { // the last line is read once the previous one has been consumed
 			if _, err := io.WriteString(w, line); err != nil {
 				t.Error(err)
 			}
@@ -420,7 +422,7 @@ func TestInterruptedBetweenSteps(t *testing.T) {
 	}
 }
 
-// Disks that know reservations must take this node's writes before anything is started.
+// Disks that support reservations must accept this node's writes before anything is started.
 func TestRegistersWithTheDisks(t *testing.T) {
 	b := newBench(t, "")
 	d, err := config.DecodeCluster("test", []byte(testCluster))
@@ -445,7 +447,7 @@ func TestRegistersWithTheDisks(t *testing.T) {
 	}
 }
 
-// A mark of an earlier boot is over; one that cannot be read keeps the daemon out.
+// A mark from an earlier boot is obsolete; an unreadable mark blocks the daemon.
 func TestMarks(t *testing.T) {
 	b := newBench(t, testCluster)
 	b.o.Confirm = "g n2 n3"
@@ -486,7 +488,7 @@ repositories: [{name: repo, device: /dev/repo}]
 
 const testVolumeCluster = "6b0d2c9e-7a54-4f0f-9d5e-0d6c1a2b3c4d"
 
-// volumePair is a repository volume, opened by two nodes, a and b.
+// volumePair returns a repository volume opened by two nodes, a and b.
 func volumePair(t *testing.T) (a *repository.Volume, handle *repositorytest.Handle, b *repository.Volume) {
 	t.Helper()
 	d := repositorytest.NewDisk(repository.MinLabSize)
@@ -513,8 +515,9 @@ func volumePair(t *testing.T) (a *repository.Volume, handle *repositorytest.Hand
 	return a, handle, b
 }
 
-// The volume is watched for as long as a lease may run: a heartbeat in that time refuses, and so does a volume that
-// cannot be read, without another word. What is held is told on it, and the other node's daemon believes it.
+// The volume is watched for as long as a lease may last. A heartbeat in that time refuses the start, and so does an
+// unreadable volume unless the operator confirms that separately. Held groups are recorded on the volume, and the other
+// node's daemon honours the record.
 func TestVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, handle, other := volumePair(t)
@@ -551,7 +554,7 @@ func TestVolume(t *testing.T) {
 
 		stop := make(chan struct{})
 		beating := make(chan struct{})
-		go func() { // b lives: 25 s of standing still would be needed, and it writes once in that time
+		go func() { // b is alive: it writes once within the required 25 s of silence
 			defer close(beating)
 			select {
 			case <-time.After(15 * time.Second):
@@ -565,7 +568,7 @@ func TestVolume(t *testing.T) {
 		close(stop)
 		<-beating
 
-		// b has named the lease of a migration, of which this node never heard. It stands still for 100 s, and lives.
+		// b has announced the lease of a migration that this node never heard of. It is silent for 100 s, but alive.
 		if err := other.WriteBeat(repository.Beat{Boot: "b/1", Lease: 123 * time.Second}); err != nil {
 			t.Fatal(err)
 		}
@@ -607,7 +610,7 @@ func TestVolume(t *testing.T) {
 		if got := seen(); len(got) != 0 {
 			t.Errorf("b sees %q after the release", got)
 		}
-		// A node that is held by the other's break-glass start is not started here.
+		// A group that the other node holds through a break-glass start is not started here.
 		if err := other.WriteBeat(repository.Beat{BreakGlass: []string{"g"}}); err != nil {
 			t.Fatal(err)
 		}

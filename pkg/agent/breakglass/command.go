@@ -25,32 +25,31 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A break-glass start brings one resource group up on one node while no cluster runs: the last thing that is left when
-// the cluster cannot be started in the time that there is. It takes the group's steps by the daemon's own executors and
-// in the daemon's own order, and it is no part of the cluster: no lease covers what it starts, no deadman stands behind
-// it, nothing moves it when the node fails. That no other node holds the group is the operator's word, given by naming
-// the nodes; what can be checked is checked before, and contradicts the word where it can
-// (docs/design/0008-break-glass.md).
+// A break-glass start brings up one resource group on one node while no cluster is running. It is the last resort when
+// the cluster cannot be started in time. It uses the daemon's own executors and order, but is not part of the cluster:
+// no lease covers what it starts, no deadman guards it, and nothing moves it if the node fails. By naming the other
+// nodes, the operator confirms that none of them holds the group. Everything that can be checked is checked first, and
+// evidence to the contrary overrides the confirmation (docs/design/0008-break-glass.md).
 
-// Options are those of a break-glass command.
+// Options configure a break-glass command.
 type Options struct {
 	Node  *config.Node
 	Group string
-	// File is a cluster file to go by; empty: what this node knew last.
+	// File is the cluster file to use. If it is empty, this node's last known definition is used.
 	File string
-	// Confirm is the confirmation of a script: the group, each other node of the cluster, and WithoutVolume where that
-	// is asked for.
+	// Confirm is the confirmation given by a script: the group, every other node of the cluster, and WithoutVolume if
+	// that is required.
 	Confirm string
-	// Ask reads the operator's answers, a line each; nil: nobody can be asked.
+	// Ask supplies the operator's answers, one per line. It is nil if the command is not interactive.
 	Ask io.Reader
 	Out io.Writer
-	By  string // the operator, for the record
+	By  string // the operator, for the audit log
 
-	// Dial tries whether a daemon answers at an address; nil: by TCP.
+	// Dial checks whether a daemon answers at an address. The default uses TCP.
 	Dial func(ctx context.Context, address string) error
 }
 
-// Needs are what a break-glass command needs of the daemon's parts.
+// Needs lists the parts of the daemon that a break-glass command depends on.
 type Needs struct {
 	Log         *slog.Logger
 	Audit       func() *slog.Logger
@@ -61,16 +60,16 @@ type Needs struct {
 	Tombstones  *executor.Tombstones
 	OpenVolume  func(repository.Options) (*repository.Volume, error)
 	VolumeRest  time.Duration // the longest time between two heartbeats on the volume
-	// Worker makes what starts and stops resources on the node of this name, by the definition of the state.
+	// Worker creates the worker that starts and stops resources on the named node, using the definition in view.
 	Worker func(node string, view *state.State) *resources.Worker
-	// Register makes the disks take this node's writes.
+	// Register makes the disks accept this node's writes.
 	Register func(ctx context.Context, node string, devices []cluster.FenceDevice) error
 }
 
-// WithoutVolume stands in a confirmation when the cluster has a repository volume that cannot be read.
+// WithoutVolume must appear in a confirmation when the cluster has a repository volume that cannot be read.
 const WithoutVolume = "without-volume"
 
-// ErrRefused says that nothing was begun.
+// ErrRefused means that nothing was started.
 var ErrRefused = errors.New("refused, nothing was changed")
 
 func refused(format string, args ...any) error {
@@ -81,22 +80,22 @@ func refused(format string, args ...any) error {
 type command struct {
 	o       Options
 	needs   Needs
-	name    string             // this node's
-	id      *identity.Identity // nil: it has none
-	worker  *resources.Worker  // from the definition on
+	name    string             // this node's name
+	id      *identity.Identity // nil if the node has none
+	worker  *resources.Worker  // set once the definition is known
 	release func()
-	answers <-chan string // lines that the operator typed; nil: nobody can be asked
-	known   *lastKnown    // nil: this node has none
+	answers <-chan string // lines that the operator typed; nil if not interactive
+	known   *lastKnown    // nil if this node has none
 	source  string
 	others  []string
 	target  resources.Target
-	volume  *volume  // nil: none is defined, or it cannot be read
-	unseen  []string // what could not be checked
+	volume  *volume  // nil if undefined or unreadable
+	unseen  []string // checks that could not be made
 	mark    *Mark
 }
 
-// Start starts a resource group on this node without the cluster. An error that is ErrRefused: nothing was changed. Any
-// other: what was started is stopped again, or the error says what is not.
+// Start starts a resource group on this node without the cluster. If the error is ErrRefused, nothing was changed.
+// After any other error, the started resources have been stopped again, except those that the error names.
 func Start(ctx context.Context, o Options, needs func() (Needs, error)) error {
 	g, err := open(ctx, o, needs)
 	if err != nil {
@@ -114,7 +113,7 @@ func Start(ctx context.Context, o Options, needs func() (Needs, error)) error {
 	return err
 }
 
-// Stop releases what Start has started, in reverse order.
+// Stop releases the resources that Start started, in reverse order.
 func Stop(ctx context.Context, o Options, needs func() (Needs, error)) error {
 	g, err := open(ctx, o, needs)
 	if err != nil {
@@ -126,7 +125,7 @@ func Stop(ctx context.Context, o Options, needs func() (Needs, error)) error {
 	return err
 }
 
-// open makes sure that this command is alone on its machine. Only then it asks for what it needs.
+// open ensures that this command has the machine to itself, and only then calls needs.
 func open(ctx context.Context, o Options, needs func() (Needs, error)) (*command, error) {
 	if err := cluster.CheckName(o.Group); err != nil {
 		return nil, refused("a resource group cannot be called %q: %w", o.Group, err)
@@ -165,8 +164,8 @@ func (g *command) close() {
 
 func (g *command) say(format string, args ...any) { fmt.Fprintf(g.o.Out, format+"\n", args...) }
 
-// readLines reads apart from who waits for the answer: a terminal cannot be told that its question is off. It ends with
-// the input, or with the process.
+// readLines reads in its own goroutine, because a read from a terminal cannot be cancelled. The goroutine ends with the
+// input or the process.
 func readLines(ctx context.Context, from io.Reader) <-chan string {
 	lines := make(chan string)
 	go func() {
@@ -182,7 +181,7 @@ func readLines(ctx context.Context, from io.Reader) <-chan string {
 	return lines
 }
 
-// answer waits for a line; ok is false when there is none to come.
+// answer waits for a line; ok is false if no more will come.
 func (g *command) answer(ctx context.Context) (line string, ok bool) {
 	select {
 	case line, ok = <-g.answers:
@@ -192,7 +191,7 @@ func (g *command) answer(ctx context.Context) (line string, ok bool) {
 	}
 }
 
-// ask puts a question that only yes answers.
+// ask asks a question and reports whether the answer is yes.
 func (g *command) ask(ctx context.Context, question string) bool {
 	if g.answers == nil || g.o.Confirm != "" {
 		return true
@@ -203,7 +202,7 @@ func (g *command) ask(ctx context.Context, question string) bool {
 	return line == "y" || line == "yes"
 }
 
-// prepareStart does everything that changes nothing.
+// prepareStart does all the work that has no side effects.
 func (g *command) prepareStart(ctx context.Context) error {
 	for _, check := range []func(context.Context) error{g.noDeadman, g.noMark, g.findDefinition, g.scriptedWord, g.show, g.noneAnswers, g.watchVolume,
 		g.confirm} {
@@ -217,7 +216,7 @@ func (g *command) prepareStart(ctx context.Context) error {
 	return nil
 }
 
-// noDeadman refuses beside a deadman: armed, it would reset this node in the middle of it.
+// noDeadman refuses if a deadman is running, because an armed one would reset this node partway through.
 func (g *command) noDeadman(ctx context.Context) error {
 	d := g.o.Node.Deadman
 	if d.Socket == "" || d.Backend == config.BackendNone {
@@ -248,7 +247,8 @@ func (g *command) noMark(context.Context) error {
 	return nil
 }
 
-// findDefinition reads what the cluster was, by the file given or by what this node knew last, and changes neither.
+// findDefinition reads the cluster's definition from the given file or from this node's last known state, and modifies
+// neither.
 func (g *command) findDefinition(context.Context) error {
 	known, err := loadLastKnown(g.o.Node.StateDir)
 	if err == nil {
@@ -323,7 +323,7 @@ func (g *command) useDefinition(d *cluster.Definition) error {
 	return err
 }
 
-// show prints what this node is and what would be done.
+// show prints this node's identity and the planned steps.
 func (g *command) show(ctx context.Context) error {
 	g.say("break-glass start of resource group %s on node %s, without the cluster", g.o.Group, g.name)
 	g.say("definition: %s", g.source)
@@ -366,7 +366,7 @@ func probeWord(r executor.Result) string {
 	return string(r.Status)
 }
 
-// ordered lists the resources as the daemon acquires them, one after another.
+// ordered lists the resources in the order in which the daemon acquires them.
 func (g *command) ordered() []executor.Resource {
 	return slices.Concat(g.target.Stages()...)
 }
@@ -384,7 +384,7 @@ func describeResource(r executor.Resource) string {
 	return s
 }
 
-// noneAnswers refuses while another node's daemon takes connections.
+// noneAnswers refuses if another node's daemon accepts connections.
 func (g *command) noneAnswers(ctx context.Context) error {
 	d := g.target.Definition
 	for _, name := range g.others {
@@ -409,7 +409,7 @@ func (g *command) noneAnswers(ctx context.Context) error {
 	return nil
 }
 
-// repository is the cluster's volume. A cluster file does not say which of those that it lists is the one in use.
+// repository returns the cluster's volume. A cluster file does not say which of the listed volumes is in use.
 func (g *command) repository() *cluster.Repository {
 	d := g.target.Definition
 	if r := d.Repository(); r != nil {
@@ -424,7 +424,7 @@ func (g *command) repository() *cluster.Repository {
 	return nil
 }
 
-// watchVolume looks for life on the repository volume for as long as a lease of another node may still run.
+// watchVolume watches the repository volume for signs of life for as long as another node's lease may still last.
 func (g *command) watchVolume(ctx context.Context) error {
 	repo := g.repository()
 	if repo == nil {
@@ -458,8 +458,8 @@ func (g *command) volumeUnread(err error) {
 	g.unseen = append(g.unseen, fmt.Sprintf("the repository volume cannot be read, so this command cannot check whether another node is alive: %v", err))
 }
 
-// window is how long the volume must stand still: the longest expiry of what the others had armed as far as this node
-// knows and of what the definition says, and never less than a few heartbeats.
+// window returns how long the volume must stay unchanged: the longest of the expiries that the other nodes are known to
+// have armed and the one in the definition, but at least a few heartbeats.
 func (g *command) window(v *volume) time.Duration {
 	w := max(g.worker.Params().Expiry(), 3*g.needs.VolumeRest, 2*v.vol.Timings().Host)
 	for _, name := range g.others {
@@ -479,7 +479,7 @@ func (g *command) window(v *volume) time.Duration {
 	return w
 }
 
-// scriptedWord judges a script's confirmation before anything takes time.
+// scriptedWord validates a script's confirmation before any slow step.
 func (g *command) scriptedWord(context.Context) error {
 	if g.o.Confirm == "" && g.answers == nil {
 		return refused("there is no terminal to ask at: use CONFIRM=%q. With it you confirm that the nodes named there are down or "+
@@ -492,7 +492,7 @@ func (g *command) scriptedWord(context.Context) error {
 	return err
 }
 
-// wanted is the confirmation that is asked for.
+// wanted returns the required confirmation.
 func (g *command) wanted(volume bool) string {
 	words := append([]string{g.o.Group}, g.others...)
 	if volume {
@@ -501,7 +501,7 @@ func (g *command) wanted(volume bool) string {
 	return strings.Join(words, " ")
 }
 
-// judge compares a confirmation with what must be confirmed: the group first, then each other node of the cluster.
+// judge compares a confirmation with the required one: the group first, then every other node of the cluster.
 func (g *command) judge(text string) (withoutVolume bool, err error) {
 	words := strings.Fields(text)
 	bad := refused("the confirmation %q does not name the group %s and then each other node of the cluster, %s", text, g.o.Group,
@@ -524,7 +524,7 @@ func (g *command) judge(text string) (withoutVolume bool, err error) {
 	return withoutVolume, nil
 }
 
-// confirm says what could not be checked and takes the operator's word for it.
+// confirm lists the checks that could not be made and gets the operator's confirmation.
 func (g *command) confirm(ctx context.Context) error {
 	blind := g.repository() != nil && g.volume == nil
 	for _, u := range g.unseen {
@@ -546,7 +546,7 @@ func (g *command) confirm(ctx context.Context) error {
 	if blind && !without {
 		return refused("the repository volume cannot be read; if you know without it that nobody else holds the group, confirm with %q", g.wanted(true))
 	}
-	if g.volume != nil { // answering takes a human as long as he wants
+	if g.volume != nil { // the operator may have taken a long time to answer
 		if alive, err := g.volume.moved(g.o.Group); alive != "" || err != nil {
 			return refused("%s", joinWords(alive, err))
 		}
@@ -561,7 +561,7 @@ func joinWords(s string, err error) string {
 	return err.Error()
 }
 
-// start takes the steps. From here on the mark says that something may run.
+// start runs the steps. From here on, the mark records that something may be running.
 func (g *command) start(ctx context.Context) error {
 	g.mark = &Mark{Format: glassFormat, Group: g.o.Group, Node: g.name, BootID: g.needs.BootID, State: Starting, Begun: g.worker.Wall(), By: g.o.By,
 		Declared: g.others, Source: g.source, Generation: g.target.Generation, Definition: g.target.Definition}
@@ -574,7 +574,7 @@ func (g *command) start(ctx context.Context) error {
 	}
 	g.mark.State = Running
 	if err := g.mark.save(g.o.Node.StateDir); err != nil {
-		return err // it says starting, which is as good for everybody but a reader
+		return err // the mark still says starting, which matters only to a human reader
 	}
 	g.say("group %s is started on node %s. No cluster guards it: nothing restarts it, moves it, or keeps another node from it, except that", g.o.Group, g.name)
 	g.say("the daemon of this node does not start until it is released: clmgr stop resource_group %s --break-glass", g.o.Group)
@@ -582,7 +582,7 @@ func (g *command) start(ctx context.Context) error {
 	return nil
 }
 
-// steps starts the resources one after another, and returns those whose step was begun.
+// steps starts the resources one by one, and returns those whose start was attempted.
 func (g *command) steps(ctx context.Context) (begun []executor.Resource, err error) {
 	if g.volume != nil {
 		if err := g.volume.declare(g.needs.BootID, g.marked()); err != nil {
@@ -631,7 +631,7 @@ func (g *command) steps(ctx context.Context) (begun []executor.Resource, err err
 	return begun, nil
 }
 
-// registerDisks makes the disks take this node's writes, where they know reservations.
+// registerDisks makes the disks accept this node's writes, if they support reservations.
 func (g *command) registerDisks(ctx context.Context) error {
 	var devices []cluster.FenceDevice
 	for _, d := range g.target.Definition.StorageFencesOf(g.name) {
@@ -647,7 +647,7 @@ func (g *command) registerDisks(ctx context.Context) error {
 	return nil
 }
 
-// undo stops what was begun, in reverse.
+// undo stops the attempted resources in reverse order.
 func (g *command) undo(ctx context.Context, begun []executor.Resource, cause error) error {
 	g.say("%v: what was started is stopped again", cause)
 	if err := g.stopAll(ctx, begun); err != nil {
@@ -662,7 +662,7 @@ func (g *command) undo(ctx context.Context, begun []executor.Resource, cause err
 	return fmt.Errorf("%w; what was started was stopped again, in reverse order", cause)
 }
 
-// stopAll stops the resources in reverse. What lies below one that still runs is not taken away from under it.
+// stopAll stops the resources in reverse order. It never stops a resource underneath one that is still running.
 func (g *command) stopAll(ctx context.Context, list []executor.Resource) error {
 	ctx = executor.WithGeneration(ctx, g.target.Generation)
 	for _, r := range slices.Backward(list) {
@@ -684,7 +684,7 @@ func (g *command) stopAll(ctx context.Context, list []executor.Resource) error {
 func (g *command) marked(except ...string) []string {
 	marks, err := Marks(g.o.Node.StateDir)
 	if err != nil {
-		return []string{g.o.Group} // noMark has read them; one that rots meanwhile is no reason to say less
+		return []string{g.o.Group} // noMark has read them; still report this group if one is now corrupt
 	}
 	var out []string
 	for _, k := range marks {
@@ -696,7 +696,7 @@ func (g *command) marked(except ...string) []string {
 	return out
 }
 
-// forget takes the group off the volume, and then the mark away: nothing of it runs here any more.
+// forget removes the group from the volume and then deletes the mark, once nothing of the group runs here.
 func (g *command) forget() error {
 	if g.volume != nil {
 		if err := g.volume.declare(g.needs.BootID, g.marked(g.o.Group)); err != nil {
@@ -706,7 +706,7 @@ func (g *command) forget() error {
 	return g.mark.remove(g.o.Node.StateDir)
 }
 
-// stop releases a group by the mark of its start.
+// stop releases a group, using the mark that its start left.
 func (g *command) stop(ctx context.Context) error {
 	marks, err := Marks(g.o.Node.StateDir)
 	if err != nil {
@@ -728,7 +728,7 @@ func (g *command) stop(ctx context.Context) error {
 	if err := g.mark.save(g.o.Node.StateDir); err != nil {
 		return err
 	}
-	ctx = context.WithoutCancel(ctx) // a release, once begun, is finished
+	ctx = context.WithoutCancel(ctx) // a release always runs to completion
 	if _, err := g.needs.Runner.Recover(ctx); err != nil {
 		return fmt.Errorf("actions of an earlier command cannot be ended: %w", err)
 	}
@@ -751,7 +751,7 @@ func (g *command) stop(ctx context.Context) error {
 	return nil
 }
 
-// openForStop finds by the mark what was started.
+// openForStop reads the mark to find out what was started.
 func (g *command) openForStop(ctx context.Context) error {
 	g.name, g.source = g.mark.Node, g.mark.Source
 	if id, err := identity.Load(g.needs.IdentityDir); err == nil {
@@ -777,7 +777,7 @@ func (g *command) openForStop(ctx context.Context) error {
 	return nil
 }
 
-// audit writes to the record of changes, in the form of what is asked at the daemon's door.
+// audit writes to the audit log, in the same form as for requests to the daemon's API.
 func (g *command) audit(action, result string, err error) {
 	detail := ""
 	switch {

@@ -1,5 +1,5 @@
-// Package breakglass starts and stops a resource group on a node without the cluster, and keeps the daemon and such a
-// start apart.
+// Package breakglass starts and stops a resource group on a node without the cluster, and keeps such a start and the
+// daemon mutually exclusive.
 package breakglass
 
 import (
@@ -32,17 +32,17 @@ import (
 //     behind it, and a daemon that took part would help to elect a leader that knows nothing of it (docs/design/0008-break-glass.md);
 //   - last-known.json is the definition as this node last applied it, with what the other nodes had armed.
 
-// ErrHeld says that groups were started here by hand, past the cluster, and have not been released.
+// ErrHeld means that groups were started here by hand, outside the cluster, and have not been released.
 var ErrHeld = errors.New("a break-glass start holds groups on this node")
 
-// ErrMachineHeld says that the daemon, or a break-glass command, runs on this node already.
+// ErrMachineHeld means that the daemon or a break-glass command is already running on this node.
 var ErrMachineHeld = errors.New("the daemon or a break-glass command of this node is running")
 
-// HoldPatience is how long the machine's lock is waited for: a process that was killed may not have ended yet.
+// HoldPatience is how long to wait for the machine's lock, because a killed process may not have exited yet.
 const HoldPatience = time.Second
 
-// HoldMachine takes the lock that the daemon and a break-glass command share. It fails with ErrMachineHeld. The kernel
-// gives the lock back at the latest when the process ends.
+// HoldMachine takes the lock that the daemon and a break-glass command share, or fails with ErrMachineHeld. The kernel
+// releases the lock at the latest when the process exits.
 func HoldMachine(node *config.Node) (release func(), err error) {
 	if err := os.MkdirAll(node.StateDir, 0o755); err != nil {
 		return nil, fmt.Errorf("cannot create directory %s: %w", node.StateDir, err)
@@ -82,13 +82,13 @@ type Mark struct {
 	Node       string    `json:"node"`
 	BootID     string    `json:"boot_id"`
 	State      string    `json:"state"`
-	Begun      time.Time `json:"begun"` // wall time, to be shown
+	Begun      time.Time `json:"begun"` // wall time, for display
 	By         string    `json:"by"`
 	Declared   []string  `json:"declared_dead"`
 	Source     string    `json:"source"`     // where the definition came from
-	Generation uint64    `json:"generation"` // the newest of the group that this node knew; 0: none
+	Generation uint64    `json:"generation"` // the group's newest that this node knew of; 0 if none
 	Begin      []string  `json:"begun_steps"`
-	// Definition is what the group was started by; it is released by the same.
+	// Definition is the definition used to start the group, and later to release it.
 	Definition *cluster.Definition `json:"definition"`
 }
 
@@ -123,7 +123,7 @@ func (k *Mark) remove(stateDir string) error {
 	return durable.SyncDir(glassDir(stateDir))
 }
 
-// Marks reads all marks. One that cannot be read is an error: what it holds is not known.
+// Marks reads all marks. An unreadable mark is an error, because it is unknown what it holds.
 func Marks(stateDir string) ([]*Mark, error) {
 	entries, err := os.ReadDir(glassDir(stateDir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -165,8 +165,8 @@ func readJSON(path string, v any) error {
 	return json.Unmarshal(b, v)
 }
 
-// MayStart is asked before the daemon does anything: a mark of this boot keeps it from starting. Marks of an earlier
-// boot say nothing any more: what was started then has ended with it, and the daemon probes every resource at boot
+// MayStart is called before the daemon does anything: a mark from this boot prevents it from starting. Marks from an
+// earlier boot are obsolete, because their resources ended with that boot, and the daemon probes every resource at boot
 // anyway.
 func MayStart(stateDir, bootID string, log *slog.Logger) error {
 	marks, err := Marks(stateDir)
@@ -192,12 +192,12 @@ func MayStart(stateDir, bootID string, log *slog.Logger) error {
 		"clmgr stop resource_group %s --break-glass", ErrHeld, strings.Join(held, ", "), held[0])
 }
 
-// A lastKnown is what this node last applied of the log, as far as a break-glass start needs it. It is only what was
-// committed, which the node's copy of the log by itself does not tell.
+// A lastKnown is the part of this node's last applied state that a break-glass start needs. It contains only committed
+// data, which cannot be identified from the node's copy of the log alone.
 type lastKnown struct {
 	Format      int                     `json:"format"`
 	Node        string                  `json:"node"`
-	Written     time.Time               `json:"written"` // wall time, to be shown
+	Written     time.Time               `json:"written"` // wall time, for display
 	Index       uint64                  `json:"index"`
 	Version     uint64                  `json:"definition_version"`
 	Definition  *cluster.Definition     `json:"definition"`
@@ -219,14 +219,14 @@ func loadLastKnown(stateDir string) (*lastKnown, error) {
 	return k, nil
 }
 
-// A Keeper keeps last-known.json. It is the loop's.
+// A Keeper maintains last-known.json. Use it only from the loop goroutine.
 type Keeper struct {
 	*member.Member
 	stateDir string
 	logEnd   LogEnd
 
-	index  uint64 // of the state that was looked at last
-	key    string // of what the file says
+	index  uint64 // of the state checked last
+	key    string // identifies the file's content
 	saving bool
 	next   lease.Instant
 }
@@ -234,12 +234,13 @@ type Keeper struct {
 // LogEnd returns the last entry in this node's copy of the log. It reads the disk.
 type LogEnd func() (index, term uint64, err error)
 
-// NewKeeper makes one that has looked at nothing yet.
+// NewKeeper returns a Keeper that has not seen any state yet.
 func NewKeeper(own *member.Member, stateDir string, logEnd LogEnd) *Keeper {
 	return &Keeper{Member: own, stateDir: stateDir, logEnd: logEnd}
 }
 
-// Pass has the file written when what it says has changed, beside the loop and at most once a second. Of the loop.
+// Pass rewrites the file when its content has changed, in another goroutine and at most once a second. Call it only
+// from the loop goroutine.
 func (k *Keeper) Pass(view *state.State, now lease.Instant) {
 	if view.Definition == nil || k.saving || now < k.next || view.Index == k.index {
 		return
@@ -275,9 +276,10 @@ func (k *Keeper) Pass(view *state.State, now lease.Instant) {
 	})
 }
 
-// storedIsNewer reports whether the file has a later state of this log than the one at index. A daemon begins with its
+// storedIsNewer reports whether the file has a later state of this log than the one at index. A daemon starts from its
 // last snapshot and replays the log from there, and without a leader it gets no further. Those old states must not
-// replace what the daemon before it knew. A file that is ahead of the whole log is left from another cluster.
+// replace the one that the previous daemon stored. A file that is ahead of the whole log is left over from another
+// cluster.
 func (k *Keeper) storedIsNewer(index uint64) bool {
 	stored, err := loadLastKnown(k.stateDir)
 	if err != nil || stored.Index <= index {

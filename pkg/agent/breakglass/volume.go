@@ -19,9 +19,9 @@ const openLimit = 10 * time.Second
 type volume struct {
 	vol  *repository.Volume
 	self string
-	host repository.Host // who ran the voter at the first look
+	host repository.Host // the voter's host at the first check
 
-	named time.Duration // the longest lease that another node's heartbeat has named
+	named time.Duration // the longest lease announced in another node's heartbeat
 }
 
 func (g *command) openVolume(ctx context.Context, device string) (*volume, error) {
@@ -33,7 +33,7 @@ func (g *command) openVolume(ctx context.Context, device string) (*volume, error
 		err error
 	}
 	done := make(chan opened, 1)
-	go func() { // apart: opening a file of a server that is gone can hang for ever
+	go func() { // opening a file on an unreachable server can hang for ever
 		vol, err := g.needs.OpenVolume(repository.Options{Path: device, Cluster: g.id.ClusterUUID, Node: g.name, Authority: g.id,
 			Dir: filepath.Join(g.o.Node.StateDir, "repository"), Role: repository.RoleAgent, Lab: g.o.Node.Deadman.Backend == config.BackendLab})
 		done <- opened{vol, err}
@@ -53,8 +53,8 @@ func (g *command) openVolume(ctx context.Context, device string) (*volume, error
 
 func (v *volume) close() { v.vol.Close() }
 
-// watch looks at the volume for as long as the window, or as the longest lease that is named there: this node may never
-// have learned of that one. It calls begins with that time. alive says who lives; empty: nobody has written.
+// watch observes the volume for the window, or for the longest lease announced there, which this node may never have
+// learned of. It calls begins with that duration. alive describes the live writer, and is empty if nothing was written.
 func (v *volume) watch(ctx context.Context, group string, window time.Duration, begins func(time.Duration)) (alive string, err error) {
 	if v.host, err = v.vol.Host(); err != nil {
 		return "", err
@@ -77,9 +77,9 @@ func (v *volume) watch(ctx context.Context, group string, window time.Duration, 
 	}
 }
 
-// moved looks once whether anybody else has written since the look before, and whether another node holds the group
-// past the cluster. The voter's own signs count whoever runs it: one that outlives this node's daemon still helps the
-// others to elect.
+// moved checks once whether anyone else has written since the previous check, and whether another node holds the group
+// outside the cluster. The voter's own writes count whichever node runs it, because a voter that outlives this node's
+// daemon still helps the others to elect a leader.
 func (v *volume) moved(group string) (alive string, err error) {
 	beats, err := v.vol.ReadBeats()
 	if err != nil {
@@ -111,7 +111,7 @@ func (v *volume) moved(group string) (alive string, err error) {
 	return "", nil
 }
 
-// declare writes what is held here past the cluster, for every node that reads the volume.
+// declare records on the volume, for all nodes to read, which groups are held here outside the cluster.
 func (v *volume) declare(boot string, groups []string) error {
 	return v.vol.WriteBeat(repository.Beat{Boot: boot, BreakGlass: groups})
 }

@@ -1,7 +1,6 @@
-// Package connections ends the TCP connections of clients when a service IP moves. The node that has the address tells
-// the next nodes of its group which connections are open; the node that takes the address over makes those clients
-// notice that their connection is gone. Nothing waits for it: no lease, no takeover, and a release no longer than
-// releaseLimit.
+// Package connections terminates clients' TCP connections when a service IP moves. The node that has the address tells
+// the group's next nodes which connections are open; the node that takes the address over makes those clients notice
+// that their connection is gone. It never delays a lease or a takeover, and delays a release by at most releaseLimit.
 package connections
 
 import (
@@ -20,49 +19,49 @@ import (
 )
 
 const (
-	lookEvery    = time.Second      // between two looks at this node's connections
-	lookSeldom   = 30 * time.Second // the longest time between two looks, and between two messages to a node
-	share        = 100              // a look may use one part of that many of a processor
-	standbys     = 3                // nodes of a group that are told
+	lookEvery    = time.Second      // between scans of this node's connections
+	lookSeldom   = 30 * time.Second // the longest interval between scans, and between messages to a node
+	share        = 100              // scans may use 1/share of a processor
+	standbys     = 3                // how many of a group's nodes are notified
 	releaseLimit = 200 * time.Millisecond
 )
 
-// Needs are what this package needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	System  tcpconn.System
 	Metrics *metrics.Metrics
 }
 
-// Connections are those of this node's service IPs, and what other nodes told of theirs. Its methods may be called by
-// any goroutine.
+// Connections tracks the connections of this node's service IPs, and those that other nodes have reported. It is safe
+// for concurrent use.
 type Connections struct {
 	*member.Member
 	needs Needs
-	run   string        // names this run of the daemon
-	turn  atomic.Uint64 // of the newest move
-	pace  chan struct{} // held while a portion is sent: a node may take over many addresses at once
+	run   string        // identifies this run of the daemon
+	turn  atomic.Uint64 // number of the newest move
+	pace  chan struct{} // held while a batch is sent: a node may take over many addresses at once
 
-	// Of watch alone.
-	opened uint64 // as the system's Opened said at the last look
+	// Accessed only by watch.
+	opened uint64 // the system's Opened at the last scan
 	looked time.Time
-	of     []netip.Addr // whose connections it found
+	of     []netip.Addr // the addresses that scan covered
 
-	mu       sync.Mutex // never held while the system is asked: an acquisition may wait for it
+	mu       sync.Mutex // never held during a system query: an acquisition may wait for it
 	open     ledger
 	streams  map[streamKey]*stream
 	moves    map[netip.Addr]move
-	resets   map[netip.Addr]context.CancelFunc // under way
+	resets   map[netip.Addr]context.CancelFunc // in progress
 	received map[netip.Addr]*received
 }
 
-// A move is the last that an address made here. What a move causes may end after the next move has begun, so each has a
-// number.
+// A move is an address's latest arrival at or departure from this node. Its effects may finish after the next move has
+// started, so each move has a number.
 type move struct {
 	turn    uint64
 	leaving bool // the node is releasing the address, or has released it
 }
 
-// New answers other nodes that tell of their connections.
+// New returns a Connections that accepts other nodes' reports of their connections.
 func New(own *member.Member, needs Needs) *Connections {
 	c := &Connections{Member: own, needs: needs, run: member.NewID(), pace: make(chan struct{}, 1), open: newLedger(), streams: map[streamKey]*stream{}, moves: map[netip.Addr]move{},
 		resets: map[netip.Addr]context.CancelFunc{}, received: map[netip.Addr]*received{}}
@@ -70,14 +69,14 @@ func New(own *member.Member, needs Needs) *Connections {
 	return c
 }
 
-// Start begins to look at this node's connections.
+// Start starts scanning this node's connections.
 func (c *Connections) Start() {
 	if c.needs.System.List != nil {
 		c.Go(c.watch)
 	}
 }
 
-// watch looks while this node has service IPs. The more connections there are, the less often it looks.
+// watch scans while this node has service IPs. The more connections there are, the less often it scans.
 func (c *Connections) watch(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -85,7 +84,7 @@ func (c *Connections) watch(ctx context.Context) {
 		news := c.News()
 		view := c.View()
 		if held := c.held(view); len(held) > 0 {
-			news = nil // what is new is seen at the next look
+			news = nil // the next scan picks up any changes
 			took := c.took(func() { c.look(view, held) })
 			timer.Reset(min(max(lookEvery, share*took), lookSeldom))
 		}
@@ -141,7 +140,7 @@ func (c *Connections) held(view *state.State) (out []address) {
 	return out
 }
 
-// addressOf is the address of a service IP; not ok: its connections are left alone.
+// addressOf returns the address of a service IP; ok is false if its connections are to be left alone.
 func addressOf(view *state.State, label string) (ip netip.Addr, ok bool) {
 	if view.Definition == nil {
 		return ip, false
@@ -160,7 +159,7 @@ func (c *Connections) isLeaving(ip netip.Addr) bool {
 	return c.moves[ip].leaving
 }
 
-// look brings what other nodes know up to date.
+// look scans the connections and updates the other nodes.
 func (c *Connections) look(view *state.State, held []address) {
 	var ips []netip.Addr
 	for _, a := range held {
@@ -185,7 +184,7 @@ func (c *Connections) look(view *state.State, held []address) {
 	c.tell(view, slices.DeleteFunc(held, func(a address) bool { return c.moves[a.ip].leaving }), news)
 }
 
-// sameAsBefore reports whether a look would find nothing new. Connections that have ended are no reason to look soon.
+// sameAsBefore reports whether a scan would find nothing new. Closed connections do not justify an early scan.
 func (c *Connections) sameAsBefore(ips []netip.Addr) (opened uint64, same bool) {
 	if c.needs.System.Opened == nil {
 		return 0, false
@@ -194,8 +193,9 @@ func (c *Connections) sameAsBefore(ips []netip.Addr) (opened uint64, same bool) 
 	return opened, err == nil && opened == c.opened && slices.Equal(ips, c.of) && time.Since(c.looked) < lookSeldom
 }
 
-// Releasing ends the connections of a service IP that is about to leave this node. The application has stopped before;
-// whoever still waits for an answer would wait for ever. Nil Connections, as of a node without a cluster, do nothing.
+// Releasing terminates the connections of a service IP that is about to leave this node. The application has already
+// stopped, so a client still waiting for an answer would wait for ever. It does nothing on a nil Connections, as on a
+// node without a cluster.
 func (c *Connections) Releasing(ctx context.Context, label string) {
 	if c == nil {
 		return

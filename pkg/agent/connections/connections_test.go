@@ -29,7 +29,7 @@ var (
 	service6 = netip.MustParseAddr("2001:db8::100")
 )
 
-// client is the nth connection to a service IP.
+// client returns the nth connection to a service IP.
 func client(service netip.Addr, n int) tcpconn.Conn {
 	a := netip.AddrFrom4([4]byte{198, 51, byte(n >> 8), byte(n)})
 	if service.Is6() {
@@ -61,7 +61,7 @@ type machine struct {
 	open   []tcpconn.Conn
 	opened uint64
 	lists  int           // calls of List
-	cost   time.Duration // of a look
+	cost   time.Duration // of one scan
 	hangs  chan struct{} // Close waits for it
 	sent   []sent
 }
@@ -79,7 +79,7 @@ func (m *machine) stillOpen() int {
 	return len(m.open)
 }
 
-// knows are the connections of an address that another node has told this one of.
+// knows returns the connections of an address that another node has reported to this one.
 func (m *machine) knows(ip netip.Addr) map[tcpconn.Conn]bool {
 	m.Connections.mu.Lock()
 	defer m.Connections.mu.Unlock()
@@ -130,7 +130,7 @@ func (m *machine) system() tcpconn.System {
 	}
 }
 
-// reset lists to whom this node has sent something, without repetitions.
+// reset lists the connections on which this node has sent something, without duplicates.
 func (m *machine) reset() []tcpconn.Conn {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -173,7 +173,7 @@ func begin(t *testing.T, names ...string) *world {
 	return w
 }
 
-// hold makes a node the one that has the group.
+// hold makes a node the group's holder.
 func (w *world) hold(name string) {
 	w.change(func(s *state.State) {
 		s.Groups["rg"] = &state.Group{Name: "rg", Instances: map[string]*state.Instance{name: {State: state.Online, Held: true, Incarnation: 1}}}
@@ -204,7 +204,7 @@ func (w *world) start() {
 	}
 }
 
-// crash lets the first node vanish, and another one take over.
+// crash removes the first node and lets another take over.
 func (w *world) crash(next string) *machine {
 	w.Cut("n1", true)
 	w.hold(next)
@@ -220,8 +220,8 @@ func same(a, b []tcpconn.Conn) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(c tcpconn.Conn) bool { return !slices.Contains(b, c) })
 }
 
-// The node that takes over resets exactly those connections that were open two seconds before the crash, a few at a
-// time, and again.
+// The node that takes over resets exactly the connections that were open two seconds before the crash, in small batches
+// and repeatedly.
 func TestTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2", "n3")
@@ -265,7 +265,7 @@ func TestTakeover(t *testing.T) {
 	})
 }
 
-// The new node tells the next ones in its turn, and the first one learns it when it is back.
+// The new holder in turn reports its connections to the next nodes, including the first node once it is back.
 func TestTwoTakeovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
@@ -287,8 +287,8 @@ func TestTwoTakeovers(t *testing.T) {
 	})
 }
 
-// A planned move: what the application has closed is nobody's concern any more; what it left open is reset here, and by
-// the next node in case that is lost on the way.
+// In a planned move, connections that the application closed are forgotten. Those it left open are reset here, and
+// again by the next node in case the reset is lost.
 func TestPlannedMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
@@ -302,7 +302,7 @@ func TestPlannedMove(t *testing.T) {
 		if n := n1.stillOpen(); n != 0 {
 			t.Errorf("%d are still open", n)
 		}
-		time.Sleep(3 * time.Second) // the address is still held: the release takes its time
+		time.Sleep(3 * time.Second) // the address is still held during a slow release
 		w.hold("n2")
 		w.nodes["n2"].Acquired("four")
 		time.Sleep(10 * time.Second)
@@ -323,7 +323,7 @@ func TestAReleaseDoesNotWait(t *testing.T) {
 		if took := time.Since(began); took > releaseLimit {
 			t.Errorf("the release waited for %v", took)
 		}
-		n1.Acquired("four") // again, before the other has ended
+		n1.Acquired("four") // again, before the previous call has finished
 		synctest.Wait()
 		close(n1.hangs)
 		synctest.Wait()
@@ -354,7 +354,7 @@ func TestSwitchedOff(t *testing.T) {
 	})
 }
 
-// Others know the newest 20,000 connections of a node, and the whole list is no longer than 512 KiB.
+// Other nodes know a node's newest 20,000 connections, and the full list takes at most 512 KiB.
 func TestTheNewestConnectionsCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
@@ -398,7 +398,7 @@ func TestTheNewestConnectionsCount(t *testing.T) {
 	})
 }
 
-// A node that keeps lists for others has a bound, whatever they send.
+// A node limits the lists that it keeps for other nodes, whatever they send.
 func TestTheReceiverHasABound(t *testing.T) {
 	w := begin(t, "n1", "n2")
 	n2 := w.nodes["n2"]
@@ -423,7 +423,7 @@ func TestTheReceiverHasABound(t *testing.T) {
 	}
 }
 
-// A daemon that does not know the call is asked once, and again when it is another one.
+// A daemon that does not support the call is asked once, and again only after it has been replaced.
 func TestAnOlderDaemon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
@@ -452,13 +452,13 @@ func TestAnOlderDaemon(t *testing.T) {
 	})
 }
 
-// A node looks only while it has a service IP, lists only what may be new, and uses no more than its share of the
-// processor.
+// A node scans only while it has a service IP, lists connections only if there may be new ones, and stays within its
+// share of the processor.
 func TestHowOftenItLooks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
 		w.start()
-		time.Sleep(lookEvery / 2) // news come between two looks
+		time.Sleep(lookEvery / 2) // the change arrives between two scans
 		n1 := w.nodes["n1"]
 		looks := func(during time.Duration, news bool) int {
 			n1.mu.Lock()
@@ -507,7 +507,7 @@ func TestTheNextNodesAreTold(t *testing.T) {
 	}
 }
 
-// The form of a message is a promise to other versions.
+// The message format must stay compatible with other versions.
 func TestTheFormOfAMessage(t *testing.T) {
 	b, err := json.Marshal(message{Address: "192.0.2.100", Run: "r", Number: 7, Whole: true, Opened: pack(clients(service4, 1, 2))})
 	if want := `{"address":"192.0.2.100","run":"r","number":7,"whole":true,"opened":{"5432":"xjMAAScR"}}`; err != nil || string(b) != want {

@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
 
-// limit is how many connections of a node others know: the newest.
+// limit is how many of a node's connections are reported to others. The newest are chosen.
 const limit = 20_000
 
-// A ledger knows the connections of this node's addresses, and which of them other nodes are told of.
+// A ledger tracks the connections of this node's addresses, and which of them are reported to other nodes.
 type ledger struct {
 	conns map[tcpconn.Conn]record
 	last  uint64 // number of the newest connection
@@ -18,18 +18,18 @@ type ledger struct {
 }
 
 type record struct {
-	number uint64 // the newer, the larger
-	look   uint32 // the last one that found it
+	number uint64 // higher is newer
+	look   uint32 // the last scan that found it
 	told   bool   // it is among the newest
 }
 
-// changes are connections of which other nodes must learn.
+// changes are the opened and closed connections to report to other nodes.
 type changes struct{ opened, closed []tcpconn.Conn }
 
 func newLedger() ledger { return ledger{conns: map[tcpconn.Conn]record{}} }
 
-// see takes a look, and returns what has changed among the newest connections. Those of an address that is not among
-// the addresses any more are forgotten, but not reported as closed.
+// see records a scan and returns the changes among the newest connections. Connections of an address that is no longer
+// in addresses are forgotten, but not reported as closed.
 func (l *ledger) see(addresses []netip.Addr, open []tcpconn.Conn) (out changes) {
 	l.look++
 	for _, c := range open {
@@ -65,7 +65,7 @@ func (l *ledger) see(addresses []netip.Addr, open []tcpconn.Conn) (out changes) 
 	return out
 }
 
-// oldest is the number of the oldest connection that others are told of.
+// oldest returns the number of the oldest connection that is reported to other nodes.
 func (l *ledger) oldest() uint64 {
 	if len(l.conns) <= limit {
 		return 0
@@ -78,7 +78,7 @@ func (l *ledger) oldest() uint64 {
 	return numbers[len(numbers)-limit]
 }
 
-// of lists what others are told of an address.
+// of lists the reported connections of an address.
 func (l *ledger) of(address netip.Addr) (out []tcpconn.Conn) {
 	for c, r := range l.conns {
 		if r.told && c.Local().Addr() == address {
@@ -88,8 +88,8 @@ func (l *ledger) of(address netip.Addr) (out []tcpconn.Conn) {
 	return out
 }
 
-// leave forgets an address, of which only these connections were still open, and returns those that others take for
-// open.
+// leave forgets an address whose only remaining connections are open. It returns the closed connections that other
+// nodes still consider open.
 func (l *ledger) leave(address netip.Addr, open []tcpconn.Conn) (closed []tcpconn.Conn) {
 	still := make(map[tcpconn.Conn]bool, len(open))
 	for _, c := range open {

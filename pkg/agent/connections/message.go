@@ -8,20 +8,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
 
-// rpcConnections tells another node of this node's connections.
+// rpcConnections reports this node's connections to another node.
 const rpcConnections = "connections"
 
 // maxPart bounds the connections in one message. Messages share the link with lease requests, which must not wait
 // behind a long one.
 const maxPart = 2000
 
-// A message has news of the connections of one service IP. Messages of a run of the daemon are numbered for each
+// A message reports changes to the connections of one service IP. Within a run of the daemon, messages are numbered per
 // receiver and address.
 type message struct {
 	Address string `json:"address"`
 	Run     string `json:"run"`
 	Number  uint64 `json:"number"`
-	Whole   bool   `json:"whole,omitempty"` // there are no others
+	Whole   bool   `json:"whole,omitempty"` // this is the complete list
 	Opened  ends   `json:"opened,omitempty"`
 	Closed  ends   `json:"closed,omitempty"`
 }
@@ -31,8 +31,8 @@ type answer struct {
 	Again bool `json:"again,omitempty"`
 }
 
-// ends are the clients' ends of connections by the port of the service IP: for each 4 or 16 bytes of address, as the
-// service IP has, and 2 of port.
+// ends holds the client endpoints of connections, by the port of the service IP. Each takes 4 or 16 bytes for the
+// address, matching the service IP, and 2 for the port.
 type ends map[uint16][]byte
 
 func pack(list []tcpconn.Conn) ends {
@@ -61,7 +61,7 @@ func (e ends) unpack(address netip.Addr) (out []tcpconn.Conn, err error) {
 	return out, nil
 }
 
-// messages divides news of one address.
+// messages splits the changes of one address into messages.
 func messages(m message, news changes) (out []message) {
 	for {
 		n := min(len(news.opened), maxPart)

@@ -13,23 +13,24 @@ import (
 const (
 	// maxReceived bounds the connections of all addresses that this node keeps for others.
 	maxReceived = 5 * limit
-	// Clients are told in portions: their neighbours' tables, and switches, hold few packets for an address that is
-	// just being looked up.
+	// Clients are notified in batches, because neighbour tables and switches queue only a few packets for an address
+	// that is still being resolved.
 	portion      = 100
 	portionEvery = 2 * time.Millisecond
 )
 
-// tries are when clients are told after a takeover. Packets may be lost, and a client answers at most twice a second.
+// tries are the times after a takeover at which clients are notified. Packets may be lost, and a client answers at most
+// twice a second.
 var tries = []time.Duration{0, 200 * time.Millisecond, 800 * time.Millisecond, 2 * time.Second, 4 * time.Second}
 
-// received is what the node with an address told of its connections.
+// received holds the connections that an address's holder has reported.
 type received struct {
 	from, run string
 	next      uint64 // number of the next message
 	conns     map[tcpconn.Conn]bool
 }
 
-// serve takes a message of the node that has an address.
+// serve handles a message from an address's holder.
 func (c *Connections) serve(_ context.Context, from string, m message) (answer, error) {
 	ip, err := netip.ParseAddr(m.Address)
 	if err != nil {
@@ -69,7 +70,7 @@ func (c *Connections) serve(_ context.Context, from string, m message) (answer, 
 	return answer{}, nil
 }
 
-// count shows how many connections this node knows of others. The caller holds the lock.
+// count publishes how many connections of other nodes this node knows. The caller holds the lock.
 func (c *Connections) count() {
 	n := 0
 	for _, r := range c.received {
@@ -130,7 +131,7 @@ func (c *Connections) acquired(ctx context.Context, label string, turn uint64) {
 	c.reset(ctx, label, slices.Collect(maps.Keys(r.conns)))
 }
 
-// reset tells the clients several times, at a pace that the network can bear.
+// reset notifies the clients several times, at a rate that the network can handle.
 func (c *Connections) reset(ctx context.Context, label string, list []tcpconn.Conn) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	tellLimit = 2 * time.Second // for one message to another node
-	tellAgain = 5 * time.Second // after one that was not answered
+	tellLimit = 2 * time.Second // timeout for one message to another node
+	tellAgain = 5 * time.Second // retry delay after an unanswered message
 )
 
 type streamKey struct {
@@ -24,17 +24,17 @@ type streamKey struct {
 	address netip.Addr
 }
 
-// A stream is what one node was told of one address.
+// A stream tracks what has been sent to one node about one address.
 type stream struct {
 	number  uint64    // of the next message
-	whole   bool      // the node knows all that was open at the last look
-	busy    bool      // a message is under way
+	whole   bool      // the node has all connections of the last scan
+	busy    bool      // a message is in flight
 	at      time.Time // of the last message
-	after   time.Time // before that none is sent
-	refused string    // the daemon that does not know the call: it is not asked again
+	after   time.Time // nothing is sent before this time
+	refused string    // the daemon that does not support the call; not asked again
 }
 
-// daemonOf names a node's daemon, until it is another version or has booted.
+// daemonOf returns an identifier for a node's daemon that changes with its version or boot.
 func daemonOf(view *state.State, node string) string {
 	if n := view.Node(node); n != nil {
 		return fmt.Sprint(n.Incarnation, " ", n.Version)
@@ -42,7 +42,8 @@ func daemonOf(view *state.State, node string) string {
 	return ""
 }
 
-// tell sends the news to the nodes that may take the addresses over next. It does not wait. The caller holds the lock.
+// tell sends the changes to the nodes that may take the addresses over next. It does not wait. The caller holds the
+// lock.
 func (c *Connections) tell(view *state.State, held []address, news changes) {
 	current := map[streamKey]bool{}
 	for _, a := range held {
@@ -69,13 +70,13 @@ func (c *Connections) tell(view *state.State, held []address, news changes) {
 	}
 }
 
-// of are the changes of one address.
+// of returns the changes of one address.
 func (n changes) of(ip netip.Addr) changes {
 	other := func(c tcpconn.Conn) bool { return c.Local().Addr() != ip }
 	return changes{slices.DeleteFunc(slices.Clone(n.opened), other), slices.DeleteFunc(slices.Clone(n.closed), other)}
 }
 
-// send begins to send the changes, or the whole list where the node has missed some. The caller holds the lock.
+// send starts sending the changes, or the full list if the node has missed some. The caller holds the lock.
 func (c *Connections) send(key streamKey, s *stream, news changes) {
 	changed := len(news.opened)+len(news.closed) > 0
 	switch {
@@ -107,7 +108,7 @@ func (c *Connections) send(key streamKey, s *stream, news changes) {
 	})
 }
 
-// sendAll sends one message after another, and reports whether the node has understood all.
+// sendAll sends the messages in order, and reports whether the node understood them all.
 func (c *Connections) sendAll(ctx context.Context, node string, list []message) (known bool, err error) {
 	for _, m := range list {
 		ctx, cancel := context.WithTimeout(ctx, tellLimit)
@@ -120,8 +121,7 @@ func (c *Connections) sendAll(ctx context.Context, node string, list []message) 
 	return true, nil
 }
 
-// tellClosed tells those who know this node's connections of an address that these are closed. The caller holds the
-// lock.
+// tellClosed reports closed connections to the nodes that track the address. The caller holds the lock.
 func (c *Connections) tellClosed(ip netip.Addr, closed []tcpconn.Conn) {
 	for key, s := range c.streams {
 		if key.address == ip && s.whole && len(closed) > 0 {

@@ -20,13 +20,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/account"
 )
 
-// Users and groups of users on all nodes. A file on shared storage belongs to a number and not to a name, so a user has
-// to have one number everywhere, or the files of its database are somebody else's after a failover. Hence two steps:
-// all nodes are looked at, and from what they have it follows what is the same everywhere, or why it cannot be; only
-// then each of them is changed. Where one would refuse, none is changed.
+// Cluster-wide users and user groups. A file on shared storage is owned by a numeric ID, not by a name, so a user must
+// have the same ID everywhere, or its database files would belong to someone else after a failover. A change therefore
+// takes two steps. First all nodes are queried, to derive the values that must be the same everywhere, or the reason
+// why they cannot be. Only then is each node changed. If any node would refuse, none is changed.
 //
-// Nothing is locked meanwhile. Two administrators who add two users at one moment may be given one number; then each
-// node takes the first of them and refuses the second, and the next attempt says where they collide.
+// Nothing is locked in between. Two administrators who add two users at the same time may be given the same ID. Each
+// node then accepts the first user and refuses the second, and the next attempt reports where they collide.
 
 // Calls between agents.
 const (
@@ -34,52 +34,52 @@ const (
 	rpcChangeAccount = "change-account"
 )
 
-// Numbers that are given to new users and groups: those which are no system's own on AIX and Linux.
+// The ID range for new users and groups. Neither AIX nor Linux reserves these IDs.
 const (
 	firstAccount = 1000
 	lastAccount  = 59999
 )
 
-// Numbers below this one are the system's own on AIX and Linux: root, daemon, bin and their groups.
+// AIX and Linux reserve IDs below this for the system: root, daemon, bin and their groups.
 const systemAccounts = 100
 
-// accountLookAsk asks what a node has of a user or a group, and whether it would do what is wanted.
+// accountLookAsk asks a node for its data on a user or group, and whether it would accept the change.
 type accountLookAsk struct {
 	Who    api.Caller         `json:"who"`
 	Change *api.AccountChange `json:"change"`
-	// Number asks for nothing else than whose it is by the name service, in these databases (passwd, group).
+	// Number, if set, asks only who owns this ID according to the name service, in these databases (passwd, group).
 	Number    int      `json:"number,omitempty"`
 	Databases []string `json:"databases,omitempty"`
 }
 
-// An accountLook is the answer.
+// An accountLook is the answer to an accountLookAsk.
 type accountLook struct {
 	System string         `json:"system"`
-	Users  map[string]int `json:"users"`            // all of the node's own, with their numbers
+	Users  map[string]int `json:"users"`            // all local users, with their IDs
 	Groups map[string]int `json:"groups"`           // likewise
-	User   *account.User  `json:"user,omitempty"`   // the one that is asked for
-	Own    string         `json:"own,omitempty"`    // the primary group of a user for whom none is said; empty: one of its own
+	User   *account.User  `json:"user,omitempty"`   // the requested user
+	Own    string         `json:"own,omitempty"`    // default primary group; empty if each user gets its own
 	Shell  string         `json:"shell,omitempty"`  // likewise
-	Found  []api.Account  `json:"found,omitempty"`  // of a query
-	Marked []string       `json:"marked,omitempty"` // of a query: digests of the passwords' hashes, in the order of Found
-	// Refused says why the node would not.
+	Found  []api.Account  `json:"found,omitempty"`  // query results
+	Marked []string       `json:"marked,omitempty"` // for a query: digests of the password hashes, in the order of Found
+	// Refused is the reason why the node would refuse the change.
 	Refused string `json:"refused,omitempty"`
-	// Stranger has the number that was asked for.
+	// Stranger is the owner of the requested ID.
 	Stranger string `json:"stranger,omitempty"`
 }
 
-// An accountAsk tells a node to make it so.
+// An accountAsk tells a node to apply a change.
 type accountAsk struct {
 	ID      string             `json:"id"`
 	Who     api.Caller         `json:"who"`
 	Timeout int                `json:"timeout"` // seconds
-	Wanted  *api.AccountChange `json:"wanted"`  // in the operator's words
-	Change  account.Change     `json:"change"`  // with all that the nodes agree on; without a password
+	Wanted  *api.AccountChange `json:"wanted"`  // as the operator requested it
+	Change  account.Change     `json:"change"`  // includes all agreed values, but no password
 	GroupID int                `json:"group_id,omitempty"`
 	Hashes  map[string]string  `json:"hashes,omitempty"` // by system
 }
 
-// planAccount says what is done, where, and how.
+// planAccount returns the operation's description, its nodes and the function that runs it.
 func (ops *Operations) planAccount(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	nodes := among(namesOf(def), r.Nodes)
 	return r.Account.String(), nodes, func(ctx context.Context, op *remoteOp) {
@@ -104,7 +104,8 @@ func (ops *Operations) planAccount(def *cluster.Definition, who api.Caller, r ap
 	}, nil
 }
 
-// lookAccounts asks all nodes. Those that do not answer have their result with that, and are not in the answer.
+// lookAccounts queries all nodes. A node that does not answer has that recorded as its result, and is omitted from the
+// returned map.
 func (ops *Operations) lookAccounts(ctx context.Context, op *remoteOp, nodes []string, q accountLookAsk) map[string]*accountLook {
 	var mu sync.Mutex
 	looks := map[string]*accountLook{}
@@ -125,7 +126,8 @@ func (ops *Operations) lookAccounts(ctx context.Context, op *remoteOp, nodes []s
 	return looks
 }
 
-// tellAccounts gives each node's answer to a query, and compares the passwords, of which nothing else leaves the nodes.
+// tellAccounts records each node's answer to a query, and compares the passwords. No other password data leaves the
+// nodes.
 func tellAccounts(op *remoteOp, nodes []string, looks map[string]*accountLook) {
 	first := map[string]string{}
 	for _, n := range nodes {
@@ -155,7 +157,7 @@ func tellAccounts(op *remoteOp, nodes []string, looks map[string]*accountLook) {
 	}
 }
 
-// agreeOnAccount finds what is to be the same on all nodes. why says what stands against it.
+// agreeOnAccount determines the values that must be the same on all nodes. why gives the reason if that is impossible.
 func (ops *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes []string, looks map[string]*accountLook, q accountAsk) (accountAsk, string) {
 	a := &agreement{want: q.Wanted, looks: looks, q: q}
 	for _, n := range nodes {
@@ -174,7 +176,7 @@ func (ops *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes [
 		def, _ := ops.definition()
 		rest := slices.DeleteFunc(namesOf(def), func(n string) bool { return slices.Contains(nodes, n) })
 		for n, l := range ops.lookAccounts(ctx, op, rest, accountLookAsk{Who: q.Who, Change: q.Wanted}) {
-			if l.Users != nil { // it would do so
+			if l.Users != nil { // the node would accept the change
 				looks[n], a.others = l, append(a.others, n)
 			}
 		}
@@ -187,7 +189,7 @@ func (ops *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes [
 		if why := a.number(); why != "" {
 			return a.q, why
 		}
-		if a.q.Change.ID == 0 { // it is not about the number
+		if a.q.Change.ID == 0 { // the ID is not being changed
 			return a.q, ""
 		}
 		taken := ""
@@ -209,17 +211,17 @@ func (ops *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes [
 	return a.q, "no number is free on all nodes: set ID=number"
 }
 
-// An agreement is on its way from what the nodes have to what all of them shall have.
+// An agreement holds the working state while the common values are derived from the nodes' current ones.
 type agreement struct {
 	want   *api.AccountChange
-	nodes  []string // that have answered, in the order of the definition
+	nodes  []string // nodes that answered, in definition order
 	away   []string
 	looks  map[string]*accountLook
-	others []string // that were left out, and have answered: nothing is changed there, and what they have counts all the same
-	model  string   // the first node that has it
-	alone  bool     // the user has a primary group of its own name, which is made where it is missing
-	known  bool     // with the number that it has on some node; otherwise it gets the user's
-	chosen bool     // the number was chosen here
+	others []string // excluded nodes that answered; not changed, but their accounts count
+	model  string   // the first node that has the account
+	alone  bool     // the primary group is named after the user, and created where missing
+	known  bool     // the group has an ID on some node; otherwise it gets the user's
+	chosen bool     // the ID was chosen here
 	q      accountAsk
 }
 
@@ -230,7 +232,8 @@ func (a *agreement) class() string {
 	return "user"
 }
 
-// databases are those in which the number must be nobody's. A user may have the number of a group that is not its own.
+// databases lists the databases in which the ID must be unused. A user may share its ID with a group other than its
+// own.
 func (a *agreement) databases() []string {
 	switch {
 	case a.want.Group:
@@ -241,7 +244,7 @@ func (a *agreement) databases() []string {
 	return []string{"passwd"}
 }
 
-// numberOf is the number of the user, or the group, on a node.
+// numberOf returns the ID of the user or group on a node.
 func (a *agreement) numberOf(node string) (int, bool) {
 	list := a.looks[node].Users
 	if a.want.Group {
@@ -251,7 +254,7 @@ func (a *agreement) numberOf(node string) (int, bool) {
 	return n, ok
 }
 
-// common compares the nodes that have it, and fills in what was not said.
+// common compares the nodes that have the account, and fills in unspecified values.
 func (a *agreement) common() string {
 	name, has := a.want.Name, 0
 	var missing []string
@@ -288,12 +291,12 @@ func (a *agreement) common() string {
 	return a.user()
 }
 
-// saidOf is what was said of a user, with the number that it has or gets.
+// saidOf returns the attributes specified for a user, with its existing or new ID.
 func saidOf(w *api.AccountChange, id int) account.Change {
 	return account.Change{ID: id, Group: w.Primary, Groups: w.Groups, Home: w.Home, Shell: w.Shell, Info: w.Info, Locked: w.Locked}
 }
 
-// user settles what a user has beside its number.
+// user settles the user's attributes other than its ID.
 func (a *agreement) user() string {
 	w, c := a.want, &a.q.Change
 	*c = saidOf(w, c.ID)
@@ -308,7 +311,8 @@ func (a *agreement) user() string {
 			if diff := account.Differences(*u, c.On(*u)); len(diff) > 0 && slices.Contains(a.nodes, n) {
 				return fmt.Sprintf("the user %s is on node %s already, with %s: clmgr modify user %s changes that", w.Name, n, strings.Join(diff, "; "), w.Name)
 			}
-			// Whoever has no password yet gets the one that the user has elsewhere; a node that has one keeps it.
+			// A node without a password for the user gets the one from another node. A node that has a password keeps
+			// it.
 			if s := a.looks[n].System; u.Hash != "" && !had[s] {
 				a.q.Hashes[s], had[s] = u.Hash, true
 			}
@@ -318,7 +322,7 @@ func (a *agreement) user() string {
 	return a.groups()
 }
 
-// fill takes what was not said from the first node that has the user, or from the system's defaults.
+// fill takes unspecified values from the first node that has the user, or from the system's defaults.
 func (a *agreement) fill() {
 	c, l := &a.q.Change, a.looks[a.nodes[0]]
 	like := account.User{Home: "/home/" + a.want.Name, Shell: l.Shell, Group: l.Own}
@@ -340,7 +344,7 @@ func (a *agreement) fill() {
 	}
 }
 
-// groups sees to it that the user's groups are on all nodes, with the same numbers.
+// groups ensures that the user's groups exist on all nodes, with the same IDs.
 func (a *agreement) groups() string {
 	c := &a.q.Change
 	for _, g := range append([]string{c.Group}, c.Groups...) {
@@ -364,7 +368,7 @@ func (a *agreement) groups() string {
 	return ""
 }
 
-// number chooses one, if none is said and no node has one, and looks whose it is.
+// number chooses an ID if none was specified and no node has one, and checks who owns it.
 func (a *agreement) number() string {
 	c := &a.q.Change
 	if c.ID == 0 && a.want.Op == api.AccountModify {
@@ -390,7 +394,7 @@ func (a *agreement) number() string {
 	return ""
 }
 
-// taken says whose the numbers are on a node, if they are somebody else's.
+// taken names the owner if another account uses the IDs on a node.
 func (a *agreement) taken(node string) string {
 	l, id, group, gid := a.looks[node], a.q.Change.ID, a.want.Name, a.q.Change.ID
 	if !a.want.Group {
@@ -412,7 +416,7 @@ func (a *agreement) taken(node string) string {
 	return ""
 }
 
-// holder is who has the number, other than the one named.
+// holder returns the owner of the ID, ignoring the name in but.
 func holder(list map[string]int, id int, but string) string {
 	for _, name := range slices.Sorted(maps.Keys(list)) {
 		if list[name] == id && name != but {
@@ -422,9 +426,9 @@ func holder(list map[string]int, id int, but string) string {
 	return ""
 }
 
-// free is a number that no user and no group has on any node: the one after the highest, so that the files of somebody
-// who was removed do not become the newcomer's (unless that was the highest); and only if there is none left, the
-// lowest that is free.
+// free returns an ID that no user or group has on any node. It prefers the ID after the highest, so that a new account
+// does not inherit the files of a removed one (unless that had the highest ID). If no such ID is left, it returns the
+// lowest free one.
 func (a *agreement) free() int {
 	used := map[int]bool{}
 	highest := firstAccount - 1
@@ -449,7 +453,7 @@ func (a *agreement) free() int {
 	return 0
 }
 
-// serveLookAccount answers what this node has.
+// serveLookAccount returns this node's account data.
 func (ops *Operations) serveLookAccount(ctx context.Context, from string, q accountLookAsk) (*accountLook, error) {
 	if q.Change == nil {
 		return nil, errUnreadable
@@ -505,14 +509,14 @@ func (ops *Operations) lookHere(ctx context.Context, q accountLookAsk) (*account
 	if u := db.User(q.Change.Name); u != nil {
 		known := *u
 		if q.Change.Op != api.AccountAdd || q.Change.Group || known.ID < systemAccounts {
-			known.Hash = "" // only a node that lacks the user needs it, and never that of root
+			known.Hash = "" // only a node that lacks the user needs the hash, and never root's
 		}
 		l.User = &known
 	}
 	return l, nil
 }
 
-// query lists what is asked for; without a name all that are no part of the system.
+// query lists the requested accounts, or all non-system accounts if no name is given.
 func (l *accountLook) query(c *api.AccountChange, db *account.Database) {
 	mine := func(name string, id int) bool {
 		return name == c.Name || c.Name == "" && id >= firstAccount && id <= lastAccount
@@ -526,7 +530,7 @@ func (l *accountLook) query(c *api.AccountChange, db *account.Database) {
 		if u := &db.Users[i]; !c.Group && mine(u.Name, u.ID) {
 			l.Found = append(l.Found, accountOf(u, api.AccountThere, ""))
 			mark := ""
-			if u.Hash != "" { // without the salt nobody can try passwords on it
+			if u.Hash != "" { // without the salt, nobody can test passwords against it
 				sum := sha256.Sum256([]byte(u.Hash))
 				mark = hex.EncodeToString(sum[:12])
 			}
@@ -547,7 +551,8 @@ func accountOf(u *account.User, state, detail string) api.Account {
 	return a
 }
 
-// mayChange is this node's own judgement, before anything is done and again when it is.
+// mayChange is this node's own check of a change. It runs before anything is done, and again when the change is
+// applied.
 func (ops *Operations) mayChange(ctx context.Context, who api.Caller, c *api.AccountChange, db *account.Database) string {
 	need := api.RoleAdmin
 	if c.Op == api.AccountQuery {
@@ -599,7 +604,7 @@ func (ops *Operations) mayChange(ctx context.Context, who api.Caller, c *api.Acc
 	return ""
 }
 
-// serveChangeAccount makes it so here. Asked again under the same id it tells how that goes.
+// serveChangeAccount applies the change on this node. A repeated request with the same ID reports its progress.
 func (ops *Operations) serveChangeAccount(ctx context.Context, from string, q accountAsk) (commandAnswer, error) {
 	if q.Wanted == nil || q.ID == "" {
 		return commandAnswer{}, errUnreadable
@@ -611,12 +616,12 @@ func (ops *Operations) serveChangeAccount(ctx context.Context, from string, q ac
 	return ops.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return ops.changeAccount(q) })
 }
 
-// changeAccount changes this node, and writes its record of it.
+// changeAccount applies the change on this node and records it.
 func (ops *Operations) changeAccount(q accountAsk) api.RemoteResult {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ops.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
 	defer cancel()
-	ops.users.Lock() // the system's commands lock each other out, and some of them give up at once
+	ops.users.Lock() // the system's commands share a lock, and some do not wait for it
 	defer ops.users.Unlock()
 	r := api.RemoteResult{State: api.RemoteRefused, Exit: -1}
 	db, err := ops.accounts.Read(ctx)
@@ -633,7 +638,7 @@ func (ops *Operations) changeAccount(q accountAsk) api.RemoteResult {
 	return r
 }
 
-// asWanted is the change with what was not said and comes from another node: that has to be possible here, too.
+// asWanted returns the change including the unspecified values taken from another node, which must be valid here too.
 func (q *accountAsk) asWanted() *api.AccountChange {
 	c := *q.Wanted
 	if c.Op == api.AccountAdd && !c.Group {
@@ -656,7 +661,7 @@ func (ops *Operations) makeAccount(ctx context.Context, q accountAsk, before *ac
 		made, changed, err = ops.accounts.SetGroup(ctx, account.Group{Name: name, ID: q.Change.ID})
 	default:
 		c, u := q.Change, before.User(name)
-		if u != nil { // what was not said is filled in for those only that have no such user
+		if u != nil { // unspecified values are filled in only where the user is missing
 			c = saidOf(q.Wanted, q.Change.ID)
 		}
 		if u == nil || u.Hash == "" || q.Wanted.Op == api.AccountModify {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
-// people gives each node users of its own.
+// people gives each node its own user database.
 func (w *testNodes) people() map[string]*fake.Users {
 	out := map[string]*fake.Users{}
 	for n, d := range w.all {
@@ -57,8 +57,8 @@ func wants(t *testing.T, what, got, want string) {
 	}
 }
 
-// A user gets one number that is nobody's on any node, neither in its files nor in its directory service; a node that
-// was away gets the same later, with the same password; and none of it is done twice.
+// A user gets one ID that is unused on every node, both in local files and in the directory service. A node that was
+// down gets the same ID and password later, and no step is repeated.
 func TestUserIsTheSameEverywhere(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c")
 	p := w.people()
@@ -90,7 +90,7 @@ c unreachable the node cannot be reached: nothing was done there`)
 	}
 }
 
-// What one node would refuse is done on none, and says where it stands.
+// If one node would refuse a change, no node applies it, and the result says where the conflict is.
 func TestUserThatCannotBe(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	p := w.people()
@@ -139,8 +139,8 @@ func TestUserThatCannotBe(t *testing.T) {
 	wants(t, "and the same when that one gets it", w.account(api.AccountChange{Op: api.AccountAdd, Name: "kim"}, "b"), "b done created 1701")
 }
 
-// A user that is made where it was missing stays as it is where it was: locked there, with a locked password, and
-// another home.
+// Adding a user where it is missing does not change it where it exists: it stays locked there, with a locked password
+// and a different home.
 func TestAddLeavesTheOthers(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c")
 	p := w.people()
@@ -155,7 +155,7 @@ func TestAddLeavesTheOthers(t *testing.T) {
 	}
 }
 
-// One node's command fails: that node is named, the others are done, and the next attempt does the rest.
+// If one node's command fails, that node is reported, the others complete, and the next attempt finishes the job.
 func TestUserChangesWhereItDiffers(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	p := w.people()
@@ -174,7 +174,7 @@ func TestUserChangesWhereItDiffers(t *testing.T) {
 	wants(t, "on all", w.account(api.AccountChange{Op: api.AccountDelete, Name: "bob"}), "a done deleted 0\nb done missing 0")
 }
 
-// Each node judges who asks for itself.
+// Each node authorises the caller independently.
 func TestUserNeedsTheRole(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	w.people()
@@ -190,8 +190,8 @@ func TestUserNeedsTheRole(t *testing.T) {
 	}
 }
 
-// The hash of a user's password leaves a node only for a node that gets the user, never root's, and each time there is
-// a record.
+// A password hash leaves a node only for a node where the user is being added, and each transfer is recorded. Root's
+// hash never leaves.
 func TestPasswordHashesStayWhereTheyAre(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	w.people()

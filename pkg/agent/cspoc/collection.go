@@ -26,17 +26,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// File collections. The operator says whose copy wins; from there each file is read once and offered to the other nodes
-// by its digest, and sent to those that do not have it. A node takes a file only if its own copy of the definition has
-// it in a collection for this node, so that a member cannot be made to write anything else by this call; it puts the
-// file in its place by a rename, and keeps the copy that was there. Access lists, extended attributes and hard links
-// are not kept.
+// File collections. The operator chooses whose copy wins. Each file is read once from that node, offered to the other
+// nodes by digest, and sent to those that lack it. A node accepts a file only if its own copy of the definition lists
+// the file in a collection for that node, so this call cannot make a member write anything else. The node renames the
+// file into place and keeps the previous copy. Access lists, extended attributes and hard links are not preserved.
 
-// fileFacts are what makes two copies the same.
+// fileFacts holds the properties that must match for two copies to be the same.
 type fileFacts struct {
 	Digest string `json:"digest"` // SHA-256 in hexadecimal
 	Size   int64  `json:"size"`
-	Mode   uint32 `json:"mode"` // permissions alone
+	Mode   uint32 `json:"mode"` // permission bits only
 	Owner  string `json:"owner"`
 	Group  string `json:"group"`
 }
@@ -54,7 +53,7 @@ type fileAsk struct {
 type fileAnswer struct {
 	File    api.FileResult `json:"file"`
 	Facts   fileFacts      `json:"facts"`
-	Content []byte         `json:"content,omitempty"` // of a read
+	Content []byte         `json:"content,omitempty"` // set for a read
 }
 
 // planCollections finds the collections, their sources and their nodes.
@@ -119,7 +118,7 @@ func orText(a, b string) string {
 	return b
 }
 
-// absent are the nodes that could not be reached: they are not asked again for each file.
+// absent tracks unreachable nodes, so that they are not contacted again for each file.
 type absent struct {
 	mu    sync.Mutex
 	nodes map[string]bool
@@ -131,7 +130,7 @@ func (a *absent) has(node string) bool {
 	return a.nodes[node]
 }
 
-// note looks at what became of a file on the node.
+// note updates the set from a file's result on the node.
 func (a *absent) note(node string, f api.FileResult) {
 	if f.State == api.FileFailed && f.Detail == unreachableDetail {
 		a.mu.Lock()
@@ -218,7 +217,7 @@ func (ops *Operations) offer(ctx context.Context, node string, q fileAsk, conten
 	return a.File
 }
 
-// unreachableDetail begins what is said of a file on a node that could not be asked.
+// unreachableDetail is the prefix of the message for a file on an unreachable node.
 const unreachableDetail = "the node cannot be reached"
 
 func unheard(path string, err error) api.FileResult {
@@ -230,7 +229,7 @@ func unheard(path string, err error) api.FileResult {
 	return api.FileResult{Path: path, State: api.FileRefused, Detail: r.Detail}
 }
 
-// settleFiles makes a node's state of those of its files. The worst counts.
+// settleFiles sets a node's state to the worst state among its files.
 func settleFiles(r *api.RemoteResult) {
 	count := map[string]int{}
 	away := 0
@@ -284,7 +283,7 @@ func (ops *Operations) servePutFile(ctx context.Context, from string, q fileAsk)
 	return fileAnswer{File: ops.putFile(ctx, q)}, nil
 }
 
-// collected checks that the file is one that this node may hand out or take, and returns its path without links.
+// collected checks that this node may send or receive the file, and returns its path with links resolved.
 func (ops *Operations) collected(ctx context.Context, q fileAsk) (string, error) {
 	def := ops.definitionAt(ctx, q.Version)
 	var c *cluster.FileCollection
@@ -316,7 +315,7 @@ func withoutLinks(path string) string {
 	return path
 }
 
-// openCollected opens a regular file, and no link.
+// openCollected opens a regular file and refuses links.
 func openCollected(path string) (*os.File, fs.FileInfo, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -379,10 +378,10 @@ func factsOf(info fs.FileInfo, sum [sha256.Size]byte) fileFacts {
 	return f
 }
 
-// tooLarge stands for the digest of a copy that no collection could have sent: it is not read.
+// tooLarge replaces the digest of a copy that is too large to come from a collection. Such a copy is not read.
 const tooLarge = "larger than any collected file"
 
-// hereNow looks at this node's copy; what is not there has no digest.
+// hereNow examines the local copy. A missing file has no digest.
 func hereNow(path string) (fileFacts, error) {
 	f, info, err := openCollected(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -405,7 +404,7 @@ func hereNow(path string) (fileFacts, error) {
 	return factsOf(info, [sha256.Size]byte(h.Sum(nil))), nil
 }
 
-// differs says in what this node's copy is another one; "": in nothing.
+// differs describes how the local copy differs, or returns "" if it is the same.
 func (f fileFacts) differs(here fileFacts) string {
 	var out []string
 	switch {
@@ -423,7 +422,7 @@ func (f fileFacts) differs(here fileFacts) string {
 	return strings.Join(out, ", ")
 }
 
-// putFile compares, and with content brings this node's copy into step.
+// putFile compares the local copy, and updates it if the request carries content.
 func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	out := api.FileResult{Path: q.Path}
 	began := time.Now()
@@ -466,7 +465,7 @@ func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	return out
 }
 
-// replace puts the new copy where the old one is, in one step that a crash leaves done or not begun.
+// replace replaces the old copy with the new one atomically, even across a crash.
 func (ops *Operations) replace(path string, q fileAsk, here fileFacts) (former string, err error) {
 	sum := sha256.Sum256(q.Content)
 	if hex.EncodeToString(sum[:]) != q.Facts.Digest || len(q.Content) == 0 || len(q.Content) > cluster.MaxCollectionFile {
@@ -512,10 +511,10 @@ func (ops *Operations) replace(path string, q fileAsk, here fileFacts) (former s
 	return former, durable.SyncDir(filepath.Dir(path))
 }
 
-// maxBackup bounds a former copy, in bytes.
+// maxBackup is the maximum size of a saved previous copy, in bytes.
 const maxBackup = 64 << 20
 
-// backup copies the file to the directory of former copies, in place of what it had of it.
+// backup copies the file to the directory of previous copies, replacing any earlier backup of it.
 func (ops *Operations) backup(path string) (string, error) {
 	if err := os.MkdirAll(ops.backups, 0o700); err != nil {
 		return "", err
@@ -544,7 +543,7 @@ func (ops *Operations) backup(path string) (string, error) {
 	return to, durable.SyncDir(ops.backups)
 }
 
-// backupName is one name for one path: what could be taken for the separator is written as in a URL.
+// backupName maps a path to a unique file name. Characters that could be mistaken for the separator are URL-escaped.
 func backupName(path string) string {
 	name := strings.NewReplacer("%", "%25", "_", "%5F", "/", "_").Replace(strings.TrimPrefix(path, "/"))
 	if len(name) > 200 {
@@ -574,8 +573,8 @@ func idsOf(f fileFacts) (uid, gid int, err error) {
 	return uid, gid, err
 }
 
-// KeepCollections lets the leader bring into step what is to keep itself so. That two leaders do it at once for a
-// moment harms nothing: each node writes one file at a time, and all of them from the same source.
+// KeepCollections lets the leader synchronise the automatic collections. It is harmless if two leaders briefly do so at
+// once, because each node writes one file at a time, and all files come from the same source.
 func (ops *Operations) KeepCollections(ctx context.Context) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
@@ -599,8 +598,8 @@ func (ops *Operations) KeepCollections(ctx context.Context) {
 	}
 }
 
-// byItself brings one collection into step for the cluster's own sake, and waits for it. What it cannot do is said
-// once, and again when it changes.
+// byItself synchronises one collection on the cluster's behalf, and waits for the result. A failure is reported once,
+// and again only when it changes.
 func (ops *Operations) byItself(ctx context.Context, name string) {
 	who := api.Caller{User: "the cluster", UID: -1, Role: api.RoleAdmin}
 	op, err := ops.Begin(ctx, who, api.RemoteRequest{ID: member.NewID(), Collection: &api.CollectionSync{Names: []string{name}}})

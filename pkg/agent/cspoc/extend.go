@@ -13,26 +13,26 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// File systems are made larger where they are mounted, while they are used (clmgr extend file_system), and new ones are
-// made in volume groups that are active (clmgr add file_system VOLUME_GROUP=...).
+// File systems are extended online, on the node that has them mounted (clmgr extend file_system), and new ones are
+// created in active volume groups (clmgr add file_system VOLUME_GROUP=...).
 //
-// Only the node that holds the group writes to its disks, and so it is with this. It is a piece of work on the group
-// like a change of its resources: it begins only when the group is online here under the newest generation and nothing
-// else is done with it, and a release breaks it off and begins when its commands have ended (or never, if they cannot
-// be ended: then the release has failed, and the node's rule for that holds). So no command of it writes to a disk
-// after the node has said that the group is released. A node that loses its lease meanwhile is reset with the commands
-// in it, as with any other work.
+// As always, only the node that holds the group writes to its disks. The operation is a job on the group, like a change
+// of its resources. It starts only when the group is online here under the newest generation and is otherwise idle. A
+// release aborts the job, and starts once the job's commands have exited (or never, if they cannot be killed: the
+// release has then failed, and the node's rule for that case applies). So none of the commands writes to a disk after
+// the node has reported the group as released. A node that loses its lease meanwhile is reset with the commands still
+// running, as with any other work.
 
 // The calls between agents.
 const (
 	rpcExtend  = "extend-storage"
-	rpcStorage = "change-storage" // what an older daemon does not know
+	rpcStorage = "change-storage" // operations that an older daemon does not know
 )
 
-// extendPause is how long a group that is busy is left alone before it is asked for again.
+// extendPause is the delay before retrying a busy group.
 const extendPause = 500 * time.Millisecond
 
-// A storageAsk is for the node that has the group; one of Storage, Make and Destroy is set.
+// A storageAsk is sent to the node that holds the group. One of Storage, Make and Destroy is set.
 type storageAsk struct {
 	ID      string             `json:"id"`
 	Who     api.Caller         `json:"who"`
@@ -56,7 +56,7 @@ func (q *storageAsk) what() string {
 	return q.Storage.String()
 }
 
-// where finds the resource group whose node does it.
+// where finds the resource group whose node performs the operation.
 func (q *storageAsk) where(def *cluster.Definition) (*cluster.ResourceGroup, error) {
 	switch {
 	case q.Make != nil && len(q.Make.Disks) > 0:
@@ -143,7 +143,7 @@ func (ops *Operations) planStorage(def *cluster.Definition, who api.Caller, r ap
 	}, nil
 }
 
-// serveStorage extends or makes a file system here, once for each id.
+// serveStorage extends or creates a file system on this node, once per ID.
 func (ops *Operations) serveStorage(ctx context.Context, from string, q storageAsk) (commandAnswer, error) {
 	if q.ID == "" || q.Storage == nil && q.Make == nil && q.Destroy == nil {
 		return commandAnswer{}, errUnreadable
@@ -152,7 +152,7 @@ func (ops *Operations) serveStorage(ctx context.Context, from string, q storageA
 	return ops.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return ops.storageHere(q) })
 }
 
-// storageHere judges for this node, and keeps the record.
+// storageHere checks and runs the request on this node, and records it.
 func (ops *Operations) storageHere(q storageAsk) api.RemoteResult {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ops.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
@@ -169,7 +169,7 @@ func (ops *Operations) storageHere(q storageAsk) api.RemoteResult {
 	return r
 }
 
-// storage is this node's part in changes of disks, volume groups and file systems.
+// storage performs this node's share of changes to disks, volume groups and file systems.
 type storage struct {
 	*member.Member
 	needs *Needs
@@ -181,13 +181,13 @@ func newStorage(own *member.Member, needs *Needs) *storage {
 	return m
 }
 
-// Refused is the result of a node that does nothing.
+// Refused returns the result for a node that refuses to act.
 func Refused(format string, args ...any) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: fmt.Sprintf(format, args...)}
 }
 
-// change does what is asked for with the disks of a group that is online here. It waits while something else is done
-// with the group.
+// change performs the requested operation on the disks of a group that is online here. It waits while the group is
+// busy.
 func (st *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 	for {
 		def := st.View().Definition
@@ -211,7 +211,7 @@ func (st *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 	}
 }
 
-// describeWork says what is to be done, and with which resource.
+// describeWork sets the job's action and resource.
 func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *groups.StorageJob) {
 	volumes := func(name string) func(executor.Resource) bool {
 		return func(r executor.Resource) bool { return r.VolumeGroup != nil && r.Name == name }
@@ -229,7 +229,7 @@ func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *group
 	case q.Storage.VolumeGroup != "":
 		j.Is, j.Work = volumes(q.Storage.VolumeGroup), st.addDisks(def, q.Storage)
 	default:
-		f, _, _ := fileSystemToExtend(def, q.Storage.FileSystem) // where has found it
+		f, _, _ := fileSystemToExtend(def, q.Storage.FileSystem) // q.where has already found it
 		j.Is = func(r executor.Resource) bool { return r.FileSystem != nil && r.Name == f.Name }
 		j.Work = st.extendFileSystem(q.Storage)
 	}
@@ -248,7 +248,7 @@ func (st *storage) extendFileSystem(c *api.StorageChange) groups.StorageWork {
 	}
 }
 
-// storageDone is the result of work on storage, which the daemon's log has, too.
+// storageDone logs and returns the result of a storage operation.
 func (st *storage) storageDone(err error, what string, about ...any) api.RemoteResult {
 	if err != nil {
 		st.Log().Warn(what+": failed", append(about, "error", err)...)
@@ -266,7 +266,7 @@ func (st *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem)
 		if !ok {
 			return Refused(noMaker)
 		}
-		if what := volumeBelongsTo(def, n.VolumeGroup, n.Name); what != "" { // an unfinished one that was taken in by hand
+		if what := volumeBelongsTo(def, n.VolumeGroup, n.Name); what != "" { // an unfinished volume that was added to the definition by hand
 			return Refused("the logical volume %s/%s is %s: nothing was done", n.VolumeGroup, n.Name, what)
 		}
 		if err := st.unusedDisks(ctx, def, def.Group(r.Group), n.Disks); err != nil {

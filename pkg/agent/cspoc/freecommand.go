@@ -21,20 +21,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// Free commands (clcmd, cl_nodecmd). A node first agrees, which costs nothing and names this run of its daemon; then it
-// is told to run, as often as it takes to hear that it does, and runs once: the id is remembered, and a daemon that was
-// restarted in between is another run, which refuses. So a broken connection never runs a command twice, and what may
-// have run is called unknown.
+// Free commands (clcmd, cl_nodecmd). A node first agrees to the command, which has no side effects and identifies the
+// current run of its daemon. It is then told to run the command, repeatedly until it confirms, and runs it once: it
+// remembers the ID, and a daemon that has restarted in between is a different run and refuses. So a broken connection
+// never runs a command twice, and a command that may have run is reported as unknown.
 
-// commandPath is where a command is looked for that is given by its name alone.
+// commandPath is the search path for commands given without a directory.
 var commandPath = []string{"/usr/sbin", "/usr/bin", "/sbin", "/bin"}
 
-// commandAsk asks a node to run a command; without Life only whether it would.
+// commandAsk asks a node to run a command. Without Life, it only asks whether the node would.
 type commandAsk struct {
 	ID      string           `json:"id"`
 	Life    string           `json:"life,omitempty"`
 	Who     api.Caller       `json:"who"`
-	Version uint64           `json:"version"` // of the definition that the asking node has
+	Version uint64           `json:"version"` // the requesting node's definition version
 	Timeout int              `json:"timeout"` // seconds
 	Command *api.FreeCommand `json:"command"`
 }
@@ -48,13 +48,13 @@ type commandAnswer struct {
 type commandRun struct {
 	from   string
 	uid    int
-	argv   []string      // what it is: another one under the same id is refused
-	done   chan struct{} // closed at its end
-	ended  time.Time     // under Operations.mu
+	argv   []string      // a different command under the same ID is refused
+	done   chan struct{} // closed when it finishes
+	ended  time.Time     // guarded by Operations.mu
 	result api.RemoteResult
 }
 
-// freeCommandsOff says why the caller may not run any.
+// freeCommandsOff returns the reason why the caller may not run free commands.
 func freeCommandsOff(def *cluster.Definition, who api.Caller) string {
 	switch {
 	case def == nil || !def.Settings.FreeCommands:
@@ -66,7 +66,7 @@ func freeCommandsOff(def *cluster.Definition, who api.Caller) string {
 	return ""
 }
 
-// commandOn brings a command to one node.
+// commandOn runs a command on one node.
 func (ops *Operations) commandOn(ctx context.Context, op *remoteOp, node string, who api.Caller, r api.RemoteRequest) {
 	_, version := ops.definition()
 	q := commandAsk{ID: r.ID, Who: who, Version: version, Timeout: r.Timeout, Command: r.Command}
@@ -75,7 +75,7 @@ func (ops *Operations) commandOn(ctx context.Context, op *remoteOp, node string,
 		op.set(node, func(res *api.RemoteResult) { notAsked(res, err) })
 		return
 	}
-	if a.Result.State.Ended() { // it refuses, or has done it already
+	if a.Result.State.Ended() { // the node refuses, or has already run it
 		op.set(node, func(res *api.RemoteResult) { take(res, &a.Result) })
 		return
 	}
@@ -84,10 +84,10 @@ func (ops *Operations) commandOn(ctx context.Context, op *remoteOp, node string,
 	ops.awaitRun(ctx, op, node, rpcCommand, q)
 }
 
-// awaitRun tells the node to do its part until it says how that ended, or nothing more is to be heard.
+// awaitRun repeats the request until the node reports its result or can no longer be reached.
 func (ops *Operations) awaitRun(ctx context.Context, op *remoteOp, node, method string, q any) {
 	heard := time.Now()
-	sent := false // it may have begun
+	sent := false // the command may have started
 	for {
 		a, err := ask[commandAnswer](ctx, ops, node, method, q, askLimit)
 		switch {
@@ -121,14 +121,15 @@ func (ops *Operations) awaitRun(ctx context.Context, op *remoteOp, node, method 
 	}
 }
 
-// take puts what a node says into the result, within its bounds.
+// take copies a node's answer into the result, enforcing the size limits.
 func take(to, from *api.RemoteResult) {
 	to.State, to.Exit, to.Detail = from.State, from.Exit, text.Bounded(from.Detail, 1000)
 	to.Output = from.Output[:min(len(from.Output), api.MaxRemoteOutput)]
 	to.Accounts, to.Storage, to.Device = from.Accounts, from.Storage, text.Bounded(from.Device, 1000)
 }
 
-// serveCommand is this node's side. It answers when the command has ended, or after hangLimit as it then is.
+// serveCommand handles a command request on this node. It answers when the command finishes, or with the current state
+// after hangLimit.
 func (ops *Operations) serveCommand(ctx context.Context, from string, q commandAsk) (commandAnswer, error) {
 	if q.Command == nil {
 		return commandAnswer{}, errUnreadable
@@ -170,7 +171,7 @@ func (run *commandRun) is(from string, who api.Caller, argv []string) bool {
 	return run.from == from && run.uid == who.UID && slices.Equal(run.argv, argv)
 }
 
-// await gives the result, or after hangLimit says that it goes on.
+// await returns the result, or reports after hangLimit that the command is still running.
 func (run *commandRun) await(ctx context.Context) api.RemoteResult {
 	t := time.NewTimer(hangLimit)
 	defer t.Stop()
@@ -183,7 +184,7 @@ func (run *commandRun) await(ctx context.Context) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteRunning, Exit: -1}
 }
 
-// mayRun judges by this node's own copy of the definition, and finds the program.
+// mayRun checks the request against this node's own copy of the definition, and finds the program.
 func (ops *Operations) mayRun(ctx context.Context, q commandAsk) (path, refused string) {
 	if why := freeCommandsOff(ops.definitionAt(ctx, q.Version), q.Who); why != "" {
 		return "", why
@@ -217,7 +218,7 @@ func findCommand(name string) string {
 	return ""
 }
 
-// definitionAt is this node's definition; it waits a moment for one that is at least as new as the asking node's.
+// definitionAt returns this node's definition, waiting briefly for one at least as new as the requesting node's.
 func (ops *Operations) definitionAt(ctx context.Context, version uint64) *cluster.Definition {
 	for range 20 {
 		if _, v := ops.definition(); v >= version {
@@ -237,7 +238,7 @@ func (ops *Operations) beginCommand(from, path string, q commandAsk) (*commandRu
 	return ops.beginRun(q.ID, run, func() { ops.runCommand(run, path, q) })
 }
 
-// beginRun starts it beside the caller, unless there is one of that id.
+// beginRun starts the run in another goroutine, unless a run with that ID exists.
 func (ops *Operations) beginRun(id string, run *commandRun, do func()) (*commandRun, string) {
 	ops.mu.Lock()
 	defer ops.mu.Unlock()
@@ -268,8 +269,8 @@ func (ops *Operations) beginRun(id string, run *commandRun, do func()) (*command
 	return run, ""
 }
 
-// runOnce does this node's part of an operation, beside the caller and once for each id, and answers how it goes.
-// Another question under the same id is refused.
+// runOnce runs this node's part of an operation in another goroutine, once per ID, and reports its progress. A
+// different request under the same ID is refused.
 func (ops *Operations) runOnce(ctx context.Context, from string, who api.Caller, id string, question any, do func() api.RemoteResult) (commandAnswer, error) {
 	answer := commandAnswer{Life: ops.life}
 	asked, err := json.Marshal(question)
@@ -298,7 +299,7 @@ func (ops *Operations) endRun(run *commandRun, result api.RemoteResult) {
 	close(run.done)
 }
 
-// runCommand runs it, with a record of its begin and one of its end.
+// runCommand runs the command, and records its start and its end.
 func (ops *Operations) runCommand(run *commandRun, path string, q commandAsk) {
 	what := "free command " + q.Command.String()
 	ops.auditRemote(q.Who, what, "begun", "", 0)
@@ -306,9 +307,9 @@ func (ops *Operations) runCommand(run *commandRun, path string, q commandAsk) {
 	out := ops.run(ops.ctx, executor.Command{Scope: executor.Scope{Kind: "free", Name: q.ID}, Op: "command", Path: path, Args: q.Command.Argv[1:],
 		Env:     []string{"HOLDFAST_NODE=" + ops.Name(), "HOLDFAST_CLUSTER=" + def.Name},
 		Timeout: time.Duration(q.Timeout) * time.Second, KillSignal: int(syscall.SIGTERM), OutputLimit: api.MaxRemoteOutput - 256,
-		Warn: func(executor.Command, time.Duration) {}, // how long it may take was said by who runs it
-		// No record that would keep what it wrote: that goes to who asked. What an earlier daemon left of it is ended
-		// all the same.
+		Warn: func(executor.Command, time.Duration) {}, // the caller chose how long it may take
+		// Keep no record of the output, which goes to the caller. Processes that an earlier daemon left behind are
+		// still killed.
 		Unrecorded: true, Private: true})
 	res := commandResult(out)
 	detail := res.Detail

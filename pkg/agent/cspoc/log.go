@@ -11,7 +11,7 @@ const (
 	remoteLogKeep  = 4
 )
 
-// Recorder appends operations that have ended to a file.
+// Recorder returns a function that appends finished operations to a file.
 func Recorder(own *member.Member, path string) func(*api.RemoteOperation) {
 	return func(s *api.RemoteOperation) {
 		l, err := logfile.Open(path, remoteLogLimit, remoteLogKeep)

@@ -20,30 +20,29 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// A disk that is to become part of a volume group is written to, so it must be nobody's. A file system, an LVM label or
-// a partition table on it is seen on the disk itself. A database that uses a disk as it is leaves nothing that could be
-// known, so each node is asked whether anything there has the disk open. A node that cannot be asked may have it,
-// unless it is proven dead.
+// Adding a disk to a volume group writes to it, so the disk must be unused. A file system, an LVM label or a partition
+// table can be detected on the disk itself. A database on a raw disk leaves no recognisable signature, so each node is
+// asked whether anything has the disk open. An unreachable node may have it open, unless the node is proven dead.
 //
-// On AIX a disk is named by its PVID, which is looked up among the disks of the node.
+// On AIX a disk is named by its PVID, which is looked up among the node's disks.
 
-// rpcDisks asks a node about disks: whether it uses some, which ones it sees, or to learn of a new volume group on
-// them.
+// rpcDisks asks a node whether it uses certain disks, asks which disks it sees, or tells it to import a new volume
+// group from them.
 const rpcDisks = "disks-in-use"
 
-// disksLimit is how long a node may take to look: the probe reads the process table, and opens each disk.
+// disksLimit is the timeout for a node's probe, which reads the process table and opens each disk.
 const disksLimit = 20 * time.Second
 
 type disksRequest struct {
 	Disks []string    `json:"disks"`
-	List  bool        `json:"list,omitempty"`  // an older daemon finds no disks in the question, and says so
-	Learn *learnGroup `json:"learn,omitempty"` // the same
+	List  bool        `json:"list,omitempty"`  // an older daemon answers that the request names no disks
+	Learn *learnGroup `json:"learn,omitempty"` // likewise
 }
 
-// A diskAnswer is what a node says of one disk.
+// A diskAnswer is a node's report on one disk.
 type diskAnswer struct {
 	Seen bool   `json:"seen"`
-	Use  string `json:"use,omitempty"` // who uses it, or why that cannot be said; empty: nobody
+	Use  string `json:"use,omitempty"` // who uses it, or why that is unknown; empty if unused
 }
 
 func (st *storage) serveDisks(ctx context.Context, _ string, q disksRequest) (any, error) {
@@ -53,7 +52,7 @@ func (st *storage) serveDisks(ctx context.Context, _ string, q disksRequest) (an
 		if err != nil {
 			return nil, err
 		}
-		if def := st.View().Definition; def != nil { // by whatever name the definition has the disk: only the node itself sees that both are one
+		if def := st.View().Definition; def != nil { // the definition may use another name, which only this node can match
 			for i := range list {
 				if what := belongsTo(def, list[i].Path); what != "" {
 					list[i].Use = what
@@ -69,8 +68,8 @@ func (st *storage) serveDisks(ctx context.Context, _ string, q disksRequest) (an
 	return st.lookAtDisks(ctx, q.Disks), nil
 }
 
-// deviceOf finds the device of a disk on this node, and what the node's tables say of it; empty: the node does not see
-// it.
+// deviceOf returns a disk's device on this node, and its use according to the node's tables. The device is empty if the
+// node does not see the disk.
 func (st *storage) deviceOf(ctx context.Context, disk string) (device, use string, err error) {
 	if !api.IsPVID(disk) {
 		device, err = filepath.EvalSymlinks(disk)
@@ -108,7 +107,7 @@ func (st *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer
 		if out[i] = (diskAnswer{Seen: true, Use: use}); use != "" {
 			continue
 		}
-		const name = "new-disk" // of no resource: only who uses the disk is asked
+		const name = "new-disk" // not a real resource; only the disk's users are queried
 		status, sentence := st.needs.Worker.Probe(ctx, executor.Resource{Kind: executor.KindRawDisk, Name: name, Disk: &cluster.RawDisk{Name: name, Device: d}})
 		if status != executor.Stopped {
 			out[i].Use = sentence
@@ -117,7 +116,8 @@ func (st *storage) lookAtDisks(ctx context.Context, disks []string) []diskAnswer
 	return out
 }
 
-// unusedDisks says why disks must not be taken; nil: they are nobody's, and all nodes of the group see them.
+// unusedDisks returns an error if the disks must not be used. It returns nil if they are unused and all nodes of the
+// group see them.
 func (st *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *cluster.ResourceGroup, disks []string) error {
 	if len(disks) == 0 {
 		return nil
@@ -139,7 +139,7 @@ func (st *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *
 			return fmt.Errorf("%s is %s: nothing was done", d, what)
 		}
 		switch what, err := repository.Signature(device); {
-		case errors.Is(err, fs.ErrNotExist) && api.IsPVID(d): // mkvg and extendvg look for themselves
+		case errors.Is(err, fs.ErrNotExist) && api.IsPVID(d): // mkvg and extendvg do their own checks
 		case err != nil:
 			return fmt.Errorf("see what is on %s: %w; nothing was done", d, err)
 		case what != "":
@@ -172,7 +172,7 @@ func (st *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *
 	return nil
 }
 
-// judgeDisks decides on one node's answer.
+// judgeDisks evaluates one node's answer.
 func judgeDisks(node string, needs bool, disks []string, answers []diskAnswer, err error) error {
 	if err == nil && len(answers) != len(disks) {
 		err = errors.New("its answer is not whole")
@@ -200,7 +200,7 @@ func volumeBelongsTo(def *cluster.Definition, volumes, name string) string {
 	return belongsTo(def, "/dev/"+name)
 }
 
-// belongsTo says to what of the definition a device belongs, by whatever name; empty: to nothing.
+// belongsTo returns the object in the definition that uses a device under any of its names, or "" if there is none.
 func belongsTo(def *cluster.Definition, device string) string {
 	info, err := os.Stat(device)
 	same := func(other string) bool {

@@ -39,7 +39,7 @@ func TestJudgeDisks(t *testing.T) {
 	}
 }
 
-// A real disk (a loop device) is looked at: whether it is empty, the definition's, or open somewhere.
+// A real disk (a loop device) is checked for existing data, for use by the definition, and for being open.
 func TestUnusedDisks(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root may use a loop device")

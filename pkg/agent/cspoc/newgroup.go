@@ -14,21 +14,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// A new volume group on AIX, which each node of its resource group has to import before it can take it over. An import
-// varies it on for a moment.
+// On AIX, each node of a resource group must import a new volume group before it can take it over. An import varies the
+// volume group on briefly.
 //
-// No two nodes have it varied on at once: the node that makes it varies it off before anybody is asked; the others are
-// asked one after another; each has varied it off again when it answers; and only when all have answered it is varied
-// on for use. When one does not answer, nobody knows whether it is at it, so the volume group is not used: it is in no
-// definition, and stays varied off here. A node imports only what its own definition does not have, for as long as
-// learnLimit, and the one that asked waits longer than that.
+// No two nodes have it varied on at once: the creating node varies it off before it asks any other node; the others are
+// asked one at a time; each varies it off again before it answers; and it is varied on for use only after all have
+// answered. If a node does not answer, it may still be importing, so the volume group is not used: it is in no
+// definition, and stays varied off here. A node imports only volume groups that are absent from its own definition, and
+// spends at most learnLimit on it; the requesting node waits longer than that.
 
 const (
 	learnLimit = 60 * time.Second
 	learnWait  = learnLimit + 15*time.Second
 )
 
-// learnGroup asks a node to import a volume group that another one has made, or to forget it.
+// learnGroup asks a node to import a volume group that another node has created, or to forget it.
 type learnGroup struct {
 	Group       string   `json:"group"` // the resource group
 	VolumeGroup string   `json:"volume_group"`
@@ -37,7 +37,7 @@ type learnGroup struct {
 }
 
 type learnAnswer struct {
-	Error string `json:"error,omitempty"` // empty: done
+	Error string `json:"error,omitempty"` // empty on success
 	On    bool   `json:"on,omitempty"`    // it may be varied on there
 }
 
@@ -46,7 +46,7 @@ func (q *learnGroup) resource() executor.Resource {
 		VolumeGroup: cluster.VolumeGroup{Name: q.VolumeGroup, PhysicalVolumes: q.Disks, Mode: cluster.VolumeGroupExclusive}}}
 }
 
-// learnGroup is the other node's side.
+// learnGroup handles the request on the importing node.
 func (st *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	ctx, cancel := context.WithTimeout(ctx, learnLimit)
 	defer cancel()
@@ -77,20 +77,20 @@ func (st *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	return learnAnswer{}
 }
 
-// A newGroup is a volume group that is to be made, with those who are to know it.
+// A newGroup is a volume group to be created, with the nodes that must import it.
 type newGroup struct {
 	executor executor.Executor
 	sharer   executor.Sharer
 	resource executor.Resource
 	disks    []string
-	others   []string // nodes, without this one
-	// ask has a node learn of it, or forget it. off: it is certainly not varied on there.
+	others   []string // the nodes other than this one
+	// ask tells a node to import or forget the volume group. off is true if it is certainly not varied on there.
 	ask func(ctx context.Context, node string, q learnGroup) (off bool, err error)
 
 	know []string
 }
 
-// make makes the volume group, has the other nodes learn of it, and leaves it varied on here.
+// make creates the volume group, has the other nodes import it, and leaves it varied on here.
 func (g *newGroup) make(ctx context.Context) error {
 	r := g.resource
 	if err := g.sharer.Create(ctx, r, g.disks); err != nil {
@@ -113,7 +113,7 @@ func (g *newGroup) make(ctx context.Context) error {
 	return nil
 }
 
-// undo takes all that back, while nothing is in the volume group.
+// undo reverses make. The volume group must still be empty.
 func (g *newGroup) undo(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), learnWait)
 	defer cancel()
@@ -129,7 +129,7 @@ func (g *newGroup) undo(ctx context.Context) error {
 	return errors.Join(append(errs, g.sharer.Destroy(ctx, r, g.disks))...)
 }
 
-// makeWithGroup makes a file system in a new volume group.
+// makeWithGroup creates a file system in a new volume group.
 func (st *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x executor.Executor, r executor.Resource, n executor.NewFileSystem) (string, error) {
 	k, ok := x.(executor.Maker)
 	s, shared := x.(executor.Sharer)
@@ -141,7 +141,7 @@ func (st *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x
 	r.VolumeGroup = &volumes
 	g := newGroup{executor: x, sharer: s, resource: r, disks: n.Disks, ask: st.askToLearn}
 	for _, node := range def.Group(r.Group).Nodes {
-		if v := st.View().Node(node); node != st.Name() && (v == nil || v.Dead == nil) { // a dead one learns when it takes the group over (vg_auto_import)
+		if v := st.View().Node(node); node != st.Name() && (v == nil || v.Dead == nil) { // a dead node imports it at takeover (vg_auto_import)
 			g.others = append(g.others, node)
 		}
 	}
@@ -156,13 +156,13 @@ func (st *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x
 	return device, nil
 }
 
-// askToLearn asks one node. off: the volume group is certainly not varied on there.
+// askToLearn sends the request to one node. off is true if the volume group is certainly not varied on there.
 func (st *storage) askToLearn(ctx context.Context, node string, q learnGroup) (off bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, learnWait)
 	defer cancel()
 	var a learnAnswer
 	if a, err = member.Ask[learnAnswer](ctx, st.Member, node, rpcDisks, disksRequest{Learn: &q}); err != nil {
-		remote := (*peer.RemoteError)(nil) // the question was not understood, or did not arrive
+		remote := (*peer.RemoteError)(nil) // the request was not understood, or did not arrive
 		return errors.As(err, &remote) || errors.Is(err, peer.ErrUnreachable) || errors.Is(err, peer.ErrUnknownMethod), err
 	}
 	if a.Error != "" {

@@ -11,14 +11,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A sharedGroup is a volume group on the disks of several nodes, which notes what is done and who has it varied on.
+// A sharedGroup is a fake volume group shared by several nodes. It records each operation, and which node has it varied
+// on.
 type sharedGroup struct {
 	executor.Executor
-	made, on bool // on: here
+	made, on bool // on means varied on here
 	knows    map[string]bool
 	log      []string
 	wrong    []string
-	failing  string // what fails
+	failing  string // the step that fails
 }
 
 func (g *sharedGroup) do(what string, change func()) error {
@@ -52,7 +53,7 @@ func (g *sharedGroup) Stop(context.Context, executor.Resource) executor.Result {
 	return executor.Result{Status: executor.Stopped}
 }
 
-// ask is another node, which has the volume group varied on while it imports it.
+// ask simulates another node, which has the volume group varied on while it imports it.
 func (g *sharedGroup) ask(_ context.Context, node string, q learnGroup) (bool, error) {
 	if g.on {
 		g.wrong = append(g.wrong, "node "+node+" is asked while the volume group is varied on here")
@@ -63,8 +64,8 @@ func (g *sharedGroup) ask(_ context.Context, node string, q learnGroup) (bool, e
 	return g.failing != "lose "+node, errors.Join(g.do("learn "+node, func() { g.knows[node] = true }), g.do("lose "+node, func() {}))
 }
 
-// At no time two nodes have a new volume group varied on; what fails leaves nothing behind, and what may be under way
-// leaves it unused.
+// Two nodes never have a new volume group varied on at once. A failure leaves nothing behind, and an import that may
+// still be running leaves the volume group unused.
 func TestANewVolumeGroupIsOnOneNodeAtATime(t *testing.T) {
 	for _, c := range []struct{ failing, want string }{
 		{"", ""}, {"create", "create failed"}, {"learn n2", "learn n2 failed"}, {"learn n3", "learn n3 failed"}, {"start", "start failed"},

@@ -36,17 +36,17 @@ type testAsk struct {
 	Test *api.NodeTest `json:"test"`
 }
 
-// testWords names a test for records.
+// testWords describes a test for the records.
 func testWords(t *api.NodeTest) string {
 	return strings.TrimSpace("test " + string(t.Action) + " " + api.Printable(text.Bounded(t.Object, 64)))
 }
 
-// quietTest reports whether the history has nothing to say of it.
+// quietTest reports whether the test is omitted from the history.
 func quietTest(t *api.NodeTest) bool {
 	return t != nil && (t.Action == api.TestLook || t.Action == api.TestGuard || t.Action == api.TestMeasure)
 }
 
-// testOn asks one node, once: a question whose answer is lost is not repeated.
+// testOn sends the request to one node, once. It is not repeated if the answer is lost.
 func (ops *Operations) testOn(ctx context.Context, op *remoteOp, node string, who api.Caller, t *api.NodeTest) {
 	limit := TestLimit
 	if ops.dead(node) {
@@ -65,7 +65,7 @@ func (ops *Operations) testOn(ctx context.Context, op *remoteOp, node string, wh
 	})
 }
 
-// serveTest is this node's side. It judges for itself whether the caller may.
+// serveTest handles a test request on this node, and authorises the caller itself.
 func (ops *Operations) serveTest(_ context.Context, from string, q testAsk) (api.RemoteResult, error) {
 	if q.Test == nil {
 		return api.RemoteResult{}, errUnreadable
@@ -89,13 +89,13 @@ func (ops *Operations) serveTest(_ context.Context, from string, q testAsk) (api
 	return r, nil
 }
 
-// Done is the result of a node that has done it.
+// Done returns the result for a node that succeeded.
 func Done(format string, args ...any) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteDone, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Guard makes requests for the caller unless it is called off in time: whoever leads a test may be killed. Every node
-// has the same guard with the same ids, so that each request is done once.
+// Guard issues requests on the caller's behalf unless it is cancelled in time, because the process running a test may
+// be killed. Every node has the same guard with the same IDs, so each request is executed once.
 func (ops *Operations) Guard(do func(context.Context, api.Caller, api.Request) (api.Reply, error), who api.Caller, t *api.NodeTest) {
 	ops.mu.Lock()
 	defer ops.mu.Unlock()
@@ -115,7 +115,8 @@ func (ops *Operations) Guard(do func(context.Context, api.Caller, api.Request) (
 	})
 }
 
-// undo makes the requests until each is taken: one may need a leader, or a group the one that it stands on.
+// undo retries the requests until each is accepted. A request may need a leader, or a group may need the group that it
+// depends on.
 func (ops *Operations) undo(do func(context.Context, api.Caller, api.Request) (api.Reply, error), who api.Caller, left []api.Request) {
 	for range undoTries {
 		left = slices.DeleteFunc(left, func(r api.Request) bool {

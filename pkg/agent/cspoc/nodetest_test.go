@@ -11,8 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A node judges for itself who may have it do something in a test: whatever another node has let through, a reset is an
-// administrator's.
+// Each node authorises test actions itself. A reset requires an administrator, whatever another node has allowed.
 func TestNodeTestsNeedAnAdministrator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
@@ -50,7 +49,7 @@ func TestNodeTestsNeedAnAdministrator(t *testing.T) {
 	})
 }
 
-// Three nodes that are asked at once would each find two others alive, and all be reset.
+// If three nodes were asked at once, each would find the other two alive, and all would be reset.
 func TestNodeTestsBreakOneNodeAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b", "c")
@@ -69,7 +68,7 @@ func TestNodeTestsBreakOneNodeAtATime(t *testing.T) {
 	})
 }
 
-// A group that stands on another one is refused until that is asked for too.
+// A request for a dependent group is refused until its parent has been requested too.
 func TestGuardAsksAgainForWhatIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var done []string
@@ -89,7 +88,7 @@ func TestGuardAsksAgainForWhatIsRefused(t *testing.T) {
 	})
 }
 
-// What a test has stopped is started by the nodes when nobody calls the guard off, and only then.
+// The nodes restart whatever a test has stopped if, and only if, the guard is not cancelled.
 func TestGuardOfATest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a")

@@ -1,6 +1,6 @@
-// Package cspoc does one operation on several nodes, and this node's part in those of others: commands, file
-// collections, users and groups, storage, tests of the cluster. It needs no leader and does not wait for the loop, but
-// for work on the disks of a group.
+// Package cspoc runs an operation on several nodes, and performs this node's part of operations led by others:
+// commands, file collections, users and groups, storage, and cluster tests. It needs no leader and does not wait for
+// the loop, except for work on a group's disks.
 package cspoc
 
 import (
@@ -26,14 +26,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Operations on several nodes (C-SPOC). The node that is asked brings each of them to the nodes it concerns, side by
-// side, and keeps the results for those who follow it. It needs no leader and writes nothing into the log but a line of
-// the history, so a change of the leader is nothing to it. Each node checks for itself whether it may do what it is
-// asked to, by its own copy of the definition, and keeps a record of its own.
+// Operations on several nodes (C-SPOC). The node that receives a request sends it to the affected nodes in parallel,
+// and keeps the results for clients that follow it. It needs no leader and writes only a line of history to the log, so
+// a leader change does not affect it. Each node checks the request against its own copy of the definition, and keeps
+// its own record.
 //
-// An operation holds no group and gives nobody a lease. What is run by it is run beside the cluster, with root's
-// rights: a free command can mount a file system twice as a shell on that node can, which is why it is off unless the
-// cluster says otherwise.
+// An operation holds no group and grants no lease. Its commands run as root, outside the cluster's control. A free
+// command can mount a file system twice, just as a shell on that node can, so free commands are off unless the cluster
+// enables them.
 
 // Calls between agents.
 const (
@@ -44,49 +44,49 @@ const (
 )
 
 const (
-	remoteAtOnce = 8  // operations that this node leads at once
-	commandsHere = 16 // free commands that run on this node at once
-	remoteKept   = 64 // operations, and runs, that are remembered after their end
+	remoteAtOnce = 8  // concurrent operations that this node leads
+	commandsHere = 16 // concurrent free commands on this node
+	remoteKept   = 64 // finished operations and runs that are remembered
 	remoteKeep   = time.Hour
-	remoteMemory = 32 << 20 // bytes of output that are kept of all operations together
+	remoteMemory = 32 << 20 // bytes of output kept across all operations
 
-	agreeLimit = 5 * time.Second  // for a node to say whether it will
-	deadLimit  = time.Second      // likewise, for one that the cluster takes for dead: it is asked all the same
-	askLimit   = 8 * time.Second  // for one question after it
-	hangLimit  = 4 * time.Second  // how long a node lets such a question hang
-	awayLimit  = 30 * time.Second // how long a node may be silent before its part is given up as unknown
+	agreeLimit = 5 * time.Second  // for a node to accept or refuse
+	deadLimit  = time.Second      // likewise for a node considered dead, which is still asked
+	askLimit   = 8 * time.Second  // for each later request
+	hangLimit  = 4 * time.Second  // how long a node holds such a request open
+	awayLimit  = 30 * time.Second // silence after which a node's result is unknown
 	fileLimit  = 15 * time.Second // for one file of a collection
 )
 
-// Operations leads operations on several nodes and does this node's part in them. Its functions are what it needs of
-// the rest of the agent. Any goroutine may use it.
+// Operations leads multi-node operations and performs this node's part in them. Its function fields are its
+// dependencies on the rest of the agent. It is safe for concurrent use.
 type Operations struct {
 	*member.Member
 
-	life       string // names this run of the daemon
+	life       string // identifies this run of the daemon
 	definition func() (*cluster.Definition, uint64)
 	run        func(context.Context, executor.Command) executor.Outcome
 	audit      func() *slog.Logger
-	tell       func(sentence string)            // into the history
-	record     func(*api.RemoteOperation)       // into cspoc.log
+	tell       func(sentence string)            // writes to the history
+	record     func(*api.RemoteOperation)       // writes to cspoc.log
 	own        func() []string                  // the product's own directories on this node
 	backups    string                           // where overwritten copies are kept
-	check      func(path string) error          // is the program safe
-	inside     func(dir string) (string, error) // the directory without links, if all of the way to it is safe
+	check      func(path string) error          // checks that the program is safe
+	inside     func(dir string) (string, error) // resolves links, if the whole path is safe
 	test       func(context.Context, api.Caller, *api.NodeTest) api.RemoteResult
 	storage    func(context.Context, *storageAsk) api.RemoteResult
-	ctx        context.Context // ends with stop
+	ctx        context.Context // cancelled by stop
 	stop       context.CancelCauseFunc
 
 	mu     sync.Mutex
 	ops    map[string]*remoteOp
 	runs   map[string]*commandRun
-	guards map[string]*time.Timer // of tests, by name
+	guards map[string]*time.Timer // test guards, by name
 
-	accounts *account.Keeper // nil: this daemon changes no users
-	users    sync.Mutex      // over changes of users
+	accounts *account.Keeper // nil if this daemon changes no users
+	users    sync.Mutex      // serialises changes to users
 
-	files sync.Mutex // over the writing of collected files
+	files sync.Mutex // serialises writes of collected files
 	auto  map[string]string
 }
 
@@ -96,17 +96,17 @@ func (ops *Operations) init() {
 	ops.ctx, ops.stop = context.WithCancelCause(context.Background())
 }
 
-// Needs are what operations need of the rest of the daemon.
+// Needs holds the dependencies of operations on the rest of the daemon.
 type Needs struct {
-	Life     string                                                   // names this run of the daemon
-	Run      func(context.Context, executor.Command) executor.Outcome // nil: this daemon runs no commands
-	Accounts *account.Keeper                                          // nil: this daemon changes no users
+	Life     string                                                   // identifies this run of the daemon
+	Run      func(context.Context, executor.Command) executor.Outcome // nil if this daemon runs no commands
+	Accounts *account.Keeper                                          // nil if this daemon changes no users
 	Audit    func() *slog.Logger
-	Record   func(*api.RemoteOperation) // into cspoc.log
+	Record   func(*api.RemoteOperation) // writes to cspoc.log
 	Own      []string                   // the product's own directories on this node
 	Backups  string                     // where overwritten copies are kept
 
-	VolumeGroups executor.Executor // nil: this daemon changes none
+	VolumeGroups executor.Executor // nil if this daemon changes no volume groups
 
 	Drill  Drill
 	Worker Worker
@@ -133,7 +133,7 @@ type Groups interface {
 	StorageWork(groups.StorageJob) api.RemoteResult
 }
 
-// New connects the operations with the member, and answers for this node's part in those of others.
+// New connects the operations to the member, and starts serving other nodes' requests.
 func New(own *member.Member, needs Needs) *Operations {
 	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record,
 		backups: needs.Backups, check: executor.CheckScript, inside: executor.CheckDirectory,
@@ -158,13 +158,13 @@ func New(own *member.Member, needs Needs) *Operations {
 	return d
 }
 
-// dead reports whether the cluster takes the node for dead.
+// dead reports whether the cluster considers the node dead.
 func (ops *Operations) dead(node string) bool {
 	n := ops.View().Node(node)
 	return n != nil && !n.Alive()
 }
 
-// holder is the node on which the group is online; empty: none.
+// holder returns the node on which the group is online, or "" if there is none.
 func (ops *Operations) holder(group string) string {
 	g := ops.View().Group(group)
 	if g == nil {
@@ -177,7 +177,7 @@ func (ops *Operations) holder(group string) string {
 	return node
 }
 
-// Close ends what this node leads or does.
+// Close cancels the operations that this node leads or takes part in.
 func (ops *Operations) Close(why error) { ops.stop(why) }
 
 // A remoteOp is an operation that this node leads.
@@ -203,7 +203,7 @@ func (o *remoteOp) set(node string, change func(*api.RemoteResult)) {
 	}
 }
 
-// news tells those who follow. It is called with the lock.
+// news notifies the operation's followers. The caller holds the lock.
 func (o *remoteOp) news() {
 	o.state.Version++
 	close(o.changed)
@@ -217,7 +217,8 @@ func (o *remoteOp) end(now time.Time) {
 	o.news()
 }
 
-// look is the operation as it stands, and what is closed at its next change. Outputs come with the end.
+// look returns the operation's current state, and a channel that is closed at its next change. Outputs are included
+// only once it has finished.
 func (o *remoteOp) look() (api.RemoteOperation, <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -232,7 +233,7 @@ func (o *remoteOp) look() (api.RemoteOperation, <-chan struct{}) {
 	return s, o.changed
 }
 
-// size is what the operation's results take in memory, about; 0: it has not ended.
+// size returns the approximate memory used by the operation's results, or 0 if it has not finished.
 func (o *remoteOp) size() (ended time.Time, bytes int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -242,7 +243,7 @@ func (o *remoteOp) size() (ended time.Time, bytes int) {
 	return o.ended, bytes
 }
 
-// Begin starts an operation, or finds it.
+// Begin starts an operation, or returns it if it already exists.
 func (ops *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequest) (api.RemoteOperation, error) {
 	if err := r.Check(); err != nil {
 		return api.RemoteOperation{}, err
@@ -282,7 +283,7 @@ func (ops *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequ
 		s, _ := op.look()
 		byItself := who.UID < 0 && who.Node == "" && !who.Remote()
 		if (byItself || quietTest(r.Test)) && len(s.Failed()) == 0 && !anyChange(&s) || r.Account != nil && r.Account.Op == api.AccountQuery || r.Disks != nil {
-			return // all is as it should be, or somebody has looked: nothing to tell
+			return // nothing changed, or it was only a query: nothing to report
 		}
 		ops.Log().Info("an operation on nodes has ended", "id", s.ID, "by", s.By, "what", s.What, "failed", strings.Join(s.Failed(), ","))
 		ops.record(&s)
@@ -294,7 +295,7 @@ func (ops *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequ
 	return s, nil
 }
 
-// again answers who sends a request once more.
+// again answers a repeated request.
 func (o *remoteOp) again(who api.Caller, request []byte) (api.RemoteOperation, error) {
 	if !o.who.Same(who) || !bytes.Equal(o.request, request) {
 		return api.RemoteOperation{}, api.Errorf(api.CodeConflict, "this id belongs to another operation; nothing was done")
@@ -303,7 +304,7 @@ func (o *remoteOp) again(who api.Caller, request []byte) (api.RemoteOperation, e
 	return s, nil
 }
 
-// keep remembers an operation, unless there is one of that id, or too many.
+// keep stores an operation, unless one with that ID exists or there are too many.
 func (ops *Operations) keep(id string, op *remoteOp) (old *remoteOp, err error) {
 	ops.mu.Lock()
 	defer ops.mu.Unlock()
@@ -341,7 +342,7 @@ func (ops *Operations) keep(id string, op *remoteOp) (old *remoteOp, err error) 
 	return nil, nil
 }
 
-// Follow waits for news of an operation.
+// Follow waits for an operation to change.
 func (ops *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQuery) (api.RemoteOperation, error) {
 	ops.mu.Lock()
 	op := ops.ops[q.ID]
@@ -367,8 +368,8 @@ func (ops *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQ
 	}
 }
 
-// plan says what a request comes to: its name, its nodes, and how it is done. What cannot be done on any node is
-// refused here.
+// plan resolves a request into its name, its nodes and the function that runs it. Requests that no node could carry out
+// are refused here.
 func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	for _, n := range r.Nodes {
 		if def.Node(n) == nil {
@@ -397,7 +398,8 @@ func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.Remot
 		return ops.planStorage(def, who, r)
 	}
 	if r.Test != nil {
-		// Each node judges for itself whether the cluster can do without it: all at once, they all would.
+		// Each node decides for itself whether the cluster can do without it. If asked at the same time, they would all
+		// agree.
 		if !quietTest(r.Test) && len(r.Nodes) != 1 {
 			return "", nil, nil, api.Errorf(api.CodeMissing, "%s is done on one node at a time: name it; nothing was done", testWords(r.Test))
 		}
@@ -409,7 +411,7 @@ func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.Remot
 	return ops.planCollections(def, who, r)
 }
 
-// onEach does something for each node, side by side, and sees to it that each has a result.
+// onEach calls do for each node in parallel, and ensures that each node gets a result.
 func (ops *Operations) onEach(op *remoteOp, nodes []string, do func(node string)) {
 	var wg sync.WaitGroup
 	for _, n := range nodes {
@@ -417,7 +419,7 @@ func (ops *Operations) onEach(op *remoteOp, nodes []string, do func(node string)
 			began := time.Now()
 			do(n)
 			op.set(n, func(r *api.RemoteResult) {
-				if !r.State.Ended() { // never silently
+				if !r.State.Ended() { // never leave a node without a result
 					r.State, r.Detail = api.RemoteUnknown, "this node did not report a result"
 				}
 				r.Seconds = time.Since(began).Seconds()
@@ -435,7 +437,7 @@ func namesOf(def *cluster.Definition) []string {
 	return out
 }
 
-// among keeps of a list what is wanted; none wanted: all.
+// among returns the wanted items of a list, or all of them if wanted is empty.
 func among(list, wanted []string) []string {
 	if len(wanted) == 0 {
 		return list
@@ -443,17 +445,18 @@ func among(list, wanted []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(n string) bool { return !slices.Contains(wanted, n) })
 }
 
-// errUnreadable refuses a question that lacks what it must have.
+// errUnreadable rejects a request that lacks required fields.
 var errUnreadable = errors.New("the question cannot be read: the nodes may run different versions")
 
-// ask puts a question to a node and reads the answer.
+// ask sends a request to a node and decodes the answer.
 func ask[T any](ctx context.Context, d *Operations, node, method string, question any, limit time.Duration) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return member.Ask[T](ctx, d.Member, node, method, question)
 }
 
-// caller is who asks, as this node sees it: who comes by another node is named with that one, whatever the question says.
+// caller returns the caller as this node sees it. A caller that comes through another node is labelled with that node,
+// whatever the request claims.
 func (ops *Operations) caller(who api.Caller, from string) api.Caller {
 	who.Node = ""
 	if from != ops.Name() {
@@ -462,7 +465,7 @@ func (ops *Operations) caller(who api.Caller, from string) api.Caller {
 	return who
 }
 
-// agree is how long a node gets for a first answer.
+// agree returns the timeout for a node's first answer.
 func (ops *Operations) agree(node string) time.Duration {
 	if ops.dead(node) {
 		return deadLimit
@@ -470,7 +473,7 @@ func (ops *Operations) agree(node string) time.Duration {
 	return agreeLimit
 }
 
-// notAsked is the result of a node that certainly does nothing, because the question did not get through to it.
+// notAsked sets the result for a node that certainly did nothing, because the request did not reach it.
 func notAsked(r *api.RemoteResult, err error) {
 	switch remote := (*peer.RemoteError)(nil); {
 	case errors.Is(err, peer.ErrUnknownMethod):
@@ -484,7 +487,7 @@ func notAsked(r *api.RemoteResult, err error) {
 	}
 }
 
-// auditRemote writes this node's own record of what it was asked to do.
+// auditRemote writes this node's own audit record of a request.
 func (ops *Operations) auditRemote(who api.Caller, what, result, detail string, took time.Duration) {
 	ops.audit().LogAttrs(context.Background(), slog.LevelInfo, "audit",
 		slog.String("user", who.String()), slog.Int("uid", who.UID), slog.String("role", string(who.Role)),
@@ -503,8 +506,8 @@ func anyChange(s *api.RemoteOperation) bool {
 	return false
 }
 
-// summary is one sentence about an operation that has ended. Everybody may read the history, so a command is named
-// there without its arguments; they stand in the record of changes.
+// summary describes a finished operation in one sentence. Anyone may read the history, so commands appear there without
+// their arguments, which are in the record of changes.
 func summary(s *api.RemoteOperation) string {
 	what := s.What
 	if rest, ok := strings.CutPrefix(what, "free command "); ok {
@@ -524,8 +527,8 @@ func summary(s *api.RemoteOperation) string {
 	return sentence
 }
 
-// recordText is an operation that has ended, for cspoc.log: one line for it, and one for each node with its exit status. What
-// commands wrote is not in it.
+// recordText formats a finished operation for cspoc.log: one line for the operation, and one per node with its exit
+// status. Command output is omitted.
 func recordText(s *api.RemoteOperation) string {
 	var b strings.Builder
 	stamp := s.Began.Format("2006-01-02 15:04:05")

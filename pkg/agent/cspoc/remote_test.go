@@ -25,7 +25,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// desks are the remote desks of some nodes, connected by function calls that can fail.
+// desks holds the Operations of several nodes, connected by function calls that can fail.
 type testNodes struct {
 	t    *testing.T
 	def  *cluster.Definition
@@ -38,10 +38,10 @@ type testNodes struct {
 	told  []string
 	down  map[string]bool
 	asked map[string]int // calls to a node
-	// lost drops the answer of a call that was served, so many times for each node.
+	// lost is, per node, the number of served calls whose answer is dropped.
 	lost map[string]int
 	runs map[string][]executor.Command
-	// command stands in for the runner; nil: it ends with 0 and says where it is.
+	// command stands in for the runner. If it is nil, commands print their node and exit with 0.
 	command func(node string, c executor.Command) executor.Outcome
 }
 
@@ -90,7 +90,7 @@ func (w *testNodes) operations(name, life string) *Operations {
 	return d
 }
 
-// files gives each node a directory of its own, in which the path of a collected file is looked for.
+// files gives each node its own root directory for collected files.
 func (w *testNodes) files() {
 	for n, d := range w.all {
 		root := executortest.ScriptDir(w.t)
@@ -122,7 +122,7 @@ func (w *testNodes) read(node, path string) string {
 	return string(b)
 }
 
-// between is the network.
+// between simulates the network.
 func (w *testNodes) between(_, to, method string, body []byte, call func() ([]byte, error)) ([]byte, error) {
 	w.mu.Lock()
 	down := w.down[to]
@@ -141,7 +141,7 @@ func (w *testNodes) between(_, to, method string, body []byte, call func() ([]by
 	return answer, err
 }
 
-// raw is a question of node a to node b, as it is.
+// raw sends a raw request from node a to node b.
 func (w *testNodes) raw(method string, body []byte) ([]byte, error) {
 	return member.Ask[[]byte](w.t.Context(), w.c.Member("a"), "b", method, body)
 }
@@ -175,8 +175,8 @@ func command(id string, argv ...string) api.RemoteRequest {
 	return api.RemoteRequest{ID: id + strings.Repeat("0", 16), Command: &api.FreeCommand{Argv: argv}, Timeout: 5}
 }
 
-// A node that is down, one that refuses and one whose command fails are each named for what they are, and the others
-// are done.
+// A node that is down, one that refuses and one whose command fails are each reported accordingly, and the others
+// complete.
 func TestCommandOnNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b", "c", "d")
@@ -190,7 +190,7 @@ func TestCommandOnNodes(t *testing.T) {
 		}
 		hostile := []string{"/x", "$(id)", "; reboot", "a b", "'", "\n", "", "-n", "*"}
 		op := w.do("a", command("one", hostile...))
-		synctest.Wait() // the history is told after the end
+		synctest.Wait() // the history is written after the operation ends
 		if got := states(&op); got != "a=done b=unreachable c=refused d=failed" {
 			t.Fatal(got)
 		}
@@ -206,7 +206,7 @@ func TestCommandOnNodes(t *testing.T) {
 		if len(w.told) != 1 || !strings.Contains(w.told[0], "not done on b (unreachable), c (refused), d (failed)") || strings.Contains(w.told[0], "reboot") {
 			t.Errorf("the history says %q", w.told)
 		}
-		// each node that was asked has its own record, with who, from where and what
+		// each node that was asked has its own record of the caller, the origin and the command
 		for _, want := range []string{`"call":"operation on node a"`, `"call":"operation on node c"`, `"user":"root via a"`, `"result":"refused"`, `"result":"begun"`,
 			`"result":"failed","detail":"exit status 7"`} {
 			if !strings.Contains(w.audit.String(), want) {
@@ -216,8 +216,8 @@ func TestCommandOnNodes(t *testing.T) {
 	})
 }
 
-// Words arrive at the program as they were typed, whatever they hold: nothing on the way is a shell. The real runner, a
-// real process.
+// Arguments reach the program exactly as typed, whatever they contain, because no shell is involved. The test uses the
+// real runner and a real process.
 func TestNoWordReachesAShell(t *testing.T) {
 	w := newTestNodes(t, "a")
 	dir := executortest.ScriptDir(t)
@@ -250,7 +250,7 @@ func TestNoWordReachesAShell(t *testing.T) {
 	}
 }
 
-// A broken connection runs nothing twice; nor does the operator who repeats the command under its id.
+// Neither a broken connection nor repeating the command with the same ID runs it twice.
 func TestCommandRunsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
@@ -266,7 +266,7 @@ func TestCommandRunsOnce(t *testing.T) {
 		if _, err := w.all["a"].Begin(t.Context(), boss, command("once", "/y")); api.CodeOf(err) != api.CodeConflict {
 			t.Errorf("another command under the same id: %v", err)
 		}
-		// from another node, or for somebody else, each node remembers the id, and shows nobody what it wrote
+		// repeated from another node or by another user: each node remembers the ID, and does not reveal the output
 		op = w.do("b", command("once", "/x"))
 		if len(w.runs["a"]) != 1 || states(&op) != "a=refused b=refused" || len(op.Nodes[0].Output) > 0 {
 			t.Errorf("%d times; %+v", len(w.runs["a"]), op.Nodes)
@@ -278,12 +278,12 @@ func TestCommandRunsOnce(t *testing.T) {
 	})
 }
 
-// A daemon that is restarted between the agreement and the command does not run it; whether its predecessor did is
+// A daemon that restarts after agreeing to a command does not run it. Whether its predecessor did is reported as
 // unknown.
 func TestCommandAndRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
-		w.all["b"].check = func(string) error { // it agrees, and is another one by the next question
+		w.all["b"].check = func(string) error { // it agrees, then restarts before the next request
 			next := w.operations("b", "life 2 of b")
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -300,7 +300,7 @@ func TestCommandAndRestart(t *testing.T) {
 	})
 }
 
-// A node that falls silent while its command runs is unknown, and the operation ends.
+// If a node goes silent while its command runs, its result is unknown and the operation finishes.
 func TestCommandAndSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
@@ -322,7 +322,7 @@ func TestCommandAndSilence(t *testing.T) {
 	})
 }
 
-// Each node judges by itself: the setting, the caller's right, the words, and how many there are.
+// Each node independently checks the setting, the caller's rights, the arguments and the count.
 func TestCommandRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
@@ -377,7 +377,7 @@ func TestCommandRefused(t *testing.T) {
 	})
 }
 
-// What is remembered is bounded, and somebody else's output is nobody's.
+// The stored operations are bounded, and no user can read another user's output.
 func TestOperationsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a")
@@ -470,8 +470,8 @@ func TestFileCollection(t *testing.T) {
 	}
 }
 
-// A node that is down is named, one whose directory others can write to refuses, and the third has the file all the
-// same.
+// A node that is down is reported, a node whose directory is writable by others refuses, and the third still gets the
+// file.
 func TestFileCollectionInPart(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c", "d")
 	w.files()
@@ -495,7 +495,7 @@ func TestFileCollectionInPart(t *testing.T) {
 	}
 }
 
-// What the source has decides whether anything is sent at all.
+// The state of the source file decides whether anything is sent at all.
 func TestNotSent(t *testing.T) {
 	for name, tc := range map[string]struct {
 		make func(w *testNodes, path string)
@@ -527,8 +527,8 @@ func TestNotSent(t *testing.T) {
 	}
 }
 
-// A copy that is larger than any collected file is replaced without being read, and kept; one that is too large to be
-// kept stays.
+// A copy that is larger than any collected file is backed up and replaced without being compared. A copy that is too
+// large to back up stays in place.
 func TestLargeFormerCopy(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c")
 	w.files()
@@ -537,7 +537,7 @@ func TestLargeFormerCopy(t *testing.T) {
 	large := strings.Repeat("x", cluster.MaxCollectionFile+1)
 	w.write("b", "etc/f", large, 0o644)
 	w.write("c", "etc/f", "", 0o644)
-	if err := os.Truncate(filepath.Join(w.dirs["c"], "etc/f"), maxBackup+1); err != nil { // it has no blocks
+	if err := os.Truncate(filepath.Join(w.dirs["c"], "etc/f"), maxBackup+1); err != nil { // a sparse file
 		t.Fatal(err)
 	}
 	op := w.do("a", collectionRequest("large", ""))
@@ -570,8 +570,7 @@ func TestLargestCollectedFile(t *testing.T) {
 	}
 }
 
-// A member cannot make another write what no collection lists, nor the product's own files, nor something else than it
-// announced.
+// A member cannot make another write an unlisted file, the product's own files, or content other than it announced.
 func TestPutFileIsClosed(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	w.files()
@@ -614,7 +613,7 @@ func TestPutFileIsClosed(t *testing.T) {
 	}
 }
 
-// What comes from another node is decoded, and never more than refused.
+// Arbitrary input from another node is decoded and, at worst, refused.
 func FuzzRemoteQuestions(f *testing.F) {
 	f.Add([]byte(`{"id":"x","who":{},"command":{"argv":["/x"]}}`))
 	f.Add([]byte(`{"collection":"fc","path":"/etc/f","content":"AAAA","facts":{"digest":"00"}}`))

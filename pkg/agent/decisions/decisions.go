@@ -1,4 +1,5 @@
-// Package decisions brings into the log what the leader finds and decides: facts and proofs about nodes, and what happens with groups.
+// Package decisions proposes the leader's findings and decisions to the log: facts and proofs about nodes, and actions
+// on groups.
 package decisions
 
 import (
@@ -15,51 +16,51 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Decisions is this node's part in them while it leads.
+// Decisions makes the cluster's decisions while this node is the leader.
 type Decisions struct {
 	*member.Member
 	needs Needs
 }
 
-// Needs are what decisions need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Metrics    *metrics.Metrics
 	Heartbeats Heartbeats
 }
 
-// Heartbeats has the failure detector's verdicts. Its methods are called only from the loop.
+// Heartbeats provides the failure detector's verdicts. Its methods are called only from the loop.
 type Heartbeats interface {
 	// Why returns a sentence about each silent node.
 	Why() map[string]string
-	// Isolated returns since when each isolated node has been so.
+	// Isolated returns the time at which each isolated node became isolated.
 	Isolated() map[string]lease.Instant
 }
 
-// A Lead is what one term decides.
+// A Lead holds the decision state of one term.
 type Lead struct {
 	*member.Term
 	Duties *leader.Duties // what to propose; under the term's Mu, like its grants (attack A9)
 
-	// Of the loop alone:
-	proposing bool                         // a batch of proposals is under way
-	noted     map[string]bool              // sentences that were logged in this term
+	// Accessed only from the loop goroutine:
+	proposing bool                         // a batch of proposals is in flight
+	noted     map[string]bool              // messages already logged in this term
 	timing    map[lease.Subject]*phaseTime // for the breakdown of a failover
 }
 
 // phaseTime notes when the phases of a failover began, for metrics.
 type phaseTime struct{ lost, proven lease.Instant }
 
-// New makes them. Nothing is decided before the first Pass.
+// New returns a Decisions. Nothing is decided before the first Pass.
 func New(own *member.Member, needs Needs) *Decisions { return &Decisions{Member: own, needs: needs} }
 
-// NewLead is what a term that begins on this node decides.
+// NewLead returns the decision state for a term that starts on this node.
 func (ds *Decisions) NewLead(t *member.Term) *Lead {
 	return &Lead{Term: t, Duties: leader.New(ds.Name(), t.Grants), noted: map[string]bool{}, timing: map[lease.Subject]*phaseTime{}}
 }
 
-// Pass proposes first what package leader finds (facts, then proofs), then the plan. It never waits: while a batch is under way nothing is
-// planned, because it would be planned on a state that is about to change. Fence is called for each node that must be switched off. Of the
-// loop.
+// Pass proposes the findings of package leader (facts, then proofs), and then the plan. It never waits. Nothing is
+// planned while a batch is in flight, because the state is about to change. Pass calls fence for each node that must be
+// switched off. Call it only from the loop goroutine.
 func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence func(leader.Shot)) {
 	if led.proposing || view.Definition == nil {
 		return
@@ -76,8 +77,8 @@ func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence
 	}
 }
 
-// findings proposes what package leader finds, and names the nodes that must be switched off. The book is locked over the whole of it, so that no
-// grant comes between a look at the book and the doom (attack A9).
+// findings proposes the findings of package leader, and returns the nodes that must be switched off. The ledger stays
+// locked throughout, so that no grant is issued between reading the ledger and dooming a node (attack A9).
 func (ds *Decisions) findings(led *Lead, view *state.State, now lease.Instant) (found []leader.Proposal, shots []leader.Shot) {
 	look := leader.Look{Now: now, View: view, Params: ds.Params(), Incarnation: ds.Incarnation(view),
 		Why: ds.needs.Heartbeats.Why(), Isolated: ds.needs.Heartbeats.Isolated()}
@@ -91,7 +92,7 @@ func (ds *Decisions) findings(led *Lead, view *state.State, now lease.Instant) (
 	return found, shots
 }
 
-// noteLosses begins the breakdown of a failover. Called with the detector locked.
+// noteLosses starts timing the phases of a failover. Call it with the detector locked.
 func (ds *Decisions) noteLosses(led *Lead, d *detector.Detector, found []leader.Proposal, now lease.Instant) {
 	for _, p := range found {
 		if c := p.Command.NodeLost; c != nil && d.Verdict(c.Node, now) == detector.Lost {
@@ -102,7 +103,7 @@ func (ds *Decisions) noteLosses(led *Lead, d *detector.Detector, found []leader.
 	}
 }
 
-// plan asks the scheduler, when something has changed since it was last asked.
+// plan runs the scheduler if anything has changed since its last run.
 func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []leader.Proposal {
 	res, ok := led.Duties.Plan(view, now, ds.Wall())
 	if !ok {
@@ -125,8 +126,8 @@ func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []lea
 	return out
 }
 
-// pauseAfterRefusal lets a leader wait before it tries again what the log did not take. While the lead is being handed over all is refused at once, and
-// the loop, which is woken by that, would go round without a pause.
+// pauseAfterRefusal delays the leader before it retries a proposal that the log refused. During a leadership transfer
+// every proposal is refused at once, and each refusal wakes the loop, which would otherwise spin.
 func pauseAfterRefusal(ctx context.Context) {
 	select {
 	case <-ctx.Done():
@@ -134,7 +135,8 @@ func pauseAfterRefusal(ctx context.Context) {
 	}
 }
 
-// propose sends a batch into the log, all at once so that it becomes one write, and tells the loop when all are in.
+// propose submits a batch to the log, all at once so that it becomes one write, and notifies the loop when all of it is
+// done.
 func (ds *Decisions) propose(led *Lead, batch []leader.Proposal) {
 	led.proposing = true
 	began := ds.Now()

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A leader proves the death of a silent node that has armed nothing, and leaves one alone that is heard. While what it has proposed is under
-// way it proposes nothing.
+// A leader proves the death of a silent node that has armed nothing, and leaves a responsive node alone. It proposes
+// nothing while earlier proposals are in flight.
 func TestTheLeaderDecides(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2", "n3")
@@ -56,8 +56,8 @@ func TestTheLeaderDecides(t *testing.T) {
 	})
 }
 
-// No grant comes between a look at the grants and a proof against a node: while the leader looks at silent nodes it holds the term's lock, under
-// which grants are made (attack A9).
+// No grant is issued between reading the grants and a proof against a node: while the leader examines silent nodes it
+// holds the term's lock, which also guards grants (attack A9).
 func TestA9FindingsHoldTheTermsLock(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))

@@ -19,10 +19,10 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	if err != nil {
 		return api.Reply{}, err
 	}
-	// One view for all that is asked of it: with a newer one after the first question, this very change, asked before and applied in
-	// between, would look like somebody else's.
+	// Use one view for all checks. If an earlier attempt at this same change were applied between two of them, a newer
+	// view would make it look like someone else's change.
 	view := defs.View()
-	if applied(view, c.ID) { // asked again: the first answer holds, whatever has changed since
+	if applied(view, c.ID) { // a retry gets the first answer, whatever has changed since
 		return defs.firstAnswer(ctx, who, c, d)
 	}
 	if err := defs.needs.KeepVolumeIDs(view.Definition, d); err != nil {
@@ -51,7 +51,7 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	return api.Reply{Index: res.Index, Refused: explainRefusal(view.Definition, d, res.Refused), DefinitionVersion: defs.versionAfter(res)}, nil
 }
 
-// firstAnswer has the log answer as it did to the same command before.
+// firstAnswer gets from the log the answer that it first gave to this command.
 func (defs *Definitions) firstAnswer(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition) (api.Reply, error) {
 	command := &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d}}
 	if c.Stage {
@@ -61,8 +61,8 @@ func (defs *Definitions) firstAnswer(ctx context.Context, who api.Caller, c api.
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
-// versionAfter is the definition's version that a change has made; the present one if it made none, or the log does not
-// remember.
+// versionAfter returns the definition version that a change produced, or the current version if it produced none or the
+// log no longer records it.
 func (defs *Definitions) versionAfter(res state.Result) uint64 {
 	if res.DefinitionVersion != 0 {
 		return res.DefinitionVersion
@@ -70,13 +70,14 @@ func (defs *Definitions) versionAfter(res state.Result) uint64 {
 	return defs.View().DefinitionVersion
 }
 
-// LastStandingSentence refuses a promise that nothing keeps (docs/design/0009-forced-configuration.md).
+// LastStandingSentence is the refusal of a setting that this version cannot honour
+// (docs/design/0009-forced-configuration.md).
 const LastStandingSentence = "LAST_STANDING=true is not possible in this version: the last of three nodes would have to go on without a majority, and " +
 	"nothing here makes that safe. Use a repository volume, which votes when two nodes are left, or tell the last node: clmgr confirm quorum_lost"
 
-// admissible refuses what a valid definition may say and this version cannot keep safe.
+// admissible refuses settings that are valid in a definition but unsafe in this version.
 func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) error {
-	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // one that has it already loads
+	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // a definition that already has it still loads
 		return api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
 	}
 	if d.Undecided() {
@@ -105,7 +106,7 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 	return nil
 }
 
-// Decode decodes and validates a definition's text; the error has all faults with their places.
+// Decode decodes and validates a definition's text. The error lists every fault with its position.
 func Decode(file, text string) (*cluster.Definition, error) {
 	if file == "" {
 		file = "definition"

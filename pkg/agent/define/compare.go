@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Show answers api.CallDefinition: with the definition in force, or with the staged one.
+// Show answers api.CallDefinition with the active or the staged definition.
 func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQuery) (api.Definition, error) {
 	view := defs.View()
 	if view.Definition == nil {
@@ -29,8 +29,8 @@ func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQ
 	return out, err
 }
 
-// Diff says what a text would change. Of the secrets in it only an administrator learns whether they are those in use:
-// anybody else could find them out by trying.
+// Diff reports what a text would change. Only an administrator learns whether its secrets match those in use, because
+// anyone else could use that to guess them.
 func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.DefinitionText) (api.Diff, error) {
 	view := defs.View()
 	var d *cluster.Definition
@@ -62,13 +62,13 @@ func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.D
 	out.Same = len(out.Changes) == 0
 	out.Effects, out.Disruptive = effectsOf(view, d)
 	fresh := d.Clone()
-	if defs.needs.KeepVolumeIDs(view.Definition, fresh) == nil { // a file need not have them
+	if defs.needs.KeepVolumeIDs(view.Definition, fresh) == nil { // a file may omit the volume ids
 		out.Disruptive = append(out.Disruptive, MovesBy(view, fresh, defs.Wall())...)
 	}
 	return out
 }
 
-// withSecretsOf is d with the secrets that old has in the same places.
+// withSecretsOf returns d with its secrets replaced by the corresponding ones of old.
 func withSecretsOf(d, old *cluster.Definition) *cluster.Definition {
 	d = d.Clone()
 	same := func(params, known map[string]string) {
@@ -92,7 +92,7 @@ func withSecretsOf(d, old *cluster.Definition) *cluster.Definition {
 	return d
 }
 
-// Check says what is wrong with a text, without a cluster.
+// Check reports the faults in a text. It needs no cluster.
 func Check(_ context.Context, text api.DefinitionText) (api.CheckReport, error) {
 	r := api.CheckReport{
 		Checked: []string{"the definition's syntax, names, references, policies, dependencies and timings"},
@@ -113,7 +113,7 @@ func Check(_ context.Context, text api.DefinitionText) (api.CheckReport, error) 
 	return r, nil
 }
 
-// warningsOf says what a definition allows and an operator should know.
+// warningsOf lists settings that are allowed, but that an operator should know about.
 func warningsOf(d *cluster.Definition) []string {
 	var out []string
 	for i := range d.Nodes {

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Whoever may only look cannot find out a secret of the definition by comparing texts with it; an administrator is told of another one.
+// A read-only user cannot discover a secret in the definition by comparing texts with it. An administrator is told that
+// the secret differs.
 func TestDiffTellsNoSecrets(t *testing.T) {
 	view := func(password string) *state.State {
 		text := `name: c
@@ -39,7 +40,7 @@ application_controllers: [{name: app, start_script: /s, stop_script: /t, monitor
 	}
 }
 
-// A change tells what it does to groups that run, before it is made: what stops, what comes, and what is refused.
+// Before a change is made, it reports its effects on running groups: what stops, what starts, and what is refused.
 func TestAChangeTellsWhatItDoesToRunningGroups(t *testing.T) {
 	read := func(group, more string) *cluster.Definition {
 		d, err := config.DecodeCluster("test", []byte(`name: c

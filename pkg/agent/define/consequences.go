@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// MovesBy says which running groups a change of the definition would stop or move, in sentences. It asks those who
-// would do it: the state takes the definition, in memory only, and the planner plans from there. What it plans without
-// the change is not the change's doing.
+// MovesBy describes which running groups a change of the definition would stop or move. It uses the real code: it
+// applies the definition to the state, in memory only, and runs the planner on the result. Moves that would be planned
+// without the change are left out.
 func MovesBy(view *state.State, d *cluster.Definition, now time.Time) []string {
 	after := withDefinition(view, d.Clone(), now)
 	if after == nil {
-		return nil // nothing moves by a change that is refused
+		return nil // a refused change moves nothing
 	}
 	anyway := scheduler.Releases(view, now)
 	var out []string
@@ -34,7 +34,7 @@ func MovesBy(view *state.State, d *cluster.Definition, now time.Time) []string {
 	return out
 }
 
-// withDefinition is the state as it would be with a new definition; nil if that would be refused.
+// withDefinition returns the state as it would be with a new definition, or nil if that would be refused.
 func withDefinition(view *state.State, d *cluster.Definition, now time.Time) *state.State {
 	if view.Staged != nil { // it would be activated, or undone first
 		unstaged := *view

@@ -1,5 +1,5 @@
-// Package define changes the cluster's definition: at once, or staged until a sync. It asks the nodes whether they
-// could run what is new, and keeps snapshots of definitions on all of them.
+// Package define changes the cluster's definition, either at once or staged until a sync. It asks the nodes whether
+// they could run the additions, and keeps snapshots of definitions on all of them.
 package define
 
 import (
@@ -18,7 +18,7 @@ const (
 	rpcFeasible = "feasible"
 )
 
-// Definitions is this node's part in changes of the definition.
+// Definitions handles changes of the definition on this node.
 type Definitions struct {
 	*member.Member
 	needs     Needs
@@ -26,7 +26,7 @@ type Definitions struct {
 	preflight *preflight.Preflight
 }
 
-// Needs are what changes of the definition need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	ClusterName string
 	SnapshotDir string
@@ -36,7 +36,7 @@ type Needs struct {
 	KeepVolumeIDs func(old, d *cluster.Definition) error
 }
 
-// New answers the other nodes' questions about snapshots and applications.
+// New returns a Definitions that answers other nodes' requests about snapshots and applications.
 func New(own *member.Member, needs Needs) *Definitions {
 	m := &Definitions{Member: own, needs: needs, preflight: preflight.New(own, needs.Executors)}
 	member.Serve(own, rpcKept, func(_ context.Context, _ string, r keptRequest) (keptReply, error) { return m.kept(r), nil })

@@ -12,7 +12,7 @@ import (
 
 var boss = api.Caller{User: "root", Role: api.RoleAdmin}
 
-// nodes are three members with a definition; n1 leads.
+// nodes returns three members with a definition; n1 leads.
 func nodes(t *testing.T) (*membertest.Cluster, map[string]*Definitions) {
 	t.Helper()
 	c := membertest.New(t, "n1", "n2", "n3")
@@ -25,7 +25,7 @@ func nodes(t *testing.T) (*membertest.Cluster, map[string]*Definitions) {
 	return c, all
 }
 
-// with is the present definition with one more network, as a client sends it.
+// with returns the current definition with one more network, as a client would send it.
 func (defs *Definitions) with(t *testing.T, network string) string {
 	t.Helper()
 	d := defs.View().Definition.Clone()
@@ -37,8 +37,8 @@ func (defs *Definitions) with(t *testing.T, network string) string {
 	return string(b)
 }
 
-// A staged change waits for its sync, which keeps a snapshot first. A change that was made from an older version is
-// refused, and what is asked again gets its first answer.
+// A staged change waits for its sync, which takes a snapshot first. A change based on an older version is refused, and
+// a repeated request gets the first answer.
 func TestChangeStageAndSync(t *testing.T) {
 	_, all := nodes(t)
 	m := all["n1"]
@@ -69,8 +69,8 @@ func TestChangeStageAndSync(t *testing.T) {
 	}
 }
 
-// A client that got no answer in time asks again with the same id. When its first request is applied while the second one is
-// looked at, the second one gets the first one's answer, and no refusal because "somebody" has changed the definition.
+// A client that times out retries with the same id. If its first request is applied while the retry is being checked,
+// the retry gets the first request's answer, and is not refused as a conflicting change.
 func TestAskedAgainWhileTheFirstIsApplied(t *testing.T) {
 	for _, stage := range []bool{false, true} {
 		_, all := nodes(t)

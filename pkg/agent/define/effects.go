@@ -16,9 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What a change of the definition would do to what runs is worked out by the function that the nodes go by (package rework).
+// The effects of a definition change on running groups are computed by the same function that the nodes use (package
+// rework).
 
-// effectsOf says what a definition would do to what runs now, and which of it stops something that serves.
+// effectsOf describes a definition's effects on running groups, and which of them interrupt a service.
 func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []string) {
 	d = d.Clone()
 	d.Defaults()
@@ -58,8 +59,8 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 	return effects, disruptive
 }
 
-// planOf is what the node would do for the definition, including what earlier changes have left to be done. after is the
-// state with that definition, nil if the log would refuse it.
+// planOf returns the node's plan for the definition, including work left over from earlier changes. after is the state
+// with that definition, or nil if the log would refuse it.
 func planOf(view, after *state.State, d *cluster.Definition, group, node string) rework.Plan {
 	plan := rework.Between(view.Definition, d, group)
 	if after != nil && member.KeepsChanges(view) && len(plan.Stop)+len(plan.Start) > 0 {
@@ -68,7 +69,8 @@ func planOf(view, after *state.State, d *cluster.Definition, group, node string)
 	return plan
 }
 
-// waitsFor says until when a group is not touched, as the end of a sentence; empty if it is changed at once.
+// waitsFor returns the end of a sentence that says how long a group's change is deferred, or "" if it is changed at
+// once.
 func waitsFor(g *state.Group, node string) string {
 	switch {
 	case g.Suspended:
@@ -105,7 +107,7 @@ func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when st
 	}
 }
 
-// resourceText is all of a resource that a change can touch.
+// resourceText renders every part of a resource that a change can affect.
 func resourceText(r executor.Resource) string {
 	var b strings.Builder
 	switch {
@@ -121,7 +123,7 @@ func resourceText(r executor.Resource) string {
 		fmt.Fprintf(&b, "%+v", *r.FileSystem)
 	case r.App != nil:
 		a := *r.App
-		a.Monitors = nil // they change at once
+		a.Monitors = nil // monitors change at once
 		fmt.Fprintf(&b, "%+v", a)
 	}
 	return b.String()

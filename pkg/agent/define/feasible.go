@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Before a definition is taken that stops something of a running group, the group's node looks at what would start in its place. A node
-// that does not answer refuses nothing: it looks again before it stops anything.
+// Before a definition that stops part of a running group is accepted, the group's node checks the replacement. A node
+// that does not answer causes no refusal, because it checks again before it stops anything.
 
 // feasibleRequest asks a node whether it could change a group that it runs to this definition.
 type feasibleRequest struct {
@@ -47,8 +47,9 @@ func (defs *Definitions) serveFeasible(ctx context.Context, _ string, q feasible
 	return feasibleAnswer{Faults: strings.Split(err.Error(), "\n")}, nil
 }
 
-// feasible refuses a definition that would stop something of a running group for a replacement that cannot start, or by which
-// its file systems could not be mounted again. A suspended group is not asked about: what it needs may be there by the time it is resumed.
+// feasible refuses a definition that would stop part of a running group for a replacement that cannot start, or under
+// which its file systems could not be mounted again. Suspended groups are skipped, because their requirements may be
+// met by the time they are resumed.
 func (defs *Definitions) feasible(ctx context.Context, view *state.State, d *cluster.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
@@ -87,7 +88,7 @@ func (defs *Definitions) feasible(ctx context.Context, view *state.State, d *clu
 	return api.Errorf(api.CodeRefused, "nothing was changed or stopped, because the change cannot work: %s", strings.Join(faults, "; "))
 }
 
-// renamed is the name that a new definition has for a group of the old one, if it differs in nothing else; empty: there is none.
+// renamed returns the new name of a group that is otherwise unchanged in the new definition, or "" if there is none.
 func renamed(old, d *cluster.Definition, group string) string {
 	for _, g := range d.ResourceGroups {
 		name := g.Name
@@ -98,7 +99,7 @@ func renamed(old, d *cluster.Definition, group string) string {
 	return ""
 }
 
-// explainRefusal puts the log's refusal to remove a group into other words if the operator has only renamed it.
+// explainRefusal rewords the log's refusal to remove a group if the operator has only renamed it.
 func explainRefusal(old, d *cluster.Definition, refused string) string {
 	for i := range old.ResourceGroups {
 		name := old.ResourceGroups[i].Name

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// First is the definition with which a cluster is founded on node self: a whole file, or nodes with their addresses.
-// keepVolumeIDs is that of Needs.
+// First returns the definition with which node self founds a cluster, built from a whole file or from nodes and their
+// addresses. For keepVolumeIDs, see Needs.
 func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d *cluster.Definition) error) (*cluster.Definition, error) {
 	var d *cluster.Definition
 	if c.YAML != "" {
@@ -50,7 +50,7 @@ func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d
 	return d, nil
 }
 
-// fromSeeds has the nodes, and the networks in which they have addresses.
+// fromSeeds builds a definition from the nodes and the networks of their addresses.
 func fromSeeds(c api.CreateCluster, self string) *cluster.Definition {
 	d := &cluster.Definition{Name: c.Name}
 	seeds := c.Nodes

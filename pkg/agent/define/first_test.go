@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What a cluster is founded with is checked as a whole: there is nobody yet who could put it right.
+// The founding definition is validated as a whole, because there is no cluster yet in which to correct it.
 func TestFirst(t *testing.T) {
 	at := func(name, address string) api.Seed {
 		return api.Seed{Name: name, Addresses: map[string]string{"net1": address}}
@@ -18,7 +18,7 @@ func TestFirst(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		c    api.CreateCluster
-		want string // in the error; empty: it is good
+		want string // part of the error; empty if valid
 	}{
 		{"one node without an address", api.CreateCluster{Name: "c"}, ""},
 		{"three nodes", api.CreateCluster{Name: "c", Nodes: three}, ""},

@@ -20,13 +20,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Before a definition is taken, the nodes that may run the agents and units that it adds or changes check them, so that
-// one that cannot run is refused before anything is stopped for it. A node that does not answer refuses nothing, because
+// Before a definition is accepted, each agent or unit that it adds or changes is checked by the nodes that may run it,
+// so that an unusable one is refused before anything is stopped. A node that does not answer causes no refusal, because
 // a cluster can be changed while a node is down. When it is back, its own checks report the fault.
 
 const (
 	fitLimit   = 10 * time.Second // for the other nodes to answer
-	agentLimit = 7 * time.Second  // for an agent; one that takes longer refuses nothing
+	agentLimit = 7 * time.Second  // for an agent; a timeout causes no refusal
 )
 
 // fitRequest asks a node to check applications.
@@ -39,10 +39,10 @@ type fitRequest struct {
 	Running    map[string]bool     `json:"running,omitempty"`
 }
 
-// fitAnswer says what is wrong, by the name of the application.
+// fitAnswer lists the faults by application name.
 type fitAnswer struct {
 	Faults map[string]string `json:"faults,omitempty"`
-	// Lacks are the applications in no group that this node cannot run. That is a fault only if no node can.
+	// Lacks lists the ungrouped applications that this node cannot run. That is a fault only if no node can.
 	Lacks map[string]string `json:"lacks,omitempty"`
 }
 
@@ -112,8 +112,8 @@ func groupOf(d *cluster.Definition, application string) *cluster.ResourceGroup {
 	return nil
 }
 
-// newFor lists the agents and units that a node may run by the new definition, and could not run so before. A fault
-// that was there before must not stand in the way of other changes.
+// newFor lists the agents and units that are new or changed for a node in the new definition. An existing fault must
+// not block other changes.
 func newFor(node string, before, d *cluster.Definition) fitRequest {
 	var q fitRequest
 	for i := range d.ApplicationControllers {
@@ -134,13 +134,15 @@ func newFor(node string, before, d *cluster.Definition) fitRequest {
 	return q
 }
 
-// Fits says why the nodes cannot use a new definition. One that was changed already is not judged again.
+// Fits returns an error if the nodes cannot use a new definition. A change that has already been applied is not checked
+// again.
 func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error {
 	d, err := Decode(c.File, c.YAML)
 	if err != nil || defs.Applied(c.ID) {
 		return err
 	}
-	// The leader reads the text again. If it is the older daemon, it would call a new attribute a typing mistake.
+	// The leader parses the text again. If it runs an older version, it would report a new attribute as a typing
+	// mistake.
 	change := state.Command{SetDefinition: &state.SetDefinition{Definition: d}}
 	if behind := defs.View().BehindFormat(change.Needs()); len(behind) > 0 {
 		return api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this definition: upgrade it first",
@@ -149,7 +151,7 @@ func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error
 	return defs.fits(ctx, defs.View().Definition, d, c.File)
 }
 
-// fits asks this node and the other members. Each fault is told with all nodes that find it.
+// fits asks this node and the other members. Each fault is reported with all the nodes that found it.
 func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
@@ -195,7 +197,7 @@ func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition
 	return unfit(d, faults, file)
 }
 
-// unfit is the refusal of a definition, nil if there is nothing wrong with it.
+// unfit returns the error that refuses a definition, or nil if there are no faults.
 func unfit(d *cluster.Definition, faults map[string]map[string][]string, file string) error {
 	e := api.Errorf(api.CodeInvalid, "the definition cannot be used; nothing was changed")
 	for i := range d.ApplicationControllers {
@@ -212,7 +214,7 @@ func unfit(d *cluster.Definition, faults map[string]map[string][]string, file st
 	return nil
 }
 
-// FitsAlone is Fits of a node that founds a cluster, and is its only member. It accepts agents and units that are
+// FitsAlone is like Fits, for a node that founds a cluster and is its only member. It accepts agents and units that are
 // not installed, because a cluster may be restored before its applications are.
 func FitsAlone(ctx context.Context, executors executor.Registry, node string, d *cluster.Definition, file string) error {
 	faults := map[string]map[string][]string{}

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// snapshotHeads keeps what a list shows of each snapshot. Anybody may ask for lists, so only a file that has changed is
-// read and decoded.
+// snapshotHeads caches the summary of each snapshot. Any user may list snapshots, so only changed files are read and
+// decoded.
 type snapshotHeads struct {
 	mu sync.Mutex
 	by map[string]snapshotHead // by path
@@ -20,8 +20,8 @@ type snapshotHead struct {
 	head api.Snapshot
 }
 
-// list has the head of each file; read reads one anew. A file that cannot be used is read each time: it may be
-// repaired.
+// list returns the summary of each file, calling read for those that have changed. An unusable file is read every time,
+// because it may have been repaired.
 func (h *snapshotHeads) list(files []string, read func(file string) (api.Snapshot, error)) []api.Snapshot {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -18,9 +18,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// Snapshots are files on every node, so that any of them can bring a definition back. A named one is written to all
-// nodes that answer. Before each change of the definition every node keeps the old one by itself; the newest autoKeep
-// of those stay.
+// Snapshots are files on every node, so that any node can restore a definition. A named snapshot is written to all
+// nodes that answer. Before each change of the definition, every node saves the old one automatically; the newest
+// autoKeep of those are kept.
 
 const (
 	autoPrefix  = "auto."
@@ -33,7 +33,7 @@ const (
 
 func autoName(version uint64) string { return fmt.Sprintf("%s%d", autoPrefix, version) }
 
-// snapshotFile refuses names that would be another path.
+// snapshotFile returns a snapshot's path, and refuses names that would lead elsewhere.
 func (defs *Definitions) snapshotFile(name string) (string, error) {
 	if err := cluster.CheckName(name); err != nil {
 		return "", api.Errorf(api.CodeInvalid, "a snapshot cannot be called %q: %v", name, err)
@@ -41,7 +41,7 @@ func (defs *Definitions) snapshotFile(name string) (string, error) {
 	return filepath.Join(defs.needs.SnapshotDir, name+".yaml"), nil
 }
 
-// KeepOld keeps the definition that has just been replaced, unless the sync that replaced it has.
+// KeepOld saves the definition that has just been replaced, unless the sync that replaced it already did.
 func (defs *Definitions) KeepOld(d *cluster.Definition, version uint64) {
 	name := autoName(version)
 	if f, err := defs.snapshotFile(name); err == nil {
@@ -82,18 +82,18 @@ func (defs *Definitions) storeSnapshot(name string, b []byte) error {
 	return nil
 }
 
-// trimAuto keeps the newest of those that the cluster took by itself.
+// trimAuto deletes all but the newest automatic snapshots.
 func (defs *Definitions) trimAuto() {
 	list := slices.DeleteFunc(defs.localSnapshots(), func(s api.Snapshot) bool { return !s.Auto })
 	slices.SortFunc(list, func(a, b api.Snapshot) int { return b.Taken.Compare(a.Taken) })
 	for _, s := range list[min(autoKeep, len(list)):] {
 		if f, err := defs.snapshotFile(s.Name); err == nil {
-			_ = os.Remove(f) // the next one tries again
+			_ = os.Remove(f) // the next trim tries again
 		}
 	}
 }
 
-// localSnapshots lists what is here, damaged ones too.
+// localSnapshots lists this node's snapshots, including damaged ones.
 func (defs *Definitions) localSnapshots() []api.Snapshot {
 	files, err := filepath.Glob(filepath.Join(defs.needs.SnapshotDir, "*.yaml"))
 	if err != nil {
@@ -137,7 +137,7 @@ func (defs *Definitions) readLocal(name string) (api.SnapshotText, error) {
 	return out, nil
 }
 
-// keptRequest is what nodes ask each other about snapshots.
+// keptRequest is a request about snapshots from one node to another.
 type keptRequest struct {
 	Op   string `json:"op"` // list, read, store, delete
 	Name string `json:"name,omitempty"`
@@ -224,7 +224,7 @@ func (defs *Definitions) ListSnapshots(ctx context.Context) (api.SnapshotList, e
 	return out, nil
 }
 
-// ReadSnapshot reads one from any node that has it.
+// ReadSnapshot reads a snapshot from any node that has it.
 func (defs *Definitions) ReadSnapshot(ctx context.Context, name string) (api.SnapshotText, error) {
 	t, err := defs.readLocal(name)
 	if err == nil || api.CodeOf(err) == api.CodeInvalid {
@@ -239,7 +239,7 @@ func (defs *Definitions) ReadSnapshot(ctx context.Context, name string) (api.Sna
 	return api.SnapshotText{}, member.APIError(err)
 }
 
-// AddSnapshot is that of server.Snapshots.
+// AddSnapshot implements server.Snapshots.
 func (defs *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.NewSnapshot) (api.SnapshotReply, error) {
 	if _, err := defs.snapshotFile(s.Name); err != nil {
 		return api.SnapshotReply{}, err
@@ -281,7 +281,7 @@ func (defs *Definitions) DeleteSnapshot(ctx context.Context, _ api.Caller, s api
 	return defs.everywhere(ctx, keptRequest{Op: "delete", Name: s.Name})
 }
 
-// everywhere does something with a snapshot on all nodes, and is an error only if it was done on none.
+// everywhere runs a snapshot operation on all nodes. It fails only if no node succeeded.
 func (defs *Definitions) everywhere(ctx context.Context, r keptRequest) (api.SnapshotReply, error) {
 	answers, silent := defs.askKept(ctx, r)
 	out := api.SnapshotReply{Nodes: []string{}, Failed: silent}
@@ -293,7 +293,7 @@ func (defs *Definitions) everywhere(ctx context.Context, r keptRequest) (api.Sna
 		case a.Error == nil:
 			out.Nodes = append(out.Nodes, node)
 		case a.Error.Code == api.CodeNotFound && r.Op == "delete":
-			first = a.Error // it is gone there, as wanted
+			first = a.Error // already gone there, as intended
 		default:
 			out.Failed[node] = a.Error.Message
 			first = a.Error

@@ -27,12 +27,12 @@ func (defs *Definitions) stage(ctx context.Context, who api.Caller, c api.Defini
 	change := &state.Stage{Version: c.StagedVersion, Definition: d}
 	if len(view.BehindFormat(stageBaseFormat)) == 0 {
 		change.Base = c.BaseVersion
-	} // else a live change that comes between the check above and this entry is not noticed: the daemons before had that gap
+	} // otherwise a live change between the check above and this entry goes unnoticed, as in older daemons
 	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), Stage: change})
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
-// Sync makes what is staged active, in one entry.
+// Sync activates the staged definition, in one entry.
 func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
 	command := &state.Command{ID: r.ID, By: who.String(), Activate: &state.Activate{Version: r.Version}}
 	view := defs.View()
@@ -43,8 +43,9 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 	if view.Staged == nil {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing is staged"}, nil
 	}
-	if view.StagedVersion == r.Version { // else Apply refuses, whatever else could be said of it
-		// A volume that was formatted meanwhile is not in what was staged before, and one that was replaced still is.
+	if view.StagedVersion == r.Version { // otherwise Apply refuses it anyway
+		// The staged definition lacks any volume formatted since it was staged, and still lists any that has been
+		// replaced.
 		fresh := view.Staged.Definition.Clone()
 		if err := defs.needs.KeepVolumeIDs(view.Definition, fresh); err != nil {
 			return api.Reply{}, err
@@ -70,7 +71,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
-// Undo drops what is staged.
+// Undo drops the staged definition.
 func (defs *Definitions) Undo(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
 	view := defs.View()
 	if view.Staged == nil && !applied(view, r.ID) {
@@ -80,8 +81,8 @@ func (defs *Definitions) Undo(ctx context.Context, who api.Caller, r api.StagedR
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.View().DefinitionVersion}, err
 }
 
-// Applied reports whether a command of this id was taken before: asking again must then give the first answer, which
-// the log has, and not what would be said of the same command now.
+// Applied reports whether a command with this id has already been applied. A retry must then get the first answer,
+// which the log has, instead of being evaluated again.
 func (defs *Definitions) Applied(id string) bool { return applied(defs.View(), id) }
 
 func applied(view *state.State, id string) bool { return id != "" && view.Applied(id) }

@@ -1,7 +1,8 @@
-// Package diskspace looks after the room on the disk with the state directory, and bounds what applications print. A node
-// whose disk is full still does what it must, from a reserve (package durable). It says so early; when the reserve is
-// needed it hands over the lead and its groups, to nodes that have room; and when there is room again it says that, and its
-// groups are placed by their policies as before. Nothing of this frees a group: each moves as if an operator had moved it.
+// Package diskspace monitors free space on the disk with the state directory, and limits application output. A node
+// with a full disk still does its essential work, using a reserve (package durable). It warns early. When it needs the
+// reserve, it hands over leadership and its groups to nodes that have space. When space is free again it reports that,
+// and its groups are placed by their policies as before. None of this frees a group: each moves as if an operator had
+// moved it.
 package diskspace
 
 import (
@@ -32,11 +33,11 @@ const Reserve = 32 << 20
 
 const (
 	lookEvery   = time.Second
-	lowLimit    = 64 << 20         // the verification wants as much
-	fullLimit   = 4 << 20          // less is left to whoever comes first
-	patience    = 30 * time.Second // how long there must be room before it counts
-	tryAgain    = 15 * time.Second // between two tries to hand over
-	remindAfter = 6 * time.Hour    // the history forgets, and with it the other nodes
+	lowLimit    = 64 << 20         // the verification requires as much
+	fullLimit   = 4 << 20          // any writer could use up less than this
+	patience    = 30 * time.Second // how long space must stay free before it counts
+	tryAgain    = 15 * time.Second // between attempts to hand over
+	remindAfter = 6 * time.Hour    // old events leave the history, which other nodes rely on
 	rpcRoom     = "room"
 )
 
@@ -47,7 +48,7 @@ const (
 	eventDiskRestored = "state_disk_restored"
 )
 
-// A Level is how much room there is.
+// A Level classifies the amount of free space.
 type Level int
 
 // The levels.
@@ -57,15 +58,15 @@ const (
 	Full
 )
 
-// A Room is what one look at the disk has found.
+// A Room is the result of one check of the disk.
 type Room struct {
-	Free, size int64 // bytes; free of all, and not of what is kept for root alone
-	inodes     int64 // free; -1: the file system does not count them
+	Free, size int64 // bytes; Free excludes the space reserved for root
+	inodes     int64 // free; -1 if the file system does not count them
 	reserved   int64
-	used       bool // of the reserve something was given up
+	used       bool // part of the reserve has been used
 }
 
-// Level judges a look. A small disk is not low because it is small.
+// Level classifies the result. A disk does not count as low merely because it is small.
 func (r Room) Level() Level {
 	low := min(lowLimit, r.size/5)
 	switch {
@@ -85,13 +86,14 @@ func (r Room) sentence(node, dir string) string {
 	return fmt.Sprintf("the disk with the state directory %s of node %s is %s: %s", dir, node, map[Level]string{Low: "nearly full", Full: "full"}[r.Level()], what)
 }
 
-// A watch judges the looks over time.
+// A watch tracks the level over successive checks.
 type watch struct {
 	is    Level
-	since lease.Instant // the looks have found more room than that; 0: they have not
+	since lease.Instant // since when checks have found more space; 0 if they have not
 }
 
-// judge takes a look, and reports whether the level has changed. Less room counts at once, more when it has lasted.
+// judge records a check and reports whether the level has changed. Less space counts at once, more space only after it
+// has lasted.
 func (w *watch) judge(now lease.Instant, found Level) bool {
 	switch {
 	case found > w.is:
@@ -108,7 +110,7 @@ func (w *watch) judge(now lease.Instant, found Level) bool {
 	return false
 }
 
-// Needs is what a keeper needs of the rest of the daemon.
+// Needs lists a Keeper's dependencies on the rest of the daemon.
 type Needs struct {
 	Dir     string // the state directory
 	Reserve int64  // bytes to set aside in it
@@ -118,7 +120,7 @@ type Needs struct {
 	Operator Operator
 }
 
-// Voters can pass the lead to another node.
+// Voters can transfer leadership to another node.
 type Voters interface{ HandOver() }
 
 // Operator has the leader carry out a request.
@@ -126,7 +128,7 @@ type Operator interface {
 	Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error)
 }
 
-// A Keeper looks after the room for the state directory. Its methods may be called by any goroutine.
+// A Keeper monitors free space for the state directory. It is safe for concurrent use.
 type Keeper struct {
 	*member.Member
 	needs Needs
@@ -136,20 +138,20 @@ type Keeper struct {
 	others  atomic.Pointer[others]
 }
 
-// New makes a keeper, which answers other nodes that want to know whether there is room here.
+// New returns a Keeper, which also answers other nodes' queries about free space here.
 func New(own *member.Member, needs Needs) *Keeper {
 	k := &Keeper{Member: own, needs: needs}
 	member.ServeInline(own, rpcRoom, k.serveRoom)
 	return k
 }
 
-// Look asks the file system of a directory, and counts what is in reserve there.
+// Look queries a directory's file system, and measures the reserve there.
 func Look(dir string) (Room, error) {
 	var r reserve
 	return r.look(dir)
 }
 
-// A reserve remembers what was in it, so that a directory that has not changed is not read each second.
+// A reserve caches its contents, so that an unchanged directory is not read every second.
 type reserve struct {
 	changed time.Time
 	left    int64
@@ -168,14 +170,14 @@ func (r *reserve) look(dir string) (Room, error) {
 	return room, nil
 }
 
-// Keep looks at the disk until the context ends.
+// Keep monitors the disk until the context is done.
 func (k *Keeper) Keep(ctx context.Context) {
 	dir := k.needs.Dir
 	var w watch
 	var kept reserve
 	var told, tried lease.Instant
-	var note *state.Note // for the history, until it is there
-	had := false         // a reserve, at any time
+	var note *state.Note // not yet recorded in the history
+	had := false         // whether there has ever been a reserve
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
 	for {
@@ -215,7 +217,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 	}
 }
 
-// show shows the level in the status and the log, and says what the history is to hear.
+// show reports the level in the status and the log, and returns the note for the history.
 func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 	k.level.Store(int32(is))
 	event, text := eventDiskRestored, "there is space again on the disk with the state directory of node "+k.Name()
@@ -235,7 +237,7 @@ func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 	return &state.Note{Event: event, Node: k.Name(), Sentence: text}
 }
 
-// note brings the note into the history, and reports whether it is there.
+// note adds the note to the history, and reports whether it succeeded.
 func (k *Keeper) note(ctx context.Context, n state.Note) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -243,13 +245,13 @@ func (k *Keeper) note(ctx context.Context, n state.Note) bool {
 	return err == nil
 }
 
-// caller is in whose name groups are moved away from a full disk. The log keeps it with the group's placement, so that a daemon that was
-// started again knows which placements are its own to take back.
+// caller returns the identity under which groups are moved away from a full disk. The log stores it with the group's
+// placement, so that a restarted daemon knows which placements it must withdraw.
 func caller(node string) api.Caller {
 	return api.Caller{User: "the full state disk of " + node, UID: -1, Role: api.RoleOperate}
 }
 
-// makeWay hands over the lead, and what runs here, to nodes that have room.
+// makeWay hands over leadership and this node's groups to nodes that have space.
 func (k *Keeper) makeWay(ctx context.Context) {
 	if k.Term() != nil {
 		k.Log().Info("the disk is full; handing over the leadership")
@@ -289,7 +291,7 @@ func (k *Keeper) moveFromFullDisk(ctx context.Context, group, node string) bool 
 	return true
 }
 
-// hasRoom asks a node about its disk. One that does not know the question is of an older version, and is taken to have room.
+// hasRoom asks a node about its disk. An older version that does not support the query is assumed to have space.
 func (k *Keeper) hasRoom(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -304,7 +306,7 @@ func (k *Keeper) serveRoom(context.Context, string, []byte) ([]byte, error) {
 	return []byte("little"), nil
 }
 
-// comeBack takes the placements back that kept groups away from here: their policies count again.
+// comeBack withdraws the placements that kept groups away from this node, so that their policies apply again.
 func (k *Keeper) comeBack(ctx context.Context) {
 	view := k.View()
 	if view.Definition == nil {
@@ -324,14 +326,14 @@ func (k *Keeper) comeBack(ctx context.Context) {
 	}
 }
 
-// others is what the history says of other nodes' disks.
+// others holds the state of other nodes' disks according to the history.
 type others struct {
-	last     uint64 // event up to which it was read
+	last     uint64 // the last event read
 	by       map[string]string
 	warnings []string
 }
 
-// Warnings are sentences for the status: about this node's disk, and about those of others, as the history has it.
+// Warnings returns status messages about this node's disk and, from the history, about those of other nodes.
 func (k *Keeper) Warnings(view *state.State) []string {
 	o := k.others.Load()
 	if o == nil || o.last > view.LastEvent() {
@@ -362,8 +364,8 @@ func (k *Keeper) Warnings(view *state.State) []string {
 	return o.warnings
 }
 
-// Await waits until the state directory can be written. A disk that is full, or read-only, may be mended without anybody looking at this
-// node: the daemon goes on by itself then.
+// Await waits until the state directory is writable. A full or read-only disk may be repaired without anyone attending
+// to this node, and the daemon then continues by itself.
 func Await(ctx context.Context, dir string, log *slog.Logger) error {
 	for told := false; ; {
 		err := CheckDir(dir)
@@ -385,10 +387,10 @@ func Await(ctx context.Context, dir string, log *slog.Logger) error {
 	}
 }
 
-// Passing reports whether a directory that cannot be written may be writable again without another start.
+// Passing reports whether an unwritable directory may become writable again without a restart.
 func Passing(err error) bool { return durable.IsFull(err) || errors.Is(err, syscall.EROFS) }
 
-// CheckDir makes a directory, and tries whether it can be written.
+// CheckDir creates a directory and checks that it is writable.
 func CheckDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("cannot create directory %s: %w", dir, err)

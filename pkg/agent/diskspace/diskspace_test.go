@@ -33,7 +33,7 @@ func TestRoomLevels(t *testing.T) {
 	}
 }
 
-// Whoever fills and empties the disk again and again moves no group each time.
+// A disk that repeatedly fills and empties does not move groups each time.
 func TestRoomMustLast(t *testing.T) {
 	var w watch
 	at := func(s int) lease.Instant { return lease.Instant(time.Duration(s) * time.Second) }
@@ -61,7 +61,7 @@ func TestRoomMustLast(t *testing.T) {
 	}
 }
 
-// Every node shows what the history says of the others' disks, until there is room again or the node is gone.
+// Every node shows the history's warnings about other nodes' disks, until there is space again or the node is gone.
 func TestRoomWarnings(t *testing.T) {
 	k := New(membertest.New(t, "n1").Member("n1"), Needs{})
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
@@ -86,7 +86,7 @@ func TestRoomWarnings(t *testing.T) {
 	}
 	check()
 	note(eventDiskLow, "n2")
-	note(eventDiskFull, "n3") // which does not run
+	note(eventDiskFull, "n3") // n3 is not running
 	check("n2: state_disk_low")
 	note(eventDiskFull, "n2")
 	own := "mine"

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// roomOf asks the file system of a directory.
+// roomOf queries a directory's file system.
 func roomOf(string) (Room, error) {
 	return Room{}, fmt.Errorf("the room on a disk: %w", errors.ErrUnsupported)
 }

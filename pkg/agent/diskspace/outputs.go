@@ -15,13 +15,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// OutputDir is where what the applications print goes: beside the logs, and not beside the cluster's own log, whose disk it could fill.
+// OutputDir returns the directory for application output. It is next to the log files, and away from the cluster's own
+// log, whose disk it could fill.
 func OutputDir(n *config.Node) string { return filepath.Join(n.LogDir, "output") }
 
-// FormerOutputs is where a daemon of an older version has it. Applications that it has started write there until they end.
+// FormerOutputs returns the output directory of older versions. Applications that such a daemon started write there
+// until they exit.
 func FormerOutputs(n *config.Node) string { return filepath.Join(n.StateDir, "runner", "output") }
 
-// CutOutputs makes the applications' output give its room back. It comes before anything at the start that needs room.
+// CutOutputs truncates application output to free space. At startup it runs before anything that needs space.
 func CutOutputs(n *config.Node, log *slog.Logger) {
 	if _, err := executor.CutOutputs(OutputDir(n)); err != nil {
 		log.Warn("cannot limit the output of applications", "error", err)
@@ -31,7 +33,8 @@ func CutOutputs(n *config.Node, log *slog.Logger) {
 	}
 }
 
-// KeepOutputs has the applications' output cut: by a process that outlives this one, and where there is none, here.
+// KeepOutputs keeps application output trimmed, using a process that outlives this one or, if there is none, this
+// process.
 func KeepOutputs(ctx context.Context, n *config.Node, keep func(ctx context.Context, dirs []string) error, log *slog.Logger) {
 	if keep == nil {
 		return
@@ -51,7 +54,7 @@ func KeepOutputs(ctx context.Context, n *config.Node, keep func(ctx context.Cont
 			log.Warn("the process that limits the output of applications has ended; starting it again", "error", err)
 		}
 		for range 5 {
-			_, _ = executor.CutOutputs(dirs...) // told of at the start
+			_, _ = executor.CutOutputs(dirs...) // errors were reported at startup
 			select {
 			case <-ctx.Done():
 				return
@@ -61,7 +64,8 @@ func KeepOutputs(ctx context.Context, n *config.Node, keep func(ctx context.Cont
 	}
 }
 
-// OutputKeeper starts `clstrmgrd outputs`, and returns when it has ended, or when the context has: the process goes on then.
+// OutputKeeper returns a function that runs `clstrmgrd outputs` until it exits or the context is done. In the latter
+// case the process keeps running.
 func OutputKeeper(run *executor.Runner) func(context.Context, []string) error {
 	return func(ctx context.Context, dirs []string) error {
 		self, err := host.Program()

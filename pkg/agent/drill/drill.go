@@ -1,5 +1,5 @@
-// Package drill does this node's part in a test of the cluster: it ends what the test names, or says that it has lost a network. Package
-// cspoc brings the question here, and has checked that the caller may ask.
+// Package drill carries out this node's part of a cluster test: it kills the test's target, or reports a network as
+// lost. Package cspoc delivers the request, after authorising the caller.
 package drill
 
 import (
@@ -20,19 +20,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// pause is the time from a node's answer to its end, so that the answer arrives.
+// pause is the delay between a node's answer and its going down, so that the answer arrives.
 const pause = time.Second
 
-// Drill is this node's part in tests.
+// Drill carries out cluster tests on this node.
 type Drill struct {
 	*member.Member
 	needs Needs
 }
 
-// Needs are what a test needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
-	Instance        string // names this run of the daemon
-	Backend, Device string // of the deadman, as the node file has them
+	Instance        string // identifies this run of the daemon
+	Backend, Device string // the deadman's, from the node file
 	Runner          *executor.Runner
 	// CSPOC undoes a test's requests, through Operator, if the test's client disappears.
 	CSPOC *cspoc.Operations
@@ -71,7 +71,7 @@ type Networks interface {
 	Pretend(network string, until lease.Instant)
 }
 
-// New makes this node ready for tests.
+// New returns a Drill for this node.
 func New(own *member.Member, needs Needs) *Drill { return &Drill{Member: own, needs: needs} }
 
 // Do does one action on this node.
@@ -109,7 +109,7 @@ func (d *Drill) Do(ctx context.Context, who api.Caller, t *api.NodeTest) api.Rem
 	return cspoc.Refused("this node does not know the test %s", t.Action)
 }
 
-// answer is the result of a test that only looks.
+// answer builds the result of a read-only test.
 func answer(v any) api.RemoteResult {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -118,7 +118,8 @@ func answer(v any) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteDone, Output: b}
 }
 
-// killApplication ends all processes of an application that is online here. The cluster is not told: that is the test.
+// killApplication kills all processes of an application that is online here. The cluster is not notified, because the
+// test is whether it notices.
 func (d *Drill) killApplication(ctx context.Context, name string) api.RemoteResult {
 	view := d.View()
 	for i := range view.Definition.ResourceGroups {
@@ -168,7 +169,7 @@ func (d *Drill) resetNow(reason string, withGroups bool) {
 	d.needs.Watchdog.Reset(reason)
 }
 
-// heldHere lists the groups that this node has or may have, UNMANAGED ones too.
+// heldHere lists the groups that this node holds or may hold, including UNMANAGED ones.
 func (d *Drill) heldHere(view *state.State) []string {
 	var out []string
 	for _, g := range view.GroupNames() {
@@ -179,7 +180,7 @@ func (d *Drill) heldHere(view *state.State) []string {
 	return out
 }
 
-// deadmanReport is what can be known of the deadman without a reset.
+// deadmanReport returns everything that can be learned about the deadman without a reset.
 func (d *Drill) deadmanReport() api.DeadmanReport {
 	r := api.DeadmanReport{Node: d.Name(), Daemon: d.needs.Instance, Backend: d.needs.Backend, Device: d.needs.Device}
 	i, s, warnings, ok := d.needs.Watchdog.Seen()

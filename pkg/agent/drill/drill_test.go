@@ -15,13 +15,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A test resets a node only where that costs nothing else: no quorum, and no group that is there or comes before the reset.
+// A test resets a node only if nothing else is lost: neither the quorum, nor a group that is on the node or arrives
+// before the reset.
 func TestResetCostsNothingElse(t *testing.T) {
 	for _, c := range []struct {
 		what      string
 		spoil     func(*fakeNode)
 		held      bool // a group is here when the test asks
-		comes     bool // a group comes before the reset
+		comes     bool // a group arrives before the reset
 		withGroup bool
 		refused   string
 		resets    int
@@ -67,7 +68,7 @@ func TestResetCostsNothingElse(t *testing.T) {
 	}
 }
 
-// A look changes nothing, and tells all that speaks against a reset.
+// An inspection changes nothing, and reports every known obstacle to a reset.
 func TestLook(t *testing.T) {
 	cl := membertest.New(t, "n1")
 	cl.Found(membertest.Definition("n1"))
@@ -92,8 +93,8 @@ type fakeNode struct {
 	info     deadman.Info
 	status   deadman.Status
 	warnings []string
-	absent   bool // the deadman
-	alive    int  // votes
+	absent   bool // there is no deadman
+	alive    int  // number of live votes
 	resets   int
 }
 

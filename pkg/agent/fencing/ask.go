@@ -27,7 +27,7 @@ func (fe *Fencing) askSwitches(led *Lead, aim leader.Shot) {
 	})
 }
 
-// powerBy is On if one of the switches says so, and Off if all do. A fencing ends the question.
+// powerBy returns On if any of the switches reports on, and Off if all report off. A fencing cancels the query.
 func (fe *Fencing) powerBy(ctx context.Context, switches []cluster.FenceDevice, node string) (fence.Power, error) {
 	ask, ok := fe.needs.Fencer.(Asker)
 	if !ok {
@@ -55,8 +55,8 @@ func (fe *Fencing) powerBy(ctx context.Context, switches []cluster.FenceDevice, 
 	return fence.Off, nil
 }
 
-// PowerOf asks each power switch of a node for its status. It is On only if all say so, and empty without an error if the
-// node has no switch.
+// PowerOf asks each power switch of a node for its status. It returns On only if all report on, and an empty value
+// without an error if the node has no switch.
 func (fe *Fencing) PowerOf(ctx context.Context, def *cluster.Definition, node string) (fence.Power, error) {
 	var power fence.Power
 	for i := range def.FenceDevices {

@@ -18,32 +18,33 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Whether fence devices answer is looked for before it matters. Package leader says which one is due; a fencing has the
-// right of way: it ends a look that is under way on its node, and none begins beside it. Many power controllers serve
+// Fence devices are checked before they are needed. Package leader decides which one is due. Fencing takes precedence:
+// it cancels any check in progress on its node, and no check starts while it runs, because many power controllers serve
 // one session at a time.
 
-// rpcFenceCheck asks another node to look at a fence device of the definition.
+// rpcFenceCheck asks another node to check a fence device of the definition.
 const rpcFenceCheck = "fence-check"
 
-// lookPatience is how long a fencing waits for a look that it has ended: the device may hold its session until then.
+// lookPatience is how long a fencing waits for a check that it has cancelled, because the check may hold the device's
+// session until it exits.
 const lookPatience = 500 * time.Millisecond
 
-// registersWithin is how long a node that has booted may take until it is registered with its disks.
+// registersWithin is how long a node may take after booting to register with its disks.
 const registersWithin = 5 * time.Second
 
 var errFencingFirst = errors.New("the check of the device was stopped, because a node is being fenced")
 
-// An Asker is a fencer that can ask its devices. It changes nothing, and finds out whether the device could do its work
-// for the node.
+// An Asker is a fencer that can query its devices. A query changes nothing, and shows whether the device could fence
+// the node.
 type Asker interface {
 	Check(ctx context.Context, d *cluster.FenceDevice, node string) (fence.Power, error)
 }
 
-// A precedence keeps looks out of the way of fencings, on one node. The zero value is ready.
+// A precedence gives fencings priority over checks on one node. The zero value is ready to use.
 type precedence struct {
 	mu       sync.Mutex
 	fencings int
-	looks    map[*check]bool // under way: the leader's, and those of a verification
+	looks    map[*check]bool // in progress: the leader's, and those of a verification
 }
 
 type check struct {
@@ -51,7 +52,7 @@ type check struct {
 	done   chan struct{}
 }
 
-// fence ends the looks under way, and lets none begin before end is called.
+// fence cancels the checks in progress, and blocks new ones until end is called.
 func (d *precedence) fence() (end func()) {
 	d.mu.Lock()
 	d.fencings++
@@ -75,7 +76,7 @@ func (d *precedence) fence() (end func()) {
 	}
 }
 
-// begin makes a look's context, which is over at once while there is a fencing.
+// begin returns the context for a check. It is cancelled at once if a fencing is in progress.
 func (d *precedence) begin(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	look := &check{cancel: cancel, done: make(chan struct{})}
@@ -97,38 +98,38 @@ func (d *precedence) begin(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// Off lets a device switch the node off, or take its disks from it. It has the right of way.
+// Off uses a device to switch the node off or to take its disks away. It takes precedence over checks.
 func (fe *Fencing) Off(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (string, error) {
 	defer fe.looks.fence()()
 	return fe.needs.Fencer.Off(ctx, d, node, still)
 }
 
-// fenceQuestion asks for a look; fenceAnswer is what came of it.
+// fenceQuestion requests a check; fenceAnswer is the result.
 type fenceQuestion struct {
 	Device string   `json:"device"`
 	Nodes  []string `json:"nodes"`
 }
 
 type fenceAnswer struct {
-	Failed string `json:"failed,omitempty"` // why the device could not do its work; empty: it could
-	Void   string `json:"void,omitempty"`   // why nothing is known of it
+	Failed string `json:"failed,omitempty"` // why the device could not fence; empty if it could
+	Void   string `json:"void,omitempty"`   // why the check gave no result
 }
 
-// fenceChecked is the end of a look.
+// fenceChecked is the result of a check.
 type fenceChecked struct {
 	led    *Lead
 	look   *leader.Check
 	answer fenceAnswer
 }
 
-// CheckDevices begins a look when one is due. Of the leader's loop.
+// CheckDevices starts a check when one is due. Call it only from the leader's loop goroutine.
 func (fe *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant) {
 	if _, ok := fe.needs.Fencer.(Asker); !ok || view.Definition == nil || len(view.Definition.FenceDevices) == 0 {
 		return
 	}
 	news := state.Command{FenceCheck: &state.FenceCheck{}}
 	if len(view.BehindFormat(news.Needs())) > 0 {
-		return // nobody could be told
+		return // the result could not be reported
 	}
 	look := led.checks.Due(view, fe.Name(), now)
 	if look == nil {
@@ -167,7 +168,7 @@ func (fe *Fencing) gotFenceCheck(e fenceChecked) {
 	fe.Submit(c)
 }
 
-// lookAtFence asks a device of the definition about nodes, one after another, until it fails.
+// lookAtFence queries a device of the definition about each node in turn, until a query fails.
 func (fe *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer {
 	ask, ok := fe.needs.Fencer.(Asker)
 	d := fe.View().Definition
@@ -179,7 +180,7 @@ func (fe *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer
 	device := d.FenceDevice(q.Device)
 	for _, node := range q.Nodes {
 		power, err := ask.Check(ctx, device, node)
-		if err == nil && power == fence.Off && device.Storage { // one that has just booted registers in a moment
+		if err == nil && power == fence.Off && device.Storage { // a node that has just booted is about to register
 			select {
 			case <-time.After(registersWithin):
 				power, err = ask.Check(ctx, device, node)
@@ -203,7 +204,7 @@ func (fe *Fencing) lookAtFence(ctx context.Context, q fenceQuestion) fenceAnswer
 	return fenceAnswer{}
 }
 
-// answersNow asks the node itself.
+// answersNow reports whether the node itself responds.
 func (fe *Fencing) answersNow(node string) bool {
 	ctx, cancel := context.WithTimeout(fe.Context(), time.Second)
 	defer cancel()
@@ -211,7 +212,7 @@ func (fe *Fencing) answersNow(node string) bool {
 	return err == nil
 }
 
-// Status is what is known of the fence devices, in the definition's order.
+// Status returns the known state of the fence devices, in the definition's order.
 func Status(view *state.State) []api.FenceDevice {
 	if view.Definition == nil {
 		return nil

@@ -9,10 +9,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A node that is silent, holds groups, and whose death nothing proves, keeps them from starting elsewhere until
-// the operator confirms that the node is down. The history tells once for each silence that the cluster waits for this.
+// If a node is silent and its death cannot be proven, its groups cannot start elsewhere until the operator confirms
+// that it is down. Once for each such silence, the history records that the cluster is waiting for this confirmation.
 
-// confirmationPatience is how long a proof may take before somebody is asked: longer than a lease that runs out by itself.
+// confirmationPatience returns how long a proof may take before the operator is asked. It is longer than a lease takes
+// to run out.
 func confirmationPatience(n *state.Node) time.Duration {
 	if n.Armed == nil {
 		return time.Minute
@@ -20,14 +21,15 @@ func confirmationPatience(n *state.Node) time.Duration {
 	return max(time.Minute, (n.Armed.Expiry() + 20*time.Second).Round(10*time.Second))
 }
 
-// unconfirmed is what the leader has seen in its term: since when a node's incarnation is silent, and whether that was
-// told.
+// unconfirmed records, for the leader's term, since when each incarnation has been silent and whether that has been
+// reported.
 type unconfirmed map[lease.Subject]*struct {
 	since lease.Instant
 	told  bool
 }
 
-// AskForConfirmation tells of nodes whose groups wait for the operator's word. Of the leader's loop.
+// AskForConfirmation reports nodes whose groups are waiting for the operator's confirmation. Call it only from the
+// leader's loop goroutine.
 func (fe *Fencing) AskForConfirmation(led *Lead, view *state.State, now lease.Instant) {
 	for _, note := range led.unconfirmed.due(view, now) {
 		fe.Log().Warn(note.Sentence, "event", note.Event)
@@ -35,7 +37,7 @@ func (fe *Fencing) AskForConfirmation(led *Lead, view *state.State, now lease.In
 	}
 }
 
-// due finds what has to be told now.
+// due returns the notes that are due now.
 func (w unconfirmed) due(view *state.State, now lease.Instant) []state.Note {
 	var out []state.Note
 	silent := map[lease.Subject]bool{}
@@ -71,7 +73,7 @@ func (w unconfirmed) due(view *state.State, now lease.Instant) []state.Note {
 	return out
 }
 
-// heldBy lists the groups of which the node may have something.
+// heldBy lists the groups of which the node may hold resources.
 func heldBy(view *state.State, node string) []string {
 	var out []string
 	for _, name := range view.GroupNames() {

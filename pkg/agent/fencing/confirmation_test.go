@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Somebody is asked once for each silence that nothing proves a death in, and only where a group waits for it.
+// The operator is asked once for each silence without a proof of death, and only if a group is waiting for it.
 func TestTheClusterAsksForAConfirmation(t *testing.T) {
 	view := state.New()
 	view.Definition = &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}}, ResourceGroups: []cluster.ResourceGroup{{Name: "g"}}}

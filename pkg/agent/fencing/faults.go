@@ -17,18 +17,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// Faults in the definition of a fence device are looked for when it is defined, and then regularly on every node. This
-// talks to no device; check.go does that.
+// A fence device's definition is checked for faults when the device is defined, and then regularly on every node. This
+// code contacts no device; check.go does that.
 
-// A Judge is a fencer that can find faults; *fence.Fencer is one.
+// A Judge is a fencer that can find faults. *fence.Fencer implements it.
 type Judge interface {
 	Faults(ctx context.Context, devices []cluster.FenceDevice, self string) []fence.Fault
 }
 
-// rpcFenceFit asks a node which faults a change of the fence devices would bring.
+// rpcFenceFit asks a node which faults a change of the fence devices would introduce.
 const rpcFenceFit = "fence-fit"
 
-// fitLimit is how long the nodes may take for that.
+// fitLimit is the timeout for rpcFenceFit.
 const fitLimit = 10 * time.Second
 
 type fitQuestion struct {
@@ -36,8 +36,8 @@ type fitQuestion struct {
 	After  []cluster.FenceDevice `json:"after"`
 }
 
-// newFaults lists the faults that refuse a change. Those that are there already do not: they must not stand in the way
-// of other changes, or of a repair in several steps.
+// newFaults lists the faults for which a change is refused. Existing faults are excluded, because they must not block
+// other changes or a repair in several steps.
 func newFaults(ctx context.Context, fencer Fencer, self string, q fitQuestion) []fence.Fault {
 	judge, ok := fencer.(Judge)
 	if !ok {
@@ -61,8 +61,8 @@ func (q fitQuestion) unchanged(device string) bool {
 	return reflect.DeepEqual(before.FenceDevice(device), after.FenceDevice(device))
 }
 
-// Fits says why the nodes cannot use the fence devices of a new definition. A node that does not answer refuses nothing,
-// because a cluster can be changed while a node is down; it reports its faults when it is back.
+// Fits returns an error if the nodes cannot use the fence devices of a new definition. A node that does not answer
+// causes no refusal, because a cluster can be changed while a node is down; it reports its faults when it is back.
 func (fe *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string) error {
 	view := fe.View()
 	q := fitQuestion{After: d.FenceDevices}
@@ -78,13 +78,13 @@ func (fe *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string)
 	return refusal(d, file, view.NodeNames(), answers)
 }
 
-// FitsAlone is Fits of a node that founds a cluster.
+// FitsAlone is like Fits, for a node that founds a cluster.
 func FitsAlone(ctx context.Context, fencer Fencer, node string, d *cluster.Definition, file string) error {
 	found := newFaults(ctx, fencer, node, fitQuestion{After: d.FenceDevices})
 	return refusal(d, file, []string{node}, map[string][]fence.Fault{node: found})
 }
 
-// refusal names each fault once, with all nodes that found it; nil if there is none.
+// refusal returns an error that names each fault once, with all the nodes that found it, or nil if there are none.
 func refusal(d *cluster.Definition, file string, nodes []string, found map[string][]fence.Fault) error {
 	var faults []fence.Fault
 	by := map[fence.Fault][]string{}
@@ -110,13 +110,14 @@ func refusal(d *cluster.Definition, file string, nodes []string, found map[strin
 
 const (
 	concernSource = "fencing"
-	glanceEvery   = 5 * time.Second // at the definition and the agents' files; also the wait after the daemon's start
+	glanceEvery   = 5 * time.Second // polls the definition and the agents' files; also the startup delay
 	judgeEvery    = 5 * time.Minute // if neither has changed
 	rejudgeEvery  = time.Minute     // while there is a fault, so that a repair shows soon
 )
 
-// watchFaults keeps this node's concerns about fence devices up to date. It also makes the fencer learn the agents and
-// the devices' addresses before a fencing has to wait for them: the node that leads after a crash may never have run one.
+// watchFaults keeps this node's concerns about fence devices up to date. It also makes the fencer load the agents and
+// the devices' addresses in advance, so that a fencing need not wait for them: the node that leads after a crash may
+// never have fenced before.
 func (fe *Fencing) watchFaults(ctx context.Context) {
 	judge, ok := fe.needs.Fencer.(Judge)
 	if !ok {
@@ -150,7 +151,7 @@ func (fe *Fencing) watchFaults(ctx context.Context) {
 	}
 }
 
-// agentFiles changes when an agent is installed, removed or changed.
+// agentFiles returns a fingerprint that changes when an agent is installed, removed or changed.
 func agentFiles(d *cluster.Definition) string {
 	var b strings.Builder
 	for i := range d.FenceDevices {
@@ -161,7 +162,8 @@ func agentFiles(d *cluster.Definition) string {
 	return b.String()
 }
 
-// concernsOf makes one concern for each device and kind of fault: the node's own, and those that all nodes would find.
+// concernsOf returns one concern for each device and kind of fault, divided into this node's own and those that every
+// node would find.
 func concernsOf(view *state.State, self string, faults []fence.Fault) (own, common []concern.Concern) {
 	for _, f := range faults {
 		d := view.Definition.FenceDevice(f.Device)

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 )
 
-// A picky fencer is a stand-in. It finds a fault in each device that has the parameter "fault", whose value is the
-// kind. It takes a device of the name "ping" for a heuristic.
+// picky is a fake fencer. It finds a fault in each device that has the parameter "fault", whose value is the kind. It
+// treats a device named "ping" as a heuristic.
 type picky struct {
 	refusal, veto error
 	switched      []string

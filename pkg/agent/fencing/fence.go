@@ -35,16 +35,17 @@ import (
 // new boot that has not been able to say anything yet. All three may switch a boot off that nobody meant. None can be
 // closed from here, for a device takes no incarnations.
 
-// returnPatience is how long a newer boot that talks, but is not introduced, keeps its predecessor from being fenced.
+// returnPatience is how long a newer boot that is in contact, but not yet introduced, keeps its predecessor from being
+// fenced.
 const returnPatience = 15 * time.Second
 
-// A fencing is one run of a fence agent.
+// An attempt is one run of a fence agent.
 type attempt struct {
 	subject lease.Subject
-	key     string // bootKey of the incarnation that is meant
+	key     string // bootKey of the target incarnation
 	cancel  context.CancelCauseFunc
-	called  lease.Instant // when it was called off; 0: it was not
-	powerOn bool          // a device is to switch the node on again
+	called  lease.Instant // when it was cancelled; 0 if it was not
+	powerOn bool          // a device must switch the node on again
 }
 
 // A newBoot is the hello of a boot or life that the log does not know yet.
@@ -53,7 +54,7 @@ type newBoot struct {
 	since lease.Instant
 }
 
-// fenced is the end of one attempt.
+// fenced is the result of one attempt.
 type fenced struct {
 	led   *Lead
 	aim   leader.Shot
@@ -61,8 +62,8 @@ type fenced struct {
 	err   error
 }
 
-// Fence begins to switch the silent incarnation off. Only a leader does this, after the intent is in the log, and after
-// its term was confirmed once more just before the fencing.
+// Fence starts switching the silent incarnation off. Only a leader does this, after the intent is in the log and its
+// term has been confirmed again just before the fencing.
 func (fe *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now lease.Instant) {
 	if aim.Ask != nil {
 		fe.askSwitches(led, aim)
@@ -73,7 +74,7 @@ func (fe *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now leas
 	n := view.Node(s.Node)
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
-	if fe.whyNot(led, view, s) != "" || led.attempts[key] != nil { // which is one against an older incarnation that has not ended yet
+	if fe.whyNot(led, view, s) != "" || led.attempts[key] != nil { // an attempt against an older incarnation is still running
 		cancel(nil)
 		led.duties.Of(aim).Held(s, now)
 		return
@@ -94,8 +95,8 @@ func (fe *Fencing) Fence(led *Lead, view *state.State, aim leader.Shot, now leas
 	})
 }
 
-// attemptKey is by what a fencing is known while it is under way: one at a node's disks does not wait for one at its
-// power.
+// attemptKey returns the key of a fencing in progress. Disk fencing has its own key, so that it does not wait for power
+// fencing of the same node.
 func attemptKey(aim leader.Shot) string {
 	if aim.Disks {
 		return aim.Subject.Node + disksKey
@@ -103,7 +104,7 @@ func attemptKey(aim leader.Shot) string {
 	return aim.Subject.Node
 }
 
-const disksKey = "/disks" // no node's name has a slash
+const disksKey = "/disks" // node names contain no slash
 
 func nameDevices(aim leader.Shot) string {
 	var names []string
@@ -118,12 +119,12 @@ func nameDevices(aim leader.Shot) string {
 
 // switchOff commits the intent, and then uses the devices of one level.
 //
-// A node's disks are taken by all devices that can, and by a node that is registered with its own: the agent needs
-// that, and where nobody is registered the disks take writes from anybody.
+// A node's disks are taken away by every device that can do so, and only by a node that is registered with its own
+// disks: the agent requires that, and disks without any registration accept writes from anyone.
 func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (string, error) {
 	s := aim.Subject
 	r, err := fe.Commit(ctx, &state.Command{Term: led.Number, Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: nameDevices(aim)}})
-	if err != nil { // a stalled log is no failure of the devices: they keep their turn
+	if err != nil { // a stalled log is not the devices' failure, so they keep their turn
 		return "", calledOff("the intent could not be committed: " + err.Error())
 	}
 	if r.Refused != "" {
@@ -161,13 +162,13 @@ func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (s
 	})
 }
 
-// calledOff is why a fencing was not fired, or was taken back: no failure of the device.
+// calledOff is the reason why a fencing was not started, or was cancelled. It is not a device failure.
 type calledOff string
 
 func (c calledOff) Error() string { return string(c) }
 
-// whyNot says why the incarnation is not, or no longer, to be fenced; empty: it is. Called with led.Mu held, by any
-// goroutine.
+// whyNot returns the reason why the incarnation must not, or must no longer, be fenced, or "" if it must be. Any
+// goroutine may call it, with led.Mu held.
 func (fe *Fencing) whyNot(led *Lead, view *state.State, s lease.Subject) string {
 	n := view.Node(s.Node)
 	switch {
@@ -200,7 +201,7 @@ func (fe *Fencing) whyNot(led *Lead, view *state.State, s lease.Subject) string 
 	return ""
 }
 
-// handsOver reports whether a silent node is to be left to hand its groups over by itself. Called with led.Mu held.
+// handsOver reports whether a silent node should be left to hand its groups over by itself. Call it with led.Mu held.
 func (fe *Fencing) handsOver(led *Lead, view *state.State, s lease.Subject, now lease.Instant) (yes bool) {
 	fe.Detector(func(d *detector.Detector) {
 		yes = led.duties.HandsOver(leader.Look{Now: now, View: view, Detector: d, Params: fe.Params()}, s)
@@ -208,9 +209,10 @@ func (fe *Fencing) handsOver(led *Lead, view *state.State, s lease.Subject, now 
 	return yes
 }
 
-// ComesBack takes the hello of a boot or life that the log does not know: its predecessor is no longer there to be
-// fenced. It reports whether a fencing is still under way, for the hello to be answered later. A platform that may run a
-// second copy of a node does not say so: the first may run on.
+// ComesBack handles the hello of a boot or life that the log does not know, which shows that its predecessor is no
+// longer there to be fenced. It reports whether a fencing is still in progress, in which case the hello is answered
+// later. On a platform that may run a second copy of a node, the hello does not show this, because the first copy may
+// still be running.
 func (fe *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life string) (wait bool) {
 	n := view.Node(node)
 	if n == nil || n.Incarnation == 0 {
@@ -228,13 +230,13 @@ func (fe *Fencing) ComesBack(led *Lead, view *state.State, node, bootID, life st
 	for _, t := range []*attempt{led.attempts[node], led.attempts[node+disksKey]} {
 		if t != nil && t.key != key {
 			fe.cancelAttempt(t, "node "+node+" has booted again by itself")
-			wait = wait || now.Sub(t.called) < returnPatience // an agent that cannot be killed is not waited for
+			wait = wait || now.Sub(t.called) < returnPatience // do not wait for an agent that cannot be killed
 		}
 	}
 	return wait
 }
 
-// cancelAttempt ends a fencing. Called with led.Mu held.
+// cancelAttempt cancels a fencing. Call it with led.Mu held.
 func (fe *Fencing) cancelAttempt(t *attempt, why string) {
 	if t.called == 0 {
 		t.called = fe.Now()
@@ -242,7 +244,7 @@ func (fe *Fencing) cancelAttempt(t *attempt, why string) {
 	}
 }
 
-// CallOff calls off what is no longer to be fenced.
+// CallOff cancels the fencings that are no longer needed.
 func (fe *Fencing) CallOff(led *Lead, view *state.State) {
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
@@ -252,7 +254,7 @@ func (fe *Fencing) CallOff(led *Lead, view *state.State) {
 			continue
 		}
 		if t.powerOn && provenDead(view, t.subject) {
-			continue // the lease ran out first; only the agent's answer tells whether there is something to switch on
+			continue // the lease ran out first; only the agent's answer shows whether to switch the node on
 		}
 		if why := fe.whyNot(led, view, t.subject); why != "" {
 			fe.cancelAttempt(t, why)

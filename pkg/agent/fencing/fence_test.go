@@ -12,15 +12,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// An isolated node is neither fenced nor proven dead while it takes grants, or has nothing left; a fencing that was
-// under way is called off for the same reason. One whose heartbeat has ended, or which has taken no grant for L_hard, is
-// fenced.
+// An isolated node is neither fenced nor proven dead while it accepts grants or holds nothing, and a fencing in
+// progress is cancelled for the same reasons. It is fenced once its heartbeat stops or it has accepted no grant for
+// L_hard.
 func TestPatienceWithTheIsolated(t *testing.T) {
 	for _, c := range []struct {
 		what    string
 		holds   bool
-		granted time.Duration // ago
-		beat    time.Duration // ago; 0: never
+		granted time.Duration // how long ago
+		beat    time.Duration // how long ago; 0 means never
 		want    bool
 	}{
 		{"it hands over", true, time.Second, 100 * time.Millisecond, true},

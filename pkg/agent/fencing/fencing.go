@@ -1,5 +1,5 @@
-// Package fencing switches silent nodes off, or takes their disks from them, while this node leads; and it registers
-// this node with its own disks.
+// Package fencing switches silent nodes off, or takes their disks away, while this node is the leader. It also
+// registers this node with its own disks.
 package fencing
 
 import (
@@ -16,21 +16,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Fencing is this node's part in fencing.
+// Fencing carries out fencing and disk registration on this node.
 type Fencing struct {
 	*member.Member
 	needs      Needs
 	looks      precedence
 	registered registrationState
-	poweredOn  map[string][]time.Time // by node: when this daemon switched it on; of the loop alone
+	poweredOn  map[string][]time.Time // when this daemon switched each node on; loop goroutine only
 }
 
-// Fencer switches nodes off; *fence.Fencer is one.
+// Fencer switches nodes off. *fence.Fencer implements it.
 type Fencer interface {
 	Off(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (proof string, err error)
 }
 
-// Needs are what fencing needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Fencer  Fencer
 	Runner  *executor.Runner
@@ -54,21 +54,21 @@ type Groups interface {
 	NothingRuns(view *state.State) (idle, known bool)
 }
 
-// A Lead is the fencing of one term. The term's Mu is held over attempts and newBoots as over the grants and the
-// leader's duties: all of them are decided together (attack A9).
+// A Lead holds the fencing state of one term. The term's Mu guards attempts and newBoots as well as the grants and the
+// leader's duties, because all of them are decided together (attack A9).
 type Lead struct {
 	*member.Term
 	duties   *leader.Duties
-	attempts map[string]*attempt            // under way, by node, and by attemptKey those at its disks
-	newBoots map[string]*newBoot            // newest hello of a boot that the log did not know then, by node
-	switched map[lease.Subject]*switchedOff // who is to be switched on again
+	attempts map[string]*attempt            // in progress, by node; disk fencings by attemptKey
+	newBoots map[string]*newBoot            // by node, the newest hello of a boot then unknown to the log
+	switched map[lease.Subject]*switchedOff // incarnations to switch on again
 
-	// Of the loop alone:
+	// Accessed only from the loop goroutine:
 	checks      leader.Checks
 	unconfirmed unconfirmed
 }
 
-// New makes this node's part in fencing.
+// New returns the Fencing for this node.
 func New(own *member.Member, needs Needs) *Fencing {
 	m := &Fencing{Member: own, needs: needs, poweredOn: map[string][]time.Time{}}
 	member.Serve(own, rpcFenceCheck, func(ctx context.Context, _ string, q fenceQuestion) (fenceAnswer, error) {
@@ -80,20 +80,21 @@ func New(own *member.Member, needs Needs) *Fencing {
 	return m
 }
 
-// Start begins to watch the fence devices for faults.
+// Start starts watching the fence devices for faults.
 func (fe *Fencing) Start() { fe.Go(fe.watchFaults) }
 
-// NewLead is the fencing of a term that begins. The duties are under the term's Mu.
+// NewLead returns the fencing state for a new term. The term's Mu guards duties.
 func NewLead(t *member.Term, duties *leader.Duties) *Lead {
 	return &Lead{Term: t, duties: duties, attempts: map[string]*attempt{}, newBoots: map[string]*newBoot{}, unconfirmed: unconfirmed{},
 		switched: map[lease.Subject]*switchedOff{}}
 }
 
-// Trouble says why this node is not registered with its disks; empty: nothing failed. Called by the loop.
+// Trouble returns why this node is not registered with its disks, or "" if nothing failed. Call it only from the loop
+// goroutine.
 func (fe *Fencing) Trouble() string { return fe.registered.why }
 
-// Look is the context of a look at fence devices: it is over at once when a node has to be fenced. Call end after the
-// look.
+// Look returns the context for a check of fence devices. It is cancelled as soon as a node has to be fenced. Call end
+// after the check.
 func (fe *Fencing) Look(ctx context.Context) (look context.Context, end func()) {
 	return fe.looks.begin(ctx)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 )
 
-// An arranger is a fencer that knows the roles of its agents; *fence.Fencer is one.
+// An arranger is a fencer that knows the roles of its agents. *fence.Fencer implements it.
 type arranger interface {
 	Arrange(ctx context.Context, all, devices []cluster.FenceDevice, node string) (fence.Level, error)
 	Allows(ctx context.Context, d *cluster.FenceDevice, node string) error
@@ -19,16 +19,17 @@ type arranger interface {
 
 var _ arranger = (*fence.Fencer)(nil)
 
-// OffByLevel switches the node off by the devices of one level, without the checks of a leader.
+// OffByLevel switches the node off with the devices of one level, without a leader's checks.
 func (fe *Fencing) OffByLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string) (string, error) {
 	return fe.useLevel(ctx, def, devices, node, func(d *cluster.FenceDevice) (string, error) { return fe.Off(ctx, d, node, nil) })
 }
 
-// useLevel calls off for the devices of one level, if its heuristics agree and none of its ports is another node's.
+// useLevel calls the function off for each device of one level, if the level's heuristics agree and none of its ports
+// belongs to another node.
 //
-// The node is off when each switch has said so after the last of them was switched: a node with two power supplies runs
-// on while one of them feeds it, and what one device said before the other's order went out says nothing of that moment.
-// So all but the last are asked once more.
+// The node counts as off only when every switch has reported off after the last one was switched. A node with two power
+// supplies keeps running while either feeds it, and a report from before another device's order says nothing about that
+// moment. So all switches but the last are asked again.
 func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, devices []cluster.FenceDevice, node string,
 	off func(*cluster.FenceDevice) (proof string, err error)) (string, error) {
 	level, err := fe.admit(ctx, def, devices, node)
@@ -39,7 +40,7 @@ func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, device
 		if !fe.lies(d) {
 			continue
 		}
-		if power, _ := fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On { // no answer is no "on" either
+		if power, _ := fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On { // a missing answer does not count as "on"
 			return "", fmt.Errorf("fence device %s has called a running node off, so its \"off\" proves nothing. Correct the device; "+
 				"if you know that the node is off, run: clmgr confirm node_down %s", d.Name, node)
 		}
@@ -59,11 +60,11 @@ func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, device
 		}
 		proofs = append(proofs, proof)
 	}
-	return strings.Join(proofs[:len(proofs)-len(again)], "; "), nil // the first answer of each says what it did
+	return strings.Join(proofs[:len(proofs)-len(again)], "; "), nil // each device's first answer says what it did
 }
 
-// lies reports whether the device's last check found it looking at the wrong machine, as after a migration or a remote
-// restart. It counts again when it sees the node on.
+// lies reports whether the device's last check found it pointing at the wrong machine, as after a migration or a remote
+// restart. The device is trusted again once it sees the node on.
 func (fe *Fencing) lies(d *cluster.FenceDevice) bool {
 	return leader.Lies(fe.View().FenceChecks[d.Name].Failed)
 }

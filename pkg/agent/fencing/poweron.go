@@ -15,16 +15,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A device with POWER_ON switches a node on again that it has switched off.
+// A device with POWER_ON switches a node back on after it has switched it off.
 //
-// Two nodes still cannot hold one group. The order goes out only after the incarnation's death is in the log, so it
-// cannot disturb that proof. The incarnation has lost its power, and what boots is a new one, which holds nothing until
-// the log gives it something: the same as when a person presses the button. A later fencing has the right of way, and a
-// term's end kills the agent, so that no "on" of ours runs beside the "off" of a newer proof.
+// Two nodes still cannot hold one group. The order is sent only after the incarnation's death is in the log, so it
+// cannot disturb that proof. The incarnation has lost power, and the node boots as a new one, which holds nothing until
+// the log gives it something, just as when a person presses the button. A later fencing takes precedence, and the end
+// of the term kills the agent, so that our "on" never overlaps the "off" of a newer proof.
 //
-// A node that the device found already off stays off: somebody may have switched it off to work on it, or a hypervisor
-// may have saved it together with its memory. Only the leader that fenced knows the difference, so a new leader switches
-// nothing on.
+// A node that the device found already off stays off: someone may have switched it off to work on it, or a hypervisor
+// may have saved it together with its memory. Only the leader that fenced knows the difference, so a new leader
+// switches nothing on.
 
 const (
 	eventPowerOn       = "node_power_on"
@@ -32,14 +32,14 @@ const (
 
 	offFor       = 5 * time.Second // a power supply bridges a shorter gap
 	powerOnTries = 3
-	powerOnPause = 10 * time.Second // between two tries
+	powerOnPause = 10 * time.Second // between attempts
 
-	// A node that fails after each boot is switched on only so often.
+	// This limits how often a node that fails after every boot is switched on.
 	maxPowerOns   = 3
 	powerOnWindow = 24 * time.Hour
 )
 
-// switchedOff says which devices with POWER_ON have switched an incarnation off, and when the last did.
+// switchedOff records which devices with POWER_ON have switched an incarnation off, and when the last one did.
 type switchedOff struct {
 	devices []string
 	at      lease.Instant
@@ -57,14 +57,14 @@ func (led *Lead) noteSwitchedOff(s lease.Subject, device string, now lease.Insta
 	}
 }
 
-// provenDead reports whether the incarnation is the node's newest, and the cluster itself has proven its death. After
-// an operator's word the node is the operator's.
+// provenDead reports whether the incarnation is the node's newest, and the cluster itself has proven its death. If an
+// operator confirmed the death, the node is left to the operator.
 func provenDead(view *state.State, s lease.Subject) bool {
 	n := view.Node(s.Node)
 	return n != nil && n.Incarnation == s.Incarnation && n.Dead != nil && n.Dead.Kind != state.ProofOperator
 }
 
-// PowerOn switches fenced nodes on when that is due. Of the leader's loop.
+// PowerOn switches fenced nodes on when they are due. Call it only from the leader's loop goroutine.
 func (fe *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
@@ -93,8 +93,8 @@ func (fe *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
 	}
 }
 
-// recentPowerOns counts by the history, which outlives a change of the leader, and by this daemon's memory, which
-// outlives a flood of events.
+// recentPowerOns counts a node's recent power-ons from both the history, which survives a change of leader, and this
+// daemon's memory, which survives a flood of events.
 func (fe *Fencing) recentPowerOns(view *state.State, node string) int {
 	old := func(at time.Time) bool { return fe.Wall().Sub(at) >= powerOnWindow }
 	fe.poweredOn[node] = slices.DeleteFunc(fe.poweredOn[node], old)
@@ -107,7 +107,7 @@ func (fe *Fencing) recentPowerOns(view *state.State, node string) int {
 	return max(count, len(fe.poweredOn[node]))
 }
 
-// switchOn commits the event first: that counts the try, and shows that this node still leads.
+// switchOn commits the event first, which counts the attempt and shows that this node is still the leader.
 func (fe *Fencing) switchOn(led *Lead, s lease.Subject, devices []string) error {
 	r, err := fe.Commit(led.Context, &state.Command{Term: led.Number, Note: &state.Note{Event: eventPowerOn, Node: s.Node,
 		Sentence: "node " + s.Node + " is being switched on again by " + strings.Join(devices, " and ")}})
@@ -146,7 +146,7 @@ func (fe *Fencing) switchOnBy(ctx context.Context, device, node string) error {
 	}
 }
 
-// orderOn gives one order, and checks its effect.
+// orderOn sends one power-on order and checks its effect.
 func (fe *Fencing) orderOn(ctx context.Context, d *cluster.FenceDevice, node string) error {
 	f, ok := fe.needs.Fencer.(registrar)
 	if !ok {

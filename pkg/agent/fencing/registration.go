@@ -34,16 +34,16 @@ import (
 // registrationRetry is the pause after a registration that failed.
 const registrationRetry = 10 * time.Second
 
-// registrationState is what the node knows of its registration. Of the loop alone.
+// registrationState tracks this node's disk registration. It is accessed only from the loop goroutine.
 type registrationState struct {
-	done    string        // the incarnation and the devices for which the node is registered; empty: it is not known to be
-	at      lease.Instant // since when
-	why     string        // what the newest try said; empty: nothing failed
+	done    string        // the incarnation and devices registered; empty if not known to be registered
+	at      lease.Instant // when it registered
+	why     string        // the last attempt's error; empty if none
 	busy    bool
 	retryAt lease.Instant
 }
 
-// registrationEnd is the end of a try.
+// registrationEnd is the result of an attempt to register.
 type registrationEnd struct {
 	about string
 	err   error
@@ -55,7 +55,7 @@ type registrar interface {
 	On(ctx context.Context, d *cluster.FenceDevice, node string) error
 }
 
-// registration names what a node has to be registered for; empty: it has no such device.
+// registration identifies what this node must be registered for, or returns "" if it has no such device.
 func (fe *Fencing) registration(view *state.State) string {
 	devices := view.Definition.StorageFencesOf(fe.Name())
 	if len(devices) == 0 {
@@ -81,7 +81,7 @@ func (fe *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
 		return
 	}
 	if now.Sub(requested) >= soft {
-		u.done = "" // the disks may have been taken: who has no lease asks again when he has one
+		u.done = "" // the disks may have been taken away; check again once there is a lease
 		return
 	}
 	self := view.Node(fe.Name())
@@ -104,7 +104,7 @@ func (fe *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
 	})
 }
 
-// Register registers a node, this one, or under running groups asks whether it is.
+// Register registers this node with its disks or, if groups are running, only checks that it is registered.
 func Register(ctx context.Context, fencer Fencer, runner *executor.Runner, own string, devices []cluster.FenceDevice, idle bool) error {
 	f, ok := fencer.(registrar)
 	if !ok {
@@ -131,7 +131,7 @@ func Register(ctx context.Context, fencer Fencer, runner *executor.Runner, own s
 	return nil
 }
 
-// mayFenceDisks says whether this node is registered with its disks, nil if it is.
+// mayFenceDisks returns an error unless this node is registered with its disks.
 func (fe *Fencing) mayFenceDisks(ctx context.Context) error {
 	f, ok := fe.needs.Fencer.(Asker)
 	devices := fe.View().Definition.StorageFencesOf(fe.Name())
@@ -150,10 +150,10 @@ func (fe *Fencing) mayFenceDisks(ctx context.Context) error {
 	return nil
 }
 
-// registeringStill says whether an earlier order to the device may still be carried out by this node.
+// registeringStill returns an error if this node may still be carrying out an earlier order to the device.
 func registeringStill(runner *executor.Runner, d *cluster.FenceDevice) error {
 	if runner == nil {
-		return nil // a part of a member, in a test
+		return nil // an incomplete member, in a test
 	}
 	if slices.ContainsFunc(runner.Unfinished(fence.ScopeOf(d)), func(r executor.Record) bool { return r.Op == "on" }) {
 		return fmt.Errorf("an earlier registration by device %s is still running", d.Name)
@@ -176,8 +176,8 @@ func (fe *Fencing) gotRegistration(e registrationEnd) {
 	}
 }
 
-// MayWrite reports whether a group may be started here as far as the disks go; if it cannot be, why. While neither
-// holds it is waited.
+// MayWrite reports whether the disks allow a group to start here or, if it cannot start, why. If ready is false and why
+// is empty, the caller waits.
 func (fe *Fencing) MayWrite(view *state.State) (ready bool, why string) {
 	about := fe.registration(view)
 	switch {

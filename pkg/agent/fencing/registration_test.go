@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// After a registration nothing starts before a grant that was asked for later: a machine that was paused while it
-// registered, and whose disks were taken meanwhile, gets none.
+// After a registration, nothing starts until a grant arrives that was requested later. A machine that was paused while
+// registering, and whose disks were taken away meanwhile, gets no such grant.
 func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
 	at := lease.Instant(time.Hour)
 	own := &fakeLease{}
@@ -29,7 +29,7 @@ func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
 		ready     bool
 	}{
 		{"", at + 1, "", false}, {"", at + 1, "the array is gone", false}, {m.registration(view), at, "", false}, {m.registration(view), at + 1, "", true},
-		{"2" + m.registration(view)[1:], at + 1, "", false}, // of the incarnation before
+		{"2" + m.registration(view)[1:], at + 1, "", false}, // for the previous incarnation
 	} {
 		u.done, u.at, u.why, own.requested = c.done, at, c.why, c.requested
 		if ready, why := m.MayWrite(view); ready != c.ready || why != c.why {
@@ -42,7 +42,7 @@ func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
 	}
 }
 
-// A fencing ends a look, and none begins beside it.
+// A fencing cancels a running check, and no check starts during it.
 func TestAFencingHasTheRightOfWay(t *testing.T) {
 	var d precedence
 	ctx, end := d.begin(t.Context())
@@ -64,7 +64,7 @@ func TestAFencingHasTheRightOfWay(t *testing.T) {
 	}
 }
 
-// A busyFencer is asked until the question is broken off.
+// A busyFencer blocks in a query until the query is cancelled.
 type busyFencer struct{ asked, ended chan struct{} }
 
 func (f busyFencer) Check(ctx context.Context, _ *cluster.FenceDevice, _ string) (fence.Power, error) {
@@ -83,7 +83,7 @@ func (f busyFencer) Off(context.Context, *cluster.FenceDevice, string, func() er
 	}
 }
 
-// A verification asks the devices too, and a fencing does not wait for it.
+// A verification also queries the devices, and a fencing does not wait for it.
 func TestAFencingEndsTheLooksOfAVerification(t *testing.T) {
 	f := busyFencer{make(chan struct{}), make(chan struct{})}
 	m := New(membertest.New(t, "n1").Member("n1"), Needs{Fencer: f})

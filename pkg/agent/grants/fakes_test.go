@@ -36,7 +36,7 @@ type granterFunc func(lease.Request) Answer
 
 func (f granterFunc) Grant(_ context.Context, _ string, req lease.Request) Answer { return f(req) }
 
-// outcomes counts how requests end.
+// outcomes counts the outcomes of requests.
 type outcomes struct{ taken, refused, dead, unknown atomic.Int64 }
 
 func (o *outcomes) Taken(*lease.Grant, lease.Instant, lease.Instant) { o.taken.Add(1) }

@@ -8,32 +8,32 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Requests are brought together: the leader tells each node to ask again at the next beat of one clock, and waits a moment for
-// the others before the round that serves them. One round then costs what would be one per node, and idle processes are woken
+// Requests are batched: the leader tells each node to ask again at the next tick of a common clock, and waits briefly
+// for the others before the round that serves them. One round then replaces one per node, and idle processes are woken
 // once instead of many times.
 
-// gatherTime is how long the leader waits, at most, for the requests of the others.
+// gatherTime is the longest that the leader waits for the other nodes' requests.
 const gatherTime = 4 * time.Millisecond
 
-// A gatherer holds the requests that wait for the next round to begin. Any goroutine may use it.
+// A gatherer holds the requests that are waiting for the next round. It is safe for concurrent use.
 type gatherer struct {
 	mu   sync.Mutex
-	open *gathering // nil: nobody waits
+	open *gathering // nil if no request is waiting
 }
 
 // A gathering is a list of requests that one round will serve.
 type gathering struct {
 	asked  int           // requests so far
-	closed bool          // full is
-	full   chan struct{} // closed when all that ask have asked: nobody is left to wait for
+	closed bool          // full has been closed
+	full   chan struct{} // closed when all expected requests have arrived
 	served chan struct{} // closed after the round
-	err    error         // of the round; read it after served
+	err    error         // the round's result; read it after served is closed
 }
 
-// confirm runs a round for this request together with those of others, of which there are all in all as many as asked for.
-// Whoever comes first waits for the others and closes the gathering before the round begins; who comes later is served by the
-// next one. So the round began after each request that it serves had arrived (attack A11). The first one's context does not end
-// it, since the others wait for it too: round sees to its own end.
+// confirm runs one round for this request and the others in its gathering; all is the number of requests expected. The
+// first request waits for the others and closes the gathering before the round starts; later ones are served by the
+// next round. So a round always starts after every request that it serves has arrived (attack A11). The first request's
+// context does not cancel the round, because the others are waiting for it too: round must end by itself.
 func (g *gatherer) confirm(ctx context.Context, all int, round func() error) error {
 	g.mu.Lock()
 	now := g.open
@@ -43,7 +43,7 @@ func (g *gatherer) confirm(ctx context.Context, all int, round func() error) err
 		g.open = now
 	}
 	if now.asked++; now.asked >= all && !now.closed {
-		now.closed = true // once: all may grow while the gathering is still open
+		now.closed = true // only once: all may grow while the gathering is open
 		close(now.full)
 	}
 	g.mu.Unlock()
@@ -72,7 +72,7 @@ func (g *gatherer) serve(now *gathering, round func() error) {
 	close(now.served)
 }
 
-// askers is how many nodes ask for leases.
+// askers returns the number of nodes that request leases.
 func askers(view *state.State) int {
 	count := 0
 	for _, n := range view.Nodes {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A11: a round serves only requests that came before it began, however many are brought together.
+// A11: a round serves only requests that arrived before it started, however many are batched.
 func TestA11AGatheringIsClosedBeforeItsRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gatherer
@@ -56,7 +56,7 @@ func TestA11AGatheringIsClosedBeforeItsRound(t *testing.T) {
 	})
 }
 
-// When everybody has asked nobody is waited for.
+// The round starts as soon as all requests have arrived.
 func TestAFullGatheringDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gatherer
@@ -78,7 +78,7 @@ func TestAFullGatheringDoesNotWait(t *testing.T) {
 	})
 }
 
-// The one who came first may give up; the others are served all the same.
+// If the first request is cancelled, the others are still served.
 func TestAGatheringOutlivesItsFirstRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gatherer
@@ -94,7 +94,7 @@ func TestAGatheringOutlivesItsFirstRequest(t *testing.T) {
 			t.Errorf("the second request: %v", err)
 		}
 		<-first
-		// And a round that fails fails for all that it was to serve.
+		// A failed round fails every request in it.
 		lost := errors.New("the term is over")
 		if err := g.confirm(t.Context(), 1, func() error { return lost }); !errors.Is(err, lost) {
 			t.Errorf("of a round that failed: %v", err)

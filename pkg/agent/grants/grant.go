@@ -1,5 +1,5 @@
-// Package grants renews leases: it brings the requests of this node's deadman to the leader, and on the leader it decides about the
-// requests of all nodes.
+// Package grants renews leases. It carries the requests of this node's deadman to the leader and, on the leader,
+// decides on the requests of all nodes.
 package grants
 
 import (
@@ -16,18 +16,18 @@ import (
 // Method is the call by which a node asks for its lease.
 const Method = "lease"
 
-// ProgressLimit is how long a loop may take for one pass before it no longer counts as alive: for carrying requests, and on
-// the leader for granting them.
+// ProgressLimit is how long one pass of the loop may take before the loop no longer counts as alive, for carrying
+// requests and, on the leader, for granting them.
 const ProgressLimit = 2 * time.Second
 
 // Answer is the leader's answer on the wire. Exactly one of the fields is set.
 type Answer struct {
 	Grant *lease.Grant `json:"grant,omitempty"`
-	// Leader names another node that leads, or is "?" if none is known here.
+	// Leader names the other node that is the leader, or is "?" if none is known here.
 	Leader string `json:"leader,omitempty"`
 	// Boot asks the node to introduce this boot first: the log does not know it.
 	Boot bool `json:"boot,omitempty"`
-	// Dead says that the incarnation which asks is dead by proof: it must not go on.
+	// Dead means that the requesting incarnation is proven dead and must not continue.
 	Dead string `json:"dead,omitempty"`
 	// Wait says why there is no grant now.
 	Wait string `json:"wait,omitempty"`
@@ -39,13 +39,13 @@ type Granter struct {
 	needs Needs
 
 	mu        sync.Mutex
-	term      *member.Term // to which gathering belongs
+	term      *member.Term // the term that gathering belongs to
 	gathering *gatherer
 }
 
-// Needs are what the leader's side needs of the rest of the daemon.
+// Needs lists a Granter's dependencies on the rest of the daemon.
 type Needs struct {
-	BootID string // of this machine: the leader's clock is that of its boot
+	BootID string // this machine's; the leader's clock is tied to its boot
 	Loop   Loop
 	Volume Volume
 }
@@ -64,7 +64,7 @@ type Volume interface {
 	AskByMail(req lease.Request, take func(*lease.Grant)) bool
 }
 
-// New begins to answer requests, as soon as the log is open.
+// New returns a Granter, which answers requests as soon as the log is open.
 func New(own *member.Member, needs Needs) *Granter {
 	m := &Granter{Member: own, needs: needs}
 	member.Serve(own, Method, func(ctx context.Context, from string, req lease.Request) (Answer, error) {
@@ -73,7 +73,7 @@ func New(own *member.Member, needs Needs) *Granter {
 	return m
 }
 
-// gatherer brings the requests of one term together.
+// gatherer returns the gatherer for a term's requests.
 func (gr *Granter) gatherer(t *member.Term) *gatherer {
 	gr.mu.Lock()
 	defer gr.mu.Unlock()
@@ -83,9 +83,10 @@ func (gr *Granter) gatherer(t *member.Term) *gatherer {
 	return gr.gathering
 }
 
-// Grant decides about one request. The order matters: the round that confirms the term begins after the request has
-// arrived; then, under the book's lock, the leader reads its own state, notes the grant and makes the list, so that a proof
-// against the incarnation is either not yet proposed, and counts from this grant, or prevents it (attacks A1, A9, A11).
+// Grant decides on one request. The order matters: the round that confirms the term starts after the request has
+// arrived. Then, under the ledger's lock, the leader reads its own state, records the grant and builds the list. A
+// proof against the incarnation is therefore either not yet proposed, and counts from this grant, or prevents the grant
+// (attacks A1, A9, A11).
 func (gr *Granter) Grant(ctx context.Context, from string, req lease.Request) Answer {
 	if gr.Term() != nil && req.Node == from {
 		gr.Heard(from, detector.PathLease)
@@ -93,11 +94,11 @@ func (gr *Granter) Grant(ctx context.Context, from string, req lease.Request) An
 	return gr.grant(ctx, from, req, false)
 }
 
-// GrantByMail decides about a request that came by the repository volume: by the same rules, in the same order, and in addition only
-// for a node that is isolated, and for nothing but stopping. That such a request was read is no sign of life on a path that a leader
-// relies on: mail stays where it is.
+// GrantByMail decides on a request that came through the repository volume. It follows the same rules in the same order
+// as Grant, but grants only to an isolated node, and only for stopping. Reading such a request is not a sign of life on
+// any path that a leader relies on, because mail stays on the volume.
 func (gr *Granter) GrantByMail(ctx context.Context, from string, req lease.Request) Answer {
-	req.Urgent = true // nobody else asks with it
+	req.Urgent = true // there are no other requests to wait for
 	return gr.grant(ctx, from, req, true)
 }
 
@@ -140,7 +141,8 @@ func (gr *Granter) grant(ctx context.Context, from string, req lease.Request, ma
 	if a, ok := knowsBoot(view, req); !ok {
 		return a
 	}
-	// A daemon that has just started knows its boot and life, which name the incarnation, before it has applied its number.
+	// A daemon that has just started knows its boot and life, which identify the incarnation, before it has applied the
+	// incarnation's number.
 	s := lease.Subject{Node: req.Node, Incarnation: view.Node(req.Node).Incarnation}
 	if !lead.Grants.MayGrant(s) {
 		return Answer{Wait: "a proof of the node's death is being committed"}
@@ -157,17 +159,17 @@ func (gr *Granter) grant(ctx context.Context, from string, req lease.Request, ma
 	return Answer{Grant: g}
 }
 
-// nextBeat is the time until the next beat but for what a request needs to arrive.
+// nextBeat returns the time until the next beat, less the time that a request needs to arrive.
 func nextBeat(p lease.Params, now lease.Instant) time.Duration {
 	period := p.Renew * 24 / 25 // before the deadman asks by itself
 	next := period - time.Duration(now)%period
-	if next < period/2 { // just served out of turn, or late: the beat after
+	if next < period/2 { // just served out of turn, or late: use the following beat
 		return next + period/2
 	}
 	return next
 }
 
-// knowsBoot checks that the request comes from the living incarnation.
+// knowsBoot checks that the request comes from the live incarnation.
 func knowsBoot(view *state.State, req lease.Request) (Answer, bool) {
 	n := view.Node(req.Node)
 	switch {
@@ -183,10 +185,10 @@ func knowsBoot(view *state.State, req lease.Request) (Answer, bool) {
 	return Answer{}, true
 }
 
-// unfitToGrant says why this leader must not grant now: Empty: it may.
+// unfitToGrant returns why this leader must not grant now, or "" if it may.
 //
-// That the log stands still is no reason. A grant rests on the term's first commit and on a round of confirmation, and
-// a proof of death that is on its way into the log dooms its subject before it is proposed, however long it then takes.
+// A stalled log is not a reason. A grant relies on the term's first commit and on a round of confirmation, and a proof
+// of death dooms its subject before it is proposed, however long it then takes to reach the log.
 func (gr *Granter) unfitToGrant(lead *member.Term) string {
 	switch {
 	case !gr.needs.Loop.Alive():

@@ -41,7 +41,7 @@ func TestKnowsBoot(t *testing.T) {
 	}
 }
 
-// aLead is the log's side of a term that can be confirmed, or not.
+// aLead is the log's side of a term, whose confirmation can be made to fail.
 type aLead struct {
 	err    error
 	rounds int
@@ -52,7 +52,7 @@ func (a *aLead) Confirm(context.Context) (consensus.Confirmed, error) {
 	return consensus.Confirmed{}, a.err
 }
 
-// leading is a granter whose node n1 leads n2 and n3, and the log's side of its term.
+// leading returns a granter whose node n1 leads n2 and n3, and the log's side of its term.
 func leading(t *testing.T, needs Needs) (*membertest.Cluster, *Granter, *aLead) {
 	t.Helper()
 	cluster := membertest.New(t, "n1", "n2", "n3")
@@ -70,8 +70,8 @@ func requestOf(node string) lease.Request {
 	return lease.Request{Nonce: lease.Nonce{9}, Node: node, BootID: member.BootKey("boot-"+node, ""), Incarnation: 1}
 }
 
-// A request is refused before any round is spent on it: by who does not lead, by a leader that makes no progress, for another
-// node's name.
+// A request is refused without spending a round if the node is not the leader, if the leader makes no progress, or if
+// the request names another node.
 func TestRefusalsCostNoRound(t *testing.T) {
 	loop := &fakeLoop{}
 	cluster, m, lead := leading(t, Needs{Loop: loop})
@@ -89,8 +89,9 @@ func TestRefusalsCostNoRound(t *testing.T) {
 	refused("another node leads", "n2", "n3")
 }
 
-// A grant by mail is one like any other: only after a round that confirmed the term, to the living incarnation that no proof is under way
-// against, and noted, so that a proof by time counts from it. And it is given only to an isolated node.
+// A grant by mail follows the usual rules. It comes only after a round has confirmed the term, goes only to the live
+// incarnation with no proof pending against it, and is recorded, so that a proof by time counts from it. In addition,
+// the node must be isolated.
 func TestB2AGrantByMailIsAGrant(t *testing.T) {
 	for _, c := range []struct {
 		what  string
@@ -126,7 +127,7 @@ func TestB2AGrantByMailIsAGrant(t *testing.T) {
 	}
 }
 
-// aDeadman has one request, and notes what it is granted.
+// aDeadman issues one request, and records the grant that it gets.
 type aDeadman struct {
 	requests chan deadman.Request
 	done     chan struct{}
@@ -141,7 +142,8 @@ func (d *aDeadman) Grant(n lease.Nonce, _ string, _ lease.Instant, _ time.Durati
 	return d.refusal
 }
 
-// A request goes on until there is a leader, and its grant reaches the deadman. A node that is dead by proof is told so and gets none.
+// A request is retried until there is a leader, and its grant reaches the deadman. A node that is proven dead is told
+// so and gets no grant.
 func TestARequestWaitsForALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster, _, _ := leading(t, Needs{})

@@ -11,20 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Requests are the lease requests of this node's deadman, on their way to the leader.
+// Requests carries the lease requests of this node's deadman to the leader.
 //
-// Carrying is deliberately apart from the loop: a request waits for no action, no plan and no commit of ours. But it is only
-// carried while the loop makes progress, so that a stuck loop ends in a reset and not in a zombie.
+// This deliberately runs outside the loop, so that a request never waits for an action, a plan or a commit of ours. But
+// requests are carried only while the loop makes progress, so that a stuck loop ends in a reset instead of a zombie.
 type Requests struct {
 	*member.Member
 	needs      RequestNeeds
-	leaderHint atomic.Pointer[string] // who leads, as another node said or showed; nil: unknown
-	doubted    atomic.Pointer[string] // whom the log names as the leader, while others are asked in its place
+	leaderHint atomic.Pointer[string] // the leader according to another node; nil if unknown
+	doubted    atomic.Pointer[string] // the leader that the log names, while other nodes are asked instead
 	askNo      atomic.Uint64
 	urgent     atomic.Bool // the next request is out of turn
 }
 
-// RequestNeeds are what lease requests need of the rest of the daemon.
+// RequestNeeds lists the dependencies of Requests on the rest of the daemon.
 type RequestNeeds struct {
 	Granter   OwnGranter
 	Loop      Loop
@@ -41,7 +41,7 @@ type OwnGranter interface {
 // Addresses knows the members even before the log is open.
 type Addresses interface{ Members() []string }
 
-// Outcomes is told how requests end. Its methods are called from any goroutine, and must not block.
+// Outcomes is notified of the outcome of each request. Its methods are called from any goroutine, and must not block.
 type Outcomes interface {
 	// Taken is called when the deadman has taken a grant.
 	Taken(g *lease.Grant, requested, received lease.Instant)
@@ -53,7 +53,7 @@ type Outcomes interface {
 	Unknown()
 }
 
-// Deadman is what requests need of the deadman.
+// Deadman is the part of the deadman that Requests uses.
 type Deadman interface {
 	Requests() <-chan deadman.Request
 	Grant(nonce lease.Nonce, leaderBoot string, leaderTime lease.Instant, next time.Duration) error
@@ -63,7 +63,7 @@ type Deadman interface {
 // retryLease is the pause before a request that found no leader is tried again.
 const retryLease = 20 * time.Millisecond
 
-// NewRequests makes them. Nothing is asked yet.
+// NewRequests returns a Requests. It sends nothing yet.
 func NewRequests(own *member.Member, needs RequestNeeds) *Requests {
 	return &Requests{Member: own, needs: needs}
 }
@@ -103,7 +103,7 @@ func (rq *Requests) Carry(ctx context.Context, dm Deadman) {
 	}
 }
 
-// carry asks until there is a grant, a clear no, or the request is too old to be of use.
+// carry retries until there is a grant or a definite refusal, or the request is too old to be useful.
 func (rq *Requests) carry(ctx context.Context, r deadman.Request, take func(*lease.Grant)) {
 	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge)
 	defer cancel()
@@ -118,7 +118,7 @@ func (rq *Requests) carry(ctx context.Context, r deadman.Request, take func(*lea
 		a, err := rq.askLease(ctx, req)
 		switch {
 		case err != nil || a.Leader != "":
-			// No leader, or not reachable: the request lives on for as long as a grant for it could be taken.
+			// If there is no leader or it is unreachable, keep trying for as long as a grant could still be accepted.
 		case a.Grant != nil:
 			take(a.Grant)
 			return
@@ -139,7 +139,7 @@ func (rq *Requests) carry(ctx context.Context, r deadman.Request, take func(*lea
 	}
 }
 
-// takeGrant hands a grant to the deadman, and reports whether it has taken it.
+// takeGrant passes a grant to the deadman, and reports whether the deadman accepted it.
 func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) bool {
 	if g.Nonce != r.Nonce || g.Node != rq.Name() {
 		rq.Log().Error("the leader's grant answers another request; ignored", "leader", g.Leader)
@@ -148,7 +148,7 @@ func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) boo
 	now := rq.Now()
 	if err := dm.Grant(g.Nonce, g.LeaderBoot, g.LeaderTime, g.Next); err != nil {
 		level := slog.LevelWarn
-		if g.Isolated { // the networks were faster, or it lay there too long: both are usual
+		if g.Isolated { // the networks were faster, or the mail is stale; both are normal
 			level = slog.LevelDebug
 		}
 		rq.Log().Log(context.Background(), level, "the deadman did not accept the grant", "error", err)
@@ -160,8 +160,8 @@ func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) boo
 
 // askLease sends the request to the leader, which may be this node.
 //
-// The log's word on who leads may be old: raft learns nothing while its store stalls. So after a failure there, the
-// other members are asked too.
+// The log may name an old leader, because raft learns nothing while its store stalls. So if that node fails, the other
+// members are asked too.
 func (rq *Requests) askLease(ctx context.Context, req lease.Request) (Answer, error) {
 	named := rq.Leader()
 	node := named
@@ -184,7 +184,7 @@ func (rq *Requests) askLease(ctx context.Context, req lease.Request) (Answer, er
 		return a, nil
 	}
 	rq.leaderHint.Store(hint)
-	if node == named || hint != nil { // after another member has failed too, the named one has the next turn
+	if node == named || hint != nil { // after another member has also failed, try the named leader next
 		rq.doubted.Store(&named)
 	}
 	return a, err
@@ -195,13 +195,13 @@ func (rq *Requests) ask(ctx context.Context, node string, req lease.Request) (An
 	if node == rq.Name() {
 		return rq.needs.Granter.Grant(ctx, rq.Name(), req), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge/2) // one that is gone must not use the request up
+	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge/2) // a dead node must not use up the request's time
 	defer cancel()
 	return member.Ask[Answer](ctx, rq.Member, node, Method, req)
 }
 
-// whomToAsk is for a node that does not know who leads, or doubts it: whom another one named last, or who granted
-// last, or each other member in turn. A lease must not wait until the log has found this node again.
+// whomToAsk picks a node to ask when the leader is unknown or in doubt: the one that another node named last, the one
+// that granted last, or each other member in turn. A lease must not wait until the log has reached this node again.
 func (rq *Requests) whomToAsk() string {
 	if p := rq.leaderHint.Load(); p != nil {
 		return *p

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The log of a node whose store stalls goes on naming the old leader, which may be that node itself. Every request
-// still reaches the one that has been elected meanwhile.
+// The log of a node with a stalled store keeps naming the old leader, which may be that node itself. Every request
+// still reaches the newly elected leader.
 func TestARequestFindsALeaderThatTheLogDoesNotName(t *testing.T) {
 	for _, asker := range []string{"n1", "n2"} {
 		synctest.Test(t, func(t *testing.T) {

@@ -18,22 +18,22 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// act.go carries out, beside the loop, what the node's own rule (scheduler.Local) says, and takes the results in. Each
-// action may be asked for again on every pass: what is under way is not begun twice.
+// act.go carries out the actions of the node's own rule (scheduler.Local) outside the loop, and collects the results.
+// An action may be requested again on every pass; one that is in progress is not started twice.
 
-// Finished is the end of a piece of work, on its way to the loop.
+// Finished is the result of a job, on its way to the loop.
 type Finished struct {
 	resources.Done
-	change    *changeEnd  // of a change of the definition
-	rewatch   bool        // the work has ended the group's watch, which begins again
-	stuck     []string    // of a change: networks whose addresses are still on interfaces that have failed
-	restarted *restartEnd // of a restart of applications
+	change    *changeEnd  // set for a change of the definition
+	rewatch   bool        // the job stopped the group's watch, which must be restarted
+	stuck     []string    // for a change: networks whose addresses are still on failed interfaces
+	restarted *restartEnd // set for a restart of applications
 }
 
-// done brings the end of work to the loop.
+// done delivers a job's result to the loop.
 func (gs *Groups) done(d Finished) { gs.OnLoop(func() { gs.finishWork(d) }) }
 
-// BeginJob starts a piece of work on a group, unless one is under way.
+// BeginJob starts a job on a group, unless one is in progress.
 func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j resources.Job) {
 	g := gs.Get(group)
 	if g.Job != "" {
@@ -83,7 +83,7 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 			}
 			d = gs.startHeld(ctx, dm, t)
 		case resources.JobStop:
-			// A release, once begun, is finished: the daemon's own end does not cut it short.
+			// A release always runs to completion, even if the daemon is shutting down.
 			d = gs.needs.Worker.StopGroup(context.WithoutCancel(ctx), t)
 		default:
 			d = gs.needs.Worker.ProbeGroup(ctx, t)
@@ -93,7 +93,8 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 	})
 }
 
-// noteMissing tells what a group that is online here has lost while no daemon watched it, before that is started again.
+// noteMissing reports the resources that an online group lost while no daemon was watching it, before they are started
+// again.
 func (gs *Groups) noteMissing(ctx context.Context, t resources.Target) {
 	seen := resources.SideBySide(t.Resources, func(r executor.Resource) executor.Result { return gs.needs.Worker.Step(ctx, r, resources.JobProbe) })
 	for i, r := range t.Resources {
@@ -109,7 +110,7 @@ func (gs *Groups) noteMissing(ctx context.Context, t resources.Target) {
 	}
 }
 
-// HurryEvents lets no work on a group wait for commands once this node must let go.
+// HurryEvents stops jobs from waiting for event commands once this node must release its groups.
 func (gs *Groups) HurryEvents(now lease.Instant) {
 	if !gs.needs.Watchdog.LeaseEnds(now, 0) && gs.Shared.Poison == "" {
 		return
@@ -119,8 +120,8 @@ func (gs *Groups) HurryEvents(now lease.Instant) {
 	}
 }
 
-// startHeld tells the deadman that this node holds something before the first step of a start: from then on it resets the
-// node instead of disarming itself.
+// startHeld tells the deadman, before the first step of a start, that this node holds something. From then on the
+// deadman resets the node instead of disarming itself.
 func (gs *Groups) startHeld(ctx context.Context, dm Holder, t resources.Target) resources.Done {
 	err := errNoDeadman
 	if dm != nil {
@@ -142,7 +143,8 @@ func (gs *Groups) startHeld(ctx context.Context, dm Holder, t resources.Target) 
 
 var errNoDeadman = errors.New("there is no connection to the deadman")
 
-// cancelJob ends a start under way: it cleans up and reports as a failed acquisition. Or a change: what it has not done stays to be done.
+// cancelJob cancels a start or a change in progress. A cancelled start cleans up and is reported as a failed
+// acquisition. The remaining steps of a cancelled change stay pending.
 func (gs *Groups) cancelJob(group string) {
 	if g := gs.groups[group]; g != nil && (g.Job == resources.JobStart || g.Job == resources.JobChange) && g.Cancel != nil {
 		g.Cancel()
@@ -154,7 +156,7 @@ func (gs *Groups) finishWork(d Finished) {
 	g.Job, g.Cancel, g.Events, g.Extending = "", nil, nil, false
 	g.Status, g.SeenAt = d.Status, gs.Now()
 	if d.Definition != nil && resources.ThingsDiffer(d.Definition, gs.View().Definition, d.Group) {
-		g.SeenAt = 0 // the group consists of other things by now
+		g.SeenAt = 0 // the group's resources have changed since
 	}
 	if d.Sentence != "" {
 		g.sentence = d.Sentence
@@ -163,7 +165,7 @@ func (gs *Groups) finishWork(d Finished) {
 	case resources.JobProbe:
 		g.Known.Resumed = false
 		if i := gs.View().Instance(d.Group, gs.Name()); i.Held && i.State == state.Error && g.Known.Releases.Count == 0 {
-			g.Known.Releases = g.Known.Releases.Failed(gs.Now()) // the release of an earlier daemon has failed
+			g.Known.Releases = g.Known.Releases.Failed(gs.Now()) // an earlier daemon's release failed
 		}
 		return
 	case resources.JobChange:
@@ -223,16 +225,17 @@ func (gs *Groups) finishStop(g *Group, d resources.Done) {
 	g.Known.StopFailed, g.Known.StopFailedSince, g.Known.StopWhy, g.Known.Started = true, g.stopSince, resources.AndThen(first, d.Sentence), 0
 }
 
-// An announcing is all that announces a group's addresses while no work on the group begins.
+// An announcing tracks the announcements of a group's addresses, which run until a job on the group starts.
 type announcing struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 }
 
-// hush ends the announcements of the group's addresses, and returns what waits for their end. All work on the addresses of a group waits for it first. An
-// announcement that met a release would undo it, on AIX, where it configures the address once more: two nodes would have it. On Linux the
-// neighbours would hear of this node again after they have heard of the next one.
+// hush stops the announcements of the group's addresses, and returns a function that waits for them to finish. Every
+// job on a group's addresses calls that first. On AIX an announcement configures the address again, so one that
+// overlapped a release would undo it, and two nodes would have the address. On Linux the neighbours would hear from
+// this node again after they had heard from the next one.
 func (g *Group) hush() (wait func()) {
 	a := g.announcing
 	if a == nil {
@@ -243,7 +246,7 @@ func (g *Group) hush() (wait func()) {
 	return a.work.Wait
 }
 
-// Announce tells the networks again where the addresses held here are.
+// Announce announces the addresses held here to the networks again.
 func (gs *Groups) Announce(view *state.State, now lease.Instant) {
 	due := false
 	for len(gs.announceAt) > 0 && gs.announceAt[0] <= now {
@@ -284,22 +287,24 @@ func (gs *Groups) Announce(view *state.State, now lease.Instant) {
 	}
 }
 
-// BootStop is how long a boot waits for what it finds running to stop, before it introduces itself without: a node that is not known takes no
-// group at all. What is still there then is stopped later, and keeps its own group only.
+// BootStop is how long a new boot waits for running resources to stop before it introduces itself anyway, because an
+// unknown node can take no group at all. Resources that remain are stopped later, and block only their own group.
 const BootStop = 20 * time.Second
 
-// A Boot is what the leader says to a node that has started anew.
+// A Boot is the leader's answer to a node that has restarted.
 type Boot struct {
 	Definition  *cluster.Definition
 	Generations map[string]uint64 // the newest of each group, for the tombstones
 	Outside     []string          // groups that this boot runs UNMANAGED: they are left alone
 }
 
-// StopEverything probes each group that the definition could give this node, stops what runs and writes its tombstone: all at once, so that
-// none waits for another. It reports whether all was seen stopped. On the busy groups other work goes on: nothing is known of them.
+// StopEverything probes each group that the definition could give this node, stops it if it runs, and writes its
+// tombstone. The groups are handled concurrently, so that none waits for another. It reports whether all were seen
+// stopped. The groups in busy have other work in progress, so their state is unknown.
 //
-// What this boot runs UNMANAGED runs on, though the cluster has taken the node for dead meanwhile: people patch machines so. Nobody else can
-// have such a group: the log has it held here until a proof that the machine itself has ended, or the operator's word.
+// Groups that this boot runs UNMANAGED keep running, even if the cluster has declared the node dead meanwhile, because
+// that is how machines get patched. No other node can have such a group: the log shows it held here until there is
+// proof that the machine itself has stopped, or the operator confirms it.
 func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bool {
 	ctx, cancel := stall.WithTimeout(ctx, BootStop)
 	defer cancel()
@@ -324,7 +329,7 @@ func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bo
 	return all.Load()
 }
 
-// stopAtBoot does so for one group.
+// stopAtBoot does the work of StopEverything for one group.
 func (gs *Groups) stopAtBoot(ctx context.Context, h *Boot, group string) bool {
 	t, err := gs.needs.Worker.Target(h.Definition, group, h.Generations[group])
 	if err != nil {

@@ -12,27 +12,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 )
 
-// A changeJob carries out the plan for a change of a running group, beside the loop: it checks, stops, and starts. Where a step fails it
-// goes on with what does not depend on that step, so that as much of the service as possible is back at the end.
+// A changeJob carries out the plan for a change of a running group, outside the loop: it checks, stops and starts. If a
+// step fails, it continues with the steps that do not depend on it, to bring back as much of the service as possible.
 type changeJob struct {
 	resources.Rework
 	needs  *Needs
 	target resources.Target
-	// survey: an earlier daemon may have stopped things for this change, so the job looks first at what runs.
+	// survey makes the job probe first, because an earlier daemon may have stopped resources for this change.
 	survey bool
 
-	// down has the keys of what the group keeps and does not run because of a change, this one or one before.
+	// down holds the keys of resources that stay in the group but are stopped because of this or an earlier change.
 	down        map[string]bool
 	done        map[*rework.Part]bool    // released or started by this job
-	faults      map[*rework.Part]failure // why not
-	doubtful    map[*rework.Part]bool    // its stop has left it neither running nor stopped
+	faults      map[*rework.Part]failure // why a part was not done
+	doubtful    map[*rework.Part]bool    // a stop left the part neither running nor stopped
 	interrupted bool
 }
 
-// A failure is why a step was not done.
+// A failure is the reason why a step was not done.
 type failure struct {
 	why string
-	// passing: a release has failed, or the step waits for one. That is worth another try without an operator; a start that fails is not.
+	// passing means that a release has failed, or that the step waits for one. Unlike a failed start, that is worth
+	// retrying without an operator.
 	passing bool
 }
 
@@ -52,7 +53,7 @@ func (j *changeJob) run(ctx context.Context) {
 	}
 	for _, p := range j.Stop {
 		if ctx.Err() == nil {
-			j.stop(context.WithoutCancel(ctx), p) // a stop script is not cut short
+			j.stop(context.WithoutCancel(ctx), p) // never interrupt a stop script
 		}
 	}
 	for _, p := range j.Parts {
@@ -74,7 +75,7 @@ func (j *changeJob) stop(ctx context.Context, p *rework.Part) {
 	if p.Fate == rework.Kept && j.down[p.Key] {
 		return
 	}
-	for _, user := range j.Stop { // nothing is taken away from under what still runs
+	for _, user := range j.Stop { // never stop a resource that a running one depends on
 		if f, failed := j.faults[user]; failed && slices.Contains(user.Uses, p) {
 			j.faults[p] = failure{why: user.Name + " uses it and could not be stopped: " + f.why, passing: true}
 			return
@@ -90,8 +91,9 @@ func (j *changeJob) stop(ctx context.Context, p *rework.Part) {
 	}
 }
 
-// stopResource stops an application as it was defined before the change: a new stop script may lie on the file system that is to come, or
-// name the new address. If that fails the new definition gets its turn, in which the operator may have repaired the script.
+// stopResource stops an application using its old definition, because a new stop script may be on a file system that is
+// not mounted yet, or refer to the new address. If that fails it tries the new definition, in which the operator may
+// have fixed the script.
 func (j *changeJob) stopResource(ctx context.Context, p *rework.Part) executor.Result {
 	r := j.Resource[p]
 	if r.App != nil {
@@ -119,12 +121,12 @@ func (j *changeJob) start(ctx context.Context, p *rework.Part) {
 		return
 	}
 	j.faults[p] = failure{why: resources.SentenceOf(res)}
-	if res.Status != executor.Stopped { // what it has left would be in the way of the next try
+	if res.Status != executor.Stopped { // its leftovers would block the next attempt
 		j.needs.Worker.Step(context.WithoutCancel(ctx), r, resources.JobStop)
 	}
 }
 
-// obstacle says why a part cannot start.
+// obstacle returns the reason why a part cannot start.
 func (j *changeJob) obstacle(p *rework.Part) (failure, bool) {
 	if old := j.rival(p); old != nil {
 		return failure{why: fmt.Sprintf("the old %s could not be released: %s", old.Name, j.faults[old].why), passing: true}, true
@@ -139,7 +141,7 @@ func (j *changeJob) obstacle(p *rework.Part) (failure, bool) {
 	return failure{}, false
 }
 
-// rival is a part that should have made room for a new one and is still there; nil: there is none.
+// rival returns a part that should have made way for a new one but is still there, or nil if there is none.
 func (j *changeJob) rival(p *rework.Part) *rework.Part {
 	k := slices.IndexFunc(j.Stop, func(o *rework.Part) bool {
 		_, failed := j.faults[o]
@@ -151,13 +153,14 @@ func (j *changeJob) rival(p *rework.Part) *rework.Part {
 	return j.Stop[k]
 }
 
-// unchanged reports whether all that a new part was to replace still runs as before, so that its users can go on with that.
+// unchanged reports whether everything that a new part was to replace still runs as before, so that its users can keep
+// using it.
 func (j *changeJob) unchanged(p *rework.Part) bool {
 	return j.rival(p) != nil && !slices.ContainsFunc(j.Stop, func(o *rework.Part) bool { return p.Competes(o) && (j.done[o] || j.doubtful[o]) })
 }
 
-// results says what became of each part that comes or goes, by its key. While something that the group keeps is down, the change as a whole
-// is not done: if no step of its own has failed, its last one carries the failure.
+// results returns the outcome for each added or removed part, by key. The change is not complete while a resource that
+// stays in the group is down; if none of the change's own steps failed, its last step carries the failure.
 func (j *changeJob) results() map[string]failure {
 	out, last, failed := map[string]failure{}, "", false
 	for _, p := range slices.Concat(j.Stop, j.Start) {

@@ -13,11 +13,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 )
 
-// stepRecorder stands in for all executors. It notes each step by the script or device that it is about, and fails some stops.
+// stepRecorder stands in for all executors. It records each step by its script or device, and makes some stops fail.
 type stepRecorder struct {
 	executor.Executor
 	steps []string
-	stuck map[string]executor.Status // as it is seen after a stop that fails
+	stuck map[string]executor.Status // the status after a failed stop
 }
 
 func (*stepRecorder) Validate(context.Context, executor.Resource) error { return nil }

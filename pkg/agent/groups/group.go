@@ -15,31 +15,32 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Group is what this node knows of one group on itself.
+// A Group is the local state of one group on this node.
 type Group struct {
-	Job        resources.Job // under way; empty: none
+	Job        resources.Job // in progress; empty if none
 	Generation uint64
 	Cancel     context.CancelFunc
 	Status     executor.Status // as last seen
 	SeenAt     lease.Instant
 	sentence   string
 	Known      scheduler.LocalGroup // what this process has done with it; Seen, Busy and Tombstone are filled in for each pass
-	stopSince  uint64               // of the stop under way
+	stopSince  uint64               // of the stop in progress
 	Watch      *watch               // monitors, while it is online here
-	Events     *scripts.Work        // of the job under way
+	Events     *scripts.Work        // of the job in progress
 	jobBegan   lease.Instant
-	Apps       map[string]*appTrouble // applications that do not run as they should
-	restarted  *restartEnd            // the last restart of applications that was asked for, until the log knows of its end
-	Extending  bool                   // the job makes a file system larger: it gives way to what cannot wait
-	prepared   occasion               // what this node has got ready for
+	Apps       map[string]*appTrouble // applications that are not running properly
+	restarted  *restartEnd            // the last requested restart of applications, until the log has its result
+	Extending  bool                   // the job is extending a file system, and yields to urgent work
+	prepared   occasion               // the occasion that this node has prepared for
 	change     changeState
 	memories   map[string]*monitor.Memory // of its applications, by their keys
-	// swapSince is when an interface failed or came back since its addresses were looked at; 0: none did. swapAt: not before then.
+	// SwapSince is when an interface failed or came back since the group's addresses were last checked, or 0 if none
+	// did. swapAt is the earliest time for the swap.
 	SwapSince, swapAt lease.Instant
-	announcing        *announcing // of its addresses; nil: none
+	announcing        *announcing // of its addresses; nil if none
 }
 
-// Get is what this node knows of a group.
+// Get returns the local state of a group.
 func (gs *Groups) Get(name string) *Group {
 	g := gs.groups[name]
 	if g == nil {
@@ -49,8 +50,8 @@ func (gs *Groups) Get(name string) *Group {
 	return g
 }
 
-// announcePlan says when held addresses are announced again: at once, and some times after, because the switch or the
-// neighbour may itself just come back.
+// announcePlan returns the times at which held addresses are announced again: at once and several times later, because
+// the switch or the neighbour may itself be just coming back.
 func announcePlan(now lease.Instant) []lease.Instant {
 	var out []lease.Instant
 	for _, d := range []time.Duration{0, 200 * time.Millisecond, time.Second, 3 * time.Second} {
@@ -59,7 +60,7 @@ func announcePlan(now lease.Instant) []lease.Instant {
 	return out
 }
 
-// Working lists the groups on which work is under way.
+// Working lists the groups that have a job in progress.
 func (gs *Groups) Working() []string {
 	var out []string
 	for name, g := range gs.groups {
@@ -74,7 +75,7 @@ func busyOf(j resources.Job) scheduler.Busy {
 	switch j {
 	case resources.JobProbe:
 		return scheduler.Probing
-	case resources.JobStart, resources.JobChange: // a stop breaks off both
+	case resources.JobStart, resources.JobChange: // a stop cancels both
 		return scheduler.Starting
 	case resources.JobStop:
 		return scheduler.Stopping
@@ -82,7 +83,7 @@ func busyOf(j resources.Job) scheduler.Busy {
 	return scheduler.Idle
 }
 
-// Seen is how the group was seen last, for the node's own rule.
+// Seen returns the group's last observed state, for the node's own rule.
 func (g *Group) Seen() scheduler.Seen {
 	if g.SeenAt == 0 || g.Job != "" {
 		return scheduler.NotProbed
@@ -120,13 +121,13 @@ func (gs *Groups) StopLocal(view *state.State, a scheduler.LocalAction) {
 	if view.Instance(a.Group, gs.Name()).Cause == state.CauseFailure {
 		g.Known.StopFor = a.Reason
 	}
-	if a.Since == 0 && !a.Foreign { // what is foreign now may be given to this node in a moment
+	if a.Since == 0 && !a.Foreign { // a group that is foreign now may soon be given to this node
 		g.Known.Leaving = true
 	}
 	gs.BeginJob(view, a.Group, a.Generation, resources.JobStop)
 }
 
-// Adopt takes what runs here as started: its monitors begin.
+// Adopt treats a group that runs here as started, and starts its monitors.
 func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
 	g := gs.Get(group)
 	if g.Job != "" {
@@ -138,21 +139,21 @@ func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}
 	if len(gs.Shared.Failed()) > 0 {
-		g.SwapSince = gs.Now() // while nobody looked an interface has failed
+		g.SwapSince = gs.Now() // an interface failed while no daemon was watching
 	}
 	gs.beginWatch(view, group, generation, true)
 	gs.AnnounceSoon()
 	gs.holds()
 }
 
-// LetRun ends the care for a group that was taken out of the cluster's hands.
+// LetRun stops watching a group that the cluster no longer manages.
 func (gs *Groups) LetRun(group string) {
 	g := gs.Get(group)
 	gs.endWatch(g)
 	g.Known.Started, g.SeenAt = 0, 0
 }
 
-// Stands is a group's state on this node, as the node itself sees it.
+// Stands returns a group's state on this node, as the node itself sees it.
 func (g *Group) Stands(i state.Instance) string {
 	switch {
 	case g.Job == resources.JobStart:

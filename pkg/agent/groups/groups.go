@@ -1,6 +1,6 @@
-// Package groups has what this node knows of its resource groups, and does with them what the node's own rule (scheduler.Local) says: it
-// starts, stops and adopts them, watches what runs, puts back what gets lost, and follows changes of the definition. Each piece of work
-// runs beside the loop, one at a time for each group.
+// Package groups holds this node's state of its resource groups, and applies the node's own rule (scheduler.Local) to
+// them: it starts, stops and adopts them, watches the running ones, restores lost resources, and follows changes of the
+// definition. Jobs run outside the loop, one at a time for each group.
 package groups
 
 import (
@@ -21,7 +21,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Groups are the resource groups on this node. Its methods are called by the loop, except where they say otherwise.
+// Groups manages the resource groups on this node. Call its methods only from the loop goroutine, unless they say
+// otherwise.
 type Groups struct {
 	*member.Member
 	needs Needs
@@ -34,7 +35,7 @@ type Groups struct {
 	forbidding map[string]bool // groups whose tombstone is being written
 }
 
-// Needs are what groups need of the rest of the daemon. The functions are called by the loop.
+// Needs lists this package's dependencies on the rest of the daemon. The functions are called from the loop goroutine.
 type Needs struct {
 	Worker    *resources.Worker
 	Scripts   *scripts.Scripts
@@ -54,7 +55,7 @@ type Needs struct {
 type Watchdog interface {
 	// LeaseEnds reports whether this node must release its groups within the given time.
 	LeaseEnds(now lease.Instant, in time.Duration) bool
-	// CutOff reports whether no network brings this node its lease, so that it hands over its groups.
+	// CutOff reports whether this node cannot get its lease over any network, and is therefore handing over its groups.
 	CutOff() bool
 	// Deadman returns the connection to the deadman, or nil if there is none.
 	Deadman() watchdog.Deadman
@@ -70,12 +71,12 @@ type Networks interface {
 	Lost() map[string]string
 }
 
-// A Holder is told that this node holds something; a deadman is one.
+// A Holder, such as a deadman, is notified that this node holds something.
 type Holder interface {
 	HoldsSomething(bool) error
 }
 
-// New makes them. Nothing is known yet of any group.
+// New returns a Groups that knows nothing about any group yet.
 func New(own *member.Member, needs Needs) *Groups {
 	m := &Groups{Member: own, needs: needs, groups: map[string]*Group{}, forbidding: map[string]bool{}}
 	m.Losses = &Losses{Member: own, needs: &m.needs, groups: m}
@@ -83,13 +84,13 @@ func New(own *member.Member, needs Needs) *Groups {
 	return m
 }
 
-// Known is what this node knows of a group; nil: nothing.
+// Known returns the local state of a group, or nil if there is none.
 func (gs *Groups) Known(name string) *Group { return gs.groups[name] }
 
-// Names are those of the groups of which anything is known, in order.
+// Names returns the sorted names of the groups that have local state.
 func (gs *Groups) Names() []string { return slices.Sorted(maps.Keys(gs.groups)) }
 
-// Local is what the node's own rule gets to see of the groups here.
+// Local returns the state of the groups here, as input for the node's own rule.
 func (gs *Groups) Local(view *state.State) map[string]scheduler.LocalGroup {
 	out := map[string]scheduler.LocalGroup{}
 	for name, generation := range gs.needs.Tombstones.Highest() {
@@ -123,20 +124,20 @@ func (gs *Groups) Forbid(group string, generation uint64) {
 	})
 }
 
-// NewLife forgets what this process has done with the groups: the boot comes back as another incarnation.
+// NewLife forgets what this process has done with the groups, because the boot rejoins as a new incarnation.
 func (gs *Groups) NewLife() {
 	for _, g := range gs.groups {
 		g.Known = scheduler.LocalGroup{}
 	}
 }
 
-// AnnounceSoon has the addresses that are held here announced again: at once, and some times after.
+// AnnounceSoon schedules announcements of the addresses held here: one at once and several later.
 func (gs *Groups) AnnounceSoon() { gs.announceAt = announcePlan(gs.Now()) }
 
 // Announces reports whether announcements are due or will be soon.
 func (gs *Groups) Announces() bool { return len(gs.announceAt) > 0 }
 
-// holds tells the deadman that this node holds something, beside the loop.
+// holds tells the deadman, in another goroutine, that this node holds something.
 func (gs *Groups) holds() {
 	dm := gs.needs.Watchdog.Deadman()
 	if dm == nil {
@@ -149,10 +150,10 @@ func (gs *Groups) holds() {
 	})
 }
 
-// Start begins to look at what must be here, and must not.
+// Start starts watching for resources that are missing or must not be here.
 func (gs *Groups) Start() { gs.Go(gs.Losses.watch) }
 
-// Applications fills in how the monitored applications are.
+// Applications fills in the status of the monitored applications.
 func (gs *Groups) Applications(out map[string]AppStatus) {
 	for _, g := range gs.groups {
 		if g.Watch != nil {
@@ -161,7 +162,8 @@ func (gs *Groups) Applications(out map[string]AppStatus) {
 	}
 }
 
-// Close ends the monitors. What is being released is finished and waits for no command: nobody is left who would see the lease run out.
+// Close stops the monitors. Releases in progress finish without waiting for any command, because nothing is left to
+// notice the lease running out.
 func (gs *Groups) Close() {
 	for _, g := range gs.groups {
 		gs.endWatch(g)

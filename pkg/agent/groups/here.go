@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What runs here, as others ask for it. Each asks for a reason of its own, and errs on another side: who lets go must know that nothing
-// runs, and who kills must not spare a node of which nothing is known.
+// Queries about what runs here. Each caller has its own purpose and errs on a different side: one that releases must
+// know that nothing runs, and one that kills must not spare a node whose state is unknown.
 
-// AllStopped reports whether each group was seen stopped here, and nothing works on it.
+// AllStopped reports whether each group was seen stopped here and has no job in progress.
 func (gs *Groups) AllStopped(view *state.State) bool {
 	for _, name := range view.GroupNames() {
 		g := gs.groups[name]
@@ -39,7 +39,7 @@ func (gs *Groups) NothingRuns(view *state.State) (idle, known bool) {
 	return idle, true
 }
 
-// MayRun reports whether something of a group may run here.
+// MayRun reports whether any part of a group may be running here.
 func (gs *Groups) MayRun(view *state.State) bool {
 	names := slices.Concat(view.GroupNames(), gs.Names())
 	runs := len(names) == 0 // this process knows nothing yet
@@ -72,7 +72,7 @@ func (gs *Groups) Held() []Held {
 	return out
 }
 
-// Standing is how each group of this node stands here, for the status.
+// Standing returns the local state of each of this node's groups, for the status.
 func (gs *Groups) Standing(view *state.State) map[string]string {
 	out := map[string]string{}
 	for _, name := range view.GroupNames() {

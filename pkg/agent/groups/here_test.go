@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 )
 
-// What is held is what runs, is being started or stopped, or cannot be said to be stopped.
+// A group counts as held if it runs, is starting or stopping, or is not known to be stopped.
 func TestHeld(t *testing.T) {
 	m := newNode(t, oneGroup(), nil)
 	for name, g := range map[string]Group{
@@ -28,7 +28,7 @@ func TestHeld(t *testing.T) {
 	}
 }
 
-// A node that has not seen its group counts as one that may run it, and never as one that has stopped it.
+// A node that has not probed its group counts as possibly running it, and never as having stopped it.
 func TestNothingRunsOnlyWhenAllWasSeenStopped(t *testing.T) {
 	for _, c := range []struct {
 		what                           string

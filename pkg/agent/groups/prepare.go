@@ -8,20 +8,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Getting ready for groups that may come here: what a start would wait for and what changes nothing (is the service address
-// free?) is done while the proof of the old node's death, or this node's own arming and grant, is still under way. It is no
-// step of an acquisition: executors promise that Prepare has no effect, so it needs no lease.
+// Preparing for groups that may come here. Slow, read-only work of a start (such as checking that the service address
+// is free) is done while the proof of the old node's death, or this node's own arming and grant, is still pending. It
+// is not a step of the acquisition: executors guarantee that Prepare has no effect, so it needs no lease.
 
-// occasion is why a group may come here; each is prepared for once.
+// occasion is the reason why a group may come here. The node prepares once for each occasion.
 type occasion struct {
-	generation  uint64 // of an Acquire for this node; else
+	generation  uint64 // of an Acquire for this node, or else:
 	node        string // the silent node that holds the group
 	incarnation uint64
 }
 
 const prepareLimit = 2 * time.Second
 
-// Prepare looks for groups that are on their way here, or may soon be, on the loop.
+// Prepare finds groups that are on their way here, or may soon be. Call it only from the loop goroutine.
 func (gs *Groups) Prepare(view *state.State) {
 	if view.Definition == nil {
 		return
@@ -38,7 +38,7 @@ func (gs *Groups) Prepare(view *state.State) {
 		g.prepared = why
 		t, err := gs.needs.Worker.Target(view.Definition, name, 0)
 		if err != nil {
-			continue // the start will say so
+			continue // the start will report the error
 		}
 		for _, r := range t.Resources {
 			if p, ok := gs.needs.Executors[r.Kind].(executor.Preparer); ok {
@@ -52,7 +52,7 @@ func (gs *Groups) Prepare(view *state.State) {
 	}
 }
 
-// occasionOf says why the group may be started here soon; the zero occasion: it will not.
+// occasionOf returns why the group may start here soon, or the zero occasion if it will not.
 func (gs *Groups) occasionOf(view *state.State, group string) occasion {
 	if i := view.Instance(group, gs.Name()); i.Held {
 		if i.State == state.Acquiring {

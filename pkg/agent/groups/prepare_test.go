@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A node gets ready for a group that is on its way here, and for one whose holder is silent; for nothing else.
+// A node prepares only for a group that is on its way to it, or whose holder is silent.
 func TestOccasionsToPrepare(t *testing.T) {
 	view := func(change func(*state.State)) *state.State {
 		s := &state.State{

@@ -18,48 +18,49 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A change of the definition reaches running groups here: package rework says what stops and starts, a changeJob does it, and nothing else
-// of the group is touched. The log keeps what is to be done with each instance (state.Change) until this node has said that it is done, so
-// nothing is lost when the group is busy or suspended, when the daemon is started again, or when it does not work at once; and what could
-// not be released stays part of the group for a release and for a look. A change that has failed is tried again when the operator clears
-// or restarts the group.
+// This file applies definition changes to running groups. Package rework decides what stops and starts, a changeJob
+// does it, and the rest of the group is left alone. The log keeps the pending work for each instance (state.Change)
+// until this node reports it done, so nothing is lost if the group is busy or suspended, the daemon restarts, or the
+// first attempt fails. A resource that could not be released stays part of the group for releases and probes. A failed
+// change is retried when the operator clears or restarts the group.
 //
-// While a daemon of before format 5 takes part, the log keeps nothing, and what differs is done once, when the definition arrives.
+// While a daemon older than format 5 takes part, the log keeps nothing, and the differences are applied once, when the
+// definition arrives.
 
-// changeRetry is the time between two tries to release what a group has lost.
+// changeRetry is the interval between attempts to release a resource that was removed from a group.
 const changeRetry = 30 * time.Second
 
-// Changes bring running groups into line with a new definition. They are the loop's alone.
+// Changes brings running groups into line with a new definition. Use it only from the loop goroutine.
 type Changes struct {
 	*member.Member
 	needs  *Needs
 	groups *Groups
 }
 
-// changeState is what this node knows of the changes of one group. The keys are those of things.
+// changeState tracks the changes of one group on this node. Its maps use the keys of the group's parts.
 type changeState struct {
 	results map[string]changeResult
-	down    map[string]bool // what the group keeps and a change has stopped; while a job is under way, all that it works on
-	survey  bool            // the group was adopted in the middle of a change, so down is not known yet
-	wish    uint64          // the operator's restart for which failed changes were tried again
-	started map[string]bool // what the last job has started
+	down    map[string]bool // kept parts that a change has stopped; during a job, all that it works on
+	survey  bool            // adopted in the middle of a change, so down is not known yet
+	wish    uint64          // the operator's restart for which failed changes were retried
+	started map[string]bool // parts that the last job started
 }
 
-// A changeResult is what became of a change of this version, and when.
+// A changeResult is the outcome of one version of a change, and its time.
 type changeResult struct {
-	failure // the zero value: done
+	failure // zero on success
 	version uint64
 	at      lease.Instant
 	told    bool // the log has shown the failure
 }
 
-// changeEnd is a job that has ended, and the changes in the log that it was for.
+// changeEnd is a finished job, and the changes in the log that it handled.
 type changeEnd struct {
 	*changeJob
 	changes []state.Change
 }
 
-// Follow makes what the node has seen of changed groups void, and brings monitors into line.
+// Follow invalidates the node's observations of changed groups, and updates their monitors.
 func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 	fresh := view.Definition
 	for _, name := range cs.groups.Names() {
@@ -68,7 +69,7 @@ func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 			continue
 		}
 		if resources.ThingsDiffer(old, fresh, name) {
-			g.SeenAt = 0 // it was about other things
+			g.SeenAt = 0 // the observation was of other resources
 			if g.Known.Started != 0 && g.Job == "" && view.KeptVersion != view.DefinitionVersion && !suspended(view, name) {
 				cs.begin(view, name, rework.Between(old, fresh, name), nil)
 			}
@@ -80,7 +81,7 @@ func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 	cs.followPersistentIPs(old, fresh)
 }
 
-// Tend does what the log says that groups here have lost and gained, and reports what became of it.
+// Tend applies the additions and removals that the log lists for groups here, and reports the outcome.
 func (cs *Changes) Reconcile(view *state.State, now lease.Instant) {
 	for _, name := range cs.groups.Names() {
 		g, i := cs.groups.Get(name), view.Instance(name, cs.Name())
@@ -100,7 +101,7 @@ func (cs *Changes) Reconcile(view *state.State, now lease.Instant) {
 		if !untried && !g.change.worthRetry(i.Changes, now) || scheduler.ChangeWaits(view, name) {
 			continue
 		}
-		// Only an operator may have a service stopped once more for a release that has failed before.
+		// Only an operator may cause a service to be stopped again for a release that has already failed.
 		plan := rework.Pending(view, name, cs.Name())
 		if untried || !slices.ContainsFunc(plan.Stop, func(p *rework.Part) bool { return p.Fate == rework.Kept && !g.change.down[p.Key] }) {
 			cs.begin(view, name, plan, i.Changes)
@@ -108,7 +109,7 @@ func (cs *Changes) Reconcile(view *state.State, now lease.Instant) {
 	}
 }
 
-// result is what became of this very version of a change.
+// result returns the outcome of exactly this version of a change.
 func (s *changeState) result(c state.Change) (changeResult, bool) {
 	r, ok := s.results[c.Thing]
 	return r, ok && r.version == c.Version
@@ -128,8 +129,8 @@ func (s *changeState) follow(list []state.Change) {
 	}
 }
 
-// untried reports whether a change is to be begun. It waits until the log has taken the successes of the last job, which would else be
-// part of the next plan.
+// untried reports whether a change should be started. It waits until the log has recorded the last job's successes,
+// which would otherwise be part of the next plan.
 func (s *changeState) untried(list []state.Change) bool {
 	return !s.reporting(list) && slices.ContainsFunc(list, func(c state.Change) bool { _, ok := s.result(c); return !ok })
 }
@@ -138,13 +139,13 @@ func (s *changeState) reporting(list []state.Change) bool {
 	return slices.ContainsFunc(list, func(c state.Change) bool { r, ok := s.result(c); return ok && r.why == "" })
 }
 
-// worthRetry reports whether it is time to try again without an operator: all that has failed may pass.
+// worthRetry reports whether an automatic retry is due. That requires all failures to be transient.
 func (s *changeState) worthRetry(list []state.Change, now lease.Instant) bool {
 	return !slices.ContainsFunc(list, func(c state.Change) bool { r, _ := s.result(c); return !r.passing || now.Sub(r.at) < changeRetry })
 }
 
-// comeFirst reports whether the operator's restart waits for changes of the group. Those that have failed are tried again for it, unless
-// it is only about applications that they do not keep from running.
+// comeFirst reports whether the operator's restart must wait for changes of the group. Failed changes are retried for
+// it, unless it concerns only applications that they do not keep from running.
 func (cs *Changes) comeFirst(view *state.State, group string, wish *state.Restart) bool {
 	g, list := cs.groups.Get(group), view.Instance(group, cs.Name()).Changes
 	if len(list) == 0 {
@@ -158,8 +159,8 @@ func (cs *Changes) comeFirst(view *state.State, group string, wish *state.Restar
 	return g.change.untried(list) || g.change.reporting(list)
 }
 
-// sayChanges reports results until the log shows them. What they mean for the applications goes first, so that nobody takes a change for
-// ended while the applications are still shown as before.
+// sayChanges reports results until the log shows them. Their effect on the applications is reported first, so that a
+// change never appears finished while the applications still show their old state.
 func (cs *Changes) sayChanges(view *state.State, name string, g *Group, i state.Instance) {
 	if i.State == state.Online && len(view.BehindFormat(9)) == 0 && slices.ContainsFunc(view.Definition.Group(name).Applications, func(app string) bool {
 		return (g.Apps[app] != nil) != (i.Apps[app] != nil)
@@ -177,7 +178,8 @@ func (cs *Changes) sayChanges(view *state.State, name string, g *Group, i state.
 	}
 }
 
-// begin carries a plan out beside the loop. changes are those of the log that it is for; nil: the log keeps none.
+// begin carries out a plan in another goroutine. changes are the log's changes that it handles, or nil if the log keeps
+// none.
 func (cs *Changes) begin(view *state.State, name string, plan rework.Plan, changes []state.Change) {
 	g := cs.groups.Get(name)
 	resolved, err := resources.Resolve(plan, name, cs.Name())
@@ -212,7 +214,7 @@ func (cs *Changes) begin(view *state.State, name string, plan rework.Plan, chang
 	})
 }
 
-// book notes what became of changes; other is for those of which nothing is said.
+// book records the outcome of changes. Changes that are not in results get other.
 func (s *changeState) record(changes []state.Change, results map[string]failure, other failure, now lease.Instant) {
 	if s.results == nil {
 		s.results = map[string]changeResult{}
@@ -227,8 +229,8 @@ func (s *changeState) record(changes []state.Change, results map[string]failure,
 	}
 }
 
-// finish takes in what became of a change, and lets the monitors of what runs now begin. A job that was broken off has no result: the
-// group leaves, or the change is begun again.
+// finish records the outcome of a change, and starts the monitors of the resources that now run. A cancelled job has no
+// result: either the group leaves, or the change is started again.
 func (cs *Changes) finish(g *Group, d Finished) {
 	if g.Known.Started != d.Generation {
 		return
@@ -249,7 +251,7 @@ func (cs *Changes) finish(g *Group, d Finished) {
 	cs.Shared.StatusChanged()
 }
 
-// notePart makes known what a job has done with a part, as far as the log's own changes do not say it.
+// notePart reports what a job did with a part, unless the log's own changes already say so.
 func (cs *Changes) notePart(g *Group, j *changeEnd, p *rework.Part) {
 	r := j.Resource[p]
 	f, failed := j.faults[p]
@@ -281,7 +283,7 @@ func (cs *Changes) notePart(g *Group, j *changeEnd, p *rework.Part) {
 	}
 }
 
-// resourceOf finds one thing of a group in a definition.
+// resourceOf finds one resource of a group in a definition.
 func (cs *Changes) resourceOf(d *cluster.Definition, group, thing string) (executor.Resource, error) {
 	if d == nil || d.Group(group) == nil {
 		return executor.Resource{}, fmt.Errorf("node %s does not know the definition that has it", cs.Name())
@@ -297,7 +299,7 @@ func (cs *Changes) resourceOf(d *cluster.Definition, group, thing string) (execu
 	return cs.needs.Worker.WithFailed(list[k]), nil
 }
 
-// leftovers are the resources that the group has lost and that this node may still have.
+// leftovers returns the resources that were removed from the group and that this node may still have.
 func (cs *Changes) leftovers(view *state.State, group string) []executor.Resource {
 	var out []executor.Resource
 	for _, c := range view.Instance(group, cs.Name()).Changes {
@@ -305,7 +307,7 @@ func (cs *Changes) leftovers(view *state.State, group string) []executor.Resourc
 			continue
 		}
 		r, err := cs.resourceOf(view.Formers[c.From], group, c.Thing)
-		if err != nil { // it cannot be looked at: the group is not to be taken for stopped
+		if err != nil { // it cannot be probed, so the group must not count as stopped
 			r = executor.Resource{Kind: executor.Kind(c.Name), Name: c.Name, Group: group}
 		}
 		out = append(out, r)
@@ -313,7 +315,8 @@ func (cs *Changes) leftovers(view *state.State, group string) []executor.Resourc
 	return out
 }
 
-// awaited reports whether a resource of a group that runs here is a change's to start: nobody is to take it for failed, or start it.
+// awaited reports whether a resource of a running group is waiting for a change to start it. Nothing else may start it
+// or treat it as failed.
 func (cs *Changes) awaited(view *state.State, group string, r executor.Resource) bool {
 	s, key := &cs.groups.Get(group).change, resources.Key(r)
 	return s.survey || s.down[key] || slices.ContainsFunc(view.Instance(group, cs.Name()).Changes, func(c state.Change) bool {
@@ -322,7 +325,8 @@ func (cs *Changes) awaited(view *state.State, group string, r executor.Resource)
 	})
 }
 
-// followPersistentIPs takes the persistent addresses that this node has gained, and drops those that it has lost.
+// followPersistentIPs configures the persistent addresses that were added for this node, and drops those that were
+// removed.
 func (cs *Changes) followPersistentIPs(old, fresh *cluster.Definition) {
 	after, err := resources.PersistentIPsOf(fresh, cs.Name())
 	if err != nil {

@@ -19,35 +19,36 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What a group has acquired may go away again while the group runs: systemd-networkd, NetworkManager and DHCP clients remove addresses that
-// they did not make, somebody unmounts a file system, the kernel makes one read-only. So everything that the groups here have, and this
-// node's persistent addresses, is looked at as long as it must be here. The system tells of changes of addresses and mounts, and then they
-// are looked at once; everything is looked at now and then, because not all changes are told, and on AIX none is. Applications and volume
-// groups have watchers of their own.
+// A group's resources may disappear while it runs: systemd-networkd, NetworkManager and DHCP clients remove addresses
+// that they did not create, someone unmounts a file system, or the kernel makes one read-only. So all resources of the
+// groups here, and this node's persistent addresses, are checked for as long as they must be here. Addresses and mounts
+// are checked as soon as the system reports a change. Everything is also checked periodically, because not all changes
+// are reported, and on AIX none are. Applications and volume groups have their own watchers.
 //
-// The same look finds what must not be here: an address or a mount of a group that another node has. And it asks the network now and then
-// whether a stranger answers for an address of ours. Package readiness finds the applications that must not be here.
+// The same scan finds resources that must not be here: an address or a mount of a group that another node holds. From
+// time to time it also probes the network for another host that answers for one of our addresses. Package readiness
+// finds the applications that must not be here.
 //
-// The watcher only looks, in a goroutine of its own: what is done about a finding is decided by the loop (restore.go).
+// The watcher only observes, in its own goroutine; the loop decides what to do about a finding (restore.go).
 
 const (
-	lookEvery = 20 * time.Second       // between looks at everything
+	lookEvery = 20 * time.Second       // between full scans
 	lookAgain = 500 * time.Millisecond // while something is wrong; it doubles up to lookEvery
-	rareLooks = 3                      // each so-manieth look at everything is one at what other nodes have, and at strangers
+	rareLooks = 3                      // every nth full scan also covers other nodes' resources and address conflicts
 )
 
-// A condition is what is wrong with a resource.
+// A condition is a kind of fault in a resource.
 type condition int
 
 const (
-	IsGone     condition = iota // it must be here, and was seen not to be
-	isUnusable                  // it is here, and of no use on this node
-	isOdd                       // it is here, and not as it should be: that is shown, and nothing is done
-	isForeign                   // it is here, and another node has its group
-	IsTaken                     // a stranger on the network answers for the address, too
+	IsGone     condition = iota // it must be here, but is missing
+	isUnusable                  // it is here, but unusable on this node
+	isOdd                       // it is here, but not as defined; this is only reported
+	isForeign                   // it is here, but another node holds its group
+	IsTaken                     // another host on the network also answers for the address
 )
 
-// Word is how the status calls it.
+// Word returns the condition's name in the status.
 func (c condition) Word() string {
 	switch c {
 	case IsGone:
@@ -58,31 +59,32 @@ func (c condition) Word() string {
 	return "running"
 }
 
-// A Finding is something that is wrong with a resource.
+// A Finding is a fault found in a resource.
 type Finding struct {
 	R    executor.Resource
 	Is   condition
 	Why  string
-	seen lease.Instant // when the look began
+	seen lease.Instant // when the scan started
 }
 
-// key names the resource among all of this node.
+// key identifies the resource on this node.
 func (f *Finding) key() string { return lookKey(f.R) }
 
 func lookKey(r executor.Resource) string {
 	return strings.Join([]string{r.Group, string(r.Kind), r.Name}, "/")
 }
 
-// A ResourceBoard carries what the newest look found from the watcher to the loop, and lets others ask for another look.
+// A ResourceBoard carries the latest scan's findings from the watcher to the loop, and lets others request another
+// scan.
 type ResourceBoard struct {
 	mu    sync.Mutex
 	list  []Finding
-	turn  uint64                 // raised when the list has changed in more than its times
+	turn  uint64                 // incremented when anything in the list but its times changes
 	again chan struct{}          // wakes the watcher; nil before it runs
-	kinds map[executor.Kind]bool // at what it is to look then
-	done  []restored             // what became of work on findings
+	kinds map[executor.Kind]bool // the kinds to scan when woken
+	done  []restored             // results of work on findings
 
-	// Of the loop alone.
+	// Accessed only from the loop goroutine.
 	taken uint64
 	books map[string]*lossRecord
 	told  map[string]bool
@@ -95,7 +97,7 @@ func (b *ResourceBoard) open() <-chan struct{} {
 	return b.again
 }
 
-// Wake lets the watcher look at resources of these kinds now. Any goroutine.
+// Wake makes the watcher check resources of these kinds now. It is safe for concurrent use.
 func (b *ResourceBoard) Wake(kinds ...executor.Kind) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -119,7 +121,7 @@ func (b *ResourceBoard) asked() map[executor.Kind]bool {
 	return kinds
 }
 
-// show replaces the list, and reports whether it says something new.
+// show replaces the list, and reports whether it has changed.
 func (b *ResourceBoard) show(list []Finding) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -130,15 +132,15 @@ func (b *ResourceBoard) show(list []Finding) bool {
 	return fresh
 }
 
-// Newest is what the last look found, and its number.
+// Newest returns the findings of the last scan, and their version number.
 func (b *ResourceBoard) Newest() ([]Finding, uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.list, b.turn
 }
 
-// Losses are what is wrong with resources that run here, and what was done about it. The loop alone uses them, except where the methods say
-// otherwise.
+// Losses tracks faults in the resources that run here, and the remedies tried. Call its methods only from the loop
+// goroutine, unless they say otherwise.
 type Losses struct {
 	*member.Member
 	needs  *Needs
@@ -146,10 +148,11 @@ type Losses struct {
 	found  ResourceBoard
 }
 
-// LookAgain has resources of these kinds looked at now. Any goroutine.
+// LookAgain requests an immediate check of resources of these kinds. It is safe for concurrent use.
 func (l *Losses) LookAgain(kinds ...executor.Kind) { l.found.Wake(kinds...) }
 
-// FoundRunning lets the node's own rule stop an application that runs here although another node has its group. Any goroutine.
+// FoundRunning lets the node's own rule stop an application that runs here although another node holds its group. It is
+// safe for concurrent use.
 func (l *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Instant) {
 	l.OnLoop(func() {
 		g := l.groups.Get(r.Group)
@@ -159,21 +162,21 @@ func (l *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Ins
 	})
 }
 
-// Found is what the newest look found wrong. Any goroutine.
+// Found returns the faults that the latest scan found. It is safe for concurrent use.
 func (l *Losses) Found() []Finding {
 	list, _ := l.found.Newest()
 	return list
 }
 
-// A resourceWatcher looks.
+// A resourceWatcher scans this node's resources.
 type resourceWatcher struct {
 	m     *Losses
 	known map[string]Finding // by key
 	had   map[string]bool    // persistent addresses that were seen here
-	doubt map[string]bool    // the last look found something that one look does not prove
+	doubt map[string]bool    // the last scan found a fault that needs confirmation
 }
 
-// watch looks until the context ends.
+// watch scans until the context is done.
 func (l *Losses) watch(ctx context.Context) {
 	w := resourceWatcher{m: l, known: map[string]Finding{}, had: map[string]bool{}, doubt: map[string]bool{}}
 	again := l.found.open()
@@ -210,7 +213,7 @@ func (l *Losses) watch(ctx context.Context) {
 	}
 }
 
-// hearChanges lets the watcher look when the system tells of a change; the others are kinds that change with it.
+// hearChanges triggers a scan when the system reports a change of a kind. others are the kinds that change with it.
 func (w *resourceWatcher) hearChanges(ctx context.Context, kind executor.Kind, others ...executor.Kind) {
 	a, ok := w.m.needs.Executors[kind].(executor.Alarm)
 	if !ok {
@@ -226,14 +229,15 @@ func (w *resourceWatcher) hearChanges(ctx context.Context, kind executor.Kind, o
 	}
 }
 
-// A sight is one resource to look at.
+// A sight is one resource to check.
 type sight struct {
 	r       executor.Resource
 	foreign bool // another node has its group
-	rare    bool // it is looked at for strangers
+	rare    bool // also check for address conflicts
 }
 
-// look brings what is known up to date: of these kinds, or of all (nil), and of strangers and what others have (rare).
+// look updates the findings for the given kinds, or for all if kinds is nil. If rare is set, it also checks for address
+// conflicts and for other nodes' resources.
 func (w *resourceWatcher) look(ctx context.Context, view *state.State, kinds map[executor.Kind]bool, rare bool) {
 	here, elsewhere := w.expected(view)
 	var list []sight
@@ -271,7 +275,7 @@ func (w *resourceWatcher) look(ctx context.Context, view *state.State, kinds map
 	}
 }
 
-// take books one look at one resource. A look that saw nothing changes nothing.
+// take records one check of one resource. An inconclusive check changes nothing.
 func (w *resourceWatcher) take(s sight, res executor.Result, other string, began lease.Instant) {
 	key := lookKey(s.r)
 	if res.Status == executor.Unknown {
@@ -283,7 +287,7 @@ func (w *resourceWatcher) take(s sight, res executor.Result, other string, began
 	switch {
 	case !wrong && other != "":
 		f.Is, f.Why = IsTaken, other
-	case !wrong && found && old.Is == IsTaken && !s.rare: // nobody was asked
+	case !wrong && found && old.Is == IsTaken && !s.rare: // this scan did not check for conflicts
 		return
 	case !wrong:
 		delete(w.known, key)
@@ -298,8 +302,8 @@ func (w *resourceWatcher) take(s sight, res executor.Result, other string, began
 	w.known[key] = f
 }
 
-// conditionOf says what is wrong with a resource, and whether one look proves it. A persistent address that was never seen may just be
-// coming; the path to a disk may be back in a moment.
+// conditionOf determines a resource's fault, and whether a single check proves it. A persistent address that was never
+// seen may be about to appear, and the path to a disk may be back in a moment.
 func conditionOf(s sight, res executor.Result, f *Finding) (wrong, sure bool) {
 	r := s.r
 	switch {
@@ -309,13 +313,13 @@ func conditionOf(s sight, res executor.Result, f *Finding) (wrong, sure bool) {
 	case errors.Is(res.Err, executor.ErrUnusable):
 		f.Is = isUnusable
 		return true, true
-	case res.Status == executor.Stopped, res.Status == executor.Degraded && r.Kind == executor.KindNFSExport: // to some clients, or with other options
+	case res.Status == executor.Stopped, res.Status == executor.Degraded && r.Kind == executor.KindNFSExport: // exported to only some clients, or with other options
 		f.Is = IsGone
 		return true, r.Kind != executor.KindPersistentIP
 	case res.Status == executor.Degraded && r.Kind == executor.KindRawDisk:
 		f.Is = isUnusable
 		return true, false
-	case res.Status == executor.Degraded && r.IP == nil: // an address on an interface that has failed is its network's matter
+	case res.Status == executor.Degraded && r.IP == nil: // an address on a failed interface is handled with its network
 		f.Is = isOdd
 		return true, true
 	}
@@ -330,7 +334,7 @@ func (w *resourceWatcher) findings() []Finding {
 	return out
 }
 
-// lookAt looks at one resource, bounded in time.
+// lookAt checks one resource, with a timeout.
 func (w *resourceWatcher) lookAt(ctx context.Context, r executor.Resource) executor.Result {
 	x := w.m.needs.Executors[r.Kind]
 	if x == nil || w.m.needs.Worker.Blocked(r) != nil {
@@ -344,7 +348,7 @@ func (w *resourceWatcher) lookAt(ctx context.Context, r executor.Resource) execu
 	return x.Probe(ctx, r)
 }
 
-// othersWith asks who else on the network has an address that this node has.
+// othersWith probes the network for another host with one of this node's addresses.
 func (w *resourceWatcher) othersWith(ctx context.Context, r executor.Resource) string {
 	x, ok := w.m.needs.Executors[r.Kind].(executor.Witness)
 	if !ok {
@@ -359,8 +363,9 @@ func (w *resourceWatcher) othersWith(ctx context.Context, r executor.Resource) s
 	return who
 }
 
-// expected lists what must be here, and what must not be because another node has its group. What runs UNMANAGED, is suspended, or is
-// just coming or going by a change of the definition is in neither list.
+// expected lists the resources that must be here, and those that must not because another node holds their group.
+// Resources that run UNMANAGED, are suspended, or are being added or removed by a change of the definition are in
+// neither list.
 func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executor.Resource) {
 	d := view.Definition
 	if d == nil || d.Node(w.m.Name()) == nil {
@@ -376,7 +381,7 @@ func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executo
 		}
 		all, err := resources.Of(d, g, w.m.Name())
 		if err != nil {
-			continue // the definition does not fit this node, which verify says
+			continue // the definition does not fit this node; verify reports that
 		}
 		for _, r := range all {
 			switch {
@@ -394,7 +399,7 @@ func heldElsewhere(view *state.State, g *cluster.ResourceGroup, self string) boo
 	return slices.ContainsFunc(g.Nodes, func(n string) bool { return n != self && view.Instance(g.Name, n).Held })
 }
 
-// shareable reports whether a server has the file system, so that several nodes may have it mounted.
+// shareable reports whether the file system comes from a server, so that several nodes may mount it.
 func shareable(f *cluster.FileSystem) bool {
 	return !strings.HasPrefix(f.Device, "/") && !strings.Contains(f.Device, "=") || strings.HasPrefix(f.Device, "//")
 }

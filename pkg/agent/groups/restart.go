@@ -14,21 +14,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The operator may have the applications of a group started again where they run, without its addresses and disks being touched. The wish stands
-// in the log, with the instance (state.Restart); scheduler.Local says when this node may carry it out, which is when it could start the group
-// here now. To the rest of the agent it is a change of a running group: a release, a lease that is not renewed or an order to stop breaks it
-// off and waits for its end, as with any start.
+// The operator may restart a group's applications in place, without touching its addresses and disks. The request is
+// stored in the log with the instance (state.Restart). scheduler.Local lets this node carry it out whenever it could
+// start the group here. The rest of the agent treats it as a change of a running group: a release, an unrenewed lease
+// or an order to stop cancels it and waits for it to finish, as with any start.
 
-// restartEnd is what became of a restart.
+// restartEnd is the result of a restart.
 type restartEnd struct {
 	number   uint64
 	failed   map[string]string // application -> why it does not run
-	done     []string          // applications that were started again
-	held     []string          // those of failed that a failed change keeps from starting
+	done     []string          // applications that were restarted
+	held     []string          // those in failed that a failed change keeps from starting
 	sentence string
 }
 
-// BeginRestart stops the applications and starts them again, beside the loop.
+// BeginRestart stops the applications and starts them again, in another goroutine.
 func (gs *Groups) BeginRestart(view *state.State, group string) {
 	g, wish := gs.Get(group), view.Instance(group, gs.Name()).Restart
 	if g.Job != "" || wish == nil || gs.Changes.comeFirst(view, group, wish) {
@@ -39,13 +39,13 @@ func (gs *Groups) BeginRestart(view *state.State, group string) {
 		gs.Log().Error("cannot work on a group", "group", group, "error", err)
 		return
 	}
-	var apps []executor.Resource // in the order in which they start
+	var apps []executor.Resource // in start order
 	gone := map[string]bool{}
 	end := &restartEnd{number: wish.Number, failed: map[string]string{}}
 	for _, r := range slices.Concat(t.Stages()...) {
 		switch {
 		case r.App == nil || len(wish.Applications) > 0 && !slices.Contains(wish.Applications, r.Name):
-		case gs.Changes.awaited(view, group, r): // it is the change's to start, with what it needs
+		case gs.Changes.awaited(view, group, r): // the change will start it, along with its dependencies
 			end.failed[r.Name] = "a change of the group has failed"
 			if trouble := g.Apps[r.Name]; trouble != nil {
 				end.failed[r.Name] = trouble.why
@@ -86,7 +86,7 @@ func (gs *Groups) BeginRestart(view *state.State, group string) {
 	})
 }
 
-// isWell reports whether the monitors of an application are content with it: somebody may have repaired and started it by hand.
+// isWell reports whether an application's monitors find it healthy. Someone may have repaired and started it by hand.
 func (gs *Groups) isWell(ctx context.Context, t resources.Target, r executor.Resource) bool {
 	if len(t.Definition.MonitorsOf(r.App)) == 0 {
 		return false
@@ -95,7 +95,7 @@ func (gs *Groups) isWell(ctx context.Context, t resources.Target, r executor.Res
 	return is == monitor.StateRunning
 }
 
-// restartApps stops all, in reverse order, and starts those that were seen to have stopped.
+// restartApps stops all applications in reverse order, and starts those that were seen to stop.
 func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []executor.Resource, end *restartEnd) {
 	for _, r := range slices.Backward(apps) {
 		if res := gs.needs.Worker.Step(ctx, r, resources.JobStop); res.Status != executor.Stopped {
@@ -121,7 +121,7 @@ func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []ex
 	}
 }
 
-// say makes the sentence for the history and the operator.
+// say builds the message for the history and the operator.
 func (e *restartEnd) say(node string, runs []string) {
 	var out []string
 	if len(e.done) > 0 {
@@ -136,7 +136,8 @@ func (e *restartEnd) say(node string, runs []string) {
 	e.sentence = text.ForLog(strings.Join(out, "; "))
 }
 
-// finishRestart lets the monitors begin again. One that watches an application which did not start deals with it as with any failure.
+// finishRestart restarts the monitors. If an application did not start, its monitor handles that like any other
+// failure.
 func (gs *Groups) finishRestart(g *Group, d Finished) {
 	if g.Known.Started != d.Generation || g.Known.Leaving {
 		return

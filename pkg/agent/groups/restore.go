@@ -32,26 +32,26 @@ const (
 	eventResourceRestored = "resource_restored"
 	eventAddressTaken     = "address_conflict"
 
-	restorePause   = 200 * time.Millisecond // between two tries to put something back
-	restoreLimit   = 5 * time.Second        // for so long it may fail
-	exportLimit    = 30 * time.Second       // an export waits for its server, which somebody may be restarting
-	restoresMany   = 5                      // so often within restoresWithin is again and again
+	restorePause   = 200 * time.Millisecond // between attempts to restore a resource
+	restoreLimit   = 5 * time.Second        // how long restoring may keep failing
+	exportLimit    = 30 * time.Second       // an export waits for its server, which may be restarting
+	restoresMany   = 5                      // this many within restoresWithin counts as repeated loss
 	restoresWithin = time.Minute
-	foreignPause   = time.Second // between two looks at a group of which something is found here; stops have growing pauses
+	foreignPause   = time.Second // between probes of a group with stray resources here; stops back off
 )
 
-// A lossBook is what was done about the losses of one group at one generation, or of one persistent address.
+// A lossBook records the remedies tried for the losses of one group at one generation, or of one persistent address.
 type lossRecord struct {
 	generation uint64
-	back       []lease.Instant // when something was put back
-	since      lease.Instant   // since when that fails; 0: it does not
-	retry      lease.Instant   // not before then is it tried again
-	anew       bool            // the group was started anew for a file system
+	back       []lease.Instant // when resources were restored
+	since      lease.Instant   // since when restoring has failed; 0 if it has not
+	retry      lease.Instant   // earliest time for a retry
+	anew       bool            // the group was restarted because of a file system
 	failed     string          // the newest failure
-	busy       bool            // of a persistent address: it is being put back
+	busy       bool            // a persistent address is being restored
 }
 
-// A remedy is what is to be done now.
+// A remedy is the action to take now.
 type remedy int
 
 const (
@@ -61,7 +61,7 @@ const (
 	doGiveUp
 )
 
-// remedyFor decides about all findings on one group that runs here. The reason is that of doGiveUp.
+// remedyFor picks the remedy for all findings on one group that runs here. The string is the reason for doGiveUp.
 func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, string) {
 	limit, below := restoreLimit, -1
 	for i, f := range list {
@@ -78,7 +78,7 @@ func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, strin
 	}
 	gone := slices.DeleteFunc(slices.Clone(list), func(f Finding) bool { return f.Is != IsGone })
 	if now.Sub(b.retry) > restoreLimit {
-		b.since = 0 // that was another time
+		b.since = 0 // those failures belong to an earlier loss
 	}
 	b.back = slices.DeleteFunc(b.back, func(t lease.Instant) bool { return now.Sub(t) > restoresWithin })
 	switch {
@@ -98,7 +98,7 @@ func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, strin
 	return doPutBack, ""
 }
 
-// restored is what became of work on a loss.
+// restored is the result of an attempt to restore a loss.
 type restored struct {
 	record     string
 	generation uint64
@@ -112,7 +112,7 @@ func (b *ResourceBoard) finish(r restored) {
 	b.done = append(b.done, r)
 }
 
-// bookOf is the book of a group's generation, or of a persistent address.
+// bookOf returns the ledger of a group's generation, or of a persistent address.
 func (b *ResourceBoard) recordOf(name string, generation uint64) *lossRecord {
 	if b.books == nil {
 		b.books, b.told = map[string]*lossRecord{}, map[string]bool{}
@@ -125,7 +125,7 @@ func (b *ResourceBoard) recordOf(name string, generation uint64) *lossRecord {
 	return k
 }
 
-// takeDone books what became of work.
+// takeDone records the results of finished work.
 func (b *ResourceBoard) takeDone(now lease.Instant) {
 	b.mu.Lock()
 	done := b.done
@@ -146,7 +146,7 @@ func (b *ResourceBoard) takeDone(now lease.Instant) {
 	}
 }
 
-// Tend does what is to be done about the newest findings.
+// Tend acts on the latest findings.
 func (l *Losses) Reconcile(view *state.State, now lease.Instant) {
 	b := &l.found
 	b.takeDone(now)
@@ -184,20 +184,20 @@ func (l *Losses) Reconcile(view *state.State, now lease.Instant) {
 	}
 }
 
-// tendLosses deals with what a group that runs here has lost.
+// tendLosses handles the lost resources of a group that runs here.
 func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding, now lease.Instant) {
 	g, i := l.groups.Get(name), view.Instance(name, l.Name())
 	if !i.Held || i.State != state.Online || i.Failed || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving ||
 		g.Watch == nil || g.Watch.Failed != "" || suspended(view, name) || l.needs.Watchdog.LeaseEnds(now, 0) || l.needs.Watchdog.CutOff() {
 		return
 	}
-	// What a change has stopped is not lost.
+	// A resource that a change has stopped is not lost.
 	list = slices.DeleteFunc(list, func(f Finding) bool { return l.groups.Changes.awaited(view, name, f.R) })
 	if len(list) == 0 || g.Job != "" || g.SwapSince != 0 {
-		return // the watcher looks again
+		return // the watcher will check again
 	}
 	if slices.ContainsFunc(list, func(f Finding) bool { return f.seen <= g.SeenAt || f.seen <= g.jobBegan }) {
-		l.found.Wake(kindsOf(list)...) // something was done with the group since
+		l.found.Wake(kindsOf(list)...) // the group has been worked on since
 		return
 	}
 	record := l.found.recordOf(name, i.Generation)
@@ -205,7 +205,7 @@ func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding,
 	switch what {
 	case doGiveUp:
 		l.Log().Error("a group keeps losing a resource; moving it away from this node", "group", name, "why", why)
-		g.Watch.Failed = why // the report makes the group move, and the event
+		g.Watch.Failed = why // the report moves the group and creates the event
 		l.OnLoop(func() {})
 	case doPutBack, doStartAnew:
 		list = slices.DeleteFunc(slices.Clone(list), func(f Finding) bool { return f.Is != IsGone })
@@ -213,7 +213,8 @@ func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding,
 	}
 }
 
-// beginRestore puts back what a group has lost. Anew: with everything that was acquired after the first of it.
+// beginRestore restores a group's lost resources. If anew is set, it also restarts everything that was acquired after
+// the first of them.
 func (l *Losses) beginRestore(view *state.State, name string, g *Group, list []Finding, anew bool, now lease.Instant) {
 	t, err := l.needs.Worker.Target(view.Definition, name, g.Known.Started)
 	if err != nil {
@@ -231,7 +232,7 @@ func (l *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 	}
 	t.Resources = slices.DeleteFunc(t.Resources, func(r executor.Resource) bool { return l.groups.Changes.awaited(view, name, r) })
 	if len(t.Resources) == 0 {
-		return // of an older definition
+		return // a finding for an older definition
 	}
 	l.Log().Warn("a group has lost a resource", "group", name, "what", sayFindings(list), "anew", anew)
 	ctx, cancel := context.WithCancel(l.Context())
@@ -240,7 +241,7 @@ func (l *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 	t.Events = g.Events
 	var watchers []watcher
 	if anew {
-		watchers = g.takeWatchers() // what is stopped has not failed
+		watchers = g.takeWatchers() // a deliberate stop is not a failure
 	}
 	silent := g.hush()
 	l.Go(func(context.Context) {
@@ -262,8 +263,8 @@ func (l *Losses) beginRestore(view *state.State, name string, g *Group, list []F
 	})
 }
 
-// restore acquires the target's resources. What runs is stopped before only when it starts anew, and a stop once begun is finished: if
-// the work is broken off, a release follows.
+// restore acquires the target's resources. It stops the running ones first only if anew is set. A stop always runs to
+// completion; if the job is cancelled, a release follows.
 func (l *Losses) restore(ctx context.Context, t resources.Target, anew bool) error {
 	if why := l.needs.Volume.HeldByGlass(ctx.Done(), t.Group); why != "" {
 		return fmt.Errorf("it is not put back: %s", why)
@@ -305,7 +306,7 @@ func sayFindings(list []Finding) string {
 	return strings.Join(out, ", ")
 }
 
-// SayResource names a resource in a sentence.
+// SayResource describes a resource for use in a message.
 func SayResource(r executor.Resource) string {
 	text := strings.ReplaceAll(string(r.Kind), "_", " ") + " " + r.Name
 	switch {
@@ -322,7 +323,8 @@ func SayResource(r executor.Resource) string {
 	return text
 }
 
-// restorePersistent puts a persistent address of this node back, for as long as it takes: it has no other place.
+// restorePersistent restores a persistent address of this node. It never gives up, because the address cannot move to
+// another node.
 func (l *Losses) restorePersistent(f Finding, now lease.Instant) {
 	b := &l.found
 	k := b.recordOf(f.key(), 0)
@@ -377,7 +379,7 @@ func (l *Losses) persistentStill(r executor.Resource) bool {
 	})
 }
 
-// seeForeign lets the node's own rule look at a group that another node has, and of which something is here.
+// seeForeign makes the node's own rule examine a group that another node holds, but that has resources here.
 func (l *Losses) seeForeign(view *state.State, f Finding, now lease.Instant) {
 	g := l.groups.Get(f.R.Group)
 	k := l.found.recordOf(f.R.Group, 0)
@@ -390,10 +392,10 @@ func (l *Losses) seeForeign(view *state.State, f Finding, now lease.Instant) {
 	l.OnLoop(func() {})
 }
 
-// tellTaken tells once that a stranger answers for an address of this node.
+// tellTaken reports, once, that another host answers for an address of this node.
 func (l *Losses) tellTaken(f Finding) {
 	b := &l.found
-	b.recordOf(f.key(), 0) // makes the maps
+	b.recordOf(f.key(), 0) // creates the maps
 	if b.told[f.key()] {
 		return
 	}
@@ -401,7 +403,7 @@ func (l *Losses) tellTaken(f Finding) {
 	l.Note(state.Note{Event: eventAddressTaken, Node: l.Name(), Group: f.R.Group, Sentence: TakenSentence(f, l.Name())})
 }
 
-// TakenSentence says what was found instead of a resource, for the history.
+// TakenSentence describes, for the history, what was found in place of a resource.
 func TakenSentence(f Finding, node string) string {
 	return fmt.Sprintf("another machine on the network (%s) also has %s of node %s, so clients may reach the wrong machine. Find it and remove the address there",
 		f.Why, SayResource(f.R), node)

@@ -21,7 +21,7 @@ var (
 	lostExport = executor.Resource{Kind: executor.KindNFSExport, Name: "ex", Group: "g", Export: &cluster.NFSExport{Name: "ex", Directory: "/x"}}
 )
 
-// What is put back, what makes the group start anew, and what makes it leave.
+// Depending on the loss, the resource is restored, the group is restarted, or the group leaves the node.
 func TestRemedies(t *testing.T) {
 	const second = lease.Instant(time.Second)
 	ask := func(b *lossRecord, now lease.Instant, list ...Finding) remedy {
@@ -47,7 +47,7 @@ func TestRemedies(t *testing.T) {
 	is("a file system once more", ask(b, 100*second, gone(lostFS)), doGiveUp)
 	is("an address after that", ask(b, 100*second, gone(lostIP)), doPutBack)
 
-	// Tries that fail: some pause, and an end; another loss much later begins anew.
+	// Failed attempts are retried after a pause, up to a limit. A much later loss starts afresh.
 	for _, c := range []struct {
 		r     executor.Resource
 		limit time.Duration
@@ -73,7 +73,7 @@ func TestRemedies(t *testing.T) {
 		is("much later", ask(board.recordOf("g", 7), now.Add(time.Minute), gone(c.r)), doPutBack)
 	}
 
-	// Put back again and again.
+	// A resource that is restored repeatedly.
 	board := &ResourceBoard{}
 	now := 5000 * second
 	for range restoresMany {
@@ -87,8 +87,8 @@ func TestRemedies(t *testing.T) {
 	is("not within a minute", ask(board.recordOf("g", 8), now.Add(restoresWithin), gone(lostIP)), doPutBack)
 }
 
-// One look proves most, but not that a persistent address which never was here is lost, and not that a path to a disk is. A look that saw
-// nothing changes nothing.
+// One check proves most faults, but not the loss of a disk path, or of a persistent address that was never here. An
+// inconclusive check changes nothing.
 func TestLooks(t *testing.T) {
 	stopped := executor.Result{Status: executor.Stopped, Detail: "it is on no interface"}
 	running := executor.Result{Status: executor.Running}
@@ -101,7 +101,7 @@ func TestLooks(t *testing.T) {
 		s     sight
 		looks []executor.Result
 		other string
-		want  string // of each look: g gone, u unusable, o odd, f foreign, t taken, - nothing
+		want  string // per check: g gone, u unusable, o odd, f foreign, t taken, - nothing
 	}{
 		{"a service address", sight{r: lostIP}, []executor.Result{running, stopped, unseen, running}, "", "-gg-"},
 		{"on an interface without a link", sight{r: lostIP}, []executor.Result{degraded}, "", "-"},

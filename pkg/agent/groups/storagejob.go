@@ -22,14 +22,14 @@ type StorageJob struct {
 	answer chan api.RemoteResult
 }
 
-// A StorageWork changes a resource with the help of its executor. It must return when ctx ends.
+// A StorageWork changes a resource through its executor. It must return when ctx is done.
 type StorageWork func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult
 
 func refused(format string, args ...any) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: fmt.Sprintf(format, args...)}
 }
 
-// StorageWork lets the work begin, and awaits its result. Waiting: not now.
+// StorageWork starts the job and waits for its result. A Waiting result means that it cannot run now.
 func (gs *Groups) StorageWork(j StorageJob) api.RemoteResult {
 	j.answer = make(chan api.RemoteResult, 1)
 	gs.OnLoop(func() { gs.gotStorageJob(j) })
@@ -41,7 +41,7 @@ func (gs *Groups) StorageWork(j StorageJob) api.RemoteResult {
 	}
 }
 
-// gotStorageJob begins the work, or says why not. Waiting: not now.
+// gotStorageJob starts the job, or replies why it cannot. A Waiting result means that it cannot run now.
 func (gs *Groups) gotStorageJob(j StorageJob) {
 	view, now := gs.View(), gs.Now()
 	g, i := gs.Get(j.Group), view.Instance(j.Group, gs.Name())

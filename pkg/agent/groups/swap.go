@@ -16,9 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Interfaces of one network among several.
+// Handling of networks that have several interfaces.
 
-// InterfaceChanged takes the failure or return of one interface: an event, and addresses that must leave it are moved.
+// InterfaceChanged handles the failure or return of one interface: it records an event, and moves the addresses that
+// must leave the interface.
 func (gs *Groups) InterfaceChanged(network, name, failed string, at lease.Instant) {
 	gs.Shared.StatusChanged()
 	if failed == "" {
@@ -38,16 +39,16 @@ func (gs *Groups) InterfaceChanged(network, name, failed string, at lease.Instan
 	gs.swapPersistent(network, at)
 }
 
-// swapPause is the time between two tries to move an address.
+// swapPause is the interval between attempts to move an address.
 const swapPause = time.Second
 
-// TendSwaps lets the addresses of groups that run here leave interfaces that have failed. It is an act of this node alone, and needs
-// nobody's leave: only what this node holds is moved, under the lease and the generation under which it holds it. One action per
-// group at a time: a start or a stop under way goes first, and a stop finds the address wherever it is.
+// TendSwaps moves the addresses of running groups off failed interfaces. This is a local action and needs no
+// permission: only addresses that this node holds are moved, under the same lease and generation. A group has one
+// action at a time: a start or stop in progress goes first, and a stop finds the address wherever it is.
 func (gs *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {
 	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
 		g := gs.groups[name]
-		if g.SwapSince != 0 && g.Extending { // it may last for minutes, and the address is not served meanwhile
+		if g.SwapSince != 0 && g.Extending { // that may take minutes, during which the address is down
 			gs.cancelJob(name)
 		}
 		if g.SwapSince == 0 || g.Job != "" || now < g.swapAt {
@@ -63,7 +64,7 @@ func (gs *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {
 		}
 		gs.beginSwap(view, name, g, now)
 	}
-	gs.Losses.Reconcile(view, now) // after this: an address that leaves its interface is not lost
+	gs.Losses.Reconcile(view, now) // after the swaps: an address that leaves its interface is not lost
 }
 
 func (gs *Groups) beginSwap(view *state.State, name string, g *Group, now lease.Instant) {
@@ -140,7 +141,7 @@ func (gs *Groups) swap(ctx context.Context, r executor.Resource, since lease.Ins
 	return true
 }
 
-// swapPersistent moves this node's persistent addresses away from failed interfaces. They are this node's, whatever its lease: no
+// swapPersistent moves this node's persistent addresses away from failed interfaces. That needs no lease, because no
 // other node ever has them.
 func (gs *Groups) swapPersistent(network string, at lease.Instant) {
 	view := gs.View()

@@ -10,14 +10,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What is wrong with the applications that run here is known to every node: it goes into the log, and is taken back when a monitor sees the
-// application well, or an operator has had it started again. Nothing is deduced from the group being ONLINE.
+// Faults of the applications that run here are visible to every node. A fault goes into the log, and is cleared when a
+// monitor finds the application healthy or an operator has it restarted. Nothing is inferred from the group being
+// ONLINE.
 
-// appTrouble is what this node knows of an application that does not run as it should.
+// appTrouble describes an application that is not running properly.
 type appTrouble struct {
 	Is  state.Trouble
 	why string
-	// deserted: its last process has ended while its monitor is content, so that the monitor's word does not count.
+	// Deserted means that its last process has exited although its monitor reports success, so the monitor is not
+	// trusted.
 	Deserted bool
 }
 
@@ -29,10 +31,11 @@ func (g *Group) trouble(app string, t appTrouble) {
 	g.Apps[app] = &t
 }
 
-// asLogged is a text as it comes back from the log. What is repeated until the log shows it would else be repeated for ever.
+// asLogged returns a text as the log will store it. Otherwise a report that is repeated until the log shows it would be
+// repeated for ever.
 func asLogged(s string) string { return strings.ToValidUTF8(text.ForLog(s), "\uFFFD") }
 
-// inherit takes over what the daemon before this one has said of applications that run on.
+// inherit takes over the previous daemon's reports about applications that are still running.
 func (g *Group) inherit(i state.Instance) {
 	g.Apps = nil
 	for name, a := range i.Apps {
@@ -40,20 +43,22 @@ func (g *Group) inherit(i state.Instance) {
 	}
 }
 
-// Heard takes what a monitor has seen.
+// Heard records a monitor's event.
 func (g *Group) Heard(e monitor.Event) {
 	switch e.Kind {
 	case monitor.Recovered:
 		delete(g.Apps, e.App)
 	case monitor.Failed:
-		// Before it gives up a monitor says what it has seen; only an application without any process is told just so.
+		// A monitor reports a fault before it gives up. Only an application with no process left fails without such a
+		// report.
 		g.trouble(e.App, appTrouble{Is: state.TroubleFailed, why: e.Detail, Deserted: g.Apps[e.App] == nil})
 	default:
 		g.trouble(e.App, appTrouble{Is: state.TroubleRestarting, why: e.Detail})
 	}
 }
 
-// TendApplications brings what is wrong with the applications here, and the end of a restart, into the log. It is repeated until the log shows it.
+// TendApplications reports the faults of the applications here, and the result of a restart, to the log. It repeats
+// each report until the log shows it.
 func (gs *Groups) ReconcileApplications(view *state.State) {
 	if len(view.BehindFormat(9)) > 0 {
 		return
@@ -74,7 +79,7 @@ func (gs *Groups) ReconcileApplications(view *state.State) {
 func (gs *Groups) sayTroubles(view *state.State, group string, g *Group, i state.Instance) {
 	names := slices.Clone(view.Definition.Group(group).Applications)
 	for app := range i.Apps {
-		if !slices.Contains(names, app) { // the group has lost it
+		if !slices.Contains(names, app) { // it was removed from the group
 			names = append(names, app)
 			delete(g.Apps, app)
 		}
@@ -92,7 +97,7 @@ func (gs *Groups) sayTroubles(view *state.State, group string, g *Group, i state
 	}
 }
 
-// suspicious lets a monitor that begins say when it sees an application well of which that is not known.
+// suspicious makes a new monitor of an application with a recorded fault report when it finds the application healthy.
 func (g *Group) suspicious(c monitor.Config) monitor.Config {
 	c.Suspect = g.Apps[c.App.Name] != nil
 	return c

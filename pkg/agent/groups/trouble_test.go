@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// What a monitor says becomes what the log is to know.
+// Monitor events are turned into the application faults that are reported to the log.
 func TestTroubles(t *testing.T) {
 	g := &Group{}
 	say := func(k monitor.Kind) { g.Heard(monitor.Event{App: "app", Kind: k, Detail: string(k)}) }

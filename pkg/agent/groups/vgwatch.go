@@ -12,15 +12,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The volume groups of a group that runs here are looked at: a disk that is missing is told, and a volume group that is lost - its
-// data are incomplete, or it was closed - is the failure of its group. What happens then is the definition's: the group moves, or for a
-// critical one the node resets, or it is told and nothing else.
+// The volume groups of running groups are watched. A missing disk is reported. A lost volume group (its data is
+// incomplete, or it was closed) is a failure of its group, and the definition decides what follows: the group moves,
+// the node resets if the volume group is critical, or the loss is only reported.
 
 const (
-	vgLookEvery  = 10 * time.Second // LVM and lsvg read the disks for an answer
-	vgLookAgain  = 2 * time.Second  // after a first look that finds it lost
+	vgLookEvery  = 10 * time.Second // LVM and lsvg read the disks to answer
+	vgLookAgain  = 2 * time.Second  // after the first check that finds it lost
 	vgLookLimit  = 30 * time.Second
-	vgResetPause = time.Second // what the history gets to hear of it before the node resets
+	vgResetPause = time.Second // time for the event to reach the history before the reset
 )
 
 // Events of volume groups.
@@ -30,7 +30,7 @@ const (
 	eventVGRestored = "vg_restored"
 )
 
-// vgHealth is how a volume group is.
+// vgHealth is the health of a volume group.
 type vgHealth int
 
 const (
@@ -39,14 +39,15 @@ const (
 	vgLost
 )
 
-// A vgWatch judges the looks at one volume group.
+// A vgWatch evaluates successive checks of one volume group.
 type vgWatch struct {
 	is    vgHealth
-	doubt int // looks in a row that found it lost
+	doubt int // consecutive checks that found it lost
 }
 
-// judge takes a look, and says what is so and whether that is new. A look that saw nothing changes nothing; a loss counts when two looks in
-// a row find it, because a path to a disk that comes back within moments costs nothing.
+// judge records a check, and returns the health and whether it has changed. An inconclusive check changes nothing. A
+// loss counts only when two consecutive checks find it, because a disk path that comes back within moments does no
+// harm.
 func (w *vgWatch) judge(r executor.Result) (vgHealth, bool) {
 	now := vgWell
 	switch {
@@ -68,7 +69,7 @@ func (w *vgWatch) judge(r executor.Result) (vgHealth, bool) {
 	return now, now != was
 }
 
-// vgEvent is what has become of a volume group, on its way to the loop.
+// vgEvent is a change in a volume group's health, on its way to the loop.
 type vgEvent struct {
 	group      string
 	generation uint64
@@ -77,19 +78,19 @@ type vgEvent struct {
 	sentence   string
 }
 
-// A vgWatcher looks at one volume group until it is stopped.
+// A vgWatcher checks one volume group until it is stopped.
 type vgWatcher struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 }
 
-// Stop ends the watcher, and waits for a look that is under way.
+// Stop stops the watcher, and waits for any check in progress.
 func (w *vgWatcher) Stop() {
 	w.cancel()
 	<-w.done
 }
 
-// watchVolumeGroup begins to look at a volume group; nil: its executor has no more to say than a probe.
+// watchVolumeGroup starts watching a volume group. It returns nil if the executor can report no more than a probe does.
 func (gs *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWatcher {
 	x, ok := gs.needs.Executors[r.Kind].(executor.Watcher)
 	if !ok {
@@ -133,7 +134,7 @@ func (gs *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWa
 	return w
 }
 
-// gotVGEvent puts it into the history, and does what is to be done about a loss.
+// gotVGEvent records the event in the history, and acts on a loss.
 func (gs *Groups) gotVGEvent(e vgEvent) {
 	g := gs.Get(e.group)
 	w := g.Watch
@@ -154,7 +155,8 @@ func (gs *Groups) gotVGEvent(e vgEvent) {
 	}
 }
 
-// vgConsequence is the event of a volume group's health, whether the node resets for it, and a clause that says what will be done.
+// vgConsequence returns the event for a volume group's health, whether the node must reset, and a clause that describes
+// the action.
 func vgConsequence(g *cluster.VolumeGroup, is vgHealth) (event string, reset bool, then string) {
 	switch {
 	case is == vgWell:
@@ -169,7 +171,8 @@ func vgConsequence(g *cluster.VolumeGroup, is vgHealth) (event string, reset boo
 	return eventVGLost, true, "; it is critical: the node resets"
 }
 
-// gotVGReset resets the node for a critical volume group's loss, of which the history has heard by now, if the group is still here.
+// gotVGReset resets the node after the loss of a critical volume group, if the group is still here. By now the event
+// has reached the history.
 func (gs *Groups) gotVGReset(e vgEvent) {
 	if w := gs.Get(e.group).Watch; w != nil && w.Generation == e.generation {
 		gs.needs.Watchdog.Reset("critical " + e.sentence)

@@ -14,7 +14,7 @@ func TestVGWatch(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		looks []executor.Result
-		want  string // w d l: what is new after each look; -: nothing
+		want  string // w, d, l: the change after each check; -: none
 	}{
 		{"well", []executor.Result{well, well}, "--"},
 		{"a disk goes and comes", []executor.Result{well, less, less, well}, "-d-w"},

@@ -15,17 +15,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// watch is the monitoring of one group's applications and volume groups on this node, of the loop alone.
+// watch monitors one group's applications and volume groups on this node. It is accessed only from the loop goroutine.
 type watch struct {
 	Generation uint64
 	suspended  bool   // by the operator: nothing is watched, so that nothing is touched
-	Failed     string // beyond its restarts, action fallover; the sentence
+	Failed     string // why it failed, once restarts are used up and the action is fallover
 	apps       map[string]AppStatus
 	posts      map[string]*post // by the key of the resource
-	ending     []watcher        // told to stop, and perhaps still at work
+	ending     []watcher        // told to stop, but possibly still running
 }
 
-// A post is the watcher of one resource, with the part of the definition that it goes by.
+// A post is the watcher of one resource, with the part of the definition that it uses.
 type post struct {
 	watcher
 	resource executor.Resource
@@ -36,10 +36,10 @@ func (p *post) goesBy(r executor.Resource, monitors []cluster.ApplicationMonitor
 	return reflect.DeepEqual(p.resource, r) && reflect.DeepEqual(p.monitors, monitors)
 }
 
-// A watcher looks at something of the group until it is stopped.
+// A watcher monitors one part of the group until it is stopped.
 type watcher interface{ Stop() }
 
-// appEvent is what a monitor has seen, on its way to the loop.
+// appEvent is a monitor's event, on its way to the loop.
 type appEvent struct {
 	group      string
 	generation uint64
@@ -57,8 +57,9 @@ func (gs *Groups) beginWatch(view *state.State, group string, generation uint64,
 	gs.fitWatch(view, group, func(executor.Resource) bool { return !running })
 }
 
-// fitWatch brings the watchers of a group into line with the definition. One whose resource and monitors are unchanged goes on undisturbed,
-// with its count of restarts and with a restart that is under way. started says which resources have just been started.
+// fitWatch brings a group's watchers into line with the definition. A watcher whose resource and monitors are unchanged
+// keeps running, with its restart count and any restart in progress. started reports which resources have just been
+// started.
 func (gs *Groups) fitWatch(view *state.State, group string, started func(executor.Resource) bool) {
 	g := gs.Get(group)
 	w := g.Watch
@@ -113,7 +114,7 @@ func (gs *Groups) watchApplication(view *state.State, g *Group, p *post, running
 	c.Memory = g.memoryOf(key)
 	c.Report = func(e monitor.Event) {
 		gs.OnLoop(func() {
-			if g.Watch == w && w.posts[key] == p { // else it has been replaced since
+			if g.Watch == w && w.posts[key] == p { // otherwise it has been replaced since
 				gs.gotAppEvent(appEvent{group: r.Group, generation: w.Generation, event: e})
 			}
 		})
@@ -131,15 +132,15 @@ func (g *Group) memoryOf(key string) *monitor.Memory {
 	return g.memories[key]
 }
 
-// takeWatchers ends the group's watch, and returns its watchers. Work that stops things stops these first: a restart by a monitor must not
-// meet it.
+// takeWatchers ends the group's watch and returns its watchers. A job that stops resources stops these first, so that
+// it cannot race with a restart by a monitor.
 func (g *Group) takeWatchers() []watcher {
 	w := g.Watch
 	g.Watch = nil
 	return w.take(func(string) bool { return true })
 }
 
-// take returns the watchers of some resources, by their keys, and those that may still be ending. A nil watch has none.
+// take returns the watchers of the wanted resource keys, and those that may still be stopping. A nil watch has none.
 func (w *watch) take(wanted func(key string) bool) []watcher {
 	if w == nil {
 		return nil
@@ -155,8 +156,8 @@ func (w *watch) take(wanted func(key string) bool) []watcher {
 	return out
 }
 
-// TendWatches ends the monitors of groups that the operator has suspended, and begins them again when they are resumed and the node has
-// looked at what the operator has started meanwhile (TendHandovers).
+// TendWatches stops the monitors of groups that the operator has suspended. It restarts them once a group is resumed
+// and the node has probed whatever the operator started meanwhile (TendHandovers).
 func (gs *Groups) ReconcileWatches(view *state.State) {
 	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
 		g := gs.groups[name]
@@ -175,7 +176,7 @@ func suspended(view *state.State, group string) bool {
 	return g != nil && g.Suspended
 }
 
-// gotAppEvent takes what a monitor has seen: into the history, and where the restarts are used up, into the log as a failure.
+// gotAppEvent records a monitor's event in the history and, if the restarts are used up, in the log as a failure.
 func (gs *Groups) gotAppEvent(e appEvent) {
 	g := gs.Get(e.group)
 	w := g.Watch
@@ -196,7 +197,7 @@ func (gs *Groups) gotAppEvent(e appEvent) {
 	case monitor.Failed:
 		s.State, note = api.AppFailed, "server_down"
 		if e.event.Action == monitor.ActionFallover {
-			w.Failed, note = e.event.Detail, "" // the report makes the event
+			w.Failed, note = e.event.Detail, "" // the report creates the event
 		}
 	case monitor.Died, monitor.Hung, monitor.Unhealthy:
 		s.State = api.AppFailed
@@ -209,19 +210,19 @@ func (gs *Groups) gotAppEvent(e appEvent) {
 	}
 }
 
-// endWatch stops the monitors, beside the loop: a restart that is at work is ended first.
+// endWatch stops the monitors in another goroutine, because a restart in progress must be ended first.
 func (gs *Groups) endWatch(g *Group) {
 	for _, watcher := range g.takeWatchers() {
 		gs.Go(func(context.Context) { watcher.Stop() })
 	}
 }
 
-// Fill adds how each application of the group is.
+// Fill adds the status of each of the group's applications to out.
 func (w *watch) Fill(out map[string]AppStatus) {
 	maps.Copy(out, w.apps)
 }
 
-// AppStatus is how an application is, as its monitors see it.
+// AppStatus is an application's status according to its monitors.
 type AppStatus struct {
 	Group, State, Reason string
 	Restarts             int

@@ -25,7 +25,7 @@ import (
 // unlicensed is an application that does not start, and whose stop script complains that there is nothing to stop.
 type unlicensed struct {
 	executor.Executor
-	status   executor.Status // as it is seen after the stop
+	status   executor.Status // the status after the stop
 	handover []string
 }
 
@@ -44,7 +44,8 @@ func (h *unlicensed) Stop(context.Context, executor.Resource) executor.Result {
 	return executor.Result{Status: h.status, Err: errors.New("no such process")}
 }
 
-// node is one node's groups with what they need, all but the executor and the administrator's commands being real.
+// node is one node's groups and their dependencies. Everything is real except the executor and the administrator's
+// commands.
 type node struct {
 	*Groups
 	tombstones *executor.Tombstones
@@ -88,8 +89,8 @@ func oneGroup(events ...cluster.EventCommands) *state.State {
 	return view
 }
 
-// A start fails, and the stop script of the clean-up fails too. If everything is seen stopped, the next node may try; if not, the first cause is
-// still what is told first.
+// A start fails, and so does the stop script of the clean-up. If everything is seen stopped, the next node may try;
+// otherwise the original cause is still reported first.
 func TestTheFirstCauseOfAFailure(t *testing.T) {
 	for _, c := range []struct {
 		seen executor.Status
@@ -122,7 +123,7 @@ func TestTheFirstCauseOfAFailure(t *testing.T) {
 	}
 }
 
-// What runs when an operator gives a group back is the group's, whoever has started it.
+// When an operator hands a group back, everything that runs belongs to the group, whoever started it.
 func TestWhatAnOperatorGivesBackIsTheGroups(t *testing.T) {
 	synctest.Test(t, whatAnOperatorGivesBack)
 }
@@ -159,7 +160,7 @@ func whatAnOperatorGivesBack(t *testing.T) {
 	})
 }
 
-// hand is an executor that stops what it is told at once.
+// hand is an executor whose stops succeed at once.
 type hand struct {
 	executor.Executor
 	commands *scriptstest.Commands
@@ -176,8 +177,8 @@ func (h *hand) Stop(context.Context, executor.Resource) executor.Result {
 	return executor.Result{Status: executor.Stopped}
 }
 
-// When the lease runs out the loop itself sets a release free that hangs in a pre-command; and what lives of the group's commands keeps
-// "released" from being said.
+// When the lease runs out, the loop itself unblocks a release that hangs in a pre-command. The group is not reported as
+// released while any of its commands is still alive.
 func TestReleaseAtSoftLimitPassesAHangingPreCommand(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -206,7 +207,7 @@ func TestReleaseAtSoftLimitPassesAHangingPreCommand(t *testing.T) {
 	}
 }
 
-// A daemon that ends sees no lease run out any more, so a release under way is set free at once.
+// A daemon that is shutting down cannot notice the lease running out, so a release in progress is unblocked at once.
 func TestTheEndOfTheDaemonWaitsForNoCommand(t *testing.T) {
 	view := oneGroup()
 	m := newNode(t, view, &hand{})
@@ -219,7 +220,8 @@ func TestTheEndOfTheDaemonWaitsForNoCommand(t *testing.T) {
 	}
 }
 
-// A file system that is made larger may keep its group busy for minutes: an address that must leave its interface does not wait for that.
+// Extending a file system may keep its group busy for minutes. An address that must leave its interface does not wait
+// for that.
 func TestAnExtensionGivesWayToAFailedInterface(t *testing.T) {
 	for _, extending := range []bool{true, false} {
 		ended, view := false, oneGroup()
@@ -232,7 +234,8 @@ func TestAnExtensionGivesWayToAFailedInterface(t *testing.T) {
 	}
 }
 
-// An address that could not leave a failed interface is tried again while the network has others, even if a test calls the network lost.
+// A failed attempt to move an address off a failed interface is retried while the network has other interfaces, even if
+// a test declares the network lost.
 func TestAnAddressOnAFailedInterfaceIsTriedAgain(t *testing.T) {
 	m := newNode(t, oneGroup(), &unlicensed{status: executor.Running})
 	for _, lost := range []bool{false, true} {

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Follow watches the leader. A voter that has it silent on all paths, and hears from enough others that it is silent there too, may hurry
-// one election per suspicion; raft's rules decide about the outcome.
+// Follow watches the leader. If the leader is silent on all paths, and enough other voters confirm that, this voter may
+// start one early election per suspicion. Raft's rules decide the outcome.
 func (h *Heartbeats) Follow(now lease.Instant) {
 	ago, ok := h.LastContact()
 	leader := h.Leader()
@@ -26,7 +26,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 		h.look(leader)
 	}
 	if !h.leaderGone && !h.asking && now >= h.askAgain {
-		h.askJudges(leader) // while this voter waits for its turn, so that the question costs no time
+		h.askJudges(leader) // while waiting for our turn, so that asking adds no delay
 	}
 	// Staggered by rank, so that two followers do not split the vote.
 	if h.hurried || !h.leaderGone || now.Sub(h.suspectLeader) < stagger(h.Servers(), member.NodeOf(leader), h.Name()) {
@@ -36,7 +36,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	var known bool
 	h.Detector(func(d *detector.Detector) { silent, known = d.Silent(leader, now) })
 	if known && silent < HurryAfter(h.Params()) {
-		return // it still speaks on another path
+		return // it is still heard on another path
 	}
 	h.hurried = true
 	h.Log().Info("the leader is silent on all paths; starting an election early", "leader", leader, "silent", ago)
@@ -45,7 +45,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	}
 }
 
-// previousLeader is the node that led before this one, as far as it knows.
+// previousLeader returns the previous leader, as far as this node knows.
 func (h *Heartbeats) previousLeader() string {
 	if p := h.lastLeader.Load(); p != nil {
 		return *p
@@ -53,12 +53,12 @@ func (h *Heartbeats) previousLeader() string {
 	return ""
 }
 
-// HurryAfter is the silence of the leader after which an election is hurried: two heartbeats and a bit.
+// HurryAfter returns how long the leader must be silent before an early election: a little more than two heartbeats.
 func HurryAfter(p lease.Params) time.Duration { return p.RaftElection * 4 / 5 }
 
-// stagger is how long a voter waits with its hurried election: the first of those that can win it hardly, the others until the one
-// before must have won. The silent leader has no turn, or everybody would wait for one who cannot stand; and raft's own timers,
-// which know no turns, would split the vote meanwhile.
+// stagger returns how long a voter delays its early election. The first candidate that can win barely waits; each later
+// one waits until the one before must have won. The silent leader gets no turn, because everyone would wait for a node
+// that cannot stand, and raft's own timers, which take no turns, would split the vote meanwhile.
 func stagger(servers []consensus.Server, leader, own string) time.Duration {
 	rank := 0
 	for _, s := range servers {

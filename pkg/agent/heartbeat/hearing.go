@@ -11,16 +11,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// A hurried election passes raft's pre-vote, so it deposes a leader that lives. That one node does not hear the leader may be the fault of
-// one cable. So the other voters are asked first, and nothing is hurried unless so many do not hear the leader either that they can elect
-// another one. A leader that a majority does not hear cannot lead any more. Raft's own timers go on meanwhile: their pre-vote is refused by
-// every voter that has a leader (raft 1.8.0, requestPreVote).
+// An early election bypasses raft's pre-vote, so it can depose a live leader. If only one node does not hear the
+// leader, the cause may be a single cable. So the other voters are asked first, and an early election starts only if
+// enough of them to elect a new leader do not hear it either. A leader that a majority does not hear can no longer
+// lead. Raft's own timers keep running meanwhile, but every voter that has a leader refuses their pre-vote (raft 1.8.0,
+// requestPreVote).
 
 // rpcHearing asks a member how long the leader has been silent there.
 const rpcHearing = "hearing"
 
 type hearingReply struct {
-	Leader   string `json:"leader"` // whom it follows; its own name if it leads; "" if nobody
+	Leader   string `json:"leader"` // its leader, possibly itself; "" if none
 	SilentMS int64  `json:"silent_ms"`
 }
 
@@ -38,14 +39,15 @@ func (h *Heartbeats) serveHearing(context.Context, string, []byte) (hearingReply
 	return r, nil
 }
 
-// stillHeard reports whether the answer is of a voter that has a leader. One heartbeat may be late; the limit is well over the pause
-// between two, and below HurryAfter, because who asks has noticed the silence a moment sooner than others.
+// stillHeard reports whether the answer comes from a voter that has a leader. One heartbeat may be late, so the
+// threshold is well above the heartbeat interval. It is below HurryAfter, because the asking node noticed the silence
+// slightly sooner than the others.
 func (r hearingReply) stillHeard(p lease.Params) bool {
 	return r.Leader != "" && time.Duration(r.SilentMS)*time.Millisecond < HurryAfter(p)*3/4
 }
 
-// judges lists the voters to be asked about a silent leader, and says how many of them must not hear it either, so that there are enough
-// for an election. A repository voter is not asked: it may have to be started first, and then it follows nobody.
+// judges returns the voters to ask about a silent leader, and how many of them must also have lost it for an election
+// to succeed. A repository voter is not asked: it may have to be started first, and then it has no leader.
 func judges(servers []consensus.Server, leader, own string) (ask []string, need int) {
 	voters := 0
 	for _, s := range servers {
@@ -60,10 +62,10 @@ func judges(servers []consensus.Server, leader, own string) (ask []string, need 
 			ask = append(ask, node)
 		}
 	}
-	return ask, max(need+voters/2, 0) // a majority but for this node
+	return ask, max(need+voters/2, 0) // a majority, less this node
 }
 
-// askJudges asks the other voters, beside the loop.
+// askJudges asks the other voters, in another goroutine.
 func (h *Heartbeats) askJudges(leader string) {
 	h.asking = true
 	ask, need := judges(h.Servers(), leader, h.Name())
@@ -87,8 +89,8 @@ func (h *Heartbeats) askJudges(leader string) {
 	})
 }
 
-// silentAt reports whether a voter does not hear the leader. One that is too old to say so does not speak for the leader; one that
-// cannot be reached could not vote either.
+// silentAt reports whether a voter does not hear the leader. A voter whose version is too old to answer does not count
+// as hearing it. An unreachable voter could not vote either.
 func (h *Heartbeats) silentAt(ctx context.Context, node string, p lease.Params) bool {
 	r, err := member.Ask[hearingReply](ctx, h.Member, node, rpcHearing, nil)
 	if err != nil {
@@ -97,7 +99,7 @@ func (h *Heartbeats) silentAt(ctx context.Context, node string, p lease.Params) 
 	return !r.stillHeard(p)
 }
 
-// gotLeaderGone takes the answer of the others about one suspicion.
+// gotLeaderGone handles the other voters' verdict on one suspicion.
 func (h *Heartbeats) gotLeaderGone(suspected lease.Instant, gone bool) {
 	h.asking, h.askAgain = false, h.Now().Add(askAgainAfter)
 	if suspected == h.suspectLeader {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Whoever led, the voters that are left stand one after another, the first without delay, and no two at once.
+// Whichever node was the leader, the remaining voters stand for election one at a time, the first without delay.
 func TestStagger(t *testing.T) {
 	servers := []consensus.Server{{ID: "a-1", Voter: true}, {ID: "b-1", Voter: true}, {ID: "c-1", Voter: true},
 		{ID: "d-1"}}
@@ -27,7 +27,7 @@ func TestStagger(t *testing.T) {
 	}
 }
 
-// As many others must have lost the leader as an election needs; a repository voter counts without being asked.
+// Enough other voters for an election must have lost the leader. A repository voter counts without being asked.
 func TestJudges(t *testing.T) {
 	const repo = member.RepositoryPrefix + "12345678-1234-1234-1234-123456789012"
 	s := func(ids ...string) (out []consensus.Server) {
@@ -54,7 +54,7 @@ func TestJudges(t *testing.T) {
 	}
 }
 
-// A voter that had a heartbeat lately speaks for the leader, one that missed it, or follows nobody, does not.
+// A voter vouches for the leader if it had a recent heartbeat, but not if it missed one or has no leader.
 func TestStillHeard(t *testing.T) {
 	for _, profile := range lease.Profiles() {
 		p, err := lease.Profile(profile)

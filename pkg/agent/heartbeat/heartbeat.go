@@ -15,26 +15,26 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
-// Heartbeats is what this node hears of the others.
+// Heartbeats tracks which other nodes this node hears.
 type Heartbeats struct {
 	*member.Member
 	needs      Needs
 	lastLeader atomic.Pointer[string]
 
-	// Of the loop alone:
+	// Accessed only from the loop goroutine:
 	probing  map[string]bool
-	why      map[string]string        // the detector's newest sentence about a node
-	isolated map[string]lease.Instant // since when the detector calls a node isolated
+	why      map[string]string        // the detector's latest message about each node
+	isolated map[string]lease.Instant // when the detector declared each node isolated
 	suspects bool                     // the last change was for the worse: probes may be due
 
-	suspectLeader lease.Instant // when the leader fell silent; 0: it did not
-	hurried       bool          // this suspicion has hurried an election already
-	leaderGone    bool          // so many others do not hear the leader either that they can elect another
+	suspectLeader lease.Instant // when the leader fell silent; 0 if it has not
+	hurried       bool          // this suspicion has already started an early election
+	leaderGone    bool          // enough others have lost the leader to elect a new one
 	asking        bool          // the others are being asked whether they hear it
-	askAgain      lease.Instant // not before
+	askAgain      lease.Instant // earliest time to ask again
 }
 
-// Needs are what heartbeats need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Metrics *metrics.Metrics
 	Log     Log
@@ -46,44 +46,46 @@ type Log interface {
 	Voter() bool
 	// Hurry starts an election now.
 	Hurry() error
-	// Followers returns the servers as the leader hears them.
+	// Followers returns the leader's view of the other servers.
 	Followers() map[string]consensus.Follower
 }
 
-// Ping is the call by which a node looks whether another one is there. It is answered before the log is open.
+// Ping is the call that checks whether another node is there. It is answered even before the log is open.
 const Ping = "ping"
 
-// Calls are those whose answers must not wait behind others.
+// Calls returns the calls whose answers must not queue behind others.
 func Calls() []string { return []string{rpcHearing, Ping} }
 
-// New makes them. Nobody is heard yet.
+// New returns a Heartbeats that has not heard any node yet.
 func New(own *member.Member, needs Needs) *Heartbeats {
 	m := &Heartbeats{Member: own, needs: needs, probing: map[string]bool{}, why: map[string]string{}, isolated: map[string]lease.Instant{}}
 	member.ServeInline(own, rpcHearing, m.serveHearing)
 	return m
 }
 
-// Lead begins to judge the other nodes: this one leads since then.
+// Lead starts judging the other nodes. since is when this node became the leader.
 func (h *Heartbeats) Lead(since lease.Instant) {
 	h.Detector(func(d *detector.Detector) { d.Lead(h.previousLeader(), since) })
 }
 
-// LeaderSilent is how long the leader before this one has been silent.
+// LeaderSilent returns how long the previous leader has been silent.
 func (h *Heartbeats) LeaderSilent() (silent time.Duration, ok bool) {
 	h.Detector(func(d *detector.Detector) { silent, ok = d.Silent(h.previousLeader(), h.Now()) })
 	return silent, ok
 }
 
-// Why has the detector's newest sentence about each node, and Isolated since when it calls a node isolated. Of the loop.
+// Why returns the detector's latest message about each node. Call it only from the loop goroutine.
 func (h *Heartbeats) Why() map[string]string { return h.why }
 
-// Isolated is described at Why.
+// Isolated returns when the detector declared each node isolated. Call it only from the loop goroutine.
 func (h *Heartbeats) Isolated() map[string]lease.Instant { return h.isolated }
 
-// Suspects reports whether the last change was for the worse, so that probes may be due. Of the loop.
+// Suspects reports whether the last change was for the worse, so that probes may be due. Call it only from the loop
+// goroutine.
 func (h *Heartbeats) Suspects() bool { return h.suspects }
 
-// Tick feeds the detector with what the log knows, and notes the reasons of its changes. It ends a pass of the detector.
+// Tick feeds the log's information to the detector, and records the reasons for the detector's changes. It completes
+// one pass of the detector.
 func (h *Heartbeats) Tick(now lease.Instant) (news bool) {
 	leader := h.Leader()
 	ago, heard := h.LastContact()
@@ -98,7 +100,7 @@ func (h *Heartbeats) Tick(now lease.Instant) (news bool) {
 			}
 		}
 		for _, silence := range d.Ended() {
-			if silence.Node != h.Name() { // it asks itself for a lease and sends itself nothing else
+			if silence.Node != h.Name() { // a node sends itself only lease requests
 				h.needs.Metrics.Silence(silence.For)
 			}
 		}
@@ -116,7 +118,7 @@ func (h *Heartbeats) Tick(now lease.Instant) (news bool) {
 	return news || h.suspects
 }
 
-// LookAtSuspects sends a direct look to each node of which the detector wants one.
+// LookAtSuspects directly probes each node for which the detector wants a probe.
 func (h *Heartbeats) LookAtSuspects(now lease.Instant) {
 	var due []string
 	h.Detector(func(d *detector.Detector) { due = d.ProbesDue(now) })
@@ -125,7 +127,7 @@ func (h *Heartbeats) LookAtSuspects(now lease.Instant) {
 	}
 }
 
-// look asks a node directly whether it is there, beside the loop. One look at a time per node.
+// look probes a node directly, in another goroutine. Each node gets one probe at a time.
 func (h *Heartbeats) look(node string) {
 	if node == h.Name() || h.probing[node] {
 		return

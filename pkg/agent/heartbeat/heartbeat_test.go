@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 )
 
-// A follower hurries an election only when a majority of the voters does not hear the leader either, and once per suspicion.
+// A follower starts an early election only when a majority of the voters has also lost the leader, and only once per
+// suspicion.
 func TestAnElectionIsHurriedOnlyWhenEnoughVotersMissTheLeader(t *testing.T) {
 	for _, c := range []struct {
 		what       string

@@ -17,12 +17,12 @@ type Rings struct {
 	*member.Member
 	needs   RingNeeds
 	running atomic.Pointer[gossip.Gossip] // set by the loop
-	profile string                        // with whose times it runs; of the loop alone
+	profile string                        // the timing profile in use; loop goroutine only
 }
 
-// RingNeeds are what gossip needs of the rest of the daemon.
+// RingNeeds lists the dependencies of Rings on the rest of the daemon.
 type RingNeeds struct {
-	Config      gossip.Config // Transport of it is used, if set
+	Config      gossip.Config // its Transport is used, if set
 	ClusterUUID string
 	Port        int
 
@@ -34,17 +34,17 @@ type RingNeeds struct {
 type Keys interface {
 	// GossipKeys returns the keys in force. The first one signs.
 	GossipKeys() ([][]byte, error)
-	// PostponeRings returns true while the log has not said which keys are in force. Keys starts the rings then.
+	// PostponeRings returns true until the log shows which keys are in force. Keys then starts the rings.
 	PostponeRings() bool
 }
 
 // Groups announces this node's addresses again, when a node is heard again on a network.
 type Groups interface{ AnnounceSoon() }
 
-// NewRings makes them. They run from the first definition on.
+// NewRings returns a Rings. The rings start with the first definition.
 func NewRings(own *member.Member, needs RingNeeds) *Rings { return &Rings{Member: own, needs: needs} }
 
-// Gossip is what runs now, nil if nothing does.
+// Gossip returns the running gossip, or nil if there is none.
 func (r *Rings) Gossip() *gossip.Gossip { return r.running.Load() }
 
 // SetKeys puts gossip keys in force, if gossip runs. The first one signs.
@@ -55,7 +55,7 @@ func (r *Rings) SetKeys(keys [][]byte) error {
 	return nil
 }
 
-// Close ends gossip.
+// Close stops gossip.
 func (r *Rings) Close() {
 	if g := r.running.Load(); g != nil {
 		g.Close()
@@ -71,7 +71,8 @@ func (r *Rings) gotEvent(e gossip.Event) {
 	r.Log().Debug("gossip", "network", e.Network, "node", e.Node, "up", e.Up)
 }
 
-// Tend makes the gossip rings those of the definition: one for each network on which this node has an address. Of the loop.
+// Tend brings the gossip rings into line with the definition: one for each network on which this node has an address.
+// Call it only from the loop goroutine.
 func (r *Rings) Reconcile(d *cluster.Definition) {
 	var rings []gossip.Ring
 	if self := d.Node(r.Name()); self != nil {
@@ -92,7 +93,7 @@ func (r *Rings) Reconcile(d *cluster.Definition) {
 	if r.needs.Keys.PostponeRings() {
 		return
 	}
-	if running != nil { // another profile has other times
+	if running != nil { // a different profile has different timings
 		r.running.Store(nil)
 		running.Close()
 	}
@@ -127,7 +128,7 @@ func (r *Rings) address(a string) string {
 	return net.JoinHostPort(member.PlainAddress(a), strconv.Itoa(r.needs.Port))
 }
 
-// members lists who may be on a network's ring, by the newest definition.
+// members lists the nodes allowed on a network's ring, according to the newest definition.
 func (r *Rings) members(network string) map[string]string {
 	out := map[string]string{}
 	if d := r.View().Definition; d != nil {

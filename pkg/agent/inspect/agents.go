@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// agentsLimit is how long this node's agents and systemd may take, beside the rest of an inspection.
+// agentsLimit is the timeout for checking this node's agents and systemd, in parallel with the rest of an inspection.
 const agentsLimit = 6 * time.Second
 
-// inspectAgents begins to check the agents and units of this node. The function that it returns adds the result.
+// inspectAgents starts checking this node's agents and units. The returned function adds the result.
 func (ins *Inspection) inspectAgents(ctx context.Context, ask inspectRequest, d *cluster.Definition) (addTo func(*verify.Facts)) {
 	ctx, cancel := context.WithTimeout(ctx, agentsLimit)
-	// An agent validates its parameters as root, so those of a definition that is not active need an administrator.
+	// An agent validates its parameters as root, so validating an inactive definition requires an administrator.
 	validate := !ask.Quick || ask.YAML == "" && !ask.Staged
 	done := make(chan []readiness.Finding, 1)
 	go func() {

@@ -22,24 +22,25 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// The record of attempted writes: each node's door writes what it was asked, refused attempts too, to adm/audit.log
-// (one JSON object a line, bounded, root's alone) and to the daemon's log. A command that is passed on to the leader is
-// recorded where it was given.
+// The audit log of attempted writes. Each node's API server records every request, including refused ones, in
+// adm/audit.log (one JSON object per line, size-limited, accessible only to root) and in the daemon's log. A command
+// that is forwarded to the leader is recorded on the node where it was issued.
 
 const (
 	auditLimit = 16 << 20
 	auditKeep  = 9
-	auditTail  = 4 << 20 // bytes of the file's end that a query reads
-	// auditPatience is how long a request waits for its record. During a stall of the disk the records wait in memory.
+	auditTail  = 4 << 20 // bytes that a query reads from the end of the file
+	// auditPatience is how long a request waits for its record to be written. While the disk stalls, records are queued
+	// in memory.
 	auditPatience = 250 * time.Millisecond
-	// maxAnswer is how many bytes surely fit into a message between nodes.
+	// maxAnswer is the number of bytes guaranteed to fit in a message between nodes.
 	maxAnswer = 768 << 10
 )
 
 func (h *Host) auditFile() string { return filepath.Join(h.Node.LogDir, "adm", "audit.log") }
 
-// AuditLog writes to both places. A file that cannot be written is said once; the daemon's own log still has the
-// records.
+// AuditLog returns a logger that writes to both places. An unwritable file is reported once; the daemon's own log still
+// has the records.
 func (h *Host) AuditLog() *slog.Logger {
 	h.auditMu.Lock()
 	defer h.auditMu.Unlock()
@@ -64,7 +65,7 @@ func (h *Host) AuditLog() *slog.Logger {
 	return h.auditLog
 }
 
-// Audit is what was asked of all nodes.
+// Audit returns the audit records of all nodes.
 func (ins *Inspection) Audit(ctx context.Context, limit int) (api.AuditList, error) {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
@@ -82,7 +83,7 @@ func (ins *Inspection) Audit(ctx context.Context, limit int) (api.AuditList, err
 	return out, nil
 }
 
-// auditHere is bounded by what fits into a message between nodes.
+// auditHere returns as many local records as fit in a message between nodes.
 func (ins *Inspection) auditHere(limit int) []api.AuditRecord {
 	list, err := ins.host.Audit(limit)
 	if err != nil {
@@ -119,7 +120,7 @@ func (h *Host) Audit(limit int) ([]api.AuditRecord, error) {
 	}
 	for line := range bytes.Lines(b) {
 		var r api.AuditRecord
-		if json.Unmarshal(line, &r) == nil && r.Call != "" { // the first line may be cut
+		if json.Unmarshal(line, &r) == nil && r.Call != "" { // the first line may be truncated
 			r.Node = h.Node.Name
 			out = append(out, r)
 		}

@@ -34,30 +34,30 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
-// What a node shows of itself to whoever helps: `clmgr manage logs collect`. Each node makes its own archive, so that
-// secrets are taken out before anything leaves it, and gives it out in parts, so that no part holds up the links.
-// Nothing of the identity, of the log's files and of the repository volume is read at all but to know which secrets
-// must not stand in a log; everything else goes through the scrubber.
+// Support archives: `clmgr manage logs collect`. Each node builds its own archive, so that secrets are removed before
+// anything leaves it, and serves it in parts, so that the transfer does not block the links. The identity, the log's
+// files and the repository volume are never read, except to learn which secrets must not appear in a log. Everything
+// else goes through the scrubber.
 
 const (
-	// logsKept is how long an archive is kept for its next part, logsLimit bounds the making of it.
+	// logsKept is how long an archive is kept waiting for the next request. logsLimit is the timeout for building it.
 	logsKept  = 5 * time.Minute
 	logsLimit = 45 * time.Second
-	// maxLogsFiles bounds the files that are taken from the log directory, the newest first.
+	// maxLogsFiles caps the number of files taken from the log directory, newest first.
 	maxLogsFiles = 200
 	logsIndex    = "INDEX.json"
 )
 
-// logsDesk has the newest archive of this node.
+// logsDesk holds this node's newest archive.
 type logCollection struct {
-	mu    sync.Mutex // held while an archive is made: one at a time
+	mu    sync.Mutex // held while an archive is built, one at a time
 	id    string
 	file  *os.File
 	size  int64
 	timer *time.Timer
 }
 
-// CollectLogs gives out a part of the archive of any node.
+// CollectLogs returns a part of any node's archive.
 func (ins *Inspection) CollectLogs(ctx context.Context, r api.LogsRequest) (api.LogsPart, error) {
 	if r.Node == "" || r.Node == ins.Name() {
 		return ins.host.logsPart(ctx, ins, r)
@@ -75,7 +75,7 @@ func (ins *Inspection) CollectLogs(ctx context.Context, r api.LogsRequest) (api.
 	return out.Part, nil
 }
 
-// CollectLogs gives out a part of this node's archive where there is no cluster.
+// CollectLogs returns a part of this node's archive when there is no cluster.
 func (h *Host) CollectLogs(ctx context.Context, r api.LogsRequest) (api.LogsPart, error) {
 	if r.Node != "" && r.Node != h.Node.Name {
 		return api.LogsPart{}, api.Errorf(api.CodeNotConfigured, "this node does not belong to a cluster, so only its own logs can be collected")
@@ -88,7 +88,7 @@ type logsReply struct {
 	Error *api.Error   `json:"error,omitempty"`
 }
 
-// logsPart makes this node's archive, or goes on with it. m is nil where there is no cluster.
+// logsPart builds this node's archive, or returns its next part. m is nil if there is no cluster.
 func (h *Host) logsPart(ctx context.Context, m *Inspection, r api.LogsRequest) (api.LogsPart, error) {
 	d := &h.logs
 	if !d.mu.TryLock() {
@@ -119,7 +119,7 @@ func (h *Host) logsPart(ctx context.Context, m *Inspection, r api.LogsRequest) (
 	return out, nil
 }
 
-// nameIn is this node's name, in the cluster if there is one.
+// nameIn returns this node's name, as used in the cluster if there is one.
 func (h *Host) nameIn(m *Inspection) string {
 	if m != nil {
 		return m.Name()
@@ -127,18 +127,18 @@ func (h *Host) nameIn(m *Inspection) string {
 	return h.Node.Name
 }
 
-// drop forgets the archive. The file has no name: its space is free then.
+// drop discards the archive. The file is unlinked, so this frees its space.
 func (d *logCollection) drop() {
 	if d.timer != nil {
 		d.timer.Stop()
 	}
 	if d.file != nil {
-		_ = d.file.Close() // it was for reading
+		_ = d.file.Close() // it was only being read
 	}
 	d.id, d.file, d.size = "", nil, 0
 }
 
-// makeLogs makes the archive in a file without a name, which vanishes with the process.
+// makeLogs builds the archive in an unlinked file, which vanishes with the process.
 func (h *Host) makeLogs(ctx context.Context, m *Inspection, d *logCollection, id string) error {
 	d.drop()
 	f, err := os.CreateTemp(h.Node.LogDir, ".logs-*") // mode 0600
@@ -171,7 +171,7 @@ func (h *Host) makeLogs(ctx context.Context, m *Inspection, d *logCollection, id
 	return nil
 }
 
-// A bundle is an archive being made.
+// A bundle is an archive under construction.
 type bundle struct {
 	tar   *tar.Writer
 	scrub *scrub.Scrubber
@@ -206,11 +206,11 @@ func (h *Host) bundle(ctx context.Context, m *Inspection, w io.Writer) error {
 	return errors.Join(err, b.tar.Close(), z.Close())
 }
 
-// secrets are the values that must not stand anywhere. What cannot be read is not known, and then nowhere either but by
-// accident.
+// secrets returns the values that must not appear anywhere. A secret that cannot be read is unknown, so it could appear
+// only by accident.
 func (h *Host) secrets(m *Inspection) []string {
 	var out []string
-	files, _ := filepath.Glob(filepath.Join(h.IdentityDir, "*")) // fails for a bad pattern only
+	files, _ := filepath.Glob(filepath.Join(h.IdentityDir, "*")) // fails only for a bad pattern
 	for _, path := range files {
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -245,13 +245,13 @@ func (h *Host) secrets(m *Inspection) []string {
 	for _, s := range given {
 		out = append(out, s)
 		if q, err := json.Marshal(s); err == nil {
-			out = append(out, string(q[1:len(q)-1])) // as it stands in a log
+			out = append(out, string(q[1:len(q)-1])) // as it appears in a log
 		}
 	}
 	return out
 }
 
-// keyLines are the lines of the private keys in a PEM text.
+// keyLines returns the lines of the private keys in a PEM text.
 func keyLines(text string) []string {
 	var out []string
 	inKey := false
@@ -267,7 +267,7 @@ func keyLines(text string) []string {
 	return out
 }
 
-// state is what the daemon knows: of the cluster, of the log and of the heartbeats.
+// state adds the daemon's view of the cluster, the log and the heartbeats.
 func (b *bundle) state(ctx context.Context, m *Inspection) {
 	view := *m.View()
 	view.Tokens = nil
@@ -322,7 +322,7 @@ func (b *bundle) state(ctx context.Context, m *Inspection) {
 	b.json("state/facts.json", m.inspect(ctx, inspectRequest{Quick: true}))
 }
 
-// page takes what an HTTP handler writes.
+// page captures the output of an HTTP handler.
 type page struct {
 	bytes.Buffer
 	header http.Header
@@ -332,7 +332,7 @@ type page struct {
 func (p *page) Header() http.Header { return p.header }
 func (p *page) WriteHeader(s int)   { p.status = s }
 
-// facts are those of the daemon's process and of the system that it runs on.
+// facts adds information about the daemon's process and its host system.
 func (b *bundle) facts(h *Host) {
 	p := &page{header: http.Header{}, status: http.StatusOK}
 	h.Metrics.ServeHTTP(p, &http.Request{Method: http.MethodGet, Header: http.Header{}})
@@ -371,12 +371,12 @@ func (b *bundle) facts(h *Host) {
 	}
 }
 
-// systemFiles are Linux's; elsewhere they do not exist, and the index says so.
+// systemFiles exist only on Linux. Elsewhere the index lists them as missing.
 var systemFiles = map[string]string{"version": "/proc/version", "os-release": "/etc/os-release", "uptime": "/proc/uptime", "loadavg": "/proc/loadavg",
 	"meminfo": "/proc/meminfo", "mounts": "/proc/self/mounts", "route": "/proc/net/route", "ipv6_route": "/proc/net/ipv6_route", "net_dev": "/proc/net/dev",
 	"pressure_cpu": "/proc/pressure/cpu", "pressure_io": "/proc/pressure/io", "pressure_memory": "/proc/pressure/memory"}
 
-// logs takes the files of the log directory, the newest first.
+// logs adds the files in the log directory, newest first.
 func (b *bundle) logs(ctx context.Context, dir string) {
 	type found struct {
 		path string
@@ -386,9 +386,9 @@ func (b *bundle) logs(ctx context.Context, dir string) {
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			b.add("logs/"+relative(dir, path), nil, err)
-			return nil // what can be read is taken
+			return nil // skip unreadable entries
 		}
-		if e.Type().IsRegular() { // links lead elsewhere
+		if e.Type().IsRegular() { // links point elsewhere
 			if fi, err := e.Info(); err == nil {
 				list = append(list, found{path, fi.ModTime()})
 			}
@@ -424,7 +424,7 @@ func relative(dir, path string) string {
 	return filepath.ToSlash(r)
 }
 
-// file takes the end of a file.
+// file adds the tail of a file.
 func (b *bundle) file(name, path string) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -463,7 +463,7 @@ func (b *bundle) json(name string, v any) {
 	b.add(name, text, err)
 }
 
-// add puts a text without its secrets into the archive, or the reason why it is not there into the index.
+// add adds a scrubbed text to the archive, or records in the index why it is missing.
 func (b *bundle) add(name string, text []byte, err error) {
 	e := api.LogsEntry{Name: name}
 	if err == nil {

@@ -43,7 +43,7 @@ func unpacked(t testing.TB, b []byte) map[string]string {
 	}
 }
 
-// fetch takes a node's archive in its parts.
+// fetch downloads a node's archive part by part.
 func fetch(t testing.TB, a *Host, id string) []byte {
 	t.Helper()
 	var out []byte
@@ -74,9 +74,8 @@ func writeAll(t testing.TB, dir string, files map[string]string) {
 	}
 }
 
-// Of a node whose daemon belongs to no cluster (any more) there are its logs, the ends of long ones, and the system's
-// facts. Nothing secret is in them: not the keys of the identity that stands on its disk, wherever a log has a line of
-// them, and no password.
+// The archive of a node that is not (or no longer) in a cluster contains its logs, the tails of long logs, and system
+// information. It contains no secrets: no password, and no line of the identity's keys, even if a log has one.
 func TestLogsWithoutSecrets(t *testing.T) {
 	dir := t.TempDir()
 	a := &Host{Node: &config.Node{Name: "n1", StateDir: filepath.Join(dir, "lib"), LogDir: filepath.Join(dir, "log")}, Version: "1.2",
@@ -158,7 +157,7 @@ func TestLogsWithoutSecrets(t *testing.T) {
 	}
 }
 
-// One collection at a time: a second one of another id takes its place only when the first is not being made.
+// Only one archive exists at a time. A request with another ID replaces it only when it is not being built.
 func TestLogsAreBounded(t *testing.T) {
 	dir := t.TempDir()
 	a := &Host{Node: &config.Node{Name: "n1", StateDir: dir, LogDir: filepath.Join(dir, "log")}, IdentityDir: filepath.Join(dir, "identity"),

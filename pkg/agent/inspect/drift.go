@@ -15,16 +15,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// The leader verifies the cluster by itself: a quick look every VERIFICATION_INTERVAL, and all of it once a day. It
-// tells what is new and what is gone, and is quiet when nothing has changed.
+// The leader verifies the cluster automatically: a quick check every VERIFICATION_INTERVAL, and a full one once a day.
+// It reports new and resolved findings, and stays quiet when nothing has changed.
 
 const (
 	verifyLogLimit = 8 << 20
 	verifyLogKeep  = 4
-	driftNotes     = 20 // events that one look may make; the rest stands in the log
+	driftNotes     = 20 // maximum events per check; the rest are only logged
 )
 
-// KeepVerifying looks for drift while this node leads, until the context ends.
+// KeepVerifying checks for drift while this node leads, until the context is cancelled.
 func (ins *Inspection) KeepVerifying(ctx context.Context) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
@@ -41,13 +41,13 @@ func (ins *Inspection) KeepVerifying(ctx context.Context) {
 		if view.Definition == nil || led == nil || !led.Ready() {
 			continue
 		}
-		if led != term { // what an earlier leader or term has found is checked again soon
+		if led != term { // findings of an earlier leader or term are rechecked soon
 			if term = led; len(ins.standing.errors) > 0 || len(view.Concerns.From("", concernSource)) > 0 {
 				ins.inherit()
 			}
 		}
 		if last.IsZero() {
-			last = now // the first look waits: a cluster that has just elected is not at rest
+			last = now // delay the first check; the cluster is still settling after an election
 		}
 		set := &view.Definition.Settings
 		day := now.Format(time.DateOnly)
@@ -64,8 +64,8 @@ func (ins *Inspection) KeepVerifying(ctx context.Context) {
 	}
 }
 
-// verifyByItself compares with the last look of the same kind. What only the whole verification sees (fence devices,
-// methods) is kept from the last whole one.
+// verifyByItself verifies the cluster and compares the result with the last check of the same kind. Findings that only
+// a full verification detects (fence devices, methods) are carried over from the last full one.
 func (ins *Inspection) verifyByItself(ctx context.Context, why string, r api.VerifyRequest) {
 	ins.verifying.Lock()
 	defer ins.verifying.Unlock()
@@ -92,13 +92,13 @@ func (ins *Inspection) verifyByItself(ctx context.Context, why string, r api.Ver
 		ins.logVerification("clverify/clverify.log", "the check for drift", &report)
 	}
 	if first {
-		return // nothing to compare with: no leader has looked since this daemon started
+		return // no baseline: no leader has checked since this daemon started
 	}
 	ins.noteFindings("new", fresh)
 	ins.noteFindings("gone", gone)
 }
 
-// inherit takes the errors of the last shared report as seen once, and asks for the look that confirms or ends them.
+// inherit counts the errors of the last shared report as seen once, and requests a check to confirm or clear them.
 func (ins *Inspection) inherit() {
 	ins.verifying.Lock()
 	defer ins.verifying.Unlock()
@@ -106,11 +106,11 @@ func (ins *Inspection) inherit() {
 	ins.standing.asked.Store(true)
 }
 
-// shareLimit is how long the other nodes may take to accept the report of a look.
+// shareLimit is the timeout for sending a report to the other nodes.
 const shareLimit = 3 * time.Second
 
-// shareVerification gives the other members the newest report, so that the next leader knows what was there before, and
-// tells what has changed meanwhile. It decides nothing, so a member that misses it costs at most a line of the history.
+// shareVerification sends the newest report to the other members, so that the next leader has a baseline and can report
+// changes. No decision depends on it, so a member that misses it costs at most a line of history.
 func (ins *Inspection) shareVerification(ctx context.Context) {
 	ins.verifying.Lock()
 	report := ins.verified
@@ -127,7 +127,7 @@ func (ins *Inspection) shareVerification(ctx context.Context) {
 	}
 }
 
-// takeVerified takes the leader's newest report. One that looks itself keeps its own.
+// takeVerified accepts the leader's newest report. A node that is verifying keeps its own.
 func (ins *Inspection) takeVerified(_ context.Context, from string, report api.VerifyReport) (struct{}, error) {
 	if ins.Term() == nil && from == ins.Leader() && ins.verifying.TryLock() {
 		ins.verified = report
@@ -137,7 +137,7 @@ func (ins *Inspection) takeVerified(_ context.Context, from string, report api.V
 	return struct{}{}, nil
 }
 
-// onlyWhole are the checks that a quick look does not make.
+// onlyWhole reports whether a quick verification skips the check.
 func onlyWhole(check string) bool {
 	return check == "V2009" || check == "V2010" || check == "V2701"
 }
@@ -160,7 +160,7 @@ func (ins *Inspection) noteFindings(what string, list []api.Finding) {
 	}
 }
 
-// logVerification appends a report to one of the verification's logs: each line by itself says what it is about.
+// logVerification appends a report to one of the verification logs. Each line is self-contained.
 func (ins *Inspection) logVerification(name, by string, r *api.VerifyReport) {
 	l, err := logfile.Open(filepath.Join(ins.host.Node.LogDir, name), verifyLogLimit, verifyLogKeep)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package inspect asks all nodes of the cluster what they see of themselves: for verifications and the look for drift,
-// for the record of attempted writes, for archives of logs and for measurements. It holds no group and decides nothing.
+// Package inspect collects local information from all nodes of the cluster: for verifications and drift checks, the
+// audit log, log archives and measurements. It holds no group and decides nothing.
 package inspect
 
 import (
@@ -37,24 +37,24 @@ const (
 	rpcLogs     = "logs"
 )
 
-// A Host is what a node shows of itself whether it belongs to a cluster or not: its logs, and the record of attempted
-// writes. The exported fields are set before it is used.
+// A Host serves the data that a node has with or without a cluster: its logs and its audit log. Set the exported fields
+// before use.
 type Host struct {
 	Node        *config.Node
-	NodeFile    string // the path of the node file; empty: the usual one
-	Version     string // of the product
+	NodeFile    string // path of the node file; empty for the default
+	Version     string // product version
 	IdentityDir string
 	Log         *slog.Logger
 	Metrics     http.Handler
-	SystemLog   string // the socket of the system's log; empty: the usual one
+	SystemLog   string // syslog socket; empty for the default
 
 	auditMu  sync.Mutex
 	audit    *logfile.Queue // opened once, under auditMu
-	auditLog *slog.Logger   // writes to audit, and is made with it
-	logs     logCollection  // under its own lock
+	auditLog *slog.Logger   // writes to audit, and is created with it
+	logs     logCollection  // has its own lock
 }
 
-// Needs is what an inspection needs of the rest of the daemon.
+// Needs holds the dependencies of an inspection on the rest of the daemon.
 type Needs struct {
 	Host      *Host
 	Identity  *identity.Identity
@@ -66,7 +66,7 @@ type Needs struct {
 	// Dial tries to reach another node.
 	Dial       func(ctx context.Context, address string) (net.Conn, error)
 	OpenVolume func(repository.Options) (*repository.Volume, error)
-	// Fencer is asked for the power of nodes, and for faults in its devices, if it can tell.
+	// Fencer is queried for the power state of nodes, and for device faults if it supports that.
 	Fencer fencing.Fencer
 
 	Fencing  Fencing
@@ -80,20 +80,20 @@ type Needs struct {
 
 // Fencing coordinates the use of fence devices.
 type Fencing interface {
-	// Look returns the context for questions to fence devices. A real fencing cancels it.
+	// Look returns the context for queries to fence devices. A real fencing operation cancels it.
 	Look(context.Context) (look context.Context, end func())
 }
 
 // Watchdog is the daemon's side of the deadman.
 type Watchdog interface {
-	// Seen returns what the deadman reported last; ok is false if it is not connected.
+	// Seen returns the deadman's last report. ok is false if the deadman is not connected.
 	Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool)
 }
 
-// Board has the status of the cluster as this node sees it.
+// Board provides the cluster status as this node sees it.
 type Board interface{ Status() api.Status }
 
-// Daemon answers as it answers clients.
+// Daemon gives the same answers that the daemon gives its clients.
 type Daemon interface {
 	Status() api.Status
 	Health() api.Health
@@ -102,7 +102,7 @@ type Daemon interface {
 
 // Rings runs gossip.
 type Rings interface {
-	// Gossip returns nil while gossip does not run.
+	// Gossip returns nil while gossip is not running.
 	Gossip() *gossip.Gossip
 }
 
@@ -118,19 +118,19 @@ type Log interface {
 // Links counts the connections that this node has refused.
 type Links interface{ Refused() peer.Refused }
 
-// An Inspection asks the nodes of one cluster, and answers for this one.
+// An Inspection queries the nodes of a cluster, and answers for this node.
 type Inspection struct {
 	*member.Member
 	needs Needs
 	host  *Host
 
-	verifying sync.Mutex       // one verification at a time is asked for by this node
-	verified  api.VerifyReport // the last one of drift, of this leader or the one before; under verifying
+	verifying sync.Mutex       // this node requests one verification at a time
+	verified  api.VerifyReport // last drift report, from this or the previous leader; guarded by verifying
 	standing  standing
 	last      atomic.Pointer[api.LastVerification]
 }
 
-// New makes the part of a node that answers the others' questions about it.
+// New creates the component that answers other nodes' queries about this node.
 func New(own *member.Member, needs Needs) *Inspection {
 	m := &Inspection{Member: own, needs: needs, host: needs.Host}
 	member.Serve(own, rpcInspect, func(ctx context.Context, _ string, ask inspectRequest) (*verify.Facts, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// The record of attempted writes is asked of all nodes, and the answer names those that did not give theirs.
+// The audit log is collected from all nodes, and the answer names the nodes that did not respond.
 func TestTheRecordOfAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
@@ -38,7 +38,7 @@ func TestTheRecordOfAllNodes(t *testing.T) {
 	})
 }
 
-// All who write the record share one connection to the system's log.
+// All writers of the audit log share one syslog connection.
 func TestTheRecordHasOneConnectionToTheSystemsLog(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "log")
 	system, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
@@ -62,7 +62,7 @@ func TestTheRecordHasOneConnectionToTheSystemsLog(t *testing.T) {
 	}
 }
 
-// The next leader knows what the last one has found. A node believes only the one that leads.
+// The next leader knows its predecessor's findings. A node accepts a report only from the leader.
 func TestTheLeaderSharesWhatItFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")

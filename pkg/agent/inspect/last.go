@@ -40,7 +40,8 @@ func (ins *Inspection) keepNewer(other api.LastVerification) api.LastVerificatio
 	}
 }
 
-// exchangeLast gives all running nodes the newest verification that one of them knows, so that it outlives that node.
+// exchangeLast sends all running nodes the newest verification that any of them knows, so that it survives the loss of
+// that node.
 func (ins *Inspection) exchangeLast(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastLimit)
 	defer cancel()

@@ -18,14 +18,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// What a node measures for `clmgr qualify`: the things that its lease depends on, in the same way as the daemon uses
-// them. All of it runs beside the daemon's work, writes one small file of its own, and ends after measureFor.
+// Measurements for `clmgr qualify`. A node times the operations that its lease depends on, performing them as the
+// daemon does. The measurements run alongside the daemon's work, write one small file of their own, and stop after
+// measureFor.
 
 const (
-	measureFor   = 6 * time.Second // less than a node may take for a test
-	measureTimes = 20              // of each thing at most
+	measureFor   = 6 * time.Second // less than a node's timeout for a test
+	measureTimes = 20              // maximum samples per measurement
 	measurePause = 20 * time.Millisecond
-	checkOutput  = 16 << 10 // bytes that are kept
+	checkOutput  = 16 << 10 // bytes of output kept
 )
 
 // Measure answers api.TestMeasure.
@@ -47,7 +48,7 @@ func (ins *Inspection) Measure(ctx context.Context) api.NodeMeasures {
 		for i := range links {
 			l := &links[i]
 			all.Go(func() {
-				var lost atomic.Int32 // a ping that is left behind may still count
+				var lost atomic.Int32 // an abandoned ping may still increment it
 				l.Latency = timed(ctx, func() (time.Duration, error) {
 					took, err := g.Ping(l.Network, l.To)
 					if err != nil {
@@ -66,8 +67,8 @@ func (ins *Inspection) Measure(ctx context.Context) api.NodeMeasures {
 	return out
 }
 
-// timed does something several times. A time below 0 was a try that counts and has no time. What hangs is left behind:
-// a read of a disk that is gone may never return.
+// timed times several calls of once. A negative duration marks a try that counts but has no timing. A call that hangs
+// is abandoned, because a read from a missing disk may never return.
 func timed(ctx context.Context, once func() (time.Duration, error)) api.Latency {
 	type try struct {
 		took time.Duration
@@ -108,7 +109,7 @@ func timed(ctx context.Context, once func() (time.Duration, error)) api.Latency 
 	return l
 }
 
-// flushOnce writes a block to the disk with the state directory, as the log does for each entry.
+// flushOnce writes a block to the disk that holds the state directory, as the log does for each entry.
 func (ins *Inspection) flushOnce() (time.Duration, error) {
 	f, err := os.CreateTemp(ins.host.Node.StateDir, ".measure-*")
 	if err != nil {
@@ -122,7 +123,7 @@ func (ins *Inspection) flushOnce() (time.Duration, error) {
 	return took, errors.Join(err, f.Close())
 }
 
-// readVolume reads the head of the repository volume, past all caches, and writes nothing.
+// readVolume reads the head of the repository volume, bypassing all caches. It writes nothing.
 func (ins *Inspection) readVolume(ctx context.Context, device string) api.Latency {
 	type opened struct {
 		vol *repository.Volume
@@ -146,7 +147,7 @@ func (ins *Inspection) readVolume(ctx context.Context, device string) api.Latenc
 			return time.Since(began), err
 		})
 	case <-ctx.Done():
-		go func() { // it may open later
+		go func() { // the open may still succeed later
 			if o := <-ready; o.err == nil {
 				_ = o.vol.Close()
 			}
@@ -159,7 +160,7 @@ func (ins *Inspection) readVolume(ctx context.Context, device string) api.Latenc
 func (ins *Inspection) ownCheck(ctx context.Context) (string, int) {
 	self, err := host.Program()
 	if err != nil || !strings.HasPrefix(filepath.Base(self), "clstrmgrd") {
-		return "", 0 // another program plays the daemon
+		return "", 0 // another program stands in for the daemon
 	}
 	args := []string{"-check"}
 	if ins.host.NodeFile != "" {
@@ -170,7 +171,7 @@ func (ins *Inspection) ownCheck(ctx context.Context) (string, int) {
 	if len(text) > checkOutput {
 		text = text[:checkOutput]
 	}
-	if err != nil && (cmd.ProcessState == nil || ctx.Err() != nil) { // it may end well just as its time is over
+	if err != nil && (cmd.ProcessState == nil || ctx.Err() != nil) { // it may succeed just as the timeout expires
 		return "it did not finish: " + err.Error(), -1
 	}
 	return strings.TrimSpace(string(text)), cmd.ProcessState.ExitCode()

@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// NodeFileConcerns lists what a node's own file seems to forbid, and does not.
+// NodeFileConcerns lists the settings in a node's file that appear to forbid something but do not.
 func NodeFileConcerns(n *config.Node, name string) []concern.Concern {
 	if !n.EmptyPrograms() {
 		return nil

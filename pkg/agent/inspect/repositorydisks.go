@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// inspectRepositoryDisks notes the repository disks of AIX that this node does not see, or would reserve.
+// inspectRepositoryDisks records the AIX repository disks that this node cannot see, or would reserve.
 func inspectRepositoryDisks(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
 	for _, r := range d.Repositories {
 		if r.Lost {

@@ -12,23 +12,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// An error that a verification has found ends "All is well" until a later one no longer finds it.
+// An error found by a verification suppresses "All is well" until a later verification no longer finds it.
 
 const (
 	rpcLookAgain = "verify-again"
-	// While errors stand the leader looks more often, so that a repair is seen soon. Errors that nobody repairs must
-	// not keep the nodes busy.
+	// While there are errors, the leader checks more often, so that it notices a repair soon. Errors that stay
+	// unrepaired must not keep the nodes busy.
 	recheckSoon, recheckLater, soonFor = 10 * time.Second, time.Minute, 10 * time.Minute
 )
 
-// shownElsewhere are the checks, by the beginning of their numbers, whose faults the status or the checks of readiness
-// show within seconds, and those that only a whole verification repeats.
+// shownElsewhere lists the prefixes of checks whose faults show within seconds in the status or the readiness checks,
+// and of checks that only a full verification repeats.
 var shownElsewhere = strings.Fields(`V0201 V0203 V0205 V03 V0401 V0402 V0404 V0411 V1201 V1202 V1203 V1205 V1206 V1210
 	V20 V2701 V2801 V2803 V30`)
 
-// standing are the errors of the leader's last look. Except for asked, only KeepVerifying uses it.
+// standing holds the errors from the leader's last check. Except for asked, only KeepVerifying uses it.
 type standing struct {
-	asked  atomic.Bool // somebody's verification may have found other errors
+	asked  atomic.Bool // a manual verification may have found different errors
 	errors []api.Finding
 	since  time.Time
 }
@@ -40,7 +40,7 @@ func errorsOf(r *api.VerifyReport) []api.Finding {
 	})
 }
 
-// due reports whether the leader should look again before its regular time.
+// due reports whether the leader should check again ahead of schedule.
 func (s *standing) due(last, now time.Time) bool {
 	pause := recheckSoon
 	if now.Sub(s.since) > soonFor {
@@ -49,7 +49,7 @@ func (s *standing) due(last, now time.Time) bool {
 	return s.asked.Swap(false) || len(s.errors) > 0 && now.Sub(last) >= pause
 }
 
-// take returns the errors that two looks in a row have found. One look may have met a change under way.
+// take returns the errors found by two consecutive checks. A single check may have caught a change in progress.
 func (s *standing) take(r *api.VerifyReport, now time.Time) (list []concern.Concern) {
 	found := errorsOf(r)
 	for _, f := range found {
@@ -69,7 +69,7 @@ func (s *standing) take(r *api.VerifyReport, now time.Time) (list []concern.Conc
 	return list
 }
 
-// askForLook has the leader repeat a verification whose result differs from what the status shows.
+// askForLook asks the leader to repeat a verification whose result differs from the status.
 func (ins *Inspection) askForLook(r *api.VerifyReport) {
 	leader := ins.Leader()
 	if leader == "" || len(errorsOf(r))+len(ins.View().Concerns.From("", concernSource)) == 0 {
@@ -78,7 +78,7 @@ func (ins *Inspection) askForLook(r *api.VerifyReport) {
 	ins.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, shareLimit)
 		defer cancel()
-		_, _ = member.Ask[struct{}](ctx, ins.Member, leader, rpcLookAgain, struct{}{}) // the regular look finds it too
+		_, _ = member.Ask[struct{}](ctx, ins.Member, leader, rpcLookAgain, struct{}{}) // the regular check finds it too
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 // silencesFor is how long a silence is remembered.
 const silencesFor = 30 * 24 * time.Hour
 
-// addTimings tells a verification what the log knows of timings: those in force, and the silences that nodes have
-// come back from.
+// addTimings adds the log's timing data to a verification: the timings in force, and the silences from which nodes have
+// recovered.
 func addTimings(in *verify.Input, view *state.State) {
 	if in.Active {
 		in.Params = state.Timings(view, "")

@@ -27,27 +27,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
 )
 
-// A verification asks every member to look at itself, and judges here what they have seen (package verify). It holds no
-// group, touches no loop, and a node that does not answer is a finding.
+// A verification asks every member to inspect itself, and evaluates the results here (package verify). It holds no
+// group and does not involve the loop. A node that does not answer is a finding.
 
 const (
-	// inspectLimit is how long a node may take for a look without methods and fence devices.
+	// inspectLimit is the timeout for a node's inspection, excluding methods and fence devices.
 	inspectLimit = 8 * time.Second
 	reachLimit   = 1500 * time.Millisecond
 	maxOutput    = 4 << 10 // bytes of a method's output that are shown
 )
 
-// inspectRequest asks a node to look at itself.
+// inspectRequest asks a node to inspect itself.
 type inspectRequest struct {
-	// YAML is a text to look with; empty: the node's own copy of the definition, staged if Staged says so.
+	// YAML is the definition to check against. If it is empty, the node uses its own copy, or its staged copy if Staged
+	// is set.
 	YAML   string `json:"yaml,omitempty"`
 	Staged bool   `json:"staged,omitempty"`
-	// Quick leaves out fence devices and methods. Methods names some; none: all.
+	// Quick skips fence devices and methods. Methods selects the methods to run; empty means all.
 	Quick   bool     `json:"quick,omitempty"`
 	Methods []string `json:"methods,omitempty"`
 }
 
-// Verify makes a verification that somebody has asked for.
+// Verify runs a verification on request.
 func (ins *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyRequest) (api.VerifyReport, error) {
 	r.Quick = r.Quick || !mayTryStaged(who, r, ins.View().Staged != nil)
 	report, err := ins.verify(ctx, r)
@@ -62,13 +63,13 @@ func (ins *Inspection) Verify(ctx context.Context, who api.Caller, r api.VerifyR
 	return report, err
 }
 
-// mayTryStaged reports whether a verification may run methods and fence agents, which run as root. Those of a staged
-// change, or of a text that comes with the request, are an administrator's to run.
+// mayTryStaged reports whether a verification may run methods and fence agents, which run as root. Only an
+// administrator may run those of a staged change, or of a definition sent with the request.
 func mayTryStaged(who api.Caller, r api.VerifyRequest, staged bool) bool {
 	return who.Role.Allows(api.RoleAdmin) || r.YAML == "" && (!staged || r.Active)
 }
 
-// verify makes one whole verification, and with Fix a second one after the repairs.
+// verify runs one complete verification and, with Fix, a second one after the repairs.
 func (ins *Inspection) verify(ctx context.Context, r api.VerifyRequest) (api.VerifyReport, error) {
 	began := time.Now()
 	in, subject, err := ins.verifyInput(r)
@@ -97,7 +98,7 @@ func (ins *Inspection) verify(ctx context.Context, r api.VerifyRequest) (api.Ver
 
 const activeDefinition = "the active definition"
 
-// subject is what is verified.
+// subject is the input to be verified.
 type subject struct {
 	name    string
 	version uint64
@@ -143,7 +144,7 @@ func (ins *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject,
 	return in, sub, nil
 }
 
-// inspectAll asks all nodes at once, those of the definition and those that are members now.
+// inspectAll queries all nodes in parallel: those in the definition, and the current members.
 func (ins *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *verify.Input) {
 	nodes := ins.View().NodeNames()
 	limit := inspectLimit
@@ -178,14 +179,14 @@ func (ins *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *v
 	}
 }
 
-// Facts asks nodes for a quick look at themselves. It leaves out the nodes that do not answer.
+// Facts asks nodes for a quick inspection. It omits the nodes that do not answer.
 func (ins *Inspection) Facts(ctx context.Context, nodes []string) map[string]verify.Facts {
 	answers, _ := member.AskAll[verify.Facts](ctx, ins.Member, nodes, rpcInspect, inspectRequest{Quick: true})
 	return answers
 }
 
-// skewOf bounds how far another clock is from ours: it was read after the request left, and Took before the answer
-// came.
+// skewOf bounds the offset of another node's clock from ours. That clock was read after the request was sent, and Took
+// before the answer arrived.
 func skewOf(sent, back time.Time, f *verify.Facts) (skew, uncertain time.Duration) {
 	most, least := f.Time.Sub(sent), f.Time.Add(f.Took).Sub(back)
 	if least > most {
@@ -194,7 +195,7 @@ func skewOf(sent, back time.Time, f *verify.Facts) (skew, uncertain time.Duratio
 	return (most + least) / 2, (most - least) / 2
 }
 
-// slowest is how long methods and fence devices may take.
+// slowest returns the longest time that methods and fence devices may take.
 func slowest(d *cluster.Definition) time.Duration {
 	var most time.Duration
 	for i := range d.Methods {
@@ -210,7 +211,8 @@ func slowest(d *cluster.Definition) time.Duration {
 	return min(most+device, 5*time.Minute)
 }
 
-// lookedAt is the definition with which this node looks. Methods are run only from the cluster's own.
+// lookedAt returns the definition that this node checks against. Methods are run only from the cluster's own
+// definition.
 func (ins *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 	d := ins.View().Definition
 	if s := ins.View().Staged; ask.Staged && s != nil {
@@ -229,7 +231,7 @@ func (ins *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 	return d
 }
 
-// inspect looks at this node.
+// inspect inspects this node.
 func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Facts {
 	d := ins.lookedAt(ask)
 	node := ins.host.Node
@@ -268,12 +270,12 @@ func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.
 	return f
 }
 
-// resourcesLimit is how long this node's executors may look at its volume groups and exports.
+// resourcesLimit is the timeout for the executors' checks of this node's volume groups and exports.
 const resourcesLimit = 4 * time.Second
 
-// inspectResources lets the executors say what hinders a volume group, its file systems, a raw disk or an export of a
-// group that may run here. What they look at is the node's own: whether LVM has a system id, whether the disks are
-// seen, whether the NFS server runs.
+// inspectResources asks the executors for problems with the volume groups, file systems, raw disks and exports of
+// groups that may run here. The checks are local: whether LVM has a system ID, whether the disks are visible, whether
+// the NFS server runs.
 func (ins *Inspection) inspectResources(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
 	ctx, cancel := context.WithTimeout(ctx, resourcesLimit)
 	defer cancel()
@@ -287,7 +289,7 @@ func (ins *Inspection) inspectResources(ctx context.Context, d *cluster.Definiti
 		vgs, err1 := resources.VolumeGroupsOf(d, g)
 		exports, err2 := resources.ExportsOf(d, g)
 		disks, err3 := resources.RawDisksOf(d, g)
-		if errors.Join(err1, err2, err3) == nil { // else the definition has a finding of its own
+		if errors.Join(err1, err2, err3) == nil { // otherwise the definition gets its own finding
 			rs = append(rs, slices.Concat(disks, vgs, resources.AllFileSystemsOf(g), exports)...)
 		}
 	}
@@ -318,7 +320,7 @@ func orMap(m map[string]string) map[string]string {
 	return m
 }
 
-// inspectSecrets looks whether the secrets that notifications need can be used here.
+// inspectSecrets checks that the secrets for notifications are usable on this node.
 func inspectSecrets(d *cluster.Definition, f *verify.Facts) {
 	for i := range d.Methods {
 		x := &d.Methods[i]
@@ -366,8 +368,8 @@ func (ins *Inspection) inspectIdentity(f *verify.Facts) {
 	f.CA = ins.needs.Identity.CAFingerprint().String()
 }
 
-// inspectReach tries to reach every other member on every network that both have: by TCP at its own address there, and
-// by what the ring says of UDP.
+// inspectReach checks that every other member is reachable on every shared network: for TCP by connecting to its
+// address there, and for UDP from the ring's state.
 func (ins *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
 	self := d.Node(ins.Name())
 	active := ins.View().Definition
@@ -381,7 +383,7 @@ func (ins *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, 
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if n.Name == ins.Name() || active.Node(n.Name) == nil {
-			continue // a node that is not a member yet answers nobody
+			continue // a node that is not yet a member does not answer
 		}
 		for _, w := range d.Networks {
 			address, ok := n.Addresses[w.Name]
@@ -420,7 +422,7 @@ func (ins *Inspection) reach(ctx context.Context, node, network, address string)
 	return r
 }
 
-// silentOnRings lists network/node of those that the rings have not heard.
+// silentOnRings lists the nodes that the rings have not heard from, as network/node.
 func (ins *Inspection) silentOnRings() map[string]bool {
 	out := map[string]bool{}
 	g := ins.needs.Rings.Gossip()
@@ -435,8 +437,8 @@ func (ins *Inspection) silentOnRings() map[string]bool {
 	return out
 }
 
-// inspectPower asks each device for the power of the node that follows this one in the definition: so every device is
-// asked for every node, and every node proves that it can talk to every device that it might need.
+// inspectPower asks each device for the power state of the next node in the definition. In this way every device is
+// queried for every node, and every node proves that it can reach every device that it might need.
 func (ins *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, f *verify.Facts) {
 	asker, ok := ins.needs.Fencer.(fencing.Asker)
 	if !ok || len(d.FenceDevices) == 0 {
@@ -492,7 +494,8 @@ func (ins *Inspection) runMethods(ctx context.Context, d *cluster.Definition, on
 	}
 }
 
-// repairAll lets every node repair what is safe. The node looks again and decides itself what that is.
+// repairAll asks every node to make the safe repairs. Each node inspects itself again and decides which repairs those
+// are.
 func (ins *Inspection) repairAll(ctx context.Context, ask inspectRequest, in *verify.Input) []string {
 	ctx, cancel := context.WithTimeout(ctx, 2*inspectLimit)
 	defer cancel()
@@ -520,7 +523,8 @@ func (ins *Inspection) serveRepair(ctx context.Context, from string, ask inspect
 	return ins.repair(ctx, ask), nil
 }
 
-// repair does what this node's own look finds repairable. What the asking node has seen counts for nothing here.
+// repair fixes the repairable problems that this node's own inspection finds. It ignores the requesting node's
+// findings.
 func (ins *Inspection) repair(ctx context.Context, ask inspectRequest) []string {
 	ask.Quick = true
 	in, _, err := ins.verifyInput(api.VerifyRequest{Active: !ask.Staged})

@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// An operator's verification runs nothing that is only staged, and nothing that a text of the operator's own names.
+// An operator's verification runs no program that is only staged, or that is named in a definition supplied by the
+// operator.
 func TestOperatorsRunNothingStaged(t *testing.T) {
 	operator, admin := api.Caller{Role: api.RoleOperate}, api.Caller{Role: api.RoleAdmin}
 	for _, c := range []struct {

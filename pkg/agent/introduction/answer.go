@@ -14,7 +14,7 @@ type helloRequest struct {
 }
 
 type helloReply struct {
-	Leader   string `json:"leader,omitempty"` // another node leads; "?" none known
+	Leader   string `json:"leader,omitempty"` // another node is the leader; "?" if none is known
 	Nonce    string `json:"nonce,omitempty"`
 	Replaces uint64 `json:"replaces"`
 	Known    bool   `json:"known,omitempty"` // the log already knows this boot and life
@@ -29,7 +29,8 @@ type bootRequest struct {
 	AllStopped bool   `json:"all_stopped"`
 	Version    string `json:"version"`
 	FormerEnd
-	// Format is the newest that this daemon understands; 0, of daemons that do not say it: the first.
+	// Format is the newest format that this daemon understands. Daemons that omit it send 0, which means the first
+	// format.
 	Format int `json:"format,omitempty"`
 }
 
@@ -44,10 +45,10 @@ type ResetNote struct {
 	Why    string `json:"why"`
 }
 
-// FormerEnd is what a boot knows of the end of the one before.
+// FormerEnd describes how the previous boot ended.
 type FormerEnd struct {
 	Note  *ResetNote `json:"reset_note,omitempty"` // as found on the disk
-	Fired bool       `json:"fired,omitempty"`      // the watchdog device says that it has ended the machine
+	Fired bool       `json:"fired,omitempty"`      // the watchdog device reports that it reset the machine
 }
 
 func (i *Introduction) hello(from string, req helloRequest) helloReply {
@@ -73,11 +74,11 @@ func (i *Introduction) hello(from string, req helloRequest) helloReply {
 		}
 	}
 	if !r.Known && i.needs.Leader.ComesBack(led, view, from, req.BootID, req.Life) {
-		return helloReply{Leader: "?"} // a shot at its predecessor is being called off: it asks again
+		return helloReply{Leader: "?"} // a fencing of its predecessor is being cancelled; it will ask again
 	}
 	r.Nonce = member.NewID()
 	i.mu.Lock()
-	i.nonces[from] = question{led, r.Nonce} // an older one is void from now on
+	i.nonces[from] = question{led, r.Nonce} // invalidates any older nonce
 	i.mu.Unlock()
 	return r
 }
@@ -109,9 +110,9 @@ func (i *Introduction) boot(ctx context.Context, from string, req bootRequest) b
 	return bootReply{}
 }
 
-// countedReset is why the boot before was reset, as far as it counts. n is what the log knows of the node before the
-// new boot. A note of an older boot than that was told already, and what the fence device switched off was not reset by
-// itself.
+// countedReset returns why the previous boot was reset, if that reset counts. n is the log's record of the node before
+// the new boot. A note from an even older boot has already been reported, and a node that the fence device switched off
+// did not reset itself.
 func countedReset(n *state.Node, req bootRequest) string {
 	switch {
 	case n == nil || n.Incarnation == 0 || n.BootID == req.BootID:

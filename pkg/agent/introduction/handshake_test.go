@@ -18,10 +18,10 @@ type newcomer struct {
 	t       *testing.T
 	c       *membertest.Cluster
 	known   int  // calls of Known
-	stops   int  // how often it stopped everything
-	stopped bool // what that says
+	stops   int  // how many times it stopped everything
+	stopped bool // the result of those stops
 	ready   bool // the end of the former boot is known
-	wait    bool // the leader is still calling off a fencing
+	wait    bool // the leader is still cancelling a fencing
 	meet    func()
 }
 
@@ -60,7 +60,7 @@ func boots(t *testing.T) *newcomer {
 	return n
 }
 
-// pass calls f as the loop does, and lets everything come to its end.
+// pass calls f as the loop does, and waits for everything to finish.
 func (n *newcomer) pass(f func()) {
 	n.OnLoop(f)
 	synctest.Wait()
@@ -86,8 +86,8 @@ func TestIntroduction(t *testing.T) {
 	})
 }
 
-// Nothing is stopped or told before it is known how the former boot ended, nor while the leader calls off a fencing of
-// that boot.
+// Nothing is stopped or reported before it is known how the previous boot ended, or while the leader cancels a fencing
+// of that boot.
 func TestIntroductionWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := boots(t)
@@ -106,8 +106,8 @@ func TestIntroductionWaits(t *testing.T) {
 	})
 }
 
-// The answer to a leader's question is void for the next leader, even if that is the same node in a later term. The
-// node asks anew, and stops everything again, since it may have been given something meanwhile.
+// An answer to one leader's nonce is invalid for the next leader, even the same node in a later term. The node asks
+// again and stops everything again, since it may have been given something meanwhile.
 func TestLeaderIsLostDuringTheIntroduction(t *testing.T) {
 	for _, next := range []string{"n1", "n3", ""} {
 		t.Run("next leader "+next, func(t *testing.T) {
@@ -129,7 +129,7 @@ func TestLeaderIsLostDuringTheIntroduction(t *testing.T) {
 	}
 }
 
-// What could not be stopped stays with the boot before: the log is told so.
+// Resources that could not be stopped stay with the previous boot, and this is reported to the log.
 func TestNotAllWasStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := boots(t)
@@ -152,7 +152,7 @@ func TestNotAllWasStopped(t *testing.T) {
 	})
 }
 
-// An upgrade within a boot makes the new version known, and is no new incarnation.
+// An upgrade within a boot reports the new version, and does not create a new incarnation.
 func TestVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := boots(t)
@@ -164,7 +164,7 @@ func TestVersion(t *testing.T) {
 		incarnation := n.logged().Incarnation
 		time.Sleep(2 * time.Second) // the first daemon is done
 		upgraded := New(n.Member, Needs{Version: "10.0", Life: n.needs.Life})
-		n.c.Lead("") // it is told as soon as there is a leader
+		n.c.Lead("") // it is reported as soon as there is a leader
 		n.pass(upgraded.TellVersion)
 		n.c.Lead("n3")
 		n.pass(upgraded.TellVersion)

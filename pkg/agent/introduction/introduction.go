@@ -1,9 +1,9 @@
-// Package introduction makes the log know each boot of a node, and the version of its daemon. A node is granted nothing
-// before that.
+// Package introduction registers each boot of a node, and the version of its daemon, in the log. A node is granted
+// nothing before that.
 //
-// The handshake has two steps. Hello gets a nonce of the leader and the newest definition. The node probes every
-// exclusive resource that the definition could give it, and stops what it finds. Then it sends the proof under that
-// nonce. So a proof that was made for an earlier question, or by an earlier boot, is never taken (attack A6).
+// The handshake has two steps. Hello gets a nonce and the newest definition from the leader. The node probes every
+// exclusive resource that the definition could give it, and stops those it finds. Then it sends the proof with that
+// nonce. So a proof made for an earlier nonce, or by an earlier boot, is never accepted (attack A6).
 package introduction
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Needs is what an introduction needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Version string // of this daemon
 	Life    *Life
@@ -29,7 +29,7 @@ type Needs struct {
 
 // Newcomer is the node that is being introduced. Its methods are called only from the loop.
 type Newcomer interface {
-	// FormerEnd returns what this node knows of how its previous boot ended, or false while more may become known.
+	// FormerEnd returns how this node's previous boot ended, or false while more information may arrive.
 	FormerEnd() (FormerEnd, bool)
 	// StopAll returns a function that runs off the loop, stops everything that the definition could give this node, and
 	// reports whether all of it was seen stopped.
@@ -45,18 +45,18 @@ type Leader interface {
 	ComesBack(led *member.Term, view *state.State, node, bootID, life string) (wait bool)
 }
 
-// An Introduction is a node's side and the leader's side.
+// An Introduction implements both the node's and the leader's side of the handshake.
 type Introduction struct {
 	*member.Member
 	needs Needs
 
-	// Of the loop alone:
+	// Accessed only from the loop goroutine:
 	underWay    bool
 	retryAt     lease.Instant
-	versionTold bool // or it is being told
+	versionTold bool // or the report is in flight
 
 	mu     sync.Mutex
-	nonces map[string]question // newest one of each node
+	nonces map[string]question // the newest for each node
 }
 
 // A question is the nonce that a node was given in one term.
@@ -71,7 +71,7 @@ const (
 	methodBoot  = "boot"
 )
 
-// New begins to answer the other nodes.
+// New returns an Introduction that answers the other nodes.
 func New(own *member.Member, needs Needs) *Introduction {
 	m := &Introduction{Member: own, needs: needs, nonces: map[string]question{}}
 	member.Serve(own, methodHello, func(_ context.Context, from string, q helloRequest) (helloReply, error) { return m.hello(from, q), nil })
@@ -81,10 +81,11 @@ func New(own *member.Member, needs Needs) *Introduction {
 	return m
 }
 
-// UnderWay reports whether this boot is being introduced: it probes and stops by itself. Of the loop.
+// UnderWay reports whether this boot is being introduced; the introduction does its own probing and stopping. Call it
+// only from the loop goroutine.
 func (i *Introduction) UnderWay() bool { return i.underWay }
 
-// Begin makes the log know this boot. Of the loop, which calls it until the log does.
+// Begin starts registering this boot in the log. The loop goroutine calls it until the log knows the boot.
 func (i *Introduction) Begin() {
 	if i.underWay || i.Now() < i.retryAt {
 		return
@@ -113,8 +114,8 @@ func (i *Introduction) end(err error) {
 	i.needs.Newcomer.Known()
 }
 
-// introduce makes the log know this boot. It is repeated until it succeeds. stopAll stops what the definition could
-// give this node and says whether all of it was seen stopped.
+// introduce registers this boot in the log. It is repeated until it succeeds. stopAll stops everything that the
+// definition could give this node, and reports whether all of it was seen stopped.
 func (i *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll func(context.Context, *Cluster) bool) error {
 	leader, h, answer, err := i.greet(ctx)
 	if err != nil {
@@ -130,7 +131,7 @@ func (i *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll 
 	return i.answer(ctx, leader, answer)
 }
 
-// greet says hello to the leader, and begins the answer to the question that it gets.
+// greet says hello to the leader, and prepares the answer to the nonce that it gets.
 func (i *Introduction) greet(ctx context.Context) (leader string, h helloReply, answer bootRequest, err error) {
 	hello := i.needs.Life.hello()
 	leader, h, err = member.AskLeader[helloReply](ctx, i.Member, methodHello, hello)
@@ -140,7 +141,7 @@ func (i *Introduction) greet(ctx context.Context) (leader string, h helloReply, 
 	return leader, h, bootRequest{Nonce: h.Nonce, BootID: hello.BootID, Life: hello.Life, Replaces: h.Replaces, Version: i.needs.Version, Format: state.Format}, err
 }
 
-// answer sends the answer to the node that has asked.
+// answer sends the answer to the leader that issued the nonce.
 func (i *Introduction) answer(ctx context.Context, leader string, answer bootRequest) error {
 	r, err := member.Ask[bootReply](ctx, i.Member, leader, methodBoot, answer)
 	switch {
@@ -154,7 +155,7 @@ func (i *Introduction) answer(ctx context.Context, leader string, answer bootReq
 	return nil
 }
 
-// A Cluster is what a boot must know to stop all that it could have been given.
+// A Cluster holds the information that a boot needs to stop everything that it could have been given.
 type Cluster struct {
 	Definition  *cluster.Definition `json:"definition,omitempty"`
 	Generations map[string]uint64   `json:"generations,omitempty"` // newest of each group, for the tombstones

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Attack A6: only the answer to the leader's newest question is a boot's proof, once, and only from the node that was
-// asked.
+// Attack A6: a boot's proof is accepted only as the answer to the leader's newest nonce, only once, and only from the
+// node that got the nonce.
 func TestA6BootNonces(t *testing.T) {
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(membertest.Definition("n1", "n2", "n3"))
@@ -45,8 +45,8 @@ func TestA6BootNonces(t *testing.T) {
 	}
 }
 
-// One boot keeps its life over restarts of the daemon; another boot has another; and so has a boot that was told to
-// begin anew.
+// A boot keeps its life across daemon restarts. A new boot gets a new life, and so does a boot that was told to start
+// again.
 func TestLife(t *testing.T) {
 	dir := t.TempDir()
 	open := func(boot string) *Life {
@@ -81,7 +81,7 @@ func TestLife(t *testing.T) {
 	}
 }
 
-// What counts as a reset of the boot before, and what does not.
+// Only some endings of the previous boot count as a reset.
 func TestCountedReset(t *testing.T) {
 	note := func(boot string) FormerEnd {
 		return FormerEnd{Note: &ResetNote{BootID: boot, Why: "the lease ran out"}}

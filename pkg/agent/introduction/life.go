@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A Life names this boot and the life within it. One boot may have several incarnations, because a node that has let go
-// of everything in order need not reset to come back. The life is stored, so that a new agent of the same boot goes on
-// with the same incarnation.
+// A Life identifies this boot and the life within it. One boot may have several incarnations, because a node that has
+// released everything cleanly need not reset to rejoin. The life is stored, so that a new agent in the same boot
+// continues the same incarnation.
 type Life struct {
 	file   string
 	bootID string
@@ -23,7 +23,7 @@ type lifeRecord struct {
 	Life   string `json:"life"`
 }
 
-// OpenLife goes on with the life that this boot has, or begins its first.
+// OpenLife continues this boot's current life, or starts its first.
 func OpenLife(stateDir, bootID string) (*Life, error) {
 	l := &Life{file: filepath.Join(stateDir, "life.json"), bootID: bootID}
 	var r lifeRecord
@@ -38,8 +38,8 @@ func OpenLife(stateDir, bootID string) (*Life, error) {
 	return l, err
 }
 
-// Next stores another life of this boot, and waits for the disk. The life begins when begin is called: a life that the
-// cluster has heard of must never be lost in a crash of the daemon.
+// Next stores a new life for this boot, and waits for the disk. The life takes effect only when begin is called,
+// because a life that the cluster has heard of must never be lost in a crash of the daemon.
 func (l *Life) Next() (begin func(), err error) {
 	r := lifeRecord{BootID: l.bootID, Life: member.NewID()[:8]}
 	if err := durable.Save(l.file, member.RecordFormat, r); err != nil {
@@ -48,7 +48,7 @@ func (l *Life) Next() (begin func(), err error) {
 	return func() { l.life.Store(&r.Life) }, nil
 }
 
-// Key names this incarnation as far as the node itself knows.
+// Key identifies this incarnation, as far as the node itself knows.
 func (l *Life) Key() string { return member.BootKey(l.bootID, *l.life.Load()) }
 
 func (l *Life) hello() helloRequest { return helloRequest{BootID: l.bootID, Life: *l.life.Load()} }

@@ -8,12 +8,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// An upgrade replaces the daemon within one boot of the machine. The log knows this boot already, so the new daemon is
-// not introduced; but the log must learn its version and what it understands, or the cluster would wait for the next
-// boot of each node before it uses anything new. This frees and starts nothing: for a boot that is known, state.Apply
-// takes these two facts from the message and nothing else.
+// An upgrade replaces the daemon within one boot of the machine. The log already knows this boot, so the new daemon is
+// not introduced. But the log must learn its version and format, or the cluster would wait for each node's next boot
+// before using anything new. This frees and starts nothing: for a known boot, state.Apply takes only these two facts
+// from the message.
 
-// TellVersion makes the log know the version of this daemon. The loop calls it in each pass, and it works once.
+// TellVersion reports this daemon's version to the log. The loop calls it on every pass, but it acts only once.
 func (i *Introduction) TellVersion() {
 	if i.versionTold {
 		return
@@ -43,7 +43,7 @@ func (i *Introduction) sendVersion(ctx context.Context) error {
 		return err
 	}
 	if !h.Known {
-		return errors.New("this boot is not introduced yet") // its introduction says the version too
+		return errors.New("this boot is not introduced yet") // the introduction reports the version too
 	}
 	return i.answer(ctx, leader, answer)
 }

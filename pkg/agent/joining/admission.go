@@ -17,14 +17,14 @@ import (
 
 const (
 	tokenTTL = time.Hour
-	// maxTokenTTL bounds what is asked for: whoever uses a token first gets the keys of the cluster, and tokens are
-	// forgotten in terminals and logs.
+	// maxTokenTTL caps the requested lifetime, because the first to use a token gets the cluster's keys, and tokens get
+	// left in terminals and logs.
 	maxTokenTTL = 24 * time.Hour
 )
 
 // Servers are the servers of the log.
 type Servers interface {
-	// Lock keeps all others from changing them.
+	// Lock prevents anyone else from changing the servers.
 	Lock(ctx context.Context) (unlock func(), err error)
 	// RemoveNode removes all servers that a node has had.
 	RemoveNode(ctx context.Context, node string) error
@@ -32,7 +32,7 @@ type Servers interface {
 	AddNonvoter(ctx context.Context, server string) error
 }
 
-// AdmissionNeeds is what an admission needs of the rest of the daemon.
+// AdmissionNeeds lists an Admission's dependencies on the rest of the daemon.
 type AdmissionNeeds struct {
 	Identity *identity.Identity
 	Port     string // of the links
@@ -44,16 +44,16 @@ type AdmissionNeeds struct {
 // Recovery knows the epoch of the cluster.
 type Recovery interface{ Epoch() uint64 }
 
-// An Admission is what a member does for others that come and go.
+// An Admission is a member's handling of other nodes that join and leave.
 type Admission struct {
 	*member.Member
 	needs AdmissionNeeds
 }
 
-// methodAdmit brings a newcomer's request to the leader.
+// methodAdmit forwards a newcomer's request to the leader.
 const methodAdmit = "admit"
 
-// NewAdmission begins to answer the other members.
+// NewAdmission returns an Admission that answers the other members.
 func NewAdmission(own *member.Member, needs AdmissionNeeds) *Admission {
 	m := &Admission{Member: own, needs: needs}
 	member.Serve(own, methodAdmit, func(ctx context.Context, _ string, ad admission) (admissionReply, error) {
@@ -88,8 +88,8 @@ func (adm *Admission) found(ctx context.Context, who api.Caller, d *cluster.Defi
 	return nil
 }
 
-// Token makes a one-time token for a node of the definition, on the leader. It answers with the token's place in the
-// log, too.
+// Token creates a one-time token for a node of the definition, on the leader. It also returns the token's index in the
+// log.
 func (adm *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken) (*api.JoinToken, uint64, error) {
 	view, id := adm.View(), adm.needs.Identity
 	if view.Definition == nil || view.Definition.Node(t.Node) == nil {
@@ -122,7 +122,7 @@ func (adm *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken)
 	return &api.JoinToken{Node: t.Node, Token: text, Expires: ttl.Seconds()}, r.Index, nil
 }
 
-// addressesFor are those at which a newcomer finds a member: this one, and the others that are up.
+// addressesFor returns the addresses at which a newcomer can reach a member: this one, and the others that are up.
 func (adm *Admission) addressesFor(view *state.State, newcomer string) []string {
 	var out []string
 	for i := range view.Definition.Nodes {
@@ -159,7 +159,7 @@ func (adm *Admission) ServeJoin(ctx context.Context, remote string, body []byte)
 	return r.Answer, nil
 }
 
-// admit takes a newcomer in: the token is used up first, so that it can never admit two.
+// admit admits a newcomer. It consumes the token first, so that one token can never admit two nodes.
 func (adm *Admission) admit(ctx context.Context, ad admission) admissionReply {
 	led := adm.Term()
 	if led == nil || !led.Ready() {
@@ -209,26 +209,28 @@ func (adm *Admission) admitNode(ctx context.Context, body []byte) ([]byte, error
 	return json.Marshal(reply)
 }
 
-// useToken uses the newcomer's token up, and answers with the index of that entry. It is newer than every certificate
-// that was made for the node's name before, so it is the number of the newcomer's: from here on the others are void.
+// useToken consumes the newcomer's token, and returns the index of that entry. The index is newer than every earlier
+// certificate for the node's name, so it becomes the number of the newcomer's certificate, and the earlier ones are
+// invalid from then on.
 func (adm *Admission) useToken(ctx context.Context, req *identity.JoinRequest) (uint64, error) {
 	hash := req.Hash()
 	use := &state.TokenUse{Hash: hex.EncodeToString(hash[:]), Node: req.Node}
 	if why := adm.View().RefusesToken(use, adm.Wall()); why != "" {
-		return 0, errors.New(why) // without an entry, which anybody could cause
+		return 0, errors.New(why) // write no entry, or anyone could cause one
 	}
 	return adm.commit(ctx, &state.Command{By: req.Node, TokenUse: use})
 }
 
-// addServer makes the newcomer a member that receives the log, under a new server id. It answers with the entry that
-// lists the member.
+// addServer makes the newcomer a member that receives the log, under a new server id. It also returns the index of the
+// entry that lists the member.
 func (adm *Admission) addServer(ctx context.Context, node, key string, number uint64) (server string, listed uint64, err error) {
 	unlock, err := adm.needs.Servers.Lock(ctx)
 	if err != nil {
 		return "", 0, fmt.Errorf("wait for another change of the members: %w", err)
 	}
 	defer unlock()
-	// A node that has lost its log may have voted for what it no longer knows: its old server must not vote again.
+	// A node that has lost its log may have cast votes that it no longer remembers, so its old server must not vote
+	// again.
 	if err := adm.needs.Servers.RemoveNode(ctx, node); err != nil {
 		return "", 0, fmt.Errorf("remove the node's old server id: %w", err)
 	}
@@ -236,7 +238,7 @@ func (adm *Admission) addServer(ctx context.Context, node, key string, number ui
 	set := &state.SetMember{Node: node, RaftID: server, Cert: number, Key: key}
 	behind := func() bool { return len(adm.View().BehindFormat((&state.Command{SetMember: set}).Needs())) > 0 }
 	if keys, _ := adm.View().MemberKeys(); keys == nil || behind() {
-		set.Key = "" // an older daemon would not understand it; the node says it itself when all do
+		set.Key = "" // an older daemon would not understand it; the node reports it once all do
 	}
 	if behind() {
 		set.Cert = 0 // likewise
@@ -250,7 +252,7 @@ func (adm *Admission) addServer(ctx context.Context, node, key string, number ui
 	return server, listed, nil
 }
 
-// commit makes an error of a refusal.
+// commit commits a command, and turns a refusal into an error.
 func (adm *Admission) commit(ctx context.Context, c *state.Command) (index uint64, err error) {
 	r, err := adm.Commit(ctx, c)
 	if err == nil && r.Refused != "" {

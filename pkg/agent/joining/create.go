@@ -17,7 +17,7 @@ import (
 // foundWait is how long the log of a new cluster may take to accept its first entries.
 const foundWait = 15 * time.Second
 
-// CreateCluster founds a cluster with this node as its first member, and makes a token for each other node of the
+// CreateCluster founds a cluster with this node as its first member, and creates a token for every other node of the
 // definition.
 func (m *Membership) CreateCluster(ctx context.Context, who api.Caller, c api.CreateCluster) (api.CreateClusterReply, error) {
 	if err := m.begin(); err != nil {
@@ -61,7 +61,7 @@ func (m *Membership) CreateCluster(ctx context.Context, who api.Caller, c api.Cr
 	return reply, nil
 }
 
-// nameOf is this node's name: that of the node file, the one that is asked for, or the machine's without its domain.
+// nameOf returns this node's name: the one in the node file, the requested one, or the host name without its domain.
 func (m *Membership) nameOf(asked string) (string, error) {
 	own := m.needs.Node.Name
 	switch {
@@ -80,7 +80,7 @@ func (m *Membership) nameOf(asked string) (string, error) {
 	return host, nil
 }
 
-// found begins the log of a new cluster.
+// found starts the log of a new cluster.
 func (m *Membership) found(ctx context.Context, who api.Caller, id *identity.Identity, d *cluster.Definition, timings lease.Params) (*Admission, error) {
 	ctx, cancel := context.WithTimeout(ctx, foundWait)
 	defer cancel()

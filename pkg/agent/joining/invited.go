@@ -13,14 +13,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// tokenFile, in the state directory, has a token with which this machine joins by itself. A rebuild leaves it there.
+// tokenFile, in the state directory, holds a token with which this machine joins automatically. A rebuild leaves it
+// there.
 const tokenFile = "join-token"
 
 // invitedPause is how long a machine with such a token waits before it asks again.
 const invitedPause = 10 * time.Second
 
-// joinInvited joins with the token that lies in the state directory, if there is one. It asks again until the cluster answers: nobody may be at this
-// machine.
+// joinInvited joins with the token in the state directory, if there is one. It retries until the cluster answers,
+// because the machine may be unattended.
 func (m *Membership) joinInvited(ctx context.Context) {
 	path := filepath.Join(m.needs.Node.StateDir, tokenFile)
 	token, failed := os.ReadFile(path)
@@ -33,7 +34,7 @@ func (m *Membership) joinInvited(ctx context.Context) {
 func (m *Membership) joinWith(ctx context.Context, path, token string, failed error) {
 	for ; failed == nil; failed = sleep.For(ctx, invitedPause) {
 		_, err := m.Join(ctx, api.Caller{User: "root", Role: api.RoleAdmin}, api.Join{Token: token})
-		if now, _ := m.needs.Daemon.Current(); now != nil { // by this token, or because somebody was faster
+		if now, _ := m.needs.Daemon.Current(); now != nil { // by this token, or because someone else was faster
 			break
 		}
 		if no, ok := errors.AsType[*peer.RemoteError](err); ok && strings.Contains(no.Text, "join token") {

@@ -56,7 +56,8 @@ func (m *Membership) Join(ctx context.Context, _ api.Caller, j api.Join) (api.Re
 	return api.Reply{Index: r.TrustedAt, Sentence: fmt.Sprintf("node %s has joined cluster %s", t.Node, t.ClusterName)}, nil
 }
 
-// takePart begins with what the cluster has answered. The identity is stored last: without it the rest means nothing.
+// takePart starts the member from the cluster's reply. The identity is stored last, because the rest has no effect
+// without it.
 func (m *Membership) takePart(ctx context.Context, joining *identity.Joining, r *identity.JoinReply) error {
 	if err := m.needs.Daemon.Prepare(Beginning{Members: r.Members, Timings: r.Timings, Epoch: r.Epoch}); err != nil {
 		return err
@@ -68,7 +69,7 @@ func (m *Membership) takePart(ctx context.Context, joining *identity.Joining, r 
 	return m.needs.Daemon.Begin(context.WithoutCancel(ctx), id, NoLog)
 }
 
-// Admit is for newcomers over HTTP, which is not offered: they come over the links' own join protocol.
+// Admit would serve newcomers over HTTP, which is not supported: they use the links' own join protocol.
 func (m *Membership) Admit(context.Context, string, api.Admit) (api.AdmitReply, error) {
 	return api.AdmitReply{}, api.Errorf(api.CodeInvalid, "a node joins over the cluster's own port: clmgr join cluster")
 }

@@ -28,7 +28,7 @@ import (
 
 const port = "4710"
 
-// servers notes what happens to the servers of the log.
+// servers records changes to the servers of the log.
 type servers struct {
 	changes []string
 	locked  func() // called when a change begins
@@ -51,7 +51,7 @@ func (s *servers) AddNonvoter(_ context.Context, server string) error {
 	return nil
 }
 
-// A world is a cluster of n1, n2 and n3 in one process. n1 leads it and has a door for newcomers.
+// A world is a cluster of n1, n2 and n3 in one process. n1 is the leader and accepts newcomers.
 type world struct {
 	t       *testing.T
 	c       *membertest.Cluster
@@ -103,10 +103,10 @@ type machine struct {
 	name      string
 	node      config.Node
 	now       *Admission
-	log       Log // that it began with
+	log       Log // the log that it started with
 	beginning Beginning
-	fails     error // of Begin
-	aside     bool  // what SetLogAside answers
+	fails     error // the error that Begin returns
+	aside     bool  // the result of SetLogAside
 	activity  Activity
 }
 
@@ -129,7 +129,7 @@ func (m *machine) has(name string) bool {
 	return err == nil
 }
 
-// put makes a file as a member leaves it.
+// put creates a file as a member would leave it.
 func (m *machine) put(name string) {
 	m.w.t.Helper()
 	path := filepath.Join(m.node.StateDir, name)
@@ -202,8 +202,8 @@ func TestJoinIsRefused(t *testing.T) {
 	})
 }
 
-// Without a leader nothing is used up. If it is lost after that, the node needs another token, and belongs to no
-// cluster until then.
+// Without a leader the token is not consumed. If the leader is lost after that point, the node needs a new token, and
+// belongs to no cluster until then.
 func TestLeaderIsLostWhileANodeJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -225,7 +225,7 @@ func TestLeaderIsLostWhileANodeJoins(t *testing.T) {
 	})
 }
 
-// A node that cannot take part with what the cluster gave it belongs to no cluster, and can join anew.
+// A node that cannot start from the cluster's reply belongs to no cluster, and can join again.
 func TestJoinedNodeCannotBegin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -243,13 +243,14 @@ func TestJoinedNodeCannotBegin(t *testing.T) {
 	})
 }
 
-// A member that has lost its log must not go on under its old name. Its identity is set aside until it has joined anew.
+// A member that has lost its log must not continue under its old name. Its identity is set aside until it has joined
+// again.
 func TestIdentityIsSetAside(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		store bool  // its log is there
 		aside bool  // a forced configuration has left it behind
-		fails error // of its begin
+		fails error // the error that Begin returns
 		gone  bool
 	}{
 		{"its log is there", true, false, nil, false},
@@ -264,7 +265,7 @@ func TestIdentityIsSetAside(t *testing.T) {
 				if err := n2.join(w.token("n2")); err != nil {
 					t.Fatal(err)
 				}
-				n2.now, n2.log = nil, -1 // the daemon ends
+				n2.now, n2.log = nil, -1 // the daemon stops
 				if tc.store {
 					n2.put("raft/identity.json")
 				}
@@ -293,7 +294,7 @@ func TestIdentityIsSetAside(t *testing.T) {
 	}
 }
 
-// A daemon hears only when it begins that the cluster has gone on without it.
+// A daemon may learn only at startup that the cluster has continued without it.
 func TestLeftBehindAtTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -334,7 +335,7 @@ func TestCreateCluster(t *testing.T) {
 		_, err = create(api.CreateCluster{Name: "c"})
 		wants(t, err, "the disk is full")
 		n1.fails = nil
-		w.c.Lead("") // the log takes nothing
+		w.c.Lead("") // the log accepts nothing
 		_, err = create(api.CreateCluster{Name: "c"})
 		wants(t, err, consensus.ErrNotLeader.Error())
 		if n1.has("identity") || n1.now != nil {
@@ -367,7 +368,7 @@ func TestLeave(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		nodes  []string
-		others error // what the others answer n1
+		others error // the other nodes' answer to n1
 		view   func(*state.State)
 		local  Activity
 		want   string

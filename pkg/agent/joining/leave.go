@@ -193,7 +193,7 @@ func (adm *Admission) stepsToStop(view *state.State) []string {
 	return steps
 }
 
-// methodPing asks a node for a sign of life. It answers only members.
+// methodPing asks a node for a sign of life. Only members get an answer.
 const methodPing = "ping"
 
 // askMembers reports whether any of the nodes accepts this one as a member, and whether any refuses it. A removed

@@ -1,5 +1,4 @@
-// Package joining is how a machine founds a cluster, joins one and leaves it, and how the members of a cluster admit a
-// newcomer.
+// Package joining lets a machine found, join and leave a cluster, and lets the members of a cluster admit a newcomer.
 package joining
 
 import (
@@ -22,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Needs is what a membership needs of the rest of the daemon.
+// Needs lists a Membership's dependencies on the rest of the daemon.
 type Needs struct {
 	Node   *config.Node
 	Logger *slog.Logger
@@ -35,7 +34,7 @@ type Needs struct {
 type Daemon interface {
 	// Definition returns the checked definition with which a node founds a cluster, and its timings.
 	Definition(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error)
-	// Prepare stores what a member must know before its log is open.
+	// Prepare stores the information that a member needs before its log is open.
 	Prepare(Beginning) error
 	// Begin makes this node take part in the cluster of an identity. It may return ErrLeftBehind.
 	Begin(ctx context.Context, id *identity.Identity, log Log) error
@@ -43,33 +42,33 @@ type Daemon interface {
 	Stop()
 	// Current returns this node's part in its cluster, or the error for clients while it has none.
 	Current() (*Admission, error)
-	// NewToken has the leader make a token.
+	// NewToken asks the leader to create a token.
 	NewToken(ctx context.Context, who api.Caller, t api.NewToken) (api.JoinToken, error)
 	// SetLogAside moves the log away if a forced configuration has left this node behind, and reports whether it did.
 	SetLogAside() (bool, error)
 }
 
-// ErrLeftBehind says that the configuration of the cluster was forced without this node.
+// ErrLeftBehind means that a configuration without this node was forced on the cluster.
 var ErrLeftBehind = errors.New("the cluster has gone on without this node")
 
-// A Beginning is what a member must know before its log is open.
+// A Beginning is the information that a member needs before its log is open.
 type Beginning struct {
-	Members map[string][]string // node -> addresses; nil: there are no others
-	Timings json.RawMessage     // lease.Params; empty: the default profile
+	Members map[string][]string // node -> addresses; nil if there are no others
+	Timings json.RawMessage     // lease.Params; empty for the default profile
 	Epoch   uint64
 }
 
-// A Log says which log a node has when it begins to take part in a cluster.
+// A Log says which log a node has when it starts taking part in a cluster.
 type Log int
 
-// The logs.
+// The kinds of Log.
 const (
-	OwnLog Log = iota // that of this member, which must be there
+	OwnLog Log = iota // this member's own, which must exist
 	NoLog             // none: the others send it
-	NewLog            // none: this node begins it
+	NewLog            // none: this node creates it
 )
 
-// A Membership is this machine's place in a cluster, or that it has none.
+// A Membership tracks which cluster this machine belongs to, if any.
 type Membership struct {
 	needs Needs
 	log   *slog.Logger
@@ -78,13 +77,14 @@ type Membership struct {
 	changing bool // a cluster is being created, joined or left
 }
 
-// New makes a membership. Start has it take effect.
+// New returns a Membership. It takes effect with Start.
 func New(needs Needs) *Membership { return &Membership{needs: needs, log: needs.Logger} }
 
-// IdentityDir has this node's keys and its name in the cluster.
+// IdentityDir returns the directory with this node's keys and its name in the cluster.
 func (m *Membership) IdentityDir() string { return filepath.Join(m.needs.Node.StateDir, "identity") }
 
-// oldIdentityDir keeps the identity of a node that has lost its log, until the node has joined anew.
+// oldIdentityDir returns the directory that keeps the identity of a node that has lost its log, until the node has
+// joined again.
 func (m *Membership) oldIdentityDir() string { return m.IdentityDir() + ".old" }
 
 // Start takes part in the cluster, if this node belongs to one.
@@ -112,20 +112,20 @@ func (m *Membership) Start(ctx context.Context) error {
 	switch {
 	case errors.Is(err, ErrLeftBehind):
 		_, err = m.setOutdatedAside(id)
-	case errors.Is(err, consensus.ErrNoIdentity): // removed since we looked
+	case errors.Is(err, consensus.ErrNoIdentity): // removed since the check
 		err = m.setIdentityAside(id)
 	}
 	return err
 }
 
-// storeIsGone reports whether a member has lost its copy of the log. It must not go on under its old name: it may have
-// voted and acknowledged what it no longer knows (attack A10).
+// storeIsGone reports whether a member has lost its copy of the log. It must not continue under its old name, because
+// it may have cast votes and acknowledged entries that it no longer remembers (attack A10).
 func (m *Membership) storeIsGone() bool {
 	_, err := os.Stat(filepath.Join(m.needs.Node.StateDir, "raft", "identity.json"))
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// setOutdatedAside makes a node that was left behind by a forced configuration one that belongs to no cluster.
+// setOutdatedAside detaches a node from its cluster if a forced configuration has left it behind.
 func (m *Membership) setOutdatedAside(id *identity.Identity) (bool, error) {
 	gone, err := m.needs.Daemon.SetLogAside()
 	if !gone || err != nil {
@@ -134,8 +134,7 @@ func (m *Membership) setOutdatedAside(id *identity.Identity) (bool, error) {
 	return true, m.setIdentityAside(id)
 }
 
-// setIdentityAside makes a node that has lost its copy of the log one that belongs to no cluster, so that it can join
-// anew.
+// setIdentityAside detaches a node that has lost its copy of the log from its cluster, so that it can join again.
 func (m *Membership) setIdentityAside(id *identity.Identity) error {
 	old := m.oldIdentityDir()
 	if err := os.RemoveAll(old); err != nil {
@@ -150,7 +149,7 @@ func (m *Membership) setIdentityAside(id *identity.Identity) error {
 	return nil
 }
 
-// begin and end let one change of membership happen at a time, and only on a node that has none.
+// begin and end allow one change of membership at a time, and only on a node that belongs to no cluster.
 func (m *Membership) begin() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -170,7 +169,7 @@ func (m *Membership) end() {
 	m.mu.Unlock()
 }
 
-// Hold keeps the membership as it is until release is called. It is not ok while the membership changes.
+// Hold freezes the membership until release is called. ok is false if the membership is changing.
 func (m *Membership) Hold() (release func(), ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -181,13 +180,13 @@ func (m *Membership) Hold() (release func(), ok bool) {
 	return m.end, true
 }
 
-// withdraw makes this node one that belongs to no cluster.
+// withdraw detaches this node from its cluster.
 func (m *Membership) withdraw() {
 	m.needs.Daemon.Stop()
 	m.forget()
 }
 
-// forget removes all that ties this node to a cluster.
+// forget removes everything that ties this node to a cluster.
 func (m *Membership) forget() {
 	for _, name := range []string{"identity", "raft", "members.json", "life.json", "deadman.json", "timings.json", "reset.json", "tombstones", "repository",
 		"volume.json", "last-known.json", "epoch.json", "outdated.json", "clients.json", "timeline.json"} {

@@ -21,27 +21,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Clients that are no nodes: administrators' workstations and programs, with certificates that the log lists
-// (pkg/state/client.go says why that is safe). Each node judges for itself, by the newest log that it has: at the
-// handshake, at each call, and every second for connections that are open. A node that is cut off goes by what it knew,
-// and can change nothing.
+// Clients that are not nodes: administrators' workstations and programs, with certificates that the log lists
+// (pkg/state/client.go explains why that is safe). Each node checks them against its own newest log: at the handshake,
+// at each call, and every second for open connections. A node that is cut off uses its last known state, and can change
+// nothing.
 
 const (
 	rpcClients = "clients"
-	// keepUse is how often the last uses are stored at most. A crash forgets less than that.
+	// keepUse is the minimum interval between writes of the last-use times. A crash loses less than that.
 	keepUse = 10 * time.Second
 	// inspectLimit is how long a node may take to answer.
 	inspectLimit = 8 * time.Second
 )
 
-// clientUse is when a client called last, on one node.
+// clientUse records a client's last call to one node.
 type clientUse struct {
 	At     time.Time `json:"at"`
 	From   string    `json:"from"`
 	Number uint64    `json:"number"` // of the certificate
 }
 
-// clientUses knows when clients called this node last.
+// clientUses records each client's last call to this node.
 type clientUses struct {
 	mu    sync.Mutex
 	uses  map[string]clientUse
@@ -49,7 +49,7 @@ type clientUses struct {
 	kept  time.Time
 }
 
-// GoodClient says why a client's certificate is not good now. Any goroutine.
+// GoodClient returns an error if a client's certificate is not currently valid. It is safe for concurrent use.
 func (ks *Keys) GoodClient(c identity.Client) error {
 	known := ks.View().Client(c.Name)
 	if known == nil || known.Login != "" || known.Number != c.Number || known.Key != c.Key || !known.Good(ks.Wall()) {
@@ -58,7 +58,7 @@ func (ks *Keys) GoodClient(c identity.Client) error {
 	return nil
 }
 
-// ClientCaller is who calls on a connection, with the role that the log gives.
+// ClientCaller returns the caller on a connection, with the role that the log assigns.
 func (ks *Keys) ClientCaller(cs tls.ConnectionState, from string) (api.Caller, error) {
 	c, err := identity.ClientOf(cs)
 	if err == nil {
@@ -68,14 +68,14 @@ func (ks *Keys) ClientCaller(cs tls.ConnectionState, from string) (api.Caller, e
 		return api.Caller{}, err
 	}
 	known := ks.View().Client(c.Name)
-	if known == nil { // deleted this moment
+	if known == nil { // deleted just now
 		return api.Caller{}, identity.ErrClientVoid
 	}
 	ks.clients.called(c.Name, c.Number, from, ks.Wall())
 	return api.Caller{User: "client:" + c.Name, UID: -1, Role: api.Role(known.Role)}, nil
 }
 
-// ListClients asks all nodes when they heard of the clients last.
+// ListClients asks all nodes when each client last called.
 func (ks *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
@@ -113,8 +113,8 @@ func (ks *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
 	return out, nil
 }
 
-// AddClient is done by the leader: the entry first, and then the certificate with its index as the number. An answer
-// that is lost leaves an entry for a key that nobody has a certificate for; the same request again gets it.
+// AddClient runs on the leader. It commits the entry first, and then issues the certificate, numbered with the entry's
+// index. A lost answer leaves an entry for a key that has no certificate; repeating the request gets the certificate.
 func (ks *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) (*api.ClientAccess, api.Reply, error) {
 	bad := func(err error) (*api.ClientAccess, api.Reply, error) {
 		return nil, api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
@@ -155,8 +155,8 @@ func (ks *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) 
 		CA: news.CA, Cluster: ks.id.ClusterName, UUID: ks.id.ClusterUUID, Nodes: news.Nodes}, reply, nil
 }
 
-// accessNews is what an access file has of the cluster: each node, and the CAs by which their certificates may be
-// signed now.
+// accessNews returns the cluster details for an access file: each node, and the CAs that may currently sign their
+// certificates.
 func (ks *Keys) accessNews(view *state.State) api.AccessNews {
 	signs, trusted := view.SigningCA()
 	if next := view.NextCA(); next == nil || next.Used == 0 {
@@ -170,7 +170,7 @@ func (ks *Keys) accessNews(view *state.State) api.AccessNews {
 	return out
 }
 
-// AccessNews is what an access file has of the cluster now.
+// AccessNews returns the current cluster details for an access file.
 func (ks *Keys) AccessNews() (api.AccessNews, error) {
 	view := ks.View()
 	if view.Definition == nil || ks.TrustsAhead(view) {
@@ -179,7 +179,7 @@ func (ks *Keys) AccessNews() (api.AccessNews, error) {
 	return ks.accessNews(view), nil
 }
 
-// called notes a client's call.
+// called records a client's call.
 func (d *clientUses) called(name string, number uint64, from string, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -209,7 +209,8 @@ func (ks *Keys) loadClientUses() {
 	}
 }
 
-// tendClients ends what void certificates have open, warns of those that expire, and stores the last uses. Of the loop.
+// tendClients closes connections with invalid certificates, warns of expiring certificates, and stores the last-use
+// times. Call it only from the loop goroutine.
 func (ks *Keys) reconcileClients(view *state.State, now time.Time) {
 	ks.needs.Links.CheckClients()
 	ks.Concerns.RaiseForCluster("clients", expiring(view, now))

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A client's certificate is good on every node from its entry in the log until it is deleted or replaced, for this key
-// alone; and the list shows the newest of its calls, whichever node had it.
+// A client's certificate is valid on every node, for its own key only, from its entry in the log until it is deleted or
+// replaced. The list shows the client's latest call, whichever node received it.
 func TestClientsAreGoodByTheLog(t *testing.T) {
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(membertest.Definition("n1", "n2", "n3"))

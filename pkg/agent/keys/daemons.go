@@ -9,45 +9,46 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The log knows which formats a daemon understands, because the daemon reports it when its node boots and after an
-// upgrade. A daemon of the first release reports nothing when it is started again within one boot. So after a downgrade
-// the log takes that daemon for a newer one. It would end at the first entry that it cannot read, and the deadman would
-// reset its node.
+// The log knows which formats a daemon understands, because the daemon reports that when its node boots and after an
+// upgrade. A daemon of the first release reports nothing when it is restarted within one boot, so after a downgrade the
+// log mistakes it for a newer one. It would exit at the first entry that it cannot read, and the deadman would reset
+// its node.
 //
-// Therefore the leader asks all living members for their formats until the log has the first member's key, and corrects
-// the log: everything that waits for the last upgrade goes by it (state.BehindFormat). The leader tells the first key,
-// when all have just answered that they can read it. After that entry no older daemon can run.
+// Until the log has the first member's key, the leader therefore asks all live members for their formats and corrects
+// the log, on which everything that waits for the last upgrade relies (state.BehindFormat). The leader reports the
+// first key once all have just answered that they can read it. After that entry no older daemon can run.
 //
-// A correction names the boot that the leader knew when it asked, and no incarnation that it follows: state.Apply takes
-// only the version and the format from it, and refuses it when the node has booted since. It frees and starts nothing.
+// A correction names the boot that the leader knew when it asked, and no preceding incarnation. state.Apply takes only
+// the version and the format from it, and refuses it if the node has booted since. It frees and starts nothing.
 
 const (
-	// askDaemons is the time between two rounds, and for how long their answers count; askOlder is the time between two
-	// rounds while the log knows of an older daemon.
+	// askDaemons is the interval between rounds, and how long their answers stay valid. askOlder is the interval while
+	// the log knows of an older daemon.
 	askDaemons = 5 * time.Second
 	askOlder   = time.Minute
 	askLimit   = 10 * time.Second
 )
 
-// A Daemon is what a node says of its daemon.
+// A Daemon is a node's description of its daemon.
 type Daemon struct {
 	Version string
 	Format  int // the newest format of the log that it understands
 }
 
-// daemons is what a leader's loop knows of the members' daemons in its term.
+// daemons holds the leader's knowledge of the members' daemons during one term. It belongs to the loop.
 type daemons struct {
 	busy  bool
-	asked lease.Instant // when the last round ended; 0: none has
-	ready bool          // all living members have answered in it that they understand the list of keys
+	asked lease.Instant // when the last round ended; 0 if none has
+	ready bool          // in that round, all live members understood the list of keys
 }
 
-// understand reports whether all living members have just answered that they understand the list of keys.
+// understand reports whether all live members have just answered that they understand the list of keys.
 func (d *daemons) understand(now lease.Instant) bool {
 	return d.ready && now.Sub(d.asked) <= askDaemons
 }
 
-// tendDaemons asks the living members for their formats until the log has a key. Of the leader's loop.
+// tendDaemons asks the live members for their formats until the log has a key. Call it only from the leader's loop
+// goroutine.
 func (ks *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.Instant) {
 	d, pause := ks.daemons, askDaemons
 	if len(view.BehindFormat(keysFormat)) > 0 {
@@ -65,7 +66,7 @@ func (ks *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.In
 	})
 }
 
-// askDaemons makes one round, and corrects the log where a daemon is another than the log knows.
+// askDaemons runs one round, and corrects the log if a daemon differs from its record.
 func (ks *Keys) askDaemons(ctx context.Context, t *member.Term, view *state.State) (ready bool) {
 	var others []string
 	for _, name := range view.NodeNames() {

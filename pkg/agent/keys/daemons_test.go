@@ -17,8 +17,9 @@ func (noLinks) CheckCertificates()            {}
 func (noLinks) CheckClients()                 {}
 func (noLinks) Renewed(context.Context) error { return nil }
 
-// After a downgrade the log may take an older daemon for a new one. No key comes into the log while such a daemon runs, or
-// while a living node does not answer; and the log learns what the daemon is, so that nothing else of the new format does.
+// After a downgrade the log may mistake an older daemon for a new one. No key enters the log while such a daemon runs,
+// or while a live node does not answer. The log learns the daemon's real version, so that nothing else in the new
+// format enters it either.
 func TestNoKeyBeforeAllDaemonsUnderstand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2", "n3")
@@ -76,7 +77,7 @@ func TestNoKeyBeforeAllDaemonsUnderstand(t *testing.T) {
 	})
 }
 
-// An answer that comes after the node's next boot changes nothing: not the version, and not what the node before held.
+// An answer that arrives after the node's next boot changes neither the version nor what the node held before.
 func TestALateAnswerCorrectsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")

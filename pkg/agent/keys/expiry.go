@@ -8,15 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// From how long before the end of an access file until how long after it the cluster warns. After that, nobody seems to
-// miss the client.
+// How long before and after an access file expires the cluster warns. After that, the client is evidently not missed.
 const (
 	warnBefore = 30 * 24 * time.Hour
 	warnAfter  = 7 * 24 * time.Hour
 )
 
-// expiring lists the access files that are near their end. Certificates of nodes and the CA have no end, and a person
-// whose login ends asks for a new link.
+// expiring lists the access files that are close to expiry. Certificates of nodes and the CA never expire, and a person
+// whose login expires asks for a new link.
 func expiring(view *state.State, now time.Time) []concern.Concern {
 	var out []concern.Concern
 	for _, name := range view.ClientNames() {

@@ -1,5 +1,5 @@
-// Package keys renews what nodes and clients prove themselves with, while the cluster runs: certificates, the cluster's
-// CA, the gossip key, and the list of the members' keys; and it gives certificates to clients.
+// Package keys renews the credentials of nodes and clients while the cluster runs: certificates, the cluster's CA, the
+// gossip key, and the list of the members' keys. It also issues certificates to clients.
 package keys
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Keys is this node's part in the renewal of keys. What has no lock is the loop's alone.
+// Keys handles the renewal of keys on this node. Fields without a lock are accessed only from the loop goroutine.
 type Keys struct {
 	*member.Member
 	needs   Needs
@@ -23,39 +23,39 @@ type Keys struct {
 
 	gossip   []uint64 // in force here
 	renewing bool
-	wanted   uint64        // the number that is waited for
-	since    lease.Instant // since when
-	said     lease.Instant // that the certificate is in use
-	retry    lease.Instant // not before, after a failure
+	wanted   uint64        // the certificate number being waited for
+	since    lease.Instant // when the wait started
+	said     lease.Instant // when the certificate was last reported in use
+	retry    lease.Instant // earliest retry after a failure
 	checked  lease.Instant
 	trust    trustState
-	certs    *state.Certs  // what the log said when this node last went by its list of keys
-	behind   lease.Instant // when a daemon was there that knows of no such list
+	certs    *state.Certs  // the log's list of keys when this node last applied it
+	behind   lease.Instant // when a daemon without support for that list was last seen
 
-	ringsLater bool // when the log has been read as far as this node goes by it
+	ringsLater bool // start the rings once the log is replayed to the trusted entry
 
-	// What a leader's loop knows of rotations in its term:
+	// The state of rotations in the leader's term, owned by the loop:
 	term      *member.Term
 	gossipKey *gossipRotation
 	ca        *caRotation
 	daemons   *daemons
 }
 
-// Links are the connections to other nodes and to clients; *peer.Peer is one.
+// Links are the connections to other nodes and to clients. *peer.Peer implements it.
 type Links interface {
-	// CheckCertificates and CheckClients end the connections that were made under certificates which are void now.
+	// CheckCertificates and CheckClients close the connections whose certificates are no longer valid.
 	CheckCertificates()
 	CheckClients()
-	// Renewed makes all connections anew under this node's new certificate.
+	// Renewed re-establishes all connections with this node's new certificate.
 	Renewed(ctx context.Context) error
 }
 
-// Needs are what keys need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Identity *identity.Identity
-	StateDir string // has the last uses of clients
+	StateDir string // holds the clients' last-use times
 	Port     string // on which nodes answer clients
-	// VoterOutlives is for how long a repository voter may outlive its daemon.
+	// VoterOutlives is how long a repository voter may outlive its daemon.
 	VoterOutlives time.Duration
 
 	Links  Links
@@ -66,7 +66,7 @@ type Needs struct {
 
 // Log is the replicated log, on the leader.
 type Log interface {
-	// Followers tells how far each server has received the log.
+	// Followers returns how much of the log each server has received.
 	Followers() map[string]consensus.Follower
 }
 
@@ -90,7 +90,7 @@ type VolumeMembers interface {
 	LeftOff(*state.State) bool
 }
 
-// New reads when clients called this node last.
+// New returns a Keys, loading the times of the clients' last calls to this node.
 func New(own *member.Member, needs Needs) *Keys {
 	m := &Keys{Member: own, needs: needs, id: needs.Identity, gossipKey: &gossipRotation{}, ca: &caRotation{}, daemons: &daemons{}}
 	m.loadClientUses()
@@ -99,7 +99,7 @@ func New(own *member.Member, needs Needs) *Keys {
 	return m
 }
 
-// Lead does what rotations need next of the leader. Of the leader's loop.
+// Lead takes the leader's next step in each rotation. Call it only from the leader's loop goroutine.
 func (ks *Keys) Lead(t *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	if ks.term != t {
 		ks.term, ks.gossipKey, ks.ca, ks.daemons = t, &gossipRotation{}, &caRotation{}, &daemons{}
@@ -119,7 +119,8 @@ func (ks *Keys) PostponeRings() bool {
 	return true
 }
 
-// GossipKeys makes the keys that the log has now, for rings that begin. The first one signs. Of the loop.
+// GossipKeys derives the log's current keys, for rings that are starting. The first one signs. Call it only from the
+// loop goroutine.
 func (ks *Keys) GossipKeys() ([][]byte, error) {
 	numbers := ks.View().GossipKeyNumbers()
 	keys, err := ks.gossipKeys(numbers)

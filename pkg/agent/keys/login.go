@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/clients"
 )
 
-// Login finds the person whose browser has the secret. Any goroutine.
+// Login finds the person whose browser has the secret. It is safe for concurrent use.
 func (ks *Keys) Login(secret, from string) (name string, role api.Role, ok bool) {
 	c := clients.List(ks.View().Clients).Login(clients.InUse, api.LoginDigest(secret), ks.Wall())
 	if c == nil {
@@ -21,7 +21,7 @@ func (ks *Keys) Login(secret, from string) (name string, role api.Role, ok bool)
 	return c.Name, api.Role(c.Role), true
 }
 
-// AddLogin allows a link. Of the leader.
+// AddLogin authorises a login link. It runs on the leader.
 func (ks *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (api.Reply, error) {
 	if err := identity.CheckName("login", n.Name); err != nil {
 		return api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
@@ -32,10 +32,10 @@ func (ks *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (a
 	return api.Reply{Index: r.Index, Refused: r.Refused}, err
 }
 
-// OpenLogin uses a link. Of the leader.
+// OpenLogin redeems a login link. It runs on the leader.
 func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (api.Reply, error) {
 	open := &state.LoginOpen{Link: api.LoginDigest(q.Link), Key: q.Digest}
-	// Anybody who reaches a console can try links, so wrong ones must not get into the log.
+	// Anyone who reaches a console can try links, so invalid ones must not get into the log.
 	_, refused := clients.List(ks.View().Clients).Opened(open, ks.Wall())
 	if refused == "" {
 		r, err := ks.Commit(ctx, &state.Command{By: who.String(), LoginOpen: open})
@@ -44,7 +44,8 @@ func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) 
 		}
 		refused = r.Refused
 	}
-	// The list decides and not the refusal, because a browser sends its form again after a second tap or a lost answer.
+	// Decide by the list instead of the refusal, because a browser resends its form after a second tap or a lost
+	// answer.
 	view := ks.View()
 	c := clients.List(view.Clients).Login(clients.InUse, q.Digest, ks.Wall())
 	if c == nil {
@@ -53,7 +54,7 @@ func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) 
 	return api.Reply{Index: view.Index, Already: refused != "", Sentence: c.Name + " has logged in"}, nil
 }
 
-// CloseLogin deletes the login whose browser has the secret. Of the leader.
+// CloseLogin deletes the login whose browser has the secret. It runs on the leader.
 func (ks *Keys) CloseLogin(ctx context.Context, who api.Caller, q api.CloseLogin) (api.Reply, error) {
 	view := ks.View()
 	c := clients.List(view.Clients).Login(clients.InUse, api.LoginDigest(q.Secret), ks.Wall())

@@ -9,27 +9,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The log lists the digest of each member's key (docs/design/0013-keys-of-members.md). Each node goes by the newest
-// list that it has seen, which it stores, and tells its own key if the log has none: after an upgrade, when all daemons
-// know of such a list. The leader tells the first key (daemons.go).
+// The log lists the digest of each member's key (docs/design/0013-keys-of-members.md). Each node stores and uses the
+// newest list that it has seen. It reports its own key if the log has none, which happens after an upgrade, once all
+// daemons support the list. The leader reports the first key (daemons.go).
 
 const (
 	keysFormat = 9
-	// keysSettle is how long a node waits after the last old daemon is gone: that one's repository voter, whose
-	// certificate nobody vouches for, lives on; so many times as long as it may.
+	// keysSettle is how long a node waits after the last old daemon is gone, in multiples of the time for which a
+	// repository voter may outlive its daemon. The old daemon's voter lives on, and nobody vouches for its certificate.
 	keysSettle = 2
-	// voterFollows is how long the repository voter gets to follow when its host has another key, before the old one is
-	// void.
+	// voterFollows is how long the repository voter has to switch to its host's new key before the old one becomes
+	// invalid.
 	voterFollows = 3 * time.Second
 )
 
-// followMemberKeys makes this node go by the keys that the log lists. Of the loop.
+// followMemberKeys makes this node use the keys that the log lists. Call it only from the loop goroutine.
 func (ks *Keys) followMemberKeys(view *state.State) {
 	if view.Certs == ks.certs {
 		return
 	}
 	if now := ks.id.Keyring(); now != nil && view.Index < now.At {
-		return // the log is being read again, or was cut by a forced configuration: this node follows it when it is as far
+		return // the log is being replayed, or was cut by a forced configuration; wait until it catches up
 	}
 	ks.certs = view.Certs
 	keys, open := view.MemberKeys()
@@ -48,7 +48,8 @@ func (ks *Keys) followMemberKeys(view *state.State) {
 	})
 }
 
-// untold is what the log has yet to hear of this node's certificate; nil: nothing. Of the loop.
+// untold returns the command that reports this node's certificate, or nil if the log is up to date. Call it only from
+// the loop goroutine.
 func (ks *Keys) untold(view *state.State, now lease.Instant) *state.Command {
 	c := &state.CertInUse{Node: ks.Name(), Number: ks.id.Number()}
 	newer := c.Number > view.CertFloor(ks.Name())

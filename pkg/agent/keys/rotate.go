@@ -12,42 +12,42 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Rotation of certificates and of the gossip key, while the cluster runs. What is to be done stands in the log
-// (pkg/state/keys.go, which also argues why it is safe), so that it survives every crash and change of leader, and a
-// node that was away does its part when it is back: each pass compares what the log says with what this node has.
+// Rotation of certificates and of the gossip key, while the cluster runs. The pending work is stored in the log
+// (pkg/state/keys.go, which also argues why it is safe), so it survives every crash and change of leader, and a node
+// that was away does its part when it is back: each pass compares the log with what this node has.
 //
-// A certificate: the log gives out a number. Each node in its turn makes itself a key and a certificate of that number
-// (every member holds the CA's key), stores them, makes its connections anew beside the old ones, and only then says in
-// the log that older ones are void. Until it has said so both are good; so at no moment is there a living node that the
-// others do not let in.
+// Certificates: the log assigns a number. Each node in turn creates a key and a certificate with that number (every
+// member holds the CA's key), stores them, and opens new connections alongside the old ones. Only then does it declare
+// in the log that its older certificates are invalid. Until then both are valid, so there is never a live node that the
+// others reject.
 //
-// Safety. A lease request or an append that waits on a connection which is made anew gets its answer (links) or is sent
-// again (raft, within milliseconds, one node at a time), so that neither a voter's majority nor a deadman's grant is
-// missed; were one missed all the same, it is a lost connection as any other, and nothing rests on its not happening.
-// The deadman, the log and the repository know no certificate.
+// Safety: a lease request or an append that waits on a connection being replaced gets its answer (links) or is sent
+// again (raft, within milliseconds, one node at a time), so neither a voter's majority nor a deadman's grant is missed.
+// If one were missed anyway, that would be an ordinary lost connection, and safety does not depend on avoiding it. The
+// deadman, the log and the repository know nothing of certificates.
 //
-// The gossip key: three entries, add, use and remove. Between them the leader waits until every living node has the
-// entry before. A node that lags or was away is deaf on the rings until it has the log, which comes over other
-// connections; and the rings are a hint.
+// The gossip key takes three entries: add, use and remove. Between them the leader waits until every live node has the
+// previous entry. A node that lags or was away is deaf on the rings until it has the log, which comes over other
+// connections; and the rings are only a hint.
 
 const (
-	// renewPatience is how long a node lets the ones before it in the definition renew their certificates before it
-	// goes ahead.
+	// renewPatience is how long a node waits for the nodes before it in the definition to renew their certificates
+	// before it goes ahead.
 	renewPatience = 20 * time.Second
-	// renewLimit bounds the remaking of connections; a call that takes longer is cut off.
+	// renewLimit is the timeout for re-establishing connections; a call that takes longer is cut off.
 	renewLimit = 40 * time.Second
-	// sayAgain is how often a node repeats that it uses a certificate, until the log has it; checkCerts how often it
-	// looks whether connections made under void ones are left.
+	// sayAgain is how often a node repeats that it uses a certificate, until the log has it. checkCerts is how often it
+	// checks for connections that still use invalid certificates.
 	sayAgain   = 2 * time.Second
 	checkCerts = time.Second
-	// gossipSettle is for every node to apply what it has stored, between two steps.
+	// gossipSettle is the pause between two steps, for every node to apply the entries that it has stored.
 	gossipSettle = 2 * time.Second
 )
 
-// CertFloor is the lowest number of a node's certificate that is good, by the newest state here.
+// CertFloor returns the lowest valid number of a node's certificate, according to the newest local state.
 func (ks *Keys) CertFloor(node string) uint64 { return ks.View().CertFloor(node) }
 
-// Pass makes this node follow what the log says of certificates and keys. Of the loop.
+// Pass brings this node's certificates and keys into line with the log. Call it only from the loop goroutine.
 func (ks *Keys) Pass(view *state.State, now lease.Instant) {
 	if ks.TrustsAhead(view) {
 		return
@@ -83,8 +83,8 @@ func (ks *Keys) Pass(view *state.State, now lease.Instant) {
 	}
 }
 
-// renewInTurn renews this node's certificate when the living nodes before it have theirs, so that one node's connections are
-// made anew at a time. It waits renewPatience for each of them: those that come after a silent one then keep their order.
+// renewInTurn renews this node's certificate once the live nodes before it have renewed theirs, so that only one node
+// reconnects at a time. It waits renewPatience for each of them, so that the nodes after a silent one keep their order.
 func (ks *Keys) renewInTurn(view *state.State, now lease.Instant) {
 	number := view.CertWanted(ks.Name())
 	if ks.wanted != number {
@@ -126,7 +126,7 @@ func (ks *Keys) gotRenewed(err error) {
 		ks.Log().Error("cannot renew this node's certificate; the old one is still valid, and the node will try again", "error", err)
 		return
 	}
-	ks.said, ks.trust.done = 0, nil // the CA of the certificate before may be forgotten now
+	ks.said, ks.trust.done = 0, nil // the previous certificate's CA may be forgotten now
 	if d := ks.View().Definition; d != nil && d.Repository() != nil {
 		ks.said = ks.Now().Add(voterFollows - sayAgain)
 	}
@@ -158,15 +158,16 @@ func (ks *Keys) changeGossipKeys(numbers []uint64) {
 	ks.Log().Info("changing the gossip keys", "sent_with", numbers[0], "understood", numbers)
 }
 
-// gossipRotation is what a leader's loop knows of a rotation of the gossip key.
+// gossipRotation is the leader loop's state of a rotation of the gossip key.
 type gossipRotation struct {
-	next  state.GossipKey // the step that is waited for
+	next  state.GossipKey // the step being waited for
 	since lease.Instant
-	index uint64 // which every living node must have
+	index uint64 // the entry that every live node must have
 	busy  atomic.Bool
 }
 
-// tendGossipRotation takes the next step of a rotation when every living node has the one before. Of the leader's loop.
+// tendGossipRotation takes the next step of a rotation once every live node has the previous one. Call it only from the
+// leader's loop goroutine.
 func (ks *Keys) reconcileGossipRotation(led *member.Term, view *state.State, now lease.Instant) {
 	r := ks.gossipKey
 	next := view.NextGossipStep()

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A ring is a cluster of n1, n2 and n3, whose identities have one CA, with the loops of the nodes.
+// A ring is a cluster of n1, n2 and n3 with a common CA, together with the nodes' loops.
 type ring struct {
 	t       *testing.T
 	c       *membertest.Cluster
@@ -28,9 +28,9 @@ type ring struct {
 	dirs    map[string]string
 	off     map[string]bool   // its daemon does nothing
 	lags    map[string]bool   // its log is known to be behind
-	gossip  map[string]string // the numbers of the keys of each node, one after another
-	renewed []string          // nodes, in the order in which they made their connections anew
-	breaks  error             // some of a node's connections cannot be made anew
+	gossip  map[string]string // each node's sequence of key numbers
+	renewed []string          // nodes, in the order in which they reconnected
+	breaks  error             // some of a node's connections cannot be re-established
 }
 
 // ringLinks is a node's end of the connections.
@@ -84,7 +84,7 @@ func newRing(t *testing.T) *ring {
 	return r
 }
 
-// joinedBy makes an identity as a member gives it to a newcomer.
+// joinedBy creates an identity as a member issues it to a newcomer.
 func joinedBy(by *identity.Identity, dir, name string) (*identity.Identity, error) {
 	text, _ := identity.NewToken(by.ClusterName, by.ClusterUUID, by.CAFingerprint(), []string{"192.0.2.1:1"}, name)
 	token, err := identity.ParseToken(text)
@@ -117,7 +117,8 @@ func (r *ring) applied() map[string]consensus.Follower {
 	return out
 }
 
-// run lets the loops of all nodes pass, twice a second. The last node is the first, so that no turn is kept by chance.
+// run runs a pass of every node's loop twice a second. The last node goes first, so that the expected order cannot
+// arise by chance.
 func (r *ring) run(d time.Duration) {
 	for range d / (500 * time.Millisecond) {
 		for _, name := range slices.Backward(r.view().NodeNames()) {
@@ -131,14 +132,14 @@ func (r *ring) run(d time.Duration) {
 					k.Lead(led, noVolume{}, m.View(), m.Now())
 				}
 			})
-			synctest.Wait() // one after another, so that the order of what they do can be told
+			synctest.Wait() // one at a time, so that their order can be observed
 		}
 		time.Sleep(500 * time.Millisecond)
 		synctest.Wait()
 	}
 }
 
-// Each node renews its certificate in its turn. Its old one is void as soon as it has said that it uses the new one.
+// Each node renews its certificate in turn. Its old one becomes invalid as soon as it reports that it uses the new one.
 func TestCertificatesAreRenewedInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
@@ -157,8 +158,8 @@ func TestCertificatesAreRenewedInTurn(t *testing.T) {
 	})
 }
 
-// A node that does not renew its certificate keeps the others waiting only for a while. It does its part when it is
-// back, and no certificate that a living node uses is void meanwhile.
+// A node that does not renew its certificate delays the others only for a while. It renews when it is back, and
+// meanwhile no certificate that a live node uses becomes invalid.
 func TestRenewalPassesASilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
@@ -181,8 +182,8 @@ func TestRenewalPassesASilentNode(t *testing.T) {
 	})
 }
 
-// A node that knows a newer list of keys than the log has, because a forced configuration has cut the log, follows the log again as soon as
-// that is as long.
+// If a forced configuration has cut the log, a node may know a newer list of keys than the log has. It follows the log
+// again as soon as the log has caught up.
 func TestKeysAfterAForcedConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
@@ -204,7 +205,7 @@ func TestKeysAfterAForcedConfiguration(t *testing.T) {
 	})
 }
 
-// A certificate that cannot be stored is not used. The old one stays good, and the node tries again.
+// A certificate that cannot be stored is not used. The old one stays valid, and the node tries again.
 func TestRenewalFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
@@ -228,8 +229,8 @@ func TestRenewalFails(t *testing.T) {
 	})
 }
 
-// The new gossip key is sent with only when every living node understands it, and the old one is forgotten only when
-// nobody sends with it. A new leader goes on where the one before stopped.
+// The new gossip key is used for sending only once every live node understands it, and the old one is removed only when
+// no node sends with it. A new leader continues where the previous one stopped.
 func TestGossipKeyRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
@@ -254,8 +255,8 @@ func TestGossipKeyRotation(t *testing.T) {
 	})
 }
 
-// The new CA signs only when every member has its key, and the old one is forgotten only when nobody needs it. A leader
-// that is lost with the only key leaves nothing behind: the next one makes another CA.
+// The new CA signs only once every member has its key, and the old one is forgotten only when no one needs it. If a
+// leader is lost with the only copy of the key, no harm is done: the next leader creates another CA.
 func TestCARotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)

@@ -18,30 +18,30 @@ import (
 )
 
 // Rotation of the cluster's CA, while the cluster runs (docs/design/0011-rotation-of-the-ca.md; the rules are in
-// pkg/state/ca.go). The leader makes the new CA, gives its key to each member over a connection that it has made itself
-// to the member's address, and proposes the next step when the log says that every member is ready for it. Each node
-// compares what the log says with what it has, in each pass.
+// pkg/state/ca.go). The leader creates the new CA, sends its key to each member over a connection that it has itself
+// opened to the member's address, and proposes the next step when the log shows that every member is ready for it. On
+// every pass, each node compares the log with what it has.
 //
-// A new leader that has not the key, because the one before was lost with it, makes another CA: until all members hold
-// a key nobody uses it.
+// If the key was lost with the previous leader, the new leader creates another CA. No one uses a key until all members
+// hold it.
 
 const (
 	rpcTakeCA = "take-ca"
 
-	trustRetry = time.Minute // after a failure to do what the log says
+	trustRetry = time.Minute // after a failure to follow the log
 	giveLimit  = 3 * time.Second
-	caLimit    = 10 * time.Second // for one look at what the rotation needs
+	caLimit    = 10 * time.Second // timeout for one step of the rotation
 )
 
-// trustState is what the loop knows of the CAs that this node trusts.
+// trustState is the loop's record of the CAs that this node trusts.
 type trustState struct {
-	done  *state.CA // what the log said when this node last did so
+	done  *state.CA // the log's CA state when this node last applied it
 	busy  bool
 	retry lease.Instant
-	said  lease.Instant // that this node holds the next CA
+	said  lease.Instant // when this node last reported holding the next CA
 }
 
-// follows reports whether this node trusts whom the log says.
+// follows reports whether this node trusts the CAs that the log names.
 func (t *trustState) follows(view *state.State) bool { return view.CA == nil || view.CA == t.done }
 
 func termsOf(view *state.State) identity.Terms {
@@ -56,13 +56,14 @@ func termsOf(view *state.State) identity.Terms {
 	return t
 }
 
-// TrustsAhead reports whether this node goes by a newer entry than this state has: the log is being read again after a
-// start. What the state says of CAs and gossip keys is over then.
+// TrustsAhead reports whether this node trusts a newer entry than view has, because the log is being replayed after a
+// start. The CAs and gossip keys in view are then obsolete.
 func (ks *Keys) TrustsAhead(view *state.State) bool {
 	return view.Index < ks.id.TrustedAt()
 }
 
-// tendTrust makes this node trust whom the log says, and tells the log when it holds the next CA. Of the loop.
+// tendTrust makes this node trust the CAs that the log names, and reports to the log when it holds the next CA. Call it
+// only from the loop goroutine.
 func (ks *Keys) reconcileTrust(view *state.State, now lease.Instant) {
 	k := &ks.trust
 	if k.busy || now < k.retry {
@@ -101,7 +102,8 @@ func (ks *Keys) gotFollowed(ca *state.CA, err error) {
 	ks.Log().Info("the CAs that this node trusts have changed", "signs", ks.id.SigningCA())
 }
 
-// serveTakeCA takes the key of the next CA. Whoever sends it: it counts only if the log names it.
+// serveTakeCA receives the key of the next CA. The sender does not matter, because the key counts only if the log names
+// it.
 func (ks *Keys) serveTakeCA(_ context.Context, _ string, n identity.NewCA) ([]byte, error) {
 	view := ks.View()
 	if next := view.NextCA(); next == nil || next.Name != n.Name() {
@@ -110,14 +112,14 @@ func (ks *Keys) serveTakeCA(_ context.Context, _ string, n identity.NewCA) ([]by
 	return nil, ks.id.TakeCA(&n, view.Index)
 }
 
-// caRotation is what a leader's loop knows of a rotation of the CA.
+// caRotation is the leader loop's state of a rotation of the CA.
 type caRotation struct {
 	busy  atomic.Bool
-	made  *identity.NewCA // by this leader in this term; of whoever has busy
-	ready lease.Instant   // since when nothing is in the way of forgetting the old one; 0: something is
+	made  *identity.NewCA // created by this leader in this term; guarded by busy
+	ready lease.Instant   // since when the old CA could be forgotten; 0 if it cannot
 }
 
-// tendCARotation does what the rotation of the CA needs next. Of the leader's loop.
+// tendCARotation takes the next step in the rotation of the CA. Call it only from the leader's loop goroutine.
 func (ks *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	r := ks.ca
 	next := view.NextCA()
@@ -133,7 +135,7 @@ func (ks *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view
 	case next.Used != 0 && r.ready == 0:
 		r.ready = now
 		return
-	case next.Used != 0 && now.Sub(r.ready) < gossipSettle: // for the repository voter, which is no member, to follow
+	case next.Used != 0 && now.Sub(r.ready) < gossipSettle: // give the repository voter, which is not a member, time to follow
 		return
 	case next.Used != 0:
 		step = &state.CAStep{Step: state.CAForget, Name: next.Name}
@@ -169,8 +171,8 @@ func (ks *Keys) proposeCAStep(ctx context.Context, led *member.Term, step *state
 	return nil
 }
 
-// spreadCA gives the next CA to the members that do not hold it. If this leader does not itself, it makes one, for the
-// log to name.
+// spreadCA sends the next CA to the members that do not hold it. If this leader does not hold it either, it creates a
+// new one for the log to name.
 func (ks *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) (*state.CAStep, error) {
 	name := view.NextCA().Name
 	if !ks.id.HoldsCA(name) {
@@ -189,7 +191,7 @@ func (ks *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) 
 		return nil, err
 	}
 	var wg sync.WaitGroup
-	for _, node := range view.NodeNames() { // also to one that was left out and is back in time
+	for _, node := range view.NodeNames() { // including a node that was left out but is back in time
 		if node == ks.Name() || view.NextCA().Held[node] != "" || !view.Node(node).Alive() {
 			continue
 		}
@@ -205,7 +207,7 @@ func (ks *Keys) spreadCA(ctx context.Context, r *caRotation, view *state.State) 
 	return nil, nil
 }
 
-// Authority is what the status says of the CA.
+// Authority describes the CA for the status.
 func (ks *Keys) Authority(view *state.State) api.Authority {
 	name, _ := view.SigningCA()
 	a := api.Authority{Name: name, Waits: view.CAWaits()}

@@ -1,5 +1,6 @@
-// Package load measures this node for the dynamic node priority: idle processors, free memory, busy disks, and what the groups' own
-// scripts answer. It measures only where a group of this node asks for it, and tells the log only what has changed enough to matter.
+// Package load measures this node for the dynamic node priority: idle processors, free memory, busy disks, and the
+// results of the groups' own scripts. It measures only if a group of this node needs it, and reports only significant
+// changes to the log.
 package load
 
 import (
@@ -18,7 +19,7 @@ import (
 
 const (
 	measureEvery  = 5 * time.Second
-	measureChange = 0.1 // of the value told before
+	measureChange = 0.1 // relative to the last reported value
 	scriptTimeout = 10 * time.Second
 )
 
@@ -28,12 +29,12 @@ type Load struct {
 	run func(context.Context, executor.Command) executor.Outcome
 }
 
-// New measures nothing yet. The groups' scripts run with run.
+// New returns a Load that is not measuring yet. run runs the groups' scripts.
 func New(own *member.Member, run func(context.Context, executor.Command) executor.Outcome) *Load {
 	return &Load{Member: own, run: run}
 }
 
-// Start begins to measure.
+// Start starts measuring.
 func (lo *Load) Start() { lo.Go(lo.keep) }
 
 func (lo *Load) keep(ctx context.Context) {
@@ -63,7 +64,7 @@ func (lo *Load) keep(ctx context.Context) {
 	}
 }
 
-// dynamicGroups lists the groups of this node that choose their node by what is measured.
+// dynamicGroups lists this node's groups that choose their node by measured load.
 func dynamicGroups(d *cluster.Definition, node string) []*cluster.ResourceGroup {
 	var out []*cluster.ResourceGroup
 	for i := range d.ResourceGroups {
@@ -74,8 +75,8 @@ func dynamicGroups(d *cluster.Definition, node string) []*cluster.ResourceGroup 
 	return out
 }
 
-// measure reads what the groups want, and reports whether any of it has changed enough to be told. silent keeps why a group's script
-// has no answer, so that each cause is logged once and not every few seconds.
+// measure takes the measurements that the groups need, and reports whether any has changed enough to be sent. silent
+// remembers why a group's script gave no answer, so that each cause is logged once instead of every few seconds.
 func (lo *Load) measure(ctx context.Context, r *monitor.LoadReader, groups []*cluster.ResourceGroup, told map[string]float64,
 	silent map[string]string) (state.Measures, bool) {
 	var ms state.Measures
@@ -113,8 +114,8 @@ func (lo *Load) measure(ctx context.Context, r *monitor.LoadReader, groups []*cl
 	return ms, news
 }
 
-// askScript runs a group's own script. Its answer is the first number that it prints, or else its exit status, as PowerHA's
-// scripts give it.
+// askScript runs a group's own script. The result is the first number that it prints or else, as with PowerHA's
+// scripts, its exit status.
 func (lo *Load) askScript(ctx context.Context, g *cluster.ResourceGroup) (float64, error) {
 	limit := g.NodePriorityTimeout
 	if limit <= 0 {

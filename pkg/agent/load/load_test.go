@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// The log hears what a group's script answers, and hears it again only when it has changed by more than a tenth.
+// A script's result is reported to the log, and reported again only when it has changed by more than a tenth.
 func TestLogLearnsWhatHasChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")

@@ -49,36 +49,36 @@ import (
 // All of it rests on a client and a daemon that run. One that is stopped for longer learns too late. For that there are
 // fencing tokens.
 
-// Locks are this node's sessions of clients. Its lock is held for no call.
+// Locks holds the lock sessions of this node's clients. Its mutex is never held across a call.
 type Locks struct {
 	*member.Member
 	needs    Needs
-	ctx      context.Context // ends with the member
+	ctx      context.Context // cancelled when the member closes
 	news     member.Signal   // locks or sessions have changed in the log's state
 	seen     uint64          // LocksChanged of the newest state; the log's goroutine only
 	mu       sync.Mutex
 	sessions map[string]*session
 	strays   map[string]lease.Instant // sessions of this node that no client has claimed, and since when
-	ending   map[string]bool          // sessions that the log must end: true while that is under way
-	closed   bool                     // the daemon stops
+	ending   map[string]bool          // sessions that the log must end; true while that is in flight
+	closed   bool                     // the daemon is stopping
 }
 
 type session struct {
 	id, who   string
 	ttl       time.Duration
-	confirmed lease.Instant // before its opening, which succeeded, was proposed
+	confirmed lease.Instant // just before its successful opening was proposed
 	index     uint64        // of that entry
 
-	// Under Locks.mu:
+	// Guarded by Locks.mu:
 	heard lease.Instant     // the client's last sign of life
-	keeps int               // calls that hang now, which are one too
+	keeps int               // pending calls, which also count as signs of life
 	held  map[string]uint64 // locks, with the index at which they were known to be held
-	lost  string            // why, once it is
-	told  bool              // the client knows
+	lost  string            // why the session was lost, if it was
+	told  bool              // the client has been notified
 	done  chan struct{}     // closed when it is lost
 }
 
-// Needs are what locks need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Board Board
 }
@@ -89,19 +89,19 @@ type Board interface {
 	NoLeader() error
 }
 
-// New makes an empty list of sessions.
+// New returns a Locks with no sessions.
 func New(own *member.Member, needs Needs) *Locks {
 	d := &Locks{Member: own, needs: needs, sessions: map[string]*session{}, strays: map[string]lease.Instant{}, ending: map[string]bool{}}
 	return d
 }
 
-// Start begins to watch the sessions, until ctx ends.
+// Start starts watching the sessions until ctx is done.
 func (lk *Locks) Start(ctx context.Context) {
 	lk.ctx = ctx
 	lk.Go(func(context.Context) { lk.keepLocks(ctx) })
 }
 
-// LookForNews wakes those who wait for locks. It is called by the log after each entry.
+// LookForNews wakes the callers that wait for locks. The log calls it after each entry.
 func (lk *Locks) LookForNews(view *state.State) {
 	if c := view.LocksChanged(); c != lk.seen {
 		lk.seen = c
@@ -112,7 +112,7 @@ func (lk *Locks) LookForNews(view *state.State) {
 // forwardLimit bounds how long a command waits for a leader to be found.
 const forwardLimit = 6 * time.Second
 
-// lockPace is how often the sessions are looked at while there are any.
+// lockPace is how often the sessions are checked while there are any.
 const lockPace = 250 * time.Millisecond
 
 // keepLocks watches the sessions of this node until ctx ends. It sleeps while there are none.
@@ -140,7 +140,7 @@ func (lk *Locks) keepLocks(ctx context.Context) {
 	}
 }
 
-// tendLocks is one look at all sessions. It reports whether there are any.
+// tendLocks checks all sessions once. It reports whether there are any.
 func (lk *Locks) reconcileLocks(ctx context.Context) bool {
 	view, now := lk.View(), lk.Now()
 	lk.mu.Lock()
@@ -155,7 +155,7 @@ func (lk *Locks) reconcileLocks(ctx context.Context) bool {
 		case s.keeps == 0 && now.Sub(s.heard) >= s.ttl:
 			lk.lose(s, fmt.Sprintf("its client has been silent for %s", s.ttl))
 		}
-		// Its client first: it is told, or has given up by itself.
+		// The client comes first: it must have been notified, or have timed out by itself.
 		if s.lost != "" && lk.sessions[s.id] == s && (s.told || s.keeps == 0 && now.Sub(s.heard) >= s.ttl) {
 			lk.end(s.id)
 		}
@@ -175,14 +175,14 @@ func (lk *Locks) reconcileLocks(ctx context.Context) bool {
 	return len(lk.sessions)+len(lk.strays)+len(lk.ending) > 0
 }
 
-// withoutGrant is for how long this node has had no grant, once that is too long; else 0.
+// withoutGrant returns how long this node has had no grant if that is too long, and 0 otherwise.
 func (lk *Locks) withoutGrant(s *session, now lease.Instant) time.Duration {
 	v, view := cmp.Or(lk.Shared.Lease.Load(), &member.Lease{}), lk.View()
 	soft := state.Timings(view, lk.Name()).Soft // it is shortened before the deadman's is
 	if v.Soft != 0 {
 		soft = min(soft, v.Soft)
 	}
-	if x := view.LockSession(s.id); x != nil { // the leader waits by this one
+	if x := view.LockSession(s.id); x != nil { // the leader waits according to this value
 		soft = min(soft, state.SessionSoft(view, x))
 	}
 	if ago := now.Sub(max(v.Requested, s.confirmed)); ago >= soft {
@@ -191,7 +191,7 @@ func (lk *Locks) withoutGrant(s *session, now lease.Instant) time.Duration {
 	return 0
 }
 
-// claimStrays gives the clients of an earlier daemon of this node the TTL to come back; then their sessions end.
+// claimStrays gives the clients of an earlier daemon on this node one TTL to come back, and then ends their sessions.
 func (lk *Locks) claimStrays(view *state.State, now lease.Instant) {
 	found := map[string]bool{}
 	if view.Locks != nil {
@@ -211,7 +211,7 @@ func (lk *Locks) claimStrays(view *state.State, now lease.Instant) {
 	maps.DeleteFunc(lk.strays, func(id string, _ lease.Instant) bool { return !found[id] })
 }
 
-// lose tells the session's client, now or when it asks.
+// lose marks a session as lost. Its client is notified now, or when it next asks.
 func (lk *Locks) lose(s *session, why string) {
 	if s.lost == "" {
 		s.lost = why
@@ -219,7 +219,7 @@ func (lk *Locks) lose(s *session, why string) {
 	}
 }
 
-// endLockSession has the log end a session; if that does not succeed it is tried again by tendLocks.
+// endLockSession ends a session in the log. If that fails, tendLocks retries.
 func (lk *Locks) endLockSession(ctx context.Context, id string) {
 	_, err := lk.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: id, Node: lk.Name()}})
 	if err != nil {
@@ -232,8 +232,8 @@ func (lk *Locks) endLockSession(ctx context.Context, id string) {
 	}
 }
 
-// proposeLock brings a command of a session into the log, and tries again while there is no leader: the command is one
-// that may be repeated. An error with api.CodeUncertain: it may have been done.
+// proposeLock commits a session's command, and retries while there is no leader; the command is safe to repeat. After
+// an error with api.CodeUncertain, it may have been applied.
 func (lk *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result, error) {
 	if behind := lk.View().BehindFormat(c.Needs()); len(behind) > 0 {
 		return state.Result{}, api.Errorf(api.CodeRefused, "the daemon of %s is too old for locks: upgrade it first", text.ListOr(behind, ""))
@@ -273,7 +273,7 @@ func (lk *Locks) lockSession(who api.Caller, id string) (*session, error) {
 	return s, nil
 }
 
-// OpenSession is OpenLocks of server.Locker.
+// OpenSession implements OpenLocks of server.Locker.
 func (lk *Locks) OpenSession(ctx context.Context, who api.Caller, r api.LockOpen) (api.LockSession, error) {
 	ttl := time.Duration(r.TTLSeconds * float64(time.Second))
 	switch {
@@ -301,8 +301,8 @@ func (lk *Locks) OpenSession(ctx context.Context, who api.Caller, r api.LockOpen
 	return api.LockSession{Session: s.id, TTLSeconds: s.ttl.Seconds(), Node: lk.Name()}, nil
 }
 
-// openSession opens a new one. Its id is used for one proposal only: what becomes of an attempt whose answer did not
-// come is a stray.
+// openSession opens a new session. Its id is used for one proposal only; if an unanswered attempt succeeds after all,
+// its session becomes a stray.
 func (lk *Locks) openSession(ctx context.Context, s *session) error {
 	inc := lk.Incarnation(lk.View())
 	if inc == 0 {
@@ -335,7 +335,7 @@ func (lk *Locks) openSession(ctx context.Context, s *session) error {
 	return nil
 }
 
-// openAgain finds the session that the daemon before this one had.
+// openAgain finds the session that the previous daemon had.
 func (lk *Locks) openAgain(ctx context.Context, s *session) error {
 	lk.mu.Lock()
 	old := lk.sessions[s.id]
@@ -343,7 +343,7 @@ func (lk *Locks) openAgain(ctx context.Context, s *session) error {
 	lk.mu.Unlock()
 	if old != nil && old.lost == "" && old.who == s.who {
 		*s = session{id: old.id, ttl: old.ttl}
-		return nil // the client has lost its connection, and not its daemon
+		return nil // the client lost only its connection; the daemon is the same
 	}
 	inc := lk.Incarnation(lk.View())
 	if inc == 0 {
@@ -379,7 +379,7 @@ func (lk *Locks) openAgain(ctx context.Context, s *session) error {
 	return nil
 }
 
-// KeepSession is KeepLocks of server.Locker.
+// KeepSession implements KeepLocks of server.Locker.
 func (lk *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep) (api.LockKept, error) {
 	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
@@ -420,7 +420,7 @@ func (lk *Locks) KeepSession(ctx context.Context, who api.Caller, r api.LockKeep
 	}
 }
 
-// lookAtSession says what a session has lost.
+// lookAtSession reports what a session has lost.
 func (lk *Locks) lookAtSession(s *session) api.LockKept {
 	view := lk.View()
 	lk.mu.Lock()
@@ -436,14 +436,14 @@ func (lk *Locks) lookAtSession(s *session) api.LockKept {
 	return out
 }
 
-// End lets nothing more begin: calls of clients may outlast the daemon's other goroutines.
+// End prevents any new work, because clients' calls may outlast the daemon's other goroutines.
 func (lk *Locks) End() {
 	lk.mu.Lock()
 	defer lk.mu.Unlock()
 	lk.closed = true
 }
 
-// end has the log end the session, if that is not under way. Called with the lock.
+// end ends the session in the log, unless that is already in flight. The caller holds the lock.
 func (lk *Locks) end(id string) {
 	if _, ok := lk.ending[id]; !ok {
 		lk.ending[id] = false
@@ -462,7 +462,7 @@ func (lk *Locks) clientGone(s *session) {
 	lk.news.Fire()
 }
 
-// Take is TakeLock of server.Locker.
+// Take implements TakeLock of server.Locker.
 func (lk *Locks) Take(ctx context.Context, who api.Caller, r api.LockTake) (api.LockTaken, error) {
 	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
@@ -503,17 +503,17 @@ func (lk *Locks) Take(ctx context.Context, who api.Caller, r api.LockTake) (api.
 	return out, err
 }
 
-// taken notes a lock that the log gave to the session in the entry at index. It is not held, and the answer is empty,
-// while this node has no leader's grant, or none of the incarnation that its view knows: then the log may have gone on
-// without it, and given the lock to another.
+// taken records a lock that the log gave to the session in the entry at index. While this node has no grant from a
+// leader, or none for the incarnation that its view knows, the lock is not held and the answer is empty, because the
+// log may have moved on without this node and given the lock to another session.
 func (lk *Locks) taken(s *session, name string, token, index uint64) (api.LockTaken, error) {
 	lk.mu.Lock()
 	defer lk.mu.Unlock()
 	if s.lost != "" {
 		return api.LockTaken{}, api.Errorf(api.CodeNotFound, "the lock session is lost: %s", s.lost)
 	}
-	// In this order: a grant of a later life of this boot is followed by a view that either does not know that life, or
-	// knows what became of the sessions before it.
+	// The order matters: a view read after a grant for a later life of this boot either does not know that life, or
+	// knows what happened to the sessions before it.
 	granted := lk.withoutGrant(s, lk.Now()) == 0
 	view := lk.View()
 	if !granted || lk.Incarnation(view) == 0 || view.Index >= index && view.Lock(name).Holder(s.id) == nil {
@@ -523,11 +523,11 @@ func (lk *Locks) taken(s *session, name string, token, index uint64) (api.LockTa
 	return api.LockTaken{Held: true, Token: token}, nil
 }
 
-// awaitLock waits for its turn, which comes with the log's state.
+// awaitLock waits until the log's state shows that it is the session's turn.
 func (lk *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, index uint64) (api.LockTaken, error) {
 	var end <-chan time.Time
 	limit := time.Duration(r.WaitSeconds * float64(time.Second))
-	if !r.Wait { // the lock is its own, and only the leader's grant is missing
+	if !r.Wait { // the session has the lock; only the leader's grant is missing
 		limit = lk.Params().Stale()
 	}
 	if limit > 0 {
@@ -542,7 +542,7 @@ func (lk *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, inde
 				if out, err := lk.taken(s, r.Name, h.Token, view.Index); err != nil || out.Held {
 					return out, err
 				}
-				again = time.After(lockPace) // no news tells of a grant
+				again = time.After(lockPace) // a grant does not fire news
 			} else if l.Waiter(s.id) == nil {
 				return api.LockTaken{Refused: "the session was removed from the queue for lock " + r.Name}, nil
 			}
@@ -563,23 +563,23 @@ func (lk *Locks) awaitLock(ctx context.Context, s *session, r api.LockTake, inde
 	}
 }
 
-// dropTake takes a request back whose caller does not wait any more, or has no answer. It comes after it by its number,
-// so that the request is late wherever it still is.
+// dropTake withdraws a request whose caller has stopped waiting, or got no answer. The withdrawal has a higher number
+// than the request, so the request is stale if it is still in flight.
 func (lk *Locks) dropTake(c *state.LockAcquire) {
 	lk.mu.Lock()
 	defer lk.mu.Unlock()
-	if lk.closed { // nobody waits for what is begun now; the session ends with its client, or by its TTL
+	if lk.closed { // nothing would wait for new work; the session ends with its client or its TTL
 		return
 	}
 	lk.Go(func(context.Context) {
 		_, err := lk.proposeLock(lk.ctx, &state.Command{LockRelease: &state.LockRelease{Session: c.Session, Node: c.Node, Seq: c.Seq + 1, Name: c.Name}})
-		if err != nil { // the caller was not told that it is held: it ends with the session
+		if err != nil { // the caller never learned of the lock, which ends with the session
 			lk.Log().Info("a request for a lock could not be taken back; it ends with its session", "lock", c.Name, "session", c.Session, "error", err)
 		}
 	})
 }
 
-// Give is GiveLock of server.Locker.
+// Give implements GiveLock of server.Locker.
 func (lk *Locks) Give(ctx context.Context, who api.Caller, r api.LockGive) (api.Reply, error) {
 	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
@@ -595,7 +595,7 @@ func (lk *Locks) Give(ctx context.Context, who api.Caller, r api.LockGive) (api.
 	return api.Reply{Index: res.Index, Refused: res.Refused}, err
 }
 
-// CloseSession is CloseLocks of server.Locker.
+// CloseSession implements CloseLocks of server.Locker.
 func (lk *Locks) CloseSession(ctx context.Context, who api.Caller, r api.LockClose) (api.Reply, error) {
 	s, err := lk.lockSession(who, r.Session)
 	if err != nil {
@@ -607,13 +607,13 @@ func (lk *Locks) CloseSession(ctx context.Context, who api.Caller, r api.LockClo
 	lk.mu.Unlock()
 	res, err := lk.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: s.id, Node: lk.Name()}})
 	lk.mu.Lock()
-	lk.ending[s.id] = false // looked at again: it is forgotten when the log shows it ended
+	lk.ending[s.id] = false // checked again, and forgotten once the log shows it ended
 	lk.mu.Unlock()
 	lk.news.Fire()
 	return api.Reply{Index: res.Index, Refused: res.Refused}, err
 }
 
-// List is Locks of server.Locker.
+// List implements Locks of server.Locker.
 func (lk *Locks) List(ctx context.Context, _ api.Caller, q api.LocksQuery) (api.LockList, error) {
 	var end <-chan time.Time
 	if q.Wait > 0 {

@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A stopped clock shows one time.
+// stopped is a clock that always shows the same time.
 type stopped lease.Instant
 
 func (c stopped) Now() lease.Instant { return lease.Instant(c) }
 
-// A client is given what the log gave it only while its node has a grant, of the life of the boot that its view of the
-// log knows. Without one it loses its place no more than its lock is said to be held.
+// A client gets a lock that the log gave it only while its node has a grant for the life that its view of the log
+// knows. Without such a grant the client keeps its place, but is not told that it holds the lock.
 func TestLockNeedsAGrant(t *testing.T) {
 	const soft, index = 3 * time.Second, 10
 	clock := stopped(time.Hour)
@@ -62,7 +62,7 @@ func TestLockNeedsAGrant(t *testing.T) {
 			if s.lost != "" {
 				t.Errorf("lost: %s", s.lost)
 			}
-			if c.held { // and is told when the grant grows old
+			if c.held { // and is notified when the grant gets too old
 				m.Shared.Lease.Store(&member.Lease{Requested: now.Add(-soft), Soft: soft})
 				m.reconcileLocks(t.Context())
 				if _, err := m.taken(s, "other", 8, index); s.lost == "" || api.CodeOf(err) != api.CodeNotFound {

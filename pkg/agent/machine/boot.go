@@ -1,5 +1,5 @@
-// Package machine asks this machine what the daemon must know of it: which boot this is, and whether everything that the
-// daemon needs is there.
+// Package machine gets the facts that the daemon needs about this machine: which boot this is, and whether all
+// prerequisites are met.
 package machine
 
 import (
@@ -20,23 +20,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// UseSystem makes this program ask the operating system as the node file says: a Linux program can play AIX, with an emulator of its commands.
-// It is called once, when the node file was read.
+// UseSystem selects the operating system that the node file names, so that a Linux program can act as AIX with an
+// emulator of its commands. It is called once, after the node file has been read.
 func UseSystem(n *config.Node) {
 	host.Use(n.System, n.CommandDir)
 	durable.PlayAIX(n.System == config.SystemAIX) // on AIX itself the kernel does the same
 }
 
-// A bootRecord is the id that this node gave a boot, where the system's own mark of it is not unique.
+// A bootRecord is the id that this node gave a boot, on systems whose own boot marker is not unique.
 type bootRecord struct {
 	Mark  string        `json:"mark"`
 	ID    string        `json:"id"`
-	Clock lease.Instant `json:"clock"` // since the boot, when the record was read last
+	Clock lease.Instant `json:"clock"` // time since boot when the record was last read
 }
 
 func bootFile(stateDir string) string { return filepath.Join(stateDir, "boot.json") }
 
-// lookAtBoot asks which boot this is: the file that the node file names, or the system.
+// lookAtBoot identifies this boot, from the file that the node file names or from the system.
 func lookAtBoot(ctx context.Context, n *config.Node) (host.Boot, error) {
 	if n.BootIDFile == "" {
 		b, err := host.Here().Boot(ctx)
@@ -56,12 +56,13 @@ func lookAtBoot(ctx context.Context, n *config.Node) (host.Boot, error) {
 	return host.Boot{Mark: id, Unique: true}, nil
 }
 
-// ReadBootID finds the id of this boot: in the file that the node file names, or from the system.
+// ReadBootID returns the id of this boot, from the file that the node file names or from the system.
 //
-// Leases and proofs of death go by it. Another id says that nothing of before runs any more, so within a boot it must never change; and two leaders
-// must not have the same, because their clocks are told apart by it. AIX notes only the minute of a boot. So each boot gets a random id, which is kept
-// beside the node's other records: it is taken again while the system names the same minute and its clock has not begun anew. Without these records
-// the node is no member of its cluster either.
+// Leases and proofs of death rely on it. A different id means that nothing from before is still running, so it must
+// never change within a boot. Two leaders must not share an id, because it distinguishes their clocks. AIX records only
+// the minute of a boot, so each boot gets a random id, which is stored with the node's other records. It is reused
+// while the system reports the same minute and its clock has not restarted. A node that loses these records is no
+// longer a member of its cluster either.
 func ReadBootID(ctx context.Context, n *config.Node, clock lease.Clock) (string, error) {
 	boot, err := lookAtBoot(ctx, n)
 	if err != nil {

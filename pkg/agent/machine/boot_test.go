@@ -16,7 +16,7 @@ type bootedFor time.Duration
 
 func (c *bootedFor) Now() lease.Instant { return lease.Instant(*c) }
 
-// A node file that says nothing about it: on AIX each boot has an id of its own, and keeps it whoever asks.
+// With a default node file, each boot on AIX has its own id, which is the same for every caller.
 func TestTheBootIDOnAIX(t *testing.T) {
 	dir := t.TempDir()
 	boots := func(at string) {
@@ -53,7 +53,7 @@ func TestTheBootIDOnAIX(t *testing.T) {
 		t.Error("two nodes that were booted in the same minute have one id")
 	}
 	boots("Nov 14 10:30")
-	clock = bootedFor(2 * time.Hour) // later in its boot than any look at the first
+	clock = bootedFor(2 * time.Hour) // later in its boot than any read during the first
 	second := read(n)
 	if second == first {
 		t.Error("another boot has the id of the one before")
@@ -79,7 +79,7 @@ func TestTheBootIDFileMustNotBeEmpty(t *testing.T) {
 	}
 }
 
-// The kernel's own id is unique, and is taken as it is.
+// The kernel's own id is unique, so it needs no record.
 func TestTheBootIDIsTheKernels(t *testing.T) {
 	if host.OnAIX() {
 		t.Skip("AIX has none")

@@ -25,35 +25,36 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// What the daemon needs of its machine, tried one by one before any cluster exists. Each point is tried with the daemon's own function where it has
-// one, so a daemon that does not come up says the same sentence.
+// The daemon's requirements on its machine, checked one by one before any cluster exists. Each check uses the daemon's
+// own function if there is one, so a daemon that fails to start prints the same message.
 
-// A Finding is what the trial of one point has shown.
+// A Finding is the result of one check.
 type Finding struct {
 	Point string
 	Grade Grade
-	Text  string // what is well, or one sentence with what is missing and what to do
+	Text  string // what works, or one sentence on what is missing and what to do
 }
 
-// A Grade says how a point is.
+// A Grade is the severity of a finding.
 type Grade int
 
 // The grades.
 const (
 	Well    Grade = iota
-	Notable       // the daemon works, and somebody should know
+	Notable       // the daemon works, but the operator should know
 	Missing       // the daemon would not work
 )
 
-// SystemCheck is what CheckSystem looks at.
+// SystemCheck holds the options of CheckSystem.
 type SystemCheck struct {
 	Node *config.Node
-	// Volume is a disk that is to become the repository volume; empty: none is looked at.
+	// Volume is a disk that is to become the repository volume. If it is empty, no disk is checked.
 	Volume string
-	Clock  lease.Clock // nil: the machine's
+	Clock  lease.Clock // defaults to the machine's clock
 }
 
-// CheckSystem tries everything that the daemon needs from this machine. It changes nothing that stays, and disturbs no daemon that runs.
+// CheckSystem checks everything that the daemon needs from this machine. It makes no lasting change, and does not
+// disturb a running daemon.
 func CheckSystem(ctx context.Context, o SystemCheck) []Finding {
 	if o.Clock == nil {
 		o.Clock = deadman.BootClock{}
@@ -69,7 +70,7 @@ func CheckSystem(ctx context.Context, o SystemCheck) []Finding {
 		c.ports()
 	}
 	c.watchdog(ctx, free)
-	release() // before a disk is read, which may hang: a daemon that is to start cannot wait, because its node's lease runs out
+	release() // before reading a disk, which may hang: a starting daemon cannot wait, because its lease runs out
 	c.commands()
 	if o.Volume != "" {
 		c.volume()
@@ -86,7 +87,7 @@ func (c *systemCheck) add(point string, g Grade, format string, args ...any) {
 	c.found = append(c.found, Finding{Point: point, Grade: g, Text: fmt.Sprintf(format, args...)})
 }
 
-// tried adds the outcome of something that is well or missing.
+// tried adds the result of a check that either passes or finds something missing.
 func (c *systemCheck) tried(point string, err error, well string, args ...any) bool {
 	if err != nil {
 		c.add(point, Missing, "%v", err)
@@ -104,7 +105,7 @@ func (c *systemCheck) user() {
 	c.add("user", Well, "root")
 }
 
-// directories tries them as the daemon does, and takes away those that it had to make.
+// directories checks the directories as the daemon does, and removes those that it had to create.
 func (c *systemCheck) directories() {
 	for _, d := range []struct{ key, path string }{{"state_dir", c.Node.StateDir}, {"run_dir", c.Node.RunDir}, {"log_dir", c.Node.LogDir}} {
 		made := missingBelow(d.path)
@@ -135,7 +136,7 @@ func missingBelow(path string) []string {
 	return out
 }
 
-// removeAll removes what is empty of these directories.
+// removeAll removes those of the directories that are empty.
 func removeAll(dirs []string) {
 	for _, dir := range dirs {
 		_ = os.Remove(dir)
@@ -154,7 +155,8 @@ func (c *systemCheck) boot(ctx context.Context) {
 	}
 }
 
-// clocks: certificates need the right time. On AIX Go's timers follow the wall clock, so setting it back stops them for as long.
+// clocks checks the time, which certificates depend on. On AIX, Go's timers follow the wall clock, so setting it back
+// stalls them for that long.
 func (c *systemCheck) clocks(ctx context.Context) {
 	if now := time.Now(); now.Year() < 2025 {
 		c.add("clock", Notable, "the clock shows %s, but the certificates between the nodes are not valid at that time. Set the clock", now.Format(time.DateOnly))
@@ -179,16 +181,17 @@ func (c *systemCheck) clocks(ctx context.Context) {
 	}
 }
 
-// lock takes the machine's lock, so that no daemon starts meanwhile. False: one runs, or the directory is missing anyway.
+// lock takes the machine's lock, so that no daemon starts meanwhile. free is false if a daemon is running, or if that
+// cannot be determined.
 func (c *systemCheck) lock() (release func(), free bool) {
 	if _, err := os.Stat(c.Node.StateDir); err != nil {
-		return func() {}, true // it never ran here
+		return func() {}, true // the daemon never ran here
 	}
 	f, err := os.Open(filepath.Join(c.Node.StateDir, "daemon.lock"))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return func() {}, true
-	case err != nil: // without root's rights: its ports would seem to be another's
+	case err != nil: // not root: the daemon's ports would seem to belong to another program
 		c.add("daemon", Notable, "cannot find out whether it runs, so its ports, its socket and its deadman were not tested: %v", err)
 		return func() {}, false
 	}
@@ -205,12 +208,12 @@ func (c *systemCheck) lock() (release func(), free bool) {
 	return func() {}, false
 }
 
-// callers opens a socket in the run directory as the daemon does, and asks who calls.
+// callers opens a socket in the run directory as the daemon does, and checks that the caller can be identified.
 func (c *systemCheck) callers() {
 	made := missingBelow(c.Node.RunDir)
 	defer removeAll(made)
 	if err := os.MkdirAll(c.Node.RunDir, 0o755); err != nil {
-		return // said already
+		return // already reported
 	}
 	path := filepath.Join(c.Node.RunDir, "check.sock")
 	c.tried("socket", server.TryCallers(path), "the system names the caller of the socket")
@@ -269,7 +272,8 @@ func tryDatagrams(at string) error {
 	return err
 }
 
-// portTrouble says what to do about a port between nodes. Of the first one package peer says the same when the daemon starts.
+// portTrouble returns an error that says what to do about a port between nodes. For the first port, package peer gives
+// the same message when the daemon starts.
 func portTrouble(key, at string, err error) error {
 	if key != "port" {
 		at += " (" + key + ")"
@@ -284,7 +288,7 @@ func metricsTrouble(at string, err error) error {
 	return fmt.Errorf("cannot listen for metrics on %s: %w. Choose another address (metrics: in the node file), or free the port", at, err)
 }
 
-// watchdog says what ends this node when its lease is over.
+// watchdog reports what would reset this node when its lease runs out.
 func (c *systemCheck) watchdog(ctx context.Context, free bool) {
 	d := c.Node.Deadman
 	if d.Backend == config.BackendNone {
@@ -327,7 +331,7 @@ func (c *systemCheck) watchdog(ctx context.Context, free bool) {
 	}
 }
 
-// aixCommands are those that every service needs. The others are asked for when a definition uses them.
+// aixCommands are the commands that every service needs. Others are checked when a definition uses them.
 var aixCommands = []string{"ps", "who", "id", "ifconfig", "entstat", "arp", "mount", "umount", "fsck", "fuser", "lsvg", "lspv", "varyonvg", "varyoffvg", "importvg",
 	"chvg", "lsfs", "lsdev", "lsattr", "getconf", "lssrc", "startsrc", "stopsrc"}
 
@@ -377,7 +381,7 @@ func (c *systemCheck) volume() {
 	}
 }
 
-// DeadmanHint is how to look at the deadman on this system.
+// DeadmanHint returns instructions for inspecting the deadman on this system.
 func DeadmanHint() string {
 	if host.OnAIX() {
 		return "lssrc -s hfdeadman; clstrmgrd --check"

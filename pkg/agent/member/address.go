@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// RecordFormat is the format of the small records in a node's state directory. It grows when a version that knows the old format
-// must not act on the new one.
+// RecordFormat is the format of the small records in a node's state directory. Increment it when a version that knows
+// the old format must not act on the new one.
 const RecordFormat = 1
 
 // DialAddresses lists host:port of a node, one for each network, in the definition's order.
@@ -22,7 +22,7 @@ func DialAddresses(d *cluster.Definition, n *cluster.Node, port string) []string
 	return out
 }
 
-// PlainAddress cuts the prefix length off.
+// PlainAddress strips the prefix length.
 func PlainAddress(address string) string {
 	plain, _, _ := strings.Cut(address, "/")
 	return plain

@@ -25,13 +25,14 @@ func (h handler) register(links Links, method string) {
 	links.Handle(method, h.serve)
 }
 
-// Serve answers calls of other nodes with f, as soon as the log is open. The question and the answer are JSON; what is a
-// []byte goes as it is. The names of methods and their JSON are a promise to older and newer daemons.
+// Serve answers other nodes' calls with f, as soon as the log is open. The request and the answer are JSON, except that
+// a []byte is passed unchanged. Method names and their JSON must stay compatible with older and newer daemons.
 func Serve[Q, A any](m *Member, method string, f func(ctx context.Context, from string, q Q) (A, error)) {
 	m.Serve(method, false, handlerOf(method, f))
 }
 
-// ServeInline is Serve for a function that never waits: it runs where the call was read, before the next one is.
+// ServeInline is like Serve, for a function that never blocks. It runs in the goroutine that read the call, before the
+// next call is read.
 func ServeInline[Q, A any](m *Member, method string, f func(ctx context.Context, from string, q Q) (A, error)) {
 	m.Serve(method, true, handlerOf(method, f))
 }
@@ -76,7 +77,7 @@ func Ask[A any](ctx context.Context, m *Member, node, method string, q any) (A, 
 	}
 	answer, err := m.call(ctx, node, method, body)
 	if err != nil {
-		return a, err // it names the node and what was asked
+		return a, err // the error names the node and the method
 	}
 	if err := decode(answer, &a); err != nil {
 		return a, fmt.Errorf("read the answer of node %s: %w", node, err)
@@ -84,8 +85,8 @@ func Ask[A any](ctx context.Context, m *Member, node, method string, q any) (A, 
 	return a, nil
 }
 
-// AskAll calls several nodes at once, and this node itself if it is among them, and waits for all of them or for the end of ctx.
-// Silent has a sentence for each node without an answer.
+// AskAll calls several nodes concurrently, including this node if it is listed, and waits until all have answered or
+// ctx is done. silent holds the reason for each node that did not answer.
 func AskAll[A any](ctx context.Context, m *Member, nodes []string, method string, q any) (answers map[string]A, silent map[string]string) {
 	answers, silent = map[string]A{}, map[string]string{}
 	var mu sync.Mutex
@@ -107,7 +108,7 @@ func AskAll[A any](ctx context.Context, m *Member, nodes []string, method string
 	return answers, silent
 }
 
-// PlainCause is the cause of a failed call for people.
+// PlainCause returns the cause of a failed call in a form for users.
 func PlainCause(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "no answer in time"
@@ -136,7 +137,7 @@ func (m *Member) call(ctx context.Context, node, method string, body []byte) ([]
 	return o.links.Call(ctx, node, method, body)
 }
 
-// encode makes JSON of a question or an answer. Bytes go as they are, and nothing is an empty message.
+// encode encodes a request or an answer as JSON. Bytes are passed unchanged, and nil becomes an empty message.
 func encode(v any) ([]byte, error) {
 	switch v := v.(type) {
 	case nil:

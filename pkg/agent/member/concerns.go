@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// inheritFor is how long the concerns of an earlier daemon or leader stay in the log while their source has not spoken
-// here. Dropping them at once would show "All is well" after every restart, until the first check has run.
+// inheritFor is how long the concerns of an earlier daemon or leader stay in the log until their source reports on this
+// node. Dropping them at once would show "All is well" after every restart, until the first check has run.
 const inheritFor = 30 * time.Second
 
 // Concerns keeps the log up to date with the failures that the parts of this daemon know of.
@@ -39,7 +39,7 @@ type ownList struct {
 // Raise replaces this node's concerns from one source; nil clears them. It never blocks.
 func (c *Concerns) Raise(name string, list []concern.Concern) { c.set(source{name, false}, list) }
 
-// RaiseForCluster is Raise for what concerns the whole cluster. Only the leader's list counts.
+// RaiseForCluster is like Raise, for concerns of the whole cluster. Only the leader's list counts.
 func (c *Concerns) RaiseForCluster(name string, list []concern.Concern) {
 	c.set(source{name, true}, list)
 }
@@ -94,7 +94,7 @@ func (c *Concerns) Send(view *state.State, now lease.Instant) {
 	}
 }
 
-// wanted is what the log should have from each source of this node.
+// wanted returns the concerns that the log should have from each source on this node.
 func (c *Concerns) wanted(view *state.State, now lease.Instant) map[source][]concern.Concern {
 	out := map[source][]concern.Concern{}
 	for _, r := range view.Concerns {

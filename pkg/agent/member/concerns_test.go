@@ -14,7 +14,7 @@ import (
 
 var overdue = []concern.Concern{{Code: "backup_overdue", Object: "conf", What: "backup conf is overdue"}}
 
-// withConcerns runs a test on two nodes. pass lets both send what they have.
+// withConcerns runs a test on two nodes. pass makes both send their concerns.
 func withConcerns(t *testing.T, test func(t *testing.T, c *membertest.Cluster, pass func())) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Once sends one fact of this node to the leader, unless one with the same key is under way. The loop is woken when that has ended,
-// and repeats the fact if it still matters. Called by the loop.
+// Once sends a fact about this node to the leader, unless one with the same key is in flight. The loop is woken
+// afterwards, and repeats the fact if it still matters. Call it only from the loop goroutine.
 func (m *Member) Once(key string, c *state.Command) {
 	m.factsMu.Lock()
 	busy := m.facts[key]
@@ -47,10 +47,10 @@ func (m *Member) tell(all context.Context, key string, c *state.Command) {
 	}
 }
 
-// maxNotes bounds what waits for a leader.
+// maxNotes bounds the notes that wait for a leader.
 const maxNotes = 256
 
-// Note brings notes into the history, in this order and after those before, as soon as there is a leader to take them.
+// Note appends notes to the history, in order and after earlier ones, as soon as there is a leader.
 func (m *Member) Note(notes ...state.Note) {
 	m.factsMu.Lock()
 	defer m.factsMu.Unlock()
@@ -88,15 +88,15 @@ func (m *Member) sendNotes(ctx context.Context) {
 	}
 }
 
-// NewID draws an id that nobody else has.
+// NewID returns a unique random id.
 func NewID() string {
 	var b [16]byte
 	rand.Read(b[:])
 	return hex.EncodeToString(b[:])
 }
 
-// PartID is the id of one part of a request. The log takes ids of up to 64 bytes; what is longer is shortened without making two
-// parts one.
+// PartID returns the id of one part of a request. The log accepts ids of up to 64 bytes; longer ones are shortened in a
+// way that keeps the parts distinct.
 func PartID(id, part string) string {
 	if id == "" {
 		return ""

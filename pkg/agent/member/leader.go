@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// OtherLeader is the node that leads as far as this one knows, "?" if it knows none or leads itself: the answer to who
-// takes it for the leader.
+// OtherLeader returns the known leader, or "?" if there is none or it is this node. It is the answer for a caller that
+// mistakes this node for the leader.
 func (m *Member) OtherLeader() string {
 	if node := m.Leader(); node != "" && node != m.Name() {
 		return node
@@ -14,7 +14,7 @@ func (m *Member) OtherLeader() string {
 	return "?"
 }
 
-// AskLeader is Ask for the node that leads, and says which one that was.
+// AskLeader is like Ask, but calls the leader and also returns its name.
 func AskLeader[A any](ctx context.Context, m *Member, method string, q any) (leader string, a A, err error) {
 	leader = m.Leader()
 	if leader == "" {

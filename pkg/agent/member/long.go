@@ -10,17 +10,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// A call ends with its connection, and that is given up after a second of silence. Work that takes minutes must outlast
-// this. So it runs by itself, and the caller asks for its result again and again.
+// A call ends with its connection, which is dropped after a second of silence. Work that takes minutes must survive
+// that, so it runs independently and the caller polls for its result.
 
 const (
-	longPoll  = 2 * time.Second // how long one question waits for the result
-	longGrace = time.Minute     // how long each side goes on without the other
+	longPoll  = 2 * time.Second // how long one poll waits for the result
+	longGrace = time.Minute     // how long each side continues without the other
 )
 
 type longQuestion struct {
 	ID    string          `json:"id"`
-	Begin json.RawMessage `json:"begin,omitempty"` // the question itself, until the node has confirmed it
+	Begin json.RawMessage `json:"begin,omitempty"` // the request itself, until the node has confirmed it
 	Stop  bool            `json:"stop,omitempty"`
 }
 
@@ -29,7 +29,7 @@ type longAnswer[A any] struct {
 	Result A    `json:"result,omitzero"`
 }
 
-// longWork is the work for one question. Its result may be read when done is closed.
+// longWork is the work for one request. Its result may be read once done is closed.
 type longWork[A any] struct {
 	stop      context.CancelFunc
 	abandoned *time.Timer
@@ -38,7 +38,7 @@ type longWork[A any] struct {
 	err       error
 }
 
-// A longServer has the work of one method, by the callers' ids.
+// A longServer holds the work of one method, by the callers' ids.
 type longServer[Q, A any] struct {
 	*Member
 	do   func(ctx context.Context, from string, q Q) (A, error)
@@ -46,7 +46,8 @@ type longServer[Q, A any] struct {
 	all  map[string]*longWork[A]
 }
 
-// ServeLong is Serve for AskLong. The context of f ends when the caller gives up, or has not asked for a minute.
+// ServeLong is the counterpart of Serve for AskLong. The context of f is cancelled when the caller gives up, or has not
+// polled for a minute.
 func ServeLong[Q, A any](m *Member, method string, f func(ctx context.Context, from string, q Q) (A, error)) {
 	s := &longServer[Q, A]{Member: m, do: f, all: map[string]*longWork[A]{}}
 	Serve(m, method, s.answer)
@@ -69,7 +70,7 @@ func (s *longServer[Q, A]) answer(ctx context.Context, from string, q longQuesti
 	return longAnswer[A]{}, nil
 }
 
-// workFor finds the work for a question, or begins it.
+// workFor finds the work for a request, or starts it.
 func (s *longServer[Q, A]) workFor(from string, q longQuestion) (*longWork[A], error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
@@ -95,13 +96,13 @@ func (s *longServer[Q, A]) workFor(from string, q longQuestion) (*longWork[A], e
 	s.all[q.ID] = w
 	s.Go(func(context.Context) {
 		defer close(w.done)
-		defer s.Recover() // before done is closed, so that no caller takes the empty result for a success
+		defer s.Recover() // before done is closed, so that no caller mistakes the empty result for success
 		w.result, w.err = s.do(ctx, from, asked)
 	})
 	return w, nil
 }
 
-// AskLong is Ask for work that takes long. A lost connection neither ends the work nor begins it again.
+// AskLong is like Ask, for long-running work. A lost connection neither cancels nor restarts the work.
 func AskLong[A any](ctx context.Context, m *Member, node, method string, question any) (result A, err error) {
 	q := longQuestion{ID: NewID()}
 	if q.Begin, err = json.Marshal(question); err != nil {
@@ -121,12 +122,12 @@ func AskLong[A any](ctx context.Context, m *Member, node, method string, questio
 		case err == nil:
 			q.Begin, heard = nil, time.Now()
 		case errors.As(err, &refusal), errors.Is(err, peer.ErrUnknownMethod), first && errors.Is(err, peer.ErrUnreachable),
-			time.Since(heard) > longGrace-4*longPoll: // before the node forgets what it has begun
+			time.Since(heard) > longGrace-4*longPoll: // give up before the node forgets the work
 			return result, err
 		default:
 			time.Sleep(longPoll / 10)
 		}
 	}
-	_, _ = ask(context.WithoutCancel(ctx), longQuestion{ID: q.ID, Stop: true}) // else it stops after longGrace
+	_, _ = ask(context.WithoutCancel(ctx), longQuestion{ID: q.ID, Stop: true}) // otherwise it stops after longGrace
 	return result, context.Cause(ctx)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 )
 
-// Work of ten minutes outlasts a short cut, and ends when its caller is gone. It never begins twice.
+// Ten minutes of work survive a short disconnection, and stop when the caller is gone. The work never starts twice.
 func TestLongWork(t *testing.T) {
 	for name, c := range map[string]struct {
 		cut, patience, worksAtMost time.Duration

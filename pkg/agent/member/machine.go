@@ -7,25 +7,25 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Machine joins the replicated log to package state: it decodes, applies and publishes, and knows nothing else. The log
-// calls it from one goroutine; readers take the newest state by a pointer.
+// A Machine connects the replicated log to package state: it only decodes, applies and publishes. The log calls it from
+// one goroutine; readers get the newest state through a pointer.
 type Machine struct {
 	newest  atomic.Pointer[state.State]
 	changed func()           // called after each entry that may matter; must not block
 	broken  func(why string) // called when an entry cannot be understood: the daemon must stop, never guess
 }
 
-// NewMachine makes one with an empty state.
+// NewMachine returns a Machine with an empty state.
 func NewMachine(changed func(), broken func(string)) *Machine {
 	f := &Machine{changed: changed, broken: broken}
 	f.newest.Store(state.New())
 	return f
 }
 
-// View is the newest applied state. It never changes.
+// View returns the newest applied state, which is immutable.
 func (f *Machine) View() *state.State { return f.newest.Load() }
 
-// Show makes s the newest state without a log: for a node that acts by what it last knew, and for tests.
+// Show makes s the newest state without a log. It is for a node that acts on its last known state, and for tests.
 func (f *Machine) Show(s *state.State) { f.newest.Store(s) }
 
 // Apply is called once for each committed entry, in order.
@@ -49,7 +49,7 @@ func (f *Machine) Apply(index, term uint64, data []byte) any {
 // Snapshot encodes the newest state.
 func (f *Machine) Snapshot() ([]byte, error) { return f.newest.Load().Encode() }
 
-// Restore replaces the state by a snapshot.
+// Restore replaces the state with a snapshot.
 func (f *Machine) Restore(b []byte) error {
 	s, err := state.Decode(b)
 	if err != nil {

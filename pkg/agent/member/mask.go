@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// encodeMasked encodes a command for the log, without secrets in its sentences: events, the status and notifications
-// are made of them. This happens before the log and not in Apply, so that old and new daemons store the same.
+// encodeMasked encodes a command for the log, masking secrets in its messages, from which events, the status and
+// notifications are built. This happens before the log instead of in Apply, so that old and new daemons store the same
+// data.
 func encodeMasked(c *state.Command) ([]byte, error) {
 	b, err := c.Encode()
 	if c.Create != nil || c.SetDefinition != nil || c.Stage != nil { // an agent's parameter may be called "message"
@@ -18,14 +19,14 @@ func encodeMasked(c *state.Command) ([]byte, error) {
 	return scrub.JSON(b), err
 }
 
-// maskedNote is a note as the log will have it.
+// maskedNote returns a note as the log will store it.
 func maskedNote(n state.Note) *state.Note {
 	n.Sentence = scrub.Sentence(n.Sentence)
 	return &n
 }
 
-// maskedConcerns is a list as the log will have it. If they differed, the node would report it for ever. The second
-// pass is for what only looks like a secret after a long text was cut.
+// maskedConcerns returns a list as the log will store it. If the two differed, the node would report the list for ever.
+// The second pass catches text that looks like a secret only after it has been truncated.
 func maskedConcerns(list []concern.Concern) []concern.Concern {
 	list = slices.Clone(list)
 	for range 2 {

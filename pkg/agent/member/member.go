@@ -1,6 +1,5 @@
-// Package member is this node's place in a cluster: what every part of the daemon may use of the log, of the other nodes and
-// of the loop, and nothing else. A part of the daemon is a package of its own below pkg/agent, made with a *Member and
-// with small interfaces for what it needs of other parts.
+// Package member gives the parts of the daemon their only access to the log, the other nodes and the loop. Each part is
+// a package below pkg/agent, constructed with a *Member and with small interfaces to the other parts that it needs.
 package member
 
 import (
@@ -20,14 +19,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Links are the connections to the other nodes; *peer.Peer is one.
+// Links are the connections to the other nodes. *peer.Peer implements it.
 type Links interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 	Handle(method string, h peer.Handler)
 	HandleInline(method string, h peer.Handler)
 }
 
-// Log is the replicated log; *consensus.Node is one.
+// Log is the replicated log. *consensus.Node implements it.
 type Log interface {
 	Propose(ctx context.Context, data []byte) (consensus.Result, error)
 	Leader() (server string, term uint64)
@@ -35,65 +34,65 @@ type Log interface {
 	Configuration() []consensus.Server
 }
 
-// Config is what a member is made of.
+// Config holds a member's dependencies.
 type Config struct {
 	Name    string
 	Logger  *slog.Logger
 	Clock   lease.Clock
 	Machine *Machine
-	// Params are the timings in effect.
+	// Params returns the timings in effect.
 	Params func() lease.Params
-	// BootKey names the boot and the life within it that this node is in.
+	// BootKey identifies this node's current boot and life.
 	BootKey func() string
-	// Detector runs a function with the detector, which it holds locked.
+	// Detector calls a function with the detector locked.
 	Detector func(func(*detector.Detector))
 	// OnLoop hands a function to the loop. It must not block.
 	OnLoop func(func())
-	// Detour, if set, brings a report to the leader when no network does. taken is false while it is not needed.
+	// Detour, if set, carries a report to the leader when no network can. taken is false if the detour is not needed.
 	Detour func(ctx context.Context, c *state.Command) (r state.Result, taken bool, err error)
 }
 
-// A Member is this node in one cluster. Its methods may be called by any goroutine.
+// A Member is this node in one cluster. It is safe for concurrent use.
 type Member struct {
 	// Concerns makes known failures visible on all nodes.
 	Concerns *Concerns
 
 	*common
 	ctx   context.Context
-	guard *guard // nil unless Isolate made this member
+	guard *guard // nil unless Isolate created this member
 }
 
-// common is what a member shares with those that Isolate makes from it.
+// common is the state that a member shares with those that Isolate derives from it.
 type common struct {
 	// Shared holds the facts that several parts read.
 	Shared Shared
 
-	core *Member // the member that New made
+	core *Member // the member that New created
 	cfg  Config
 	stop context.CancelCauseFunc
 	work sync.WaitGroup
 	term atomic.Pointer[Term]
 	open atomic.Pointer[opened]
 
-	news  Signal // of the view
+	news  Signal // fires when the view changes
 	saves saves
 
 	mu       sync.Mutex
 	handlers map[string]handler
 
-	factsMu sync.Mutex      // over the rest
-	facts   map[string]bool // under way to the leader, by their keys
-	notes   []state.Note    // for the history, in their order
-	noting  bool            // they are being sent
+	factsMu sync.Mutex      // guards the fields below
+	facts   map[string]bool // in flight to the leader, by key
+	notes   []state.Note    // for the history, in order
+	noting  bool            // the notes are being sent
 }
 
-// opened is what a member has once its log is open.
+// opened holds the fields that are set once the log is open.
 type opened struct {
 	log   Log
 	links Links
 }
 
-// New makes a member that answers no calls and knows no log yet.
+// New returns a member that has no log and answers no calls yet.
 func New(cfg Config) *Member {
 	m := &Member{common: &common{cfg: cfg, handlers: map[string]handler{}, facts: map[string]bool{}}}
 	m.core = m
@@ -103,7 +102,7 @@ func New(cfg Config) *Member {
 	return m
 }
 
-// Open begins to answer the calls that were given to Serve: they need the log, which is open now.
+// Open starts answering the calls registered with Serve, now that the log that they need is open.
 func (m *Member) Open(log Log, links Links) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -113,37 +112,37 @@ func (m *Member) Open(log Log, links Links) {
 	}
 }
 
-// Stop ends the context of all that Go has started. It does not wait.
+// Stop cancels the context of the goroutines that Go started. It does not wait.
 func (m *Member) Stop(why error) { m.stop(why) }
 
-// Close ends what Go has started, and waits for it.
+// Close cancels the goroutines that Go started, and waits for them.
 func (m *Member) Close(why error) {
 	m.stop(why)
 	m.work.Wait()
 }
 
-// Name is this node's name.
+// Name returns this node's name.
 func (m *Member) Name() string { return m.cfg.Name }
 
-// Log is this node's log of what it does, not the replicated one.
+// Log returns this node's logger, not the replicated log.
 func (m *Member) Log() *slog.Logger { return m.cfg.Logger }
 
-// View is the newest applied state. It never changes.
+// View returns the newest applied state, which is immutable.
 func (m *Member) View() *state.State { return m.cfg.Machine.View() }
 
 // Now reads the clock by which leases are measured.
 func (m *Member) Now() lease.Instant { return m.cfg.Clock.Now() }
 
-// Wall is the wall clock, for the history and for timers of the definition; never for safety.
+// Wall returns the wall-clock time, for the history and for timers of the definition. Never use it for safety.
 func (m *Member) Wall() time.Time { return time.Now().UTC() }
 
-// Params are the timings in effect.
+// Params returns the timings in effect.
 func (m *Member) Params() lease.Params { return m.cfg.Params() }
 
-// Context ends with this node's part in the cluster, or when a panic stops an isolated member.
+// Context returns a context that is cancelled when the member closes, or when a panic stops an isolated member.
 func (m *Member) Context() context.Context { return m.ctx }
 
-// Go runs f beside the loop. The daemon waits for it when it ends; ctx ends before that.
+// Go runs f in a new goroutine. On shutdown the daemon cancels ctx and waits for f.
 func (m *Member) Go(f func(ctx context.Context)) {
 	if m.guard != nil {
 		m.goIsolated(f)
@@ -152,15 +151,15 @@ func (m *Member) Go(f func(ctx context.Context)) {
 	m.work.Go(func() { f(m.ctx) })
 }
 
-// OnLoop runs f between two passes of the loop, after what was handed over before. f must not block.
+// OnLoop runs f between two passes of the loop, after the functions posted before it. f must not block.
 func (m *Member) OnLoop(f func()) { m.cfg.OnLoop(f) }
 
-// Incarnation is the number under which the log knows this boot, 0 while it does not.
+// Incarnation returns the number under which the log knows this boot, or 0 if it does not yet.
 func (m *Member) Incarnation(view *state.State) uint64 {
 	return IncarnationOf(view, m.Name(), m.cfg.BootKey())
 }
 
-// IncarnationOf is the number under which the log knows a node's boot and life, 0 if it does not.
+// IncarnationOf returns the number under which the log knows a node's boot and life, or 0 if it does not.
 func IncarnationOf(view *state.State, node, bootKey string) uint64 {
 	n := view.Node(node)
 	if n == nil || BootKey(n.BootID, n.Life) != bootKey {
@@ -169,23 +168,24 @@ func IncarnationOf(view *state.State, node, bootKey string) uint64 {
 	return n.Incarnation
 }
 
-// BootKey names the boot, and the life within it, that this node is in.
+// BootKey identifies this node's current boot and life.
 func (m *Member) BootKey() string { return m.cfg.BootKey() }
 
-// BootKey names one incarnation of a node as far as the node itself knows: the boot, and the life within it.
+// BootKey identifies one incarnation of a node as the node itself knows it: the boot, and the life within it.
 func BootKey(bootID, life string) string { return bootID + "/" + life }
 
-// Changed wakes those who wait for the view. Called after each applied entry; it does not block.
+// Changed wakes the goroutines that wait for a new view. It is called after each applied entry, and does not block.
 func (m *Member) Changed() { m.news.Fire() }
 
-// News is closed at the next change of the view, and when this node becomes the leader. Take it before you look at the view.
+// News returns a channel that is closed at the next change of the view, or when this node becomes the leader. Get it
+// before reading the view.
 func (m *Member) News() <-chan struct{} { return m.news.Wait() }
 
-// Detector runs f with the detector of silent nodes, locked. f must not wait, nor lock anything.
+// Detector calls f with the failure detector locked. f must not block or take any lock.
 func (m *Member) Detector(f func(d *detector.Detector)) { m.cfg.Detector(f) }
 
-// Await returns when everything up to that index of the log is applied here, so that what this node shows next has the effect
-// in it; or when ctx ends.
+// Await waits until the log is applied here up to index, so that this node's next output includes the effect, or until
+// ctx is done.
 func (m *Member) Await(ctx context.Context, index uint64) {
 	for {
 		news := m.News()
@@ -200,7 +200,8 @@ func (m *Member) Await(ctx context.Context, index uint64) {
 	}
 }
 
-// Leader is the node that leads as far as this one knows, "" if none does. A repository voter leads nobody: it is handing over.
+// Leader returns the leader as far as this node knows, or "" if there is none. A repository voter never counts as the
+// leader, because it is only handing over.
 func (m *Member) Leader() string {
 	o := m.open.Load()
 	if o == nil {
@@ -213,7 +214,8 @@ func (m *Member) Leader() string {
 	return NodeOf(server)
 }
 
-// LastContact is how long ago this node's log heard the leader; not ok: never, or it leads itself.
+// LastContact returns how long ago this node's log heard from the leader. ok is false if it never has, or if this node
+// is the leader.
 func (m *Member) LastContact() (ago time.Duration, ok bool) {
 	o := m.open.Load()
 	if o == nil {
@@ -222,7 +224,7 @@ func (m *Member) LastContact() (ago time.Duration, ok bool) {
 	return o.log.LastContact()
 }
 
-// Servers are the log's servers, by its newest configuration.
+// Servers returns the servers in the log's newest configuration.
 func (m *Member) Servers() []consensus.Server {
 	o := m.open.Load()
 	if o == nil {
@@ -247,7 +249,8 @@ func VotersOf(servers []consensus.Server) []string {
 	return out
 }
 
-// NodeOf is the node's name in a raft server id, as identity.NewRaftID makes them. A repository voter is called by its server id.
+// NodeOf returns the node name in a raft server id from identity.NewRaftID. For a repository voter it returns the
+// server id.
 func NodeOf(server string) string {
 	if IsRepository(server) {
 		return server
@@ -258,10 +261,10 @@ func NodeOf(server string) string {
 	return server
 }
 
-// RepositoryPrefix begins the server id of a repository voter; the volume's UUID follows.
+// RepositoryPrefix starts the server id of a repository voter; the volume's UUID follows.
 const RepositoryPrefix = "repository-"
 
-// RepositoryServer is the server id of the repository voter, "" without a formatted volume.
+// RepositoryServer returns the server id of the repository voter, or "" if there is no formatted volume.
 func RepositoryServer(d *cluster.Definition) string {
 	if d == nil || d.Repository() == nil {
 		return ""
@@ -269,7 +272,7 @@ func RepositoryServer(d *cluster.Definition) string {
 	return RepositoryPrefix + d.Repository().UUID
 }
 
-// IsRepository reports whether a server id, or the name that a connection proves, is a repository voter's.
+// IsRepository reports whether a server id, or a connection's authenticated name, belongs to a repository voter.
 func IsRepository(server string) bool {
 	uuid, ok := strings.CutPrefix(server, RepositoryPrefix)
 	return ok && len(uuid) == 36

@@ -19,7 +19,7 @@ type question struct {
 	Word string `json:"word"`
 }
 
-// A question reaches every node, the own one too, and whoever does not answer is named with the reason.
+// A request reaches every node, including the local one, and each node that does not answer is listed with the reason.
 func TestAskAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		names := []string{"n1", "n2", "n3", "n4", "n5"}
@@ -49,7 +49,7 @@ func TestAskAll(t *testing.T) {
 	})
 }
 
-// Bytes go as they are, and older daemons send nothing where newer ones may send a question.
+// Bytes are passed unchanged, and older daemons may send an empty message where newer ones send a request.
 func TestRawAndEmptyMessages(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	member.Serve(c.Member("n2"), "raw", func(_ context.Context, _ string, q []byte) ([]byte, error) { return append(q, '!'), nil })
@@ -65,7 +65,7 @@ func TestRawAndEmptyMessages(t *testing.T) {
 	}
 }
 
-// A node's fact gets into the log through whoever leads, and nobody reports what is another's.
+// A node's fact reaches the log through the current leader, and no node can report facts about another.
 func TestReport(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))
@@ -132,7 +132,7 @@ func TestAwait(t *testing.T) {
 	})
 }
 
-// A term ends when another node leads, and its work with it.
+// A term and its work end when another node becomes the leader.
 func TestTerm(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	first := c.Member("n1").Term()
@@ -148,7 +148,7 @@ func TestTerm(t *testing.T) {
 	}
 }
 
-// Functions for the loop run one after another, in their order; the daemon's end waits for what Go has begun.
+// Functions posted to the loop run one at a time and in order. Shutdown waits for the goroutines that Go started.
 func TestLoopAndWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1")
@@ -174,7 +174,7 @@ func TestLoopAndWork(t *testing.T) {
 	})
 }
 
-// A server id is the name of its node and something that tells its machines apart.
+// A server id is the node's name plus a suffix that distinguishes the machines that have had that name.
 func TestNodeOf(t *testing.T) {
 	for id, want := range map[string]string{"n1-abc": "n1", "data-base-1-0f": "data-base-1", "plain": "plain", "": "", "-x": "-x"} {
 		if got := member.NodeOf(id); got != want {

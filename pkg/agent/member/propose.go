@@ -14,13 +14,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// ErrNoLeader says that nobody leads as far as this node knows.
+// ErrNoLeader means that this node knows of no leader.
 var ErrNoLeader = errors.New("no leader is known")
 
-// methodReport brings a fact of a node to the leader.
+// methodReport carries a node's fact to the leader.
 const methodReport = "report"
 
-// Commit proposes a command and waits for its result. Only the leader can.
+// Commit proposes a command and waits for its result. It works only on the leader.
 func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, error) {
 	if err := m.Stopped(); err != nil {
 		return state.Result{}, err
@@ -56,8 +56,8 @@ func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, er
 	return res, nil
 }
 
-// Submit sends a fact of this node to the leader, in the background and without waiting: whoever wants it repeats it until
-// the view shows it.
+// Submit sends a fact about this node to the leader in the background. The caller must repeat it until the view shows
+// it.
 func (m *Member) Submit(c *state.Command) {
 	m.work.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
@@ -71,7 +71,7 @@ func (m *Member) Submit(c *state.Command) {
 	})
 }
 
-// Report brings a fact of this node into the log through the leader.
+// Report commits a fact about this node through the leader.
 func (m *Member) Report(ctx context.Context, c *state.Command) (state.Result, error) {
 	c.By, c.At = m.Name(), m.Wall()
 	if m.repeats(c) {
@@ -103,8 +103,9 @@ func (m *Member) Report(ctx context.Context, c *state.Command) (state.Result, er
 	return r.Result, nil
 }
 
-// repeats reports whether the command is a note that only repeats the last one. It is left out: what somebody says without end must
-// not push out of the history what explains it. Events of the administrator's own are not notes alone: each has commands.
+// repeats reports whether the command is a note that only repeats the last one. Such a note is dropped, so that endless
+// repetitions do not push their explanation out of the history. The administrator's own events are more than notes,
+// because each has commands.
 func (m *Member) repeats(c *state.Command) bool {
 	return c.Note != nil && c.Note.Event != cluster.UserEventName && m.View().Noted(maskedNote(*c.Note), m.Wall().Add(-10*time.Minute))
 }
@@ -115,7 +116,7 @@ type ReportReply struct {
 	Error  string       `json:"error,omitempty"`
 }
 
-// serveReport takes a fact that a node reports of itself, and nothing else.
+// serveReport accepts only facts that a node reports about itself.
 func (m *Member) serveReport(ctx context.Context, from string, body []byte) ([]byte, error) {
 	c, err := state.DecodeCommand(body)
 	if err != nil {
@@ -136,7 +137,7 @@ func (m *Member) serveReport(ctx context.Context, from string, body []byte) ([]b
 	return json.Marshal(reply)
 }
 
-// subjectOf is the node of which a command speaks, for the commands that nodes may send; empty for all others.
+// subjectOf returns the node that a command is about if nodes may send that command, and "" otherwise.
 func subjectOf(c *state.Command) string {
 	switch {
 	case c.Report != nil:
@@ -177,7 +178,7 @@ func subjectOf(c *state.Command) string {
 	return ""
 }
 
-// APIError is an error as clients of the daemon get it.
+// APIError converts an error to the form that the daemon's clients get.
 func APIError(err error) *api.Error {
 	if err == nil {
 		return nil
@@ -197,5 +198,5 @@ func APIError(err error) *api.Error {
 // keepsFormat is the first format of the state that has state.Change.
 const keepsFormat = 5
 
-// KeepsChanges reports whether all nodes understand that the log keeps what running groups lose and gain.
+// KeepsChanges reports whether all nodes support keeping the pending changes of running groups in the log.
 func KeepsChanges(view *state.State) bool { return len(view.BehindFormat(keepsFormat)) == 0 }

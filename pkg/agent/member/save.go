@@ -5,10 +5,10 @@ import (
 	"sync"
 )
 
-// saves are the writes that are under way beside the loop.
+// saves tracks the writes in progress outside the loop.
 type saves struct {
 	mu   sync.Mutex
-	next map[string]*save // has a key while a write of that name runs; the value is the one that waits, or nil
+	next map[string]*save // has a key while a write of that name runs; the value is the next write, or nil
 }
 
 type save struct {
@@ -16,10 +16,10 @@ type save struct {
 	done  chan struct{}
 }
 
-// Save runs write beside the loop, so that a stalled disk does not stop the caller. Writes of one name run one at a
-// time and in order. A newer write replaces one that has not begun, so each must store the whole of what the name stands
-// for. The channel is closed when this write, or the one that replaced it, has returned. A step that needs the file on
-// the disk waits for that, or write hands it to OnLoop. The daemon finishes all writes before it ends.
+// Save runs write in another goroutine, so that a stalled disk does not block the caller. Writes of one name run one at
+// a time and in order. A newer write replaces one that has not started, so each must store all the data for its name.
+// The channel is closed when this write, or the one that replaced it, has returned. A step that needs the file on disk
+// either waits for that, or is passed to OnLoop by write. The daemon finishes all writes before it exits.
 func (m *Member) Save(name string, write func()) <-chan struct{} {
 	s := &m.saves
 	s.mu.Lock()
@@ -44,7 +44,7 @@ func (m *Member) Save(name string, write func()) <-chan struct{} {
 	return next.done
 }
 
-// take returns the write that waits, or nil if there is none.
+// take returns the pending write, or nil if there is none.
 func (s *saves) take(name string) *save {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -32,7 +32,7 @@ type Shared struct {
 	version uint64
 }
 
-// A Lease lets this node hold groups from Requested on, for the time Soft.
+// A Lease lets this node hold groups for the duration Soft, counted from Requested.
 type Lease struct {
 	Requested lease.Instant
 	Soft      time.Duration
@@ -46,7 +46,7 @@ func (s *Shared) Failed() []string {
 	return nil
 }
 
-// StatusChanged tells the status that something has changed which only this node knows. Call it only from the loop.
+// StatusChanged notifies the status of a change that only this node knows about. Call it only from the loop.
 func (s *Shared) StatusChanged() { s.version++ }
 
 // StatusVersion counts the calls of StatusChanged. Call it only from the loop.

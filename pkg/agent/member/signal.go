@@ -4,13 +4,13 @@ import (
 	"sync"
 )
 
-// A Signal wakes those who wait for news of something.
+// A Signal wakes the goroutines that wait for a change.
 type Signal struct {
 	mu sync.Mutex
-	ch chan struct{} // nil: nobody waits
+	ch chan struct{} // nil if there are no waiters
 }
 
-// Fire wakes all who wait. It does not block.
+// Fire wakes all waiters. It does not block.
 func (s *Signal) Fire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -20,7 +20,7 @@ func (s *Signal) Fire() {
 	}
 }
 
-// Wait is closed at the next Fire. Take it before you look at what may have news.
+// Wait returns a channel that is closed at the next Fire. Get it before reading the state that may change.
 func (s *Signal) Wait() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -4,10 +4,10 @@ import (
 	"testing"
 )
 
-// Who waits before the change is woken by it; who comes after waits for the next.
+// A change wakes the existing waiters; later ones wait for the next change.
 func TestSignal(t *testing.T) {
 	var s Signal
-	s.Fire() // nobody waits
+	s.Fire() // no waiters
 	before := s.Wait()
 	s.Fire()
 	select {

@@ -8,11 +8,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// leaders are the commands about one node that the leader decides, or an operator asks for: no node may report them of itself.
+// leaders lists the commands about one node that the leader decides or an operator requests. No node may report them
+// about itself.
 var leaders = []string{"Migrate", "SetMember", "NodeBoot", "NodeServices", "NodeLost", "NodeFound", "Proof", "Fence", "Acquire", "Release", "GiveUp", "ResetNode", "TimerFired",
 	"MoveGroup", "OnlineGroup", "OfflineGroup", "ClearNode", "TokenAdd", "TokenUse", "LocksEnd", "FenceCheck", "Rebuild", "RebuildNews"}
 
-// Whatever a node tells of itself gets through to a leader that is another node: a command about a node is either the leader's, or subjectOf knows it.
+// Every fact that a node reports about itself is accepted by a remote leader: a command about a node is either reserved
+// for the leader or known to subjectOf.
 func TestSubjectOfEveryFact(t *testing.T) {
 	fields := reflect.TypeFor[state.Command]()
 	for i := range fields.NumField() {
@@ -37,7 +39,7 @@ func TestSubjectOfEveryFact(t *testing.T) {
 	}
 }
 
-// A node reports of itself, and nothing that only a leader or an operator may say.
+// A node may report only about itself, and may not send commands reserved for the leader or an operator.
 func TestSubjectOf(t *testing.T) {
 	for _, c := range []*state.Command{{Proof: &state.Proof{Node: "n2"}}, {NodeLost: &state.NodeLost{Node: "n2"}}, {MoveGroup: &state.MoveGroup{Node: "n2"}},
 		{NodeBoot: &state.NodeBoot{Node: "n2"}}, {Acquire: &state.Acquire{Node: "n2"}}, {Release: &state.Release{Node: "n2"}}} {

@@ -8,32 +8,33 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A Term is one term in which this node leads. All work that only a leader may do takes its context, which ends with the term.
+// A Term is one term in which this node is the leader. All work that only a leader may do uses its context, which is
+// cancelled when the term ends.
 type Term struct {
 	Context context.Context
 	Number  uint64
 	Began   lease.Instant
 
-	// Mu is held over Grants and over whatever is decided together with them: the leader's duties, the fencing of nodes, the making
-	// of grants and proofs (attack A9).
+	// Mu guards Grants and everything that is decided together with them: the leader's duties, the fencing of nodes,
+	// and the issuing of grants and proofs (attack A9).
 	Mu     sync.Mutex
 	Grants *lease.Grantor
 
 	Lead Lead
 }
 
-// A Lead is the log's side of a term; *consensus.Lead is one.
+// A Lead is the log's side of a term. *consensus.Lead implements it.
 type Lead interface {
 	// Confirm asks the voters whether the term still holds.
 	Confirm(ctx context.Context) (consensus.Confirmed, error)
 }
 
-// NewTerm is a term that begins.
+// NewTerm returns the Term for a term that is starting.
 func NewTerm(ctx context.Context, number uint64, l Lead) *Term {
 	return &Term{Context: ctx, Number: number, Grants: lease.NewGrantor(number), Lead: l}
 }
 
-// Term is this node's term, nil when another node leads or none does. A stopped feature never leads.
+// Term returns this node's term, or nil if this node is not the leader. A stopped feature never leads.
 func (m *Member) Term() *Term {
 	t := m.term.Load()
 	if t == nil || t.Context.Err() != nil || m.Stopped() != nil {
@@ -55,7 +56,7 @@ func (t *Term) Ready() bool {
 	return t.Grants.Ready()
 }
 
-// Confirm has the term confirmed by a round that begins after the call, and notes what the voters know of older terms.
+// Confirm confirms the term with a round that starts after the call, and records what the voters know of older terms.
 func (t *Term) Confirm(ctx context.Context) error {
 	c, err := t.Lead.Confirm(ctx)
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package migration lets one node stand still for two minutes, because its live migration was announced. The leader
-// commits the announcement, waits until the node's deadman has the long lease, and ends what nobody else ends. The
-// timings themselves follow from the log (state.Timings).
+// Package migration lets one node pause for two minutes after its live migration has been announced. The leader commits
+// the announcement, waits until the node's deadman has the long lease, and ends any migration that no one else ends.
+// The timings themselves follow from the log (state.Timings).
 package migration
 
 import (
@@ -25,7 +25,7 @@ const (
 	// Limit is when the leader ends a migration, counted from its newest announcement.
 	Limit = 10 * time.Minute
 
-	waitLimit  = 10 * time.Second // for the node to use other timings
+	waitLimit  = 10 * time.Second // for the node to switch timings
 	powerLimit = 10 * time.Second // for its power switch to answer
 	lookPause  = 100 * time.Millisecond
 
@@ -35,15 +35,15 @@ const (
 // A Lease says how far a node has followed the log.
 type Lease struct {
 	Index   uint64        `json:"index"`             // of the state that it has read
-	Bears   time.Duration `json:"bears"`             // the pause that the lease in force outlasts
+	Bears   time.Duration `json:"bears"`             // the longest pause that the current lease tolerates
 	Settled bool          `json:"settled"`           // its deadman and its Armed fact have followed that state
-	Limited bool          `json:"limited,omitempty"` // its watchdog has refused the timeout that is wanted
+	Limited bool          `json:"limited,omitempty"` // its watchdog has refused the requested timeout
 	Unnamed bool          `json:"unnamed,omitempty"` // it waits until the repository volume shows the longer lease
 	Absent  bool          `json:"absent,omitempty"`  // it has no deadman
-	Old     bool          `json:"old,omitempty"`     // its deadman is from before an upgrade, and resets it after a pause
+	Old     bool          `json:"old,omitempty"`     // its deadman predates an upgrade, and resets it after a pause
 }
 
-// Needs are what migrations need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Watchdog Watchdog
 	Fencing  Fencing
@@ -60,24 +60,24 @@ type Fencing interface {
 	PowerOf(ctx context.Context, d *cluster.Definition, node string) (fence.Power, error)
 }
 
-// Migrations are this node's part in the migrations of all nodes.
+// Migrations handles this node's part in the migrations of all nodes.
 type Migrations struct {
 	*member.Member
 	needs Needs
 
-	// Of the loop alone:
+	// Accessed only from the loop goroutine:
 	shown *state.State
 	seen  map[string]sighting
 }
 
-// A sighting is since when this daemon knows of an announcement. Every node counts by its own clock, so that
-// a new leader does not depend on the wall clock of the old one.
+// A sighting records when this daemon first saw an announcement. Every node counts by its own clock, so that a new
+// leader does not depend on the wall clock of the old one.
 type sighting struct {
 	announced time.Time
 	at        lease.Instant
 }
 
-// New answers the leader's questions.
+// New returns a Migrations that answers the leader's queries.
 func New(own *member.Member, needs Needs) *Migrations {
 	m := &Migrations{Member: own, needs: needs, seen: map[string]sighting{}}
 	member.Serve(own, methodLease, func(context.Context, string, struct{}) (Lease, error) {
@@ -127,7 +127,7 @@ func (m *Migrations) Begin(ctx context.Context, who api.Caller, r api.Request) (
 	return reply, nil
 }
 
-// giveUp takes back an announcement that has not come into force, unless it only repeated an earlier one.
+// giveUp withdraws an announcement that has not taken effect, unless it only repeated an earlier one.
 func (m *Migrations) giveUp(ctx context.Context, node, why string, repeated bool) (api.Reply, error) {
 	refused := "node " + node + " would not survive the pause: " + why
 	if repeated {
@@ -167,7 +167,7 @@ func (m *Migrations) End(ctx context.Context, who api.Caller, r api.Request) (ap
 	return reply, nil
 }
 
-// switchWarning warns of a power switch that may still ask the host which the node has left.
+// switchWarning warns if a power switch may still point at the host that the node has left.
 func (m *Migrations) switchWarning(ctx context.Context, node string) string {
 	view := m.View()
 	if !view.Node(node).Alive() || !slices.ContainsFunc(view.Definition.FenceDevicesOf(node), (*cluster.FenceDevice).Switches) {
@@ -195,7 +195,7 @@ func known(view *state.State, node string) error {
 	return nil
 }
 
-// await waits until the node has followed the log up to index, and all other living nodes have read that far. why says
+// await waits until the node has followed the log up to index, and all other live nodes have read that far. why says
 // what was still missing at the end.
 func (m *Migrations) await(ctx context.Context, node string, index uint64) (own Lease, why string) {
 	ctx, cancel := context.WithTimeout(ctx, waitLimit)
@@ -205,7 +205,7 @@ func (m *Migrations) await(ctx context.Context, node string, index uint64) (own 
 		nodes := slices.DeleteFunc(view.NodeNames(), func(n string) bool { return n != node && !view.Node(n).Alive() })
 		leases, silent := member.AskAll[Lease](ctx, m.Member, nodes, methodLease, struct{}{})
 		if ctx.Err() != nil && why != "" {
-			return own, why // the last round was cut short, and says less
+			return own, why // the last round was cut short, so it is less informative
 		}
 		own = leases[node]
 		if own.Index >= index && own.Limited && own.Bears < lease.MigrationTolerance && state.Migrating(view, node) {
@@ -242,7 +242,7 @@ func missing(node string, nodes []string, index uint64, leases map[string]Lease,
 	return ""
 }
 
-// costsMajority reports whether the votes of the other living nodes and of the repository volume are too few.
+// costsMajority reports whether the other live nodes and the repository volume fall short of a majority.
 func (m *Migrations) costsMajority(node string) bool {
 	view, votes, left := m.View(), 0, 0
 	for _, s := range m.Servers() {
@@ -257,8 +257,8 @@ func (m *Migrations) costsMajority(node string) bool {
 	return len(view.Nodes) > 1 && 2*left <= votes
 }
 
-// Pass shows the migrations, and on the leader ends those that are overdue. That of a silent node stays until the node
-// is heard or proven dead. Of the loop.
+// Pass publishes the migrations and, on the leader, ends the overdue ones. A silent node's migration stays until the
+// node is heard or proven dead. Call it only from the loop goroutine.
 func (m *Migrations) Pass(view *state.State, now lease.Instant) {
 	if view != m.shown {
 		m.shown = view

@@ -8,16 +8,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// testReason is the reason of a loss that a test of the cluster pretends.
+// testReason is the reason given for a loss that a cluster test simulates.
 const testReason = "a test pretends that it is lost"
 
-// Networks are those that this node has lost. They are the loop's alone.
+// Networks tracks the networks that this node has lost. Use it only from the loop goroutine.
 type Networks struct {
 	*member.Member
 	needs NetworkNeeds
 
 	lost  map[string]string        // network -> why it is lost here
-	tests map[string]lease.Instant // network -> until when a test says that it is
+	tests map[string]lease.Instant // network -> end of its simulated loss
 }
 
 // NetworkNeeds are the parts that Networks informs.
@@ -29,7 +29,7 @@ type NetworkNeeds struct {
 // Groups announces this node's addresses again, when a network comes back.
 type Groups interface{ AnnounceSoon() }
 
-// Volume is told how many networks this node has lost.
+// Volume is notified of how many networks this node has lost.
 type Volume interface{ NetworksLost(n int) }
 
 // NewNetworks starts with all networks up.
@@ -37,7 +37,7 @@ func NewNetworks(own *member.Member, needs NetworkNeeds) *Networks {
 	return &Networks{Member: own, needs: needs, lost: map[string]string{}, tests: map[string]lease.Instant{}}
 }
 
-// Changed takes how this node stands on a network.
+// Changed records this node's state on a network.
 func (n *Networks) Changed(e Network) {
 	n.Log().Info("network", "network", e.Name, "up", e.Up, "detail", e.Detail)
 	if e.Up {
@@ -49,7 +49,7 @@ func (n *Networks) Changed(e Network) {
 	n.needs.Volume.NetworksLost(len(n.lost))
 }
 
-// Pretend makes this node say until then that it has lost a network, for a test; zero: no longer.
+// Pretend makes this node report a network as lost until the given time, for a test. Zero ends the simulation.
 func (n *Networks) Pretend(network string, until lease.Instant) {
 	if until == 0 {
 		delete(n.tests, network)
@@ -58,10 +58,10 @@ func (n *Networks) Pretend(network string, until lease.Instant) {
 	n.tests[network] = until
 }
 
-// Lost are the networks that this node has really lost, each with the reason.
+// Lost returns the networks that this node has really lost, each with the reason.
 func (n *Networks) Lost() map[string]string { return n.lost }
 
-// Down is whether a network is lost here, and why. What a test says ends by itself.
+// Down reports whether a network is lost here, and why. A simulated loss expires by itself.
 func (n *Networks) Down(name string, now lease.Instant) (why string, down bool) {
 	if why, down = n.lost[name]; down {
 		return why, true
@@ -73,7 +73,7 @@ func (n *Networks) Down(name string, now lease.Instant) (why string, down bool) 
 	return "", false
 }
 
-// Report brings the standing of this node's networks into the log, until it shows it.
+// Report sends the state of this node's networks to the log, until the log shows it.
 func (n *Networks) Report(view *state.State, now lease.Instant) {
 	self, inc := view.Node(n.Name()), n.Incarnation(view)
 	if self == nil || inc == 0 || self.Dead != nil || view.Definition == nil {

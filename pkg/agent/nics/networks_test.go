@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A network that a test says is lost is lost for as long as was said, and one that is really lost stays so. The log hears of both.
+// A simulated network loss lasts for the requested time, while a real loss persists. Both are reported to the log.
 func TestNetworkOfATestComesBackByItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1")

@@ -1,5 +1,5 @@
-// Package nics follows this node's network interfaces: which of them work on each network, by what the system says and by whom they
-// hear. It leads routes around an interface that has failed, and says what the work on groups must know.
+// Package nics tracks which of this node's interfaces work on each network, from the system's link state and from the
+// neighbours that they hear. It steers routes around a failed interface, and passes its findings to the work on groups.
 package nics
 
 import (
@@ -20,51 +20,52 @@ import (
 )
 
 const (
-	askEvery    = time.Second            // between questions on an interface, while all is well
+	askEvery    = time.Second            // between probes of an interface, while all is well
 	askSeldom   = 2 * time.Second        // between probes of a network as a whole, while all is well
-	askWait     = 200 * time.Millisecond // for the answer to one
-	askAgain    = 3                      // questions after another node has said that it is answered
-	witnessWait = 700 * time.Millisecond // for what other nodes say
-	steerWait   = 100 * time.Millisecond // between tries to lead routes around a failed interface
-	sourceEvery = 2 * time.Second        // between looks at the routes of networks whose source is chosen: they tell of no change
+	askWait     = 200 * time.Millisecond // timeout for one probe
+	askAgain    = 3                      // extra probes after another node reports getting answers
+	witnessWait = 700 * time.Millisecond // timeout for other nodes' answers
+	steerWait   = 100 * time.Millisecond // between attempts to steer routes around a failed interface
+	sourceEvery = 2 * time.Second        // polls the routes of networks with a chosen source: their changes are not notified
 )
 
 // An Interface says that one of several interfaces of this node on a network has failed, or works again.
 type Interface struct {
 	Network, Name string
-	Failed        string // why; empty: it works again
+	Failed        string // the reason; empty if it works again
 	At            lease.Instant
 }
 
-// A Network says how this node stands on one network: whether any of its interfaces there works.
+// A Network reports whether any of this node's interfaces on one network works.
 type Network struct {
 	Name   string
 	Up     bool
 	Detail string
 }
 
-// A netWatcher follows this node's interfaces, in one goroutine: what the system says of them, and on whom they hear. It posts what
-// changes, and sees to it that routes avoid an interface that has failed before anything else learns of it.
+// A netWatcher tracks this node's interfaces in one goroutine, from the system's link state and the neighbours that
+// they hear. It posts changes, but first steers routes away from a failed interface.
 type netWatcher struct {
 	m      *NICs
 	table  *nicTable
 	up     map[string]bool   // network -> as last posted
 	failed map[string]string // interface -> why, as last posted
-	asking map[string]bool   // network -> a round is under way
+	asking map[string]bool   // network -> a round is in progress
 	rounds chan nicRound
 	asked  map[string]lease.Instant
 	here   []string // the cluster's addresses on this node, with their interfaces
-	steer  bool     // routes were led around, or should be
-	source bool     // routes name an address of a network's as the source, or may still do
+	steer  bool     // routes were steered, or should be
+	source bool     // routes have, or may still have, a chosen source address
 }
 
-// nicRound is the outcome of one question on each interface of a network.
+// nicRound is the result of one probe on each interface of a network.
 type nicRound struct {
 	network  string
 	answered map[string]bool
 }
 
-// Needs are what this package needs of the rest of the daemon. A function of the system may be nil: then that is not done.
+// Needs lists this package's dependencies on the rest of the daemon. A system function may be nil, in which case that
+// work is skipped.
 type Needs struct {
 	WatchLinks    func(context.Context) (<-chan linux.LinkEvent, error)
 	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
@@ -76,7 +77,8 @@ type Needs struct {
 	Listener Listener
 }
 
-// A Listener is told what the watch finds. Its methods are called from the watch's goroutine, and must not block.
+// A Listener is notified of the watcher's findings. Its methods are called from the watcher's goroutine, and must not
+// block.
 type Listener interface {
 	// Interface is called when one of several interfaces of a network fails, or works again.
 	Interface(Interface)
@@ -86,22 +88,22 @@ type Listener interface {
 	Addresses()
 }
 
-// NICs are this node's interfaces. Its methods may be called by any goroutine, Lead by the loop alone.
+// NICs tracks this node's interfaces. It is safe for concurrent use, except that only the loop goroutine may call Lead.
 type NICs struct {
 	*member.Member
 	needs   Needs
-	defined chan struct{} // a new definition is in effect: its networks may be others
+	defined chan struct{} // a new definition is in effect, perhaps with other networks
 	probes  probes
 
 	mu      sync.Mutex
 	view    View
-	plugged []netip.Addr // those of the interfaces that are up and have a carrier
+	plugged []netip.Addr // addresses of the interfaces that are up and have a carrier
 
 	term *member.Term
-	down map[string]bool // networks that are down on all nodes, as last noted in this term; nil: not looked at yet
+	down map[string]bool // networks down on all nodes, as last noted in this term; nil before the first check
 }
 
-// New answers other nodes' questions about this node's interfaces, of which it knows none before Start.
+// New returns a NICs that answers other nodes' queries about this node's interfaces. It knows of none before Start.
 func New(own *member.Member, needs Needs) *NICs {
 	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1)}
 	m.probes.wake, m.probes.news = make(chan struct{}, 1), make(chan struct{}, 1)
@@ -110,7 +112,7 @@ func New(own *member.Member, needs Needs) *NICs {
 	return m
 }
 
-// Start begins to watch.
+// Start starts watching the interfaces.
 func (ni *NICs) Start() {
 	ni.Go(ni.watch)
 	if ni.needs.AskNeighbours != nil {
@@ -118,7 +120,7 @@ func (ni *NICs) Start() {
 	}
 }
 
-// Defined says that another definition is in effect.
+// Defined signals that a new definition is in effect.
 func (ni *NICs) Defined() { signal(ni.defined) }
 
 // watch follows this node's interfaces until the context ends.
@@ -130,7 +132,7 @@ func (ni *NICs) watch(ctx context.Context) {
 	}
 	w := &netWatcher{m: ni, table: newNICTable(ni.Name(), ni.Now()), up: map[string]bool{}, failed: map[string]string{},
 		asking: map[string]bool{}, rounds: make(chan nicRound, 8), asked: map[string]lease.Instant{},
-		source: true} // one before this one may have left something
+		source: true} // an earlier daemon may have left routes behind
 	w.table.stay = !ni.needs.Moves
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -157,7 +159,7 @@ func (ni *NICs) watch(ctx context.Context) {
 	}
 }
 
-// look brings everything up to date. It returns after which time it should be called again; 0: when something happens.
+// look brings everything up to date. It returns the delay before the next call, or 0 to wait for an event.
 func (w *netWatcher) look(ctx context.Context) time.Duration {
 	d := w.m.View().Definition
 	if d == nil || d.Node(w.m.Name()) == nil {
@@ -189,7 +191,7 @@ func (w *netWatcher) look(ctx context.Context) time.Duration {
 	}
 	w.report(now)
 	for name, n := range w.table.networks {
-		// One interface alone is as well as its network, which probes.go looks after.
+		// A single interface shares the state of its network, which probes.go tracks.
 		if w.m.needs.AskNeighbours != nil && len(n.nics) > 1 && len(d.Nodes) > 1 {
 			sooner(w.ask(ctx, d.Network(name), n, now))
 		}
@@ -197,7 +199,7 @@ func (w *netWatcher) look(ctx context.Context) time.Duration {
 	return next
 }
 
-// ask begins a round on the interfaces of a network if one is due, and says when the next is.
+// ask starts a round of probes on a network's interfaces if one is due, and returns when the next is.
 func (w *netWatcher) ask(ctx context.Context, network *cluster.Network, n *nicNetwork, now lease.Instant) time.Duration {
 	every, name := askEvery, network.Name
 	if slices.ContainsFunc(n.nics, func(x *nic) bool { return x.link == "" && x.misses > 0 && x.misses <= missLimit }) {
@@ -223,7 +225,7 @@ func (w *netWatcher) ask(ctx context.Context, network *cluster.Network, n *nicNe
 	return every
 }
 
-// take books the outcome of a round.
+// take records the result of a round.
 func (w *netWatcher) take(r nicRound) {
 	delete(w.asking, r.network)
 	n := w.table.networks[r.network]
@@ -261,8 +263,8 @@ func (w *netWatcher) leadAround() bool {
 	return true
 }
 
-// keepSources makes the source of what this node sends on its networks what their distribution preferences say. It reports whether
-// that must be looked at again.
+// keepSources sets the source address of outgoing traffic on each network according to its distribution preference. It
+// reports whether that must be checked again.
 func (w *netWatcher) keepSources(d *cluster.Definition) bool {
 	list := sourcesOf(d, w.m.Name(), w.table)
 	if w.m.needs.KeepSources == nil || len(list) == 0 && !w.source {
@@ -276,7 +278,7 @@ func (w *netWatcher) keepSources(d *cluster.Definition) bool {
 	return w.source
 }
 
-// sourcesOf lists the networks on which the source of what this node sends is chosen.
+// sourcesOf lists the networks on which this node chooses the source address of outgoing traffic.
 func sourcesOf(d *cluster.Definition, node string, t *nicTable) []linux.SourceNetwork {
 	var out []linux.SourceNetwork
 	for _, name := range slices.Sorted(maps.Keys(t.networks)) {
@@ -307,7 +309,7 @@ func addressesIn(list []string) []netip.Addr {
 	return out
 }
 
-// publish makes known to the work on groups which interfaces have failed, and to other nodes' questions which there are.
+// publish exposes the failed interfaces to the work on groups, and the list of interfaces to other nodes' queries.
 func (w *netWatcher) publish(d *cluster.Definition) {
 	v, moving := View{nics: map[string][]string{}, senders: map[string][]netip.Prefix{}}, movable(d)
 	for name, n := range w.table.networks {
@@ -326,7 +328,7 @@ func (w *netWatcher) publish(d *cluster.Definition) {
 	w.m.set(v)
 }
 
-// report posts what has changed: first the interfaces, then the networks.
+// report posts the changes: first the interfaces, then the networks.
 func (w *netWatcher) report(now lease.Instant) {
 	there := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(w.table.networks)) {
@@ -368,12 +370,12 @@ func (w *netWatcher) report(now lease.Instant) {
 	}
 }
 
-// A View is what others than the watcher know of this node's interfaces.
+// A View is the state of this node's interfaces as published outside the watcher.
 type View struct {
 	Failed []string // interfaces
 
 	definition *cluster.Definition
-	nics       map[string][]string       // network -> interfaces that the system sees nothing wrong with
+	nics       map[string][]string       // network -> interfaces that the system reports as healthy
 	senders    map[string][]netip.Prefix // interface -> the addresses from which it may probe
 }
 
@@ -403,7 +405,7 @@ func (ni *NICs) Plugged(addresses []string) bool {
 	})
 }
 
-// Get is how the interfaces stand. Nil NICs, of a node that does not watch, know of none.
+// Get returns the state of the interfaces. A nil NICs, as on a node that does not watch them, returns an empty View.
 func (ni *NICs) Get() View {
 	if ni == nil {
 		return View{}
@@ -413,7 +415,7 @@ func (ni *NICs) Get() View {
 	return ni.view
 }
 
-// hears reports whether any other node was heard on the network's ring of late.
+// hears reports whether any other node was recently heard on the network's ring.
 func (ni *NICs) hears(d *cluster.Definition, network string, now lease.Instant) (yes bool) {
 	ni.Detector(func(det *detector.Detector) {
 		for i := range d.Nodes {
@@ -425,7 +427,7 @@ func (ni *NICs) hears(d *cluster.Definition, network string, now lease.Instant) 
 	return yes
 }
 
-// askOn asks the targets on each of the interfaces, side by side. An interface that cannot be asked is left out.
+// askOn probes the targets on all the interfaces concurrently. An interface that cannot send a probe is left out.
 func (ni *NICs) askOn(ctx context.Context, names []string, targets []netip.Addr) map[string]bool {
 	out := map[string]bool{}
 	var mu sync.Mutex
@@ -446,8 +448,8 @@ func (ni *NICs) askOn(ctx context.Context, names []string, targets []netip.Addr)
 	return out
 }
 
-// Lead adds to the history when a network is lost on all nodes, or comes back: PowerHA's network_down without a node. No
-// group moves for it, because nowhere would be better.
+// Lead records in the history when a network is lost on all nodes, or comes back. This is PowerHA's network_down
+// without a node. No group moves, because no node would be better.
 func (ni *NICs) Lead(t *member.Term, view *state.State) {
 	if ni.term != t {
 		ni.term, ni.down = t, nil

@@ -14,27 +14,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Probing whether this node is on a network at all, although its link is up. The result ranks two nodes that have lost
-// each other, and makes a node give up a network that the others still have.
+// These probes check whether this node is really on a network whose link is up. The result ranks two nodes that have
+// lost each other, and makes a node give up a network that the others still have.
 
 const (
-	// rpcNetwork asks another node whether anybody but the asking node answers it on a network, and rpcTargets whether
-	// the probe targets do.
+	// rpcNetwork asks another node whether any host except the asking node answers it on a network. rpcTargets asks
+	// whether the probe targets do.
 	rpcNetwork = "network"
 	rpcTargets = "probe-targets"
 
 	gatewaysEvery = 30 * time.Second // between two reads of the routing table
 )
 
-// probes is what the goroutine that probes shares with others.
+// probes is the state that the probing goroutine shares with others.
 type probes struct {
-	wake chan struct{} // begins a round at once
+	wake chan struct{} // starts a round at once
 	news chan struct{} // a network was lost or is back
 
 	mu         sync.Mutex
 	networks   map[string]reach
 	apart      bool
-	interrupt  context.CancelFunc      // ends the round that is under way
+	interrupt  context.CancelFunc      // cancels the round in progress
 	gateways   map[string][]netip.Addr // by network
 	gatewaysAt lease.Instant
 }
@@ -46,7 +46,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// Apart says whether this node is one of two that hear each other only on the repository volume. While it is, the
+// Apart sets whether this node is one of two that hear each other only on the repository volume. While it is, the
 // targets are probed often.
 func (ni *NICs) Apart(apart bool) {
 	p := &ni.probes
@@ -61,7 +61,7 @@ func (ni *NICs) Apart(apart bool) {
 	p.apart = apart
 }
 
-// ReachSince says for each network what its targets have done since the cut.
+// ReachSince returns, for each network, how its targets have responded since the cut.
 func (ni *NICs) ReachSince(cut lease.Instant) map[string]Reach {
 	p, now := &ni.probes, ni.Now()
 	p.mu.Lock()
@@ -73,14 +73,14 @@ func (ni *NICs) ReachSince(cut lease.Instant) map[string]Reach {
 	return out
 }
 
-// lostBy is why the probes call a network lost.
+// lostBy returns why the probes consider a network lost.
 func (p *probes) lostBy(network string) lack {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.networks[network].lost
 }
 
-// probe makes rounds until the context ends.
+// probe runs rounds until the context is done.
 func (ni *NICs) probe(ctx context.Context) {
 	for {
 		var next <-chan time.Time
@@ -96,7 +96,7 @@ func (ni *NICs) probe(ctx context.Context) {
 	}
 }
 
-// probeAll makes one round on each network. It returns the pause before the next; 0: until something changes.
+// probeAll runs one round on each network. It returns the pause before the next, or 0 to wait for a change.
 func (ni *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 	v, p := ni.Get(), &ni.probes
 	if v.definition == nil {
@@ -120,7 +120,7 @@ func (ni *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 	}
 	all.Wait()
 	if ctx.Err() != nil {
-		return askWait // an interrupted probe says nothing
+		return askWait // an interrupted probe is inconclusive
 	}
 	networks := map[string]reach{}
 	for name, r := range after {
@@ -138,17 +138,17 @@ func (ni *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 	return pause
 }
 
-// worthProbing reports whether anything could follow from probes on the network.
+// worthProbing reports whether probes on the network could have any consequence.
 func (ni *NICs) worthProbing(d *cluster.Definition, w *cluster.Network) bool {
 	self := d.Node(ni.Name())
 	return len(d.Nodes) > 1 && self != nil && self.Addresses[w.Name] != "" &&
 		(len(w.ProbeTargets) > 0 || len(d.Networks) > 1 || d.Repository() != nil)
 }
 
-// probeNetwork makes one round on a network, and books it.
+// probeNetwork runs one round on a network, and records the result.
 func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r *reach, apart bool) {
 	f := finding{began: ni.Now()}
-	if apart || len(v.nics[w.Name]) == 0 { // nobody can be asked, or the system knows what is wrong
+	if apart || len(v.nics[w.Name]) == 0 { // no node can be asked, or the system already reports the fault
 		r.behind = 0
 		if targets := ni.targets(v, w, false); len(targets) > 0 {
 			r.probed(f.began, ni.answers(ctx, v, w.Name, targets))
@@ -168,7 +168,7 @@ func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r 
 		}
 		f.asked, f.elsewhere = true, ni.worksElsewhere(ctx, v.definition, w.Name, method)
 		if f.confirmed = f.elsewhere && r.due(now, patience); f.confirmed {
-			// What the others say is newer than our silence: the trouble may just have ended for all.
+			// The other nodes' answers are newer than our failed probe, so the outage may just have ended for everyone.
 			targets := ni.targets(v, w, false)
 			if f.lack == lacksAnybody {
 				targets = ni.neighbours(v, w, "")
@@ -191,8 +191,8 @@ func othersLive(view *state.State, self string) bool {
 	})
 }
 
-// findLack probes as little as it takes to say what this node lacks. A default gateway that does not answer is no lack
-// as long as another member does: nobody has said that the service needs it.
+// findLack determines what this node cannot reach, with as few probes as possible. A silent default gateway does not
+// count while another member answers, because nothing says that the service needs it.
 func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *reach) lack {
 	d, named := v.definition, len(w.ProbeTargets) > 0
 	var targets []netip.Addr
@@ -207,7 +207,7 @@ func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *rea
 	} else {
 		r.answered, r.misses = 0, 0
 	}
-	// With one network nobody could be asked about a silence.
+	// With a single network, no other node could be asked about a silence.
 	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(d, w.Name, ni.Now())) {
 		if all := ni.neighbours(v, w, ""); len(all) > 0 && !ni.answers(ctx, v, w.Name, all) {
 			return lacksAnybody
@@ -225,8 +225,8 @@ func (ni *NICs) answers(ctx context.Context, v View, network string, targets []n
 	return len(targets) > 0 && anyTrue(ni.askOn(ctx, v.nics[network], targets))
 }
 
-// targets are the network's probe targets, or else the default gateways behind its interfaces. fresh reads the routing
-// table now.
+// targets returns the network's probe targets, or else the default gateways behind its interfaces. If fresh is set, it
+// rereads the routing table.
 func (ni *NICs) targets(v View, w *cluster.Network, fresh bool) []netip.Addr {
 	if len(w.ProbeTargets) > 0 {
 		return addressesIn(w.ProbeTargets)
@@ -256,7 +256,7 @@ func (ni *NICs) targets(v View, w *cluster.Network, fresh bool) []netip.Addr {
 	return found[w.Name]
 }
 
-// changed begins a round at once, with the routes as they are now.
+// changed starts a round at once, with the current routes.
 func (p *probes) changed() {
 	p.mu.Lock()
 	p.gatewaysAt = 0
@@ -264,7 +264,7 @@ func (p *probes) changed() {
 	signal(p.wake)
 }
 
-// neighbours are all that may answer on a network: its targets, and the other members but one.
+// neighbours returns the addresses that may answer on a network: its targets, and all other members except without.
 func (ni *NICs) neighbours(v View, w *cluster.Network, without string) []netip.Addr {
 	all := targetsOf(v.definition, w.Name, ni.Name(), without)
 	if len(w.ProbeTargets) == 0 {
@@ -298,7 +298,7 @@ func (ni *NICs) worksElsewhere(ctx context.Context, d *cluster.Definition, netwo
 	return false
 }
 
-// network is a network of the definition that this node can probe, or nil.
+// network returns the named network of the definition if this node can probe it, and nil otherwise.
 func (ni *NICs) network(v View, name string) *cluster.Network {
 	if v.definition == nil || ni.needs.AskNeighbours == nil {
 		return nil
@@ -306,21 +306,21 @@ func (ni *NICs) network(v View, name string) *cluster.Network {
 	return v.definition.Network(name)
 }
 
-// serveNetwork answers rpcNetwork by a new probe.
+// serveNetwork answers rpcNetwork with a fresh probe.
 func (ni *NICs) serveNetwork(ctx context.Context, from string, body []byte) (bool, error) {
 	v := ni.Get()
 	w := ni.network(v, string(body))
 	return w != nil && ni.answers(ctx, v, w.Name, ni.neighbours(v, w, from)), nil
 }
 
-// serveTargets answers rpcTargets by a new probe.
+// serveTargets answers rpcTargets with a fresh probe.
 func (ni *NICs) serveTargets(ctx context.Context, _ string, body []byte) (bool, error) {
 	v := ni.Get()
 	w := ni.network(v, string(body))
 	return w != nil && ni.answers(ctx, v, w.Name, addressesIn(w.ProbeTargets)), nil
 }
 
-// CheckTargets says for each network that is not private why no target answers there; "": one does.
+// CheckTargets returns, for each network that is not private, why no target answers there, or "" if one does.
 func (ni *NICs) CheckTargets(ctx context.Context) map[string]string {
 	v, d := ni.Get(), ni.View().Definition
 	if d == nil {

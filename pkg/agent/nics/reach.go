@@ -6,18 +6,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// What the probes of one network have shown, and what follows from it. No I/O, clock or goroutine: probes.go has those.
+// This file evaluates the probe results of one network. It has no I/O, clock or goroutine; those are in probes.go.
 
 const (
-	// minPatience is how long a node is behind the others before it has lost a network, if the tolerance is shorter.
+	// minPatience is how long a node must be worse off than the others before it has lost a network, if the tolerance
+	// is shorter.
 	minPatience = 3 * time.Second
 	// justBefore is how long before a cut a target must have answered to count. It allows for two lost probes.
 	justBefore = 3*askSeldom + time.Second
-	// stillReached is how long an answer counts once a target has answered after a cut: a router may limit its answers.
+	// stillReached is how long an answer stays valid once a target has answered after a cut, because a router may
+	// rate-limit its answers.
 	stillReached = 2500 * time.Millisecond
 )
 
-// A Reach is what this node knows of a network's targets since it lost the other one of two nodes.
+// A Reach is the state of a network's targets since this node lost contact with the other of two nodes.
 type Reach int
 
 // The values of Reach.
@@ -28,7 +30,7 @@ const (
 	Missed
 )
 
-// A lack is what a node misses on a network. Its text is the reason for losing the network.
+// A lack is what a node cannot reach on a network. Its text is the reason for losing the network.
 type lack string
 
 const (
@@ -40,15 +42,15 @@ const (
 // A reach is the history of the probes on one network.
 type reach struct {
 	// The targets are the probe targets, or else the default gateways.
-	answered lease.Instant // when the last probe began that they answered; 0: never
-	misses   int           // probes in a row that they did not answer
+	answered lease.Instant // start of the last answered probe; 0 if none
+	misses   int           // consecutive unanswered probes
 
-	behind lease.Instant // since when this node lacks what another one has; 0: it does not
+	behind lease.Instant // since when another node has been better off; 0 if none is
 	lost   lack          // why the network counts as lost
-	hits   int           // rounds in a row without that lack
+	hits   int           // consecutive rounds without that lack
 }
 
-// probed books one probe of the targets.
+// probed records one probe of the targets.
 func (r *reach) probed(began lease.Instant, answered bool) {
 	if answered {
 		r.answered, r.misses = began, 0
@@ -57,12 +59,12 @@ func (r *reach) probed(began lease.Instant, answered bool) {
 	}
 }
 
-// since is what the targets have done since the cut.
+// since returns how the targets have responded since the cut.
 func (r *reach) since(cut, now lease.Instant) Reach {
 	switch {
 	case r.answered > cut && (r.misses < missLimit || now.Sub(r.answered) < stillReached):
 		return Reached
-	case r.lost != lacksNothing && r.misses > 0: // however long ago: the other node has testified that they answer
+	case r.lost != lacksNothing && r.misses > 0: // however long ago: the other node has confirmed that they answer
 		return Missed
 	case r.answered == 0 || cut.Sub(r.answered) > justBefore:
 		return NoTargets
@@ -72,8 +74,8 @@ func (r *reach) since(cut, now lease.Instant) Reach {
 	return Asking
 }
 
-// needsWitness reports whether the other nodes must be asked about a lack. They are asked when it begins and when the
-// patience ends, and not in between: their probes would use up the answers of a router that limits them.
+// needsWitness reports whether the other nodes must be asked about a lack. They are asked only when it starts and when
+// the patience runs out, because their probes would use up the answers of a rate-limiting router.
 func (r *reach) needsWitness(l lack, now lease.Instant, patience time.Duration) bool {
 	switch {
 	case l == lacksNothing:
@@ -98,8 +100,8 @@ type finding struct {
 	confirmed bool
 }
 
-// book takes a finding. A network is lost only if another node was better off at both ends of the patience, and this
-// node had no answer in between. It is back after hitLimit good rounds.
+// book records a finding. A network is lost only if another node was better off at both the start and the end of the
+// patience, and this node had no answer in between. It is back after hitLimit good rounds.
 func (r *reach) record(f finding) {
 	switch {
 	case f.lack == lacksNothing, r.lost == lacksAnybody && f.asked && !f.elsewhere:
@@ -119,7 +121,7 @@ func (r *reach) record(f finding) {
 	r.hits = 0
 }
 
-// pause is the time until the next round.
+// pause returns the time until the next round.
 func (r *reach) pause(apart bool) time.Duration {
 	switch {
 	case apart && r.misses > 0 && r.misses < missLimit:

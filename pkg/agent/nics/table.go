@@ -13,32 +13,34 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// What is known of this node's interfaces, and what follows from it, without I/O, clock or goroutine: the watcher of the links
-// shows it events and answers, and asks how the networks stand.
+// This file holds and evaluates the state of this node's interfaces, without I/O, clock or goroutine. The link watcher
+// feeds it events and probe results, and queries the state of the networks.
 
 const (
-	// missLimit is how many questions in a row must stay without an answer before an interface counts as silent, and hitLimit
+	// missLimit is how many consecutive probes must go unanswered before an interface counts as silent, and hitLimit
 	// how many must be answered before it counts as heard again.
 	missLimit = 3
 	hitLimit  = 2
-	// goneFor is how long an interface may be without its address, and a named one may be missing after the start, before it has failed.
+	// goneFor is how long an interface may lack its address, or a named one may be missing after startup, before it
+	// counts as failed.
 	goneFor = time.Second
 )
 
 // A nic is one interface of this node on one network.
 type nic struct {
 	name   string
-	link   string // why it does not work, as the system sees it; empty: the system sees nothing wrong
-	misses int    // questions in a row without an answer
-	behind int    // of them those to which another interface had one
-	hits   int    // questions in a row with an answer
-	mute   bool   // it was found failed for its silence, and has not been heard again
-	failed string // why it counts as failed; empty: it does not
+	link   string // the fault that the system reports; empty if none
+	misses int    // consecutive unanswered probes
+	behind int    // how many of those were answered on another interface
+	hits   int    // consecutive answered probes
+	mute   bool   // failed for silence, and not heard since
+	failed string // why it counts as failed; empty if it works
 	since  lease.Instant
 }
 
-// book takes the outcome of one question on each interface; one that was not asked is missing in it. While nobody is answered
-// anywhere no interface falls behind the others: when all come back together the first answer proves nothing against the rest.
+// book records the result of one probe on each interface; interfaces that were not probed are absent from answered.
+// While no interface gets answers, none falls behind the others, so that when all come back together the first answer
+// proves nothing against the rest.
 func record(nics []*nic, answered map[string]bool) {
 	some := anyTrue(answered)
 	for _, n := range nics {
@@ -68,10 +70,11 @@ func anyTrue(m map[string]bool) bool {
 	return false
 }
 
-// judge says which interfaces of a network have failed. What the system sees (no carrier, switched off, gone) is certain. Silence
-// alone is not: whoever does not answer may be the one who is dead. An interface has failed for its silence when another of this
-// node's interfaces on the network is answered, or when other nodes are answered there by somebody else than this one (elsewhere).
-// Where everybody is silent nobody has failed. Once failed for its silence it stays so until it is heard again.
+// judge decides which interfaces of a network have failed. A fault that the system reports (no carrier, switched off,
+// gone) is certain. Silence alone is not, because the target may be the one that is dead. A silent interface has failed
+// if another of this node's interfaces on the network gets answers, or if other nodes get answers there from a host
+// other than this one (elsewhere). If all are silent, none has failed. An interface that failed for silence stays
+// failed until it is heard again.
 func judge(nics []*nic, elsewhere bool) {
 	var heard string
 	for _, n := range nics {
@@ -107,10 +110,11 @@ func working(nics []*nic) []*nic {
 	return out
 }
 
-// nicTable is this node's interfaces, by network.
+// nicTable holds this node's interfaces, by network.
 type nicTable struct {
 	node string
-	// stay: addresses cannot be moved on this system, so a network is as well as the interface with the node's own address.
+	// stay means that addresses cannot be moved on this system, so a network shares the state of the interface with the
+	// node's own address.
 	stay     bool
 	began    lease.Instant
 	links    map[int]linux.LinkEvent
@@ -120,7 +124,7 @@ type nicTable struct {
 // nicNetwork is this node's side of one network.
 type nicNetwork struct {
 	address netip.Addr // this node's own
-	home    string     // the interface that carried it last; empty: none has been seen
+	home    string     // the interface that last carried it; empty if none was seen
 	nics    []*nic     // the preferred one first
 }
 
@@ -128,7 +132,7 @@ func newNICTable(node string, now lease.Instant) *nicTable {
 	return &nicTable{node: node, began: now, links: map[int]linux.LinkEvent{}, networks: map[string]*nicNetwork{}}
 }
 
-// see takes an event of the system.
+// see records a link event from the system.
 func (t *nicTable) see(e linux.LinkEvent) {
 	if e.Present {
 		t.links[e.Index] = e
@@ -150,8 +154,8 @@ func (t *nicTable) plugged() []netip.Addr {
 	return out
 }
 
-// follow brings the table into line with the definition and the links. It returns when it should be asked again although nothing
-// happens; 0: not before something does.
+// follow brings the table into line with the definition and the links. It returns when it should be called again even
+// without an event, or 0 if there is no need.
 func (t *nicTable) follow(d *cluster.Definition, now lease.Instant) (again lease.Instant) {
 	self := d.Node(t.node)
 	if self == nil {
@@ -182,7 +186,8 @@ func (t *nicTable) follow(d *cluster.Definition, now lease.Instant) (again lease
 	return again
 }
 
-// movable lists the addresses that Holdfast puts on interfaces itself: they say nothing about where an interface belongs.
+// movable lists the addresses that Holdfast itself puts on interfaces. They do not show which network an interface
+// belongs to.
 func movable(d *cluster.Definition) map[netip.Addr]bool {
 	out := map[netip.Addr]bool{}
 	for _, s := range d.ServiceIPs {
@@ -198,13 +203,13 @@ func movable(d *cluster.Definition) map[netip.Addr]bool {
 	return out
 }
 
-// find says which interfaces the network has here: those that the definition names, else the one with the node's own address and
-// those with an address of their own in its subnet. An interface that was found stays, whatever becomes of it, until the node's
-// address is seen on another.
+// find determines the network's interfaces on this node: those that the definition names, or else the one with the
+// node's own address and those with an address of their own in its subnet. An interface that was found stays, whatever
+// happens to it, until the node's address is seen on another.
 func (t *nicTable) find(n *nicNetwork, names []string, movable map[netip.Addr]bool) {
 	var subnet netip.Prefix
 	home := n.home
-	for _, i := range slices.Backward(slices.Sorted(maps.Keys(t.links))) { // of several the first
+	for _, i := range slices.Backward(slices.Sorted(maps.Keys(t.links))) { // if there are several, the first wins
 		l := t.links[i]
 		for _, p := range l.Addresses {
 			if p.Addr() == n.address {
@@ -247,7 +252,7 @@ func (t *nicTable) find(n *nicNetwork, names []string, movable map[netip.Addr]bo
 	n.keep(append(list, more...))
 }
 
-// keep makes the interfaces those of the list, with what is known of them.
+// keep sets the interfaces to those named, preserving their state.
 func (n *nicNetwork) keep(names []string) {
 	var out []*nic
 	for _, name := range names {
@@ -261,7 +266,8 @@ func (n *nicNetwork) keep(names []string) {
 	n.nics = out
 }
 
-// lookAt says what the system sees of an interface. What may be over in a moment counts only after a while: then is returned.
+// lookAt records the system's view of an interface. A fault that may be transient counts only after a while; lookAt
+// returns that time.
 func (t *nicTable) lookAt(n *nicNetwork, x *nic, named bool, now lease.Instant) (again lease.Instant) {
 	var link *linux.LinkEvent
 	for _, l := range t.links {
@@ -271,7 +277,7 @@ func (t *nicTable) lookAt(n *nicNetwork, x *nic, named bool, now lease.Instant) 
 	}
 	switch {
 	case link == nil && named && now.Sub(t.began) < goneFor && x.link == "":
-		return t.began.Add(goneFor) // the system is still telling what it has
+		return t.began.Add(goneFor) // the system is still listing its interfaces
 	case link == nil:
 		x.link, x.since = "it is gone", 0
 	case !link.Up:
@@ -303,9 +309,9 @@ func (t *nicTable) carried(a netip.Addr) bool {
 	return false
 }
 
-// senders lists the addresses of an interface from which it may probe, the node's own first. A probe tells its target
-// where the sender is. So it never comes from an address that moves, nor from the node's own while that is led through
-// another interface.
+// senders lists the addresses from which an interface may probe, the node's own first. A probe tells its target where
+// the sender is, so it never uses an address that moves, nor the node's own while that is routed through another
+// interface.
 func (t *nicTable) senders(n *nicNetwork, x *nic, movable map[netip.Addr]bool) []netip.Prefix {
 	var own, others []netip.Prefix
 	for _, l := range t.links {
@@ -343,8 +349,8 @@ func (t *nicTable) here(d *cluster.Definition) []string {
 	return out
 }
 
-// targetsOf lists whom an interface on the network may ask: the definition's probe targets, and the other members, one of them
-// left out if need be.
+// targetsOf lists the addresses that an interface on the network may probe: the definition's probe targets, and the
+// other members except without.
 func targetsOf(d *cluster.Definition, network, self, without string) []netip.Addr {
 	const most = 12
 	var out []netip.Addr
@@ -366,9 +372,9 @@ func targetsOf(d *cluster.Definition, network, self, without string) []netip.Add
 	return out
 }
 
-// OwnSource is this node's own address on the network on which an address of another member lies, where a service IP would else be the
-// source: a connection from a service IP ends when that leaves, and with it would end for a while what the members say to each
-// other. It is the zero Addr where the system's choice is right anyway, and when nothing is known.
+// OwnSource returns this node's own address on the network of another member's address, if a service IP would otherwise
+// be the source. A connection from a service IP breaks when that address leaves, which would interrupt the traffic
+// between members. It returns the zero Addr if the system's choice is right anyway, or if nothing is known.
 func OwnSource(d *cluster.Definition, node, address string) netip.Addr {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil || d == nil {

@@ -33,7 +33,7 @@ func twoNodes(interfaces map[string][]string) *cluster.Definition {
 		ServiceIPs: []cluster.ServiceIP{{Name: "svc", Address: "10.1.0.100", Network: "net1"}}}
 }
 
-// stands shows each interface of net1 as "name", or "name!" when it has failed; nothing is known as "".
+// stands renders each interface of net1 as "name", or "name!" if it has failed. It returns "" if nothing is known.
 func stands(t *nicTable) string {
 	n := t.networks["net1"]
 	if n == nil {
@@ -51,7 +51,7 @@ func stands(t *nicTable) string {
 	return strings.Join(out, " ")
 }
 
-// A single interface: found by the node's address, and not forgotten when the address goes with it.
+// A single interface is found by the node's address, and is not forgotten when it disappears with that address.
 func TestStanding(t *testing.T) {
 	d := twoNodes(nil)
 	now := lease.Instant(time.Hour)
@@ -67,7 +67,7 @@ func TestStanding(t *testing.T) {
 		{"no carrier", []linux.LinkEvent{link("eth0", 2, true, false, "10.1.0.1/24")}, 0, "eth0!"},
 		{"set down, the address gone with it", []linux.LinkEvent{link("eth0", 2, false, false)}, 0, "eth0!"},
 		{"gone", nil, 0, "eth0!"},
-		{"there again, without the address", []linux.LinkEvent{link("eth0", 2, true, true)}, 0, "eth0!"}, // until it is looked at for a while
+		{"there again, without the address", []linux.LinkEvent{link("eth0", 2, true, true)}, 0, "eth0!"}, // until it has been watched for a while
 		{"still without it", []linux.LinkEvent{link("eth0", 2, true, true)}, 2 * time.Second, "eth0!"},
 		{"with it", []linux.LinkEvent{link("eth0", 2, true, true, "10.1.0.1/24")}, 0, "eth0"},
 		{"it loses its address for a moment", []linux.LinkEvent{link("eth0", 2, true, true)}, 0, "eth0"},
@@ -93,8 +93,8 @@ func TestStanding(t *testing.T) {
 	}
 }
 
-// Several interfaces: those that the definition names, or those with an address of their own in the subnet. A service address says
-// nothing.
+// A network's interfaces are those that the definition names, or those with an address of their own in the subnet. A
+// service address does not count.
 func TestInterfacesOfANetwork(t *testing.T) {
 	now := lease.Instant(time.Hour)
 	links := []linux.LinkEvent{link("eth2", 4, true, true, "10.1.0.61/24"), link("eth0", 2, true, true, "10.1.0.1/24"),
@@ -111,13 +111,13 @@ func TestInterfacesOfANetwork(t *testing.T) {
 		t.Errorf("found: %q", got)
 	}
 	named := twoNodes(map[string][]string{"net1": {"eth3", "eth0", "eth9"}})
-	if got := look(named, now, links); got != "eth3 eth0 eth9" { // eth9 may still be told of
+	if got := look(named, now, links); got != "eth3 eth0 eth9" { // eth9 may still be reported
 		t.Errorf("named, at the start: %q", got)
 	}
 	if got := look(named, now.Add(goneFor), links); got != "eth3 eth0 eth9!" {
 		t.Errorf("named: %q", got)
 	}
-	for _, d := range []*cluster.Definition{twoNodes(nil), named} { // where addresses stay, only the node's own interface counts
+	for _, d := range []*cluster.Definition{twoNodes(nil), named} { // if addresses cannot move, only the node's own interface counts
 		table := newNICTable("n1", now)
 		table.stay = true
 		for _, l := range links {
@@ -147,13 +147,13 @@ func TestInterfacesOfANetwork(t *testing.T) {
 	}
 }
 
-// Silence is judged by comparison alone: no false alarm when both sides are silent.
+// Silence is judged only by comparison, so there is no false alarm when both sides are silent.
 func TestJudge(t *testing.T) {
 	type answers map[string]string // interface -> y (answered), n (not), x (no link), in order
 	for _, c := range []struct {
 		what      string
 		rounds    answers
-		elsewhere bool // other nodes are answered by others, in the last round
+		elsewhere bool // other nodes got answers from other hosts in the last round
 		want      string
 	}{
 		{"both answered", answers{"a": "yy", "b": "yy"}, false, ""},
@@ -196,7 +196,7 @@ func TestJudge(t *testing.T) {
 			record(nics, answered)
 			judge(nics, c.elsewhere && i == n-1)
 		}
-		judge(nics, false) // what was found stays found
+		judge(nics, false) // the verdict persists
 		var failed []string
 		for _, x := range nics {
 			if x.failed != "" {
@@ -226,8 +226,8 @@ func TestTargets(t *testing.T) {
 	}
 }
 
-// The cluster's own connections come from this node's own address where a service IP would else be the source, and the system chooses
-// everywhere else.
+// The cluster's own connections use this node's own address if a service IP would otherwise be the source. In all other
+// cases the system chooses.
 func TestOwnSource(t *testing.T) {
 	for _, c := range []struct{ preference, node, to, want string }{
 		{"", "n1", "10.1.0.2:6191", "invalid IP"}, {"AC", "n1", "10.1.0.2:6191", "invalid IP"},

@@ -29,7 +29,7 @@ const (
 	rpcFetch = "notice-book"
 )
 
-// Notices is this node's part in sending notifications. It is the dispatcher's notify.Host.
+// Notices is the notification feature on this node. It implements notify.Host for the dispatcher.
 type Notices struct {
 	*member.Member
 	needs      Needs
@@ -38,7 +38,7 @@ type Notices struct {
 	ledger     *ledger.Ledger
 }
 
-// Needs are what notices need of the rest of the daemon.
+// Needs holds the dependencies of notices on the rest of the daemon.
 type Needs struct {
 	feature.Runner
 	ClusterID string
@@ -56,13 +56,13 @@ func New(own *member.Member, needs Needs) *Notices {
 	return n
 }
 
-// Start begins to follow the history.
+// Start starts following the history.
 func (n *Notices) Start() {
 	n.Go(func(ctx context.Context) { n.dispatcher.Run(ctx, n.ledger) })
 	n.Go(n.follow)
 }
 
-// follow tells the dispatcher about new events and new terms.
+// follow notifies the dispatcher of new events and new terms.
 func (n *Notices) follow(ctx context.Context) {
 	var led *member.Term
 	for {
@@ -106,10 +106,10 @@ func (n *Notices) Failing(list []notify.Failure) {
 	n.Concerns.RaiseForCluster("notifications", concernsOf(list))
 }
 
-// maxOutput bounds what is kept of the output of a method's program.
+// maxOutput caps the output kept from a method's program.
 const maxOutput = 8 << 10
 
-// runNotify runs the program of a method. The runner records it, so that the next daemon can end it. It raises no
+// runNotify runs a method's program. The runner records it, so that the next daemon can kill it. It raises no
 // config_too_long event, because that could trigger the same program again.
 func (n *Notices) runNotify(ctx context.Context, method, path string, env []string) error {
 	out := n.needs.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "notify", Name: method}, Op: "notify", Path: path, Env: append(env, "HOLDFAST_NODE="+n.Name()),

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// needlessStop says why a request that means to move a running group would only stop it, because the node that should
-// take it has reported that it cannot; empty if nothing like that is known. Force overrides this.
+// needlessStop returns why a request to move a running group would only stop it, because the target node has reported
+// that it cannot take it. It returns "" if no such problem is known. Force overrides this.
 func needlessStop(view *state.State, concerns concern.Board, r api.Request, now time.Time) string {
 	const anyway = ". Repair this, or use clmgr -f to go on anyway"
 	switch {
@@ -31,7 +31,7 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 	case r.Op == api.OpStop && r.Manage == api.ManageMove && len(r.Nodes) < len(view.Nodes) &&
 		slices.ContainsFunc(concerns, func(c concern.Raised) bool { return c.Blocks }):
 		gaps := scheduler.Gaps(view, now, concerns.Unready())
-		known := scheduler.Gaps(view, now, func(string, string) string { return "" }) // these the operator has arranged
+		known := scheduler.Gaps(view, now, func(string, string) string { return "" }) // gaps that the operator has arranged
 		for _, name := range slices.Sorted(maps.Keys(gaps)) {
 			if _, arranged := known[name]; !arranged && slices.Contains(r.Nodes, gaps[name].Node) {
 				return "cluster services of " + gaps[name].Node + " keep running, because group " + name + " could not move: " + gaps[name].Why + anyway

@@ -1,6 +1,6 @@
-// Package operate carries out what operators ask for. The leader checks each request against its newest view with package scheduler,
-// which refuses with a reason what must be refused, and then commits it; state.Apply has the last word. Another node passes the request
-// to the leader, with the caller's name.
+// Package operate carries out operators' requests. The leader checks each request against its newest view with package
+// scheduler, which gives a reason for any refusal, and then commits it; state.Apply has the last word. Any other node
+// forwards the request to the leader, with the caller's name.
 package operate
 
 import (
@@ -16,7 +16,7 @@ import (
 // forwardLimit bounds how long a command waits for a leader to be found.
 const forwardLimit = 6 * time.Second
 
-// An Operation is what one caller asks for; one of the other fields is set. It goes to the leader as it is.
+// An Operation is one caller's request. Besides the caller, one field is set. It is sent to the leader unchanged.
 type Operation struct {
 	Who        api.Caller            `json:"who"`
 	Request    *api.Request          `json:"request,omitempty"`
@@ -24,7 +24,7 @@ type Operation struct {
 	Token      *api.NewToken         `json:"token,omitempty"`
 	Sync       *api.StagedRequest    `json:"sync,omitempty"`
 	Undo       *api.StagedRequest    `json:"undo,omitempty"`
-	// Confirm asks for nothing but the index of what is committed: the barrier of a confirmed read.
+	// Confirm requests only the commit index, as the barrier of a confirmed read.
 	Confirm bool            `json:"confirm,omitempty"`
 	Client  *api.NewClient  `json:"client,omitempty"`
 	Login   *api.NewLogin   `json:"login,omitempty"`
@@ -34,8 +34,8 @@ type Operation struct {
 
 // A Reply is the leader's answer to an operation.
 type Reply struct {
-	Leader string `json:"leader,omitempty"` // of an answer that is none: who may have one, or "?"
-	// Part says, with Leader, that a part of the operation was done before the lead was lost.
+	Leader string `json:"leader,omitempty"` // set instead of an answer: the node to ask, or "?"
+	// Part, together with Leader, means that part of the operation was done before leadership was lost.
 	Part   bool              `json:"part,omitempty"`
 	Reply  api.Reply         `json:"reply"`
 	Token  *api.JoinToken    `json:"token,omitempty"`
@@ -43,15 +43,15 @@ type Reply struct {
 	Error  *api.Error        `json:"error,omitempty"`
 }
 
-// Operations are this node's part in operators' requests.
+// Operations handles operators' requests on this node.
 type Operations struct {
 	*member.Member
 	needs Needs
 }
 
-// Needs are what operations need of the rest of the daemon: the parts that carry some of them out, on the leader.
+// Needs lists the parts of the daemon that carry out some of the operations on the leader.
 type Needs struct {
-	// Requests are those that another part carries out.
+	// Requests holds the handlers of requests that another part carries out.
 	Requests map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error)
 
 	Board       Board
@@ -104,10 +104,10 @@ type Admission interface {
 	Token(context.Context, api.Caller, api.NewToken) (*api.JoinToken, uint64, error)
 }
 
-// methodOperate brings an operation to the leader.
+// methodOperate forwards an operation to the leader.
 const methodOperate = "operate"
 
-// New answers the nodes that have an operation for this one.
+// New returns an Operations that accepts operations from other nodes.
 func New(own *member.Member, needs Needs) *Operations {
 	m := &Operations{Member: own, needs: needs}
 	member.Serve(own, methodOperate, func(ctx context.Context, from string, op Operation) (Reply, error) {
@@ -117,11 +117,11 @@ func New(own *member.Member, needs Needs) *Operations {
 	return m
 }
 
-// forward brings an operation to the leader, and tries again while there is none.
+// forward sends an operation to the leader, and retries while there is none.
 func (o *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, op.limit())
 	defer cancel()
-	sent := false // in any of the attempts: what one of them has sent may be done after a later one has found no leader
+	sent := false // in any attempt: it may be applied after a later attempt has found no leader
 	for {
 		r, away := o.once(ctx, op)
 		sent = sent || away || r.Part
@@ -143,7 +143,7 @@ func (o *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
 	}
 }
 
-// limit is how long the operation may take. Before an update from an lpp_source, all nodes ask their NIM master.
+// limit returns the operation's timeout. Before an update from an lpp_source, all nodes query their NIM master.
 func (op *Operation) limit() time.Duration {
 	if r := op.Request; r != nil && r.Update != nil && r.Update.LPPSource != "" {
 		return forwardLimit + api.UpdatePlanLimit
@@ -154,7 +154,7 @@ func (op *Operation) limit() time.Duration {
 	return forwardLimit
 }
 
-// once asks once. sent says that the operation may have been done although there is no answer.
+// once makes one attempt. The boolean is true if the operation may have been done although there is no answer.
 func (o *Operations) once(ctx context.Context, op Operation) (Reply, bool) {
 	switch node := o.Leader(); node {
 	case "":
@@ -171,11 +171,11 @@ func (o *Operations) once(ctx context.Context, op Operation) (Reply, bool) {
 	}
 }
 
-// here runs an operation if this node leads. The answer is either the log's, or one that this node has from its own view ("it is
-// so already", "the definition has changed meanwhile", a refusal). Of the second kind a leader that was deposed without knowing so would give
-// old ones; so its term is confirmed, by a round that begins after the view was read. Then no newer leader had acknowledged anything when
-// the operation came, hence everything that was acknowledged before it is in the view (a leader that is ready has applied all of the
-// terms before its own).
+// here runs an operation if this node is the leader. The answer comes either from the log or from this node's own view
+// ("it is so already", "the definition has changed meanwhile", a refusal). A leader that was deposed without noticing
+// would give stale answers of the second kind, so its term is confirmed by a round that starts after the view was read.
+// This shows that no newer leader had acknowledged anything when the operation arrived, so the view contains everything
+// acknowledged before it (a ready leader has applied all entries of earlier terms).
 func (o *Operations) here(ctx context.Context, op Operation) Reply {
 	led := o.Term()
 	if led == nil || !led.Ready() {
@@ -195,10 +195,10 @@ func (o *Operations) here(ctx context.Context, op Operation) Reply {
 	return r
 }
 
-// fromView reports whether an answer may rest on the leader's view alone.
+// fromView reports whether an answer may be based on the leader's view alone.
 func (op *Operation) fromView(r api.Reply, err error) bool {
 	if op.Request != nil && (op.Request.Op == api.OpFormat || op.Request.Op == api.OpReplace) {
-		return false // they answer for a device that they have looked at, and are not to be done a second time
+		return false // their answers come from inspecting a device, and they must not run twice
 	}
 	return op.Confirm || err != nil && !errors.Is(err, consensus.ErrUnknown) || r.Already || r.Refused != ""
 }
@@ -240,7 +240,7 @@ func (o *Operations) Confirm(ctx context.Context) error {
 	return err
 }
 
-// otherLeader is the leader as far as this node knows, "?" if it knows none or itself.
+// otherLeader returns the known leader, or "?" if there is none or it is this node.
 func (o *Operations) otherLeader() string {
 	if node := o.Leader(); node != "" && node != o.Name() {
 		return node

@@ -35,7 +35,7 @@ func suspend(id string, groups ...string) Operation {
 	return Operation{Who: api.Caller{User: "mary"}, Request: &api.Request{ID: id, Op: api.OpSuspend, Groups: groups}}
 }
 
-// Whoever asks on another node gets the leader's answer, and finds the effect on the node where he has asked.
+// A caller on a follower gets the leader's answer, and then sees the effect on that follower.
 func TestAnyNodePassesARequestToTheLeader(t *testing.T) {
 	c, all := nodes(t)
 	r, err := all["n3"].Run(t.Context(), suspend("", "g1", "g2"))
@@ -57,7 +57,8 @@ func TestAnyNodePassesARequestToTheLeader(t *testing.T) {
 	}
 }
 
-// Without a leader nothing was done, and the caller learns that. If an answer was lost, nobody can say so.
+// Without a leader, the caller learns that nothing was done. If an answer was lost, the outcome is reported as
+// uncertain.
 func TestWithoutAnAnswerOnlyTheTruthIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, all := nodes(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Preview answers api.CallPreview: the planner's own answer, from a view that is not older than the question.
+// Preview answers api.CallPreview with the planner's own result, from a view that is no older than the request.
 func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
 	out := api.Preview{Steps: []api.PreviewStep{}, Groups: []api.PreviewGroup{}}
 	r := q.Request()
@@ -65,7 +65,7 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	return out, nil
 }
 
-// places are the nodes where a group is not offline.
+// places returns the nodes on which a group is not offline.
 func places(v *state.State, group string) []api.PreviewPlace {
 	out := []api.PreviewPlace{}
 	for _, n := range v.Definition.Group(group).Nodes {

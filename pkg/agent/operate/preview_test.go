@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A preview says what the planner would decide, and changes nothing.
+// A preview shows what the planner would decide, and changes nothing.
 func TestPreviewChangesNothing(t *testing.T) {
 	c, all := nodes(t)
 	before := c.Member("n2").View().Index
@@ -49,7 +49,7 @@ func TestPreviewChangesNothing(t *testing.T) {
 	}
 }
 
-// Without a leader there is no preview: an old one would be believed.
+// There is no preview without a leader, because a stale one would mislead.
 func TestNoPreviewWithoutALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, all := nodes(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// request does what an operator asks for.
+// request carries out an operator's request.
 func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	if other := o.needs.Requests[r.Op]; other != nil {
 		return other(ctx, who, r)
@@ -19,7 +19,7 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request)
 	if r.Op == api.OpStart {
 		return o.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return o.commit(ctx, who, r) })
 	}
-	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // one that is asked again has its answer
+	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // a retry already has its answer
 		why := needlessStop(view, o.Concerns.All(view), r, o.Wall())
 		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && o.needs.Guard != nil {
 			why = o.needs.Guard.GuardStop(r.Nodes)
@@ -31,7 +31,7 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request)
 	return o.commit(ctx, who, r)
 }
 
-// commit brings a request into the log, group by group.
+// commit commits a request, group by group.
 func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	r.Groups = inOrder(o.View(), r)
 	commands, err := translate(r)
@@ -53,8 +53,8 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			c.ID = member.PartID(r.ID, fmt.Sprint(i))
 		}
 		c.By = who.String()
-		view := o.View()                      // one for all questions: the first request may be applied between two of them
-		if c.ID != "" && view.Applied(c.ID) { // asked again: the first answer holds, whatever has changed since
+		view := o.View()                      // one view for all checks: the first request may be applied between two of them
+		if c.ID != "" && view.Applied(c.ID) { // a retry gets the first answer, whatever has changed since
 			res, err := o.Commit(ctx, c)
 			if err != nil {
 				return reply, err
@@ -102,7 +102,7 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 	return reply, nil
 }
 
-// inOrder puts groups that depend on each other into the order of their starts, or of their stops.
+// inOrder sorts interdependent groups into start order or stop order.
 func inOrder(view *state.State, r api.Request) []string {
 	if view.Definition == nil || r.Op != api.OpOnline && r.Op != api.OpOffline {
 		return r.Groups
@@ -110,7 +110,8 @@ func inOrder(view *state.State, r api.Request) []string {
 	return scheduler.InOrder(view.Definition, r.Groups, r.Op == api.OpOffline)
 }
 
-// heard says why an operator cannot confirm that a node is down which this node hears; "" if he can.
+// heard returns why an operator may not confirm that a node is down while this node hears it, or "" if the confirmation
+// is allowed.
 func heard(view *state.State, r api.Request, c *state.Command) string {
 	if r.Op != api.OpConfirmDown || !view.Node(r.Node).Alive() || c.Proof.Incarnation != 0 {
 		return ""
@@ -119,7 +120,7 @@ func heard(view *state.State, r api.Request, c *state.Command) string {
 		"at once, and then you can confirm it"
 }
 
-// refusesAny tries several commands on paper, one after the other, before the first of them is done: all are, or none.
+// refusesAny dry-runs several commands in order before the first is committed, so that either all are done or none.
 func (o *Operations) refusesAny(who api.Caller, r api.Request, commands []*state.Command) string {
 	v := o.View()
 	if len(commands) < 2 || unknownNames(v, r) != nil || r.ID != "" && v.Applied(member.PartID(r.ID, "0")) {
@@ -138,7 +139,7 @@ func (o *Operations) refusesAny(who api.Caller, r api.Request, commands []*state
 	return ""
 }
 
-// bringHome asks for each group that is nowhere online on its home node, where that is up.
+// bringHome requests each group that is online nowhere on its home node, if that node is up.
 func (o *Operations) bringHome(ctx context.Context, who api.Caller, r api.Request, reply api.Reply) (api.Reply, error) {
 	view := o.View()
 	for i := range view.Definition.ResourceGroups {
@@ -159,7 +160,7 @@ func (o *Operations) bringHome(ctx context.Context, who api.Caller, r api.Reques
 	return reply, nil
 }
 
-// unknownNames finds what the request names and the definition does not have.
+// unknownNames returns an error if the request names anything that is not in the definition.
 func unknownNames(view *state.State, r api.Request) error {
 	if view.Definition == nil {
 		return api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
@@ -177,7 +178,8 @@ func unknownNames(view *state.State, r api.Request) error {
 	return nil
 }
 
-// confirmFormers makes the operator's word about a node that is up again one about its earlier boots, where they still hold something.
+// confirmFormers applies the operator's confirmation for a node that is up again to its earlier boots, if they still
+// hold something.
 func confirmFormers(v *state.State, r api.Request, commands []*state.Command) []*state.Command {
 	n := v.Node(r.Node)
 	if !n.Alive() || len(n.Former) == 0 {

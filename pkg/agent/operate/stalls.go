@@ -6,10 +6,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Run runs an operation on the leader, wherever it is, and tries again while there is none.
+// Run runs an operation on the leader, wherever it is, and retries while there is none.
 //
-// While a disk that it needs stalls, the operation is not sent: it would wait in the log's queue, and take effect at
-// some later moment when nobody expects it.
+// The operation is not sent while a disk that it needs is stalled, because it would wait in the log's queue and take
+// effect at some unexpected later moment.
 func (o *Operations) Run(ctx context.Context, op Operation) (Reply, error) {
 	if why := o.stalled(op); why != "" && !op.Confirm {
 		return Reply{}, api.Errorf(api.CodeUnavailable, "nothing was done, because %s", why)
@@ -24,9 +24,9 @@ func (o *Operations) Run(ctx context.Context, op Operation) (Reply, error) {
 	return r, err
 }
 
-// stalled says which stall is in the way of the operation, "" if none is.
+// stalled describes the stall that blocks the operation, or returns "" if there is none.
 func (o *Operations) stalled(op Operation) string {
-	if r := op.Request; r != nil && r.Op == api.OpMove { // the group would be stopped, and not be started
+	if r := op.Request; r != nil && r.Op == api.OpMove { // the group would be stopped but not started
 		return o.needs.Board.Stalled(r.Node)
 	}
 	return o.needs.Board.Stalled("")

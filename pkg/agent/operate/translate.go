@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// translate translates a request.
+// translate converts a request into commands for the log.
 func translate(r api.Request) ([]*state.Command, error) {
 	each := func(f func(group string) *state.Command) ([]*state.Command, error) {
 		if len(r.Groups) == 0 {
@@ -88,7 +88,7 @@ func translate(r api.Request) ([]*state.Command, error) {
 	return nil, api.Errorf(api.CodeInvalid, "unknown operation %q", r.Op)
 }
 
-// restartCommands are the wishes that a request makes.
+// restartCommands returns the restart commands for a request.
 func restartCommands(r api.Request) ([]*state.Command, error) {
 	if len(r.Groups) == 0 {
 		return nil, api.Errorf(api.CodeMissing, "%s: no resource group given", r.Op)

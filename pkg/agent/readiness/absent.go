@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
 )
 
-// absent is what comes to a node only with a group. A check that fails for want of it has found no fault.
+// absent holds the things that come to a node only with a group. A check that fails for lack of them has found no
+// fault.
 type absent struct {
 	points    map[string]bool // mount points
 	addresses []string
@@ -56,7 +57,7 @@ func absentFrom(ctx context.Context, d *cluster.Definition, running map[string]b
 	return a
 }
 
-// mountPointOf is where an application mounts a file system, if that is its job.
+// mountPointOf returns where an application mounts a file system, if that is its job.
 func mountPointOf(app *cluster.ApplicationController) string {
 	if strings.HasSuffix(app.Agent, ":Filesystem") {
 		return app.Params["directory"]
@@ -103,8 +104,8 @@ func (a absent) mentioned(text string) bool {
 	})
 }
 
-// explains reports whether an agent's validation may have failed only because its group is not on this node. Agents
-// do not say so, and a false alarm is worse than none: a failure counts only if the application needs nothing else
+// explains reports whether an agent's validation may have failed only because its group is not on this node. Agents do
+// not report that, and a false alarm is worse than none. So a failure counts only if the application needs nothing else
 // first, or if the agent names a program or a configured file that is missing from the node's own disks.
 func (a absent) explains(it item, output string) bool {
 	for line := range strings.Lines(output) {

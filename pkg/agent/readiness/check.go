@@ -22,7 +22,7 @@ type Checker struct {
 	items     []item
 }
 
-// An item is a resource with what must start before it.
+// An item is a resource, with the kinds of things that must start before it.
 type item struct {
 	executor.Resource
 	afterOthers  bool // storage, an application or a group that is not on this node now
@@ -80,8 +80,8 @@ func NewChecker(ctx context.Context, d *cluster.Definition, node string, executo
 	return c
 }
 
-// Agents checks the applications that agents or systemd run, as far as wanted accepts them. With validate, agents also
-// run their own validation, as root and with the parameters of the definition.
+// Agents checks those applications run by agents or systemd that wanted accepts. With validate, agents also run their
+// own validation, as root and with the parameters of the definition.
 func (c *Checker) Agents(ctx context.Context, validate bool, wanted func(application string) bool) []Finding {
 	var units, others []item
 	for _, it := range c.items {
@@ -109,7 +109,7 @@ func (c *Checker) Agents(ctx context.Context, validate bool, wanted func(applica
 	return out
 }
 
-// Group makes all checks of one group's resources.
+// Group runs all checks of one group's resources.
 func (c *Checker) Group(ctx context.Context, group string) []Finding {
 	out := c.Agents(ctx, true, func(name string) bool { return slices.Contains(c.d.Group(group).Applications, name) })
 	for _, it := range c.items {
@@ -153,7 +153,7 @@ func (c *Checker) validate(ctx context.Context, r executor.Resource) error {
 	return x.Validate(ctx, r)
 }
 
-// fit checks that an agent is installed and takes its parameters, without running it.
+// fit checks that an agent is installed and accepts its parameters, without running it.
 func (c *Checker) fit(ctx context.Context, r executor.Resource) error {
 	if x, ok := c.executors[r.Kind].(executor.Fitter); ok {
 		return x.Fit(ctx, r)
@@ -161,7 +161,7 @@ func (c *Checker) fit(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// quick is the part of an item's check that runs no agent and no tool of the volume manager.
+// quick runs the part of an item's check that needs no agent and no tool of the volume manager.
 func (c *Checker) quick(ctx context.Context, it item) error {
 	switch {
 	case it.Kind == executor.KindApplication:
@@ -188,7 +188,7 @@ func (c *Checker) scripts(ctx context.Context, r executor.Resource) error {
 // startEvents are the events of a takeover whose commands can make it fail.
 var startEvents = []string{"rg_move_acquire", "start_server"}
 
-// helpers checks the other programs without which an application does not come up.
+// helpers checks the other programs that an application needs to start.
 func (c *Checker) helpers(app *cluster.ApplicationController) error {
 	var errs []error
 	for _, m := range c.d.MonitorsOf(app) {
@@ -214,10 +214,11 @@ func (c *Checker) program(what, path string) error {
 	return collect.CheckInterpreter(path)
 }
 
-// logTime is the time that agents put before their messages. With it, each check would change the text of a concern.
+// logTime matches the timestamp that agents put before their messages. If it were kept, each check would change the
+// text of a concern.
 var logTime = regexp.MustCompile(`[A-Z][a-z]{2} +\d+ \d\d:\d\d:\d\d `)
 
-// ofError says what the error of a check means for a takeover.
+// ofError converts a check's error into findings about a takeover.
 func (c *Checker) ofError(it item, err error) []Finding {
 	if err == nil {
 		return nil

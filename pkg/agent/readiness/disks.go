@@ -23,7 +23,7 @@ const (
 	rpcMounted    = "mounted-uuids"
 	checkSameDisk = "V0402"
 	askLimit      = 3 * time.Second
-	// readLimit is how long a start waits for the superblock. A disk that is slower refuses nothing.
+	// readLimit is how long a start waits for the superblock. A slower disk does not block the start.
 	readLimit = 2 * time.Second
 	// rereadAfter keeps a standby from reading shared disks in every round. A name that has moved is read at once.
 	rereadAfter = 5 * time.Minute
@@ -34,7 +34,7 @@ type Disks struct {
 	Number, FileSystemOn, FileSystemMountedAt func(string) string
 }
 
-// SystemDisks reads the devices of this machine.
+// SystemDisks returns a Disks that reads this machine's devices.
 func SystemDisks() Disks {
 	return Disks{collect.DeviceNumber, collect.FileSystemOn, func(point string) string {
 		return collect.FileSystemMountedAt(executor.RealPath(point, func(path string) bool { return path == filepath.Clean(point) }))
@@ -44,7 +44,7 @@ func SystemDisks() Disks {
 // identities are the UUIDs that this node knows, by cluster.FileSystemKey.
 type identities struct {
 	mu      sync.Mutex
-	mounted map[string]mountedAs // as the node that had it online said
+	mounted map[string]mountedAs // as reported by the node that had it online
 	here    map[string]reading
 }
 
@@ -58,7 +58,7 @@ type reading struct {
 	at           lease.Instant
 }
 
-// serveMounted tells the UUIDs of a group's file systems, as they are mounted on this node.
+// serveMounted returns the UUIDs of a group's file systems, as they are mounted on this node.
 func (rd *Readiness) serveMounted(_ context.Context, _ string, group string) (map[string]string, error) {
 	view, out := rd.View(), map[string]string{}
 	if i := view.Instance(group, rd.Name()); !i.Held || i.State != state.Online || len(i.Changes) > 0 {
@@ -72,7 +72,8 @@ func (rd *Readiness) serveMounted(_ context.Context, _ string, group string) (ma
 	return out, nil
 }
 
-// learnMounted asks once for each start of a group. What was learned outlasts the node, for a takeover after its crash.
+// learnMounted asks for the UUIDs once for each start of a group. They are kept after the node is gone, for a takeover
+// after its crash.
 func (rd *Readiness) learnMounted(ctx context.Context, view *state.State) {
 	defined := map[string]bool{}
 	for i := range view.Definition.ResourceGroups {
@@ -136,8 +137,8 @@ func (rd *Readiness) otherDisk(ctx context.Context, view *state.State, it item) 
 		"%s has the file system %s there, but %s has mounted %s", f.Device, now.uuid, want.node, want.uuid)}}
 }
 
-// MountedElsewhere says why a group must not start: one of its device names leads to the file system of another group,
-// which some node has mounted. Empty: nothing is known against the start. A clone with the same UUID is not refused,
+// MountedElsewhere returns why a group must not start: one of its device names leads to another group's file system,
+// which some node has mounted. It returns "" if no such conflict is known. A clone with the same UUID is not refused,
 // because it has had that UUID all along.
 func (rd *Readiness) MountedElsewhere(ctx context.Context, group string) string {
 	view := rd.View()

@@ -12,21 +12,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// A Kind says what a finding means. The kinds that become concerns are their codes.
+// A Kind classifies a finding. If the finding becomes a concern, its kind is the concern's code.
 type Kind string
 
 const (
 	NotReady        Kind = "not_ready"         // a start on this node would fail
-	Unanswered      Kind = "readiness_unknown" // the check did not end in time
+	Unanswered      Kind = "readiness_unknown" // the check timed out
 	Undecidable     Kind = "undecidable"       // the check failed, but may pass once the group is here
 	Doubtful        Kind = "doubtful"          // the agent objects to something that need not prevent a start
-	OtherDisk       Kind = "other_disk"        // the name of a device leads to another disk than on the node that has it mounted
+	OtherDisk       Kind = "other_disk"        // a device name leads to a different disk than on the node that has it mounted
 	StartsAtBoot    Kind = "starts_at_boot"
 	StartsWithOther Kind = "starts_with_other"
 	NotMonitored    Kind = "not_monitored"
 )
 
-// A Finding is something that is wrong with one resource on this node.
+// A Finding is a fault of one resource on this node.
 type Finding struct {
 	Kind                 Kind
 	Resource             executor.Resource
@@ -35,7 +35,7 @@ type Finding struct {
 	Missing string
 }
 
-// Check is the number of the verification's check that reports the finding.
+// Check returns the number of the verification check that reports the finding.
 func (f Finding) Check() string {
 	return f.checks()[0]
 }
@@ -68,7 +68,7 @@ func (f Finding) Waived(d *cluster.Definition, node string, now time.Time) bool 
 	})
 }
 
-// classOf is the class of a resource in clmgr.
+// classOf returns a resource's class in clmgr.
 func classOf(r executor.Resource) string {
 	if r.App != nil {
 		return "application_controller"
@@ -76,7 +76,7 @@ func classOf(r executor.Resource) string {
 	return string(r.Kind)
 }
 
-// concern is how all nodes show the finding. Some findings are only for a verification.
+// concern returns the concern under which all nodes show the finding. Some findings appear only in a verification.
 func (f Finding) concern(node string, held bool) (c concern.Concern, shown bool) {
 	r := f.Resource
 	c = concern.Concern{Code: string(f.Kind), Class: classOf(r), Object: r.Name, Group: r.Group,

@@ -13,12 +13,12 @@ import (
 
 const quickLimit = 30 * time.Second
 
-// quickRound makes the checks that take a few system calls each, and asks systemd about all units at once. Of a group
+// quickRound runs the checks that take a few system calls each, and asks systemd about all units at once. For a group
 // that this node holds it checks only the applications, because package groups watches the rest.
 func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.State) []Finding {
 	var found []Finding
 	var units []item
-	networks := map[string]bool{} // those on which an address can be placed
+	networks := map[string]bool{} // networks on which an address can be placed
 	if rd.needs.Disks.Number != nil {
 		rd.learnMounted(ctx, view)
 	}

@@ -1,5 +1,5 @@
-// Package readiness finds out whether this node could take over the groups that it stands by for, and whether one of
-// their applications runs here although another node has the group. It checks all the time and raises concerns.
+// Package readiness checks whether this node could take over the groups for which it is a standby, and whether one of
+// their applications runs here although another node holds the group. It checks continuously and raises concerns.
 // Verifications and changes of the definition use the same Checker. It starts and stops nothing itself.
 package readiness
 
@@ -26,18 +26,19 @@ const (
 	// that the checks take the same share of the processor.
 	fullRound = 200
 	settle    = 500 * time.Millisecond // between a change in the cluster and the round that it causes
-	// grace is how long a check may take to return after its time is over. Then it counts as stuck in the kernel.
+	// grace is how long a check may take to return after its timeout. After that it counts as stuck in the kernel.
 	grace = 5 * time.Second
 )
 
-// Needs are what the checks need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Executors executor.Registry
 	// Disks reads devices. With the zero value, no disks are compared.
 	Disks Disks
-	// AIX says that checking an address or a disk takes a command, so that it is done less often.
+	// AIX means that checking an address or a disk takes a command, so it is done less often.
 	AIX bool
-	// FoundRunning has an application stopped that runs here although another node has its group. It must not block.
+	// FoundRunning requests the stop of an application that runs here although another node holds its group. It must
+	// not block.
 	FoundRunning func(r executor.Resource, detail string, seen lease.Instant)
 }
 
@@ -63,7 +64,7 @@ type key struct {
 
 func keyOf(r executor.Resource) key { return key{r.Group, r.Kind, r.Name} }
 
-// New makes the part. It checks nothing before Start.
+// New returns a Readiness. It checks nothing before Start.
 func New(own *member.Member, needs Needs) *Readiness {
 	m := &Readiness{Member: own, needs: needs, findings: map[string][]Finding{}, sightings: map[key]sighting{},
 		disks: identities{mounted: map[string]mountedAs{}, here: map[string]reading{}}}
@@ -73,7 +74,7 @@ func New(own *member.Member, needs Needs) *Readiness {
 	return m
 }
 
-// Start begins the checks.
+// Start starts the checks.
 func (rd *Readiness) Start() {
 	slow := &slowChecks{m: rd, known: map[key]slowResult{}}
 	rd.Go(func(ctx context.Context) { rd.repeat(ctx, "quick", rd.quickRound) })
@@ -88,7 +89,7 @@ func (rd *Readiness) repeat(ctx context.Context, lane string, round func(context
 	for ctx.Err() == nil {
 		view, pause := rd.View(), roundEvery
 		if d := view.Definition; d != nil && d.Node(rd.Name()) != nil {
-			if c == nil || version != view.DefinitionVersion || rd.Now().Sub(made) > time.Minute { // for the system's table
+			if c == nil || version != view.DefinitionVersion || rd.Now().Sub(made) > time.Minute { // to reread the system's table
 				// Nothing counts as running, so that no check touches a file system that is about to be unmounted.
 				fresh, err := bounded(ctx, rd, lane, quickLimit, func(ctx context.Context) *Checker {
 					return NewChecker(ctx, d, rd.Name(), rd.needs.Executors, nil)
@@ -108,7 +109,7 @@ func (rd *Readiness) repeat(ctx context.Context, lane string, round func(context
 	}
 }
 
-// wait returns after the pause, or when this node's place in the cluster is no longer that in the view.
+// wait returns after the pause, or when this node's role in the cluster no longer matches view.
 func (rd *Readiness) wait(ctx context.Context, view *state.State, pause time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
@@ -132,7 +133,7 @@ func (rd *Readiness) wait(ctx context.Context, view *state.State, pause time.Dur
 	}
 }
 
-// roles says how each group stands on this node.
+// roles returns the state of each group on this node.
 func (rd *Readiness) roles(view *state.State) map[string]state.InstanceState {
 	roles := map[string]state.InstanceState{}
 	for name := range view.Groups {
@@ -162,8 +163,8 @@ func (rd *Readiness) report(lane string, found []Finding) {
 	}
 }
 
-// bounded runs a check for at most the limit. One that is stuck, for example on a dead NFS server, is left behind and
-// not begun again until it returns.
+// bounded runs a check with a timeout. A check that is stuck, for example on a dead NFS server, is abandoned and not
+// started again until it returns.
 func bounded[T any](ctx context.Context, m *Readiness, name string, limit time.Duration, check func(context.Context) T) (T, error) {
 	var none T
 	stuck := func() error { return fmt.Errorf("the check of %s %w", name, executor.ErrTimeout) }

@@ -24,7 +24,7 @@ type machine struct {
 	faults   map[string]error
 	reports  map[string]executor.Report
 	hangs    map[string]chan struct{} // Validate ignores its context until the channel is closed
-	waiting  int                      // probes that wait for the end of their context
+	waiting  int                      // probes that block until their context is done
 	slow     bool
 	commands int      // that a real node would have run
 	stopped  []string // by FoundRunning
@@ -88,7 +88,7 @@ func newMachine() (*machine, executor.Registry) {
 		executor.KindFileSystem: x, executor.KindServiceIP: x, executor.KindVolumeGroup: x}
 }
 
-// shop has the group shop with one resource of each kind, and the empty group other.
+// shop returns a definition with the group shop, which has one resource of each kind, and the empty group other.
 func shop() *cluster.Definition {
 	d := membertest.Definition("n1", "n2")
 	d.ServiceIPs = []cluster.ServiceIP{{Name: "ip", Address: "192.0.2.100", Network: "net1"}}
@@ -101,7 +101,7 @@ func shop() *cluster.Definition {
 	return d
 }
 
-// viewOf has shop online on a node, and other on n2.
+// viewOf returns a state with shop online on holder, and other on n2.
 func viewOf(d *cluster.Definition, holder string) *state.State {
 	online := func(group, node string) *state.Group {
 		return &state.Group{Name: group, Instances: map[string]*state.Instance{node: {State: state.Online, Held: true}}}
@@ -321,7 +321,8 @@ func TestAnAgentThatTellsItsApplicationsApartIsBelieved(t *testing.T) {
 	})
 }
 
-// Such an agent reports the other node's application, which is restarted there after each stop here.
+// An agent with shared state reports the other node's application, which would be restarted there after every stop
+// here.
 func TestAnAgentWithSharedStateIsStoppedOnlyOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStandby(t, viewOf(shop(), "n1"), func(x *machine) { x.reports["agent"] = executor.Report{Status: executor.Running} })
@@ -335,7 +336,7 @@ func TestAnAgentWithSharedStateIsStoppedOnlyOnce(t *testing.T) {
 	})
 }
 
-// A false alarm would also refuse moves to this node.
+// Things that the start itself provides raise no concern, because a false alarm would also block moves to this node.
 func TestWhatTheStartBringsAlongIsNoFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := shop()

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The checks in this file run programs. A round makes those that are due.
+// The checks in this file run programs. A round runs those that are due.
 const (
 	probeEvery    = 20 * time.Second // whether an application runs here, and whether a fault was repaired
 	validateEvery = time.Minute
@@ -61,7 +61,7 @@ func (s *slowChecks) round(ctx context.Context, c *Checker, view *state.State) [
 	return found
 }
 
-// check makes the checks of one item that are due.
+// check runs the checks that are due for one item.
 func (s *slowChecks) check(ctx context.Context, c *Checker, it item, last slowResult, stretch time.Duration) slowResult {
 	m, name := s.m, nameOf(it)+" of "+it.Group
 	due := func(at lease.Instant, every time.Duration) bool { return at == 0 || m.Now().Sub(at) >= every*stretch }
@@ -114,8 +114,8 @@ func (c *Checker) inputs(ctx context.Context, it item) string {
 	return text
 }
 
-// untilHeld returns a context that ends when the group is given to this node. An agent does one thing at a time, and a
-// takeover must not wait for a check.
+// untilHeld returns a context that is cancelled when the group is given to this node. An agent does one thing at a
+// time, and a takeover must not wait for a check.
 func (rd *Readiness) untilHeld(ctx context.Context, group string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {

@@ -12,31 +12,32 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// A stray is an application that runs on this node although another node has its group: somebody, or the script of a
-// package, has started it. The node's own rule stops it, together with everything else of that group that is here. So
-// nothing is stopped while any application of the group might be, or might take with it, one that belongs here.
+// A stray is an application that runs on this node although another node holds its group, because a person or a
+// package's script has started it. The node's own rule stops it, together with everything else of that group that is
+// here. So nothing is stopped while any application of the group might be, or might take down, an application that
+// belongs here.
 
-// A sighting is what is known of one application of a group that this node stands by for.
+// A sighting holds the observations of one application of a group for which this node is a standby.
 type sighting struct {
 	r      executor.Resource
 	report executor.Report
 	at     lease.Instant
-	times  int  // in a row that it was seen running
-	told   bool // Needs.FoundRunning has heard of this sighting
+	times  int  // consecutive times it was seen running
+	told   bool // Needs.FoundRunning has been called for this sighting
 	// stoppedBeside are the applications with the same agent that ran here when it was last seen stopped. The agent
 	// has shown that it does not mistake those for this one.
 	stoppedBeside []neighbour
-	// confused says that it was seen running beside others. It stays set: if the agent does mistake them, it reports
-	// this one as stopped whenever they fail.
+	// confused means that it was seen running alongside others. It stays set, because an agent that confuses them
+	// reports this one as stopped whenever they fail.
 	confused bool
 
-	// An agent that keeps its state on shared storage reports the application of the other node, and its stop may hit
-	// that one. So an agent gets only one stop until it has shown that it looks at this node.
+	// An agent that keeps its state on shared storage reports the other node's application, and its stop may hit that
+	// one. So an agent gets only one stop until it has shown that it reports on this node.
 	local, tried bool
-	stoppedTimes int // in a row that it was seen stopped
+	stoppedTimes int // consecutive times it was seen stopped
 }
 
-// add records one look. Beside are the applications on this node with the same agent.
+// add records one probe. beside lists the applications on this node with the same agent.
 func (s *sighting) add(running bool, beside []neighbour) {
 	if running {
 		s.times, s.stoppedTimes = s.times+1, 0
@@ -44,7 +45,7 @@ func (s *sighting) add(running bool, beside []neighbour) {
 		return
 	}
 	s.times, s.stoppedTimes, s.stoppedBeside = 0, s.stoppedTimes+1, beside
-	s.local = s.local || !s.tried || s.stoppedTimes > 1 // by the second look, the other node would have restarted it
+	s.local = s.local || !s.tried || s.stoppedTimes > 1 // by the second probe, the other node would have restarted it
 }
 
 func (s *sighting) toldApart(n neighbour) bool {
@@ -96,7 +97,7 @@ func (rd *Readiness) neighbours(view *state.State, agents ...string) []neighbour
 	return out
 }
 
-// saw records a look at an application that began with that view.
+// saw records a probe of an application that started with that view.
 func (rd *Readiness) saw(view *state.State, r executor.Resource, report executor.Report, began lease.Instant) {
 	if report.Status == executor.Unknown || !rd.standsBy(view, r.Group) {
 		return
@@ -121,8 +122,8 @@ func (rd *Readiness) seenRunning(r executor.Resource) bool {
 	return rd.sightings[keyOf(r)].times > 0
 }
 
-// entangled names an application that belongs on this node and might be hit by a stop of this one. With same, both
-// are the same thing.
+// entangled names an application that belongs on this node and might be hit by a stop of this one. same is true if both
+// are the same application.
 func (rd *Readiness) entangled(view *state.State, app *cluster.ApplicationController, s sighting) (other string, same bool) {
 	self := neighbourOf(app)
 	for _, n := range rd.neighbours(view, append([]string{self.agent}, s.report.Names...)...) {
@@ -153,7 +154,7 @@ func (rd *Readiness) protected(view *state.State, group string) string {
 	return ""
 }
 
-// tendStrays has new strays stopped, and returns the concerns about those that stay. The caller holds the lock.
+// tendStrays requests the stop of new strays, and returns concerns about those that remain. The caller holds the lock.
 func (rd *Readiness) reconcileStrays(view *state.State) []concern.Concern {
 	maps.DeleteFunc(rd.sightings, func(k key, s sighting) bool {
 		app := view.Definition.ApplicationController(k.name)

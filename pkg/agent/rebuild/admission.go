@@ -9,10 +9,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// An admission is also the node's join token, and ends with it: after a day, with clmgr add token for the node, and
+// An admission doubles as the node's join token, and expires with it: after a day, on clmgr add token for the node, or
 // with a new CA.
 
-// current is the newest rebuild of a node; nil if there is none. One whose admission has ended has failed.
+// current returns a node's newest rebuild, or nil if there is none. A rebuild whose admission has expired counts as
+// failed.
 func current(view *state.State, node string, now time.Time) *state.Rebuild {
 	r := view.Rebuilds[node]
 	if r == nil || r.Step == state.RebuildJoined || r.Step == state.RebuildFailed {
@@ -36,7 +37,7 @@ func current(view *state.State, node string, now time.Time) *state.Rebuild {
 	return &ended
 }
 
-// mayFetch returns the rebuild for which a rescue system may have the image now.
+// mayFetch returns the rebuild that currently entitles a rescue system to the image.
 func (r *Rebuilds) mayFetch(q question) (*state.Rebuild, error) {
 	now := current(r.View(), q.Node, r.Wall())
 	switch {
@@ -50,7 +51,7 @@ func (r *Rebuilds) mayFetch(q question) (*state.Rebuild, error) {
 	return now, nil
 }
 
-// whileAdmitted breaks off an image that is on its way when the admission ends.
+// whileAdmitted aborts an image transfer when the admission expires.
 type whileAdmitted struct {
 	rebuilds *Rebuilds
 	asked    question

@@ -104,7 +104,7 @@ func TestUnsignedImageNeedsConfirmation(t *testing.T) {
 				w.mu.Unlock()
 				w.c.Commit(&state.Command{Proof: &state.Proof{Node: "n3", Incarnation: 1, Kind: state.ProofOperator, Sentence: "off"}})
 				w.ask("", nil)
-				if c.ask.Node = "n3"; c.admitted != "" { // a refusal comes before the code is looked at
+				if c.ask.Node = "n3"; c.admitted != "" { // the refusal comes before the code is checked
 					c.ask.Code = protocol.Code(protocol.KeyOf(w.secret))
 				}
 				done, err := w.n1.Admit(t.Context(), api.Caller{}, c.ask)

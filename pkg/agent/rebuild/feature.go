@@ -48,19 +48,19 @@ func (Feature) Claims(request []byte) bool { return Asks(request) }
 // Start implements feature.Instance. Rebuilds only answer calls, so there is nothing to start.
 func (r *Rebuilds) Start() {}
 
-// Backups is what rebuilds use of the backup feature. Every method fails if that feature has stopped.
+// Backups is the part of the backup feature that rebuilds use. Every method fails if that feature has stopped.
 type Backups interface {
 	// Images lists the images in the stores, as this node sees them.
 	Images(ctx context.Context, q api.ImagesQuery) (api.ImageList, error)
 	// Verify reads an image. If it is damaged, it is marked and an alarm is raised.
 	Verify(ctx context.Context, image string) error
-	// Address says how a process of this node reaches a store.
+	// Address returns the address at which local processes reach a store.
 	Address(ctx context.Context, s *cluster.Store) (catalog.Address, error)
 	// Signer returns the key that signs for the cluster.
 	Signer(ctx context.Context) (*seal.Key, error)
 	// Made records on all members who has signed an image.
 	Made(ctx context.Context, store string, r catalog.Ref, signer string) error
-	// Trust says which signature an image must have.
+	// Trust returns the signature requirements for an image.
 	Trust(ctx context.Context, s *cluster.Store, r catalog.Ref) (seal.Trust, error)
 }
 
@@ -114,7 +114,7 @@ func (b backups) Trust(ctx context.Context, s *cluster.Store, r catalog.Ref) (se
 	})
 }
 
-// source says where a process finds an image, and which signature it must have.
+// source returns an image's location and its signature requirements.
 func (r *Rebuilds) source(ctx context.Context, s *cluster.Store, ref catalog.Ref) (catalog.Address, seal.Trust, error) {
 	address, err := r.needs.Backups.Address(ctx, s)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// ServeImage sends the image of a node to its rescue system. Any member does it. clworker reads the store, because that may hang.
+// ServeImage sends a node's image to its rescue system. Any member can serve it. clworker reads the store, because the
+// read may hang.
 func (r *Rebuilds) ServeImage(ctx context.Context, remote string, body []byte, w io.Writer) error {
 	var q question
 	if err := json.Unmarshal(body, &q); err != nil {
@@ -46,17 +47,18 @@ func (r *Rebuilds) ServeImage(ctx context.Context, remote string, body []byte, w
 	r.Log().Info("sending the image of a node to its rescue system", "node", q.Node, "image", now.Image, "remote", remote)
 	err = worker.Stream(ctx, w, "rescue", "send", string(address), now.Image)
 	if err != nil && strings.Contains(err.Error(), catalog.ErrDamaged.Error()) {
-		_ = r.needs.Backups.Verify(r.Context(), now.Image) // for the mark and the alarm
+		_ = r.needs.Backups.Verify(r.Context(), now.Image) // marks the image and raises the alarm
 	}
 	return err
 }
 
-// trusted reports whether a node may be made of the image.
+// trusted reports whether a node may be rebuilt from the image.
 func trusted(i *api.BackupImage) bool {
 	return !slices.Contains([]string{api.SignatureForeign, api.SignatureMissing, api.SignatureUnknown, api.SignatureInvalid}, i.Signature)
 }
 
-// better prefers a signed image to a newer one, because whoever can write to the store can give an unsigned one any date.
+// better prefers a signed image to a newer one, because anyone with write access to the store can give an unsigned
+// image any date.
 func better(i, than *api.BackupImage) bool {
 	if signed := i.Signature == api.SignatureVerified; signed != (than.Signature == api.SignatureVerified) {
 		return signed
@@ -64,8 +66,8 @@ func better(i, than *api.BackupImage) bool {
 	return i.Begun.After(than.Begun)
 }
 
-// requireSignature keeps the store's writer from putting an unsigned image in the place of the one that was admitted. The
-// ledger does not have yet what a lost cluster has signed.
+// requireSignature prevents anyone with write access to the store from replacing the admitted image with an unsigned
+// one. The ledger does not yet list the images that a lost cluster signed.
 func (r *Rebuilds) requireSignature(ctx context.Context, d *cluster.Definition, i *api.BackupImage) error {
 	if ref, err := catalog.ParseRef(i.Name); err == nil && d.Store(i.Store) != nil {
 		return r.needs.Backups.Made(ctx, d.Store(i.Store).Where(), ref, i.Signer)
@@ -73,7 +75,7 @@ func (r *Rebuilds) requireSignature(ctx context.Context, d *cluster.Definition, 
 	return nil
 }
 
-// storeOf is the store that has an image.
+// storeOf returns the store that holds an image.
 func storeOf(d *cluster.Definition, image string) (*cluster.Store, error) {
 	ref, err := catalog.ParseRef(image)
 	if err != nil {

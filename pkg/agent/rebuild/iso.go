@@ -16,10 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// isoLimit is how long ReaR may take. On a usual machine it needs some minutes.
+// isoLimit is the timeout for ReaR, which needs a few minutes on a typical machine.
 const isoLimit = time.Hour
 
-// ISO has a node make its rescue ISO, and returns when that is in the store.
+// ISO has a node build its rescue ISO, and returns once the ISO is in the store.
 func (r *Rebuilds) ISO(ctx context.Context, _ api.Caller, q api.NewRescueISO) (api.RescueISO, error) {
 	d := r.View().Definition
 	if d == nil || d.Node(q.Node) == nil {
@@ -73,7 +73,7 @@ func (r *Rebuilds) makeISO(ctx context.Context, q api.NewRescueISO) (api.RescueI
 	return iso, r.needs.Backups.Made(ctx, store.Where(), bootRef(r.Name()), o.Signer.Fingerprint())
 }
 
-// storeFor is the store that is named, that of the node's images, or the only one.
+// storeFor returns the named store, else the store with the node's images, else the only store.
 func storeFor(d *cluster.Definition, node, named string) (*cluster.Store, error) {
 	if named != "" {
 		if s := d.Store(named); s != nil {

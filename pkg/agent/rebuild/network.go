@@ -19,8 +19,8 @@ import (
 // networkLimit is how long a machine has to boot.
 const networkLimit = 30 * time.Minute
 
-// NetworkBoot lets a dead node boot its rescue system over the network, from this node, until its rebuild is admitted, the caller goes away, or the time
-// is over.
+// NetworkBoot lets a dead node boot its rescue system over the network from this node, until the rebuild is admitted,
+// the caller disconnects, or the timeout expires.
 func (r *Rebuilds) NetworkBoot(ctx context.Context, _ api.Caller, q api.NetworkBoot) (api.Reply, error) {
 	view := r.View()
 	d := view.Definition
@@ -82,7 +82,7 @@ func (r *Rebuilds) NetworkBoot(ctx context.Context, _ api.Caller, q api.NetworkB
 	return api.Reply{}, member.APIError(out.Err)
 }
 
-// sharedNetworks lists the networks of the definition on which this node can answer the other.
+// sharedNetworks lists the defined networks on which this node can answer the given node.
 func (r *Rebuilds) sharedNetworks(d *cluster.Definition, node string) []orders.Network {
 	all, _ := net.Interfaces()
 	var out []orders.Network

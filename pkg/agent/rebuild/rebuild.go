@@ -37,16 +37,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Needs is what rebuilds need of the rest of the daemon.
+// Needs holds the dependencies of rebuilds on the rest of the daemon.
 type Needs struct {
 	feature.Runner
 	Backups  Backups
 	Identity *identity.Identity
-	Port     string // of the links
+	Port     string // port of the links
 	StateDir string
 }
 
-// Rebuilds are this node's part in bringing others back.
+// Rebuilds is this node's part in rebuilding other nodes.
 type Rebuilds struct {
 	*member.Member
 	needs Needs
@@ -55,19 +55,19 @@ type Rebuilds struct {
 }
 
 const (
-	methodRescue = "rescue"       // a rescue system's question, on its way to the leader
-	methodAdmit  = "rescue-admit" // an administrator's approval, likewise
+	methodRescue = "rescue"       // forwards a rescue system's question to the leader
+	methodAdmit  = "rescue-admit" // forwards an administrator's approval to the leader
 	methodISO    = "rescue-iso"
 
-	codeLimit    = 10 * time.Second // how long the leader waits for a rescue system with the code that was typed: a new leader knows none at first
+	codeLimit    = 10 * time.Second // how long the leader waits for a rescue system with the typed code; a new leader knows none
 	admitLimit   = 25 * time.Second
 	tokenTTL     = 24 * time.Hour
 	leaderPause  = 200 * time.Millisecond
 	neededFormat = 9
-	leastFiles   = 1000 // the smallest installation of a Linux distribution has several times as many
+	leastFiles   = 1000 // even a minimal Linux installation has several times as many
 )
 
-// New begins to answer the other members.
+// New starts serving the other members' calls.
 func New(own *member.Member, needs Needs) *Rebuilds {
 	r := &Rebuilds{Member: own, needs: needs, waiting: newWaitingRoom()}
 	member.Serve(own, methodRescue, func(ctx context.Context, _ string, q question) (answer, error) { return r.answer(ctx, q), nil })
@@ -76,7 +76,7 @@ func New(own *member.Member, needs Needs) *Rebuilds {
 	return r
 }
 
-// Asks reports whether a newcomer's request is that of a rescue system.
+// Asks reports whether a newcomer's request comes from a rescue system.
 func Asks(body []byte) bool {
 	var q question
 	return json.Unmarshal(body, &q) == nil && q.Rescue != ""
@@ -111,7 +111,7 @@ func (r *Rebuilds) answer(ctx context.Context, q question) answer {
 	}
 	view := r.View()
 	now := current(view, q.Node, r.Wall())
-	if now == nil || now.Key != q.Rescue { // nothing goes into the replicated log: anybody can ask
+	if now == nil || now.Key != q.Rescue { // anyone can ask, so write nothing to the replicated log
 		if r.waiting.remember(q, r.Wall()) {
 			r.Log().Info("a rescue system waits for its code to be typed", "node", q.Node, "from", q.From)
 		}
@@ -135,7 +135,7 @@ func (r *Rebuilds) note(ctx context.Context, q question) error {
 		return errors.New("the secret of the rescue system is wrong")
 	}
 	switch now := current(r.View(), q.Node, r.Wall()); {
-	case now == nil || now.Key != q.Rescue: // anybody can make up a secret: that is not worth an entry of the log
+	case now == nil || now.Key != q.Rescue: // anyone can invent a secret, so do not spend a log entry on it
 		return errors.New("the cluster does not know this rebuild of node " + q.Node)
 	case now.Step == state.RebuildFailed && q.Step != state.RebuildFailed:
 		return errors.New("the rebuild of node " + q.Node + " has failed: " + now.Sentence)
@@ -147,14 +147,14 @@ func (r *Rebuilds) note(ctx context.Context, q question) error {
 	return err
 }
 
-// An admission is an administrator's approval of a rebuild, on its way to the leader.
+// An admission is an administrator's approval of a rebuild, as forwarded to the leader.
 type admission struct {
 	Who api.Caller      `json:"who"`
 	Ask api.RebuildNode `json:"ask"`
 }
 
 type admitted struct {
-	Leader string          `json:"leader,omitempty"` // ask again: another node leads
+	Leader string          `json:"leader,omitempty"` // if set, retry: another node leads
 	Error  *api.Error      `json:"error,omitempty"`
 	Done   api.NodeRebuild `json:"done,omitzero"`
 	Index  uint64          `json:"index,omitempty"`
@@ -197,7 +197,7 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 		return none, 0, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", node, text.ListOr(view.NodeNames(), "none"))
 	}
 	code := protocol.ParseCode(q.Ask.Code)
-	if now := current(view, node, r.Wall()); now != nil && code != "" && protocol.Code(now.Key) == code { // asked twice, or a leader that ended before its answer
+	if now := current(view, node, r.Wall()); now != nil && code != "" && protocol.Code(now.Key) == code { // a repeated request, or a leader died before answering
 		return toAPI(node, now), view.Index, nil
 	}
 	if why := view.RefusesRebuild(node); why != "" {
@@ -238,7 +238,7 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	return toAPI(node, r.View().Rebuilds[node]), out.Index, nil
 }
 
-// await waits for the rescue system with the code. It asks again every few seconds.
+// await waits for the rescue system with the code, which repeats its request every few seconds.
 func (r *Rebuilds) await(ctx context.Context, node, code string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, codeLimit)
 	defer cancel()
@@ -256,7 +256,7 @@ func (r *Rebuilds) await(ctx context.Context, node, code string) (string, error)
 	}
 }
 
-// choose finds the image: the one that is named, or the newest good one of the whole node.
+// choose returns the named image, or else the newest good image of the whole node.
 func (r *Rebuilds) choose(ctx context.Context, d *cluster.Definition, node, named string) (api.BackupImage, error) {
 	list, err := r.needs.Backups.Images(ctx, api.ImagesQuery{Image: named})
 	if err != nil {
@@ -268,7 +268,7 @@ func (r *Rebuilds) choose(ctx context.Context, d *cluster.Definition, node, name
 		if err != nil || ref.Of != node || i.State != "good" && i.State != "proven" {
 			continue
 		}
-		if s, err := storeOf(d, i.Name); err == nil && s.Name != i.Store { // the rescue system would get its namesake
+		if s, err := storeOf(d, i.Name); err == nil && s.Name != i.Store { // the rescue system would get another image of the same name
 			continue
 		}
 		j := d.Backup(ref.Job)
@@ -283,7 +283,7 @@ func (r *Rebuilds) choose(ctx context.Context, d *cluster.Definition, node, name
 			best = i
 		}
 	}
-	if best.Name != "" && best.Files < leastFiles { // its backup was deleted since, or had FILES= then
+	if best.Name != "" && best.Files < leastFiles { // its job has since been deleted, or had FILES= at the time
 		return best, api.Errorf(api.CodeRefused, "image %s has only %d files, so it is not of a whole node, and node %s would not boot from it. "+
 			"Name another one with IMAGE=; clmgr query image shows all images", best.Name, best.Files, node)
 	}
@@ -300,7 +300,7 @@ func (r *Rebuilds) choose(ctx context.Context, d *cluster.Definition, node, name
 	return best, api.Errorf(api.CodeNotFound, "there is %s. clmgr query image shows all images", what)
 }
 
-// List shows the rebuilds: the newest of each node.
+// List returns the newest rebuild of each node.
 func (r *Rebuilds) List(context.Context) (api.RebuildList, error) {
 	view, out := r.View(), api.RebuildList{Rebuilds: []api.NodeRebuild{}}
 	for _, node := range view.NodeNames() {

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A world is a cluster of which n3 is dead. The others answer its rescue system.
+// A world is a cluster in which n3 is dead. The other nodes answer its rescue system.
 type world struct {
 	t      *testing.T
 	c      *membertest.Cluster
@@ -30,7 +30,7 @@ type world struct {
 	ledger *ledger.Ledger
 
 	mu     sync.Mutex
-	method string // the leader ends at the next call of this method
+	method string // the leader dies at the next call of this method
 	after  bool   // after the call has done its work, but before the answer
 	images []api.BackupImage
 }
@@ -107,7 +107,7 @@ func (w *world) end(method string, after bool) {
 	w.method, w.after = method, after
 }
 
-// ask asks as the rescue system does: until there is an answer.
+// ask retries until it gets an answer, as the rescue system does.
 func (w *world) ask(step state.RebuildStep, secret []byte) answer {
 	body, err := json.Marshal(question{Node: "n3", Rescue: protocol.KeyOf(w.secret), Step: step, Secret: secret})
 	if err != nil || !Asks(body) {
@@ -125,7 +125,8 @@ func (w *world) ask(step state.RebuildStep, secret []byte) answer {
 	return answer{}
 }
 
-// The leader ends at each step of a rebuild, before its work or before its answer. The next one goes on, and no step is taken twice.
+// The leader dies at each step of a rebuild, before doing the work or before answering. The next leader continues, and
+// no step is taken twice.
 func TestRebuildSurvivesLeaderLossAtEachStep(t *testing.T) {
 	for name, after := range map[string]bool{"before its work": false, "before its answer": true} {
 		t.Run(name, func(t *testing.T) {
@@ -159,7 +160,7 @@ func TestRebuildSurvivesLeaderLossAtEachStep(t *testing.T) {
 				}
 				use := &state.Command{TokenUse: &state.TokenUse{Hash: protocol.KeyOf(w.secret), Node: "n3"}}
 				w.c.Commit(use)
-				w.c.Commit(use) // the leader ended before it could let the node in
+				w.c.Commit(use) // the leader died before it could admit the node
 				w.c.Commit(&state.Command{SetMember: &state.SetMember{Node: "n3", RaftID: "n3-2"}})
 				w.c.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n3", BootID: "second", Replaces: 1, AllStopped: true, Format: state.Format}})
 				list, err := w.n1.List(t.Context())

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	askedLimit     = 30 * time.Second // a rescue system that has not asked for so long is gone
+	askedLimit     = 30 * time.Second // a rescue system that is silent for this long is gone
 	maxWaiting     = 256
 	waitingPerHost = 8
-	sayWaiting     = 10 * time.Second // anybody can ask, so the log hears of newcomers at most so often
+	sayWaiting     = 10 * time.Second // anyone can ask, so newcomers are logged at most this often
 )
 
-// A waitingRoom has, on the leader, the rescue systems that nobody has admitted yet.
+// A waitingRoom holds, on the leader, the rescue systems that have not been admitted yet.
 type waitingRoom struct {
 	mu     sync.Mutex
 	places crowd.Room[string]
@@ -28,7 +28,7 @@ type waitingRoom struct {
 // waiting is a rescue system that shows a code.
 type waiting struct {
 	node  string
-	code  string // empty until an administrator asks for this node: it takes milliseconds to compute, and anybody can knock
+	code  string // empty until an administrator asks for this node: it takes milliseconds, and anyone can connect
 	asked time.Time
 }
 
@@ -36,8 +36,8 @@ func newWaitingRoom() *waitingRoom {
 	return &waitingRoom{places: crowd.Room[string]{Places: maxWaiting, PerAddress: waitingPerHost}, byKey: map[string]waiting{}}
 }
 
-// remember records who asks, and reports whether that is worth a line in the daemon's log. It treats all names
-// alike, so that a stranger does not learn which nodes exist.
+// remember records the requester, and reports whether it is worth logging. It treats all names alike, so that an
+// outsider cannot learn which nodes exist.
 func (room *waitingRoom) remember(q question, now time.Time) (news bool) {
 	room.mu.Lock()
 	defer room.mu.Unlock()
@@ -85,7 +85,7 @@ func (room *waitingRoom) keyOf(node, code string, now time.Time) (key string, er
 	return key, nil
 }
 
-// hostOf is a remote address without its port.
+// hostOf returns a remote address without its port.
 func hostOf(remote string) string {
 	if host, _, err := net.SplitHostPort(remote); err == nil {
 		return host

@@ -15,21 +15,22 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The epoch of the cluster, as this node's links speak it (package peer). It is in a file because the links are open
-// before the log is. It changes in two ways only: a node forces its configuration (force.go), or joins a cluster that
-// has done so.
+// The cluster's epoch, as this node's links use it (package peer). It is stored in a file because the links open before
+// the log does. It changes in only two ways: a node forces its configuration (force.go), or joins a cluster that has
+// done so.
 //
-// A member that is told, under another's certificate, of a newer epoch than its own is not in the cluster any more: it
-// was declared dead, or left behind. If it may hold anything it resets, as one that hears that it is dead; then it sets
-// its identity and its log aside, durably noted before, and belongs to no cluster until it joins again.
+// A member that learns of a newer epoch from a peer with another member's certificate is no longer in the cluster: it
+// was declared dead, or left behind. If it may hold anything it resets, like a node that hears that it is dead. Having
+// first recorded this durably, it then sets its identity and its log aside, and belongs to no cluster until it joins
+// again.
 
-// ErrOutdated says that this node belongs to an epoch of the cluster that is over.
+// ErrOutdated means that this node belongs to a past epoch of the cluster.
 var ErrOutdated = errors.New("the cluster's configuration was forced without this node")
 
-// epochRecord is the file.
+// epochRecord is the content of the epoch file.
 type epochRecord struct {
 	Epoch uint64 `json:"epoch"`
-	// Next is being begun: whether it was is told by the log, which either holds the command of that id or not.
+	// Next is an epoch that is being started. It has started if the log holds the command with that id.
 	Next   uint64 `json:"next,omitempty"`
 	NextID string `json:"next_id,omitempty"`
 }
@@ -43,7 +44,7 @@ func saveEpoch(dir string, r epochRecord) error {
 	return nil
 }
 
-// BeginEpoch is for a new member: nothing of a cluster that it was in before may stand for this one.
+// BeginEpoch sets the epoch of a new member, so that nothing from its previous cluster carries over.
 func BeginEpoch(dir string, epoch uint64) error {
 	for _, path := range []string{epochFile(dir), outdatedFile(dir)} {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -56,8 +57,8 @@ func BeginEpoch(dir string, epoch uint64) error {
 	return saveEpoch(dir, epochRecord{Epoch: epoch})
 }
 
-// tendEpoch ends a daemon whose links speak an older epoch than its log, because the file was lost: it would talk to
-// those that were left behind. The next one is right.
+// tendEpoch stops a daemon whose links use an older epoch than its log because the file was lost, since it would talk
+// to nodes that were left behind. The next daemon starts with the right epoch.
 func (rec *Recovery) reconcileEpoch(view *state.State) {
 	if view.Epoch <= rec.epoch || rec.epochTold {
 		return
@@ -70,8 +71,8 @@ func (rec *Recovery) reconcileEpoch(view *state.State) {
 	})
 }
 
-// forcedEntries is how far back the log is looked through for the command that began an epoch: it was the last but two
-// entries then, and the file is settled at the next start.
+// forcedEntries is how far back the log is searched for the command that started an epoch. It was the third entry from
+// the end when written, and the file is settled at the next start.
 const forcedEntries = 64
 
 // ReadEpoch reads the epoch of the cluster in the node's files.
@@ -99,7 +100,7 @@ func readEpoch(dir string) (epochRecord, error) {
 	return r, nil
 }
 
-// loadEpoch reads the epoch, and settles one that was being begun when the daemon ended.
+// loadEpoch reads the epoch, and resolves one that was being started when the daemon stopped.
 func loadEpoch(dir, raftDir string) (uint64, error) {
 	r, err := readEpoch(dir)
 	if err != nil || r.Next == 0 {
@@ -119,11 +120,11 @@ func loadEpoch(dir, raftDir string) (uint64, error) {
 	return r.Epoch, saveEpoch(dir, r)
 }
 
-// outdated is what a node has heard of a newer epoch.
+// outdated records that a node has heard of a newer epoch.
 type outdated struct {
 	Epoch uint64 `json:"epoch"`
 	Own   uint64 `json:"own"`
-	Node  string `json:"node"` // who said so
+	Node  string `json:"node"` // the node that reported it
 }
 
 func (o outdated) Error() string {
@@ -134,26 +135,26 @@ func (o outdated) Unwrap() error { return ErrOutdated }
 
 func outdatedFile(dir string) string { return filepath.Join(dir, "outdated.json") }
 
-// HeardNewerEpoch is told by the links, on the goroutine of a connection that was refused, of a member of a newer
+// HeardNewerEpoch is called by the links, on the goroutine of a refused connection, when they meet a member of a newer
 // epoch.
 func (rec *Recovery) HeardNewerEpoch(node string, epoch uint64) {
 	rec.newer.Do(func() {
 		o := outdated{Epoch: epoch, Own: rec.epoch, Node: node}
 		rec.memory.mu.Lock()
 		if rec.memory.lost == nil {
-			rec.memory.lost = o // nothing of the log is said to anybody any more
+			rec.memory.lost = o // stops all log traffic
 		}
 		rec.memory.mu.Unlock()
 		rec.Log().Error("this node no longer belongs to the cluster; it releases everything and must join again", "why", o.Error())
-		if err := durable.Save(outdatedFile(rec.needs.StateDir), member.RecordFormat, o); err != nil { // it will hear it again at its next start
+		if err := durable.Save(outdatedFile(rec.needs.StateDir), member.RecordFormat, o); err != nil { // the node will hear it again at its next start
 			rec.Log().Error("cannot store that this node no longer belongs to the cluster", "error", err)
 		}
 		rec.OnLoop(func() { rec.needs.Daemon.LeftBehind(o) })
 	})
 }
 
-// SetLogAside does that with the log of a node that was left behind by a forced configuration, and reports whether it
-// is one. The log is kept: whoever was wrong about the others may need it.
+// SetLogAside moves the log aside if a forced configuration has left this node behind, and reports whether that is the
+// case. The log is kept, in case the operator was wrong about the other nodes.
 func SetLogAside(dir string, log *slog.Logger) (bool, error) {
 	var o outdated
 	_, err := durable.Load(outdatedFile(dir), member.RecordFormat, &o)
@@ -174,5 +175,5 @@ func SetLogAside(dir string, log *slog.Logger) (bool, error) {
 	return true, nil
 }
 
-// otherEpoch reports whether a call failed because the member is of another epoch.
+// otherEpoch reports whether a call failed because the member is in another epoch.
 func otherEpoch(err error) bool { return errors.Is(err, peer.ErrOtherEpoch) }

@@ -19,20 +19,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A forced configuration: the majority is lost for good, and the operator's word takes its place
-// (docs/design/0009-forced-configuration.md has the argument). This node becomes the only voter of a new epoch, all at
-// once: the new configuration, the epoch and the deaths are one write to its log. What can be known is asked before:
-// whether the lost answer, whether somebody leads or has more of the log, whether the volume is there, what the fence
-// devices say; and for as long as any lease could last nobody may be heard.
+// In a forced configuration the majority is lost for good, and the operator's confirmation takes its place
+// (docs/design/0009-forced-configuration.md has the argument). This node becomes the only voter of a new epoch
+// atomically: the new configuration, the epoch and the deaths are one write to its log. Everything that can be checked
+// is checked first: whether the lost nodes answer, whether any node is the leader or has more of the log, whether the
+// volume is there, and what the fence devices report. In addition, no lost node may be heard for as long as any lease
+// could last.
 
-// Times of a forced configuration.
+// Timings of a forced configuration.
 const (
-	forceLook   = 250 * time.Millisecond // between two looks at the others
+	forceLook   = 250 * time.Millisecond // between polls of the other nodes
 	forceAsk    = time.Second            // for one answer
 	forceVolume = "if the volume works its vote brings the majority back"
 )
 
-// Standing is what a node says of itself to one that is about to force its configuration.
+// Standing is a node's description of itself, for a node that is about to force its configuration.
 type Standing struct {
 	Leader string `json:"leader,omitempty"`
 	Term   uint64 `json:"term"` // of the last entry of its log
@@ -46,8 +47,8 @@ func (rec *Recovery) standing() (Standing, error) {
 	return s, err
 }
 
-// wholeView is the state that this node's log leads to, with the part of which no leader has said that it is committed:
-// a node that was started without a majority knows nothing else, and a forced configuration makes all of it count.
+// wholeView returns the state that this node's whole log leads to, including entries that no leader has declared
+// committed. A node that started without a majority knows nothing else, and a forced configuration commits all of them.
 func (rec *Recovery) wholeView() (*state.State, error) {
 	view := rec.View()
 	var bad error
@@ -68,22 +69,22 @@ func (rec *Recovery) wholeView() (*state.State, error) {
 	return view, nil
 }
 
-// A Forcing is one attempt.
+// A Forcing is one attempt to force a configuration.
 type Forcing struct {
 	m       *Recovery
 	view    *state.State
 	dead    []string // nodes
 	lost    []string // repositories
 	noFence bool
-	fenced  []string        // what the devices said
-	volumes map[string]bool // voters without a vote that have said what they have
+	fenced  []string        // the devices' reports
+	volumes map[string]bool // repository voters without a vote that have reported their log
 
-	Epoch    uint64 // that begins
+	Epoch    uint64 // the new epoch
 	commands [][]byte
 }
 
-// Prepare finds out whether the configuration may be forced: nil is not returned without an error. It takes as long as
-// any lease could last.
+// Prepare checks whether the configuration may be forced. It returns nil only with an error. It takes as long as any
+// lease could last.
 func (rec *Recovery) Prepare(ctx context.Context, who api.Caller, r api.Recover) (*Forcing, error) {
 	view, err := rec.wholeView()
 	if err != nil {
@@ -100,7 +101,7 @@ func (rec *Recovery) Prepare(ctx context.Context, who api.Caller, r api.Recover)
 	return f, nil
 }
 
-// Begin notes durably what is about to be done. After it this node's part in the cluster must stop.
+// Begin durably records the intent. After that, this node must stop taking part in the cluster.
 func (f *Forcing) Begin(who api.Caller, request string) error {
 	commands, id, err := f.encode(who, request)
 	if err != nil {
@@ -111,8 +112,8 @@ func (f *Forcing) Begin(who api.Caller, request string) error {
 	return saveEpoch(f.m.needs.StateDir, epochRecord{Epoch: f.m.epoch, Next: f.Epoch, NextID: id})
 }
 
-// Force changes the log of this node, which takes no part in the cluster now. Whether it was done or not: the file and
-// the log tell the next member.
+// Force rewrites the log of this node, which must not be taking part in the cluster. Whether or not it succeeds, the
+// next member learns the outcome from the file and the log.
 func (f *Forcing) Force() error {
 	m := f.m
 	err := consensus.Force(consensus.Forcing{ID: m.needs.RaftID, ClusterID: m.needs.ClusterID, Dir: m.raftDir(), MachineID: m.needs.MachineID, Commands: f.commands,
@@ -128,7 +129,7 @@ func (f *Forcing) Force() error {
 
 func refuse(format string, args ...any) error { return api.Errorf(api.CodeRefused, format, args...) }
 
-// checkNames: a name that is wrong stops everything.
+// checkNames refuses the whole request if any name is wrong.
 func (f *Forcing) checkNames(context.Context) error {
 	d := f.view.Definition
 	if d == nil {
@@ -153,8 +154,8 @@ func (f *Forcing) checkNames(context.Context) error {
 	return nil
 }
 
-// checkVotes: what is named must be the majority, or the word is not needed. A volume in use must be named too: it goes
-// with the old configuration, and what its voter has stored may be more than this node has.
+// checkVotes checks that the named voters are the majority; otherwise no forcing is needed. A volume in use must be
+// named too, because it is dropped with the old configuration, and its voter may have stored more than this node has.
 func (f *Forcing) checkVotes(context.Context) error {
 	var all, left []string
 	for _, s := range f.m.Servers() {
@@ -199,11 +200,11 @@ func (f *Forcing) speak(server string) string {
 	return server
 }
 
-// checkHere: this node has no leader, and holds nothing that an old leader could think is its.
+// checkHere checks that this node has no leader, and holds nothing that an old leader could consider its own.
 func (f *Forcing) checkHere(context.Context) error { return f.check(false) }
 
-// check is checkHere; over says that the listening is. A volume that has no vote (three nodes and more have one) is
-// given up with the old configuration, but not with more of the log than there is here.
+// check implements checkHere; over means that the listening has finished. A volume without a vote (as with three or
+// more nodes) is given up with the old configuration, but not if it has more of the log than this node.
 func (f *Forcing) check(over bool) error {
 	m := f.m
 	if leader := m.Leader(); leader != "" {
@@ -227,8 +228,8 @@ func (f *Forcing) check(over bool) error {
 	return nil
 }
 
-// listen asks everybody again and again, for as long as a lease of the old majority could last: nobody who is named may
-// be heard, and nobody may lead or know more than this node.
+// listen polls all members for as long as a lease of the old majority could last. No named node may be heard, and no
+// node may be the leader or know more than this node.
 func (f *Forcing) listen(ctx context.Context) error {
 	m := f.m
 	own, err := m.standing()
@@ -254,8 +255,8 @@ func (f *Forcing) listen(ctx context.Context) error {
 	}
 }
 
-// longestLease is how long a lease can have been in force for: by what the log knows of each node's deadman, and by the
-// definition.
+// longestLease returns the longest lease that can have been in force, according to the log's record of each node's
+// deadman and to the definition.
 func (f *Forcing) longestLease() time.Duration {
 	bound := f.m.Params().Expiry()
 	for _, name := range f.view.NodeNames() {
@@ -267,7 +268,7 @@ func (f *Forcing) longestLease() time.Duration {
 	return bound
 }
 
-// look asks each other member once, all at the same time.
+// look asks every other member once, concurrently.
 func (f *Forcing) look(ctx context.Context, own Standing, began lease.Instant) error {
 	m := f.m
 	type answer struct {
@@ -310,7 +311,7 @@ func (f *Forcing) look(ctx context.Context, own Standing, began lease.Instant) e
 	return nil
 }
 
-// judge says what stands against the operator's word in one member's answer, or in signs of life of any other kind.
+// judge returns an error if a member's answer, or any other sign of life, contradicts the operator's confirmation.
 func (f *Forcing) judge(node string, s *Standing, err error, own Standing, began lease.Instant) error {
 	m := f.m
 	if member.IsRepository(node) {
@@ -347,7 +348,7 @@ func (f *Forcing) judge(node string, s *Standing, err error, own Standing, began
 	return nil
 }
 
-// judgeVolume takes the answer of a repository voter; nil: there was none.
+// judgeVolume evaluates a repository voter's answer; s is nil if there was none.
 func (f *Forcing) judgeVolume(server string, s *Standing, own Standing) error {
 	if s == nil {
 		return nil
@@ -360,7 +361,7 @@ func (f *Forcing) judgeVolume(server string, s *Standing, own Standing) error {
 	return nil
 }
 
-// fence asks the devices that can say more than silence does. One that cannot say "off" stops it.
+// fence uses the devices that give better evidence than silence. It fails if one cannot report "off".
 func (f *Forcing) fence(ctx context.Context) error {
 	for _, node := range f.dead {
 		levels := f.view.Definition.FenceLevelsOf(node)
@@ -379,7 +380,7 @@ func (f *Forcing) fence(ctx context.Context) error {
 	return nil
 }
 
-// off switches the node off by the first level that succeeds.
+// off switches the node off with the first level that succeeds.
 func (f *Forcing) off(ctx context.Context, node string, levels [][]*cluster.FenceDevice) (string, error) {
 	var errs []error
 	for _, level := range levels {
@@ -396,14 +397,14 @@ func (f *Forcing) off(ctx context.Context, node string, levels [][]*cluster.Fenc
 	return "", errors.Join(errs...)
 }
 
-// encode makes the commands that tell the state machine. The definition loses the ids of the volumes that are lost:
-// should a disk be found again, nothing uses it.
+// encode builds the commands for the state machine. The ids of lost volumes are removed from the definition, so that a
+// disk that is found again is not used.
 func (f *Forcing) encode(who api.Caller, request string) (out [][]byte, id string, err error) {
 	id = "force-" + request[:min(len(request), 50)]
 	list := []*state.Command{{ID: id, NewEpoch: &state.NewEpoch{Epoch: f.view.Epoch + 1, Dead: f.dead}}}
 	if len(f.view.Definition.FormattedRepositories()) > 0 {
 		if f.view.Staged != nil {
-			list = append(list, &state.Command{Stage: &state.Stage{Version: f.view.StagedVersion}}) // or the definition could not change
+			list = append(list, &state.Command{Stage: &state.Stage{Version: f.view.StagedVersion}}) // otherwise the definition could not change
 		}
 		d := f.view.Definition.Clone()
 		for i := range d.Repositories {

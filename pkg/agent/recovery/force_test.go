@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// A node that refuses this one's certificate lives. Heartbeats may not show it: their key may have been renewed, too. A configuration that was
-// forced here would be a second cluster with the same groups.
+// A node that refuses this node's certificate is alive. Heartbeats may not show that, because their key may have been
+// renewed too. Forcing a configuration here would create a second cluster with the same groups.
 func TestARefusalIsASignOfLife(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))

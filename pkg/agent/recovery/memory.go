@@ -43,22 +43,22 @@ func (y *memory) isLost() bool {
 	return y.lost != nil
 }
 
-// memory is what this member's store remembers of its starts.
+// memory is the record that this member's store keeps of its starts.
 type memory struct {
 	mu       sync.Mutex
-	id       *consensus.Identity // nil: a new store, which has promised nothing
+	id       *consensus.Identity // nil for a new store, which has promised nothing
 	boot     consensus.Boot      // of this start
 	accepted bool                // it was seen in the log
-	asked    map[string]bool     // members that have told what they know
+	asked    map[string]bool     // members that have answered
 	lost     error               // the store is a copy
-	cleared  chan struct{}       // closed when all who can be asked were
+	cleared  chan struct{}       // closed once all reachable members have been asked
 }
 
-// Times of the question.
+// Timings of the query.
 const (
-	rememberAtStart = 200 * time.Millisecond // for all, before the log is opened: an agent must be back before its lease runs out
+	rememberAtStart = 200 * time.Millisecond // for all answers, before the log opens: an agent must be back before its lease runs out
 	rememberOne     = time.Second
-	rememberAgain   = 20 * time.Millisecond // before one that cannot say yet is asked again
+	rememberAgain   = 20 * time.Millisecond // before asking a member again that cannot answer yet
 )
 
 type rememberRequest struct {
@@ -66,20 +66,21 @@ type rememberRequest struct {
 }
 
 type rememberReply struct {
-	Boot    string `json:"boot,omitempty"` // as bootValue makes it; empty: none is known
+	Boot    string `json:"boot,omitempty"` // in bootValue's format; empty if unknown
 	Leading bool   `json:"leading,omitempty"`
-	// NotYet says that the log is not open yet. An older daemon never says so.
+	// NotYet means that the log is not open yet. An older daemon never sets it.
 	NotYet bool `json:"not_yet,omitempty"`
 }
 
 var errNotYet = errors.New("its log is not open yet")
 
-// bootValue is a start of a server in the log. The server's id stands in it, because a node that rejoins begins anew.
+// bootValue encodes a server's start for the log. It includes the server's id, because a node that rejoins starts
+// afresh.
 func bootValue(server string, b consensus.Boot) string {
 	return server + " " + strconv.FormatUint(b.Number, 10) + " " + b.Random
 }
 
-// loggedBoot reads bootValue. The zero Boot: the value is of another server, or there is none.
+// loggedBoot decodes a bootValue. It returns the zero Boot if there is no value, or if it belongs to another server.
 func loggedBoot(server, value string) (consensus.Boot, error) {
 	f := strings.Fields(value)
 	if value == "" || len(f) == 3 && f[0] != server {
@@ -101,7 +102,7 @@ func (rec *Recovery) loadMemory() error {
 	id, err := consensus.LoadIdentity(rec.raftDir())
 	switch {
 	case errors.Is(err, consensus.ErrNoIdentity):
-		return nil // opening the store says whether it must have one
+		return nil // opening the store determines whether it must have one
 	case err != nil:
 		return err
 	}
@@ -111,16 +112,16 @@ func (rec *Recovery) loadMemory() error {
 
 func (rec *Recovery) raftDir() string { return filepath.Join(rec.needs.StateDir, "raft") }
 
-// AskMemories asks the other members, all at once, before the log is opened. It returns after a short time: an agent
-// must be back before its lease runs out. The questions go on, and nothing of the log is said before they are answered
-// (MayTalk).
+// AskMemories queries the other members concurrently, before the log is opened. It returns after a short time, because
+// an agent must be back before its lease runs out. The queries continue, and no log traffic is exchanged until they are
+// answered (MayTalk).
 func (rec *Recovery) AskMemories() error {
 	if rec.memory.id == nil {
 		close(rec.memory.cleared)
 		return nil
 	}
 	others := rec.needs.Daemon.Others()
-	answers := make(chan bool, len(others)) // each says whether it was a leader's
+	answers := make(chan bool, len(others)) // each is true if it came from a leader
 	for _, node := range others {
 		rec.Go(func(context.Context) { answers <- rec.askUntilKnown(node) })
 	}
@@ -141,8 +142,8 @@ func (rec *Recovery) AskMemories() error {
 	return rec.memory.lost
 }
 
-// askUntilKnown asks one member until it knows or cannot be asked. One that cannot be reached is tried for as long as
-// nobody could begin an election anyway: after a power cut of all it is back a moment later.
+// askUntilKnown asks one member until it has an answer or cannot be asked. An unreachable member is retried for as long
+// as no election could start anyway, because after a power cut of all nodes it is back a moment later.
 func (rec *Recovery) askUntilKnown(node string) (leads bool) {
 	begun, patience := time.Now(), rememberAtStart+rec.Params().RaftHeartbeat
 	for {
@@ -162,7 +163,7 @@ func (rec *Recovery) askUntilKnown(node string) (leads bool) {
 	}
 }
 
-// Begin draws the value of this start, once the log is open, and lets the other members be answered.
+// Begin draws the value for this start once the log is open, and enables answers to the other members.
 func (rec *Recovery) Begin(log Log) error {
 	rec.memory.mu.Lock()
 	defer rec.memory.mu.Unlock()
@@ -180,7 +181,8 @@ func (rec *Recovery) Begin(log Log) error {
 	return nil
 }
 
-// askMemory asks one member. nil: it has answered, now or before, and what it knows is no reason to stay away.
+// askMemory asks one member. A nil error means that it has answered, now or earlier, and that its answer is no reason
+// to stay out of the log.
 func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, err error) {
 	rec.memory.mu.Lock()
 	done, lost := rec.memory.id == nil || rec.memory.asked[node], rec.memory.lost
@@ -195,11 +197,11 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 	var r rememberReply
 	out, err := rec.needs.Links.Call(ctx, node, rpcRemember, body)
 	if other, ok := errors.AsType[*peer.EpochError](err); ok && other.Epoch < other.Own {
-		return false, nil // it was left behind by a forced configuration: it has no say, and no connection to this node
+		return false, nil // left behind by a forced configuration, so it has no say and no connection to this node
 	} else if ok {
 		return false, outdated{Epoch: other.Epoch, Own: other.Own, Node: node}
 	}
-	if errors.Is(err, peer.ErrUnknownMethod) { // of an older version, or just beginning: it knows nothing that could be held against us
+	if errors.Is(err, peer.ErrUnknownMethod) { // an older version, or just starting: it knows nothing that could count against us
 		rec.Log().Warn("a member cannot answer what the log knows about this store", "member", node, "error", err)
 	} else if err != nil {
 		return false, fmt.Errorf("cannot ask node %s what the log knows about this store: %w", node, err)
@@ -224,7 +226,7 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 	return r.Leading, nil
 }
 
-// MayTalk is asked before a message of the log is exchanged with a member.
+// MayTalk is called before any log message is exchanged with a member.
 func (rec *Recovery) MayTalk(node string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), rememberOne)
 	defer cancel()
@@ -237,7 +239,7 @@ func (rec *Recovery) MayTalk(node string) error {
 	return err
 }
 
-// HasAsked is MayTalk for who cannot wait; the question is asked beside it.
+// HasAsked is like MayTalk, for callers that cannot wait. The query runs in the background.
 func (rec *Recovery) HasAsked(node string) bool {
 	select {
 	case <-rec.memory.cleared:
@@ -249,7 +251,7 @@ func (rec *Recovery) HasAsked(node string) bool {
 	return rec.memory.lost == nil && (rec.memory.id == nil || rec.memory.asked[node])
 }
 
-// ServeRemember answers another member's question. It is answered before the log is open.
+// ServeRemember answers another member's query, even before the log is open.
 func (rec *Recovery) ServeRemember(_ context.Context, from string, body []byte) ([]byte, error) {
 	log := rec.log.Load()
 	if log == nil {
@@ -259,7 +261,7 @@ func (rec *Recovery) ServeRemember(_ context.Context, from string, body []byte) 
 	return AnswerMemory(from, body, rec.View(), (*log).Unapplied, led != nil && led.Ready())
 }
 
-// AnswerMemory says what a log knows of a server's starts: in its state, and in the part that is not applied. unapplied
+// AnswerMemory reports what a log knows of a server's starts, from both its state and its unapplied entries. unapplied
 // is nil while the log is not open.
 func AnswerMemory(from string, body []byte, view *state.State, unapplied func(func([]byte)) error, leads bool) ([]byte, error) {
 	var req rememberRequest
@@ -286,13 +288,13 @@ func AnswerMemory(from string, body []byte, view *state.State, unapplied func(fu
 			newest, r.Boot = b, c.BootRandom.Value
 		}
 	})
-	if err != nil { // the log was cut while it was read
+	if err != nil { // the log was truncated while it was being read
 		r = rememberReply{NotYet: true}
 	}
 	return json.Marshal(r)
 }
 
-// tendMemory brings this start's value into the log, and notes when it is there.
+// tendMemory commits this start's value to the log, and records when it has arrived.
 func (rec *Recovery) reconcileMemory(view *state.State, introduced bool) {
 	n := view.Node(rec.Name())
 	if n == nil || !introduced {
@@ -308,18 +310,18 @@ func (rec *Recovery) reconcileMemory(view *state.State, introduced bool) {
 		rec.Once("random", &state.Command{BootRandom: &state.BootRandom{Node: rec.Name(), Value: value}})
 	case !accepted:
 		rec.Go(func(context.Context) {
-			// Outside the lock, which the loop takes too: this waits for the disk.
+			// This waits for the disk, so do it outside the lock, which the loop also takes.
 			if err := (*rec.log.Load()).Identity().Accept(boot); err != nil {
-				rec.Log().Warn("cannot store that the log knows this start of the store", "error", err) // the proposed value does as well
+				rec.Log().Warn("cannot store that the log knows this start of the store", "error", err) // the proposed value is enough
 			}
 		})
 	}
 }
 
-// Listener holds each connection of the log back until its member was asked.
+// Listener returns a listener that holds back each log connection until its member has been asked.
 func (rec *Recovery) Listener(l net.Listener) net.Listener { return askedListener{l, rec} }
 
-// askedListener holds each connection of the log back until its member was asked.
+// askedListener holds back each log connection until its member has been asked.
 type askedListener struct {
 	net.Listener
 	m *Recovery

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Nothing of the log is said to one member, however clear its own answer, before all were asked.
+// No log traffic is exchanged with a member, however clear its own answer, until all members have been asked.
 func TestA10NothingIsSaidBeforeAllWereAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &Recovery{}
@@ -33,7 +33,7 @@ func TestA10NothingIsSaidBeforeAllWereAsked(t *testing.T) {
 	})
 }
 
-// What lies in a log counts also where it was not applied yet; a log that cannot be read to its end knows nothing yet.
+// Unapplied entries of a log count too. A log that cannot be read to its end gives no answer yet.
 func TestA10AnswersOfALog(t *testing.T) {
 	value := func(n uint64) string { return bootValue("n1-aa", consensus.Boot{Number: n, Random: "r"}) }
 	entry := func(node, v string) []byte {
@@ -72,7 +72,7 @@ func TestA10AnswersOfALog(t *testing.T) {
 	}
 }
 
-// What the log holds of a server's starts is read back as it was written, and that of another server is none.
+// A server's start in the log reads back as it was written, and another server's start reads as none.
 func TestLoggedBoot(t *testing.T) {
 	b := consensus.Boot{Number: 7, Random: "00ff"}
 	for _, c := range []struct {

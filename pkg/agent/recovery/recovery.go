@@ -1,6 +1,6 @@
-// Package recovery is for what a cluster must not forget: it keeps a store that was put back from a copy from voting,
-// it keeps nodes apart that a forced configuration has left behind, and it forces a configuration when the majority is
-// lost for good.
+// Package recovery protects what a cluster must not forget. It keeps a store that was restored from a copy from voting,
+// shuts out nodes that a forced configuration has left behind, and forces a configuration when the majority is lost for
+// good.
 package recovery
 
 import (
@@ -18,23 +18,23 @@ import (
 // Calls between nodes.
 const (
 	rpcRemember = "remember" // what a log knows of a server's starts
-	rpcStanding = "standing" // what a node knows when a configuration is to be forced
+	rpcStanding = "standing" // a node's state, before a configuration is forced
 )
 
-// Recovery is this node's part in it.
+// Recovery implements these protections on this node.
 type Recovery struct {
 	*member.Member
 	needs Needs
 
-	log    atomic.Pointer[Log] // nil: it is not open yet
+	log    atomic.Pointer[Log] // nil until the log is open
 	memory memory
 
-	epoch     uint64    // of the cluster, as the links speak it
-	newer     sync.Once // a newer one was heard of
-	epochTold bool      // the links speak another epoch than the log; of the loop
+	epoch     uint64    // the cluster's, as the links use it
+	newer     sync.Once // a newer epoch was heard of
+	epochTold bool      // the links and the log differ in epoch; loop goroutine only
 }
 
-// Log is the replicated log; *consensus.Node is one.
+// Log is the replicated log. *consensus.Node implements it.
 type Log interface {
 	Identity() *consensus.Identity
 	Unapplied(f func(data []byte)) error
@@ -42,7 +42,7 @@ type Log interface {
 	Tail(f func(index, term uint64, data []byte)) error
 }
 
-// Needs are what it needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	StateDir  string
 	MachineID string
@@ -58,7 +58,7 @@ type Needs struct {
 
 // Daemon is the process that recovery runs in.
 type Daemon interface {
-	// Fail ends the daemon.
+	// Fail stops the daemon.
 	Fail(error)
 	// LeftBehind ends this node's part in a cluster that went on without it. Call it only from the loop.
 	LeftBehind(error)
@@ -85,7 +85,7 @@ type Fencing interface {
 	OffByLevel(ctx context.Context, d *cluster.Definition, level []cluster.FenceDevice, node string) (string, error)
 }
 
-// New reads what this node remembers, before its log is opened.
+// New returns a Recovery, reading this node's records before its log is opened.
 func New(own *member.Member, needs Needs) (*Recovery, error) {
 	m := &Recovery{Member: own, needs: needs}
 	var err error
@@ -99,10 +99,10 @@ func New(own *member.Member, needs Needs) (*Recovery, error) {
 	return m, nil
 }
 
-// Epoch is the epoch of the cluster that this node belongs to.
+// Epoch returns the epoch of the cluster that this node belongs to.
 func (rec *Recovery) Epoch() uint64 { return rec.epoch }
 
-// Pass is this part of a pass of the loop. introduced says that the log knows this boot.
+// Pass does this package's work in one pass of the loop. introduced means that the log knows this boot.
 func (rec *Recovery) Pass(view *state.State, introduced bool) {
 	rec.reconcileEpoch(view)
 	rec.reconcileMemory(view, introduced)

@@ -22,14 +22,15 @@ func (wk *Worker) Look(ctx context.Context, r executor.Resource) (executor.Statu
 	return executor.Status(s), detail
 }
 
-// TooLong raises config_too_long: a command has run for longer than it should.
+// TooLong raises config_too_long when a command has run for longer than it should.
 func (wk *Worker) TooLong(c executor.Command, elapsed time.Duration) {
 	text := fmt.Sprintf("%s of %s has been running on node %s for %d seconds; please check", c.Op, c.Scope, wk.Name(), int(elapsed.Seconds()))
 	wk.Log().Warn("config_too_long", "what", text)
 	wk.Submit(&state.Command{Note: &state.Note{Event: state.EventConfigTooLong, Node: wk.Name(), Group: c.Scope.Group, Sentence: text}})
 }
 
-// MonitorConfig gives a monitor hands: methods run by the command runner, restarts by the application's own executor.
+// MonitorConfig builds a monitor's configuration: methods run through the command runner, and restarts through the
+// application's own executor.
 func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, generation uint64, running bool) monitor.Config {
 	c := monitor.Config{App: *r.App, Logger: wk.Log(), Running: running, Whose: wk.whose(r), Own: wk.own(r),
 		Run: func(ctx context.Context, method monitor.Method) monitor.Outcome {
@@ -56,7 +57,7 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 	return c
 }
 
-// mountPoints are those of a group's file systems.
+// mountPoints returns the mount points of a group's file systems.
 func (wk *Worker) mountPoints(d *cluster.Definition, group string) []string {
 	t, _ := wk.Target(d, group, 0) // a group that cannot be resolved has none
 	var points []string
@@ -70,7 +71,7 @@ func (wk *Worker) mountPoints(d *cluster.Definition, group string) []string {
 	return points
 }
 
-// agentInterval is the longest interval of the monitors that ask an application's agent at this depth.
+// agentInterval returns the longest interval of the monitors that call an application's agent at this depth.
 func agentInterval(d *cluster.Definition, a *cluster.ApplicationController, depth int) time.Duration {
 	var longest time.Duration
 	for _, m := range d.MonitorsOf(a) {
@@ -81,7 +82,7 @@ func agentInterval(d *cluster.Definition, a *cluster.ApplicationController, dept
 	return longest
 }
 
-// lookAtAgent asks the executor of an application that an agent runs.
+// lookAtAgent probes an agent-run application through its executor.
 func (wk *Worker) lookAtAgent(ctx context.Context, r executor.Resource, depth int) (monitor.State, string) {
 	x := wk.needs.Executors[r.Kind]
 	if x == nil || r.App.Agent == "" {
@@ -99,7 +100,7 @@ func (wk *Worker) lookAtAgent(ctx context.Context, r executor.Resource, depth in
 	return monitor.State(res.Status), SentenceOf(res)
 }
 
-// restarter lets the application's executor clean up or start again, bounded in time.
+// restarter makes the application's executor clean up or start again, with a timeout.
 func (wk *Worker) restarter(ctx context.Context, generation uint64, r executor.Resource, j Job,
 	do func(context.Context, executor.Restarter) error) error {
 	x, ok := wk.needs.Executors[r.Kind].(executor.Restarter)
@@ -124,8 +125,8 @@ func (wk *Worker) runMethod(ctx context.Context, r executor.Resource, method mon
 	return monitor.Outcome{Exit: o.Exit, Hung: IsTimeout(o.Err), Err: o.Err}
 }
 
-// whose says to the process monitors of an application which processes they may take for its own: never those of another group, and those
-// that ran before the application was started only in doubt.
+// whose returns a function that tells an application's process monitors which processes they may claim. Processes of
+// another group are never theirs, and those that predate the application's start are doubtful.
 func (wk *Worker) whose(r executor.Resource) func(ctx context.Context, pid int, started uint64) monitor.Claim {
 	return func(ctx context.Context, pid int, started uint64) monitor.Claim {
 		owner := executor.Nobody
@@ -146,7 +147,8 @@ func (wk *Worker) whose(r executor.Resource) func(ctx context.Context, pid int, 
 	}
 }
 
-// own lists the processes of an application for its monitors. Nil: its executor does not know them.
+// own returns a function that lists an application's processes for its monitors, or nil if its executor does not know
+// them.
 func (wk *Worker) own(r executor.Resource) func(context.Context) []int {
 	x, ok := wk.needs.Executors[r.Kind].(executor.Attributor)
 	if !ok {

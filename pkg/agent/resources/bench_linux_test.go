@@ -21,7 +21,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 )
 
-// relax treats the runtime's monitoring thread as the daemon does (relaxTimers in cmd/clstrmgrd): it is the first that a program starts.
+// relax treats the runtime's monitoring thread, which is the first that a program starts, as the daemon does
+// (relaxTimers in cmd/clstrmgrd).
 func relax() {
 	if threads, err := os.ReadDir("/proc/self/task"); err == nil && len(threads) > 1 {
 		_ = os.WriteFile("/proc/"+threads[1].Name()+"/timerslack_ns", []byte("10000000"), 0)
@@ -33,10 +34,11 @@ const (
 	monitored = 10 * time.Second
 )
 
-// BenchmarkMonitors is what 256 monitors cost on one node, in 10 s after all have begun: in percent of a core, of this process (with the
-// forks and all that the command runner does around a method) and of the methods themselves, which here end at once. "own-µs/run" is the
-// first for one run. "bare" starts the same number of programs a second with nothing around them. "failed" is how many monitors have
-// failed, which on a machine that is too busy a method that does not come back within its interval does.
+// BenchmarkMonitors measures the cost of 256 monitors on one node, over 10 s after all have started. It reports the
+// percentage of a core used by this process (including forks and the command runner's overhead) and by the methods
+// themselves, which here exit at once. "own-µs/run" is the former for one run. "bare" starts the same number of
+// programs a second without any overhead. "failed" counts failed monitors; on an overloaded machine, a monitor fails
+// when its method does not return within its interval.
 func BenchmarkMonitors(b *testing.B) {
 	relax()
 	custom := func(n int) cluster.ApplicationMonitor {
@@ -57,7 +59,7 @@ func BenchmarkMonitors(b *testing.B) {
 	b.Run("bare", func(b *testing.B) {
 		for b.Loop() {
 			var wg sync.WaitGroup
-			tick := time.NewTicker(20 * time.Millisecond) // as monitors begin
+			tick := time.NewTicker(20 * time.Millisecond) // the rate at which monitors start
 			var runs atomic.Int64
 			done, began, started := counted(b, &runs), time.Now(), 0
 			for now := began; now.Sub(began) < monitored; now = <-tick.C {
@@ -72,7 +74,8 @@ func BenchmarkMonitors(b *testing.B) {
 	})
 }
 
-// counted begins to count processor time, of this process and of its children that have ended; what it returns ends that.
+// counted starts counting the processor time of this process and its exited children. The returned function stops
+// counting.
 func counted(b *testing.B, runs *atomic.Int64) func() {
 	used := func(who int) time.Duration {
 		var u unix.Rusage
@@ -114,7 +117,7 @@ func benchMonitors(b *testing.B, cgroups string, define func(n int) cluster.Appl
 			var once sync.Once
 			c.Report = func(monitor.Event) { once.Do(func() { failed.Add(1) }) }
 			all = append(all, monitor.Watch(b.Context(), c))
-			<-time.After(time.Second / monitors) // over the second, as applications start
+			<-time.After(time.Second / monitors) // spread over the second, as applications start
 		}
 		done := counted(b, &runs)
 		<-time.After(monitored)

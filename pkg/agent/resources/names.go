@@ -13,17 +13,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// Executors know what this node holds by the thing itself, so a name that moves or vanishes disturbs nothing. But the next
-// start goes by the name, and would get another disk or none. That is why it is reported.
+// Executors identify what this node holds by the device itself, so a name that moves or vanishes does no immediate
+// harm. But the next start uses the name, and would get another disk or none, so the change is reported.
 
 const (
 	namesSource = "names"
 	namesEvery  = 5 * time.Second
-	namesShare  = 200 // the pause is at least so many times as long as the look, up to namesRarest
+	namesShare  = 200 // the pause is at least this multiple of the check's duration, up to namesRarest
 	namesRarest = time.Minute
 )
 
-// WatchNames reports the resources of this node whose names have strayed, until the context ends.
+// WatchNames reports this node's resources whose names have moved or vanished, until the context is done.
 func (wk *Worker) WatchNames(ctx context.Context) {
 	for pause := namesEvery; ; {
 		select {
@@ -48,7 +48,7 @@ func (wk *Worker) strayedNames(ctx context.Context, view *state.State) []concern
 		if !view.Instance(g.Name, wk.Name()).Held {
 			continue
 		}
-		all, _ := Of(d, g, wk.Name()) // verify tells of a definition that does not fit this node
+		all, _ := Of(d, g, wk.Name()) // verify reports a definition that does not fit this node
 		for _, r := range all {
 			x, ok := wk.needs.Executors[r.Kind].(executor.Tracker)
 			if !ok {
@@ -77,7 +77,7 @@ func strayConcern(r executor.Resource, node string, why []string) concern.Concer
 		Command: fmt.Sprintf("clmgr query %s %s", class, r.Name)}
 }
 
-// tenure is what the log says about a resource on this node.
+// tenure returns the log's record of a resource on this node.
 func (wk *Worker) tenure(r executor.Resource) executor.Tenure {
 	view := wk.View()
 	i := view.Instance(r.Group, wk.Name())

@@ -43,7 +43,8 @@ func TestMovedNameIsAConcernWhereTheGroupIsHeld(t *testing.T) {
 	}
 }
 
-// An executor takes whatever is on the mount point of an inherited file system for its own. Nothing else may count as that.
+// An executor assumes that whatever is on the mount point of an inherited file system is its own, so nothing else may
+// count as inherited.
 func TestOnlyWhatAnEarlierDaemonAcquiredIsInherited(t *testing.T) {
 	added := []state.Change{{Thing: "file_system/data//dev/link//data"}}
 	for name, c := range map[string]struct {

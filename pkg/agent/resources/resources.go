@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Of lists a group's resources in the order of acquisition, resolved for the node: raw disks, volume groups, addresses, file
-// systems, exports, applications; or another order where the group says so or has exports. Release is the reverse.
+// Of lists a group's resources in the order of acquisition, resolved for the node: raw disks, volume groups, addresses,
+// file systems, exports, applications. The order differs if the group specifies one or has exports. Release is in
+// reverse order.
 func Of(d *cluster.Definition, g *cluster.ResourceGroup, node string) ([]executor.Resource, error) {
 	var ips, fss, apps []executor.Resource
 	vgs, err := VolumeGroupsOf(d, g)
@@ -70,7 +71,8 @@ func VolumeGroupsOf(d *cluster.Definition, g *cluster.ResourceGroup) ([]executor
 	return out, nil
 }
 
-// AllFileSystemsOf lists the file systems of the group's volume groups, one resource for each volume group, where the group has them all.
+// AllFileSystemsOf returns one resource for the file systems of each of the group's volume groups, if the group uses
+// all of them.
 func AllFileSystemsOf(g *cluster.ResourceGroup) []executor.Resource {
 	var out []executor.Resource
 	if g.AllFileSystems {

@@ -45,7 +45,7 @@ func TestResourcesOf(t *testing.T) {
 	}
 }
 
-// What a change of the definition takes from a group and gives to it.
+// Differ lists the resources that a change of the definition removes from a group and adds to it.
 func TestDiffer(t *testing.T) {
 	old, fresh := testDefinition(t), testDefinition(t)
 	fresh.ServiceIP("ip").Address = "10.1.0.19"

@@ -17,7 +17,7 @@ type Rework struct {
 	Resource map[*rework.Part]executor.Resource
 }
 
-// Resolve finds the resources that the parts of a plan are on the node.
+// Resolve maps the parts of a plan to resources on the node.
 func Resolve(plan rework.Plan, group, node string) (Rework, error) {
 	out := Rework{Plan: plan, Resource: map[*rework.Part]executor.Resource{}}
 	byKey := map[*cluster.Definition]map[string]executor.Resource{}
@@ -37,8 +37,8 @@ func Resolve(plan rework.Plan, group, node string) (Rework, error) {
 	return out, nil
 }
 
-// Check says what this node can see to be wrong with the things that the plan starts, while the group still runs. It changes nothing.
-// A plan that stops nothing puts nothing at risk, and is not checked.
+// Check reports the faults that this node can detect in the resources that the plan starts, while the group still runs.
+// It changes nothing. A plan that stops nothing puts nothing at risk, and is not checked.
 func (w Rework) Check(ctx context.Context, executors executor.Registry) error {
 	if len(w.Stop) == 0 {
 		return nil
@@ -54,8 +54,8 @@ func (w Rework) Check(ctx context.Context, executors executor.Registry) error {
 	return errors.Join(errs...)
 }
 
-// checkOne validates what is new, and applications, whose programs may have gone while they ran. It leaves out all file systems of a volume
-// group, whose validation also objects to things with which a start succeeds.
+// checkOne validates new resources, and applications, whose programs may have disappeared while they ran. It skips the
+// resource for all file systems of a volume group, whose validation also rejects things that do not prevent a start.
 func checkOne(ctx context.Context, executors executor.Registry, r executor.Resource, added bool) error {
 	x := executors[r.Kind]
 	if x == nil {
@@ -71,8 +71,8 @@ func checkOne(ctx context.Context, executors executor.Registry, r executor.Resou
 	return err
 }
 
-// CheckNewDisks says why a file system that the plan adds could not be mounted. Such a change stops nothing, but taking it
-// back would restart the applications, which by then count as its users.
+// CheckNewDisks returns an error if a file system that the plan adds could not be mounted. Such a change stops nothing,
+// but reverting it would restart the applications, which by then count as its users.
 func (w Rework) CheckNewDisks(ctx context.Context, executors executor.Registry) error {
 	var errs []error
 	for _, p := range w.Start {
@@ -95,8 +95,8 @@ func Remounted(old, d *cluster.Definition, group string) []executor.Resource {
 	return out
 }
 
-// CheckNextMounts says why those file systems could not be mounted again. Otherwise the next takeover would be the first
-// to find the mistake.
+// CheckNextMounts returns an error if those file systems could not be mounted again. Otherwise the next takeover would
+// be the first to find the mistake.
 func CheckNextMounts(ctx context.Context, executors executor.Registry, list []executor.Resource) error {
 	var errs []error
 	for _, r := range list {

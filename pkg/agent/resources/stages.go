@@ -8,13 +8,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// MaxAtOnce bounds the steps that are taken side by side: each may be a process.
+// MaxAtOnce bounds the number of concurrent steps, since each may be a process.
 const MaxAtOnce = 32
 
-// stages puts a group's resources, which are in the order of acquisition, into stages: the resources of a stage do not need each
-// other and are acquired side by side, the stages one after another. Addresses are one stage; so are file systems, except that one
-// inside another, or made of something that lies in another, comes after it. Everything else keeps its place in the row. Sequential:
-// so do the file systems, with the outer before the inner.
+// stages divides a group's resources, given in the order of acquisition, into stages. The resources of a stage are
+// independent and are acquired concurrently; the stages run in order. Addresses form one stage. So do file systems,
+// except that one that is mounted inside another, or backed by something in another, comes after it. Everything else
+// keeps its place in the sequence. If sequential is set, so do the file systems, with outer ones before inner ones.
 func stages(resources []executor.Resource, sequential bool) [][]executor.Resource {
 	var out [][]executor.Resource
 	for i := 0; i < len(resources); {
@@ -39,7 +39,7 @@ func stages(resources []executor.Resource, sequential bool) [][]executor.Resourc
 	return out
 }
 
-// Stages puts the target's resources into stages: as the group orders them, else by their kinds.
+// Stages divides the target's resources into stages, in the group's own order if it has one, and otherwise by kind.
 func (t *Target) Stages() [][]executor.Resource {
 	if t.order == nil {
 		return stages(t.Resources, t.sequential)
@@ -59,9 +59,9 @@ func (t *Target) Stages() [][]executor.Resource {
 	return out
 }
 
-// stepOf is how the definition calls a resource.
+// stepOf returns the name under which the definition refers to a resource.
 func stepOf(r executor.Resource) cluster.Step {
-	class := "application_controller" // by whatever runs it
+	class := "application_controller" // whatever runs it
 	switch r.Kind {
 	case executor.KindVolumeGroup:
 		class = "volume_group"
@@ -79,9 +79,9 @@ func stepOf(r executor.Resource) cluster.Step {
 	return cluster.Step{Class: class, Name: r.Name}
 }
 
-// releaseOrder puts all that must be gone when the group is released into stages, in the order of acquisition. What the group has lost
-// stands in no order of its own any more: applications and exports come last, and so are released first; of the rest, what lies in
-// something that the group has comes before them, and everything else first.
+// releaseOrder divides everything that a release must stop into stages, in the order of acquisition. Resources that
+// were removed from the group have no place in its own order any more. Among them, applications, exports and file
+// systems inside one of the group's come last, and so are released first. All others come first.
 func (t *Target) releaseOrder() [][]executor.Resource {
 	if t.order == nil {
 		return stages(t.everything(), t.sequential)
@@ -99,7 +99,8 @@ func (t *Target) releaseOrder() [][]executor.Resource {
 	return slices.Concat(stages(under, t.sequential), t.Stages(), stages(over, t.sequential))
 }
 
-// AsOrdered puts resources in the order in which the group acquires them, where it says one; those that it does not have come last.
+// AsOrdered sorts resources into the group's own order of acquisition, if it has one. Resources that are not in the
+// group come last.
 func AsOrdered(d *cluster.Definition, g *cluster.ResourceGroup, resources []executor.Resource) []executor.Resource {
 	if g == nil || !g.Ordered() {
 		return resources
@@ -124,8 +125,8 @@ func oneByOne(row []executor.Resource) [][]executor.Resource {
 	return out
 }
 
-// layers puts file systems into layers: each needs nothing of its own layer or a later one. Some that need each other in a circle
-// keep the order in which they are listed.
+// layers divides file systems into layers, so that none depends on its own layer or a later one. File systems with a
+// circular dependency keep their listed order.
 func layers(row []executor.Resource) [][]executor.Resource {
 	var out [][]executor.Resource
 	left := slices.Clone(row)
@@ -152,7 +153,7 @@ func needs(a, b *cluster.FileSystem) bool {
 	return a != nil && b != nil && a.Needs(b)
 }
 
-// SideBySide takes a step on each resource, many at once, and returns the results in the order of the resources.
+// SideBySide runs a step on each resource concurrently, and returns the results in the order of the resources.
 func SideBySide(resources []executor.Resource, step func(executor.Resource) executor.Result) []executor.Result {
 	results := make([]executor.Result, len(resources))
 	if len(resources) == 1 {

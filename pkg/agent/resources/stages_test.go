@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// row makes resources of words: "ip:a", "app:b", "fs:c=/mount/point" or "fs:c=/mount/point<device".
+// row builds resources from words: "ip:a", "app:b", "fs:c=/mount/point" or "fs:c=/mount/point<device".
 func row(t *testing.T, text string) []executor.Resource {
 	t.Helper()
 	var out []executor.Resource
@@ -47,7 +47,7 @@ func TestStages(t *testing.T) {
 		"fs:in=/a/b fs:out=/a fs:by=/ab":        "out+by in",
 		"fs:c=/a/b/c fs:b=/a/b fs:a=/a fs:d=/d": "a+d b c",
 		"fs:img=/x</a/disk.img fs:a=/a":         "a img",
-		"fs:b=/b</a/dir fs:a=/a</b/dir fs:c=/c": "c b a", // a circle keeps its order
+		"fs:b=/b</a/dir fs:a=/a</b/dir fs:c=/c": "c b a", // a cycle keeps its order
 		"fs:root=/ fs:f=/f":                     "root f",
 	} {
 		var parts, row1 []string
@@ -100,7 +100,7 @@ func TestSideBySide(t *testing.T) {
 	})
 }
 
-// A group's own order reaches the work: the same stages for all kinds of resources, backwards for the release.
+// A group's own order determines the stages for all kinds of resources, and is reversed for the release.
 func TestStagesAsTheGroupSays(t *testing.T) {
 	d := testDefinition(t)
 	g := d.Group("g") // ip, ip2, fs, app
@@ -143,8 +143,8 @@ func TestStagesAsTheGroupSays(t *testing.T) {
 	}
 }
 
-// What a group has lost is released with it, each once, also when the group has an order of its own and something else under its name:
-// applications first, and what others may stand on last.
+// Resources that were removed from a group are each released once with it, even if the group has its own order and
+// another resource of the same name. Applications go first, and resources that others may depend on go last.
 func TestReleaseOrderOfLeftovers(t *testing.T) {
 	d := testDefinition(t)
 	d.Group("g").After = map[string][]string{"ip2": {"app"}}

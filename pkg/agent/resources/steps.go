@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// eventOfStep is the event that a step on a resource is; empty: it is none.
+// eventOfStep returns the event that corresponds to a step on a resource, or "" if there is none.
 func eventOfStep(k executor.Kind, j Job) string {
 	words := map[Job][3]string{JobStart: {"acquire_service_addr", "get_disk_vg_fs", "start_server"},
 		JobStop: {"release_service_addr", "release_vg_fs", "stop_server"}}[j]
@@ -22,7 +22,7 @@ func eventOfStep(k executor.Kind, j Job) string {
 	return words[2]
 }
 
-// asEvent takes a step on a resource as the event that it is.
+// asEvent runs a step on a resource as its corresponding event.
 func (wk *Worker) asEvent(ctx context.Context, t Target, r executor.Resource, j Job, want executor.Status, step func() executor.Result) executor.Result {
 	res := executor.Result{Status: executor.Unknown}
 	err := t.around(ctx, eventOfStep(r.Kind, j), r.Name, true, func() error {
@@ -32,13 +32,13 @@ func (wk *Worker) asEvent(ctx context.Context, t Target, r executor.Resource, j 
 		}
 		return res.Err
 	})
-	if err != nil && res.Err == nil && res.Status == executor.Unknown { // the step was not taken
+	if err != nil && res.Err == nil && res.Status == executor.Unknown { // the step did not run
 		res.Err, res.Detail = err, err.Error()
 	}
 	return res
 }
 
-// WithFailed adds to an address which interfaces have failed.
+// WithFailed adds the list of failed interfaces to an address resource.
 func (wk *Worker) WithFailed(r executor.Resource) executor.Resource {
 	if r.IP != nil {
 		r.IP.Failed = wk.Shared.Failed()
@@ -46,7 +46,7 @@ func (wk *Worker) WithFailed(r executor.Resource) executor.Resource {
 	return r
 }
 
-// Blocked says why nothing may be done with a resource: an action of an earlier agent still runs on it.
+// Blocked returns an error if a resource must not be touched because an earlier agent's action still runs on it.
 func (wk *Worker) Blocked(r executor.Resource) error {
 	return wk.needs.Runner.Blocked(executor.ScopeOf(r))
 }

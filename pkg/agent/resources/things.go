@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// ThingsDiffer reports whether the group consists of other things in the one definition than in the other.
+// ThingsDiffer reports whether the group's resources differ between the two definitions.
 func ThingsDiffer(a, b *cluster.Definition, group string) bool {
 	x, y := a.Group(group), b.Group(group)
 	if x == nil || y == nil {
@@ -16,7 +16,7 @@ func ThingsDiffer(a, b *cluster.Definition, group string) bool {
 	return !slices.Equal(a.Things(x), b.Things(y))
 }
 
-// Differ lists the resources of a that b does not have: by kind, name, and what says which thing it is.
+// Differ lists the resources of a that are not in b, comparing kind, name and identifying attributes.
 func Differ(a, b []executor.Resource) []executor.Resource {
 	have := map[string]bool{}
 	for _, r := range b {
@@ -31,7 +31,7 @@ func Differ(a, b []executor.Resource) []executor.Resource {
 	return out
 }
 
-// Key is the key of the thing that the resource is (cluster.Thing).
+// Key returns the key that identifies the resource (cluster.Thing).
 func Key(r executor.Resource) string {
 	switch {
 	case r.IP != nil:
@@ -52,7 +52,7 @@ func Key(r executor.Resource) string {
 	return string(r.Kind) + "/" + r.Name
 }
 
-// InOrder sorts resources as a group acquires them.
+// InOrder sorts resources into the order in which a group acquires them.
 func InOrder(d *cluster.Definition, group string, list []executor.Resource) []executor.Resource {
 	g, out := d.Group(group), slices.Clone(list)
 	slices.SortStableFunc(out, func(a, b executor.Resource) int { return g.Phase(stepOf(a).Class) - g.Phase(stepOf(b).Class) })

@@ -12,16 +12,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// A volume group of LVM carries the system id of the host that had it last. Before a start takes one over whose id is another node's, that
-// node is asked whether it is still active there: by hand, outside of what the log knows.
+// An LVM volume group carries the system id of the host that had it last. Before a start takes over one with another
+// node's id, it asks that node whether the volume group is still active there, activated by hand without the log's
+// knowledge.
 //
-// This is no fence, and nothing rests on it: that this node may start at all was decided before, by the log, on a release or a proof.
-// It catches what an administrator has done beside the cluster, while both nodes live.
+// This is not fencing, and safety does not depend on it: the log has already decided, after a release or a proof, that
+// this node may start. It only catches what an administrator has done outside the cluster while both nodes are alive.
 
 // methodHolds asks a node about a volume group.
 const methodHolds = "holds-volume-group"
 
-// holdsLimit is how long the other node may take to answer: two questions to LVM on slow disks.
+// holdsLimit is how long the other node may take to answer. It allows for two LVM queries on slow disks.
 const holdsLimit = 10 * time.Second
 
 type holdsRequest struct {
@@ -43,7 +44,7 @@ func (wk *Worker) serveHolds(ctx context.Context, _ string, q holdsRequest) (hol
 	return holdsAnswer{Status: res.Status, Detail: SentenceOf(res)}, nil
 }
 
-// MayTakeVolumeGroup says why a volume group with another host's system id must not be taken over; nil: it may.
+// MayTakeVolumeGroup returns an error if a volume group with another host's system id must not be taken over.
 func (wk *Worker) MayTakeVolumeGroup(ctx context.Context, r executor.Resource, systemID string) error {
 	view := wk.View()
 	if view.Definition == nil {
@@ -56,7 +57,7 @@ func (wk *Worker) MayTakeVolumeGroup(ctx context.Context, r executor.Resource, s
 			r.Name, systemID, wk.Name(), systemID, r.Name)
 	}
 	if n := view.Node(owner.Name); owner.Name == wk.Name() || n != nil && n.Dead != nil {
-		return nil // it was this node's own, under an older name; or it is proven to be gone
+		return nil // the owner was this node under an older name, or is proven gone
 	}
 	ctx, cancel := stall.WithTimeout(ctx, holdsLimit)
 	defer cancel()
@@ -67,8 +68,8 @@ func (wk *Worker) MayTakeVolumeGroup(ctx context.Context, r executor.Resource, s
 	})
 }
 
-// OwnSystemID says why this node cannot own a volume group under its system id: the others must know it by that, or they refuse to take
-// over what it had.
+// OwnSystemID returns an error if this node cannot own a volume group under its system id. The other nodes must
+// recognise that id, or they refuse to take over its volume groups.
 func (wk *Worker) OwnSystemID(id string) error {
 	if wk.View().Definition == nil {
 		return nil
@@ -84,8 +85,8 @@ func judgeSystemID(d *cluster.Definition, node, id string) error {
 		"/etc/lvm/lvm.conf and system_id = \"%s\" in the section local of /etc/lvm/lvmlocal.conf", id, node, node)
 }
 
-// judgeHolder decides on the other node's answer. Silence does not hinder: a node that released in order, and cannot be reached any more,
-// has told the log.
+// judgeHolder evaluates the other node's answer. Silence is no obstacle, because a node that released cleanly and is
+// now unreachable has reported the release to the log.
 func judgeHolder(group, node string, a holdsAnswer, err error, silent func(error)) error {
 	switch {
 	case err != nil:

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A node whose system id the others could not tell from a stranger's does not become the owner of anything.
+// A node whose system id the other nodes would not recognise cannot own any volume group.
 func TestOwnSystemID(t *testing.T) {
 	d := &cluster.Definition{Nodes: []cluster.Node{{Name: "node1"}, {Name: "node2"}}}
 	for id, good := range map[string]bool{"node1": true, "node1.example.com": true, "node2": false, "web7": false, "": false} {
@@ -22,7 +22,7 @@ func TestOwnSystemID(t *testing.T) {
 	}
 }
 
-// A node that answers "it is active here", or that cannot say, is believed over the log; one that is silent is not waited for.
+// A node that answers "it is active here", or that cannot tell, overrides the log. A silent node is not waited for.
 func TestVolumeGroupsHolder(t *testing.T) {
 	for _, c := range []struct {
 		answer  holdsAnswer
@@ -45,8 +45,8 @@ func TestVolumeGroupsHolder(t *testing.T) {
 	}
 }
 
-// The node with the system id of a volume group is asked, unless it is known to be gone. Without an answer the log's word counts: so it is in a
-// break-glass start, too, which has no connections.
+// The node with a volume group's system id is asked, unless it is known to be gone. Without an answer the log decides,
+// as it does in a break-glass start, which has no connections.
 func TestOwnerOfAVolumeGroupIsAsked(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))

@@ -1,6 +1,6 @@
-// Package resources works on the resources of one group on this node: it starts, stops and probes them, in the order that the group asks
-// for. It does what it was told and reports what it saw; whether the node may act is decided before, by package groups and the rules in
-// package scheduler.
+// Package resources starts, stops and probes the resources of one group on this node, in the order that the group
+// requires. It only carries out orders and reports the results; package groups and the rules in package scheduler
+// decide beforehand whether the node may act.
 package resources
 
 import (
@@ -23,14 +23,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Worker starts, stops and probes resources of this node. Its methods wait for what they do.
+// A Worker starts, stops and probes resources of this node. Its methods block until the work is done.
 type Worker struct {
 	*member.Member
 	needs   Needs
 	started sync.Map // the names of the groups that this daemon has begun to start
 }
 
-// Needs are what a worker needs of the rest of the daemon.
+// Needs lists a Worker's dependencies on the rest of the daemon.
 type Needs struct {
 	Executors  executor.Registry
 	Runner     *executor.Runner
@@ -57,7 +57,7 @@ type Readiness interface {
 	MountedElsewhere(ctx context.Context, group string) string
 }
 
-// Connections is told when service addresses come and go. Its methods return promptly.
+// Connections is notified when service addresses come and go. Its methods return promptly.
 type Connections interface {
 	Acquired(label string)
 	Releasing(ctx context.Context, label string)
@@ -87,7 +87,7 @@ func (wk *Worker) tracksConnections(r executor.Resource) bool {
 	return r.Kind == executor.KindServiceIP && wk.needs.Connections != nil
 }
 
-// New makes a worker. It answers other nodes that ask for a volume group.
+// New returns a Worker, which also answers other nodes' queries about volume groups.
 func New(own *member.Member, needs Needs) *Worker {
 	m := &Worker{Member: own, needs: needs}
 	member.Serve(own, methodHolds, m.serveHolds)
@@ -96,8 +96,8 @@ func New(own *member.Member, needs Needs) *Worker {
 
 // Commands runs the administrator's commands around an event that is work on a group.
 type Commands interface {
-	// Around does the work between the commands of the event. What fails is tried again after the recovery command: all of it where again
-	// is true, else only what comes before the work.
+	// Around runs work between the commands of the event. After a failure it runs the recovery command and retries:
+	// everything if again is true, otherwise only the part before work.
 	Around(ctx context.Context, event, resource string, again bool, work func() error) error
 }
 
@@ -109,13 +109,13 @@ func (t *Target) around(ctx context.Context, event, resource string, again bool,
 }
 
 const (
-	stepTimeout  = 30 * time.Second // for a resource that brings no timeout of its own
+	stepTimeout  = 30 * time.Second // for a resource without its own timeout
 	ProbeLimit   = 10 * time.Second
 	checkTimeout = 30 * time.Minute // a file system's check may take long; config_too_long is raised meanwhile
 	// A volume group with many disks, some of which do not answer, takes minutes to vary on; config_too_long is raised meanwhile.
-	unmountTimeout = 5 * time.Minute // of all file systems of a volume group; each has a bound of its own
+	unmountTimeout = 5 * time.Minute // for all file systems of a volume group; each also has its own timeout
 	varyonTimeout  = 15 * time.Minute
-	stepSlack      = 15 * time.Second // beyond a resource's own timeout, for killing and looking
+	stepSlack      = 15 * time.Second // added to a resource's own timeout, for killing and probing
 )
 
 // Job is a piece of work on a group.
@@ -125,11 +125,11 @@ const (
 	JobProbe Job = "probe"
 	JobStart Job = "start"
 	JobStop  Job = "stop"
-	// jobChange brings a group that runs here into line with a new definition, or with what it must be.
+	// JobChange brings a group that runs here into line with a new definition, or with its required state.
 	JobChange Job = "change"
 )
 
-// Done is a job's end.
+// Done is the result of a job.
 type Done struct {
 	Group      string
 	Generation uint64
@@ -137,28 +137,29 @@ type Done struct {
 	Outcome    state.Outcome   // for start and stop
 	Status     executor.Status // of the group as a whole, as seen last
 	Sentence   string
-	Cause      string // of a start that failed: the first thing that went wrong, whatever the clean-up said
+	Cause      string // for a failed start: the first error, regardless of the clean-up
 	resources  map[string]executor.Result
 	Took       time.Duration
 	cancelled  bool
-	Definition *cluster.Definition // by which it was done
+	Definition *cluster.Definition // the definition that the job used
 }
 
-// Target is a group as the work sees it: values, so that a change of the definition does not reach a job under way.
+// Target is a job's copy of a group. It holds values, so that a change of the definition does not affect a job in
+// progress.
 type Target struct {
 	Group      string
 	Generation uint64
 	Resources  []executor.Resource
-	Leftovers  []executor.Resource // what the group has lost, and may still be here: it is released with it, and never started
+	Leftovers  []executor.Resource // removed from the group but possibly still here; released with it, never started
 	sequential bool                // file systems are mounted one after another
-	order      [][]cluster.Step    // as the group orders its resources; nil: by their kinds
+	order      [][]cluster.Step    // the group's own order; nil means by kind
 	Definition *cluster.Definition
-	Proof      string   // that the last holder is gone, which did not release it; empty: nothing is known
-	Events     Commands // nil: none
-	Cleanup    bool     // it is stopped because its start failed: no release of its own in the eyes of the commands
+	Proof      string   // proof that the last holder is gone without releasing; empty if none
+	Events     Commands // may be nil
+	Cleanup    bool     // stopped because its start failed; event commands do not see a release
 }
 
-// Target is a group as the definition has it, for one generation of its work.
+// Target returns a group as the definition describes it, for one generation.
 func (wk *Worker) Target(d *cluster.Definition, group string, generation uint64) (Target, error) {
 	t := Target{Group: group, Generation: generation, Definition: d}
 	g := d.Group(group)
@@ -177,9 +178,9 @@ func (wk *Worker) Target(d *cluster.Definition, group string, generation uint64)
 	return t, err
 }
 
-// StartGroup acquires the resources in order, stage by stage. What runs already is adopted. When one fails, all that may be there
-// is stopped again: from the report of a failed acquisition the group may start elsewhere, so it is made only when everything was seen
-// stopped and the tombstone is written.
+// StartGroup acquires the resources in order, stage by stage, and adopts those that are already running. If one fails,
+// it stops everything that may have started. Once a failed acquisition is reported the group may start elsewhere, so it
+// is reported only after everything was seen stopped and the tombstone is written.
 func (wk *Worker) StartGroup(ctx context.Context, t Target) Done {
 	began := wk.Now()
 	wk.started.Store(t.Group, true)
@@ -211,7 +212,8 @@ func (wk *Worker) AcquireStages(ctx context.Context, t Target) error {
 	return nil
 }
 
-// undoStart cleans up after a start that failed, and says why it did. The clean-up must happen even when the start was cancelled.
+// undoStart cleans up after a failed start, and reports why it failed. The clean-up must happen even if the start was
+// cancelled.
 func (wk *Worker) undoStart(ctx context.Context, t Target, began lease.Instant, why string) Done {
 	t.Cleanup = true
 	d := wk.StopGroup(context.WithoutCancel(ctx), t)
@@ -225,7 +227,7 @@ func (wk *Worker) undoStart(ctx context.Context, t Target, began lease.Instant, 
 	return d
 }
 
-// AndThen says what went wrong first, and what came of it.
+// AndThen joins the original failure and its consequence into one message.
 func AndThen(first, second string) string {
 	if first == "" {
 		return second
@@ -233,7 +235,7 @@ func AndThen(first, second string) string {
 	return first + "; and then " + second
 }
 
-// StartResource starts one resource. An application's startup monitors are asked afterwards whether it has come up.
+// StartResource starts one resource. For an application, it then asks the startup monitors whether it has come up.
 func (wk *Worker) StartResource(ctx context.Context, t Target, r executor.Resource) executor.Result {
 	if r.App == nil || len(r.App.Monitors) == 0 || t.Definition == nil {
 		return wk.Step(ctx, r, JobStart)
@@ -252,7 +254,7 @@ func (wk *Worker) StartResource(ctx context.Context, t Target, r executor.Resour
 	return res
 }
 
-// IsTimeout reports whether a command was ended because its time was over.
+// IsTimeout reports whether a command was killed because it timed out.
 func IsTimeout(err error) bool { return errors.Is(err, executor.ErrTimeout) }
 
 // StopGroup releases the resources in reverse order, and reports released only when it has seen all of them stopped and the
@@ -270,7 +272,7 @@ func (wk *Worker) StopGroup(ctx context.Context, t Target) Done {
 		why = t.around(ctx, "rg_move_release", "", false, release)
 	}
 	if why == nil {
-		why = wk.needs.Scripts.Ended(t.Group) // what a command still does is unknown
+		why = wk.needs.Scripts.Ended(t.Group) // a command that still runs could be doing anything
 	}
 	if why != nil {
 		d.Outcome, d.Sentence, d.Took = state.OutcomeReleaseFailed, why.Error(), wk.Now().Sub(began)
@@ -292,7 +294,7 @@ func (wk *Worker) StopGroup(ctx context.Context, t Target) Done {
 	return d
 }
 
-// everything is what must be gone when the group is released, in the order of acquisition.
+// everything returns all resources that a release must stop, in the order of acquisition.
 func (t *Target) everything() []executor.Resource {
 	if len(t.Leftovers) == 0 {
 		return t.Resources
@@ -300,15 +302,15 @@ func (t *Target) everything() []executor.Resource {
 	return InOrder(t.Definition, t.Group, slices.Concat(t.Resources, t.Leftovers))
 }
 
-// ReleaseStages releases the resources, until one fails; status is that one's then. What is seen stopped is released, whatever the way
-// there complained about: a stop script that finds nothing to stop often ends with an error.
+// ReleaseStages releases the resources until one fails, and then sets status to that resource's. A resource that is
+// seen stopped counts as released despite any errors, because a stop script that finds nothing to stop often fails.
 func (wk *Worker) ReleaseStages(ctx context.Context, t Target, status *executor.Status) error {
 	for _, stage := range slices.Backward(t.releaseOrder()) {
 		results := SideBySide(stage, func(r executor.Resource) executor.Result {
 			return wk.asEvent(ctx, t, r, JobStop, executor.Stopped, func() executor.Result { return wk.Step(ctx, r, JobStop) })
 		})
 		at := slices.IndexFunc(results, func(res executor.Result) bool { return res.Status != executor.Stopped })
-		if at >= 0 { // what lies below a resource that still runs must not be taken away from under it
+		if at >= 0 { // never stop a resource that a running one depends on
 			*status = results[at].Status
 			return fmt.Errorf("%s %s could not be released: %s", stage[at].Kind, stage[at].Name, SentenceOf(results[at]))
 		}
@@ -316,8 +318,8 @@ func (wk *Worker) ReleaseStages(ctx context.Context, t Target, status *executor.
 	return nil
 }
 
-// ProbeGroup looks at each resource. The whole is stopped only if all are seen stopped, and what the group has lost too, running only if
-// all run; unknown wins over everything.
+// ProbeGroup probes each resource. The group is stopped only if all are seen stopped, including its leftovers, and
+// running only if all run. Unknown overrides everything else.
 func (wk *Worker) ProbeGroup(ctx context.Context, t Target) Done {
 	d := Done{Group: t.Group, Generation: t.Generation, Job: JobProbe, resources: map[string]executor.Result{}}
 	var running, stopped, other, unknown, lost int
@@ -372,7 +374,7 @@ func (wk *Worker) ProbeGroup(ctx context.Context, t Target) Done {
 	return d
 }
 
-// Step does one thing with one resource, bounded in time.
+// Step runs one action on one resource, with a timeout.
 func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor.Result {
 	e := wk.needs.Executors[r.Kind]
 	if e == nil {
@@ -413,7 +415,7 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 	return res
 }
 
-// limitOf is how long a step may take: what its executor knows of it, else what the definition says.
+// limitOf returns a step's timeout: the executor's if it has one, otherwise the definition's.
 func (wk *Worker) limitOf(ctx context.Context, r executor.Resource, j Job) time.Duration {
 	x, ok := wk.needs.Executors[r.Kind].(executor.Timed)
 	if !ok {
@@ -455,7 +457,7 @@ func limitOf(r executor.Resource, j Job) time.Duration {
 	return d + stepSlack
 }
 
-// SentenceOf says in words how a step ended.
+// SentenceOf describes the result of a step.
 func SentenceOf(r executor.Result) string {
 	switch {
 	case r.Err != nil && r.Detail != "" && !errors.Is(r.Err, context.Canceled):

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// The text of hacmp.out: PowerHA's lines, which people and their scripts know (docs/events.md).
+// The text of hacmp.out. It uses PowerHA's lines, which administrators and their scripts know (docs/events.md).
 
 const ruler = "----------------------------------------------------------------------------\n"
 
@@ -20,7 +20,7 @@ func preamble(o *occurrence) string {
 		title(o) + "\n" + ruler
 }
 
-// title is the sentence of the preamble.
+// title returns the sentence of the preamble.
 func title(o *occurrence) string {
 	if o.sentence != "" {
 		return text.Bounded(text.OneLine(o.sentence), maxLine)
@@ -31,7 +31,7 @@ func title(o *occurrence) string {
 	return o.name
 }
 
-// eventSummary is PowerHA's block of an event: what was done, to what, by which script.
+// eventSummary returns PowerHA's summary block for an event: what was done, to what, and by which script.
 func eventSummary(o *occurrence, end time.Time) string {
 	var b strings.Builder
 	b.WriteString("\n                        Holdfast Event Summary\n" + ruler)
@@ -51,7 +51,7 @@ func action(what, resource, script string) string {
 	return fmt.Sprintf("%-31s %-31s %s\n", what+":", resource, script)
 }
 
-// workLines are PowerHA's lines of work that was done.
+// workLines returns PowerHA's lines for finished work.
 func workLines(o *occurrence, err error) []string {
 	what, script := "resource", o.name
 	if o.resource == "" {
@@ -67,7 +67,7 @@ func workLines(o *occurrence, err error) []string {
 	return []string{action(begun, o.object(), script), action(done, o.object(), script)}
 }
 
-// object is what an event is about, for the summary.
+// object returns the subject of an event, for the summary.
 func (o *occurrence) object() string {
 	switch {
 	case o.resource != "":

@@ -11,8 +11,8 @@ import (
 // its groups within a fraction of that.
 const settled = time.Second
 
-// tendNodeUp notes node_up_complete when this node's cluster services have started and its groups are where they are to be. Of the loop
-// alone.
+// tendNodeUp records node_up_complete when this node's cluster services have started and its groups are in place. Call
+// it only from the loop goroutine.
 func (d *Scripts) reconcileNodeUp(view *state.State) {
 	if !d.rising {
 		return
@@ -41,7 +41,7 @@ func (d *Scripts) reconcileNodeUp(view *state.State) {
 		Sentence: "node " + d.node + " has finished starting its cluster services; groups online here: " + text.ListOr(online, "none")})
 }
 
-// risen reports whether a node has started its cluster services lately and has not noted yet that this is complete.
+// risen reports whether a node has recently started its cluster services and has not yet recorded completion.
 func (d *Scripts) risen(view *state.State) bool {
 	rising := false
 	for _, e := range view.Events(0) {

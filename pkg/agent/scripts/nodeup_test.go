@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A node notes once that its cluster services are complete: when none of its groups is being started any more.
+// A node records the completion of its cluster services once, when none of its groups is still starting.
 func TestNodeUpIsCompleteAfterItsGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")

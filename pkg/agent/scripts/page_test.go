@@ -16,7 +16,7 @@ var (
 	said   = regexp.MustCompile(`(?m)^:start_server\[pre\] [^/].*\n`)
 )
 
-// docs/events.md shows hacmp.out as it is written, but for times and the output of the command.
+// The example in docs/events.md matches the real hacmp.out, except for times and the command's output.
 func TestThePageShowsHacmpOut(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/events.md")
 	if err != nil {

@@ -37,10 +37,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// errHurry is why a command was not awaited.
+// errHurry is returned when the node stops waiting for a command.
 var errHurry = errors.New("this node does not wait for commands, because its lease is running out")
 
-// Scope is that of the commands around a group's events; with an empty group, of those of the cluster's.
+// Scope returns the scope of the commands around a group's events or, if group is empty, around the cluster's.
 func Scope(group string) executor.Scope {
 	return executor.Scope{Group: group, Kind: "event", Name: "commands"}
 }
@@ -48,44 +48,45 @@ func Scope(group string) executor.Scope {
 const (
 	maxLane      = 256 // events that wait for their commands
 	oldestEvent  = 5 * time.Minute
-	killPatience = 2*executor.DefaultKillWait + time.Second // for a command that was killed, before a release counts as failed
+	killPatience = 2*executor.DefaultKillWait + time.Second // wait for a killed command before the release counts as failed
 )
 
-// Scripts runs commands around events on one node. Its methods may be called by any goroutine, and do not block, except those
-// of a Work.
+// Scripts runs commands around events on one node. It is safe for concurrent use. Its methods do not block, but those
+// of a Work do.
 type Scripts struct {
 	*member.Member
-	formerMark    string // the content of the file mark when the daemon began
+	formerMark    string // the mark file's content when the daemon started
 	cluster, node string
 	run           func(context.Context, executor.Command) executor.Outcome
-	unfinished    func(executor.Scope) error // why commands of the scope are not known to have ended
+	unfinished    func(executor.Scope) error // fails if a command of the scope may still be running
 	out           io.WriteCloser
 	now           func() time.Time
 	log           *slog.Logger
-	mark          string // the file with the newest event that was taken
+	mark          string // the file that records the newest event handled
 	boot          string
 	met           func(failed bool)
 
-	taken uint64 // newest event of the history; of the loop alone
-	begun bool   // so is this
-	// The node starts its cluster services (node_up), and when a group last started or stopped here meanwhile; of the loop alone.
+	taken uint64 // newest event of the history; loop goroutine only
+	begun bool   // loop goroutine only
+	// Whether the node is starting its cluster services (node_up), and when a group last started or stopped here
+	// meanwhile. Accessed only from the loop goroutine.
 	rising bool
 	quiet  time.Time
 
 	mu    sync.Mutex
 	lanes map[string]*lane
-	left  map[string][]<-chan struct{} // by group: commands that nobody waits for any more, closed when they have ended
+	left  map[string][]<-chan struct{} // abandoned commands, by group; each is closed when it exits
 	wg    sync.WaitGroup
 }
 
-// Needs are what scripts need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
-	Cluster          string // its name
-	Boot             string // which boot of this node it is
+	Cluster          string // the cluster's name
+	Boot             string // identifies this boot
 	StateDir, LogDir string
 	Run              func(context.Context, executor.Command) executor.Outcome
-	Unfinished       func(executor.Scope) error // why commands of the scope are not known to have ended
-	Ran              func(failed bool)          // counts
+	Unfinished       func(executor.Scope) error // fails if a command of the scope may still be running
+	Ran              func(failed bool)          // counts the commands run
 }
 
 // New opens hacmp.out.
@@ -102,17 +103,17 @@ func New(own *member.Member, needs Needs) (*Scripts, error) {
 	return d, nil
 }
 
-// Start begins to look at the conditions of the administrator's own events.
+// Start starts checking the conditions of user-defined events.
 func (d *Scripts) Start() { d.Go(d.keepUserEvents) }
 
-// A lane runs what it is given one after another.
+// A lane runs functions one at a time, in order.
 type lane struct {
 	queue []func()
 	busy  bool
-	tail  chan struct{} // closed when all that was put so far has ended
+	tail  chan struct{} // closed when everything queued so far has finished
 }
 
-// put lets the lane run f after all that it was given before. It reports whether there was room.
+// put queues f on a lane. It reports whether there was room.
 func (d *Scripts) put(name string, f func()) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -154,7 +155,8 @@ func (d *Scripts) drain(l *lane) {
 
 const clusterLane = "" // notify commands have a lane for each event
 
-// before is closed when the commands of all events of the cluster that were taken so far have ended; nil: there are none.
+// before returns a channel that is closed when the commands of all cluster events handled so far have finished, or nil
+// if there are none.
 func (d *Scripts) before() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -164,11 +166,11 @@ func (d *Scripts) before() <-chan struct{} {
 	return nil
 }
 
-// Take lets the commands of what is new in the history run. Called by the loop, before it begins any work on what the same view says.
-// known says that the log knows this boot, so that the view is not one of long ago.
+// Take queues the commands for new events in the history. The loop calls it before it starts any work based on the same
+// view. known means that the log knows this boot, so the view is not stale.
 func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 	if d == nil {
-		return // a part of a member, in a test
+		return // an incomplete member, in a test
 	}
 	last := view.LastEvent()
 	if !d.begun {
@@ -219,14 +221,14 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 	}
 }
 
-// loadMark reads what an earlier daemon has left for readMark, because the loop reads no file.
+// loadMark loads an earlier daemon's mark for readMark, because the loop must not read files.
 func (d *Scripts) loadMark() {
 	b, _ := os.ReadFile(d.mark) // without it the mark is this boot's first event
 	d.formerMark = strings.TrimSpace(string(b))
 }
 
-// readMark is the newest event whose commands an earlier daemon of this boot has begun to run; without one, the event by which this
-// boot became known: what was before is past.
+// readMark returns the newest event whose commands an earlier daemon of this boot started. If there is none, it returns
+// the event that introduced this boot; earlier events are in the past.
 func (d *Scripts) readMark(view *state.State) uint64 {
 	boot, id, _ := strings.Cut(d.formerMark, " ")
 	if n, err := strconv.ParseUint(id, 10, 64); err == nil && boot == d.boot && n <= view.LastEvent() {
@@ -241,7 +243,8 @@ func (d *Scripts) readMark(view *state.State) uint64 {
 	return mark
 }
 
-// writeMark is done before the commands run: after a crash of the daemon one that was under way is not run again.
+// writeMark is called before the commands run, so that a command that was running when the daemon crashed is not run
+// again.
 func (d *Scripts) writeMark(event uint64) {
 	tmp := d.mark + ".new"
 	err := os.WriteFile(tmp, fmt.Appendf(nil, "%s %d\n", d.boot, event), 0o600)
@@ -256,23 +259,23 @@ func (d *Scripts) writeMark(event uint64) {
 // An occurrence is one event as it happens on this node.
 type occurrence struct {
 	name, node, group, resource, sentence string
-	id                                    uint64 // in the history; 0: it is work of this node
+	id                                    uint64 // in the history; 0 for this node's own work
 	commands                              cluster.EventCommands
-	own                                   *cluster.UserEvent // whose recovery program runs here; nil: none
+	own                                   *cluster.UserEvent // the event whose recovery program runs here, or nil
 
 	began   time.Time
 	actions []string // for the summary
 }
 
-// words are what stands behind the event's name in hacmp.out.
+// words returns the text that follows the event's name in hacmp.out.
 func (o *occurrence) words() string {
 	return strings.Join(strings.Fields(strings.Join([]string{o.name, o.node, o.group, o.resource}, " ")), " ")
 }
 
-// happened runs the commands of an event of the cluster.
+// happened runs the commands of a cluster event.
 func (d *Scripts) happened(ctx context.Context, o occurrence) {
 	if ctx.Err() != nil {
-		return // the daemon ends
+		return // the daemon is stopping
 	}
 	d.begin(ctx, &o)
 	for _, c := range o.commands.Pre {
@@ -285,7 +288,7 @@ func (d *Scripts) happened(ctx context.Context, o occurrence) {
 	d.end(ctx, &o, failed)
 }
 
-// runOwn runs the program of an event of the administrator's own.
+// runOwn runs the program of a user-defined event.
 func (d *Scripts) runOwn(ctx context.Context, o *occurrence) error {
 	if o.own == nil || o.own.Recovery == "" {
 		return nil
@@ -312,7 +315,7 @@ func (d *Scripts) end(ctx context.Context, o *occurrence, failed error) {
 	d.tell(ctx, *o, "complete", failed)
 }
 
-// tell runs the notify command, which nothing waits for.
+// tell runs the notify command without waiting for it.
 func (d *Scripts) tell(ctx context.Context, o occurrence, phase string, failed error) {
 	if o.commands.Notify == "" {
 		return
@@ -322,7 +325,7 @@ func (d *Scripts) tell(ctx context.Context, o occurrence, phase string, failed e
 	}
 }
 
-// command runs one command, to its end or its time.
+// command runs one command until it exits or times out.
 func (d *Scripts) command(ctx context.Context, o *occurrence, phase, path string, failed error, try int) error {
 	group := o.group
 	notify := phase == "start" || phase == "complete"
@@ -358,13 +361,13 @@ func (d *Scripts) command(ctx context.Context, o *occurrence, phase, path string
 }
 
 const (
-	maxCommandOutput = 8 << 10 // what of a command's output goes into hacmp.out
-	maxLine          = 400     // of a sentence there
+	maxCommandOutput = 8 << 10 // how much of a command's output goes into hacmp.out
+	maxLine          = 400     // maximum length of a sentence there
 )
 
 var commandWords = map[string]string{"pre": "Pre-event command", "post": "Post-event command", "recovery": "Recovery command"}
 
-// environment is what a command is told. The names are the interface (docs/events.md).
+// environment returns a command's environment variables. Their names are a public interface (docs/events.md).
 func (d *Scripts) environment(o *occurrence, phase string, failed error, try int) []string {
 	status := "0"
 	if failed != nil {
@@ -382,18 +385,18 @@ func (d *Scripts) environment(o *occurrence, phase string, failed error, try int
 	return env
 }
 
-// A Work is one piece of work on a group as its events see it. The zero pointer has no commands and writes nothing.
+// A Work runs the events of one job on a group. A nil Work runs no commands and writes nothing.
 type Work struct {
 	d       *Scripts
-	life    context.Context // of the daemon: notify commands outlive the work
+	life    context.Context // the daemon's: notify commands outlive the work
 	group   string
 	def     *cluster.Definition
-	first   <-chan struct{} // the commands of what the node heard before
+	first   <-chan struct{} // closed when the commands of earlier events have finished
 	hurried chan struct{}
 	once    sync.Once
 }
 
-// Group prepares the events of work on a group; called by the loop.
+// Group prepares the events of a job on a group. Call it only from the loop goroutine.
 func (d *Scripts) Group(ctx context.Context, def *cluster.Definition, group string) *Work {
 	if d == nil || def == nil {
 		return nil
@@ -401,7 +404,7 @@ func (d *Scripts) Group(ctx context.Context, def *cluster.Definition, group stri
 	return &Work{d: d, life: ctx, group: group, def: def, first: d.before(), hurried: make(chan struct{})}
 }
 
-// Hurry says that nothing may wait for commands any more. Any goroutine, any number of times.
+// Hurry stops all waiting for commands. It is idempotent and safe for concurrent use.
 func (r *Work) Hurry() {
 	if r != nil {
 		r.once.Do(func() { close(r.hurried) })
@@ -417,8 +420,8 @@ func (r *Work) hurries() bool {
 	}
 }
 
-// Around does work as the named event, between its commands. What fails is tried again after the recovery command: all of it where
-// again is true, else only what comes before the work.
+// Around runs work as the named event, between its commands. After a failure it runs the recovery command and retries:
+// everything if again is true, otherwise only the part before work.
 func (r *Work) Around(ctx context.Context, name, resource string, again bool, work func() error) error {
 	if r == nil {
 		return work()
@@ -450,7 +453,7 @@ func (r *Work) try(ctx context.Context, o *occurrence, again bool, work func() e
 			err = r.pre(ctx, o)
 		}
 		if err == nil && !releasing(o.name) && r.hurries() {
-			return errHurry // nothing starts any more, least of all because nobody waited
+			return errHurry // nothing may start now, least of all because a wait was skipped
 		}
 		if err == nil {
 			ready = true
@@ -466,12 +469,12 @@ func (r *Work) try(ctx context.Context, o *occurrence, again bool, work func() e
 	}
 }
 
-// releasing reports whether the event is one by which a node lets go.
+// releasing reports whether the event is part of a release.
 func releasing(event string) bool {
 	return event == "rg_move_release" || event == "stop_server" || event == "release_vg_fs" || event == "release_service_addr"
 }
 
-// pre runs the pre-commands. An error: the event must not go on.
+// pre runs the pre-commands. An error means that the event must not continue.
 func (r *Work) pre(ctx context.Context, o *occurrence) error {
 	for _, c := range o.commands.Pre {
 		if err := r.command(ctx, o, "pre", c, nil, 0); err != nil && o.commands.FailOnError && !errors.Is(err, errHurry) {
@@ -489,7 +492,7 @@ func (r *Work) command(ctx context.Context, o *occurrence, phase, path string, f
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	beside := *o // the one that is left behind writes into its own
+	beside := *o // an abandoned command writes to its own copy
 	beside.actions = nil
 	var err error
 	done := make(chan struct{})
@@ -508,7 +511,7 @@ func (r *Work) command(ctx context.Context, o *occurrence, phase, path string, f
 	}
 }
 
-// leave remembers a command of the group that was told to end and is not awaited.
+// leave records a group's command that was told to stop and is no longer waited for.
 func (d *Scripts) leave(group string, done <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -518,7 +521,7 @@ func (d *Scripts) leave(group string, done <-chan struct{}) {
 	d.left[group] = append(d.left[group], done)
 }
 
-// wait waits for the channel, the lease, or the context.
+// wait waits until the channel is closed, the lease runs out, or the context is done.
 func (r *Work) wait(ctx context.Context, c <-chan struct{}) {
 	if c == nil {
 		return
@@ -530,7 +533,8 @@ func (r *Work) wait(ctx context.Context, c <-chan struct{}) {
 	}
 }
 
-// Ended waits for a moment until no command of the group is left. An error: one is, and what it does is unknown.
+// Ended waits briefly for all commands of the group to exit. It returns an error if one remains, since its effects are
+// unknown.
 func (d *Scripts) Ended(group string) error {
 	if d == nil {
 		return nil
@@ -554,17 +558,17 @@ func (d *Scripts) Ended(group string) error {
 	return d.unfinished(Scope(group))
 }
 
-// Close waits for the commands, whose context has ended.
+// Close waits for the commands, whose context has been cancelled.
 func (d *Scripts) Close() {
 	d.wg.Wait()
 	_ = d.out.Close()
 }
 
-// hacmp.out becomes hacmp.out.1, and so on to 7, as PowerHA's.
+// hacmp.out is rotated to hacmp.out.1, and so on up to 7, as in PowerHA.
 const (
 	hacmpOutLimit = 8 << 20
 	hacmpOutKeep  = 7
-	// hacmpOutPatience is how long an event waits for a line of its own to be written.
+	// hacmpOutPatience is how long an event waits for one of its lines to be written.
 	hacmpOutPatience = 100 * time.Millisecond
 )
 

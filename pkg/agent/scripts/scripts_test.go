@@ -23,7 +23,7 @@ import (
 // A paper is a log file in memory.
 type paper struct {
 	mu   sync.Mutex
-	text strings.Builder // not embedded: its WriteString would pass the lock by
+	text strings.Builder // not embedded: its WriteString would bypass the lock
 }
 
 func (p *paper) Write(b []byte) (int, error) {
@@ -40,7 +40,7 @@ func (p *paper) String() string {
 
 func (p *paper) Close() error { return nil }
 
-// An eventRig runs commands that are played.
+// An eventRig runs fake commands.
 type eventRig struct {
 	*Scripts
 	*scriptstest.Commands
@@ -59,7 +59,7 @@ func eventDefinition(list ...cluster.EventCommands) *cluster.Definition {
 	return &cluster.Definition{Name: "c1", Events: list}
 }
 
-// history is a state in which these events have happened.
+// history returns a state in which these events have happened.
 func history(t *testing.T, d *cluster.Definition, at time.Time, names ...string) *state.State {
 	t.Helper()
 	s := state.New()
@@ -131,7 +131,7 @@ func TestAHangingNotifyCommandDelaysNothing(t *testing.T) {
 		if err := run.Around(ctx, "rg_move_acquire", "", false, func() error { r.Note("WORK"); return nil }); err != nil {
 			t.Error(err)
 		}
-		cancel() // the work is over, and its notify command goes on
+		cancel() // the work is over, but its notify command keeps running
 		synctest.Wait()
 		if time.Since(began) != 0 || !strings.Contains(r.Noted(), "WORK") || strings.Count(r.Noted(), "rg_move_complete/complete:tell") != 1 {
 			t.Errorf("after %v: %s", time.Since(began), r.Noted())
@@ -193,8 +193,8 @@ func TestPreCommandsThatFail(t *testing.T) {
 	}
 }
 
-// From L_soft on a release waits for no command: not for the one under way, not for those of what the node heard before, and none
-// begins.
+// From L_soft on, a release waits neither for the running command nor for those of earlier events, and no new command
+// starts.
 func TestTheLeaseWaitsForNoCommand(t *testing.T) {
 	for _, first := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -239,7 +239,8 @@ func TestTheLeaseWaitsForNoCommand(t *testing.T) {
 	}
 }
 
-// An acquisition that waits for a command when the lease runs out does not go on because nobody waits any more: what is there is let go of.
+// If the lease runs out while an acquisition waits for a command, the end of the wait does not let it continue.
+// Whatever it has acquired is released.
 func TestNothingStartsBecauseNobodyWaits(t *testing.T) {
 	for _, name := range []string{"rg_move_acquire", "start_server"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -265,7 +266,7 @@ func TestNothingStartsBecauseNobodyWaits(t *testing.T) {
 	}
 }
 
-// A command that cannot be killed holds no release up, but the group does not count as released.
+// A command that cannot be killed does not delay a release, but the group does not count as released.
 func TestACommandThatCannotBeKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newEventRig(t)
@@ -288,7 +289,8 @@ func TestACommandThatCannotBeKilled(t *testing.T) {
 	})
 }
 
-// After a restart of the daemon what was begun is not run again, and what is new is; in another boot nothing of the past is.
+// After a restart of the daemon, commands that were already started are not run again, but new ones are. In a new boot,
+// no past command is run.
 func TestCommandsOfThePast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := eventDefinition(cluster.EventCommands{Name: "node_down", Pre: []string{"/p"}}, cluster.EventCommands{Name: "node_up", Pre: []string{"/p"}})
@@ -336,7 +338,7 @@ func TestCommandsOfThePast(t *testing.T) {
 	})
 }
 
-// What an event says can neither forge a line of hacmp.out nor reach a command other than as one value.
+// An event's text can neither forge a line of hacmp.out nor reach a command except as a single value.
 func TestHostileSentences(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newEventRig(t)

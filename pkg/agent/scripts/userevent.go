@@ -17,23 +17,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Events of the administrator's own. Each node looks at their conditions beside everything else, and tells the log when one begins to hold.
-// The log tells every node, and scripts.go runs the programs. Nothing is decided by any of it.
+// User-defined events. Each node checks their conditions in the background, and reports to the log when one becomes
+// true. The log notifies every node, and scripts.go runs the programs. No decision depends on any of this.
 
-// How often it is looked whether a condition is due, and whether there is one.
+// How often to check whether a condition is due, and whether there are any conditions.
 const (
 	userEventPace = time.Second
 	noEventPace   = 10 * time.Second
 )
 
-// A userWatch is what a node knows of one condition.
+// A userWatch is a node's state for one condition.
 type userWatch struct {
 	next lease.Instant
-	told lease.Instant // when the newest event was told; 0: none was
-	on   bool          // it holds, and that was told
+	told lease.Instant // when the newest event was reported; 0 if none was
+	on   bool          // the condition holds, and that was reported
 }
 
-// keepUserEvents looks at the conditions that are due, one after another.
+// keepUserEvents checks the conditions that are due, one at a time.
 func (d *Scripts) keepUserEvents(ctx context.Context) {
 	watches := map[string]*userWatch{}
 	pause := noEventPace
@@ -64,7 +64,8 @@ func (d *Scripts) keepUserEvents(ctx context.Context) {
 	}
 }
 
-// watchUserEvent looks at one condition, and tells the log when it has begun to hold. What did not get through is told after the next look.
+// watchUserEvent checks one condition, and reports to the log when it has become true. A failed report is repeated
+// after the next check.
 func (d *Scripts) watchUserEvent(ctx context.Context, e *cluster.UserEvent, w *userWatch) {
 	out := d.run(ctx, executor.Command{Scope: executor.Scope{Kind: "condition", Name: e.Name}, Op: "condition", Path: e.Condition,
 		Env: []string{"HOLDFAST_NODE=" + d.node, "HOLDFAST_EVENT=" + e.Name}, Timeout: e.Timeout, OutputLimit: maxCommandOutput, Unrecorded: true})
@@ -95,12 +96,12 @@ func (d *Scripts) watchUserEvent(ctx context.Context, e *cluster.UserEvent, w *u
 	w.on, w.told = true, now
 }
 
-// userEventNote is the entry in the history. The sentence begins with the event's name (cluster.UserEventOf).
+// userEventNote returns the entry for the history. The sentence starts with the event's name (cluster.UserEventOf).
 func userEventNote(name, node, why string) *state.Command {
 	return &state.Command{Note: &state.Note{Event: cluster.UserEventName, Node: node, Sentence: fmt.Sprintf("%s on node %s: %s", name, node, why)}}
 }
 
-// Trigger lets an event happen by the operator's word, as if its condition had begun to hold on the node.
+// Trigger raises an event at the operator's request, as if its condition had become true on the node.
 func (d *Scripts) Trigger(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	definition := d.View().Definition
 	if definition == nil || definition.UserEvent(r.Event) == nil {

@@ -1,5 +1,6 @@
-// Package status is what this node shows others: the cluster's status, the metrics and the history. It reads what the
-// log says and what the loop has published, and never asks anybody, so that it answers even when nothing else does.
+// Package status provides this node's output for others: the cluster's status, the metrics and the history. It reads
+// only the log's state and the values that the loop has published, and never queries anything else, so it answers even
+// when nothing else does.
 package status
 
 import (
@@ -20,9 +21,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Local is what the loop publishes of itself for the status: values, replaced as a whole.
+// Local is the state that the loop publishes for the status. It holds values, and is replaced as a whole.
 type Local struct {
-	Contact  time.Time // when this node last knew its view to be the newest; zero: never
+	Contact  time.Time // when this node last knew its view to be current; zero if never
 	CutOff   bool      // the newest grant came through the repository volume
 	Armed    bool
 	Class    string
@@ -30,9 +31,9 @@ type Local struct {
 	LeaseAt  time.Time // of the request behind the newest grant
 	Apps     map[string]App
 	Warnings []string
-	Wrong    []Wrong // what is not as it must be on this node
+	Wrong    []Wrong // this node's faulty resources
 
-	Timings lease.Params // those that the deadman has
+	Timings lease.Params // the deadman's current timings
 }
 
 // An App is an application as its monitors on this node see it.
@@ -41,7 +42,7 @@ type App struct {
 	Restarts             int
 }
 
-// Wrong is a resource of this node that is not as it must be.
+// Wrong is a faulty resource of this node.
 type Wrong struct {
 	Resource executor.Resource
 	Gone     bool   // it is not there at all
@@ -56,10 +57,10 @@ type Log interface {
 	Stalls() consensus.Stalls
 }
 
-// Needs is what a status needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	ClusterUUID, ClusterName string
-	Instance                 string // of this daemon: another after each start
+	Instance                 string // identifies this run of the daemon
 	Version                  string // of the product
 	LogDir                   string
 
@@ -73,7 +74,7 @@ type Needs struct {
 	Spares   Spares
 }
 
-// An EventCounter is told once of each event in the history.
+// An EventCounter is notified once of each event in the history.
 type EventCounter interface{ Event(name string) }
 
 // Links knows which connections were refused.
@@ -116,17 +117,17 @@ type Spares interface {
 	Status(*cluster.Definition) []api.Backup
 }
 
-// published is what decides whether the status has changed enough for those who wait for it.
+// published holds the values that decide whether the status has changed enough to wake its waiters.
 type published struct {
 	index  uint64
 	leader string
 	term   uint64
-	loose  uint64 // version of what this node alone knows
+	loose  uint64 // version of the state that only this node knows
 	stale  bool
 	stalls string
 }
 
-// A Board is what one node shows.
+// A Board provides one node's status.
 type Board struct {
 	*member.Member
 	needs   Needs
@@ -136,14 +137,14 @@ type Board struct {
 	recorder recorder
 
 	version atomic.Uint64
-	changed member.Signal // a new version
+	changed member.Signal // fires on a new version
 	local   atomic.Pointer[Local]
-	here    atomic.Pointer[map[string]string] // the states of groups on this node, as it sees them itself
+	here    atomic.Pointer[map[string]string] // this node's own view of its groups' states
 
-	last     published // of the loop
+	last     published // loop goroutine only
 	counted  uint64    // the newest event that the loop has seen
-	survived survived  // of the loop
-	risk     riskTold  // of the leader's loop, in riskTerm
+	survived survived  // loop goroutine only
+	risk     riskTold  // loop goroutine only; for the leader's term riskTerm
 	riskTerm *member.Term
 }
 
@@ -160,8 +161,8 @@ func New(own *member.Member, needs Needs) (*Board, error) {
 	return m, nil
 }
 
-// WriteHistory counts the view's new events, and has them written to the log files beside the loop. While the disk stalls
-// they wait in the state. Called by the loop.
+// WriteHistory counts the view's new events, and writes them to the log files in another goroutine. While the disk
+// stalls they wait in the state. Call it only from the loop goroutine.
 func (bd *Board) WriteHistory(view *state.State) {
 	if view.LastEvent() == bd.counted {
 		return
@@ -182,8 +183,8 @@ func (bd *Board) WriteHistory(view *state.State) {
 	})
 }
 
-// Publish shows what the loop alone knows. loose is the version of that, stale says that no leader was heard for too
-// long. Called by the loop.
+// Publish exposes the state that only the loop knows. loose is its version, and stale means that no leader has been
+// heard for too long. Call it only from the loop goroutine.
 func (bd *Board) Publish(view *state.State, own *Local, loose uint64, stale bool) {
 	bd.local.Store(own)
 	bd.recorder.start.Do(func() { bd.Go(bd.keepTimeline) })
@@ -196,7 +197,8 @@ func (bd *Board) Publish(view *state.State, own *Local, loose uint64, stale bool
 	}
 }
 
-// SeeGroups takes how the groups stand on this node itself, and reports whether that has changed. Called by the loop.
+// SeeGroups records the local states of this node's groups, and reports whether they have changed. Call it only from
+// the loop goroutine.
 func (bd *Board) SeeGroups(now map[string]string) bool {
 	if old := bd.here.Load(); old != nil && maps.Equal(*old, now) {
 		return false
@@ -205,13 +207,13 @@ func (bd *Board) SeeGroups(now map[string]string) bool {
 	return true
 }
 
-// Local is what the loop has published last.
+// Local returns the state that the loop published last.
 func (bd *Board) Local() *Local { return bd.local.Load() }
 
-// Version grows with each change of the status.
+// Version returns a number that grows with each change of the status.
 func (bd *Board) Version() uint64 { return bd.version.Load() }
 
-// Changes is closed at the next change of the version. Take it before you look at that.
+// Changes returns a channel that is closed at the next change of the version. Get it before reading the version.
 func (bd *Board) Changes() <-chan struct{} { return bd.changed.Wait() }
 
 func (bd *Board) silence(node string, now lease.Instant) (silent time.Duration, ok bool) {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// board is what a node shows whose deadman is not connected.
+// board returns the Board of a node whose deadman is not connected.
 func board(t *testing.T, node string) *Board {
 	t.Helper()
 	m, err := New(membertest.New(t, node).Member(node), Needs{LogDir: t.TempDir(), Watchdog: noDeadman{}, Links: noRefusals{}})

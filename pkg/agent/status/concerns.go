@@ -12,7 +12,7 @@ import (
 // as warnings and as states of its resources.
 const OwnTroubles = "node"
 
-// problems turns concerns into what the status of the node self shows.
+// problems converts concerns into the problems that the status of node self shows.
 func problems(list []concern.Raised, self string) []api.Problem {
 	var out []api.Problem
 	for i := range list {

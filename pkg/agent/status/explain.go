@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// What this node says of a group's future rests on the votes as it counts them: without a majority nothing moves,
-// whatever the planner would like.
+// This node's explanation of a group's future depends on its own count of the votes: without a majority nothing moves,
+// whatever the planner would decide.
 
-// explained answers for one group.
+// explained returns the explanation for one group.
 func (bd *Board) explained(view *state.State, group string) scheduler.Explanation {
 	stalls, unready := bd.stalls(), concern.Board(blocking(bd.Concerns.All(view))).Unready()
 	return scheduler.ExplainKnowing(view, group, bd.Wall(), bd.countVotes(view), func(group, node string) string {
@@ -27,7 +27,7 @@ func (bd *Board) explained(view *state.State, group string) scheduler.Explanatio
 	})
 }
 
-// countVotes is the quorum of the status, as the planner's explanations need it.
+// countVotes returns the status's quorum in the form that the planner's explanations need.
 func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
 	c := api.Cluster{Leader: bd.Leader(), StaleSeconds: bd.Params().Stale().Seconds()}
 	if at := bd.local.Load().Contact; bd.Term() != nil {
@@ -53,12 +53,12 @@ func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
 	return v
 }
 
-// NoLeader is the answer to who wants something decided while nobody can.
+// NoLeader returns the error for a caller that needs a decision while there is no leader.
 func (bd *Board) NoLeader() error {
 	return api.Errorf(api.CodeUnavailable, "nothing was done, because no leader answers: %s reaches no majority of the votes. %s", bd.Name(), bd.wayOut(bd.View()))
 }
 
-// wayOut says how a majority comes back.
+// wayOut describes how to regain a majority.
 func (bd *Board) wayOut(view *state.State) string {
 	if by := bd.needs.Links.RefusedBy(); len(by) > 0 {
 		return fmt.Sprintf("%s refused the certificate of %s, which was removed from the cluster or restored from an older copy. To let it join again, run on another node: "+
@@ -73,7 +73,7 @@ func (bd *Board) wayOut(view *state.State) string {
 			missing, command = append(missing, "the repository volume "+d.Repository().Name), command+" LOST="+d.Repository().Name
 		}
 	}
-	if len(missing) == 0 { // an election
+	if len(missing) == 0 { // an election is in progress
 		return "If it lasts longer than a few seconds, see: clmgr query cluster"
 	}
 	return fmt.Sprintf("Start %s again, or repair the network. Only if what is missing is lost for good: %s", strings.Join(missing, " and "), command)

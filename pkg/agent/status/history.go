@@ -20,7 +20,7 @@ import (
 type historyLog struct {
 	dir, node string
 	last      uint64    // newest event written
-	times     timeIndex // used by any goroutine
+	times     timeIndex // safe for concurrent use
 }
 
 func openHistory(logDir, node string) (*historyLog, error) {
@@ -44,7 +44,7 @@ func (h *historyLog) mark() uint64 {
 	return id
 }
 
-// write appends what is new in the view.
+// write appends the view's new events.
 func (h *historyLog) write(view *state.State) error {
 	if view.LastEvent() == h.last {
 		return nil
@@ -85,15 +85,14 @@ func (h *historyLog) write(view *state.State) error {
 	return errors.Join(errs...)
 }
 
-// eventWords are the words that begin PowerHA's lines, by event.
+// completed and failed select the words that start PowerHA's lines, by event.
 var completed = map[string]bool{state.EventNodeUpComplete: true, state.EventNodeDownComplete: true, state.EventGroupMoveComplete: true,
 	state.EventGroupRelease: true, state.EventConfiguration: true}
 
 var failed = map[string]bool{state.EventGroupAcquireFailed: true, state.EventGroupReleaseFailed: true, state.EventGroupError: true,
 	state.EventNodeFenceFailed: true}
 
-// historyLine is one event as
-// "Aug 20 14:56:39 node1 user:notice Holdfast: EVENT START: node_up node1: sentence".
+// historyLine formats one event as "Aug 20 14:56:39 node1 user:notice Holdfast: EVENT START: node_up node1: sentence".
 func historyLine(node string, e state.Event) string {
 	word := "EVENT START"
 	switch {
@@ -115,11 +114,11 @@ func historyLine(node string, e state.Event) string {
 }
 
 const (
-	maxHistory  = 8 << 20 // the size at which cluster.log, or the file of a day, is rotated
-	historyDays = 90      // files of days that are kept
+	maxHistory  = 8 << 20 // the size at which cluster.log or a daily file is rotated
+	historyDays = 90      // number of daily files kept
 )
 
-// dropOldDays removes the oldest files of days when another one is about to begin.
+// dropOldDays removes the oldest daily files when a new one is about to start.
 func dropOldDays(dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "cluster.*"))
 	if len(files) < historyDays {

@@ -34,7 +34,7 @@ func TestHistoryLine(t *testing.T) {
 	}
 }
 
-// The history goes on where the last daemon ended.
+// The history resumes where the previous daemon stopped.
 func TestHistoryGoesOn(t *testing.T) {
 	dir := t.TempDir()
 	view := state.New()
@@ -84,7 +84,7 @@ func TestHistoryGoesOn(t *testing.T) {
 	}
 }
 
-// The history of single days takes room for ever only as far as it is bounded.
+// Only a bounded number of daily history files is kept.
 func TestOldDaysOfTheHistoryGo(t *testing.T) {
 	dir := t.TempDir()
 	now := time.Now()

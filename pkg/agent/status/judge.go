@@ -16,14 +16,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// putVerdict puts the judgement into the status, for programs that do not judge themselves.
+// putVerdict adds the overall verdict to the status, for programs that do not compute their own.
 func putVerdict(s *api.Status) {
 	v := verdict.Judge(s)
 	s.Severity, s.Problems = v.Severity, v.Problems
 }
 
-// wanted is what the operator wants of a group: he may have taken it offline, stopped cluster services on all its
-// nodes, or started them so that they acquire nothing.
+// wanted returns the operator's intent for a group. The operator may have taken it offline, stopped cluster services on
+// all its nodes, or started them without acquiring anything.
 func wanted(view *state.State, def *cluster.ResourceGroup, g *state.Group) string {
 	if g.Offline {
 		return api.GroupOffline
@@ -38,7 +38,8 @@ func wanted(view *state.State, def *cluster.ResourceGroup, g *state.Group) strin
 	return api.GroupOffline
 }
 
-// recovery tells a stop or start after a failure from a planned one; nil: the group runs, or nothing has failed.
+// recovery distinguishes a stop or start after a failure from a planned one. It returns nil if the group runs or
+// nothing has failed.
 func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
 	if def.Concurrent() {
 		return concurrentRecovery(def, g)
@@ -62,7 +63,7 @@ func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
 	return nil
 }
 
-// concurrentRecovery is recovery for a group whose instances fail and are tried again one by one.
+// concurrentRecovery is like recovery, for a group whose instances fail and are retried individually.
 func concurrentRecovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
 	for _, node := range def.Nodes {
 		if i := g.Instances[node]; i != nil && i.State == state.Acquiring && i.Again != nil && !i.Again.At.IsZero() {
@@ -72,8 +73,8 @@ func concurrentRecovery(def *cluster.ResourceGroup, g *state.Group) *api.Recover
 	return nil
 }
 
-// expect says of groups that are wanted and run nowhere that they wait for their turn, or what is in the way, and
-// during an outage when they start elsewhere.
+// expect annotates groups that are wanted but run nowhere: whether they are waiting for their turn, what blocks them
+// and, during an outage, when they will start elsewhere.
 func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now time.Time) {
 	outlook := scheduler.NewOutlook(view, now)
 	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
@@ -109,7 +110,7 @@ func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now 
 	}
 }
 
-// unheard are the nodes with a vote that this node does not hear. It needs no leader to know that.
+// unheard returns the voting nodes that this node does not hear. It needs no leader for that.
 func (bd *Board) unheard() []string {
 	var out []string
 	now := bd.Now()
@@ -127,7 +128,7 @@ func (bd *Board) unheard() []string {
 	return out
 }
 
-// judgement is the verdict as a scrape shows it.
+// judgement returns the verdict in the form of metrics.
 func judgement(st *api.Status) *metrics.Cluster {
 	out := &metrics.Cluster{Name: st.Cluster.Name, UUID: st.Cluster.UUID}
 	for _, p := range st.Problems {

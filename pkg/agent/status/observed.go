@@ -8,11 +8,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A status says what was seen, and by whom: this node sees its own groups; of the others it knows what the log says,
-// and the log is right only for as long as a leader is heard. After that a node may have died, and a group may run
-// elsewhere or nowhere: what cannot be known is UNKNOWN.
+// A status shows what was observed, and by which node. This node sees its own groups, but knows the others only from
+// the log, which is reliable only while a leader is heard. After that a node may have died, and a group may run
+// elsewhere or nowhere, so anything that cannot be known is UNKNOWN.
 
-// observed brings what nodes have seen of their applications into a status, and takes out what this node cannot know.
+// observed adds the nodes' observations of their applications to a status, and removes anything that this node cannot
+// know.
 func (bd *Board) observed(s *api.Status, view *state.State) {
 	for k := range s.Groups {
 		g := &s.Groups[k]
@@ -48,7 +49,7 @@ func sayApplication(a *api.Application, i state.Instance, suspended bool) {
 	}
 }
 
-// forget makes unknown what only the log says, because it may have gone on without this node.
+// forget marks as unknown everything that is known only from the log, which may have moved on without this node.
 func (bd *Board) forget(s *api.Status) {
 	when := "when the daemon of " + bd.Name() + " ended"
 	if age := s.Cluster.AgeSeconds; age != nil {
@@ -73,7 +74,7 @@ func (bd *Board) forget(s *api.Status) {
 	for k := range s.Groups {
 		g := &s.Groups[k]
 		bd.forgetGroup(g, here[g.Name], when)
-		if self := s.Node(bd.Name()); self != nil && here[g.Name] == api.GroupOffline { // it has let go of the addresses, and cannot tell the log
+		if self := s.Node(bd.Name()); self != nil && here[g.Name] == api.GroupOffline { // it has released the addresses, but cannot report that to the log
 			for _, r := range g.Resources {
 				for x := range self.Addresses {
 					if a := &self.Addresses[x]; a.Kind == api.AddressService && a.Label == r.Name {

@@ -21,10 +21,10 @@ func statusOf(age float64) api.Status {
 		}}
 }
 
-// Without a leader nobody knows what became of the other node and its groups; the own ones are as this node sees them.
+// Without a leader, the other node and its groups are unknown. The local groups are shown as this node sees them.
 func TestWhatCannotBeKnownIsUnknown(t *testing.T) {
 	m := board(t, "node2")
-	m.here.Store(&map[string]string{"rg1": api.GroupOffline, "rg2": api.GroupOffline}) // rg2 was let go of when the lease ran out
+	m.here.Store(&map[string]string{"rg1": api.GroupOffline, "rg2": api.GroupOffline}) // rg2 was released when the lease ran out
 	view := &state.State{}
 	s := statusOf(1)
 	m.observed(&s, view)
@@ -54,7 +54,7 @@ func TestWhatCannotBeKnownIsUnknown(t *testing.T) {
 	}
 }
 
-// An application that has failed on one node is shown so by every other.
+// An application that has failed on one node is shown as failed by every other node.
 func TestAFailedApplicationIsSeenByAll(t *testing.T) {
 	view := &state.State{Groups: map[string]*state.Group{"rg1": {Name: "rg1", Instances: map[string]*state.Instance{"node1": {State: state.Online, Held: true,
 		Restart: &state.Restart{Number: 7, By: "root"},

@@ -10,18 +10,18 @@ import (
 
 const (
 	timelineAge = 7*24*time.Hour + time.Hour
-	// All groups share maxSpans. What is dropped, the oldest first, is unknown from then on.
+	// All groups share maxSpans. The oldest spans are dropped first, and their time is unknown from then on.
 	maxSpans, minGroupSpans = 4000, 40
 	// catchUp is how long a view is not trusted after a gap: the log may still be replaying what this node has missed.
 	catchUp = time.Second
 )
 
-// A record is what one node knows of the past of all groups. It has no clock and does no I/O.
+// A record is one node's history of all groups. It has no clock and does no I/O.
 type record struct {
 	Cluster string           `json:"cluster"` // UUID
 	Groups  map[string]spans `json:"groups"`
 
-	since, until time.Time // of the present watch without a gap
+	since, until time.Time // of the current unbroken period of observation
 }
 
 // A sample is the state of all groups at one moment.
@@ -30,11 +30,11 @@ type sample struct {
 	groups map[string]api.Span
 	// maxGap is the longest time since the last sample in which nothing can have been missed.
 	maxGap time.Duration
-	// heard is when a node last gave a sign of life; zero: not since the daemon started.
+	// heard returns when a node last gave a sign of life, or zero if it has not since the daemon started.
 	heard func(node string) time.Time
 }
 
-// take adds a sample, and reports whether a span has begun or changed its state.
+// take adds a sample, and reports whether a span has started or changed its state.
 func (r *record) take(s sample) (changed bool) {
 	switch step := s.at.Sub(r.until); {
 	case r.until.IsZero() || step > s.maxGap || step < -s.maxGap: // the last case is a clock that was set back
@@ -74,7 +74,7 @@ func (r *record) take(s sample) (changed bool) {
 	return changed
 }
 
-// silentSince is the last sign of life of an online group's nodes. The cluster notices their silence only later.
+// silentSince returns the last sign of life of an online group's nodes. The cluster notices their silence only later.
 func (r *record) silentSince(online api.Span, s sample) time.Time {
 	from := online.From
 	for _, node := range online.Nodes {
@@ -99,7 +99,7 @@ func (r *record) fill(other map[string][]api.Span) {
 	}
 }
 
-// trim drops what is too old or too much.
+// trim drops spans that are too old or too many.
 func (r *record) trim() {
 	most := max(minGroupSpans, maxSpans/max(1, len(r.Groups)))
 	for name, list := range r.Groups {
@@ -110,7 +110,7 @@ func (r *record) trim() {
 	}
 }
 
-// timeline is a copy of the record that ends at a time.
+// timeline returns a copy of the record that ends at until.
 func (r *record) timeline(until time.Time) api.Timeline {
 	out := api.Timeline{Until: until, Groups: map[string][]api.Span{}}
 	for name, list := range r.Groups {

@@ -13,7 +13,7 @@ var epoch = time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 
 func second(n int) time.Time { return epoch.Add(time.Duration(n) * time.Second) }
 
-// play takes one sample of the group g in each second, from a second on. A digit is the node where g is online, and
+// play takes one sample of the group g each second, starting at second from. A digit is the node where g is online, and
 // a dot is a second without a sample. A silent node was last heard in second 2.
 func play(r *record, from int, script string) *record {
 	if r == nil {

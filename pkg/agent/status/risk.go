@@ -11,16 +11,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A cluster may decide, and yet stop with its next failure although it is laid out to survive one: two nodes whose
-// volume was never formatted, or is lost. Nothing is wrong with any group then, so it has to be said aloud: in the
-// status, by clstat and clmgr, by the verification, as a metric, and once in the history.
+// A cluster may have a quorum and still stop at its next failure, although it was designed to survive one: for example
+// two nodes whose volume was never formatted, or is lost. No group shows a fault then, so the risk is reported
+// explicitly: in the status, by clstat and clmgr, by the verification, as a metric, and once in the history.
 
-// riskPatience is how long votes may be missing before the history says so: a volume that is taken over is away for a
-// moment.
+// riskPatience is how long votes may be missing before the history records it. A volume is briefly away while it is
+// taken over.
 const riskPatience = 10 * time.Second
 
-// voteRisk says what is missing and what to do about it, and the command that does it; "" if nothing is but what other
-// sentences say (a node that is down).
+// voteRisk returns a sentence on what is missing and what to do about it, and the command that does it. Both are "" if
+// nothing is missing except what is reported elsewhere (a node that is down).
 func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command string) {
 	d := view.Definition
 	if d == nil || len(d.Nodes) < 2 || !q.Have {
@@ -62,7 +62,7 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command st
 	return "", ""
 }
 
-// onlyVoter is the node that votes alone, "" if several servers vote.
+// onlyVoter returns the node that is the only voter, or "" if several servers vote.
 func (bd *Board) onlyVoter() string {
 	if all := member.VotersOf(bd.Servers()); len(all) == 1 {
 		return member.NodeOf(all[0])
@@ -70,13 +70,13 @@ func (bd *Board) onlyVoter() string {
 	return ""
 }
 
-// riskTold is what the leader has put into the history in its term.
+// riskTold tracks the risk that the leader has recorded in the history during its term.
 type riskTold struct {
 	now, told string
 	since     lease.Instant
 }
 
-// TendRisk brings a risk that lasts, and its end, into the history. Of the leader's loop.
+// TendRisk records a lasting risk, and its end, in the history. Call it only from the leader's loop goroutine.
 func (bd *Board) ReconcileRisk(led *member.Term, view *state.State, now lease.Instant) {
 	c := api.Cluster{Leader: bd.Name()}
 	zero := 0.0

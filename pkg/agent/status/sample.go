@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
-// Sample is what a scrape shows: read when it is asked for, by any goroutine, from what the loop has published.
+// Sample returns the data for a scrape, read on demand from the values that the loop has published. It is safe for
+// concurrent use.
 func (bd *Board) Sample() metrics.Sample {
 	view, loc, st, wall := bd.View(), bd.local.Load(), bd.needs.Log.Stats(), bd.Wall()
 	out := metrics.Sample{Raft: &metrics.Raft{Term: st.Term, LastIndex: st.LastIndex, CommitIndex: st.CommitIndex,
@@ -63,7 +64,7 @@ func (bd *Board) Sample() metrics.Sample {
 	return out
 }
 
-// ringSamples counts, for each network, who should be on the ring and who answers.
+// ringSamples counts, for each network, the expected members of the ring and those that answer.
 func (bd *Board) ringSamples() []metrics.Ring {
 	g := bd.needs.Rings.Gossip()
 	if g == nil {
@@ -76,7 +77,7 @@ func (bd *Board) ringSamples() []metrics.Ring {
 	var out []metrics.Ring
 	for _, s := range g.Status() {
 		if len(out) == 0 || out[len(out)-1].Network != s.Network {
-			// The first member is this node, of which gossip says nothing.
+			// The first member is this node, which gossip does not report.
 			out = append(out, metrics.Ring{Network: s.Network, Members: 1, Alive: 1, Score: health[s.Network]})
 		}
 		r := &out[len(out)-1]

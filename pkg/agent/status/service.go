@@ -17,7 +17,7 @@ import (
 var plannedCauses = []state.Cause{state.CauseOffline, state.CauseMove, state.CauseStop, state.CauseStopMove,
 	state.CauseFallback, state.CauseSameNode, state.CauseDependency, state.CauseReload, state.CauseAnew}
 
-// services says of each group whether it serves its clients in a view. The spans have no times yet.
+// services returns, for each group in a view, whether it serves its clients. The spans have no times yet.
 func services(view *state.State, now time.Time) map[string]api.Span {
 	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
 	out := map[string]api.Span{}
@@ -38,7 +38,7 @@ func services(view *state.State, now time.Time) map[string]api.Span {
 	return out
 }
 
-// running is the span of a group that the log has online or unmanaged somewhere. Its best instance counts.
+// running returns the span of a group that the log has online or unmanaged somewhere. Its best instance counts.
 func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok bool) {
 	nodes, why := map[api.SpanState][]string{}, map[api.SpanState]string{}
 	for _, node := range def.Nodes {
@@ -71,7 +71,7 @@ func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok b
 	return span, false
 }
 
-// failedApplication names an application that does not work; "" if all do.
+// failedApplication returns the name of an application that does not work, or "" if all do.
 func failedApplication(i *state.Instance) string {
 	for _, name := range slices.Sorted(maps.Keys(i.Apps)) {
 		if i.Apps[name].Trouble != state.TroubleUnwatched {
@@ -84,7 +84,7 @@ func failedApplication(i *state.Instance) string {
 	return ""
 }
 
-// interrupted is the span of a group that runs nowhere. startsSoon is asked only if nothing is under way.
+// interrupted returns the span of a group that runs nowhere. startsSoon is called only if nothing is in progress.
 func interrupted(view *state.State, def *cluster.ResourceGroup, startsSoon func() bool) api.Span {
 	g := view.Group(def.Name)
 	if wanted(view, def, g) == api.GroupOffline {

@@ -21,7 +21,7 @@ func (bd *Board) Settings(_ context.Context, _ api.Caller, q api.SettingsQuery) 
 	return settingsOf(view.Definition, q.Group)
 }
 
-// settingsOf is the same for all roles, because the answer may pass through a shared console.
+// settingsOf returns the same settings for all roles, because the answer may pass through a shared console.
 func settingsOf(active *cluster.Definition, group string) (api.Settings, error) {
 	d, _ := active.Masked()
 	g := d.Group(group)

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A timeBook says when something became as it is. The replicated state says at which entry of the log, and the history
-// has the time of that entry. The history is bounded, so the times that are still asked for are kept here for as long
-// as the daemon runs.
+// A timeBook records when things entered their current state. The replicated state has the index of the log entry, and
+// the history has that entry's time. The history is bounded, so the times that are still needed are kept here for as
+// long as the daemon runs.
 type timeIndex struct {
 	mu      sync.Mutex
 	last    uint64               // newest event read
@@ -19,10 +19,10 @@ type timeIndex struct {
 	changed map[uint64]time.Time // when an unfinished change was first shown, by the definition's version
 }
 
-// maxTimes is how many times are kept before those that nothing refers to are dropped.
+// maxTimes is how many times are kept before the unreferenced ones are dropped.
 const maxTimes = 8192
 
-// read takes what is new in the view's history.
+// read records the new events in the view's history.
 func (b *timeIndex) read(view *state.State) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -46,7 +46,7 @@ func (b *timeIndex) read(view *state.State) {
 	b.last = newest
 }
 
-// referred are the times that the state still refers to.
+// referred returns the times that the state still refers to.
 func referred(view *state.State, at map[uint64]time.Time) map[uint64]time.Time {
 	out := map[uint64]time.Time{}
 	keep := func(index uint64) {
@@ -65,21 +65,21 @@ func referred(view *state.State, at map[uint64]time.Time) map[uint64]time.Time {
 	return out
 }
 
-// of is the time of an entry; nil: not known.
+// of returns the time of an entry, or nil if it is unknown.
 func (b *timeIndex) of(index uint64) *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return known(b.at[index])
 }
 
-// ofNewest is when the cluster last did anything.
+// ofNewest returns when the cluster last did anything.
 func (b *timeIndex) ofNewest() *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return known(b.newest)
 }
 
-// ofVersion is since when the changes of a version of the definition are known to wait.
+// ofVersion returns when the changes of a definition version were first seen pending.
 func (b *timeIndex) ofVersion(version uint64, now time.Time) *time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -92,7 +92,7 @@ func (b *timeIndex) ofVersion(version uint64, now time.Time) *time.Time {
 	return known(b.changed[version])
 }
 
-// ofNode is since when a node is in its state.
+// ofNode returns when a node entered its current state.
 func (b *timeIndex) ofNode(n *state.Node) *time.Time {
 	switch {
 	case n.Dead != nil:

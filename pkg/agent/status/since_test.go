@@ -7,8 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// TestAnOlderViewForgetsNoTimes: several callers read the book, and one may have an older view. What the history does
-// not have any more stays known.
+// Several callers read the timeBook, and one may have an older view. Times that have left the history must stay known.
 func TestAnOlderViewForgetsNoTimes(t *testing.T) {
 	at := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	note := func(s *state.State) *state.State {

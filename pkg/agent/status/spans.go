@@ -10,7 +10,7 @@ import (
 // spans are the record of one group, oldest first. Nothing is known of the time between two spans.
 type spans []api.Span
 
-// Only the span before them tells what these states mean. They are never stored.
+// The meaning of these states depends on the preceding span. They are never stored.
 const (
 	spanStarting api.SpanState = "starting"
 	spanNoNode   api.SpanState = "no node" // an outage, unless nodes are switched off after the group was stopped
@@ -51,7 +51,7 @@ func (list spans) add(next api.Span) spans {
 	return list
 }
 
-// between is a copy of the part from one time to another.
+// between returns a copy of the part between two times.
 func (list spans) between(from, to time.Time) spans {
 	var out spans
 	for _, s := range list {
@@ -71,7 +71,7 @@ func (list spans) between(from, to time.Time) spans {
 	return out
 }
 
-// fill takes from another node's record what is missing in this one, up to a time.
+// fill fills the gaps in this record from another node's, up to a time.
 func (list spans) fill(other spans, until time.Time) spans {
 	var out spans
 	var known time.Time

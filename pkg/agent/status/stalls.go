@@ -19,7 +19,7 @@ func (bd *Board) stalls() consensus.Stalls {
 	return bd.needs.Log.Stalls()
 }
 
-// stallKey changes when a stall begins or ends.
+// stallKey returns a value that changes when a stall starts or ends.
 func (bd *Board) stallKey() string {
 	stalls := bd.stalls()
 	key := fmt.Sprint(stalls.Uncommitted > 0)
@@ -29,7 +29,7 @@ func (bd *Board) stallKey() string {
 	return key
 }
 
-// stallProblems are a leader that cannot commit, and each disk that stalls.
+// stallProblems returns a problem for a leader that cannot commit, and for each stalled disk.
 func stallProblems(stalls consensus.Stalls, self string, now time.Time) []api.Problem {
 	since := func(d time.Duration) *time.Time { return known(now.Add(-d).Round(time.Second)) }
 	var out []api.Problem
@@ -69,8 +69,8 @@ func stalledDisks(stores []consensus.StalledStore) string {
 	return strings.Join(each, "; ")
 }
 
-// Stalled says which stall is in the way of a command that is given here and needs the target node, which may be
-// empty. It returns "" if none is.
+// Stalled describes the stall that blocks a command given here that needs the target node, which may be empty. It
+// returns "" if there is none.
 func (bd *Board) Stalled(target string) string {
 	stalls := bd.stalls()
 	var inTheWay []consensus.StalledStore

@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// status.go turns the newest view, and what this node alone knows, into the API's words. It reads values that the loop
-// has published and never asks anybody, so that it answers even when nothing else does.
+// status.go converts the newest view, and this node's local state, into the API's types. It reads only values that the
+// loop has published and never queries anything else, so it answers even when nothing else does.
 
-// Status is the cluster as this node sees it.
+// Status returns the cluster as this node sees it.
 func (bd *Board) Status() api.Status {
 	view, now, loc := bd.View(), bd.Wall(), bd.local.Load()
 	bd.history.times.read(view)
@@ -53,7 +53,7 @@ func (bd *Board) Status() api.Status {
 	s.Concerns = append(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns...)
 	s.Cluster.State = clusterState(&s)
 	if s.Cluster.State == api.ClusterStable || s.Cluster.State == api.ClusterError {
-		// What is planned and not yet begun is no rest either.
+		// The cluster is not stable while work is planned but not yet started.
 		if len(scheduler.Plan(view, now).Decisions) > 0 {
 			s.Cluster.State = api.ClusterUnstable
 		}
@@ -184,7 +184,7 @@ func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *L
 	return out
 }
 
-// nodeState is a node's state, its raw state, and the sentence behind it.
+// nodeState returns a node's state, its raw state, and an explanation.
 func nodeState(view *state.State, n *state.Node) (string, string, string) {
 	busy := false
 	for _, g := range view.Groups {
@@ -260,7 +260,7 @@ func addressesOf(view *state.State, def *cluster.Node, n *state.Node) ([]api.Add
 	return addrs, nets
 }
 
-// correct takes from this node's addresses what was seen to be gone.
+// correct removes the addresses that were found missing on this node.
 func (l *Local) correct(list []api.Address) {
 	for _, f := range l.Wrong {
 		for i := range list {
@@ -343,7 +343,7 @@ func (bd *Board) instanceStatus(view *state.State, g *state.Group, group, node s
 	i.Since = bd.history.times.of(view.Instance(group, node).Since)
 	for _, c := range view.Instance(group, node).Changes {
 		change := api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node)}
-		if !g.Suspended { // the change waits for the operator then, and is not late
+		if !g.Suspended { // a suspended group's change waits for the operator, and is not late
 			change.Since = bd.history.times.ofVersion(c.Version, bd.Wall())
 		}
 		i.Changes = append(i.Changes, change)
@@ -357,8 +357,8 @@ func (bd *Board) instanceStatus(view *state.State, g *state.Group, group, node s
 	return i
 }
 
-// resource says where a resource is, by the group's state: a resource of a group that is online was seen running when
-// the group was reported so. What this node has is as it saw it last.
+// resource derives a resource's location from its group's state: a resource of an online group was seen running when
+// the group was reported online. This node's own resources are shown as it last saw them.
 func (bd *Board) resource(view *state.State, def *cluster.ResourceGroup, loc *Local, kind, name, address, network string) api.Resource {
 	r := api.Resource{Kind: kind, Name: name, State: "stopped", Address: address, Network: network}
 	for _, node := range def.Nodes {
@@ -434,8 +434,8 @@ func (bd *Board) pending(view *state.State) []api.PendingStep {
 	return out
 }
 
-// clusterState sums up: unknown when this node cannot know, unstable while something is being done or a node is silent,
-// error when a group needs the operator.
+// clusterState summarises the status: unknown if this node cannot know, unstable while work is in progress or a node is
+// silent, and error if a group needs the operator.
 func clusterState(s *api.Status) string {
 	if s.Cluster.Stale() || s.Cluster.Leader == "" {
 		return api.Unknown
@@ -461,7 +461,7 @@ func clusterState(s *api.Status) string {
 	return api.ClusterStable
 }
 
-// shortID is the number by which PowerHA's tools name a cluster.
+// shortID returns the number by which PowerHA's tools identify a cluster.
 func shortID(uuid string) uint64 {
 	h := sha256.Sum256([]byte(uuid))
 	return uint64(binary.BigEndian.Uint32(h[:4]) & 0x7fffffff)

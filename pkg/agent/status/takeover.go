@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// takeovers notes in the status which groups would not survive a crash, and corrects what the votes alone promise.
+// takeovers notes in the status which groups would not survive a crash, correcting the estimate from the votes alone.
 func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.Raised) {
 	gaps := bd.gaps.of(view, concerns, s.Time)
 	all := true

@@ -46,7 +46,7 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 	defer tick.Stop()
 	var seen *state.State
 	var groups map[string]api.Span
-	var filled time.Time // the start of the watch whose gap was filled last
+	var filled time.Time // the start of the period whose preceding gap was filled last
 	nextSave := time.After(saveEvery)
 	unsaved := false
 	for {
@@ -78,7 +78,7 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 	}
 }
 
-// newestNews is when this node last knew its view to be the newest; not ok: that is too long ago.
+// newestNews returns when this node last knew its view to be current; ok is false if that is too long ago.
 func (bd *Board) newestNews() (at time.Time, ok bool) {
 	now := bd.Wall()
 	if bd.Term() != nil {
@@ -137,7 +137,7 @@ func (bd *Board) saveTimeline() {
 	}
 }
 
-// ownTimeline is this node's record. It ends with a gap while the node hears no leader.
+// ownTimeline returns this node's record. It ends with a gap while the node hears no leader.
 func (bd *Board) ownTimeline() api.Timeline {
 	_, fresh := bd.newestNews()
 	bd.recorder.mu.Lock()
@@ -149,7 +149,7 @@ func (bd *Board) ownTimeline() api.Timeline {
 	return r.timeline(r.until)
 }
 
-// fillTimeline closes the gaps of this node's record with those of the nodes that answer.
+// fillTimeline fills the gaps in this node's record from the records of the nodes that answer.
 func (bd *Board) fillTimeline(ctx context.Context) {
 	if _, fresh := bd.newestNews(); !fresh {
 		return

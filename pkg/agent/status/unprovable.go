@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// unprovable says of which nodes no crash can be proven, so that nothing is taken over from them by itself; "" if there
-// is none. The deadman of such a node lies in software that can fail together with the node, or only raises an event,
-// and no fence device can say that the node is off.
+// unprovable describes the nodes whose crash cannot be proven, and whose groups are therefore not taken over
+// automatically. It returns "" if there are none. Such a node's deadman either runs in software that can fail together
+// with the node, or only raises an event, and no fence device can confirm that the node is off.
 func (bd *Board) unprovable(view *state.State) string {
 	d := view.Definition
 	if d == nil || len(d.Nodes) < 2 {
@@ -24,7 +24,7 @@ func (bd *Board) unprovable(view *state.State) string {
 			continue
 		}
 		proves := n.Armed == nil || n.Armed.TimeProves()
-		if i, _, _, ok := bd.needs.Watchdog.Seen(); ok && name == bd.Name() && n.Armed == nil { // it has nothing yet: only its own daemon knows
+		if i, _, _, ok := bd.needs.Watchdog.Seen(); ok && name == bd.Name() && n.Armed == nil { // nothing is armed yet, so only its own daemon knows
 			proves = lease.Armed{Class: i.Class, Mode: i.Mode, Waived: d.Settings.WaiveTimeProof}.TimeProves()
 		}
 		if !proves {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A cluster whose nodes nobody can prove dead says so in its status, not only when one has crashed.
+// A cluster whose nodes cannot be proven dead warns of that in its status before any has crashed.
 func TestNoTakeoverAfterACrashIsSaid(t *testing.T) {
 	armed := func(c lease.Class, mode lease.Mode, waived bool) *lease.Armed {
 		return &lease.Armed{Class: c, Mode: mode, Waived: waived}

@@ -1,5 +1,5 @@
-// Package system has what the daemon works with on its machine: the executors of the operating system, its network interfaces, and its
-// error log.
+// Package system gives the daemon access to its machine: the operating system's executors, network interfaces and error
+// log.
 package system
 
 import (
@@ -21,30 +21,30 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
 
-// A System is this node's operating system. What is nil it cannot do.
+// A System is this node's operating system. A nil field means that the system lacks that ability.
 type System struct {
 	Executors executor.Registry
-	// WatchLinks tells of network interfaces. AskNeighbours asks targets on one of them, SteerRoutes leads routes around failed ones, and
-	// KeepSources sees to it that what this node sends comes from the address that it should.
+	// WatchLinks reports changes of network interfaces. AskNeighbours probes targets on one of them, SteerRoutes moves
+	// routes away from failed ones, and KeepSources ensures that outgoing traffic has the intended source address.
 	WatchLinks    func(context.Context) (<-chan linux.LinkEvent, error)
 	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
 	SteerRoutes   func(names []string, detours []linux.Detour) error
 	KeepSources   func(networks []linux.SourceNetwork) error
-	// Connections is what the system can do with TCP connections.
+	// Connections provides the system's operations on TCP connections.
 	Connections tcpconn.System
 	// ErrorLog writes into the system's own error log.
 	ErrorLog func(ctx context.Context, text string) error
 }
 
-// A Worker is this node's part in a cluster, as far as executors ask for it; *resources.Worker is one.
+// A Worker is the part of a member that executors need. *resources.Worker implements it.
 type Worker interface {
 	Look(context.Context, executor.Resource) (executor.Status, string)
 	MayTakeVolumeGroup(ctx context.Context, r executor.Resource, systemID string) error
 	OwnSystemID(id string) error
 }
 
-// Of lists what the daemon has on this node's system: the one place where executors are registered. They ask worker, which is not ok
-// while the node belongs to no cluster.
+// Of returns the System for this node. It is the only place where executors are registered. They call worker, which
+// returns false while the node belongs to no cluster.
 func Of(node *config.Node, run *executor.Runner, worker func() (w Worker, ok bool), log *slog.Logger) System {
 	look := func(ctx context.Context, r executor.Resource) (executor.Status, string) {
 		if w, ok := worker(); ok {
@@ -62,10 +62,11 @@ func Of(node *config.Node, run *executor.Runner, worker func() (w Worker, ok boo
 		SteerRoutes: linux.NewSteerer(log).Steer, KeepSources: linux.KeepSources, Connections: tcpconn.Kernel()}
 }
 
-// aixConnections is what AIX can do with TCP connections. It ends none before a planned move: the next node resets what is left.
+// aixConnections returns AIX's operations on TCP connections. It closes none before a planned move; the next node
+// resets those that remain.
 func aixConnections(sys *aix.System) tcpconn.System {
 	return tcpconn.System{SendACKs: tcpconn.SendACKs, List: func(addresses []netip.Addr) ([]tcpconn.Conn, error) {
-		all, err := sys.Connections(context.Background()) // the command has a limit of its own
+		all, err := sys.Connections(context.Background()) // the command has its own timeout
 		var out []tcpconn.Conn
 		for _, c := range all {
 			if slices.Contains(addresses, c.Local.Addr()) {
@@ -76,7 +77,8 @@ func aixConnections(sys *aix.System) tcpconn.System {
 	}}
 }
 
-// Teller writes lines into the system's own error log, beside the loop. write is nil where the system has none.
+// Teller returns a function that writes a line to the system's own error log, in another goroutine. write is nil if the
+// system has no such log.
 func Teller(own *member.Member, write func(ctx context.Context, text string) error) func(text string) {
 	if write == nil {
 		return func(string) {}

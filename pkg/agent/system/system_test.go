@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Each system can do what groups are made of, and its own error log is AIX's alone.
+// Each system has executors for all kinds of resources, and only AIX has its own error log.
 func TestEachSystemHasItsExecutors(t *testing.T) {
 	nobody := func() (Worker, bool) { return nil, false }
 	for name, errorLog := range map[string]bool{"linux": false, "aix": true} {
@@ -28,7 +28,7 @@ func TestEachSystemHasItsExecutors(t *testing.T) {
 	}
 }
 
-// What an operator must not miss is written beside the loop, and nowhere if the system has no such log.
+// Critical messages are written outside the loop, or dropped if the system has no error log.
 func TestTeller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		own := membertest.New(t, "n1").Member("n1")

@@ -1,4 +1,4 @@
-// Package text has the few functions with which the daemon's parts shape what people read: lists, bounds and single lines.
+// Package text has helpers with which the daemon's parts format text for people: lists, length limits and single lines.
 package text
 
 import (
@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// OneLine replaces line ends and other control characters by blanks.
+// OneLine replaces line breaks and other control characters with spaces.
 func OneLine(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
@@ -19,14 +19,14 @@ func OneLine(s string) string {
 }
 
 // Bounded fits s into n bytes. It leaves out the middle, because the end has the cause. It masks secrets first, because
-// the cut could part one from the word that marks it.
+// the cut could separate a secret from the word that marks it.
 func Bounded(s string, n int) string { return shorten.Middle(scrub.Sentence(s), n) }
 
-// ForLog bounds a sentence to what the replicated log keeps of it unchanged.
-// What the cut leaves may look like a secret, so it is masked once more, as the leader will.
+// ForLog shortens a sentence so that the replicated log stores it unchanged. The shortened text may look like a secret,
+// so it is masked again, as the leader will do.
 func ForLog(s string) string { return scrub.Sentence(Bounded(s, 400)) }
 
-// Colon puts ": " before s, if there is anything to say.
+// Colon puts ": " before s, unless s is empty.
 func Colon(s string) string {
 	if s == "" {
 		return ""
@@ -34,7 +34,7 @@ func Colon(s string) string {
 	return ": " + s
 }
 
-// ListOr joins a list with commas; none is said when it is empty.
+// ListOr joins a list with commas, or returns none if it is empty.
 func ListOr(list []string, none string) string {
 	if len(list) == 0 {
 		return none

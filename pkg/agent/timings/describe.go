@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Describe says what the cluster bears and how long its takeovers take, for the worst of its nodes. It goes by what
-// the nodes have armed, and by the definition for the others. Migrations are left out: they are shown by themselves.
+// Describe reports what the cluster tolerates and how long its takeovers take, for the worst of its nodes. It uses the
+// timings that the nodes have armed, and the definition for the others. Migrations are left out, because they are shown
+// separately.
 func Describe(view *state.State) *api.Patience {
 	if view.Definition == nil {
 		return nil
@@ -50,14 +51,14 @@ func Describe(view *state.State) *api.Patience {
 		Takeover: strings.Join(takeover, "; ")}
 }
 
-// follows reports whether the fact is that of a deadman with these timings. Its watchdog may count twice for each of
+// follows reports whether the fact matches a deadman with these timings. Its watchdog's time may be doubled for each of
 // two reasons.
 func follows(a *lease.Armed, p lease.Params) bool {
 	w := lease.WholeSeconds(p.Watchdog)
 	return a.MaxAge == p.MaxAge && slices.Contains([]time.Duration{p.Watchdog, w, 2 * w, 4 * w}, a.Watchdog)
 }
 
-// byTime is when silence alone frees the groups of any of some nodes.
+// byTime is the time after which silence alone frees the groups of any node in a set.
 type byTime struct {
 	any, never bool
 	longest    time.Duration

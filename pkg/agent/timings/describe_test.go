@@ -15,7 +15,7 @@ func TestDescribe(t *testing.T) {
 		name, agent     string
 		fenced          []string
 		class           lease.Class
-		watchdog        time.Duration // that n1 has armed
+		watchdog        time.Duration // as armed by n1
 		bears, takeover string
 		changing        bool
 	}{

@@ -1,5 +1,6 @@
-// Package timings knows the timings by which this node works: those of the cluster's definition and, until the log is open, those that
-// it used last. It keeps them in a file, because the log is opened with them before anybody can read what is in it.
+// Package timings holds the timings that this node uses: those of the cluster's definition or, until the log is open,
+// those that it used last. It keeps them in a file, because they are needed to open the log before its content can be
+// read.
 package timings
 
 import (
@@ -17,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// File keeps the timings in a node's state directory.
+// File returns the path of the timings file in a node's state directory.
 func File(stateDir string) string { return filepath.Join(stateDir, "timings.json") }
 
 // Keep stores timings for the next start.
@@ -28,19 +29,19 @@ func Keep(stateDir string, p lease.Params) error {
 	return nil
 }
 
-// Of are the timings of a definition, once all daemons understand the tolerance.
+// Of returns the timings of a definition, as they apply once all daemons understand the tolerance.
 func Of(d *cluster.Definition) (lease.Params, error) { return cluster.TimingChoice(d).Params() }
 
-// Timings are those in effect on this node. Any goroutine may read them; the loop alone changes them.
+// Timings holds the timings in effect on this node. Any goroutine may read them; only the loop goroutine changes them.
 type Timings struct {
 	dir    string
 	log    *slog.Logger
 	now    atomic.Pointer[lease.Params]
-	opened lease.Params // with which the log was opened: raft's own timings do not change after that
-	seen   *state.State // by Follow
+	opened lease.Params // used to open the log; raft's own timings do not change after that
+	seen   *state.State // the state that Follow saw last
 }
 
-// New begins with the timings of the file, or with the default profile.
+// New returns the timings from the file, or those of the default profile.
 func New(stateDir string, log *slog.Logger) *Timings {
 	t := &Timings{dir: stateDir, log: log}
 	t.Set(t.kept())
@@ -65,10 +66,10 @@ func (t *Timings) kept() lease.Params {
 	return p
 }
 
-// Params are the timings in effect.
+// Params returns the timings in effect.
 func (t *Timings) Params() lease.Params { return *t.now.Load() }
 
-// Set puts timings into effect; without any, those of the default profile.
+// Set puts timings into effect. The zero value selects the default profile.
 func (t *Timings) Set(p lease.Params) {
 	if p.Watchdog == 0 {
 		p, _ = lease.Profile("")
@@ -76,8 +77,8 @@ func (t *Timings) Set(p lease.Params) {
 	t.now.Store(&p)
 }
 
-// Follow puts the timings that the log has for this node into effect, and reports whether they are others. They change
-// with the definition, with the versions of the daemons, and with a migration. It does not store them: see Store.
+// Follow applies the log's timings for this node, and reports whether they have changed. They change with the
+// definition, with the versions of the daemons, and with a migration. It does not store them: see Store.
 func (t *Timings) Follow(view *state.State, node string) (changed bool) {
 	if view.Definition == nil || view == t.seen {
 		return false
@@ -95,7 +96,7 @@ func (t *Timings) Follow(view *state.State, node string) (changed bool) {
 	return true
 }
 
-// Store keeps the timings in effect for the next start. It waits for the disk, so the loop does not call it.
+// Store saves the current timings for the next start. It waits for the disk, so the loop must not call it.
 func (t *Timings) Store() {
 	if err := Keep(t.dir, t.Params()); err != nil {
 		t.log.Warn("the next start of this daemon will begin with older timings", "error", err)

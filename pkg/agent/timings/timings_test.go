@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A daemon opens the log with the timings that it had last, and says when the log goes on with older ones.
+// A daemon opens the log with the timings that it last used, and reports when the log keeps running with older ones.
 func TestNextStartBeginsWithTheLastTimings(t *testing.T) {
 	var said bytes.Buffer
 	dir, log := t.TempDir(), slog.New(slog.NewTextHandler(&said, nil))

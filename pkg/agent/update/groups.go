@@ -19,7 +19,7 @@ import (
 // rpcHealth asks a node to check the applications that run there.
 const rpcHealth = "update-health"
 
-// eventRestart is how a node records that a monitor restarts an application.
+// eventRestart is the event that a node records when a monitor restarts an application.
 const eventRestart = "server_restart"
 
 const (
@@ -27,7 +27,7 @@ const (
 	probesAtOnce = 8
 )
 
-// groupsOf lists the groups as the log has them.
+// groupsOf lists the groups as recorded in the log.
 func groupsOf(view *state.State) []rules.Group {
 	if view.Definition == nil {
 		return nil
@@ -81,7 +81,7 @@ func groupOf(view *state.State, d *cluster.ResourceGroup, st *state.Group) rules
 	return g
 }
 
-// placed reports whether the group has a priority override. A same-node set has one for all its groups.
+// placed reports whether the group has a priority override. The groups of a same-node set share one.
 func placed(view *state.State, group string) bool {
 	overridden := func(name string) bool { return view.Group(name) != nil && view.Group(name).Override != nil }
 	return overridden(group) || slices.ContainsFunc(view.Definition.Dependencies, func(d cluster.Dependency) bool {
@@ -89,8 +89,8 @@ func placed(view *state.State, group string) bool {
 	})
 }
 
-// checkHealth asks the nodes about the applications of all groups that are online. ONLINE alone says only that the start
-// has ended; a monitor keeps quiet about an application that never comes up until its stabilization time is over.
+// checkHealth asks the nodes about the applications of all online groups. ONLINE only means that the start has
+// finished, and a monitor does not report an application that never comes up until its stabilisation time is over.
 func (u *Updates) checkHealth(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, healthLimit)
 	defer cancel()
@@ -163,8 +163,8 @@ func (u *Updates) health(ctx context.Context, group string) (rules.Health, strin
 	return "", ""
 }
 
-// moveBack gives the groups that have failed a priority override. It does not go through an operator's request, which is
-// refused while a child of the group is online; the scheduler stops and starts such children in order.
+// moveBack gives the failed groups a priority override. It bypasses the operator's request, which is refused while a
+// child of the group is online; the scheduler stops and starts such children in order.
 func (u *Updates) moveBack(ctx context.Context, r *rules.Run) error {
 	for _, m := range r.Current().Due(&rules.Seen{Groups: groupsOf(u.View())}) {
 		c := &state.Command{By: r.By, MoveGroup: &state.MoveGroup{Group: m.Group, Node: m.Node}}

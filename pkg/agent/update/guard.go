@@ -10,14 +10,14 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
 
-// Nothing starts on a node while its program runs, because its cluster services stay stopped: no group moves or fails over
-// to such a node, and neither a boot nor a new daemon starts services that were stopped. That leaves requests to start
-// them, which all pass AdmitStart on the leader.
+// Nothing starts on a node while its update program runs, because its cluster services stay stopped: no group moves or
+// fails over to such a node, and neither a reboot nor a new daemon starts services that were stopped. That leaves only
+// requests to start them, which all go through AdmitStart on the leader.
 
 // AdmitStart admits a start of cluster services on the nodes, unless one of them is being updated.
 func (u *Updates) AdmitStart(ctx context.Context, nodes []string) (done func(), refusal string) {
 	if term := u.Term(); term != nil {
-		u.prepared(ctx, term) // if a node does not answer, this node's own copy must do
+		u.prepared(ctx, term) // if a node does not answer, the local copy must suffice
 	}
 	u.gate.RLock()
 	if refusal = u.refusesStart(ctx, nodes); refusal != "" {
@@ -44,7 +44,7 @@ func (u *Updates) refusesStart(ctx context.Context, nodes []string) string {
 	return why
 }
 
-// run returns a copy of the newest run; nil if there is none.
+// run returns a copy of the newest run, or nil if there is none.
 func (u *Updates) run() *rules.Run {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -72,7 +72,7 @@ func (u *Updates) reserve() {
 	u.reserved.Store(&node)
 }
 
-// occupied says why nothing may start on the part's node; empty if it may.
+// occupied returns the reason why nothing may start on the part's node, or "" if there is none.
 func (u *Updates) occupied(ctx context.Context, r *rules.Run, p *rules.Part) string {
 	const runs = "the program of a rolling update is running there"
 	switch {
@@ -83,7 +83,7 @@ func (u *Updates) occupied(ctx context.Context, r *rules.Run, p *rules.Part) str
 	case p.Try == 0 || p.Over || !u.View().Node(p.Node).Alive():
 		return ""
 	}
-	// The update has lost sight of the program, which may have outlived that.
+	// The update has lost track of the program, which may still be running.
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	a, err := member.Ask[answer](ctx, u.Member, p.Node, rpcNode, question{Run: r.ID, Try: p.Try})
@@ -96,8 +96,8 @@ func (u *Updates) occupied(ctx context.Context, r *rules.Run, p *rules.Part) str
 	return ""
 }
 
-// stillStopped waits for the starts that AdmitStart admitted before the run reached its present step, and fails if one of
-// them was for this node. The node checks too, but its view of the log may be older.
+// stillStopped waits for the starts that AdmitStart admitted before the run reached its current step, and fails if one
+// of them was for this node. The node checks too, but its view of the log may be older.
 func (u *Updates) stillStopped(node string) error {
 	u.gate.Lock()
 	defer u.gate.Unlock()
@@ -107,8 +107,8 @@ func (u *Updates) stillStopped(node string) error {
 	return nil
 }
 
-// GuardStop says why cluster services must not be stopped with a move on these nodes: the only other node that could
-// take their groups is being updated. Empty: they may.
+// GuardStop returns the reason why cluster services on these nodes must not be stopped with a move: the only other node
+// that could take their groups is being updated. It returns "" if they may be stopped.
 func (u *Updates) GuardStop(nodes []string) string {
 	r := u.run()
 	if r == nil || r.Current() == nil || len(nodes) == 0 {

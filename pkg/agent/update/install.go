@@ -16,10 +16,10 @@ import (
 
 // An update from an lpp_source runs `clworker update DIR` in place of the administrator's program.
 
-// findWorker is the path of clworker. Tests replace it.
+// findWorker returns the path of clworker. Tests replace it.
 var findWorker = worker.Path
 
-// reached is how far a run has come on this node. In doubt, the system counts as changed.
+// reached returns how far a run has progressed on this node. If in doubt, it treats the system as changed.
 func (u *Updates) reached(run string) rules.Reached {
 	var p orders.Progress
 	if err := orders.LoadProgress(u.needs.StateDir, &p); err != nil || p.Run != run {

@@ -26,7 +26,7 @@ import (
 
 const source, oldLevel, newLevel = "aix730202lpp", "7300-02-01-2346", "7300-02-02-2420"
 
-// The test's own program plays the commands of AIX, and "clworker update".
+// The test binary stands in for the AIX commands and for "clworker update".
 func TestMain(m *testing.M) {
 	switch {
 	case fake.Called(os.Args[0]):
@@ -61,7 +61,7 @@ func onAIX(t *testing.T, name string, f func(t *testing.T, r *rig)) {
 			r := newRig(t, "n1", "n2")
 			for _, n := range r.names {
 				dir := t.TempDir()
-				must(t, fake.Install(dir, "/bin/sh", fake.ExampleClient(n))) // never run: the runner plays them
+				must(t, fake.Install(dir, "/bin/sh", fake.ExampleClient(n))) // never run; the runner simulates them
 				r.nodes[n].needs.NIM = orders.NIM{CommandDir: dir, Root: dir}
 			}
 			r.work = func(dir string) int {
@@ -157,7 +157,8 @@ func TestDisksOfTheClusterGetNoCopy(t *testing.T) {
 	}
 }
 
-// Each failure names the way back and leaves nothing mounted. After the repair, the copy still has the old system.
+// Each failure explains how to roll back and leaves nothing mounted. After the repair, the copy still has the old
+// system.
 func TestFailedInstallations(t *testing.T) {
 	const nothing, boot = "No update was installed on node n2", "bootlist -m normal hdisk1"
 	fault := func(command, arg, mode, text string) func(*fake.State) {
@@ -218,7 +219,7 @@ func TestTheDiskIsCheckedAgain(t *testing.T) {
 	}
 }
 
-// The wrapper, the installer and the commands of AIX run as processes, as on a node.
+// The wrapper, the installer and the AIX commands run as real processes, as on a node.
 func TestTheInstallerAsAProcess(t *testing.T) {
 	self, err := os.Executable()
 	must(t, err)

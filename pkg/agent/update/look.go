@@ -10,7 +10,7 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
 
-// see is the cluster as this leader sees it, and what the node under update tells of its program.
+// see returns the leader's view of the cluster, and the program status reported by the node being updated.
 func (u *Updates) see(ctx context.Context, r *rules.Run) rules.Seen {
 	s := u.look()
 	if p := r.Current(); p != nil && (p.Step == rules.Running || p.Step == rules.Rebooting) {
@@ -24,7 +24,7 @@ func (u *Updates) see(ctx context.Context, r *rules.Run) rules.Seen {
 	return s
 }
 
-// look is the cluster as it stands, with what keeps each node from being updated.
+// look returns the current state of the cluster, with the obstacles to updating each node.
 func (u *Updates) look() rules.Seen {
 	st := u.needs.Status()
 	s := u.standing(&st)
@@ -41,7 +41,7 @@ func (u *Updates) look() rules.Seen {
 	return s
 }
 
-// standing is how the nodes and the groups are.
+// standing returns the state of the nodes and the groups.
 func (u *Updates) standing(st *api.Status) rules.Seen {
 	view := u.View()
 	s := rules.Seen{Groups: groupsOf(view), Event: view.LastEvent(),
@@ -69,13 +69,13 @@ func (u *Updates) standing(st *api.Status) rules.Seen {
 	return s
 }
 
-// has reports whether something of the group may run on the node.
+// has reports whether any part of the group may be running on the node.
 func has(g *api.Group, node string) bool {
 	i := g.On(node)
 	return i != nil && !slices.Contains([]string{"", api.GroupOffline, api.GroupTempError}, i.State)
 }
 
-// stays says why a group cannot leave its node.
+// stays returns the reason why a group cannot leave its node.
 func (u *Updates) stays(g *api.Group, node string) string {
 	if g.Suspended {
 		return "group " + g.Name + " is suspended, so it cannot leave node " + node + "; run clmgr resume resource_group " + g.Name

@@ -18,19 +18,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// A question is about one try of a program. With Begin, Install or Reboot it is an order.
+// A question queries one try of a program. With Begin, Install or Reboot set, it is an order.
 type question struct {
 	Run    string `json:"run,omitempty"`
 	Try    int    `json:"try,omitempty"`
-	Begin  string `json:"begin,omitempty"`  // run this program, unless this try has begun
-	Reboot string `json:"reboot,omitempty"` // reboot, if this is still that boot
-	Check  string `json:"check,omitempty"`  // only say whether this program can be run
-	// Install is as Begin, with an lpp_source in place of a program. Disk gets a copy of rootvg first.
+	Begin  string `json:"begin,omitempty"`  // run this program, unless this try has started
+	Reboot string `json:"reboot,omitempty"` // reboot, if this is still the current boot
+	Check  string `json:"check,omitempty"`  // only check that this program can be run
+	// Install is like Begin, with an lpp_source instead of a program. Disk gets a copy of rootvg first.
 	Install string     `json:"install,omitempty"`
 	Disk    rules.Disk `json:"disk,omitzero"`
 }
 
-// An answer is how the try is.
+// An answer reports the state of a try.
 type answer struct {
 	Boot    string             `json:"boot"`
 	State   rules.ProgramState `json:"state,omitempty"`
@@ -39,7 +39,8 @@ type answer struct {
 	Reached rules.Reached      `json:"reached,omitzero"`
 }
 
-// wrapper runs the program, and leaves its exit status in a file. So the program, which may update the daemon as well, does not end with it.
+// wrapper runs the program and writes its exit status to a file, so that the program can outlive the daemon, which it
+// may update too.
 const wrapper = `echo $$ >"$1/pid"
 (shift; exec "$@") </dev/null
 echo $? >"$1/status.new" && mv "$1/status.new" "$1/status"`
@@ -77,11 +78,11 @@ func (u *Updates) serveNode(ctx context.Context, _ string, q question) (answer, 
 		u.reboots = true
 	}
 	out = u.program(dir, out)
-	out.Reached = u.reached(q.Run) // read last, so that it is final if the program has ended
+	out.Reached = u.reached(q.Run) // read last, so that it is final if the program has exited
 	return out, nil
 }
 
-// begin starts the program. The directory of the try is made first, and only once: so it never runs twice.
+// begin starts the program. The try's directory is created first, and only once, so the program never runs twice.
 func (u *Updates) begin(dir string, q question) error {
 	if u.View().Node(u.Name()).Up() {
 		return fmt.Errorf("the program cannot run while cluster services of node %s run", u.Name())
@@ -99,7 +100,7 @@ func (u *Updates) begin(dir string, q question) error {
 		if u.program(path, answer{}).State == rules.ProgramRuns {
 			return fmt.Errorf("the program of an earlier try still runs on node %s", u.Name())
 		}
-		if !strings.HasPrefix(e.Name(), q.Run+"-") { // tries of this run stay, so that none is made twice
+		if !strings.HasPrefix(e.Name(), q.Run+"-") { // keep this run's tries, so that none is repeated
 			_ = os.RemoveAll(path)
 		}
 	}
@@ -107,7 +108,7 @@ func (u *Updates) begin(dir string, q question) error {
 		return err
 	}
 	if err := durable.Write(filepath.Join(dir, "boot"), []byte(u.needs.BootID), 0o600); err != nil {
-		return errors.Join(err, os.RemoveAll(dir)) // it has not begun
+		return errors.Join(err, os.RemoveAll(dir)) // it has not started
 	}
 	program := []string{q.Begin}
 	if q.Install != "" {
@@ -128,7 +129,7 @@ func (u *Updates) begin(dir string, q question) error {
 	return nil
 }
 
-// program is how a try is, by what lies in its directory.
+// program derives the state of a try from the files in its directory.
 func (u *Updates) program(dir string, out answer) answer {
 	read := func(name string) string {
 		text, _ := os.ReadFile(filepath.Join(dir, name))
@@ -153,12 +154,12 @@ func (u *Updates) program(dir string, out answer) answer {
 	switch {
 	case read("boot") != u.needs.BootID:
 		out.State, out.Said = rules.ProgramLost, "the node was booted while the program ran"
-	case err != nil && u.began == dir: // its shell has not written the number yet
+	case err != nil && u.began == dir: // its shell has not written the PID yet
 		out.State = rules.ProgramRuns
 	case err != nil:
 		out.State, out.Said = rules.ProgramLost, "the daemon ended before the program began"
 	case errors.Is(syscall.Kill(pid, 0), syscall.ESRCH):
-		if !ended() { // between the two looks
+		if !ended() { // it may have exited between the two checks
 			out.State, out.Said = rules.ProgramLost, "it was ended without an exit status"
 		}
 	default:
@@ -167,7 +168,7 @@ func (u *Updates) program(dir string, out answer) answer {
 	return out
 }
 
-// lastLine is what the program has printed last.
+// lastLine returns the last line that the program printed.
 func (u *Updates) lastLine() string {
 	files, _ := filepath.Glob(filepath.Join(u.needs.OutputDir, "*.update.program.log"))
 	if len(files) == 0 {

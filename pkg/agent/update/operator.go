@@ -14,7 +14,7 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
 
-// Begin begins a rolling update, or says why it cannot. Only the leader is asked.
+// Begin starts a rolling update, or explains why it cannot. It is called only on the leader.
 func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api.Reply, error) {
 	view, term := u.View(), u.Term()
 	switch {
@@ -69,7 +69,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 		return reply, nil
 	}
 	u.set(r, term.Number)
-	if err := u.publish(ctx); err != nil { // a node that does not know of the update could not go on with it
+	if err := u.publish(ctx); err != nil { // a node that is unaware of the update could not continue it
 		u.set(before, term.Number)
 		return api.Reply{Refused: "the update did not begin: " + err.Error()}, nil
 	}
@@ -86,7 +86,7 @@ func (u *Updates) set(r *rules.Run, term uint64) {
 	u.put(r, term)
 }
 
-// bare warns of nodes without a backup.
+// bare returns warnings for nodes without a backup.
 func bare(s *rules.Seen, nodes []string) []string {
 	nodes = slices.DeleteFunc(nodes, func(n string) bool { return !s.Nodes[n].Bare })
 	if len(nodes) == 0 {
@@ -95,7 +95,7 @@ func bare(s *rules.Seen, nodes []string) []string {
 	return []string{"no backup covers " + strings.Join(nodes, ", ") + ", so you cannot go back to an image there"}
 }
 
-// refuses says why an update cannot begin.
+// refuses returns the reason why an update cannot start.
 func (u *Updates) refuses(ctx context.Context, r *rules.Run, s *rules.Seen) string {
 	if len(r.Parts) < 2 {
 		return "the cluster has only one node, so its groups cannot move away during an update"
@@ -125,7 +125,7 @@ func (u *Updates) refuses(ctx context.Context, r *rules.Run, s *rules.Seen) stri
 	return ""
 }
 
-// Stop ends the update when its present node is done, or gives up one that has failed.
+// Stop stops the update once its current node is done, or abandons a failed update.
 func (u *Updates) Stop(ctx context.Context, _ api.Caller, _ api.Request) (api.Reply, error) {
 	return u.change(ctx, func(r *rules.Run) (api.Reply, bool) {
 		if r.State() == rules.Failed && !r.Dismissed {

@@ -21,7 +21,7 @@ const (
 	rpcChoose = "update-choose" // which of its own disks is free?
 )
 
-// plan asks all nodes before the first is touched, and notes which disk gets the copy of each rootvg.
+// plan queries all nodes before any is changed, and records which disk gets the copy of each rootvg.
 func (u *Updates) plan(ctx context.Context, r *rules.Run) (warnings []string, refused string) {
 	ctx, cancel := context.WithTimeout(ctx, api.UpdatePlanLimit)
 	defer cancel()
@@ -65,7 +65,7 @@ func noCopy(node string, reasons []string) string {
 		cmp.Or(strings.Join(reasons, "; "), "all its disks belong to volume groups")
 }
 
-// copies tells the operator which disks are written to.
+// copies tells the operator which disks will be written to.
 func copies(r *rules.Run) string {
 	var list []string
 	for i := range r.Parts {
@@ -79,7 +79,7 @@ func copies(r *rules.Run) string {
 	return "Disks for the copies of rootvg: " + strings.Join(list, ", ")
 }
 
-// reserved are the devices and PVIDs that the definition names. Spare repository disks are among them.
+// reserved lists the devices and PVIDs named in the definition, including spare repository disks.
 func reserved(d *cluster.Definition) []string {
 	var out []string
 	for i := range d.Repositories {

@@ -9,15 +9,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// rebootLimit is how long Linux may take to accept that it is to reboot.
+// rebootLimit is the timeout for Linux to accept the reboot command.
 const rebootLimit = time.Minute
 
-// RebootCommand is the command with which the system reboots. commandDir, if set, is the only place to look for it.
+// RebootCommand returns the command that reboots the system. If commandDir is set, only that directory is searched.
 func RebootCommand(aix bool, commandDir string) (executor.Command, error) {
 	c := executor.Command{Scope: executor.Scope{Kind: "update", Name: "reboot"}, Op: "reboot", Trusted: true}
 	if aix {
-		// AIX's shutdown is a script that runs until the machine goes down, and ends this daemon on its way. A time
-		// limit would kill it half way. -F leaves out the minute's warning to users.
+		// AIX's shutdown is a script that runs until the machine goes down, and stops this daemon along the way. A
+		// timeout would kill it halfway. -F skips the one-minute warning to users.
 		c.Args, c.Background = []string{"-Fr"}, true
 	} else {
 		c.Args, c.Timeout = []string{"-r", "now"}, rebootLimit

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// The stand-in for AIX's shutdown goes on until it is told to end, as the real script does until the machine is down.
+// The fake AIX shutdown keeps running until it is told to exit, as the real script does until the machine is down.
 func TestShutdownOnAIXOutlivesItsCaller(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\ncd " + dir + " || exit\nfor i in $(seq 600); do [ -e go ] && break; sleep 0.05; done\n" +

@@ -1,9 +1,9 @@
-// Package update updates the cluster's nodes one after another with a program of the administrator, or from an
-// lpp_source of AIX. The rules are those of pkg/update.
+// Package update updates the cluster's nodes one at a time, with an administrator's program or from an AIX lpp_source.
+// The rules are in pkg/update.
 //
 // The leader acts as an operator would: it stops and starts cluster services, and moves groups back, with the same
-// requests. Nothing here decides who holds a group. The progress of the update is a ledger, and every living member has
-// a copy before the leader acts on it. The replicated log gets only lines of history.
+// requests. Nothing here decides who holds a group. The update's progress is kept in a ledger, and every live member
+// has a copy before the leader acts on it. The replicated log gets only lines of history.
 package update
 
 import (
@@ -32,7 +32,7 @@ import (
 const (
 	rpcShare = "update-share"
 	rpcFetch = "update-book"
-	rpcNode  = "update-node" // a question about the program on that node, or an order
+	rpcNode  = "update-node" // queries the program on that node, or gives an order
 )
 
 // The events of updates.
@@ -42,7 +42,7 @@ const (
 	eventFailed   = "update_failed"
 )
 
-// The pace of the leader's passes, and the time limits of its calls.
+// Intervals between the leader's passes, and timeouts for its calls.
 const (
 	idlePace    = 5 * time.Second
 	busyPace    = time.Second
@@ -61,16 +61,16 @@ type Updates struct {
 	gate     sync.RWMutex // read-locked while a start of cluster services is checked and committed
 	node     sync.Mutex
 	reboots  bool                   // this node was told to reboot; guarded by node, like began
-	began    string                 // the directory of the try that this daemon has begun
+	began    string                 // directory of the try that this daemon started
 	reserved atomic.Pointer[string] // see Reserved
 
 	mu       sync.Mutex
 	progress progress
-	term     uint64 // to which verified and findings belong
+	term     uint64 // the term of verified and findings
 	starting bool
 	unshared bool      // members may not have the newest progress yet
 	verified *verified // for the next pass
-	// findings are the result of a check of the applications, for the next pass; nil if there was none.
+	// findings holds the result of an application check for the next pass, or nil if there was no check.
 	findings map[string]rules.Finding
 }
 
@@ -78,15 +78,15 @@ type verified struct {
 	faults []string
 }
 
-// Needs are what updates need of the rest of the daemon.
+// Needs holds the dependencies of updates on the rest of the daemon.
 type Needs struct {
 	feature.Runner
 	feature.Operator
 	Machine
 	Backups
 	ClusterID, StateDir, BootID string
-	OutputDir                   string // where the runner keeps what programs print
-	// NIM says where the commands of AIX are.
+	OutputDir                   string // where the runner stores program output
+	// NIM locates the AIX commands.
 	NIM orders.NIM
 }
 
@@ -97,13 +97,13 @@ type Machine interface {
 	Reboot(context.Context) error
 }
 
-// Backups is what updates use of the backup feature.
+// Backups is the part of the backup feature that updates use.
 type Backups interface {
-	// Image says whether a backup covers the node, and why its newest image is not good enough.
+	// Image reports whether a backup covers the node, and why its newest image is inadequate, if it is.
 	Image(node string) (covered bool, why string)
 }
 
-// progress is the content of the ledger: the newest update. Term, then Number, order two copies.
+// progress is the content of the ledger: the newest update. Copies are ordered by Term, then Number.
 type progress struct {
 	Cluster string     `json:"cluster"`
 	Term    uint64     `json:"term"`
@@ -127,7 +127,7 @@ func New(own *member.Member, needs Needs) *Updates {
 	return u
 }
 
-// Start begins to follow the update.
+// Start starts following the update.
 func (u *Updates) Start() {
 	u.raise()
 	u.Go(func(ctx context.Context) {
@@ -188,7 +188,7 @@ func (u *Updates) put(r *rules.Run, term uint64) {
 	u.reserve()
 }
 
-// publish gives the progress to all living members. The leader must not act on it before this has succeeded.
+// publish sends the progress to all live members. The leader must not act on it until this has succeeded.
 func (u *Updates) publish(ctx context.Context) error {
 	u.mu.Lock()
 	number := u.progress.Number
@@ -202,7 +202,7 @@ func (u *Updates) publish(ctx context.Context) error {
 	return nil
 }
 
-// prepared reports whether this leader has the copies of all living members. It does nothing before that.
+// prepared reports whether this leader has the copies of all live members. The leader does nothing until then.
 func (u *Updates) prepared(ctx context.Context, term *member.Term) bool {
 	if !u.ledger.Gather(ctx, term.Number) {
 		return false
@@ -248,7 +248,7 @@ func (u *Updates) pass(ctx context.Context) time.Duration {
 	return busyPace
 }
 
-// advance decides what comes next, lets all members know it, and does it. r is the run as it was a moment ago.
+// advance decides the next step, publishes it to all members, and executes it. r is a recent copy of the run.
 func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err error) {
 	seen := u.see(term.Context, r)
 	u.mu.Lock()
@@ -283,7 +283,7 @@ func (u *Updates) advance(term *member.Term, r *rules.Run) (changed bool, err er
 	if err := term.Confirm(term.Context); err != nil {
 		return changed, fmt.Errorf("this node could not confirm that it leads: %w", err)
 	}
-	// While a check keeps finding something, the next one is not hurried.
+	// While checks keep finding problems, do not speed up the next one.
 	return changed && (order != rules.Check || !seen.Checked), u.execute(term.Context, r, order)
 }
 
@@ -315,7 +315,7 @@ func (u *Updates) notes(before, now *rules.Run) []state.Note {
 	return append(out, n)
 }
 
-// caller is the operator who started the update, in whose name its requests are made.
+// caller returns the operator who started the update, on whose behalf its requests are made.
 func caller(r *rules.Run) api.Caller {
 	return api.Caller{User: r.By, UID: -1, Role: api.RoleAdmin}
 }

@@ -20,7 +20,7 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
 
-// A rig is a small cluster whose nodes do what operators ask for, and whose machines are stand-ins.
+// A rig is a small cluster of fake machines whose nodes carry out operators' requests.
 type rig struct {
 	*membertest.Cluster
 	t     *testing.T
@@ -29,15 +29,15 @@ type rig struct {
 	dirs  map[string]string
 
 	mu    sync.Mutex
-	state map[string]string // of each node
+	state map[string]string // by node
 	boots map[string]int
-	ran   []string // nodes, each time the program began
+	ran   []string // the node of each program start
 	exit  int
 	risk  string
 	bare  bool
-	work  func(dir string) int // gives the exit status in place of exit
+	work  func(dir string) int // returns the exit status, overriding exit
 
-	inspect func(executor.Command) executor.Outcome // plays the surveys of clworker
+	inspect func(executor.Command) executor.Outcome // simulates clworker's surveys
 }
 
 func newRig(t *testing.T, names ...string) *rig {
@@ -53,7 +53,7 @@ func newRig(t *testing.T, names ...string) *rig {
 	return r
 }
 
-// start starts the daemon's part on a node, in its present boot.
+// start starts the update feature on a node, in its current boot.
 func (r *rig) start(name string) {
 	n := node{r, name}
 	u := New(r.Member(name), Needs{Runner: n, Operator: n, Machine: n, Backups: n, ClusterID: "c", StateDir: r.dirs[name],
@@ -110,7 +110,7 @@ func (r *rig) status() api.Status {
 	return st
 }
 
-// do is what an operator's request does.
+// do simulates an operator's request.
 func (r *rig) do(_ context.Context, _ api.Caller, q api.Request) (api.Reply, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,7 +125,7 @@ func (r *rig) do(_ context.Context, _ api.Caller, q api.Request) (api.Reply, err
 	return api.Reply{}, nil
 }
 
-// run is the program: it takes 10 seconds.
+// run simulates the program, which takes 10 seconds.
 func (r *rig) run(node string, c executor.Command) executor.Outcome {
 	if c.Stdin != nil {
 		return r.inspect(c)
@@ -152,7 +152,7 @@ func (r *rig) write(path, text string) {
 	}
 }
 
-// reboot takes the node away for half a minute. If it led, another does.
+// reboot takes the node down for half a minute. If it was the leader, another node takes over.
 func (r *rig) reboot(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -170,7 +170,7 @@ func (r *rig) reboot(name string) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.state[name] = api.NodeOffline
-		r.nodes[name].node.Lock() // as a new daemon has it
+		r.nodes[name].node.Lock() // reset, as in a new daemon
 		defer r.nodes[name].node.Unlock()
 		r.nodes[name].needs.BootID, r.nodes[name].reboots = name+" "+strconv.Itoa(r.boots[name]), false
 	})
@@ -194,7 +194,7 @@ func (r *rig) show(on string) api.Update {
 	return u
 }
 
-// until waits until the update has that state, or one of its nodes has.
+// until waits until the update, or one of its nodes, reaches the given state.
 func (r *rig) until(want string) api.Update {
 	r.t.Helper()
 	for range 1000 {
@@ -326,7 +326,7 @@ func TestFailedUpdateCanBeResumedAndStopped(t *testing.T) {
 		if r.programs() != "n2 n2 n3 n1" {
 			t.Errorf("at the end: %s", r.programs())
 		}
-		time.Sleep(time.Minute) // until the last line of history is there
+		time.Sleep(time.Minute) // wait for the last line of history
 		var events []string
 		for _, e := range r.Member("n1").View().Events(0) {
 			if strings.HasPrefix(string(e.Name), "update_") && e.Name != eventProgress {

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// HeldByGlass says why a group is not started here although the log wants it: the repository volume shows that another
-// node holds it by a break-glass start, of which the log knows nothing. Before the volume was read once it is waited
-// for a moment.
+// HeldByGlass returns why a group must not start here although the log wants it: the repository volume shows that
+// another node holds it through a break-glass start, which the log does not know about. If the volume has not been read
+// yet, it waits briefly for that.
 func (vo *Volume) HeldByGlass(done <-chan struct{}, group string) string {
 	if v := vo.Used(); v == nil || v.UUID == "" {
 		return ""
@@ -18,7 +18,7 @@ func (vo *Volume) HeldByGlass(done <-chan struct{}, group string) string {
 	case <-vo.disk.firstRead:
 	case <-done:
 	case <-time.After(2 * time.Second):
-		vo.WasRead() // one that cannot be read is waited for once
+		vo.WasRead() // wait only once for an unreadable volume
 	}
 	vo.disk.mu.Lock()
 	defer vo.disk.mu.Unlock()
@@ -31,10 +31,10 @@ func (vo *Volume) HeldByGlass(done <-chan struct{}, group string) string {
 	return ""
 }
 
-// WasRead ends the waiting for the volume's first read. Any goroutine.
+// WasRead ends the wait for the volume's first read. It is safe for concurrent use.
 func (vo *Volume) WasRead() { vo.disk.readOnce.Do(func() { close(vo.disk.firstRead) }) }
 
-// SawGlass notes what the volume shows of the break-glass starts of a node. Of the disk's goroutine.
+// SawGlass records a node's break-glass starts as the volume shows them. Call it only from the disk goroutine.
 func (vo *Volume) SawGlass(node string, groups []string) {
 	s := &vo.disk
 	s.mu.Lock()

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Following a cut of the networks, and acting by the rules of split.go.
+// This file tracks a cut of the networks, and applies the rules of split.go.
 
 const (
 	// A ruling must hold for this long before the vote moves. Later in a cut it must hold longer: when a network comes
@@ -27,7 +27,7 @@ const (
 	giveAgain = 5 * time.Second
 )
 
-// A cut is what this node knows of a loss of the networks. It belongs to the disk's goroutine, except for its atomics.
+// A cut is this node's state during a loss of the networks. It belongs to the disk goroutine, except for its atomics.
 type cut struct {
 	*Volume
 
@@ -35,20 +35,20 @@ type cut struct {
 	wins     atomic.Bool // the vote should be here
 	renewing atomic.Bool // what Bears returns
 
-	since   lease.Instant // when the two nodes lost each other; 0: they have not
-	live    bool          // they have, and the other one's heartbeat goes on
+	since   lease.Instant // when the two nodes lost each other; 0 if they have not
+	live    bool          // they have, but the other node's heartbeat continues
 	reach   map[string]repository.Reach
 	ruled   ruling
-	ruledAt lease.Instant // since when ruled.vote is the same
+	ruledAt lease.Instant // when ruled.vote last changed
 	gaveAt  lease.Instant
 	hurried bool
 
-	// spared is when the patience was last over while handing over was no use. It begins again from there.
+	// spared is when the patience last ran out while handing over was pointless. The patience restarts from there.
 	spared lease.Instant
 	bears  bool // grants by mail only renew the lease: this node does not hand its groups over yet
 }
 
-// otherVoter is the other node, if two nodes and the repository vote; else "".
+// otherVoter returns the other node if two nodes and the repository vote, and "" otherwise.
 func otherVoter(servers []consensus.Server, self string) string {
 	var nodes []string
 	volume := false
@@ -67,7 +67,7 @@ func otherVoter(servers []consensus.Server, self string) string {
 	return ""
 }
 
-// follow is called before each look at the volume.
+// follow is called before each poll of the volume.
 func (c *cut) follow() {
 	f, now := c.disk.facts.Load(), c.Now()
 	if f == nil || f.unaware {
@@ -76,7 +76,7 @@ func (c *cut) follow() {
 	beat, seen := c.disk.beatOf(f.other)
 	age := now.Sub(beat.at)
 	c.notice(f.other, seen && age < 3*Rest, beat.beat.Apart, now)
-	if c.since == 0 && !c.cutOff() { // all is well, which must cost little
+	if c.since == 0 && !c.cutOff() { // the normal case, which must be cheap
 		c.ruled, c.bears = ruling{}, true
 		c.wins.Store(false)
 		return
@@ -106,7 +106,8 @@ func (c *cut) follow() {
 	c.bear(r.keep, tolerance, now)
 }
 
-// notice finds out whether the two nodes have lost each other. It is enough that one says so: a cut may be one way.
+// notice detects whether the two nodes have lost each other. It is enough that one says so, because a cut may be
+// one-way.
 func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	var silent time.Duration
 	if other != "" {
@@ -133,7 +134,7 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	}
 }
 
-// networks are this node's networks for its heartbeat.
+// networks returns this node's networks for its heartbeat.
 func (c *cut) networks(f *diskFacts) []repository.Network {
 	if len(c.reach) == 0 {
 		return f.networks
@@ -160,7 +161,7 @@ func (c *cut) giveVote(to string, now lease.Instant) {
 	}
 }
 
-// order gives an order to this node's voter processes that are in a state, and reports whether there was one.
+// order sends an order to this node's voter processes that are in the given state, and reports whether there were any.
 func (c *cut) order(in string, give func(voter.Proc)) (given bool) {
 	for _, run := range c.repo.running() {
 		if rep := run.report.Load(); rep != nil && rep.State == in {
@@ -171,14 +172,14 @@ func (c *cut) order(in string, give func(voter.Proc)) (given bool) {
 	return given
 }
 
-// bear decides whether this node still keeps its groups if it is granted by mail.
+// bear decides whether this node still keeps its groups when it gets grants by mail.
 func (c *cut) bear(keep, tolerance time.Duration, now lease.Instant) {
 	from := lease.Instant(c.disk.lastNet.Load())
 	if c.since != 0 {
-		from = min(from, c.since) // a host of the voter is granted for a while after the cut
+		from = min(from, c.since) // the voter's host still gets grants for a while after the cut
 	}
 	lasted, usual := now.Sub(from), patience(tolerance)
-	// After a general outage the ports come back one by one, and the last node must not be taken for cut off at once.
+	// After a general outage the ports come back one by one, and the last node must not count as cut off at once.
 	pointless := keep >= longPatience && keep > usual && lasted < keep
 	if lasted > tolerance && (pointless || c.mailLeader() == "") {
 		c.spared = now

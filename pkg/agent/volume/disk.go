@@ -20,27 +20,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The agent's own side of the repository volume: this node's heartbeat and mail, and those of the others. One goroutine
-// does all of it, beside the loop; an access is bounded by T_io, and one that hangs delays nothing but the next.
-// Nothing that is read here frees anything: a heartbeat is a hint for the detector, and mail is another way for
-// messages that have rules of their own (mail.go).
+// The agent's side of the repository volume: the heartbeat and mail of this node and of the others. One goroutine,
+// separate from the loop, does all of it. Each access is bounded by T_io, and one that hangs delays only the next.
+// Nothing read here frees anything: a heartbeat is a hint for the detector, and mail is another transport for messages
+// that have their own rules (mail.go).
 
 const (
-	// diskPoll is the interval of looks at the volume while somebody is cut off. Two of them and a round must fit into
-	// A, so it is shorter where A is short.
+	// diskPoll is the polling interval of the volume while a node is cut off. Two polls and a round must fit into A, so
+	// the interval is shorter if A is short.
 	diskPoll = 100 * time.Millisecond
-	// Rest is the interval of looks, and of heartbeats, while nobody is: for poison, and for the status.
+	// Rest is the interval of polls and heartbeats while no node is cut off. They then serve poison and the status.
 	Rest = time.Second
 	// diskRetry is the pause before a volume that could not be opened, or has failed, is opened again.
 	diskRetry = 2 * time.Second
-	// diskEndLimit is how long the end of the daemon waits for the volume to be closed.
+	// diskEndLimit is how long the daemon's shutdown waits for the volume to be closed.
 	diskEndLimit = 2 * time.Second
-	// diskOpenLimit is when an opening that hangs is told of. It is waited for: another one would hang as well.
+	// diskOpenLimit is the time after which a hanging open is reported. The wait continues, because another attempt
+	// would hang too.
 	diskOpenLimit = 5 * time.Second
 )
 
-// An outbox holds what is to lie in the mail blocks of this node: the newest of each subject, for each recipient. It
-// outlives the volume's being opened anew. Any goroutine.
+// An outbox holds the letters for this node's mail blocks: the newest of each subject, for each recipient. It survives
+// reopening the volume, and is safe for concurrent use.
 type outbox struct {
 	mu   sync.Mutex
 	mail map[string]*outgoing
@@ -50,12 +51,12 @@ type outbox struct {
 type outgoing struct {
 	letters map[string]repository.Letter // by subject
 	version uint64
-	written uint64 // version that lies on the volume
+	written uint64 // the version on the volume
 }
 
 func newOutbox() *outbox { return &outbox{mail: map[string]*outgoing{}, wake: make(chan struct{}, 1)} }
 
-// put makes a letter the newest about its subject.
+// put stores a letter as the newest on its subject.
 func (o *outbox) put(to, subject string, l repository.Letter) {
 	o.mu.Lock()
 	g := o.mail[to]
@@ -69,7 +70,7 @@ func (o *outbox) put(to, subject string, l repository.Letter) {
 	wake(o.wake)
 }
 
-// wake signals on a channel with room for one signal.
+// wake signals on a channel with a buffer of one.
 func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -77,7 +78,8 @@ func wake(c chan struct{}) {
 	}
 }
 
-// drop takes a letter out of what is written next. It is no reason to write: mail that is old is told by what it says.
+// drop removes a letter from the next write. It does not cause a write, because stale mail is recognised by its
+// content.
 func (o *outbox) drop(to, subject string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -92,8 +94,8 @@ type envelope struct {
 	letters []repository.Letter
 }
 
-// due lists the mail that is newer than what lies on the volume. What has no room waits: the first subjects by name go
-// first.
+// due lists the mail that is newer than the copy on the volume. Letters that do not fit wait; subjects are sent in
+// order of name.
 func (o *outbox) due() []envelope {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -121,20 +123,22 @@ func (o *outbox) wrote(e envelope) {
 	o.mail[e.to].written = e.version
 }
 
-// diskHooks are what a disk needs of its agent. They are called by the disk's goroutine and must not wait.
+// diskHooks are a disk's callbacks into its agent. They are called from the disk goroutine and must not block.
 type diskHooks struct {
-	// beat is what to say of this node. ok is false when nothing must be said: a daemon whose loop stands is not alive.
+	// beat returns this node's heartbeat. ok is false if none must be written, because a daemon whose loop is stuck is
+	// not alive.
 	beat func() (b repository.Beat, ok bool)
 	// wrote, if set, is called after each attempt to write the heartbeat.
 	wrote func(b repository.Beat, err error)
-	// pace is the interval of the heartbeats, that of close looks, and whether such are wanted: at the heartbeats, and
-	// at the mail.
+	// pace returns the heartbeat interval, the fast polling interval, and whether fast polling is wanted for heartbeats
+	// and for mail.
 	pace func(repository.Timings) diskPace
-	// seen tells of a heartbeat that came after the moment at.
+	// seen reports a heartbeat that was written after the time at.
 	seen func(node string, b repository.Beat, at lease.Instant)
-	// letter brings a letter of mail that was not read before.
+	// letter delivers a letter from mail that was not read before.
 	letter func(from string, l repository.Letter)
-	// glass tells which groups a node holds by a break-glass start, at every read and for every node that can be read.
+	// glass reports which groups a node holds through a break-glass start, at every read and for every node that can be
+	// read.
 	glass func(node string, groups []string)
 	// read is called after each read of the heartbeats.
 	read func()
@@ -142,11 +146,11 @@ type diskHooks struct {
 
 type diskPace struct {
 	beat, poll time.Duration
-	watch      bool // somebody may be cut off: heartbeats are read at each look
-	post       bool // mail is expected: it is read at each look
+	watch      bool // a node may be cut off: read heartbeats at every poll
+	post       bool // mail is expected: read it at every poll
 }
 
-// A disk is an open volume with what its goroutine remembers.
+// A disk is an open volume with the state of its goroutine.
 type disk struct {
 	vol   *repository.Volume
 	name  string
@@ -154,18 +158,18 @@ type disk struct {
 	out   *outbox
 	hooks diskHooks
 
-	beatAt, readAt          lease.Instant // when the last of each began; 0: none
+	beatAt, readAt          lease.Instant // when the last of each started; 0 if none
 	mailSeen                map[string]uint64
-	places                  map[string]int // of the members, by name: whoever has another one now writes other sequences
-	cannotWrite, cannotRead error          // what became of the newest attempt at each: most looks do not write
+	places                  map[string]int // by member name; a member with a new place writes new sequences
+	cannotWrite, cannotRead error          // result of the latest attempt at each; most polls do not write
 }
 
 func newDisk(vol *repository.Volume, name string, clock lease.Clock, out *outbox, hooks diskHooks) *disk {
 	return &disk{vol: vol, name: name, clock: clock, out: out, hooks: hooks, mailSeen: map[string]uint64{}, places: map[string]int{}}
 }
 
-// look does what is due: mail and heartbeat are written, heartbeats and mail are read. One failure does not keep the
-// rest from being tried. It waits at most T_io per access.
+// look does the work that is due: it writes mail and the heartbeat, and reads heartbeats and mail. It tries each even
+// if another fails. It waits at most T_io per access.
 func (d *disk) look() error {
 	p := d.hooks.pace(d.vol.Timings())
 	if tried, err := d.write(p); tried {
@@ -206,8 +210,8 @@ func (d *disk) read(p diskPace) (tried bool, err error) {
 	post := p.post
 	now := d.clock.Now()
 	if p.watch || d.readAt == 0 || now.Sub(d.readAt) >= Rest {
-		// A heartbeat that is another than at the last look was written after that look began, and that is all that is
-		// known: taken for newer it would keep a node alive that has died since.
+		// All that is known of a changed heartbeat is that it was written after the previous poll started. Dating it
+		// later would keep alive a node that has died since.
 		before := d.readAt
 		tried = true
 		beats, err := d.vol.ReadBeats()
@@ -255,7 +259,7 @@ func (d *disk) read(p diskPace) (tried bool, err error) {
 	return true, nil
 }
 
-// index is this node's place on the volume, -1 if it has none.
+// index returns this node's place on the volume, or -1 if it has none.
 func (d *disk) index() int {
 	for _, m := range d.vol.Members() {
 		if m.Name == d.name {
@@ -265,34 +269,34 @@ func (d *disk) index() int {
 	return -1
 }
 
-// diskState is what the agent's goroutines share about the volume.
+// diskState is the volume state that the agent's goroutines share.
 type diskState struct {
-	changed chan struct{} // which volume is in use may have changed
+	changed chan struct{} // the volume in use may have changed
 	began   lease.Instant // when this daemon started
 
 	out   *outbox
-	facts atomic.Pointer[diskFacts] // by the loop
+	facts atomic.Pointer[diskFacts] // written by the loop
 	// lastNet is when a grant last came over the networks; an Instant.
 	lastNet atomic.Int64
 	named   atomic.Int64           // what NamedLease returns
-	trouble atomic.Pointer[string] // why the volume cannot be used now; nil: it can, or there is none
+	trouble atomic.Pointer[string] // why the volume is unusable; nil if it is usable or there is none
 
 	mu         sync.Mutex
 	beats      map[string]diskBeat
-	asks       map[string]lease.Instant // the nodes whose newest heartbeat asks for the voter, and after when it was written
+	asks       map[string]lease.Instant // nodes whose newest heartbeat asks for the voter, with its earliest possible time
 	asked      *askedByMail
 	waiting    map[string]chan mailAnswer // reports that wait for an answer, by subject
 	answers    map[string][]mailAnswer    // to the reports of each node
-	quickUntil lease.Instant              // of the disk's goroutine alone, as what follows
-	// poisoned are the incarnations that were told to reset; of the disk's goroutine alone.
+	quickUntil lease.Instant              // disk goroutine only, like the fields below
+	// poisoned holds the incarnations that were told to reset. Accessed only from the disk goroutine.
 	poisoned map[lease.Subject]bool
 
-	glass     map[string][]string // groups that other nodes hold by break-glass starts, by node; under mu
-	firstRead chan struct{}       // closed when the volume's heartbeats were read once
+	glass     map[string][]string // groups that other nodes hold through break-glass starts, by node; guarded by mu
+	firstRead chan struct{}       // closed after the first read of the volume's heartbeats
 	readOnce  sync.Once
 }
 
-// diskFacts is what the loop says of this node for its heartbeat.
+// diskFacts is the loop's description of this node, for its heartbeat.
 type diskFacts struct {
 	incarnation uint64
 	held        []repository.Held
@@ -300,15 +304,15 @@ type diskFacts struct {
 	wantsVoter  bool
 	other       string // the other node, if two nodes and the repository vote
 	lease       time.Duration
-	// unaware: the daemon has no definition, and so cannot say what runs here. Its heartbeat is no sign of life of an
-	// incarnation, and only asks for the voter.
+	// unaware means that the daemon has no definition, and so cannot tell what runs here. Its heartbeat is not a sign
+	// of life of any incarnation, and only asks for the voter.
 	unaware bool
 }
 
 // A diskBeat is the newest heartbeat of another node.
 type diskBeat struct {
 	beat repository.Beat
-	at   lease.Instant // it was written after that
+	at   lease.Instant // it was written after this time
 }
 
 func (s *diskState) init(now lease.Instant) {
@@ -319,7 +323,7 @@ func (s *diskState) init(now lease.Instant) {
 	s.lastNet.Store(int64(now))
 }
 
-// beatOf is the newest heartbeat of a node; ok is false if none was seen.
+// beatOf returns a node's newest heartbeat; ok is false if none was seen.
 func (s *diskState) beatOf(node string) (b diskBeat, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -327,7 +331,7 @@ func (s *diskState) beatOf(node string) (b diskBeat, ok bool) {
 	return b, ok
 }
 
-// keepDisk keeps the volume in use open and looks at it, until ctx ends.
+// keepDisk keeps the volume in use open and polls it, until ctx is done.
 func (vo *Volume) keepDisk(ctx context.Context) {
 	told := ""
 	trouble := func(err error) {
@@ -344,7 +348,7 @@ func (vo *Volume) keepDisk(ctx context.Context) {
 		want := vo.Used()
 		if want == nil {
 			vo.disk.trouble.Store(nil)
-			select { // a cluster without a volume is not woken for it
+			select { // no wake-ups in a cluster without a volume
 			case <-ctx.Done():
 			case <-vo.disk.changed:
 			}
@@ -378,7 +382,7 @@ func (vo *Volume) keepDisk(ctx context.Context) {
 	}
 }
 
-// useDisk looks at the volume until it is no longer the one in use, has failed, or ctx ends.
+// useDisk polls the volume until it is no longer in use, it fails, or ctx is done.
 func (vo *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(error)) error {
 	for {
 		vo.cut.follow()
@@ -402,8 +406,8 @@ func (vo *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(e
 	}
 }
 
-// openDisk opens the volume. Opening a file on a server that is gone can hang for ever, so it is done apart; what comes
-// too late is closed again.
+// openDisk opens the volume. Opening a file on an unreachable server can hang for ever, so it runs in another
+// goroutine; a volume that opens too late is closed again.
 func (vo *Volume) openDisk(ctx context.Context, device, uuid string) (*repository.Volume, error) {
 	type opened struct {
 		vol *repository.Volume
@@ -467,8 +471,8 @@ func (vo *Volume) diskHooks(ctx context.Context) diskHooks {
 		glass:  vo.SawGlass, read: vo.WasRead}
 }
 
-// ownBeat is this node's heartbeat. While the loop makes no progress there is none: a daemon that hangs must be found
-// lost.
+// ownBeat returns this node's heartbeat. There is none while the loop makes no progress, because a hanging daemon must
+// be declared lost.
 func (vo *Volume) ownBeat() (repository.Beat, bool) {
 	f := vo.disk.facts.Load()
 	if f == nil || !vo.needs.Loop.Alive() || vo.closing.Load() {
@@ -485,8 +489,8 @@ func (vo *Volume) ownBeat() (repository.Beat, bool) {
 	return b, true
 }
 
-// name notes which lease the volume shows after a write, and reports whether that has changed. A write that failed may
-// still arrive, so the shorter lease counts then.
+// name records which lease the volume shows after a write, and reports whether that has changed. A failed write may
+// still arrive, so the shorter lease counts in that case.
 func (s *diskState) name(written time.Duration, err error) bool {
 	was := time.Duration(s.named.Load())
 	if err != nil {
@@ -496,17 +500,17 @@ func (s *diskState) name(written time.Duration, err error) bool {
 	return written != was
 }
 
-// NamedLease is the lease that this node's heartbeat on the volume in use is known to show: Own.Lease, once it has been
-// written. It is 0 before that. A change wakes the loop. Any goroutine.
+// NamedLease returns the lease that this node's heartbeat on the volume in use is known to show: Own.Lease once it has
+// been written, and 0 before that. A change wakes the loop. It is safe for concurrent use.
 func (vo *Volume) NamedLease() time.Duration { return time.Duration(vo.disk.named.Load()) }
 
-// diskPace says how closely the volume is watched. A node is looked at from a third of Silence on, so that its
-// heartbeat is known when the detector asks; a healthy cluster is never that silent. One that has long shown nothing
-// anywhere is looked at as rarely as all others.
+// diskPace decides how closely the volume is watched. A node is polled closely once it has been quiet for a third of
+// Silence, so that its heartbeat is known when the detector asks; a healthy cluster is never that quiet. A node that
+// has long shown no sign of life anywhere is polled as rarely as the others.
 //
-// Its own heartbeats are as rare as the looks while all are heard. A node that is cut off notices so before the others
-// may call it lost, and goes over to the quick ones; it keeps to them for as long as `silence`, because who leads may
-// change meanwhile.
+// While all nodes are heard, this node writes its heartbeat as rarely as it polls. A node that is cut off notices
+// before the others may declare it lost, and switches to fast heartbeats. It keeps them up for as long as `silence`,
+// because the leader may change meanwhile.
 func (vo *Volume) diskPace(t repository.Timings) diskPace {
 	out, now := vo.attention(t), vo.Now()
 	if out.watch = out.watch || vo.cut.live; out.watch {
@@ -541,7 +545,7 @@ func (vo *Volume) attention(t repository.Timings) diskPace {
 		var silent time.Duration
 		ok := false
 		vo.Detector(func(d *detector.Detector) { silent, ok = d.Silent(name, now) })
-		if !ok { // not heard at all: since this node leads
+		if !ok { // never heard: count from when this node became the leader
 			silent = 0
 			if t := vo.Term(); t != nil {
 				silent = now.Sub(t.Began)
@@ -555,8 +559,8 @@ func (vo *Volume) attention(t repository.Timings) diskPace {
 	return out
 }
 
-// sawBeat takes another node's heartbeat. It speaks for the boot and life that it names, and for no other: that of a
-// machine that has booted again says nothing of the incarnation before.
+// sawBeat records another node's heartbeat. It counts only for the boot and life that it names: the heartbeat of a
+// rebooted machine says nothing about the previous incarnation.
 func (vo *Volume) sawBeat(node string, b repository.Beat, at lease.Instant) {
 	vo.disk.mu.Lock()
 	if b.Boot != "" {
@@ -575,7 +579,7 @@ func (vo *Volume) sawBeat(node string, b repository.Beat, at lease.Instant) {
 	vo.poison(node, n, b)
 }
 
-// Publish shows the disk's goroutine what this node is. Of the loop.
+// Publish passes this node's state to the disk goroutine. Call it only from the loop goroutine.
 func (vo *Volume) Publish(view *state.State) {
 	if view.Definition == nil {
 		if vo.Used() != nil {
@@ -596,8 +600,8 @@ func (vo *Volume) Publish(view *state.State) {
 	vo.disk.facts.Store(f)
 }
 
-// Sees reports whether a silent node is seen on the repository volume, as far as this node looks at it: it alone may be
-// behind by the pause between two looks.
+// Sees reports whether this node sees a silent node on the repository volume. Its view may lag by the interval between
+// two polls.
 func (vo *Volume) Sees(n *state.Node) bool {
 	b, ok := vo.disk.beatOf(n.Name)
 	return ok && b.beat.Boot == member.BootKey(n.BootID, n.Life) && vo.Now().Sub(b.at) < vo.Params().Silence+2*Rest

@@ -25,12 +25,12 @@ import (
 
 const testVolumeCluster = "6b0d2c9e-7a54-4f0f-9d5e-0d6c1a2b3c4d"
 
-// bubbleClock is fake time as a machine's clock.
+// bubbleClock presents fake time as a machine's clock.
 type bubbleClock struct{ zero time.Time }
 
 func (c bubbleClock) Now() lease.Instant { return lease.Instant(time.Hour + time.Since(c.zero)) }
 
-// A diskNode is one node's disk with what it saw.
+// A diskNode is one node's disk with its observations.
 type diskNode struct {
 	*disk
 	t      *testing.T
@@ -86,7 +86,7 @@ func diskPair(t *testing.T) (a, b *diskNode, clock bubbleClock) {
 	return open("a"), open("b"), clock
 }
 
-// run has the nodes look in turn for a while.
+// run makes the nodes poll in turn for a while.
 func run(t *testing.T, d time.Duration, nodes ...*diskNode) {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
@@ -98,9 +98,8 @@ func run(t *testing.T, d time.Duration, nodes ...*diskNode) {
 	}
 }
 
-// A heartbeat is taken to be as old as it can be: of a node that has died none is dated after its death, though it is
-// read later. Dated by the moment of the look it would keep a dead node alive for as long as the pause between two
-// looks.
+// A heartbeat is dated as early as possible, so none is dated after its node's death, even if it is read later. Dating
+// it by the poll would keep a dead node alive for the interval between two polls.
 func TestDiskHeartbeatsAreNotDatedTooNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, clock := diskPair(t)
@@ -112,7 +111,7 @@ func TestDiskHeartbeatsAreNotDatedTooNew(t *testing.T) {
 		if age := now.Sub(b.at[len(b.at)-1]); age > 700*time.Millisecond {
 			t.Errorf("the newest heartbeat of a living node is %v old", age)
 		}
-		b.watch = false // it looks once a second now
+		b.watch = false // it polls once a second now
 		run(t, 1500*time.Millisecond, a, b)
 		died := clock.Now()
 		run(t, 5*time.Second, b)
@@ -128,7 +127,7 @@ func TestDiskHeartbeatsAreNotDatedTooNew(t *testing.T) {
 	})
 }
 
-// A daemon whose loop stands writes no heartbeat: it is to be lost, not isolated.
+// A daemon whose loop is stuck writes no heartbeat, so that it is declared lost instead of isolated.
 func TestDiskHeartbeatNeedsTheLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, _ := diskPair(t)
@@ -143,7 +142,8 @@ func TestDiskHeartbeatNeedsTheLoop(t *testing.T) {
 	})
 }
 
-// Mail comes once, the newest of each subject; and it is found by the heartbeat when nobody polls for it.
+// The newest letter of each subject is delivered once. If no node polls for mail, it is discovered through the
+// heartbeat.
 func TestDiskMail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, _ := diskPair(t)
@@ -170,7 +170,7 @@ func TestDiskMail(t *testing.T) {
 	})
 }
 
-// What finds no room waits, and does not keep the rest from being sent.
+// A letter that does not fit waits, and does not keep the rest from being sent.
 func TestOutboxIsBounded(t *testing.T) {
 	o := newOutbox()
 	big := repository.Letter{Kind: repository.LetterReport, Body: []byte(strings.Repeat("x", repository.MaxMail-100))}
@@ -188,13 +188,13 @@ func TestOutboxIsBounded(t *testing.T) {
 	o.put("b", "3", big)
 	late := o.due()[0]
 	o.put("b", "1 request", repository.Letter{Kind: repository.LetterRequest, Body: []byte("s")})
-	o.wrote(late) // what was put meanwhile is still due
+	o.wrote(late) // letters added meanwhile are still due
 	if len(o.due()) != 1 {
 		t.Error("a letter was lost while another was written")
 	}
 }
 
-// A disk that does not answer holds a look up for no longer than some T_io, and everything works again when it answers.
+// A hanging disk delays a poll by at most a few T_io, and everything works again when it responds.
 func TestDiskThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, clock := diskPair(t)
@@ -218,7 +218,7 @@ func TestDiskThatHangs(t *testing.T) {
 	})
 }
 
-// isolatedView is a log in which n2, incarnation 1, is silent.
+// isolatedView returns a state in which n2, incarnation 1, is silent.
 func isolatedView(t *testing.T, lost bool) *state.State {
 	t.Helper()
 	view, at := state.New(), time.Unix(0, 0)
@@ -238,8 +238,8 @@ func isolatedView(t *testing.T, lost bool) *state.State {
 	return view
 }
 
-// Only a node that the log calls silent, and that the detector calls isolated, may be granted by mail; and a heartbeat
-// of another boot or life makes no node isolated.
+// A node gets grants by mail only if the log shows it silent and the detector considers it isolated. A heartbeat from
+// another boot or life does not make a node isolated.
 func TestWhoIsIsolated(t *testing.T) {
 	for _, c := range []struct {
 		what string
@@ -269,8 +269,8 @@ func TestWhoIsIsolated(t *testing.T) {
 	}
 }
 
-// A node that was isolated and is dead, and still says that it holds something, is told once to reset; one that holds
-// nothing is not.
+// An isolated node that is proven dead but still claims to hold something is told once to reset. One that holds nothing
+// is not.
 func TestPoisonIsWrittenToTheDead(t *testing.T) {
 	view := isolatedView(t, true)
 	var r state.Result
@@ -286,7 +286,7 @@ func TestPoisonIsWrittenToTheDead(t *testing.T) {
 		t.Error("a node that holds nothing is told to reset")
 	}
 	beat.Held = []repository.Held{{Group: "g", Generation: 3}}
-	kept := *view // the log gives it the group still: it is UNMANAGED, and what died of a weak proof may run it
+	kept := *view // the log still gives it the group: after a weak proof it may keep running it UNMANAGED
 	kept.Groups = map[string]*state.Group{"g": {Instances: map[string]*state.Instance{"n2": {State: state.Unmanaged, Held: true, Incarnation: 1, Generation: 3}}}}
 	m.machine.Show(&kept)
 	m.sawBeat("n2", beat, 2)
@@ -308,7 +308,7 @@ func TestPoisonIsWrittenToTheDead(t *testing.T) {
 	}
 }
 
-// A report by mail must be of the sender's own group, and of nothing but a group.
+// A report by mail is accepted only if it is about a group, and that group is the sender's.
 func TestMailReportIsOfItsSender(t *testing.T) {
 	view := isolatedView(t, true)
 	m := leading(t, view)
@@ -336,7 +336,7 @@ func TestMailReportIsOfItsSender(t *testing.T) {
 	}
 }
 
-// A release that comes by mail enters the log after the fact that its node is silent: only then does it end the
+// A release that comes by mail enters the log after the fact that its node is silent, because only then does it end the
 // operator's placement. If that fact does not come, the release is not held back for long.
 func TestMailReportWaitsForTheSilence(t *testing.T) {
 	holding := func(t *testing.T, lost bool) *state.State {
@@ -369,13 +369,13 @@ type testClock struct{}
 
 func (testClock) Now() lease.Instant { return lease.Instant(time.Hour) }
 
-// A bench is the part of a node, n1, that leads in term 3 and has long watched n2.
+// A bench is the Volume of a node, n1, that is the leader in term 3 and has long watched n2.
 type bench struct {
 	*Volume
 	machine   *member.Machine
 	own       Own
 	stands    bool // its loop makes no progress
-	runs      bool // something of a group
+	runs      bool // part of a group runs here
 	resets    int
 	unplugged bool
 }
@@ -402,8 +402,8 @@ func leading(t *testing.T, view *state.State) *bench {
 	return b
 }
 
-// What a member says of itself: nothing before its loop has said what it is, nothing while its loop stands, nothing
-// once it ends; and that it leads only while it does.
+// A member writes no heartbeat before its loop has published its state, while its loop is stuck, or once it shuts down.
+// It claims leadership only while it has it.
 func TestOwnBeat(t *testing.T) {
 	m := leading(t, state.New())
 	silent := func(what string) {
@@ -428,9 +428,9 @@ func TestOwnBeat(t *testing.T) {
 	silent("it ends")
 }
 
-// Poison resets the incarnation that it names and no other: mail lies there for the next boot, and the next life, to
-// read. A node that has let go of everything in time is not reset by poison that its last heartbeats have brought it;
-// but if something runs there after all, it is.
+// Poison resets only the incarnation that it names, because mail stays on the volume for the next boot and the next
+// life to read. A node that has released everything in time is not reset by poison that its last heartbeats caused,
+// unless something runs there after all.
 func TestPoisonNamesItsIncarnation(t *testing.T) {
 	for _, c := range []struct {
 		what   string
@@ -464,8 +464,8 @@ func TestPoisonNamesItsIncarnation(t *testing.T) {
 	}
 }
 
-// A grant by mail is taken only if it answers the newest request, names its sender as the leader, and is one for
-// stopping; once. And it does not count as one that came over the networks.
+// A grant by mail is accepted once, and only if it answers the newest request, names its sender as the leader, and is
+// for stopping. It does not count as contact over the networks.
 func TestMailGrantAnswersTheRequest(t *testing.T) {
 	good := lease.Grant{Nonce: lease.Nonce{1}, Node: "n1", Leader: "n2", Isolated: true}
 	for what, change := range map[string]func(*lease.Grant){
@@ -486,7 +486,7 @@ func TestMailGrantAnswersTheRequest(t *testing.T) {
 		for range 2 {
 			m.takeMailGrant("n2", body)
 		}
-		m.Member.Close(nil) // waits for what was begun
+		m.Member.Close(nil) // waits for background work
 		want := 0
 		if what == "" {
 			want = 1

@@ -62,7 +62,7 @@ func TestFormatAsksTheOtherNodesAboutTheDisk(t *testing.T) {
 		if c.err != nil {
 			links[rpcDiskFits] = func(context.Context, string, []byte) ([]byte, error) { return nil, c.err }
 		}
-		m.SetTerm(nil) // so a request that passes the nodes ends at the next check, before anything is written
+		m.SetTerm(nil) // a request that the nodes accept then fails at the next check, before any write
 		reply, err := m.Format(t.Context(), api.Caller{}, api.Request{Repository: "repo", Overwrite: true})
 		if !strings.HasPrefix(reply.Refused, c.refusal) || errors.Is(err, consensus.ErrNotLeader) != (c.refusal == "") {
 			t.Errorf("%s: %+v, %v", c.name, reply, err)

@@ -31,13 +31,13 @@ type askedByMail struct {
 	take  func(*lease.Grant) // gives the deadman the grant
 }
 
-// mailReport carries a report; ID tells which one an answer is for.
+// mailReport carries a report. ID matches an answer to it.
 type mailReport struct {
 	ID      string          `json:"id"`
 	Command json.RawMessage `json:"command"`
 }
 
-// A mailAnswer says what became of a report.
+// A mailAnswer is the outcome of a report.
 type mailAnswer struct {
 	ID    string             `json:"id"`
 	Reply member.ReportReply `json:"reply"`
@@ -66,16 +66,16 @@ const (
 	subjectAnswer  = "2 answer"
 )
 
-// cutOff reports whether no grant has come over the networks for longer than a healthy cluster ever takes. A node that
-// leads grants itself, so one that leads and is cut off is so too, as soon as no majority confirms its term. Any
-// goroutine.
+// cutOff reports whether no grant has come over the networks for longer than a healthy cluster ever takes. A leader
+// grants its own lease, so a leader that is cut off counts too, as soon as no majority confirms its term. It is safe
+// for concurrent use.
 func (vo *Volume) cutOff() bool {
 	p := vo.Params()
 	return vo.Now().Sub(lease.Instant(vo.disk.lastNet.Load())) > p.Renew+p.Silence/2
 }
 
-// mailLeader is the node that says on the volume that it leads, in the highest term; "" if none does. It is a hint:
-// what it grants rests on the round with which it confirms its term.
+// mailLeader returns the node that claims leadership on the volume in the highest term, or "" if none does. This is
+// only a hint: that node's grants rely on the round that confirms its term.
 func (vo *Volume) mailLeader() string {
 	now, limit := vo.Now(), 2*vo.Params().Silence
 	vo.disk.mu.Lock()
@@ -92,8 +92,8 @@ func (vo *Volume) mailLeader() string {
 
 // The cut-off node's side.
 
-// AskByMail sends the request by mail too, if this node is cut off, and says whether it did. The request goes on over
-// the networks: the first grant counts.
+// AskByMail also sends the request by mail if this node is cut off, and reports whether it did. The request continues
+// over the networks, and the first grant counts.
 func (vo *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
 	if !vo.cutOff() || vo.Term() != nil {
 		return false
@@ -113,7 +113,7 @@ func (vo *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
 	return true
 }
 
-// Detour sends a report by mail where no network brings it to the leader.
+// Detour sends a report by mail if no network can carry it to the leader.
 func (vo *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result, taken bool, err error) {
 	if c.Report == nil || !vo.sendsByMail() {
 		return r, false, nil
@@ -122,8 +122,8 @@ func (vo *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result,
 	return r, true, err
 }
 
-// reportByMail sends a report by mail and waits for the leader's answer, as long as ctx lasts. The promise behind a
-// report of a release, the tombstone, lies on this node's disk before the report is made at all.
+// reportByMail sends a report by mail and waits for the leader's answer until ctx is done. The tombstone that backs a
+// report of a release is on this node's disk before the report is made.
 func (vo *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Result, error) {
 	to := vo.mailLeader()
 	if to == "" {
@@ -162,7 +162,7 @@ func (vo *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Res
 	}
 }
 
-// gotLetter takes a letter. Called by the disk's goroutine: what may wait is done beside it.
+// gotLetter handles a letter. It is called from the disk goroutine, so work that may block runs in another.
 func (vo *Volume) gotLetter(ctx context.Context, from string, l repository.Letter) {
 	switch l.Kind {
 	case repository.LetterRequest:
@@ -181,7 +181,7 @@ func (vo *Volume) gotLetter(ctx context.Context, from string, l repository.Lette
 	}
 }
 
-// takeMailGrant hands a grant to the deadman that drew its nonce; the deadman throws it away if it is older than A.
+// takeMailGrant passes a grant to the deadman that drew its nonce. The deadman discards it if it is older than A.
 func (vo *Volume) takeMailGrant(from string, body []byte) {
 	var g lease.Grant
 	if json.Unmarshal(body, &g) != nil {
@@ -194,7 +194,7 @@ func (vo *Volume) takeMailGrant(from string, body []byte) {
 	}
 	vo.disk.mu.Unlock()
 	if a == nil || a.nonce != g.Nonce || g.Leader != from || !g.Isolated {
-		return // it answers an older request, or is no grant of this kind
+		return // it answers an older request, or is the wrong kind of grant
 	}
 	g.RenewsOnly = vo.cut.bears
 	vo.Go(func(context.Context) { a.take(&g) })
@@ -215,8 +215,8 @@ func (vo *Volume) takeMailAnswer(body []byte) {
 	}
 }
 
-// gotPoison resets this node if the letter is about the incarnation that runs here. Mail is never taken away, so that a
-// letter to an earlier boot, or to an earlier life of this one, is read again after it.
+// gotPoison resets this node if the letter is about the incarnation that runs here. Mail is never removed, so a letter
+// to an earlier boot, or to an earlier life of this boot, is read again by its successors.
 func (vo *Volume) gotPoison(p poisoned) {
 	own := vo.Shared.Incarnation
 	if p.Node != vo.Name() || p.Boot != vo.BootKey() || p.Incarnation == 0 || p.Incarnation != own {
@@ -227,16 +227,17 @@ func (vo *Volume) gotPoison(p poisoned) {
 	vo.ObeyPoison()
 }
 
-// ObeyPoison resets this node if it was told to, again and again until it is done, unless it has seen that nothing runs
-// here any more: it has let go in time then, and the heartbeat that brought the poison was older than that.
+// ObeyPoison resets this node if it was told to, and repeats that until it happens. It does nothing once it has seen
+// that nothing runs here any more: the node then released in time, and the heartbeat that caused the poison was older
+// than that.
 func (vo *Volume) ObeyPoison() {
 	if vo.Shared.Poison != "" && vo.needs.Holder.MayRun() {
 		vo.needs.Watchdog.Reset(vo.Shared.Poison)
 	}
 }
 
-// sendsByMail reports whether a report of this node had best go by mail: no network brings it grants, nor the leader's
-// log.
+// sendsByMail reports whether this node's reports should go by mail, because neither grants nor the leader's log reach
+// it over any network.
 func (vo *Volume) sendsByMail() bool {
 	if !vo.cutOff() || vo.Term() != nil || vo.mailLeader() == "" {
 		return false
@@ -247,8 +248,8 @@ func (vo *Volume) sendsByMail() bool {
 
 // The leader's side.
 
-// serveMailRequest answers a lease request that came by mail. The round begins after the letter was read, hence after
-// it came.
+// serveMailRequest answers a lease request that came by mail. The round starts after the letter was read, and therefore
+// after it arrived.
 func (vo *Volume) serveMailRequest(ctx context.Context, from string, body []byte) {
 	var req lease.Request
 	if json.Unmarshal(body, &req) != nil {
@@ -272,7 +273,7 @@ func (vo *Volume) serveMailRequest(ctx context.Context, from string, body []byte
 // mailReportLimit bounds the commit of one report.
 const mailReportLimit = 2 * time.Second
 
-// serveMailReport commits a node's report of its own group, and nothing else.
+// serveMailReport commits a report only if it is a node's report about its own group.
 func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte) {
 	var r mailReport
 	if json.Unmarshal(body, &r) != nil || vo.Term() == nil {
@@ -292,7 +293,7 @@ func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte)
 		if reply.Result, err = vo.Commit(ctx, c); err != nil {
 			return // not answered: the node repeats it
 		}
-	} // else the log has it already, or never will: the letter lay there for a while
+	} // otherwise the letter is old, and the log has the report already or never will
 	vo.disk.mu.Lock()
 	list := append(vo.disk.answers[from], mailAnswer{r.ID, reply})
 	vo.disk.answers[from] = list[max(0, len(list)-maxMailAnswers):]
@@ -303,9 +304,9 @@ func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte)
 	}
 }
 
-// awaitSilence waits a little until the log calls the sender of a report silent. If only the way to a node is cut, it
-// is still heard for a while, and its lease may run out first. A release that came before that fact would keep the
-// operator's placement there, and the group would move back at the heal.
+// awaitSilence waits briefly until the log shows the sender of a report as silent. If only the path towards a node is
+// cut, it is still heard for a while, and its lease may run out first. A release that arrived before that fact would
+// keep the operator's placement there, and the group would move back when the network heals.
 func (vo *Volume) awaitSilence(ctx context.Context, node string) {
 	ctx, cancel := context.WithTimeout(ctx, 2*vo.Params().Silence)
 	defer cancel()
@@ -322,12 +323,12 @@ func (vo *Volume) awaitSilence(ctx context.Context, node string) {
 	}
 }
 
-// maxMailAnswers is how many answers to one node are kept in its mail: older ones were read, or their reports are
+// maxMailAnswers is how many answers to one node are kept in its mail. Older ones have been read, or their reports are
 // repeated.
 const maxMailAnswers = 8
 
-// isolated reports whether the node may be granted by mail: the log says that it is silent, so that nothing new is
-// given to it, and its heartbeat on the volume is all that is there of it.
+// isolated reports whether the node may get grants by mail: the log shows it silent, so it is given nothing new, and
+// its heartbeat on the volume is its only sign of life.
 func (vo *Volume) isolated(view *state.State, node string) bool {
 	n := view.Node(node)
 	if n == nil || n.Lost == nil || n.Dead != nil {
@@ -338,14 +339,14 @@ func (vo *Volume) isolated(view *state.State, node string) bool {
 	return alone
 }
 
-// poison tells a node whose incarnation is dead by proof, and which still says on the volume that it holds something of
-// what the proof has freed, to reset itself. Nothing rests on its being read.
+// poison tells a node to reset itself if its incarnation is proven dead but still claims, on the volume, to hold
+// something that the proof has freed. Safety does not depend on the letter being read.
 func (vo *Volume) poison(node string, n *state.Node, b repository.Beat) {
 	if vo.Term() == nil || n.Dead == nil || n.Incarnation != b.Incarnation {
 		return
 	}
 	freed := b.HeldMore > 0
-	for _, h := range b.Held { // what the log gives it still (UNMANAGED, where the proof was not one that ends that) may run on
+	for _, h := range b.Held { // groups that the log still gives it (UNMANAGED, if the proof does not end that) may keep running
 		i := vo.View().Instance(h.Group, node)
 		freed = freed || !i.Held || i.Incarnation != n.Incarnation
 	}
@@ -365,8 +366,8 @@ func (vo *Volume) poison(node string, n *state.Node, b repository.Beat) {
 	vo.disk.out.put(node, subjectPoison, repository.Letter{Kind: repository.LetterPoison, Body: body})
 }
 
-// ForMail makes a grant one that may go by mail: all that it lists may only be stopped. It reports false if the node is
-// to have none.
+// ForMail restricts a grant for delivery by mail: everything that it lists may only be stopped. It returns false if the
+// node must not get one.
 func (vo *Volume) ForMail(view *state.State, g *lease.Grant) bool {
 	if !vo.isolated(view, g.Node) {
 		return false

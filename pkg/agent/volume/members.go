@@ -18,23 +18,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Who may use the repository volume stands in its header: the members, with their certificates, to which the volume's
-// keys are sealed. The leader keeps it in step with the log: a node that joins gets a place, one that is removed loses
-// it, and one that was rebuilt (the same name under a new server id and a new certificate) gets a new place in exchange
-// for its old one. Until then such a node cannot host the repository voter.
+// The repository volume's header lists the members that may use it, with their certificates, to which the volume's keys
+// are sealed. The leader keeps the list in step with the log: a node that joins gets a place, a removed node loses it,
+// and a rebuilt node (the same name with a new server id and a new certificate) gets a new place in exchange for its
+// old one. Until then such a node cannot host the repository voter.
 //
-// The leader compares at the beginning of its term, when the members change, and once a minute; what is equal is not
-// written. A volume that is away is tried again. The write is made by the leader's own node if that has a place on the
-// volume, else by another one that has: a leader that was itself rebuilt cannot read it yet.
+// The leader compares at the start of its term, when the members change, and once a minute, and writes only if there is
+// a difference. An unavailable volume is retried. The leader's own node writes if it has a place on the volume;
+// otherwise another node that has one does, because a rebuilt leader cannot read the volume yet.
 //
-// A deposed leader may do all this late. It can do no harm that lasts: the volume orders changes by the leader's term
-// (package repository), each node refuses an order of an older term than its own, and what a deposed leader has put
-// there while nobody newer had written, the newer one finds when it compares. Safety does not rest on the list: a node
-// that is missing in it cannot claim, and the place of the newest claim is never taken from its owner.
+// A deposed leader may do all this late, but can do no lasting harm. The volume orders changes by the leader's term
+// (package repository), each node refuses an order from an older term than its own, and anything that a deposed leader
+// wrote before a newer one did is found when the newer one compares. Safety does not depend on the list: a node that is
+// missing from it cannot claim, and the place of the newest claim is never taken from its owner.
 
 const (
 	keepEvery = time.Minute     // between two comparisons when nothing has changed
-	keepRetry = 5 * time.Second // after one that failed
+	keepRetry = 5 * time.Second // after a failed comparison
 	keepLimit = 15 * time.Second
 )
 
@@ -42,18 +42,18 @@ const (
 type Members struct {
 	*member.Member
 	needs   *Needs
-	keeping sync.Map // by the volume's id: a change of its list is under way
+	keeping sync.Map // by volume id: a change of its list is in progress
 }
 
-// volumeKeeping is what a leader's loop knows of the volume's list of members in its term.
+// volumeKeeping is the leader loop's state for a volume's list of members, during one term.
 type volumeKeeping struct {
 	busy bool
-	done string        // what was in force at the last comparison
+	done string        // the list in force at the last comparison
 	next lease.Instant // when to compare again although nothing has changed
 	told string        // the error that was logged last
 }
 
-// A memberOrder asks a node to make the volume's list of members so.
+// A memberOrder asks a node to set the volume's list of members.
 type memberOrder struct {
 	Term    uint64         `json:"term"`
 	Device  string         `json:"device"`
@@ -62,19 +62,20 @@ type memberOrder struct {
 	Conceal bool           `json:"conceal,omitempty"`
 }
 
-// A volumeMember is one node that belongs on the list. Without a card it stays as it is, if it is there.
+// A volumeMember is one node that belongs on the list. Without a member certificate, its existing entry, if any, is
+// left unchanged.
 type volumeMember struct {
 	Name       string `json:"name"`
 	MemberCert []byte `json:"card,omitempty"`
 }
 
-// An introduction is what a node says of itself: its certificate, and the server id under which it was made a member.
+// An introduction is a node's description of itself: its certificate, and the server id under which it became a member.
 type introduction struct {
 	RaftID     string `json:"raft_id"`
 	MemberCert []byte `json:"card"`
 }
 
-// volumeKept is the end of a comparison.
+// volumeKept is the result of a comparison.
 type volumeKept struct {
 	led  *Lead
 	uuid string
@@ -82,8 +83,8 @@ type volumeKept struct {
 	err  error
 }
 
-// Keep begins the comparisons that are due: of the volume in use, and of its spares, which could not take its place
-// without a place for each node on them. Of the leader's loop.
+// Keep starts the comparisons that are due, for the volume in use and for its spares, which cannot replace it unless
+// every node has a place on them. Call it only from the leader's loop goroutine.
 func (m *Members) Keep(led *Lead, view *state.State, now lease.Instant) {
 	d := view.Definition
 	if d == nil || d.Repository() == nil || d.Node(m.Name()) == nil {
@@ -111,9 +112,9 @@ func (m *Members) reconcileMembersOf(led *Lead, view *state.State, repo cluster.
 		name := view.Definition.Nodes[i].Name
 		n := view.Node(name)
 		if n == nil || n.RaftID == "" {
-			continue // it has not joined: its former certificate, if there is one, is void
+			continue // it has not joined, so any former certificate is invalid
 		}
-		if view.CAExcludes(name) { // its card is worth nothing when the CA that has signed it is forgotten
+		if view.CAExcludes(name) { // its certificate is worthless once the CA that signed it is forgotten
 			continue
 		}
 		order.Members = append(order.Members, volumeMember{Name: name})
@@ -133,7 +134,7 @@ func (m *Members) reconcileMembersOf(led *Lead, view *state.State, repo cluster.
 	})
 }
 
-// gotVolumeKept takes the end of a comparison. Of the loop.
+// gotVolumeKept handles the result of a comparison. Call it only from the loop goroutine.
 func (m *Members) gotVolumeKept(e volumeKept) {
 	k := e.led.volumes[e.uuid]
 	k.busy = false
@@ -149,7 +150,7 @@ func (m *Members) gotVolumeKept(e volumeKept) {
 	}
 }
 
-// compareMembers asks the nodes that are up for their certificates, and has the list made so.
+// compareMembers asks the nodes that are up for their certificates, and has the list updated to match.
 func (m *Members) compareMembers(ctx context.Context, order memberOrder, ids map[string]string, alive map[string]bool) error {
 	var unasked error
 	for i := range order.Members {
@@ -166,7 +167,7 @@ func (m *Members) compareMembers(ctx context.Context, order memberOrder, ids map
 			err = fmt.Errorf("it answers as server %s, but the log has it as %s", in.RaftID, ids[v.Name])
 		}
 		if err != nil {
-			// The rest is done; this one's place stays as it is until it answers.
+			// Update the others; this node's place stays unchanged until it answers.
 			unasked = errors.Join(unasked, fmt.Errorf("ask node %s for its certificate: %w", v.Name, err))
 			continue
 		}
@@ -175,7 +176,7 @@ func (m *Members) compareMembers(ctx context.Context, order memberOrder, ids map
 	return errors.Join(m.haveMembersKept(ctx, order, alive), unasked)
 }
 
-// haveMembersKept does it here, or has it done by the first node that can.
+// haveMembersKept updates the list from this node, or through the first node that can.
 func (m *Members) haveMembersKept(ctx context.Context, order memberOrder, alive map[string]bool) error {
 	err := m.keepMembers(ctx, order)
 	if err == nil {
@@ -198,7 +199,7 @@ func (m *Members) serveIntroduce(context.Context, string, []byte) (introduction,
 	return introduction{RaftID: m.needs.Identity.RaftID, MemberCert: m.needs.Identity.MemberCert()}, nil
 }
 
-// serveKeepMembers does it for a leader that has no place on the volume, or does not reach it.
+// serveKeepMembers updates the list for a leader that has no place on the volume, or cannot reach it.
 func (m *Members) serveKeepMembers(ctx context.Context, from string, order memberOrder) ([]byte, error) {
 	if _, term := m.needs.Log.Leader(); order.Term < term {
 		return nil, fmt.Errorf("node %s led in term %d, but the current term is %d", from, order.Term, term)
@@ -206,14 +207,14 @@ func (m *Members) serveKeepMembers(ctx context.Context, from string, order membe
 	return nil, m.keepMembers(ctx, order)
 }
 
-// keepMembers makes the list of the volume so, from this node. One at a time per volume; an access that hangs keeps
-// later ones from beginning.
+// keepMembers updates the volume's list from this node. Only one update per volume runs at a time, so a hanging access
+// keeps later ones from starting.
 func (m *Members) keepMembers(ctx context.Context, order memberOrder) error {
 	if _, busy := m.keeping.LoadOrStore(order.UUID, true); busy {
 		return errors.New("an earlier change of the list of members is still running")
 	}
 	done := make(chan error, 1)
-	go func() { // apart: opening a file of a server that is gone can hang for ever
+	go func() { // opening a file on an unreachable server can hang for ever
 		defer m.keeping.Delete(order.UUID)
 		done <- m.keepMembersNow(order)
 	}()
@@ -250,7 +251,8 @@ func (m *Members) keepMembersNow(order memberOrder) error {
 	return nil
 }
 
-// membersChange is what makes the list as wanted; what is empty if nothing is to be done.
+// membersChange returns the change that produces the wanted list. The description, what, is empty if there is nothing
+// to do.
 func membersChange(now []repository.Member, want []volumeMember) (c repository.Change, what string) {
 	var words []string
 	memberCerts := map[string][]byte{}
@@ -280,8 +282,8 @@ func membersChange(now []repository.Member, want []volumeMember) (c repository.C
 	return c, strings.Join(words, ", ")
 }
 
-// LeftOff reports whether members that are left out have lost their places on the volume in use. What such a one has signed there cannot be
-// verified when the old CA is forgotten, and the list of members is signed by whoever wrote it.
+// LeftOff reports whether excluded members have lost their places on the volume in use. Their signatures there cannot
+// be verified once the old CA is forgotten, and the list of members is signed by the node that wrote it.
 func (l *Lead) LeftOff(view *state.State) bool {
 	d, without := view.Definition, view.NextCA().Without
 	if len(without) == 0 || d.Repository() == nil {

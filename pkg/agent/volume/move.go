@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Moving the voter away from a node whose networks do not work: whoever hosts the voter wins a split, and should be the
-// one that can serve. Safety does not rest on it: which host is chosen does not matter for that (docs/design/0004).
+// This file moves the voter away from a node whose networks do not work. The voter's host wins a split, so it should be
+// the node that can serve. Safety does not depend on which host is chosen (docs/design/0004).
 
 const (
-	moveAgain = time.Minute             // between two attempts to move the voter: one that comes back was not wanted there
-	moveHeard = time.Second             // the other node must have been heard in this time,
-	moveWait  = 1500 * time.Millisecond // and that this long after this node lost its networks: so after the loss
+	moveAgain = time.Minute             // between attempts to move the voter; one that comes back was not wanted there
+	moveHeard = time.Second             // the other node must have been heard within this time
+	moveWait  = 1500 * time.Millisecond // checked this long after losing the networks, so it was heard after the loss
 	askAfter  = 3 * time.Second         // a daemon that finds no leader for this long after its start asks for the voter
 	askAgain  = 10 * time.Second        // between two attempts to move the voter to a node that asks for it
 )
@@ -23,11 +23,11 @@ const (
 // A mover decides when this node gives the voter away. It belongs to the goroutine that keeps the voter's processes.
 type mover struct {
 	*Volume
-	downAt  lease.Instant // when this node lost the first network of those that it lacks; 0: it lacks none
+	downAt  lease.Instant // when the first of the currently lost networks was lost; 0 if none
 	movedAt time.Time
 }
 
-// noteLoss keeps the moment of a loss of networks.
+// noteLoss records when networks were lost.
 func (m *mover) noteLoss() {
 	if m.down.Load() == 0 {
 		m.downAt = 0
@@ -36,7 +36,7 @@ func (m *mover) noteLoss() {
 	}
 }
 
-// look gives away those of the voters that another node can use better.
+// look gives away the voters that another node can use better.
 func (m *mover) look(running map[string]*voterRun) {
 	rested := time.Since(m.movedAt)
 	for _, run := range running {
@@ -46,7 +46,7 @@ func (m *mover) look(running map[string]*voterRun) {
 	}
 }
 
-// move gives one voter away, if the time rested since the last move is long enough.
+// move gives one voter away, if at least rested has passed since the last move.
 func (m *mover) move(run *voterRun, rested time.Duration) (moved bool) {
 	rep := run.report.Load()
 	if rep == nil || rep.State != voter.Running {
@@ -72,12 +72,12 @@ func (m *mover) move(run *voterRun, rested time.Duration) (moved bool) {
 	return false
 }
 
-// hasMoreNetworks reports whether a node that takes part has lost fewer networks than this one.
+// hasMoreNetworks reports whether a participating node has lost fewer networks than this one.
 //
-// It must have been heard after the loss, over a network, or by its heartbeat on the volume: a node that has lost all
-// its networks hears nobody else. The carrier of a direct cable is lost on both sides when one of the two dies: a voter
-// that went to the dead node would leave the living one without a majority, for as long as this one is without its
-// carrier. If both live, both have lost it, and the voter stays.
+// That node must have been heard after the loss, either over a network or by its heartbeat on the volume, since a node
+// that has lost all its networks hears no other. When one of two directly cabled nodes dies, both ends lose the
+// carrier. A voter that moved to the dead node would leave the live one without a majority for as long as it has no
+// carrier. If both are alive, both have lost the carrier, and the voter stays.
 func (m *mover) hasMoreNetworks(view *state.State, name string, down int) bool {
 	n, now := view.Node(name), m.Now()
 	if n == nil || n.Dead != nil || n.Incarnation == 0 {
@@ -95,14 +95,14 @@ func (m *mover) hasMoreNetworks(view *state.State, name string, down int) bool {
 	return known && lost < down
 }
 
-// wantsVoter reports whether this node asks for the voter. A node that boots cannot tell a leader without networks
-// that it is back: its incarnation stays 0. Of the loop.
+// wantsVoter reports whether this node asks for the voter. A booting node cannot tell a leader without networks that it
+// is back, so its incarnation stays 0. Call it only from the loop goroutine.
 func (vo *Volume) wantsVoter(incarnation uint64) bool {
 	return incarnation == 0 && vo.Now().Sub(vo.disk.began) >= askAfter && vo.Leader() == "" && vo.needs.Probes.Plugged()
 }
 
-// asksForVoter reports whether a node's heartbeat has lately asked for the voter. Those of a dead node are read once
-// in Rest, and dated by the read before.
+// asksForVoter reports whether a node's heartbeat has recently asked for the voter. A dead node's heartbeats are read
+// once every Rest, and dated by the previous read.
 func (m *mover) asksForVoter(name string) bool {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
@@ -110,8 +110,8 @@ func (m *mover) asksForVoter(name string) bool {
 	return ok && m.Now().Sub(at) < 3*Rest
 }
 
-// lostOnDisk is how many networks a node has lost, by a heartbeat on the volume that it wrote since the loss and lately;
-// known is false if there is none.
+// lostOnDisk returns how many networks a node has lost, according to a recent heartbeat that it wrote on the volume
+// after the loss. known is false if there is none.
 func (m *mover) lostOnDisk(n *state.Node, name string, now lease.Instant) (lost int, known bool) {
 	b, ok := m.disk.beatOf(name)
 	if !ok || b.at <= m.downAt || now.Sub(b.at) >= m.Params().Silence || b.beat.Incarnation != n.Incarnation || len(b.beat.Networks) == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// heirs is a voter's process that notes to whom it was handed over.
+// heirs is a fake voter process that records the nodes to which it was handed over.
 type crossSignedChain struct {
 	voter.Proc
 	names []string
@@ -18,7 +18,7 @@ type crossSignedChain struct {
 
 func (h *crossSignedChain) HandOver(node string) { h.names = append(h.names, node) }
 
-// twoNodes is a cluster with two networks, in which n2 is dead.
+// twoNodes returns a cluster with two networks, in which n2 is dead.
 func twoNodes() *state.State {
 	view := state.New()
 	view.Definition = &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
@@ -84,7 +84,7 @@ func TestWhoAsksForTheVoter(t *testing.T) {
 }
 
 // A daemon without a definition does not know what runs on its node. If its heartbeat counted for the incarnation, the
-// leader would wait for it to hand over groups of which it knows nothing.
+// leader would wait for it to hand over groups that it knows nothing about.
 func TestAskingWithoutADefinitionIsNoSignOfLife(t *testing.T) {
 	m := leading(t, state.New())
 	m.repo.known.Store(&knownVolume{Version: 1, Volume: &cluster.Repository{Name: "repo", UUID: "u"}})

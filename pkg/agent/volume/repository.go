@@ -26,19 +26,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The repository volume, as the agent sees it: it keeps this node's voter process running. Nothing here is about
-// safety: which process may speak for the voter is decided on the volume.
+// The agent's handling of the repository volume: it keeps this node's voter process running. Nothing here affects
+// safety, because the volume itself decides which process may act as the voter.
 
-// repoState is what the agent knows of the repository voter.
+// repoState is the agent's state for the repository voter.
 //
-// There is one process for each volume: one usually, and two while a volume is being replaced, because the old one
+// There is one process for each volume: usually one, but two while a volume is being replaced, because the old one
 // votes until the new one does.
 type repoState struct {
-	changed chan struct{} // which volumes are in use may have changed
+	changed chan struct{} // the volumes in use may have changed
 	known   atomic.Pointer[knownVolume]
 	mu      sync.Mutex
-	runs    map[string]*voterRun // by the volume's id; only those that run
-	words   map[string]string    // why the last run of each volume ended, until the next one finds the volume in order
+	runs    map[string]*voterRun // running processes, by volume id
+	words   map[string]string    // why each volume's last run ended, until a later run finds the volume healthy
 }
 
 // A voterRun is one run of a voter's process.
@@ -46,17 +46,18 @@ type voterRun struct {
 	volume cluster.Repository
 	since  time.Time
 	proc   voter.Proc
-	report atomic.Pointer[voter.Report] // nil: it has said nothing yet
+	report atomic.Pointer[voter.Report] // nil before its first report
 }
 
-// running copies the list of the processes.
+// running returns a copy of the list of processes.
 func (r *repoState) running() map[string]*voterRun {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return maps.Clone(r.runs)
 }
 
-// reportOf is the newest report of the volume's process on this node; nil: it does not run, or has said nothing.
+// reportOf returns the newest report of the volume's process on this node, or nil if it is not running or has not
+// reported.
 func (r *repoState) reportOf(uuid string) *voter.Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,7 +67,7 @@ func (r *repoState) reportOf(uuid string) *voter.Report {
 	return nil
 }
 
-// keepWords remembers why a run ended, until one finds the volume in order.
+// keepWords remembers why a run ended, until a later run finds the volume healthy.
 func (r *repoState) keepWords(uuid string, rep voter.Report) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,7 +79,7 @@ func (r *repoState) keepWords(uuid string, rep voter.Report) {
 	}
 }
 
-// lastWords is why the volume's voter last ended on this node, "" if it has run since.
+// lastWords returns why the volume's voter last exited on this node, or "" if it has run since.
 func (r *repoState) lastWords(uuid string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,13 +95,13 @@ type voterPacer struct {
 const (
 	reconcileInterval = 200 * time.Millisecond
 	quietInterval     = time.Second            // while all processes run and no network is lost
-	voterPause        = 500 * time.Millisecond // before a process that has ended is started again
-	voterPauseMax     = 8 * time.Second        // and again, as long as none finds the volume in order for
-	voterSteady       = 10 * time.Second       // this long
+	voterPause        = 500 * time.Millisecond // before an exited process is restarted
+	voterPauseMax     = 8 * time.Second        // the longest such pause, while no run stays healthy
+	voterSteady       = 10 * time.Second       // how long a run must find the volume healthy
 	voterEndLimit     = 2 * time.Second
 )
 
-// keepVoter keeps the processes of the volumes that vote running, until ctx ends.
+// keepVoter keeps the processes of the voting volumes running, until ctx is done.
 func (vo *Volume) keepVoter(ctx context.Context) {
 	tick := time.NewTicker(reconcileInterval)
 	defer tick.Stop()
@@ -116,7 +117,7 @@ func (vo *Volume) keepVoter(ctx context.Context) {
 		}
 		want, running := vo.wantedVolumes(), vo.repo.running()
 		if len(running) == 0 && len(want) == 0 {
-			tick.Stop() // a cluster without a volume is not woken for it
+			tick.Stop() // no wake-ups in a cluster without a volume
 			continue
 		}
 		if moves.noteLoss(); moves.downAt == 0 && len(running) == len(want) {
@@ -156,13 +157,13 @@ func (vo *Volume) reconcileVoter(ctx context.Context, v cluster.Repository, run 
 	}
 	if time.Now().After(p.notBefore) {
 		p.notBefore = time.Now().Add(p.pause)
-		p.pause = min(2*p.pause, voterPauseMax) // until one has something to say of the volume
+		p.pause = min(2*p.pause, voterPauseMax) // back off until a run reports on the volume
 		vo.beginVoter(ctx, v)
 	}
 }
 
-// wantedVolumes are the volumes whose voters are to run: that in use, and those that still vote because they are being
-// replaced.
+// wantedVolumes returns the volumes whose voters must run: the one in use, and those that still vote while they are
+// being replaced.
 func (vo *Volume) wantedVolumes() []cluster.Repository {
 	first := vo.Used()
 	if first == nil {
@@ -186,9 +187,9 @@ func (vo *Volume) wantedVolumes() []cluster.Repository {
 	return out
 }
 
-// Used is the volume in use: by the definition, or, while the log has not brought the newest one that this node has
-// ever seen, by what was in use then. A node that starts alone needs the voter to bring its log up to date, and the
-// definition is in that log; while it applies the log again it passes through older definitions.
+// Used returns the volume in use according to the definition or, until the log has reached the newest definition that
+// this node has ever seen, the volume that was in use then. A node that starts alone needs the voter to bring its log
+// up to date, but the definition is in that log, and replaying it passes through older definitions.
 func (vo *Volume) Used() *cluster.Repository {
 	view, known := vo.View(), vo.repo.known.Load()
 	d := view.Definition
@@ -201,9 +202,9 @@ func (vo *Volume) Used() *cluster.Repository {
 	return d.Repository()
 }
 
-// A knownVolume is what a node remembers of the volume in use over a restart.
+// A knownVolume is a node's record of the volume in use, kept across restarts.
 type knownVolume struct {
-	Version uint64              `json:"version"` // of the definition that said so
+	Version uint64              `json:"version"` // of the definition that named it
 	Volume  *cluster.Repository `json:"volume,omitempty"`
 	// Others are formatted too: one of them may still vote while it is being replaced.
 	Others []cluster.Repository `json:"others,omitempty"`
@@ -224,8 +225,8 @@ func (vo *Volume) loadVolume() {
 	vo.repo.known.Store(&k)
 }
 
-// Remember remembers the volume in use, if the definition is newer than that which is remembered and says another one.
-// It waits for the disk, so the loop must not call it directly.
+// Remember stores the volume in use, if the definition is newer than the stored one and names a different volume. It
+// waits for the disk, so the loop must not call it directly.
 func (vo *Volume) Remember(view *state.State) {
 	defer vo.volumeMayHaveChanged()
 	k := knownVolume{Version: view.DefinitionVersion}
@@ -252,7 +253,7 @@ func (vo *Volume) Remember(view *state.State) {
 	vo.repo.known.Store(&k)
 }
 
-// Forget remembers that no volume is in use from the definition of this version on.
+// Forget records that no volume is in use from this version of the definition on.
 func (vo *Volume) Forget(version uint64) error {
 	if err := durable.Save(volumeFile(vo.needs.Node.StateDir), member.RecordFormat, knownVolume{Version: version}); err != nil {
 		return fmt.Errorf("store that no repository volume is in use: %w", err)
@@ -260,7 +261,7 @@ func (vo *Volume) Forget(version uint64) error {
 	return nil
 }
 
-// volumeMayHaveChanged lets keepVoter and keepDisk look.
+// volumeMayHaveChanged wakes keepVoter and keepDisk.
 func (vo *Volume) volumeMayHaveChanged() {
 	wake(vo.repo.changed)
 	wake(vo.disk.changed)
@@ -280,7 +281,7 @@ func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 		host := ""
 		for rep := range proc.Reports() {
 			if rep.Host != "" && rep.Host != host {
-				// The voter has another host: connections to the old one may hang for as long as its timeouts.
+				// The voter has a new host, and connections to the old one may hang until they time out.
 				host = rep.Host
 				vo.needs.Links.Drop(member.RepositoryPrefix + r.UUID)
 			}
@@ -305,7 +306,7 @@ func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 	})
 }
 
-// EndVoter gives the voter to another node and waits until it runs there, so that the daemon's end costs no vote.
+// EndVoter gives the voter to another node and waits until it runs there, so that stopping the daemon costs no vote.
 func (vo *Volume) EndVoter() {
 	var all sync.WaitGroup
 	for _, run := range vo.repo.running() {
@@ -314,7 +315,7 @@ func (vo *Volume) EndVoter() {
 	all.Wait()
 }
 
-// Alive is whether the voter answers, as far as this node knows.
+// Alive reports whether the voter answers, as far as this node knows.
 func (vo *Volume) Alive(server string) bool {
 	if vo.Term() != nil {
 		f := vo.needs.Log.Followers()[server]
@@ -324,33 +325,33 @@ func (vo *Volume) Alive(server string) bool {
 	return rep != nil && rep.Host != ""
 }
 
-// Formatting. It is its own step, never done by itself, and destroys what is on the device.
+// Formatting is a separate step that never happens automatically. It destroys the data on the device.
 
-// serveCard gives this node's certificate, to which the volume's key is sealed.
+// serveCard returns this node's certificate, to which the volume's key is sealed.
 func (vo *Volume) serveMemberCert(context.Context, string, []byte) ([]byte, error) {
 	return vo.needs.Identity.MemberCert(), nil
 }
 
-// What a volume must be able to keep, by the size of the state when it is formatted: its snapshot, the log behind it,
-// and both grown.
+// The capacity that a volume needs, relative to the size of the state when it is formatted: the snapshot, the log after
+// it, and room for both to grow.
 const (
 	roomBase   = 256 << 10
 	roomFactor = 4
 )
 
-// lastFormat is the newest volume that this node has formatted, for a request that comes again.
+// lastFormat is the newest volume that this node has formatted, kept for repeated requests.
 type lastFormat struct {
 	id    string
 	reply api.Reply
 }
 
-// Format formats a volume of the definition and writes its new id there. One at a time: of two, the second would
-// overwrite the volume whose id the first has committed. A request that comes again, because its answer was late, gets
-// the first one's answer.
+// Format formats a volume of the definition and writes its new id into the definition. Only one runs at a time, because
+// a second would overwrite the volume whose id the first has committed. A request that is repeated because its answer
+// was late gets the first answer.
 //
-// What this does not close: a leader that is deposed between the check and the end of the write, while its successor
-// formats the same device. It costs the volume, which then has another id than the definition says and is not used; it
-// never costs more, because a volume of another id is another voter.
+// One race remains: a leader may be deposed between the check and the end of the write, while its successor formats the
+// same device. The volume then has a different id than the definition says, and is not used. Nothing worse can happen,
+// because a volume with another id is another voter.
 func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	select {
 	case vo.formatting <- struct{}{}:
@@ -405,7 +406,7 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 	if led == nil {
 		return api.Reply{}, consensus.ErrNotLeader
 	}
-	if err := led.Confirm(ctx); err != nil { // nothing is destroyed for a leader that was deposed without noticing
+	if err := led.Confirm(ctx); err != nil { // a leader that was deposed without noticing must destroy nothing
 		return api.Reply{}, fmt.Errorf("format the repository: this node could not confirm that it leads, so nothing was changed: %w", err)
 	}
 	encoded, err := view.Encode()
@@ -422,7 +423,7 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 	uuid, err := vo.needs.Format(repository.FormatOptions{Path: repo.Device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Members: members,
 		Authority: vo.needs.Identity, Timings: repository.TimingsFor(vo.Params().HostTimeout), Force: r.Overwrite, Lab: lab,
 		Conceal: conceals(view)})
-	if err != nil && created { // on a file system that cannot carry a volume, or the cluster's state needs more room
+	if err != nil && created { // the file system cannot hold a volume, or the cluster's state needs more space
 		_ = os.Remove(repo.Device)
 	}
 	if errors.Is(err, repository.ErrInUse) {
@@ -459,10 +460,10 @@ func repositoryOf(d *cluster.Definition, name string) *cluster.Repository {
 	return nil
 }
 
-// Replace puts another formatted volume to use: it moves to the front of the definition's list. The leader then gives
-// it the vote, and takes that of the one before only when it has it (tendRepository); until then both are voters'
-// stores with a process each. A cluster that has lost its volume can do it too, as long as both nodes are there: their
-// two votes are enough for each step.
+// Replace puts another formatted volume to use by moving it to the front of the definition's list. The leader then
+// gives it a vote, and removes the old volume's vote only after that (followRepository in package voters); until then
+// both are voters' stores with a process each. This also works in a cluster that has lost its volume, as long as both
+// nodes are up, because their two votes are enough for each step.
 func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	view := vo.View()
 	if view.Definition == nil {
@@ -491,7 +492,7 @@ func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (a
 			Sentence: "repository " + used.Name + " is the one in use"}, nil
 	}
 	chosen := *fresh
-	chosen.Lost = false // it is back, says the operator
+	chosen.Lost = false // the operator says that it is back
 	if why := vo.cannotReach(ctx, view, chosen); why != "" && !r.Force {
 		return api.Reply{Refused: why}, nil
 	}
@@ -505,8 +506,8 @@ func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (a
 		Sentence: fmt.Sprintf("repository %s (%s) takes the place of %s", chosen.Name, chosen.Device, used.Name)}, nil
 }
 
-// cannotReach asks each node that is up whether it can open the volume; the answer is the first that cannot, in a
-// sentence.
+// cannotReach asks each node that is up whether it can open the volume, and returns a sentence about the first that
+// cannot.
 func (vo *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.Repository) string {
 	look := volumeLook{Device: v.Device, UUID: v.UUID}
 	for i := range view.Definition.Nodes {
@@ -527,7 +528,7 @@ func (vo *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.
 	return ""
 }
 
-// serveDiskFits says why this node objects to a disk as the repository; empty: it does not.
+// serveDiskFits returns why this node objects to a disk as the repository, or "" if it does not.
 func serveDiskFits(ctx context.Context, _, device string) (string, error) {
 	if err := repository.CheckDisk(ctx, device); err != nil {
 		return err.Error(), nil
@@ -543,7 +544,7 @@ type volumeLook struct {
 
 func (vo *Volume) serveLook(ctx context.Context, _ string, l volumeLook) ([]byte, error) {
 	done := make(chan error, 1)
-	go func() { // apart: opening a file of a server that is gone can hang for ever
+	go func() { // opening a file on an unreachable server can hang for ever
 		done <- vo.openAndClose(l.Device, l.UUID)
 	}()
 	select {
@@ -554,7 +555,7 @@ func (vo *Volume) serveLook(ctx context.Context, _ string, l volumeLook) ([]byte
 	}
 }
 
-// openAndClose tells whether this node can read the volume and is one of its members. It writes nothing.
+// openAndClose checks that this node can read the volume and is one of its members. It writes nothing.
 func (vo *Volume) openAndClose(device, uuid string) error {
 	vol, err := vo.needs.Open(repository.Options{Path: device, Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Authority: vo.needs.Identity,
 		Role: repository.RoleReader, Lab: vo.needs.Node.Deadman.Backend == config.BackendLab})
@@ -567,9 +568,9 @@ func (vo *Volume) openAndClose(device, uuid string) error {
 	return errors.Join(err, vol.Close())
 }
 
-// KeepIDs fills in the ids of the volumes that a new definition takes over, and which of them are lost; it refuses any
-// other: an id comes from formatting and is part of a voter's name; one that was made up would put a volume to use that
-// nobody has formatted for this cluster.
+// KeepIDs fills in the ids of the volumes that a new definition takes over, and which of them are lost. It refuses any
+// other id: an id comes from formatting and is part of a voter's name, so an invented one would put to use a volume
+// that was never formatted for this cluster.
 func KeepIDs(old, d *cluster.Definition) error {
 	for i := range d.Repositories {
 		r := &d.Repositories[i]

@@ -20,56 +20,57 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Backups of the repository volume. The leader asks all nodes once a minute whether they can use them, and often while
-// the volume in use does not answer: what they say decides, by package leader's rule, whether a backup takes its place.
-// Then the definition changes in the log, and the rest is what an operator's replacement does too (tendRepository):
-// nothing here touches a vote or a volume.
+// Backups of the repository volume. The leader asks all nodes whether they can use them, once a minute and more often
+// while the volume in use does not answer. Their answers decide, by package leader's rule, whether a backup replaces
+// it. The definition then changes in the log, and the rest is the same as for an operator's replacement
+// (followRepository in package voters): nothing here touches a vote or a volume.
 
 const (
-	sparesEvery = time.Minute     // between two looks at the spares while the volume in use answers
+	sparesEvery = time.Minute     // between checks of the spares while the volume in use answers
 	sparesSoon  = 3 * time.Second // while it does not
 	sparesLimit = 5 * time.Second // for all answers
-	spareLook   = 4 * time.Second // for one node's look at one backup
+	spareLook   = 4 * time.Second // for one node's check of one backup
 )
 
-// Spares looks after the volumes that may take the place of the one in use. It has what a node knows of the volumes
-// beyond its voter's reports.
+// Spares manages the volumes that may replace the one in use. It holds the node's knowledge of the volumes beyond its
+// voter's reports.
 type Spares struct {
 	*member.Member
 	needs   *Needs
 	volume  *Volume
 	mu      sync.Mutex
-	good    map[string]lease.Instant // when this node last could use the voter of a volume that it wants; or since when it wants it
-	using   map[string]bool          // whether it can now
-	looks   map[string]string        // what the newest look at each backup found; "": it can be used
-	looking map[string]bool          // spares whose look has not ended: a device that hangs gets no second one
-	// Accesses to the volume in use hang since hungSince (0: they do not), and last did at hungAt. resumed is when the
-	// last long stall ended.
+	good    map[string]lease.Instant // when a wanted volume's voter was last usable here, or else first wanted
+	using   map[string]bool          // whether it is usable now
+	looks   map[string]string        // result of the latest check of each backup; "" if usable
+	looking map[string]bool          // spares still being checked; a hanging device gets no second check
+	// Accesses to the volume in use have been hanging since hungSince (0 if they are not), and last hung at hungAt.
+	// resumed is when the last long stall ended.
 	hungSince, hungAt, resumed lease.Instant
-	// Of the leader: what stands in the way of a replacement, "" if nothing is to be said; and what is wrong with each
-	// backup by all nodes' answers, "" for nothing. nil: this node does not lead, or has not asked yet.
+	// Set on the leader: what prevents a replacement, or "" if there is nothing to report; and each backup's fault
+	// according to all nodes' answers, or "" for none. The map is nil if this node is not the leader, or has not asked
+	// yet.
 	why     string
 	answers map[string]string
 }
 
-// spareKeeping is what a leader's loop knows of the volumes in its term.
+// spareKeeping is the leader loop's state for the volumes, during one term.
 type spareKeeping struct {
 	busy  bool
-	quiet lease.Instant // since when the volume in use has not answered the leader; 0: it does
+	quiet lease.Instant // when the volume in use stopped answering the leader; 0 if it answers
 	next  lease.Instant // when to ask again
-	used  string        // the volume in use, since quiet
-	asked string        // about which volumes the nodes were asked last
+	used  string        // the volume in use, to which quiet refers
+	asked string        // the volumes that the nodes were last asked about
 	told  map[string]string
 }
 
-// volumesAsked is the end of a round of questions.
+// volumesAsked is the result of a round of queries.
 type volumesAsked struct {
 	led     *Lead
 	used    string
 	answers map[string]leader.VolumeAnswer
 }
 
-// volumeReplaced is the end of a proposal.
+// volumeReplaced is the result of a proposal.
 type volumeReplaced struct {
 	led *Lead
 	c   *state.ReplaceVolume
@@ -77,10 +78,10 @@ type volumeReplaced struct {
 	err error
 }
 
-// noteUse keeps in mind which of the wanted volumes this node can use. Called with each look of keepVoter.
+// noteUse records which of the wanted volumes this node can use. It is called on each pass of keepVoter.
 //
-// A process that has just begun does not count: before T_host is over it takes any host for alive that the volume
-// names, and on a volume that cannot be written each process says so until it claims and ends.
+// A process that has just started does not count. Until T_host has passed, it assumes that any host named on the volume
+// is alive, and on an unwritable volume every process reports that until it claims and exits.
 func (sp *Spares) noteUse(want []cluster.Repository, running map[string]*voterRun) {
 	now := sp.Now()
 	b := sp
@@ -101,11 +102,11 @@ func (sp *Spares) noteUse(want []cluster.Repository, running map[string]*voterRu
 	b.good, b.using = good, using
 }
 
-// longStall is how long a volume must have hung to get its time anew when it answers again. One that is merely too slow
-// hangs and answers in turn, and must not.
+// longStall is how long a volume must have hung for its timeout to restart when it answers again. A volume that is
+// merely too slow hangs and answers in turn, and must not restart it.
 const longStall = 10 * time.Second
 
-// noteAccess is told after each look at the volume in use whether it hung.
+// noteAccess records, after each poll of the volume in use, whether it hung.
 func (sp *Spares) noteAccess(hung bool) {
 	now := sp.Now()
 	sp.mu.Lock()
@@ -121,7 +122,7 @@ func (sp *Spares) noteAccess(hung bool) {
 	}
 }
 
-// A volumesQuestion asks a node about the volume in use and its spares; a volumesAnswer is what it says.
+// A volumesQuestion asks a node about the volume in use and its spares; a volumesAnswer is the reply.
 type volumesQuestion struct {
 	UUID string `json:"uuid"`
 }
@@ -133,8 +134,8 @@ type volumesAnswer struct {
 	Spares          map[string]string `json:"backups"`
 }
 
-// serveVolumes answers by what this node has seen itself. It looks at the spares of its own definition, and at no path
-// that is asked for.
+// serveVolumes answers from this node's own observations. It checks the spares of its own definition, never a path from
+// the request.
 func (sp *Spares) serveVolumes(ctx context.Context, _ string, q volumesQuestion) (a volumesAnswer, err error) {
 	d := sp.View().Definition
 	if d == nil {
@@ -158,7 +159,7 @@ func (sp *Spares) serveVolumes(ctx context.Context, _ string, q volumesQuestion)
 	return a, nil
 }
 
-// lookAtSpares opens each backup and closes it again, and keeps what was found for the status.
+// lookAtSpares opens and closes each backup, and keeps the results for the status.
 func (sp *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository) map[string]string {
 	b := sp
 	found := map[string]string{}
@@ -179,7 +180,7 @@ func (sp *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository)
 			continue
 		}
 		done := make(chan error, 1)
-		go func() { // apart: opening a file of a server that is gone can hang for ever
+		go func() { // opening a file on an unreachable server can hang for ever
 			err := sp.volume.openAndClose(v.Device, v.UUID)
 			b.mu.Lock()
 			delete(b.looking, v.UUID)
@@ -210,7 +211,7 @@ func (sp *Spares) lookAtSpares(ctx context.Context, spares []cluster.Repository)
 	return found
 }
 
-// Pass asks the nodes about the volumes when it is time. Of the leader's loop.
+// Pass asks the nodes about the volumes when that is due. Call it only from the leader's loop goroutine.
 func (sp *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
 	d, k := view.Definition, &led.spares
 	if d == nil || d.Repository() == nil {
@@ -237,7 +238,7 @@ func (sp *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
 	}
 	lost := k.quiet != 0 && now.Sub(k.quiet) >= d.Settings.RepositoryPatience()
 	if len(spares) == 0 || !lost {
-		// Nobody has to be asked to say why nothing is done.
+		// The reason for doing nothing is known without asking any node.
 		_, why := leader.VolumeLost(view, k.silence(now), nil)
 		sp.say(why, nil)
 	}
@@ -256,7 +257,7 @@ func (sp *Spares) Pass(led *Lead, view *state.State, now lease.Instant) {
 	})
 }
 
-// silence is for how long the volume in use has not answered; 0: it does.
+// silence returns how long the volume in use has not answered, or 0 if it answers.
 func (k *spareKeeping) silence(now lease.Instant) time.Duration {
 	if k.quiet == 0 {
 		return 0
@@ -264,7 +265,7 @@ func (k *spareKeeping) silence(now lease.Instant) time.Duration {
 	return max(now.Sub(k.quiet), time.Nanosecond)
 }
 
-// askVolumes asks every node that the log does not call dead or silent, all at once.
+// askVolumes concurrently asks every node that the log does not show as dead or silent.
 func (sp *Spares) askVolumes(ctx context.Context, view *state.State, used string) map[string]leader.VolumeAnswer {
 	var nodes []string
 	for i := range view.Definition.Nodes {
@@ -285,13 +286,13 @@ func (sp *Spares) askVolumes(ctx context.Context, view *state.State, used string
 	return out
 }
 
-// gotVolumes takes the nodes' answers. Of the loop.
+// gotVolumes handles the nodes' answers. Call it only from the loop goroutine.
 func (sp *Spares) gotVolumes(e volumesAsked) {
 	k := &e.led.spares
 	k.busy = false
 	view := sp.View()
 	if e.led.Context.Err() != nil || view.Definition == nil || view.Definition.Repository() == nil || view.Definition.Repository().UUID != e.used {
-		return // they are about another volume than the one in use
+		return // the answers are about a volume that is no longer in use
 	}
 	sp.tellSpares(e.led, view.Definition, e.answers)
 	c, why := leader.VolumeLost(view, k.silence(sp.Now()), e.answers)
@@ -321,8 +322,8 @@ func (sp *Spares) gotVolumeReplaced(e volumeReplaced) {
 	}
 }
 
-// wrongWith is what is wrong with each backup by the first node that says so; "" for nothing. A backup that a node did
-// not look at is not in it: nothing is known of it.
+// wrongWith returns each backup's fault according to the first node that reports one, or "" for none. A backup that
+// some node did not check is omitted, because its state is unknown.
 func wrongWith(d *cluster.Definition, answers map[string]leader.VolumeAnswer) map[string]string {
 	out := map[string]string{}
 	for _, b := range d.SpareRepositories() {
@@ -342,7 +343,7 @@ func wrongWith(d *cluster.Definition, answers map[string]leader.VolumeAnswer) ma
 	return out
 }
 
-// tellSpares brings a backup that cannot be used, and its return, into the history.
+// tellSpares records in the history when a backup becomes unusable, and when it returns.
 func (sp *Spares) tellSpares(led *Lead, d *cluster.Definition, answers map[string]leader.VolumeAnswer) {
 	wrong := wrongWith(d, answers)
 	k := &led.spares
@@ -365,7 +366,7 @@ func (sp *Spares) tellSpares(led *Lead, d *cluster.Definition, answers map[strin
 	}
 }
 
-// say keeps what the leader has to say of a replacement. answers nil leaves what is known of the spares.
+// say stores the leader's message about a replacement. If answers is nil, the known state of the spares is kept.
 func (sp *Spares) say(why string, answers map[string]string) {
 	sp.mu.Lock()
 	defer sp.mu.Unlock()
@@ -375,7 +376,7 @@ func (sp *Spares) say(why string, answers map[string]string) {
 	}
 }
 
-// Replacement is what becomes of a volume in use that does not answer, as far as this node knows.
+// Replacement describes what will happen to a volume in use that does not answer, as far as this node knows.
 func (sp *Spares) Replacement(d *cluster.Definition, have bool) string {
 	spares := d.SpareRepositories()
 	switch {

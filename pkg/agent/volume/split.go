@@ -7,21 +7,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// The rules for two nodes that hear each other only on the volume: who should host the vote, and how long the other one
-// keeps its groups. They are about availability alone. Whatever they say, a group moves only by its holder's release or
-// by a proof (docs/design/0004-two-nodes.md).
+// The rules for two nodes that hear each other only on the volume: which should host the vote, and how long the other
+// keeps its groups. They affect only availability. Whatever they decide, a group moves only after its holder's release
+// or a proof (docs/design/0004-two-nodes.md).
 
 const (
 	// healTime is added to the tolerance: after a cut of exactly that length the connections need a moment to return.
 	healTime = 1500 * time.Millisecond
 	// askingTime is how long a node waits for the result of the probes, if the tolerance is shorter.
 	askingTime = 2500 * time.Millisecond
-	// longPatience is how long a node keeps groups that would be no better off on the other node. It is not for ever,
-	// because a node without the log obeys no command.
+	// longPatience is how long a node keeps groups that would be no better off on the other node. It is finite, because
+	// a node without the log cannot obey commands.
 	longPatience = 2 * time.Minute
 )
 
-// A side is what one of the two nodes says in its heartbeat.
+// A side is the state that one of the two nodes reports in its heartbeat.
 type side struct {
 	spoke    bool // it knows of the cut, so the rest is up to date
 	groups   bool
@@ -52,15 +52,15 @@ const (
 	there
 )
 
-// A ruling is what one node does about the cut.
+// A ruling is one node's decision about the cut.
 type ruling struct {
 	vote place
 	// keep is how long after the cut this node keeps its groups while it has no majority.
 	keep time.Duration
-	why  string // of a vote that is not to stay
+	why  string // why the vote should move
 }
 
-// patience is how long a node that is cut off waits before it hands its groups over.
+// patience returns how long a node that is cut off waits before it hands its groups over.
 func patience(tolerance time.Duration) time.Duration {
 	if tolerance == 0 {
 		return 0
@@ -95,7 +95,7 @@ func rule(own, other side, tolerance, soft time.Duration) ruling {
 		return ruling{vote: here, keep: long, why: "this node reaches the probe targets, and the other one does not"}
 	case mine < theirs:
 		return ruling{vote: there, keep: usual, why: "the other node reaches the probe targets, and this one does not"}
-	case mine == 0: // clients would reach the groups on the other node no better
+	case mine == 0: // clients could not reach the groups any better on the other node
 		return byGroups(own, other, long, long)
 	}
 	return byGroups(own, other, long, max(usual, soft))
@@ -122,13 +122,13 @@ func score(own, other side) (mine, theirs, counted int, asking bool) {
 	return mine, theirs, counted, asking
 }
 
-// speaks is false for NoTargets, and for a word of a later version.
+// speaks returns false for NoTargets, and for a value from a later version.
 func speaks(r repository.Reach) bool {
 	return r == repository.Asking || r == repository.Reached || r == repository.Missed
 }
 
-// byGroups rules between nodes that are equally well off. alone is how long this node keeps its groups if only it has
-// any, and otherwise applies if not.
+// byGroups decides between nodes that are equally well off. This node keeps its groups for the duration alone if only
+// it has any, and for the duration otherwise if not.
 func byGroups(own, other side, alone, otherwise time.Duration) ruling {
 	switch {
 	case own.groups && !other.groups:

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// node makes a side that knows of the cut, with one network for each word.
+// node returns a side that knows of the cut, with one network for each word.
 func node(groups bool, words ...repository.Reach) side {
 	s := side{spoke: true, groups: groups}
 	for i, w := range words {

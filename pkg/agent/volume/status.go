@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Status is what this node knows of the volume in use: from its own voter process, and as leader from the voter's answers.
-// have is whether a majority is known to decide.
+// Status returns this node's knowledge of the volume in use, from its own voter process and, on the leader, from the
+// voter's answers. have is true if the cluster is known to have a majority.
 func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 	if view.Definition == nil || view.Definition.Repository() == nil {
 		return nil

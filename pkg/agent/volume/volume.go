@@ -1,6 +1,6 @@
-// Package volume uses the repository volume: it keeps the voter's process of this node running, exchanges heartbeats
-// and mail with the other nodes over the volume, and as the leader it keeps the list of members there and puts a spare
-// volume to use when the one in use is lost.
+// Package volume manages the repository volume. It keeps this node's voter process running, and exchanges heartbeats
+// and mail with the other nodes over the volume. On the leader it also maintains the volume's list of members, and puts
+// a spare volume to use when the one in use is lost.
 package volume
 
 import (
@@ -31,7 +31,7 @@ const (
 	rpcVolumes     = "volumes"
 )
 
-// Volume is what this node knows of the repository volumes, and does with them.
+// Volume manages this node's use of the repository volumes.
 type Volume struct {
 	*member.Member
 	needs Needs
@@ -44,12 +44,12 @@ type Volume struct {
 	down    atomic.Int32 // networks that this node has lost
 	closing atomic.Bool
 
-	formatting chan struct{} // has one place: a volume is being formatted
-	formatted  *lastFormat   // by who has that place
+	formatting chan struct{} // semaphore, held while a volume is being formatted
+	formatted  *lastFormat   // guarded by formatting
 
 }
 
-// Needs are what it needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	Node       *config.Node
 	Identity   *identity.Identity
@@ -71,7 +71,7 @@ type Needs struct {
 // Log is the replicated log.
 type Log interface {
 	Leader() (server string, term uint64)
-	// Followers returns the servers as the leader hears them.
+	// Followers returns the leader's view of the other servers.
 	Followers() map[string]consensus.Follower
 	// Hurry makes this node stand for election now.
 	Hurry() error
@@ -87,7 +87,7 @@ type Granter interface {
 
 // Probes finds out whether this node still reaches its networks.
 type Probes interface {
-	// Apart is told whether the two voting nodes hear each other only through the volume.
+	// Apart sets whether the two voting nodes hear each other only through the volume.
 	Apart(bool)
 	// Reach tells for each network whether its probe targets have answered since the cut.
 	Reach(cut lease.Instant) map[string]repository.Reach
@@ -105,27 +105,27 @@ type Holder interface {
 // Watchdog resets this node. Its method is called only from the loop.
 type Watchdog interface{ Reset(why string) }
 
-// concealFormat is the format of the state from which daemons understand encrypted payloads on a volume.
+// concealFormat is the first state format whose daemons understand encrypted payloads on a volume.
 const concealFormat = 9
 
 // conceals reports whether payloads on a volume are encrypted.
 func conceals(view *state.State) bool { return len(view.BehindFormat(concealFormat)) == 0 }
 
-// Own is what this node says of itself on the volume.
+// Own is the state that this node reports on the volume.
 type Own struct {
 	Held  []repository.Held
 	Down  map[string]string // the networks that it has lost
 	Lease time.Duration     // see repository.Beat
 }
 
-// A Lead is what a leader's loop knows of the volumes in its term.
+// A Lead is the leader loop's state for the volumes, during one term.
 type Lead struct {
 	*member.Term
 	volumes map[string]*volumeKeeping // by their ids
 	spares  spareKeeping
 }
 
-// New reads which volume was in use.
+// New returns a Volume, reading which volume was last in use.
 func New(own *member.Member, needs Needs) *Volume {
 	m := &Volume{Member: own, needs: needs, formatting: make(chan struct{}, 1)}
 	m.repo.changed, m.repo.runs, m.repo.words = make(chan struct{}, 1), map[string]*voterRun{}, map[string]string{}
@@ -154,11 +154,11 @@ func (vo *Volume) Close() {
 	vo.EndVoter()
 }
 
-// NewLead is for a term that begins.
+// NewLead returns the Lead for a new term.
 func NewLead(t *member.Term) *Lead { return &Lead{Term: t, volumes: map[string]*volumeKeeping{}} }
 
-// Kept is the list of members that was in force on a volume at the leader's last comparison; empty: it is not known. Of
-// the loop.
+// Kept returns the list of members that was in force on a volume at the leader's last comparison, or "" if it is
+// unknown. Call it only from the loop goroutine.
 func (l *Lead) Kept(uuid string) string {
 	if k := l.volumes[uuid]; k != nil {
 		return k.done
@@ -166,7 +166,7 @@ func (l *Lead) Kept(uuid string) string {
 	return ""
 }
 
-// Known is the volume that was in use when this node last knew; nil: none.
+// Known returns the volume last known to be in use, or nil if there is none.
 func (vo *Volume) Known() *cluster.Repository {
 	if k := vo.repo.known.Load(); k != nil {
 		return k.Volume
@@ -180,7 +180,8 @@ func (vo *Volume) NetworksLost(n int) {
 	wake(vo.repo.changed)
 }
 
-// Granted notes that this node has taken a grant: one that came over the networks shows that they reach it.
+// Granted records that this node has accepted a grant. A grant that came over the networks shows that they reach this
+// node.
 func (vo *Volume) Granted(g *lease.Grant, at lease.Instant) {
 	if !g.Isolated {
 		vo.disk.lastNet.Store(int64(at))
@@ -198,5 +199,5 @@ func (vo *Volume) CanRead(uuid string) bool {
 	return open || rep != nil && (rep.State == voter.Running || rep.Host != "")
 }
 
-// NewLife begins anew with the next incarnation of this boot. Of the loop.
+// NewLife resets the state for the next incarnation of this boot. Call it only from the loop goroutine.
 func (vo *Volume) NewLife() { vo.Shared.Poison = "" }

@@ -14,14 +14,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// A Proc is this node's voter process; tests have one inside their own.
+// A Proc is this node's voter process. Tests run one in-process.
 type Proc interface {
-	// Reports delivers what the process says; it is closed when the process has ended.
+	// Reports returns a channel of the process's reports, which is closed when the process exits.
 	Reports() <-chan Report
 	HandOver(node string)
-	// Hurry says that the voter's host seems to be dead, so that a process that waits for its turn claims sooner.
+	// Hurry signals that the voter's host seems to be dead, so that a process waiting for its turn claims sooner.
 	Hurry()
-	// Stop lets the voter give its claim up, and waits for the end, at most for the limit.
+	// Stop makes the voter give up its claim, and waits at most limit for it to exit.
 	Stop(limit time.Duration)
 }
 
@@ -43,9 +43,9 @@ func StartChild(file string) func(context.Context, Options) (Proc, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Not bound to the context: who stops it lets it give its claim up.
+		// Not bound to the context, because stopping it must let it give up its claim.
 		cmd := exec.Command(self, "voter", "--config", file, "--device", o.Device, "--uuid", o.UUID, "--timings", string(params))
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the end of the agent is not its end
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it outlives the agent
 		orders, out, err := host.StartPiped(context.Background(), cmd)
 		if err != nil {
 			return nil, err
@@ -76,7 +76,7 @@ func (p *voterChild) HandOver(node string) { fmt.Fprintln(p.orders, "handover "+
 func (p *voterChild) Hurry() { fmt.Fprintln(p.orders, "hurry") }
 
 func (p *voterChild) Stop(limit time.Duration) {
-	_ = p.cmd.Process.Signal(os.Interrupt) // one that has ended needs none
+	_ = p.cmd.Process.Signal(os.Interrupt) // fails only if it has already exited
 	select {
 	case <-p.done:
 	case <-time.After(limit):
@@ -84,8 +84,8 @@ func (p *voterChild) Stop(limit time.Duration) {
 		select {
 		case <-p.done:
 		case <-time.After(limit):
-			// In the kernel, on a disk that does not answer. It holds the local lock until its access has ended, and
-			// promises nothing more.
+			// It is stuck in the kernel on an unresponsive disk. It holds the local lock until its access ends, and
+			// makes no more promises.
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package voter is the process that votes with the repository volume: the process itself, and how the daemon starts it
-// and talks to it.
+// Package voter implements the process that votes for the repository volume, and the code with which the daemon starts
+// it and talks to it.
 package voter
 
 import (
@@ -32,48 +32,49 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The repository voter's process. Each node of a cluster with a repository volume runs one beside its agent: it waits
-// until it may claim the volume, and then runs the voter until the claim is over. It serves nobody but the other
-// voters, decides nothing and touches no resource.
+// The repository voter's process. Each node of a cluster with a repository volume runs one alongside its agent. It
+// waits until it may claim the volume, and then runs the voter until the claim ends. It serves only the other voters,
+// decides nothing and touches no resource.
 
 // Options configure the process. Device, DeviceSize, Network, Clock and Exit are replaced by tests.
 type Options struct {
 	Node   *config.Node
 	Device string // path of the volume
-	UUID   string // of its format, by the definition
+	UUID   string // assigned by formatting, from the definition
 	Params lease.Params
 	Logger *slog.Logger
 
-	// Orders are lines: "handover NODE" gives the voter to a node, and "hurry" is Proc.Hurry. Their end says that the
-	// agent is gone: the voter goes on for OrphanLimit, so that an agent that is back at once finds nothing changed, and
-	// then gives its claim up.
+	// Orders supplies one order per line: "handover NODE" gives the voter to a node, and "hurry" is Proc.Hurry. End of
+	// input means that the agent is gone. The voter then keeps running for OrphanLimit, so that an agent that restarts
+	// at once finds nothing changed, and then gives up its claim.
 	Orders io.Reader
-	// Report is told each change: JSON of Report, one per line.
+	// Report receives each change as a JSON Report, one per line.
 	Report io.Writer
 
 	Open    func(repository.Options) (*repository.Volume, error)
-	Network *peer.Config // Dial and Listen of it are used, if set
+	Network *peer.Config // its Dial and Listen are used, if set
 	Clock   lease.Clock
 	Exit    func(reason string)
 }
 
-// Needs are what the voter needs of the rest of the daemon.
+// Needs lists the voter's dependencies on the rest of the daemon.
 type Needs struct {
 	// Epoch reads the cluster's epoch, and Friends the addresses of its members, from the node's files.
 	Epoch   func(dir string) (uint64, error)
 	Friends func(dir string) (map[string][]string, error)
-	// Source is the address from which a node calls another one.
+	// Source returns the address from which a node calls another.
 	Source func(d *cluster.Definition, node, address string) netip.Addr
-	// Remember answers what a log knows of a server's starts; unapplied is nil while the log is not open.
+	// Remember reports what a log knows of a server's starts; unapplied is nil while the log is not open.
 	Remember func(from string, question []byte, view *state.State, unapplied func(func([]byte)) error) ([]byte, error)
-	// Standing is the answer to a node that is about to force its configuration, by the last entry of the voter's log.
+	// Standing builds the answer to a node that is about to force its configuration, from the last entry of the voter's
+	// log.
 	Standing func(index, term uint64) any
 }
 
-// A Report is what the process says of itself.
+// A Report is the process's description of its state.
 type Report struct {
 	State string `json:"state"`          // waiting, running, ended
-	Host  string `json:"host,omitempty"` // who runs the voter, as the volume shows; "" if nobody does
+	Host  string `json:"host,omitempty"` // the voter's host according to the volume; "" if none
 	Text  string `json:"text,omitempty"`
 }
 
@@ -86,13 +87,13 @@ const (
 
 const (
 	OrphanLimit       = 5 * time.Second
-	checkCertificates = time.Second            // between two looks at the certificates that the agent goes by
-	hostInterval      = 500 * time.Millisecond // between two looks at who hosts, while waiting
+	checkCertificates = time.Second            // between checks of the certificates that the agent trusts
+	hostInterval      = 500 * time.Millisecond // between checks of the current host, while waiting
 )
 
-// Run runs until the context ends, the claim is over, the voter was handed over, or the agent is gone.
+// Run runs until the context is done, the claim ends, the voter is handed over, or the agent is gone.
 func Run(ctx context.Context, o Options, needs Needs) (err error) {
-	// Whoever starts the process again must be able to say why it ends.
+	// The agent that restarts the process must be able to report why it exits.
 	ends := func(why string) {
 		if b, err := json.Marshal(Report{State: Ended, Text: why}); err == nil && o.Report != nil {
 			_, _ = o.Report.Write(append(b, '\n'))
@@ -144,19 +145,19 @@ type voterProcess struct {
 	vol         *repository.Volume
 	log         *slog.Logger
 	cancel      context.CancelCauseFunc
-	crossSigned atomic.Pointer[string] // to whom the voter is given
+	crossSigned atomic.Pointer[string] // the node that the voter is handed to
 	ends        atomic.Pointer[voterEnds]
 }
 
-// voterEnds are the voter's ends of the links, and as whom it speaks there.
+// voterEnds holds the voter's ends of the links, and its identity on them.
 type voterEnds struct {
 	own   *identity.Identity
 	links *peer.Peer
 }
 
-// followAgent goes by the CAs that the agent trusts, which keeps them in the node's files, and ends connections whose
-// certificates have become void. A CA is forgotten only some seconds after the new one signs: by then the voter shows a
-// certificate of that.
+// followAgent tracks the CAs that the agent trusts and keeps in the node's files, and closes connections whose
+// certificates have become invalid. The old CA is forgotten only some seconds after the new one starts signing; by then
+// the voter presents a certificate from the new one.
 func (p *voterProcess) followAgent(ctx context.Context) {
 	for {
 		if err := p.id.LookAgain(); err != nil {
@@ -168,7 +169,7 @@ func (p *voterProcess) followAgent(ctx context.Context) {
 				p.log.Error("cannot make the voter a certificate of the new CA; trying again", "error", err)
 			}
 			if e.own.Number() != number {
-				_ = e.links.Renewed(ctx) // fails with the context only
+				_ = e.links.Renewed(ctx) // fails only if the context is done
 			}
 			e.links.CheckCertificates()
 		}
@@ -185,7 +186,7 @@ var (
 	errOrphaned   = errors.New("the agent is gone")
 )
 
-// takeOrders reads what the agent wants.
+// takeOrders reads the agent's orders.
 func (p *voterProcess) takeOrders(ctx context.Context) {
 	if p.Orders == nil {
 		return
@@ -274,14 +275,14 @@ func (p *voterProcess) run(ctx context.Context) error {
 		p.log.Info("the repository voter ends", "why", context.Cause(ctx))
 		return voter.Close()
 	case <-claim.Done():
-		// The claim is lost: what is under way must not be answered any more, and nothing can be given up.
+		// The claim is lost, so requests in progress must not be answered, and there is nothing left to give up.
 		p.Exit(fmt.Sprintf("the repository voter ends: %v", claim.Err()))
-		_ = voter.Close() // only where Exit returns, in tests
+		_ = voter.Close() // reached only in tests, where Exit returns
 		return claim.Err()
 	}
 }
 
-// claim waits for its turn, and says meanwhile who runs the voter.
+// claim waits for its turn, and meanwhile reports which node runs the voter.
 func (p *voterProcess) claim(ctx context.Context) (*repository.Voter, error) {
 	p.report(Report{State: Waiting})
 	looking, stop := context.WithCancel(ctx)
@@ -325,8 +326,8 @@ func (p *voterProcess) watchHost(ctx context.Context) {
 	}
 }
 
-// openLinks makes the voter's own end of the links, under an identity of its own: it speaks as the repository voter,
-// wherever it runs.
+// openLinks creates the voter's end of the links, with its own identity: it acts as the repository voter, wherever it
+// runs.
 func (p *voterProcess) openLinks(fsm *member.Machine) (*peer.Peer, error) {
 	own, err := p.id.As(p.vol.ServerID(), p.vol.ServerID())
 	if err != nil {
@@ -356,7 +357,7 @@ func (p *voterProcess) openLinks(fsm *member.Machine) (*peer.Peer, error) {
 	if p.Network != nil {
 		cfg.Dial, cfg.Listen = p.Network.Dial, p.Network.Listen
 	}
-	// Of two voters on one node, while a volume is being replaced, the second takes the second port.
+	// While a volume is being replaced, a node runs two voters, and the second takes the second port.
 	for _, port := range Ports(p.Node) {
 		var links *peer.Peer
 		cfg.ListenAddrs = voterAddrs(p.Node, port)
@@ -371,12 +372,12 @@ func (p *voterProcess) openLinks(fsm *member.Machine) (*peer.Peer, error) {
 	return nil, err
 }
 
-// Ports are the ports of repository voters, the same on all nodes.
+// Ports returns the ports of repository voters, which are the same on all nodes.
 func Ports(n *config.Node) []string {
 	return []string{fmt.Sprint(n.VoterPort), fmt.Sprint(n.VoterPort + 1)}
 }
 
-// voterAddrs is where a voter on this node listens: as the agent, on a port of its own.
+// voterAddrs returns where a voter on this node listens: on the agent's addresses, with its own port.
 func voterAddrs(n *config.Node, port string) []string {
 	if len(n.Listen) == 0 {
 		return []string{net.JoinHostPort("", port)}
@@ -388,7 +389,7 @@ func voterAddrs(n *config.Node, port string) []string {
 	return out
 }
 
-// givenStore gives the claim up to the heir, if there is one.
+// givenStore hands the claim to the successor node, if there is one.
 type givenStore struct {
 	*repository.Voter
 	crossSigned *atomic.Pointer[string]

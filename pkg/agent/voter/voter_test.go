@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The daemon gives the voter to another node with a line, and the voter obeys at once. When the lines end, the daemon has
-// ended: the voter goes on for a while, so that a daemon that starts again finds it running.
+// The voter obeys a handover order at once. When its input ends, the daemon has exited; the voter keeps running for a
+// while, so that a restarted daemon finds it running.
 func TestOrders(t *testing.T) {
 	for _, c := range []struct {
 		what, orders string

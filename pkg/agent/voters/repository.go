@@ -9,8 +9,8 @@ import (
 )
 
 // followRepository makes the repository volume in use a server of the log, and removes an older one. It reports whether
-// it has begun a change. PlanVoters says when the volume in use votes, but for the time in which it takes the vote of
-// an older one over.
+// it has started a change. PlanVoters decides when the volume in use votes, except while it is taking over the vote of
+// an older one.
 func (v *Voters) followRepository(led *member.Term, d *cluster.Definition, servers []consensus.Server) bool {
 	inUse := member.RepositoryServer(d)
 	present, votes, oldVotes, nodes := false, false, false, 0
@@ -29,9 +29,9 @@ func (v *Voters) followRepository(led *member.Term, d *cluster.Definition, serve
 	switch {
 	case inUse != "" && !present:
 		v.changeServer(led, "add the repository voter", func(ctx context.Context) error { return log.AddNonvoter(ctx, inUse) })
-	case old != "" && (votes || !oldVotes || nodes >= 3): // a vote is not taken before another is there, whatever the definition says
+	case old != "" && (votes || !oldVotes || nodes >= 3): // never remove a vote before its replacement is there, whatever the definition says
 		v.changeServer(led, "remove an older repository voter", func(ctx context.Context) error { return log.Remove(ctx, old) })
-	case old != "" && v.caughtUp(inUse): // the new volume votes before the old one is let go
+	case old != "" && v.caughtUp(inUse): // the new volume votes before the old one is removed
 		v.changeServer(led, "give the vote to the new repository voter", func(ctx context.Context) error { return log.AddVoter(ctx, inUse) })
 	default:
 		return false

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Log is the replicated log with its servers; *consensus.Node is one.
+// A Log is the replicated log with its servers. *consensus.Node implements it.
 type Log interface {
 	Configuration() []consensus.Server
 	Followers() map[string]consensus.Follower
@@ -25,7 +25,7 @@ type Log interface {
 	Confirm(consensus.ConfirmRequest) consensus.ConfirmReply
 }
 
-// Needs is what the voters need of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	RaftID string // this node's server in the log
 
@@ -46,15 +46,15 @@ type Volume interface{ Alive(server string) bool }
 // Recovery reports whether this node has asked another one what the log knows of this node's store.
 type Recovery interface{ HasAsked(node string) bool }
 
-// Voters are the servers of the log that vote.
+// Voters manages which servers of the log vote.
 type Voters struct {
 	*member.Member
 	needs    Needs
-	changing bool          // a change is under way; of the loop
-	turn     chan struct{} // has one place: the servers of the log are being changed
+	changing bool          // a change is in progress; loop goroutine only
+	turn     chan struct{} // semaphore, held while the log's servers are being changed
 }
 
-// New begins to answer the other nodes.
+// New returns a Voters that answers the other nodes.
 func New(own *member.Member, needs Needs) *Voters {
 	m := &Voters{Member: own, needs: needs, turn: make(chan struct{}, 1)}
 	member.ServeInline(own, MethodConfirm, m.confirm)
@@ -64,8 +64,7 @@ func New(own *member.Member, needs Needs) *Voters {
 const (
 	// changeLimit is how long the change of one server may take.
 	changeLimit = 5 * time.Second
-	// maxSteps bounds the steps of one attempt to give the votes to the right nodes; what is left is planned in the
-	// next.
+	// maxSteps bounds the steps of one attempt to give the votes to the right nodes. The next attempt plans the rest.
 	maxSteps   = 8
 	stepsLimit = 10 * time.Second
 )
@@ -85,8 +84,8 @@ func (v *Voters) Pass(led *member.Term, view *state.State) {
 	}
 }
 
-// change runs f beside the loop, while nobody else changes the servers. It pauses after an error: while the lead is
-// being handed over the log refuses all at once, and the loop, which is woken by that, would go round without a pause.
+// change runs f in another goroutine, with exclusive access to the servers. It pauses after an error: during a
+// leadership transfer the log refuses everything at once, and each refusal wakes the loop, which would otherwise spin.
 func (v *Voters) change(led *member.Term, what string, limit time.Duration, f func(context.Context) error) {
 	v.changing = true
 	v.Go(func(context.Context) {
@@ -98,7 +97,7 @@ func (v *Voters) change(led *member.Term, what string, limit time.Duration, f fu
 			defer unlock()
 			err = f(ctx)
 		}
-		if err == nil || led.Context.Err() != nil { // the next leader plans anew
+		if err == nil || led.Context.Err() != nil { // the next leader plans again
 			return
 		}
 		v.Log().Warn("cannot change the servers of the log; trying again", "change", what, "error", err)
@@ -120,8 +119,8 @@ func (v *Voters) changeServer(led *member.Term, what string, f func(context.Cont
 	})
 }
 
-// Lock keeps all others from changing the servers of the log: each change is right for the servers that it was planned
-// for.
+// Lock prevents anyone else from changing the servers of the log, because a change is valid only for the servers that
+// it was planned for.
 func (v *Voters) Lock(ctx context.Context) (unlock func(), err error) {
 	select {
 	case v.turn <- struct{}{}:
@@ -148,8 +147,8 @@ func (v *Voters) AddNonvoter(ctx context.Context, server string) error {
 	return v.needs.Log.AddNonvoter(ctx, server)
 }
 
-// giveVotes carries the plan out. It plans again for each step: a node may have been admitted, have died or come back
-// meanwhile.
+// giveVotes carries out the plan. It plans again for each step, because a node may have been admitted, died or come
+// back meanwhile.
 func (v *Voters) giveVotes(ctx context.Context) error {
 	for range maxSteps {
 		changes := v.plan(v.View())
@@ -169,7 +168,7 @@ func (v *Voters) giveVotes(ctx context.Context) error {
 	return nil
 }
 
-// plan says which votes are to change, by the servers that the log has now.
+// plan returns the votes to change, based on the log's current servers.
 func (v *Voters) plan(view *state.State) []consensus.VoterChange {
 	var members []consensus.Member
 	for _, s := range v.needs.Log.Configuration() {
@@ -185,7 +184,7 @@ func (v *Voters) plan(view *state.State) []consensus.VoterChange {
 	return consensus.PlanVoters(members, len(view.Definition.Nodes))
 }
 
-// node is a node's server as the plan wants it.
+// node describes a node's server as input for the plan.
 func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
 	name := member.NodeOf(s.ID)
 	rank := len(view.Definition.Nodes)
@@ -194,36 +193,36 @@ func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
 			rank = i
 		}
 	}
-	// A newcomer that has not introduced itself yet is alive if it takes the log.
+	// A newcomer that has not introduced itself yet is alive if it is receiving the log.
 	n, self, answers := view.Node(name), s.ID == v.needs.RaftID, v.answers(s.ID)
 	return consensus.Member{ID: s.ID, Voter: s.Voter, Leader: self, Rank: rank, Dead: n != nil && n.Dead != nil && !answers,
 		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID)}
 }
 
-// freshness is how old the last answer of a server may be that takes the log.
+// freshness is the maximum age of a server's last answer for it to count as receiving the log.
 const freshness = time.Second
 
-// answers reports whether the server takes the log.
+// answers reports whether the server is receiving the log.
 func (v *Voters) answers(server string) bool {
 	f := v.needs.Log.Followers()[server]
 	return f.Contact != 0 && v.Now().Sub(f.Contact) < freshness
 }
 
-// caughtUp reports whether the server has the log, or nearly.
+// caughtUp reports whether the server has all or nearly all of the log.
 func (v *Voters) caughtUp(server string) bool {
 	return v.answers(server) && v.needs.Log.Followers()[server].LastIndex+16 >= v.needs.Log.Stats().LastIndex
 }
 
-// removeDeletedNode takes a server out of the log whose node the definition no longer has. It reports whether it has
-// begun a change.
+// removeDeletedNode removes a server whose node is no longer in the definition. It reports whether it has started a
+// change.
 func (v *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, servers []consensus.Server) bool {
 	for _, s := range servers {
 		if d.Node(member.NodeOf(s.ID)) != nil || s.ID == v.needs.RaftID || member.IsRepository(s.ID) {
 			continue
 		}
 		if repo := member.RepositoryServer(d); s.Voter && len(d.Nodes) == 2 && repo != "" && !member.Votes(servers, repo) {
-			// Two votes alone stand no loss: the repository's comes first, and as long as it cannot come the old one
-			// stays.
+			// Two votes alone tolerate no loss, so add the repository's vote first, and keep the old one until that is
+			// possible.
 			if !v.caughtUp(repo) {
 				continue
 			}
@@ -236,7 +235,7 @@ func (v *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, serv
 	return false
 }
 
-// HandOver gives the leadership away before this daemon ends, if another node can take it.
+// HandOver transfers leadership before this daemon stops, if another node can take it.
 func (v *Voters) HandOver() {
 	servers := v.needs.Log.Configuration()
 	if v.Term() == nil || len(member.VotersOf(servers)) < 2 {

@@ -23,7 +23,7 @@ const (
 	volume2 = "22222222-2222-2222-2222-222222222222"
 )
 
-// servers is a log of which only the servers matter. All of them take the log but those in silent.
+// servers is a fake log that models only its servers. All of them receive the log, except those in silent.
 type servers struct {
 	now     func() lease.Instant
 	refuses func(change string) error
@@ -96,7 +96,7 @@ func (s *servers) Confirm(q consensus.ConfirmRequest) consensus.ConfirmReply {
 	return consensus.ConfirmReply{Term: q.Term}
 }
 
-// leader makes the voters of n1, which leads a cluster with this definition. given are the servers: a "+" marks a
+// leader creates the Voters of n1, which leads a cluster with this definition. given lists the servers; a "+" marks a
 // voter.
 func leader(t *testing.T, d *cluster.Definition, given string) (*membertest.Cluster, *Voters, *servers) {
 	t.Helper()
@@ -112,7 +112,7 @@ func leader(t *testing.T, d *cluster.Definition, given string) (*membertest.Clus
 	return c, v, log
 }
 
-// passes lets the loop call Pass until nothing changes any more.
+// passes makes the loop call Pass until nothing changes.
 func passes(v *Voters) {
 	for range 10 {
 		v.OnLoop(func() {
@@ -136,7 +136,7 @@ func TestVotersFollowTheDefinition(t *testing.T) {
 		d      *cluster.Definition
 		given  string
 		silent string
-		want   string // changes, in their order
+		want   string // the changes, in order
 	}{
 		{"the last voter is alone", membertest.Definition("n1"), "n1-1+", "", ""},
 		{"nodes that have joined get votes", membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1 n3-1", "", "vote n2-1, vote n3-1"},
@@ -182,7 +182,7 @@ func TestRefusedChangeIsTriedAgain(t *testing.T) {
 	})
 }
 
-// A leader that is deposed in the middle of a change begins no other.
+// A leader that is deposed in the middle of a change starts no other.
 func TestLeaderLostBetweenTwoSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, v, log := leader(t, membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1 n3-1")
@@ -200,7 +200,7 @@ func TestLeaderLostBetweenTwoSteps(t *testing.T) {
 	})
 }
 
-// While a newcomer is admitted, the loop changes no server; afterwards it goes on by what there is then.
+// While a newcomer is being admitted, the loop changes no server. Afterwards it continues from the new configuration.
 func TestLockKeepsTheLoopAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, v, log := leader(t, membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1 n3-1")
@@ -228,7 +228,7 @@ func TestLockKeepsTheLoopAway(t *testing.T) {
 	})
 }
 
-// A voter that is proven dead gives its vote to one that lives.
+// The vote of a node that is proven dead goes to a live node.
 func TestDeadVoterIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, v, log := leader(t, membertest.Definition("n1", "n2", "n3", "n4"), "n1-1+ n2-1+ n3-1+ n4-1")
@@ -262,7 +262,7 @@ func TestHandOver(t *testing.T) {
 	}
 }
 
-// A leader gets an answer of this voter only when this node has asked it what the log knows of this node's store.
+// This voter confirms a leader's term only after it has asked that leader what the log knows of this node's store.
 func TestConfirm(t *testing.T) {
 	c, v, _ := leader(t, membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1+ n3-1+")
 	ask := func(node string) (consensus.ConfirmReply, error) {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// keep holds the connection to the deadman, for ever: the deadman may be replaced under a running agent.
+// keep maintains the connection to the deadman for ever, because the deadman may be replaced under a running agent.
 func (wd *Watchdog) keep(ctx context.Context) {
 	told := false
 	g := wd.guard
@@ -40,13 +40,13 @@ func (wd *Watchdog) keep(ctx context.Context) {
 	}
 }
 
-// An eventSource tells what happens in the deadman; *deadman.Client is one.
+// An eventSource reports the deadman's events. *deadman.Client implements it.
 type eventSource interface{ Events() <-chan deadman.Event }
 
-// EventPaused tells of a machine whose clocks stood still for a while.
+// EventPaused reports that a machine's clocks stood still for a while.
 const EventPaused = "node_paused"
 
-// reportPauses brings pauses of this machine into the history, until the connection ends.
+// reportPauses records this machine's pauses in the history, until the connection ends.
 func (wd *Watchdog) reportPauses(ctx context.Context, dm eventSource, done <-chan struct{}) {
 	for {
 		select {
@@ -89,10 +89,10 @@ func (wd *Watchdog) lostDeadman(dm Deadman) {
 	}
 }
 
-// SetArmed arms or disarms, beside the loop.
+// SetArmed arms or disarms the deadman, in another goroutine.
 func (wd *Watchdog) SetArmed(arm bool) {
 	if arm {
-		wd.Reconcile(wd.View(), wd.Now()) // other timings are quicker to give before the arming
+		wd.Reconcile(wd.View(), wd.Now()) // changing the timings is quicker before arming
 	}
 	if wd.dm == nil || wd.busy {
 		return
@@ -131,10 +131,10 @@ func (wd *Watchdog) finishArming(dm Deadman, arm bool, err error, at lease.Insta
 	wd.Log().Info("the deadman is disarmed")
 }
 
-// armingName names an arming so that an agent which comes later knows it again.
+// armingName identifies an arming, so that a later agent can recognise it.
 func armingName(i deadman.Info) string { return fmt.Sprintf("%d-%d-%d", i.Pid, i.Started, i.ArmedAt) }
 
-// follow takes over what the deadman has done by itself: it disarms a node that has started nothing.
+// follow picks up changes that the deadman made by itself: it disarms on a node that has started nothing.
 func (wd *Watchdog) follow() {
 	info := wd.dm.Info()
 	if info.Armed == wd.armed {
@@ -147,10 +147,10 @@ func (wd *Watchdog) follow() {
 	wd.Log().Info("the deadman has changed by itself", "armed", info.Armed)
 }
 
-// renewPause is the least time between two requests out of turn.
+// renewPause is the minimum time between two requests out of turn.
 const renewPause = 30 * time.Millisecond
 
-// AskForGrant asks out of turn, but not again within renewPause.
+// AskForGrant requests a grant out of turn, at most once every renewPause.
 func (wd *Watchdog) AskForGrant() {
 	if wd.dm == nil {
 		return
@@ -169,7 +169,7 @@ func (wd *Watchdog) Renew() {
 	}
 }
 
-// CommitArmed brings this arming's fact into the log.
+// CommitArmed commits the Armed fact for this arming.
 func (wd *Watchdog) CommitArmed(view *state.State) {
 	if wd.dm == nil {
 		return

@@ -11,36 +11,38 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A guard ends this node when it has something whose lease is over, and its deadman has not ended it. A deadman can fail to: it died, together with
-// whatever held its watchdog's descriptor, and the one that came after it knows nothing of what runs here, or none came. The cluster does not know of
-// that, and gives the groups away when their lease has certainly run out.
+// A guard resets this node if it holds something whose lease has run out and its deadman has not reset it. That can
+// happen if the deadman died, together with whatever held its watchdog's descriptor, and its successor knows nothing of
+// what runs here, or there is no successor. The cluster does not know that, and gives the groups away once their lease
+// has certainly run out.
 //
-// Why it is in time: the leader waits for A + W + R + p after its last grant, which is after t_req of that grant. The guard resets the node p after
-// L_hard, counted from t_req, and L_hard is at most W (lease.Params.Validate). It is no replacement for the deadman: this daemon can hang, and then the
-// deadman is what is left. What the guard rests on is that the two do not fail at once.
+// The guard is in time because the leader waits for A + W + R + p after its last grant, which is after t_req of that
+// grant. The guard resets the node p after L_hard, counted from t_req, and L_hard is at most W (lease.Params.Validate).
+// It does not replace the deadman: this daemon can hang, and then only the deadman is left. The guard relies on the two
+// not failing at once.
 //
-// It is a goroutine of its own, because the loop may be busy, and it asks no disk.
+// It runs in its own goroutine, because the loop may be busy, and it never accesses a disk.
 type guard struct {
 	m      *member.Member
-	device string // of the watchdog
+	device string // the watchdog device
 	wake   chan struct{}
 
 	mu      sync.Mutex
-	dm      Deadman // the newest: it has said how it resets the node
+	dm      Deadman // the newest deadman, which has said how it resets the node
 	holds   bool    // something was started or adopted here, and not everything was seen stopped since
 	granted lease.Instant
-	hard    time.Duration // L_hard in force; the longer one while it changes, which is what the log's Armed fact covers
+	hard    time.Duration // L_hard in force; during a change the longer one, which the log's Armed fact covers
 	margin  time.Duration
 	event   bool // mode e: a human decides
 }
 
-// A guarded is a deadman whose guard sees what the agent tells it.
+// A guarded is a deadman whose guard observes the agent's calls to it.
 type guarded struct {
 	Deadman
 	g *guard
 }
 
-// A selfReset can reset the node although its deadman is gone; *deadman.Client is one.
+// A selfReset can reset the node even if its deadman is gone. *deadman.Client implements it.
 type selfReset interface{ ResetNode(device string) error }
 
 func (g *guard) watch(dm Deadman, with deadman.Settings) Deadman {
@@ -56,7 +58,8 @@ func (g *guard) settle(s deadman.Settings) {
 	g.hard, g.margin, g.event = s.Params.Hard, s.Params.Margin, s.Mode == lease.ModeEvent
 }
 
-// Arm arms. A new deadman, which knows nothing of what runs here, is told at once: it would disarm itself when no grant comes.
+// Arm arms the deadman. A new deadman knows nothing of what runs here, so it is told at once; otherwise it would disarm
+// itself when no grant comes.
 func (d *guarded) Arm(ctx context.Context) error {
 	err := d.Deadman.Arm(ctx)
 	if err == nil && d.g.holding() {
@@ -80,7 +83,7 @@ func (d *guarded) HoldsSomething(started bool) error {
 	return err
 }
 
-// Disarm is called when everything here was seen stopped: that is so whether the deadman hears it or not.
+// Disarm is called when everything here was seen stopped. That holds whether or not the call reaches the deadman.
 func (d *guarded) Disarm(ctx context.Context) error {
 	d.g.letGo()
 	return d.Deadman.Disarm(ctx)
@@ -99,7 +102,7 @@ func (d *guarded) Update(ctx context.Context, s deadman.Settings) error {
 	return err
 }
 
-// tookGrant notes that the deadman has taken a grant for a request of that moment.
+// tookGrant records that the deadman has accepted a grant for a request made at that time.
 func (g *guard) tookGrant(at lease.Instant) {
 	g.mu.Lock()
 	g.granted = max(g.granted, at)
@@ -118,7 +121,7 @@ func (g *guard) letGo() {
 	g.mu.Unlock()
 }
 
-// due is when the node must have ended, 0 while nothing says so.
+// due returns the deadline for resetting the node, or 0 if there is none.
 func (g *guard) due() lease.Instant {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -128,7 +131,7 @@ func (g *guard) due() lease.Instant {
 	return g.granted.Add(g.hard + g.margin)
 }
 
-// run watches until ctx ends. Each grant moves the end of the lease; it is looked at again when the old one has come.
+// run watches until ctx is done. Each grant extends the lease; the deadline is checked again when the old one arrives.
 func (g *guard) run(ctx context.Context) {
 	for {
 		var at <-chan time.Time
@@ -149,17 +152,17 @@ func (g *guard) run(ctx context.Context) {
 	}
 }
 
-// resetAgain is the pause after a reset that did not come.
+// resetAgain is the pause after a reset that did not happen.
 const resetAgain = 500 * time.Millisecond
 
-// end resets the node, without a word to a disk: the lease has been over for too long already.
+// end resets the node without touching any disk, because the lease ran out too long ago already.
 func (g *guard) end(now lease.Instant) {
 	g.mu.Lock()
 	dm, since := g.dm, now.Sub(g.granted)
 	g.mu.Unlock()
 	why := fmt.Sprintf("no grant for %.1f s, groups are still held here, and the deadman has not reset the node", since.Seconds())
-	go g.m.Log().Error("this node resets", "reason", why) // whoever takes the log may hang
-	go func() { _ = dm.Reset() }()                        // it may be there, and disarmed
+	go g.m.Log().Error("this node resets", "reason", why) // the log's writer may hang
+	go func() { _ = dm.Reset() }()                        // it may be running, but disarmed
 	r, ok := dm.(selfReset)
 	if !ok {
 		return
@@ -169,7 +172,8 @@ func (g *guard) end(now lease.Instant) {
 	}
 }
 
-// tendGuard lets go for a deadman that is gone: with it there, Disarm does. Of the loop.
+// tendGuard releases the guard if the deadman is gone; otherwise Disarm does that. Call it only from the loop
+// goroutine.
 func (wd *Watchdog) reconcileGuard() {
 	if wd.dm != nil || !wd.guard.holding() || !wd.needs.Groups.AllStopped(wd.View()) {
 		return

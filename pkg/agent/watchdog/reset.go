@@ -40,14 +40,14 @@ const resetNoteLimit = 200 * time.Millisecond
 type notes struct {
 	*member.Member
 	dir, bootID string
-	former      resetNote // of an older boot, as found at the start
+	former      resetNote // from an older boot, as found at startup
 
-	mu sync.Mutex // over the file
+	mu sync.Mutex // guards the file
 
-	// Of the loop alone:
-	why  string // of a reset that may come, as it lies on the disk; empty: none
+	// Accessed only from the loop goroutine:
+	why  string // reason for a possible reset, as stored on disk; empty if none
 	busy bool   // it is being written or removed
-	old  bool   // the note of an older boot still lies there
+	old  bool   // the note of an older boot is still on disk
 }
 
 // openNotes reads the note that an earlier boot, or an earlier daemon of this boot, has left.
@@ -69,8 +69,9 @@ func openNotes(own *member.Member, dir, bootID string) *notes {
 
 func (n *notes) file() string { return filepath.Join(n.dir, "reset.json") }
 
-// follow writes the note when this node is about to be reset, and takes it away when it is not any more. introduced says that the log knows
-// this boot, so that the older boot's note has served. The disk is not waited for. Of the loop.
+// follow writes the note when this node is about to be reset, and removes it when that danger has passed. introduced
+// means that the log knows this boot, so the older boot's note is no longer needed. It does not wait for the disk. Call
+// it only from the loop goroutine.
 func (n *notes) follow(why string, introduced bool) {
 	told := n.old && introduced
 	if n.busy || (why == "") == (n.why == "") && !(told && why == "") {
@@ -84,7 +85,7 @@ func (n *notes) follow(why string, introduced bool) {
 			if err != nil {
 				n.Log().Warn("cannot store the note about a reset of this node, so the number of resets may be wrong", "error", err)
 			}
-			n.why = why // not tried again for the same state
+			n.why = why // not retried for the same state
 		})
 	})
 }
@@ -103,7 +104,7 @@ func (n *notes) write(why string) error {
 	return durable.Save(n.file(), member.RecordFormat, resetNote{BootID: n.bootID, Why: why})
 }
 
-// writeNow writes the note of a reset that comes now, calls flushLog unless it is nil, and waits a moment for both.
+// writeNow writes the note for an imminent reset, calls flushLog unless it is nil, and waits briefly for both.
 func (n *notes) writeNow(why string, flushLog func()) {
 	done := make(chan error, 1)
 	n.Go(func(context.Context) {
@@ -123,21 +124,21 @@ func (n *notes) writeNow(why string, flushLog func()) {
 	}
 }
 
-// FormerEnd is what the note and the device say of the end of the boot before: the note's boot and reason, and whether the watchdog device
-// says that it has fired. bootID is empty without a note. Of the loop.
+// FormerEnd reports how the previous boot ended: the note's boot and reason, and whether the watchdog device says that
+// it has fired. bootID is empty if there is no note. Call it only from the loop goroutine.
 func (wd *Watchdog) FormerEnd() (bootID, why string, fired bool) {
 	return wd.notes.former.BootID, wd.notes.former.Why, wd.dm != nil && wd.dm.Info().Fired
 }
 
-// TendNote keeps the note about a reset that may come, and the guard. Of the loop.
+// TendNote updates the note about a possible reset, and the guard. Call it only from the loop goroutine.
 func (wd *Watchdog) ReconcileNote(now lease.Instant) {
 	wd.reconcileGuard()
 	why := ""
 	switch {
-	case wd.dm == nil: // nothing is known: what was noted stands
+	case wd.dm == nil: // nothing is known, so the note stays
 		return
 	case wd.resetAt != 0 && now.Sub(wd.resetAt) < 2*time.Second:
-		return // Reset writes its own
+		return // Reset writes its own note
 	case wd.dm.Info().Mode == lease.ModeReset && wd.LeaseEnds(now, 0):
 		why = fmt.Sprintf("its lease ran out: no grant for %.1f s", now.Sub(max(wd.requested, wd.armedAt)).Seconds())
 	}
@@ -145,7 +146,7 @@ func (wd *Watchdog) ReconcileNote(now lease.Instant) {
 	wd.notes.follow(why, incarnation != 0)
 }
 
-// Reset ends this node: it must not hold what it may hold. Of the loop.
+// Reset resets this node, because it may hold something that it must not. Call it only from the loop goroutine.
 func (wd *Watchdog) Reset(reason string) {
 	now := wd.Now()
 	if wd.dm == nil || wd.resetAt != 0 && now.Sub(wd.resetAt) < time.Second {

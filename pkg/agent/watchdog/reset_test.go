@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 )
 
-// The note about a reset is kept over a boot, and one that cannot be read is no note.
+// The note about a reset survives a reboot, and an unreadable note is ignored.
 func TestResetNote(t *testing.T) {
 	dir := t.TempDir()
 	own := membertest.New(t, "n1").Member("n1")

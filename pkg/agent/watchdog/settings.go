@@ -16,16 +16,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// The deadman's settings follow the cluster's timings here, in the order that lease.Pacer says.
+// This file makes the deadman's settings follow the cluster's timings, in the order that lease.Pacer prescribes.
 //
-// The last settings given are kept in a file: a daemon that comes back under an arming cannot know yet what the log
-// says, and must not give the deadman longer times than those that the log holds.
+// The last settings given are kept in a file. A daemon that restarts under an armed deadman cannot know yet what the
+// log says, and must not give the deadman longer times than those in the log.
 
-// settingsFile holds the settings that the deadman was given last.
+// settingsFile returns the path of the file with the settings that the deadman was given last.
 func (wd *Watchdog) settingsFile() string { return filepath.Join(wd.needs.StateDir, "deadman.json") }
 
-// lastSettings are those of the file. The deadman may be armed with them, and its Armed fact covers them. Without a
-// usable file they are short ones, which are stored before they are given.
+// lastSettings returns the settings in the file. The deadman may be armed with them, and its Armed fact covers them.
+// Without a usable file it returns short settings, which are stored before they are given.
 func (wd *Watchdog) lastSettings() (deadman.Settings, error) {
 	wd.file.Lock()
 	defer wd.file.Unlock()
@@ -44,14 +44,14 @@ func (wd *Watchdog) lastSettings() (deadman.Settings, error) {
 	return s, wd.saveSettings(s)
 }
 
-// short takes the tolerance out of the settings: their lease is no longer than that of their profile.
+// short removes the tolerance from the settings, so that their lease is no longer than their profile's.
 func short(s deadman.Settings) deadman.Settings {
 	s.Params = s.Params.Short()
 	return s
 }
 
-// connect gives the deadman its last settings. If its watchdog refuses them, as another device may, it gets short
-// ones; Tend then finds out how far the device counts.
+// connect gives the deadman its last settings. If its watchdog refuses them, as a different device may, it gets short
+// ones; Tend then finds the device's longest timeout.
 func (wd *Watchdog) connect(ctx context.Context) (Deadman, deadman.Settings, error) {
 	with, err := wd.lastSettings()
 	if err != nil {
@@ -75,8 +75,8 @@ func (wd *Watchdog) saveSettings(s deadman.Settings) error {
 	return nil
 }
 
-// Tend takes over what the deadman has done by itself, and makes one step towards the cluster's timings and mode, if
-// there is one to make. Of the loop.
+// Tend picks up changes that the deadman made by itself, and takes one step towards the cluster's timings and mode if
+// one is needed. Call it only from the loop goroutine.
 func (wd *Watchdog) Reconcile(view *state.State, now lease.Instant) {
 	if wd.dm == nil || wd.busy {
 		return
@@ -92,7 +92,7 @@ func (wd *Watchdog) Reconcile(view *state.State, now lease.Instant) {
 	wd.showTimings(view, look)
 }
 
-// look is what the pacer must know. The deadman is connected.
+// look returns the pacer's input. The deadman must be connected.
 func (wd *Watchdog) look(view *state.State, now lease.Instant) lease.Look {
 	incarnation, caughtUp := wd.Shared.Incarnation, wd.Shared.CaughtUp
 	l := lease.Look{Now: now, Want: deadman.Settings{Params: wd.Params(), Mode: wd.needs.Mode(view)}, Deadman: wd.describe(),
@@ -119,13 +119,13 @@ func (wd *Watchdog) proposeArmed(view *state.State, fact lease.Armed, number uin
 	if view.Node(wd.Name()) != nil {
 		newest := view.Node(wd.Name()).Arming
 		if c.Armed.After = &newest; len(view.BehindFormat(c.Needs())) > 0 {
-			c.Armed.After = nil // a daemon that does not know it would judge the fact otherwise
+			c.Armed.After = nil // a daemon that does not know the field would judge the fact differently
 		}
 	}
 	wd.Once("armed/"+wd.arming, c)
 }
 
-// updateDeadman gives the deadman other settings, beside the loop.
+// updateDeadman gives the deadman new settings, in another goroutine.
 func (wd *Watchdog) updateDeadman(s deadman.Settings) {
 	wd.busy = true
 	dm := wd.dm
@@ -140,8 +140,8 @@ func (wd *Watchdog) updateDeadman(s deadman.Settings) {
 	})
 }
 
-// saveFor stores the settings unless the connection has ended: the next one may have read the file by then, and the
-// pacer would not know that a later daemon finds others there.
+// saveFor stores the settings unless the connection has ended. The next connection may have read the file by then, and
+// the pacer would not know that a later daemon will find different settings there.
 func (wd *Watchdog) saveFor(dm Deadman, s deadman.Settings) error {
 	wd.file.Lock()
 	defer wd.file.Unlock()
@@ -179,14 +179,14 @@ const refusedPause = 50 * time.Millisecond
 
 // Timings say how far the deadman has followed the cluster.
 type Timings struct {
-	InForce lease.Params // what the deadman has confirmed
+	InForce lease.Params // as confirmed by the deadman
 	Wanted  lease.Params
-	// Settled says that nothing is left to do, in the log either. InForce is shorter than Wanted then only if the
-	// watchdog cannot count further.
+	// Settled means that nothing is left to do, here or in the log. InForce is then shorter than Wanted only if the
+	// watchdog supports no longer timeout.
 	Settled bool
-	Limited bool          // the watchdog has refused the timeout that is wanted
+	Limited bool          // the watchdog has refused the requested timeout
 	Unnamed bool          // a longer lease waits until the repository volume shows it
-	Lease   time.Duration // what is to be named there
+	Lease   time.Duration // the lease to show there
 }
 
 func (wd *Watchdog) showTimings(view *state.State, l lease.Look) {
@@ -224,8 +224,8 @@ func (wd *Watchdog) shortLease(t Timings, why, advice, command string) []concern
 		What: fmt.Sprintf("the lease of node %s lasts %v instead of %v", wd.Name(), t.InForce.Soft, t.Wanted.Soft)}}
 }
 
-// Timings are those of the deadman that was connected last; before the first, the cluster's, and not settled. Any
-// goroutine.
+// Timings returns the timings of the most recently connected deadman. Before the first connection it returns the
+// cluster's, as not settled. It is safe for concurrent use.
 func (wd *Watchdog) Timings() Timings {
 	if t := wd.timings.Load(); t != nil {
 		return *t

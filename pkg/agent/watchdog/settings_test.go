@@ -15,8 +15,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A4: a deadman may be armed with what it was given at the first connection, though nothing has changed since; a daemon that is started again,
-// under a definition that says otherwise by then, gives it the same. In mode e it would not reset, and the log says mode a.
+// A4: a deadman may be armed with the settings of its first connection, even if nothing has changed since. A restarted
+// daemon gives it the same settings, even if the definition has changed by then. Otherwise it could be in mode e, and
+// not reset, while the log says mode a.
 func TestA4SettingsGivenAtFirstAreGivenAgain(t *testing.T) {
 	start := func(dir string, mode lease.Mode) *Watchdog {
 		return New(membertest.New(t, "n1").Member("n1"), Needs{StateDir: dir, BootID: "b1", Mode: func(*state.State) lease.Mode { return mode }})
@@ -35,7 +36,8 @@ func TestA4SettingsGivenAtFirstAreGivenAgain(t *testing.T) {
 	}
 }
 
-// patient is a watchdog whose cluster wants the long lease of power switches, with that text in its settings file.
+// patient returns a watchdog whose cluster wants the long lease of power switches, with the given text in its settings
+// file.
 func patient(t *testing.T, file string) *Watchdog {
 	t.Helper()
 	long, err := lease.Choice{Tolerance: lease.DefaultTolerance, Switches: true}.Params()
@@ -53,7 +55,8 @@ func patient(t *testing.T, file string) *Watchdog {
 	return m
 }
 
-// A new daemon finds its deadman armed under a fact of 5 s. Whatever became of the file, the deadman gets nothing longer.
+// A new daemon finds its deadman armed under a fact of 5 s. Whatever has happened to the file, the deadman gets no
+// longer timings.
 func TestAnUpgradedDaemonGivesNoLongerTimings(t *testing.T) {
 	released, err := os.ReadFile("testdata/deadman-0.1.json")
 	if err != nil {
@@ -71,7 +74,7 @@ func TestAnUpgradedDaemonGivesNoLongerTimings(t *testing.T) {
 	}
 }
 
-// The file has timings that this watchdog refuses. The node must get its deadman all the same.
+// The file has timings that this watchdog refuses. The node must still get its deadman.
 func TestAWatchdogThatRefusesTheLastSettings(t *testing.T) {
 	m := patient(t, "")
 	if err := m.saveSettings(deadman.Settings{Params: m.Params(), Mode: lease.ModeReset}); err != nil {

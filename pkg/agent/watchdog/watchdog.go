@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Deadman is what the daemon needs of its deadman; *deadman.Client is one.
+// Deadman is the daemon's interface to its deadman. *deadman.Client implements it.
 type Deadman interface {
 	Info() deadman.Info
 	Requests() <-chan deadman.Request
@@ -40,35 +40,35 @@ type Watchdog struct {
 	notes   *notes
 	shown   atomic.Pointer[shown]
 	timings atomic.Pointer[Timings]
-	file    sync.Mutex // over the file of the last settings
+	file    sync.Mutex // guards the settings file
 
-	// Of the loop alone:
+	// Accessed only from the loop goroutine:
 	dm        Deadman
-	busy      bool          // an arm, disarm or update is under way
-	pacer     lease.Pacer   // knows its settings
-	retryAt   lease.Instant // not before then is it given others
-	armed     bool          // as the deadman says
+	busy      bool          // an arm, disarm or update is in progress
+	pacer     lease.Pacer   // tracks the deadman's settings
+	retryAt   lease.Instant // earliest time for new settings
+	armed     bool          // as the deadman reports
 	armedAt   lease.Instant // when this arming began, as far as this agent knows; requests after it count
 	arming    string        // the nonce of this arming
-	namedAt   lease.Instant // when no longer lease waited for the repository volume
-	raised    bool          // a concern about its lease stands
+	namedAt   lease.Instant // last time that no longer lease was waiting for the repository volume
+	raised    bool          // a concern about its lease is raised
 	warnings  []string
 	renewedAt lease.Instant // when a grant was asked for out of turn
 	resetAt   lease.Instant // when the deadman was last asked for a reset
 
-	// The lease, of the loop too:
+	// The lease, also accessed only from the loop goroutine:
 	grant     *lease.Grant  // the newest by (term, applied)
 	requested lease.Instant // t_req of the newest grant taken
 	listAt    lease.Instant // t_req of the grant whose list is in force
-	contact   lease.Instant // when a grant came last
-	networked lease.Instant // when one came last over a network
-	toldDead  uint64        // the incarnation that the leader called dead
+	contact   lease.Instant // when the last grant came
+	networked lease.Instant // when the last grant came over a network
+	toldDead  uint64        // the incarnation that the leader declared dead
 }
 
-// Needs are what the watchdog needs of the rest of the daemon.
+// Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
 	StateDir string
-	Device   string // of the watchdog, as in the node file
+	Device   string // the watchdog device, from the node file
 	BootID   string
 	Connect  func(ctx context.Context, s deadman.Settings) (Deadman, error)
 	// Mode is ModeOf, except in tests.
@@ -113,36 +113,37 @@ func ModeOf(view *state.State) lease.Mode {
 	return lease.ModeReset
 }
 
-// shown is what the loop knows of its deadman, for those who only look.
+// shown is the loop's knowledge of its deadman, published for readers.
 type shown struct {
 	dm       Deadman
 	warnings []string
 }
 
-// New reads what an earlier daemon has noted. It connects to nothing yet.
+// New returns a Watchdog, reading an earlier daemon's notes. It does not connect yet.
 func New(own *member.Member, needs Needs) *Watchdog {
 	m := &Watchdog{Member: own, needs: needs, notes: openNotes(own, needs.StateDir, needs.BootID)}
 	m.guard = &guard{m: own, device: needs.Device, wake: make(chan struct{}, 1)}
 	return m
 }
 
-// Start begins to hold the connection to the deadman.
+// Start starts maintaining the connection to the deadman.
 func (wd *Watchdog) Start() { wd.Go(wd.keep) }
 
-// Close ends the connection. The deadman goes on without this daemon. Of the loop.
+// Close closes the connection. The deadman keeps running without this daemon. Call it only from the loop goroutine.
 func (wd *Watchdog) Close() {
 	if wd.dm != nil {
 		wd.dm.Close()
 	}
 }
 
-// Deadman is what is connected, nil if nothing is. Of the loop.
+// Deadman returns the connected deadman, or nil if there is none. Call it only from the loop goroutine.
 func (wd *Watchdog) Deadman() Deadman { return wd.dm }
 
-// Armed reports whether the deadman is armed. Of the loop.
+// Armed reports whether the deadman is armed. Call it only from the loop goroutine.
 func (wd *Watchdog) Armed() bool { return wd.armed }
 
-// Seen is what the deadman says, and its warnings; not ok: it is not connected. Any goroutine.
+// Seen returns the deadman's last report and its warnings; ok is false if it is not connected. It is safe for
+// concurrent use.
 func (wd *Watchdog) Seen() (i deadman.Info, s deadman.Status, warnings []string, ok bool) {
 	v := wd.shown.Load()
 	if v == nil {
@@ -154,7 +155,7 @@ func (wd *Watchdog) Seen() (i deadman.Info, s deadman.Status, warnings []string,
 	return v.dm.Info(), v.dm.Status(), v.warnings, true
 }
 
-// Show fills in what the node's own plan needs to know of the lease. Of the loop.
+// Show fills in the lease information that the node's own plan needs. Call it only from the loop goroutine.
 func (wd *Watchdog) Show(v *scheduler.LocalView) {
 	v.Armed, v.Soft, v.Isolated = wd.armed, wd.LeaseEnds(v.Now, 0), wd.CutOff()
 	v.ToldDead = wd.toldDead != 0 && wd.toldDead == v.Incarnation

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// aDeadman does what it is told, and can reset the node after its own end.
+// aDeadman is a fake that accepts every call, and can reset the node even after it has exited.
 type aDeadman struct {
 	mu     sync.Mutex
 	info   deadman.Info
@@ -63,7 +63,7 @@ func (d *aDeadman) Status() deadman.Status                                      
 func (d *aDeadman) Done() <-chan struct{}                                         { return d.done }
 func (d *aDeadman) Close() error                                                  { return nil }
 
-// connected is a watchdog that has found its deadman.
+// connected returns a watchdog that is connected to its deadman.
 func connected(t *testing.T) (*Watchdog, *aDeadman) {
 	t.Helper()
 	own := membertest.New(t, "n1").Member("n1")
@@ -76,8 +76,8 @@ func connected(t *testing.T) (*Watchdog, *aDeadman) {
 	return m, dm
 }
 
-// The lease of an arming counts from the arming until the first grant, and from the request of the newest grant after that; a grant that answers
-// an older request does not shorten it.
+// A lease counts from the arming until the first grant, and then from the request of the newest grant. A grant that
+// answers an older request does not shorten it.
 func TestTheLeaseCountsFromTheRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, _ := connected(t)
@@ -107,8 +107,8 @@ func TestTheLeaseCountsFromTheRequest(t *testing.T) {
 	})
 }
 
-// What runs here under a deadman that does not end the node is ended by the guard: a margin after L_hard, counted from the request of the
-// newest grant. A node that has let go of everything lives on.
+// If something runs here and the deadman does not reset the node, the guard does so a margin after L_hard, counted from
+// the request of the newest grant. A node that has released everything is not reset.
 func TestTheGuardEndsANodeWhoseDeadmanDoesNot(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestTheGuardEndsANodeWhoseDeadmanDoesNot(t *testing.T) {
 			m.SetArmed(true)
 			synctest.Wait()
 			asked := m.Now()
-			m.TookGrant(asked) // nothing starts without one
+			m.TookGrant(asked) // nothing starts without a grant
 			if err := m.Deadman().HoldsSomething(true); err != nil {
 				t.Fatal(err)
 			}

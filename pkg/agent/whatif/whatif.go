@@ -23,7 +23,7 @@ type Simulator struct {
 	answer api.WhatIf
 }
 
-// New makes a simulator.
+// New returns a Simulator.
 func New() *Simulator { return &Simulator{turn: semaphore.NewWeighted(1)} }
 
 // Run answers api.CallWhatIf. The caller must not change the answer.

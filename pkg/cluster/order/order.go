@@ -1,5 +1,5 @@
-// Package order works out in which order the resources of one group are acquired. It knows a resource only by its class
-// and name; package cluster tells it what the resources need and what the group says.
+// Package order computes the order in which the resources of one group are acquired. It knows a resource only by class
+// and name; package cluster supplies the dependencies and the group's rules.
 package order
 
 import (
@@ -20,29 +20,30 @@ type Step struct{ Class, Name string }
 
 func (s Step) String() string { return strings.ReplaceAll(s.Class, "_", " ") + " " + s.Name }
 
-// Rules is what a group says about the order of its resources.
+// Rules are a group's constraints on the order of its resources.
 type Rules struct {
 	After               map[string][]string
 	Serial, Parallel    []string
 	FileSystemsOneByOne bool
 }
 
-// A Graph holds the resources of one group and what each waits for. It is good for one call of Explicit or Stages.
+// A Graph holds the resources of one group and their dependencies. It can be used for only one call of Explicit or
+// Stages.
 type Graph struct {
 	rules   Rules
 	suggest func(word string, candidates []string) string
 	steps   []Step
-	phase   []int // of the default order
+	phase   []int // in the default order
 	waits   [][]wait
 }
 
 // A wait says that a resource comes after another one of the group.
 type wait struct {
 	on   int
-	path string // where the definition says so, below the group; empty: it is in the nature of the two
+	path string // the rule's path below the group; empty for an inherent dependency
 }
 
-// New makes an empty graph. suggest words the hint for a misspelt name.
+// New returns an empty graph. suggest produces the hint for a misspelt name.
 func New(rules Rules, suggest func(word string, candidates []string) string) *Graph {
 	return &Graph{rules: rules, suggest: suggest}
 }
@@ -55,10 +56,10 @@ func (o *Graph) Add(s Step, phase int) {
 // Steps lists the resources as they were added. Need and Find refer to them by their index in this list.
 func (o *Graph) Steps() []Step { return o.steps }
 
-// Need notes that a resource cannot be there without another one.
+// Need records that one resource requires another.
 func (o *Graph) Need(at, on int) { o.waits[at] = append(o.waits[at], wait{on: on}) }
 
-// way is the shortest chain of waits from one resource to another, both included; nil: there is none.
+// way returns the shortest chain of waits from one resource to another, including both, or nil if there is none.
 func (o *Graph) way(from, to int) []int {
 	came := o.reach(from)
 	if came[to] < 0 {
@@ -72,7 +73,8 @@ func (o *Graph) way(from, to int) []int {
 	return out
 }
 
-// reach says for each resource from which one the shortest chain of waits from the given one comes to it; -1: there is none.
+// reach returns each resource's predecessor on the shortest chain of waits from the given one, or -1 if it is
+// unreachable.
 func (o *Graph) reach(from int) []int {
 	came := slices.Repeat([]int{-1}, len(o.steps))
 	came[from] = from
@@ -87,7 +89,7 @@ func (o *Graph) reach(from int) []int {
 	return came
 }
 
-// Find is the resource of that name: NAME, or CLASS/NAME where several of the group share a name.
+// Find looks up a resource by NAME, or by CLASS/NAME if several in the group share a name.
 func (o *Graph) Find(name string) (at int, want string, err error) {
 	class, plain, qualified := strings.Cut(name, "/")
 	if !qualified {
@@ -116,8 +118,8 @@ func (o *Graph) Find(name string) (at int, want string, err error) {
 	return -1, "one of " + strings.Join(words, ", "), fmt.Errorf("several resources of the group have the name %q", plain)
 }
 
-// Explicit adds what the group says of its order, and reports what cannot be: below the group's path, what is wanted, and what is wrong.
-// What is reported is left out.
+// Explicit adds the group's ordering rules. It reports and skips each impossible rule, giving its path below the group,
+// the expected value and the error.
 func (o *Graph) Explicit(report func(path, want, format string, args ...any)) {
 	resolve := func(path, name string) int {
 		at, want, err := o.Find(name)
@@ -184,7 +186,7 @@ func (o *Graph) beside(resolve func(path, name string) int, report func(path, wa
 	}
 }
 
-// say puts a chain of waits into words; of a long one only the beginning.
+// say describes a chain of waits, truncating a long one.
 func (o *Graph) say(way []int) string {
 	var parts []string
 	for k := 0; k+1 < len(way); k++ {
@@ -203,8 +205,8 @@ func (o *Graph) say(way []int) string {
 	return strings.Join(parts, ", ")
 }
 
-// serve lets the addresses come after the exports also where these come later than usual (after an NFS server that the group starts), unless
-// the group says otherwise.
+// serve keeps the addresses after the exports even if the exports come later than usual (after an NFS server that the
+// group starts), unless the group's rules say otherwise.
 func (o *Graph) serve() {
 	for address, a := range o.steps {
 		for export, e := range o.steps {
@@ -215,7 +217,8 @@ func (o *Graph) serve() {
 	}
 }
 
-// Stages puts the resources into stages: those of a stage do not wait for each other. Rules that cannot be kept are left out.
+// Stages splits the resources into stages, within which they do not wait for each other. Rules that cannot be satisfied
+// are ignored.
 func (o *Graph) Stages() [][]Step {
 	o.Explicit(func(string, string, string, ...any) {})
 	o.serve()
@@ -252,7 +255,7 @@ func (o *Graph) Stages() [][]Step {
 	return out
 }
 
-// settled is the phase of each resource: that of its kind, or of the last resource that it waits for.
+// settled returns the phase of each resource: that of its kind, or that of the last resource it waits for.
 func (o *Graph) settled() []int {
 	phase := slices.Clone(o.phase)
 	for _, at := range o.line(make([]int, len(phase))) {
@@ -263,11 +266,11 @@ func (o *Graph) settled() []int {
 	return phase
 }
 
-// line puts the resources in a row that keeps all waits: by phase, and within one as they are listed where nothing else is said. Of
-// file systems that need each other in a circle the first comes first.
+// line sorts the resources so that all waits are satisfied: by phase, and within a phase in listed order unless a rule
+// says otherwise. Among file systems that form a cycle, the first listed comes first.
 func (o *Graph) line(phase []int) []int {
 	var out []int
-	left := make([]int, len(o.steps)) // how many it still waits for; -1: it is in the row
+	left := make([]int, len(o.steps)) // remaining dependencies; -1 once placed
 	for at := range o.steps {
 		left[at] = len(o.waits[at])
 	}
@@ -301,7 +304,7 @@ func (o *Graph) line(phase []int) []int {
 	return out
 }
 
-// oneByOne lets the resources of kinds that come one after another wait for each other, except those that are parallel.
+// oneByOne chains the resources of serial kinds, except those marked parallel.
 func (o *Graph) oneByOne(phase, line []int) {
 	beside := map[int]bool{}
 	for _, name := range o.rules.Parallel {
@@ -313,7 +316,7 @@ func (o *Graph) oneByOne(phase, line []int) {
 		class string
 		phase int
 	}
-	last, before := map[place][]int{}, map[place][]int{} // the newest resources of a place, and those before them
+	last, before := map[place][]int{}, map[place][]int{} // the latest resources of a place, and their predecessors
 	for _, at := range line {
 		s := o.steps[at]
 		if s.Class == "service_ip" || s.Class == "file_system" && !o.rules.FileSystemsOneByOne {

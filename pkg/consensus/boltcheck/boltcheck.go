@@ -11,12 +11,12 @@ import (
 	"slices"
 )
 
-// Read reads a bbolt file through and says what is wrong with its structure, before bbolt maps it: bbolt itself panics
-// on much of what can be damaged, partly in goroutines of its own, and loops for ever on the rest. It reads pages by ReadAt
-// and follows each reference once, so that nothing in the file can make it fault, run away or grow.
+// Read checks the structure of a bbolt file before bbolt maps it. On most kinds of damage bbolt panics, sometimes in
+// its own goroutines, and on the rest it loops for ever. Read fetches pages with ReadAt and follows each reference only
+// once, so no file can make it fault, loop or exhaust memory.
 //
-// It returns the keys of the log bucket, in order. It cannot see a flipped bit inside a value: those have checksums of
-// their own (see command, seal).
+// It returns the keys of the log bucket, in order. It cannot detect a flipped bit inside a value; values have their own
+// checksums (see command, seal).
 func Read(f io.ReaderAt, size int64) (logs []uint64, err error) {
 	c := &boltCheck{f: f, size: size, seen: map[uint64]bool{}}
 	root, err := c.newestMeta()
@@ -88,7 +88,7 @@ type boltCheck struct {
 	seen     map[uint64]bool
 }
 
-// newestMeta finds the newest of the two meta pages that is whole, and returns the root bucket's page.
+// newestMeta finds the newer intact meta page of the two, and returns the root bucket's page.
 func (c *boltCheck) newestMeta() (root uint64, err error) {
 	var newest uint64
 	found := false

@@ -1,7 +1,8 @@
-// Package stall finds out whose store stalls and who can still write, without the replicated log, which needs those
-// stores. It decides one thing: when a server whose store stalls has been borne for long enough.
+// Package stall finds out which servers' stores are stalled and which can still write. It does not use the replicated
+// log, which depends on those stores. It decides one thing: when a server with a stalled store has been tolerated for
+// long enough.
 //
-// No safety rests on it. A wrong answer can cost an election or a daemon, but never gives a group two owners.
+// Safety does not depend on it. A wrong answer can cost an election or a daemon, but never gives a group two owners.
 package stall
 
 import (
@@ -9,16 +10,16 @@ import (
 	"time"
 )
 
-// Calls are the calls of one store that are under way. Any goroutine may use them.
+// Calls tracks the calls in progress on one store. It is safe for concurrent use.
 type Calls struct {
 	slow time.Duration
-	late chan struct{} // told when a call has become slow
+	late chan struct{} // signalled when a call becomes slow
 
 	mu   sync.Mutex
 	open map[*time.Timer]time.Time
 }
 
-// NewCalls makes the record of a store that stalls once a call has taken as long as slow.
+// NewCalls returns a tracker that considers the store stalled once a call has taken as long as slow.
 func NewCalls(slow time.Duration) *Calls {
 	return &Calls{slow: slow, late: make(chan struct{}, 1), open: map[*time.Timer]time.Time{}}
 }
@@ -43,7 +44,7 @@ func (c *Calls) Begin() (end func()) {
 	}
 }
 
-// Longest is for how long the oldest call has been under way; 0 without one.
+// Longest returns the age of the oldest call in progress, or 0 if there is none.
 func (c *Calls) Longest() (d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -53,7 +54,7 @@ func (c *Calls) Longest() (d time.Duration) {
 	return d
 }
 
-// Stalled is for how long the store has stalled; 0 if it does not.
+// Stalled returns how long the store has been stalled, or 0 if it is not.
 func (c *Calls) Stalled() time.Duration {
 	if d := c.Longest(); d >= c.slow {
 		return d

@@ -19,10 +19,10 @@ const (
 	Limit = 65 * time.Second
 	// Interval is how often a server in trouble probes the others.
 	Interval = time.Second
-	// Memory is how long a probe is believed. Nobody announces the end of a trouble: the probes just stop.
+	// Memory is how long a probe stays valid. Recovery is not announced; the probes just stop.
 	Memory = Interval * 5 / 2
 
-	poll = 25 * time.Millisecond // between two questions whether a test write has ended
+	poll = 25 * time.Millisecond // interval for polling a test write
 )
 
 // A Probe tells another server of the sender's trouble, and may ask it for a test write.
@@ -33,12 +33,12 @@ type Probe struct {
 	Write       bool          `json:"write,omitempty"`
 }
 
-// A Result answers a probe at once. Whoever has asked for a write asks again until the count has grown.
+// A Result is the immediate answer to a probe. A sender that requested a write polls until the count has grown.
 type Result struct {
-	Writes uint64 `json:"writes"` // test writes that have ended well
+	Writes uint64 `json:"writes"` // successful test writes
 }
 
-// A Store is one that stalls.
+// A Store describes a stalled store.
 type Store struct {
 	Server string
 	Place  string // as the operator knows it
@@ -59,9 +59,9 @@ type Config struct {
 	Log         *slog.Logger
 	// Wait is how long a test write may take.
 	Wait time.Duration
-	// Servers are those of the latest configuration, and the voters among them.
+	// Servers returns the servers of the latest configuration, and the voters among them.
 	Servers func() (all, voters []string)
-	// Ask sends a probe. No result and no error: an older daemon has answered, which knows no probes.
+	// Ask sends a probe. It returns nil, nil if the answer came from an older daemon that does not support probes.
 	Ask func(ctx context.Context, server string, p Probe) (*Result, error)
 	// Write makes one test write on this server's store. It may never return.
 	Write func() error
@@ -69,7 +69,7 @@ type Config struct {
 	Go func(func())
 }
 
-// A Watch is one server's part. Any goroutine may use it.
+// A Watch detects stalls for one server. It is safe for concurrent use.
 type Watch struct {
 	cfg     Config
 	writing atomic.Bool
@@ -84,7 +84,7 @@ type heard struct {
 	at time.Time
 }
 
-// New makes a Watch. It sends nothing before Bear or Writers is called.
+// New creates a Watch. It sends nothing before Bear or Writers is called.
 func New(cfg Config) *Watch { return &Watch{cfg: cfg, heard: map[string]heard{}} }
 
 // Serve answers a probe. It does not wait.
@@ -104,7 +104,8 @@ func (w *Watch) Serve(from string, p Probe) *Result {
 	return r
 }
 
-// Report is what this server knows of itself and has been told lately. uncommitted is its own, if it leads.
+// Report returns this server's own state and the recent reports of others. uncommitted is this server's value, if it
+// leads.
 func (w *Watch) Report(leader string, uncommitted time.Duration) Report {
 	r := Report{Uncommitted: uncommitted}
 	if d := w.cfg.Calls.Stalled(); d > 0 {
@@ -162,7 +163,7 @@ func (w *Watch) passes(ctx context.Context, server string, p Probe) bool {
 		return false
 	}
 	if before == nil {
-		return true // an older daemon ends itself when a write hangs, so its answer is all that can be had
+		return true // an older daemon exits when a write hangs, so an answer has to suffice
 	}
 	p.Write = false
 	for wait := poll; sleep.For(ctx, wait) == nil; wait += poll {
@@ -175,8 +176,8 @@ func (w *Watch) passes(ctx context.Context, server string, p Probe) bool {
 	return false
 }
 
-// Bear watches this server's store. It returns why the server must end, or nil when the context has ended.
-// uncommitted is for how long this server has led without a commit.
+// Bear watches this server's store. It returns the reason why the server must exit, or nil when the context is done.
+// uncommitted returns how long this server has led without a commit.
 func (w *Watch) Bear(ctx context.Context, uncommitted func() time.Duration) error {
 	for {
 		select {
@@ -190,8 +191,8 @@ func (w *Watch) Bear(ctx context.Context, uncommitted func() time.Duration) erro
 	}
 }
 
-// bearOne lasts as long as one stall. Only the time in which the others could write counts against the limit: disks
-// that have stalled together do not come back at the same moment, and the last one must not be punished for that.
+// bearOne waits out one stall. Only time in which the others could write counts against the limit, because disks that
+// stall together do not recover at the same moment, and the last one must not be penalised.
 func (w *Watch) bearOne(ctx context.Context, uncommitted func() time.Duration) error {
 	stalled := w.cfg.Calls.Stalled()
 	if stalled == 0 {

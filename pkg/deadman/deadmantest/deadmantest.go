@@ -1,8 +1,8 @@
-// Package deadmantest is a deadman inside a test's process: the very rules of the real one (package keeper) and its wire protocol,
-// before a watchdog that calls a function instead of ending a machine.
+// Package deadmantest runs a deadman inside the test process. It uses the real rules (package keeper) and wire
+// protocol, with a watchdog that calls a function instead of resetting a machine.
 //
-// It is made for testing/synctest, where it runs in fake time. It promises the rules; it does not promise what only a kernel can
-// give: a process that is stopped between check and pet is shown by tests of the real process.
+// It is designed for testing/synctest, where it runs in fake time. It cannot reproduce guarantees that only a kernel
+// can give: a process stopped between check and pet is covered by tests of the real process.
 package deadmantest
 
 import (
@@ -36,9 +36,10 @@ type Options struct {
 	Watchdog time.Duration // the timeout in force at the beginning; 0 is 5 s
 	Class    lease.Class   // empty is independent
 	Lonely   bool          // nobody else holds the descriptor
-	Fired    bool          // the device says that it ended the machine before this boot
-	Twice    bool          // a stand-in for iTCO_wdt below QEMU: the device lets its timeout pass twice. The deadman says so
-	// Counts says which timeout the device has after it was asked for one; 0: it refuses. Nil: whatever is asked.
+	Fired    bool          // the device reports that it caused the last reset
+	Twice    bool          // emulates iTCO_wdt under QEMU, which fires after twice its timeout; the deadman reports this
+	// Counts returns the timeout that the device applies for a requested one, or 0 to refuse. If it is nil, any timeout
+	// is accepted.
 	Counts func(asked time.Duration) time.Duration
 	// Kill is called once, when the node dies: by its deadman's reset, or by the watchdog.
 	Kill func(why string)
@@ -54,7 +55,7 @@ type Watchdog struct {
 	twice   bool
 	timer   *time.Timer
 	due     time.Time     // when it fires
-	left    time.Duration // of a device that stands still; 0: it runs
+	left    time.Duration // time left on a paused device; 0 while it runs
 	dead    bool
 }
 
@@ -67,7 +68,7 @@ func (w *Watchdog) pet() {
 	}
 }
 
-// life is what the machine has after a pet. The caller holds the lock, or is alone.
+// life returns how long the machine survives after a pet. The caller must hold the lock or have exclusive access.
 func (w *Watchdog) life() time.Duration {
 	if w.twice {
 		return 2 * w.timeout
@@ -140,7 +141,7 @@ func (d *Deadman) Counts(f func(asked time.Duration) time.Duration) {
 	d.dog.counts = f
 }
 
-// Fired is what Options.Kill is told when the watchdog itself has ended the node.
+// Fired is passed to Options.Kill when the watchdog itself killed the node.
 const Fired = "the watchdog fired"
 
 // Start runs a deadman that has opened its watchdog.
@@ -163,8 +164,8 @@ func (d *Deadman) Replace() *Deadman {
 	return run(d.o, d.dog, true)
 }
 
-// Forget ends this deadman together with whoever held its watchdog's descriptor, which pets once more, and starts one that opens the watchdog and
-// knows nothing of it.
+// Forget kills this deadman and the holder of its watchdog's descriptor, which pets once more. It then starts a deadman
+// that opens the watchdog with no prior state.
 func (d *Deadman) Forget() *Deadman {
 	d.Kill9()
 	d.dog.pet()
@@ -338,7 +339,7 @@ func (d *Deadman) serve(a *agentConn) {
 	d.mu.Unlock()
 }
 
-// unstop yields a channel that closes a moment later: a stopped deadman looks again.
+// unstop returns a channel that fires shortly, so that a stopped deadman checks again.
 func (d *Deadman) unstop() <-chan time.Time { return time.After(time.Millisecond) }
 
 func (d *Deadman) nudge() {
@@ -375,7 +376,7 @@ func (d *Deadman) loop() {
 	}
 }
 
-// settle does what the keeper wants, and returns when it wants to look again. The caller holds the lock.
+// settle performs the keeper's actions and returns its next wake-up time. The caller must hold the lock.
 func (d *Deadman) settle() lease.Instant {
 	for !d.stopped && d.ctx.Err() == nil && !d.dog.isDead() {
 		a := d.k.Next(d.reading())
@@ -398,7 +399,7 @@ func (d *Deadman) settle() lease.Instant {
 			d.k.TimeoutSet(d.reading(), d.dog.setTimeout(a.Timeout))
 		case keeper.Reset:
 			d.flush()
-			// Not under the lock: what dies with the node may be using this deadman.
+			// Release the lock first, because code that dies with the node may be using this deadman.
 			d.wg.Go(func() {
 				d.dog.fire("the deadman reset the node: " + a.Why.Text())
 				d.mu.Lock()

@@ -145,7 +145,8 @@ func TestStoppedDeadmanLeavesTheWatchdog(t *testing.T) {
 	})
 }
 
-// A stand-in for a device that lets its timeout pass twice. What the agent commits of it must cover the end of the node.
+// For a device that fires after twice its timeout, the timeout that the agent commits must still cover the node's
+// death.
 func TestWatchdogThatFiresAtTwiceItsTimeout(t *testing.T) {
 	inBubble(t, "default", Options{Twice: true}, func(t *testing.T, b *bed) {
 		b.connect()
@@ -249,7 +250,7 @@ func TestClientSaysWhatIsWrong(t *testing.T) {
 	})
 }
 
-// A frame that is none ends the connection, and nothing else.
+// An invalid frame closes the connection and has no other effect.
 func TestGarbageEndsTheConnection(t *testing.T) {
 	inBubble(t, "fast", Options{}, func(t *testing.T, b *bed) {
 		b.arm()

@@ -10,10 +10,11 @@ package holder
 
 import "errors"
 
-// ErrUnsupported is the error of all of this where the system has no descriptor passing that the package knows.
+// ErrUnsupported is returned on systems where the package cannot pass descriptors.
 var ErrUnsupported = errors.New("this system does not let a second process hold a descriptor")
 
-// A Copy is what a store gives to a successor. Label names the device, so that a copy of another one is not adopted.
+// A Copy holds the descriptors that a store passes to a successor. Label names the device, so that a copy of another
+// device is not adopted.
 type Copy struct {
 	Device int
 	PidFD  int // of the predecessor

@@ -16,7 +16,7 @@ func (*Process) Hold(Copy) error { return ErrUnsupported }
 // Drop always fails.
 func (*Process) Drop() error { return ErrUnsupported }
 
-// Descriptor is none.
+// Descriptor returns -1.
 func (*Process) Descriptor() int { return -1 }
 
 // Close does nothing.
@@ -31,7 +31,7 @@ type Systemd struct{}
 // FromSystemd finds nothing.
 func FromSystemd() (*Systemd, *Copy, error) { return nil, nil, nil }
 
-// Capable is false.
+// Capable returns false.
 func (*Systemd) Capable() bool { return false }
 
 // Hold always fails.

@@ -36,7 +36,7 @@ func unpack(b []byte) (op byte, label string, err error) {
 	return b[0], string(b[2 : 2+int(b[1])]), nil
 }
 
-// send sends a message with descriptors, none if there are none.
+// send sends a message with the given descriptors, if any.
 func send(fd int, op byte, label string, fds ...int) error {
 	var oob []byte
 	if len(fds) > 0 {
@@ -176,8 +176,8 @@ type keeping struct {
 	held    *Copy
 }
 
-// Run is the holder process: it serves the socket until the deadman that gave the copy asks it to drop it. If nobody gives it
-// anything within idle it ends too. It never writes to the device.
+// Run is the holder process. It serves the socket until the deadman that supplied the copy asks it to drop it, or until
+// idle has passed without it receiving a copy. It never writes to the device.
 func Run(path string, idle time.Duration) error {
 	fd, err := listen(path)
 	if err != nil {
@@ -214,7 +214,7 @@ func Run(path string, idle time.Duration) error {
 	}
 }
 
-// listen makes the socket, 0600, in place of one that nobody serves any more.
+// listen creates the socket with mode 0600, replacing a stale one.
 func listen(path string) (int, error) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -264,7 +264,7 @@ func (k *keeping) accept() {
 	k.clients = append(k.clients, c)
 }
 
-// serve handles one message of a client; end says that the holder is to end.
+// serve handles one client message, and reports whether the holder should exit.
 func (k *keeping) serve(c int) (end bool) {
 	op, label, fds, err := receive(c)
 	switch {
@@ -294,7 +294,7 @@ func (k *keeping) serve(c int) (end bool) {
 func (k *keeping) forget(c int) {
 	unix.Close(c)
 	if k.owner == c {
-		k.owner = 0 // what it gave is kept for its successor
+		k.owner = 0 // its copy is kept for its successor
 	}
 	for i := range k.clients {
 		if k.clients[i] == c {

@@ -24,8 +24,8 @@ type Systemd struct {
 	max    int // FileDescriptorStoreMax= of the unit, 0 if systemd does not say
 }
 
-// FromSystemd finds the store, nil if there is none, and the copy that a predecessor left in it, nil if there is none. It is
-// to be called once: it takes over the descriptors.
+// FromSystemd returns the store and the copy that a predecessor left in it; each is nil if absent. Call it only once,
+// because it takes ownership of the descriptors.
 func FromSystemd() (*Systemd, *Copy, error) {
 	s := &Systemd{socket: os.Getenv("NOTIFY_SOCKET")}
 	s.max, _ = strconv.Atoi(os.Getenv("FDSTORE"))

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A Reading is one look at the machine's clocks. CLOCK_MONOTONIC, which stands still while the machine is suspended, is read
-// before and after CLOCK_BOOTTIME, so that a preemption between the readings is not taken for a suspend.
+// A Reading is one sample of the machine's clocks. CLOCK_MONOTONIC, which stops while the machine is suspended, is read
+// before and after CLOCK_BOOTTIME, so that a preemption between the readings is not mistaken for a suspend.
 type Reading struct {
 	Boot                  lease.Instant
 	MonoBefore, MonoAfter lease.Instant
@@ -24,7 +24,7 @@ type Reading struct {
 // An Op says what the process has to do next.
 type Op uint8
 
-// What Next asks for.
+// The operations that Next returns.
 const (
 	Wait       Op = iota // until At or until something arrives
 	Ask                  // draw a nonce, read the clock, call Asked
@@ -40,39 +40,39 @@ const (
 // it is not 0; pet; disarm the timer; call Petted with a new reading.
 type Action struct {
 	Op      Op
-	At      lease.Instant // Wait: look again then at the latest
+	At      lease.Instant // Wait: latest time to call Next again
 	Kill    lease.Instant // Pet: 0 outside a lease
 	Timeout time.Duration // Pet, SetTimeout: the timeout to ask the device for; 0 leaves it
 	Why     wire.Reason   // Reset
 }
 
-// Options describe what the keeper is put in front of.
+// Options describe the device that the keeper controls.
 type Options struct {
 	Class     lease.Class
 	TakenOver bool          // the descriptor came from a predecessor: counts as armed
 	Watchdog  time.Duration // the device's timeout in force
 	Held      bool          // somebody else holds the device's descriptor too
 	NoWayOut  bool          // the device cannot be stopped
-	Fired     bool          // the device says that it ended the machine before this boot
+	Fired     bool          // the device reports that it caused the last reset
 	Pid       int
 	Warnings  []wire.Warning // those over wire.MaxWarnings are dropped
-	Left      *Left          // what the predecessor has left; nil: nothing is known of it
+	Left      *Left          // the predecessor's saved state; nil if unknown
 }
 
 const (
 	openNonces = 64                    // requests whose answer may still come
 	outSize    = 64                    // frames that wait for the process to send them
-	minAsk     = 20 * time.Millisecond // between two requests, however often the agent wants one
+	minAsk     = 20 * time.Millisecond // minimum time between requests, however often the agent asks
 	maxFree    = time.Second           // between two pets outside a lease, at most; a quarter of the timeout if that is less
 )
 
 // open is a request that was not answered yet.
 type open struct {
 	nonce lease.Nonce
-	at    lease.Instant // 0: the place is free
+	at    lease.Instant // 0 if the slot is free
 }
 
-// pending is a grant taken, whose pet is still to be made.
+// pending is an accepted grant whose pet is still due.
 type pending struct {
 	due  bool
 	seq  uint32
@@ -106,10 +106,10 @@ type Keeper struct {
 	place   int
 	lastAsk lease.Instant
 	askNow  bool
-	askNext lease.Instant // when the newest grant wants the next request; 0: it does not say
+	askNext lease.Instant // next request time according to the newest grant; 0 if unspecified
 	pet     pending
 	freeAt  lease.Instant // when the last pet outside a lease was made
-	free    bool          // one was made at all
+	free    bool          // whether there has been such a pet
 
 	leader     [16]byte // boot of the leader that granted last
 	leaderTime lease.Instant
@@ -123,8 +123,9 @@ type Keeper struct {
 	outI int
 }
 
-// New returns a keeper in front of a device: disarmed, so that it pets freely; as its predecessor was, if that has left word; or armed if the device
-// was taken over from one that has not, because then nothing is known of what runs on this node.
+// New returns a keeper for a device. It normally starts disarmed and pets freely. If a predecessor left its state, the
+// keeper resumes from that. If the device was taken over without such state, it starts armed, because nothing is known
+// about what runs on this node.
 func New(o Options, r Reading) *Keeper { return newKeeper(o, r, rules{}) }
 
 func newKeeper(o Options, r Reading, have rules) *Keeper {
@@ -149,10 +150,10 @@ func (k *Keeper) Armed() bool { return k.armed }
 // Doomed reports why the node is being reset; NoReason if it is not.
 func (k *Keeper) Doomed() wire.Reason { return k.doomed }
 
-// Figures are the counters so far.
+// Figures returns the counters so far.
 func (k *Keeper) Figures() wire.Figures { return k.fig }
 
-// hardAt is the moment at which the lease is lost, 0 while no settings say so.
+// hardAt returns the moment at which the lease is lost, 0 while no settings say so.
 func (k *Keeper) hardAt() lease.Instant {
 	if !k.configured || !k.armed {
 		return 0
@@ -168,8 +169,8 @@ func (k *Keeper) doom(why wire.Reason, now lease.Instant) {
 	}
 }
 
-// watch checks what time alone can show: a suspended machine, and a lease that has run out. Everything that comes in is
-// looked at after it, so that a late grant cannot save a node whose deadman slept through L_hard.
+// watch checks the conditions that depend only on time: a suspended machine and an expired lease. It runs before any
+// input is handled, so that a late grant cannot save a node whose deadman slept through L_hard.
 func (k *Keeper) watch(r Reading) {
 	if u := upper(r); u < k.suspended {
 		k.suspended = u
@@ -197,7 +198,7 @@ func (k *Keeper) watch(r Reading) {
 	}
 }
 
-// Next says what to do now. It is to be called after each input, and again after each thing done, until it says Wait.
+// Next returns the next action. Call it after each input and after each completed action, until it returns Wait.
 func (k *Keeper) Next(r Reading) Action {
 	now := r.Boot
 	k.watch(r)
@@ -208,7 +209,7 @@ func (k *Keeper) Next(r Reading) Action {
 		return Action{Op: Pet, Kill: k.pet.kill, Timeout: k.stagedTimeout()}
 	case k.isStaged && !k.enforces():
 		return Action{Op: SetTimeout, Timeout: k.staged.Watchdog}
-	case k.pet.due: // a pet under a grant that nothing demands: a free one
+	case k.pet.due: // no grant is required, so treat it as a free pet
 		return Action{Op: Pet}
 	case k.freePetDue(now):
 		return Action{Op: Pet}
@@ -218,7 +219,8 @@ func (k *Keeper) Next(r Reading) Action {
 	return Action{Op: Wait, At: k.wake()}
 }
 
-// stagedTimeout is the timeout to set with the next pet under a grant: setting one pets the device, so it needs the same right.
+// stagedTimeout returns the timeout to set with the next pet under a grant: setting one pets the device, so it needs
+// the same right.
 func (k *Keeper) stagedTimeout() time.Duration {
 	if k.isStaged {
 		return k.staged.Watchdog
@@ -246,8 +248,8 @@ func (k *Keeper) askAt() lease.Instant {
 	case k.askNow:
 		return k.lastAsk.Add(min(minAsk, k.set.Renew))
 	}
-	// A leader may bring requests forward, so that those of many nodes come together, but never put one off: when this deadman
-	// has to ask is its own affair.
+	// A leader may bring requests forward so that those of many nodes coincide, but never delay one. The deadman alone
+	// decides the latest time to ask.
 	own := k.lastAsk.Add(k.set.Renew)
 	if k.askNext != 0 && k.askNext < own {
 		return max(k.askNext, k.lastAsk.Add(min(minAsk, k.set.Renew)))
@@ -260,7 +262,7 @@ func (k *Keeper) askDue(now lease.Instant) bool {
 	return at != 0 && now >= at
 }
 
-// wake is the earliest moment at which time alone changes what Next says; 0 if nothing does.
+// wake returns the earliest moment at which time alone changes what Next says; 0 if nothing does.
 func (k *Keeper) wake() lease.Instant {
 	var at lease.Instant
 	sooner := func(t lease.Instant) {
@@ -287,8 +289,8 @@ func (k *Keeper) Asked(now lease.Instant, nonce lease.Nonce) {
 	k.send(wire.Message{Kind: wire.Request, Nonce: nonce, At: now})
 }
 
-// MayPet is asked between the arming of the kill timer and the pet. A timer armed for a moment that is already past kills a
-// little later than at once; this closes that gap.
+// MayPet is called between arming the kill timer and petting. A timer armed for a time in the past fires with a slight
+// delay, and this check closes that gap.
 func (k *Keeper) MayPet(r Reading) bool {
 	if !k.pet.due || !k.enforces() || !k.rules.has(RuleLate) || r.Boot < k.pet.kill {
 		return true
@@ -365,7 +367,7 @@ func (k *Keeper) timeoutSet(inForce time.Duration) {
 	}
 }
 
-// settle puts settings in force.
+// settle applies the settings.
 func (k *Keeper) settle(s wire.Settings) {
 	k.set, k.configured = s, true
 	k.askNow = true
@@ -422,7 +424,8 @@ func (k *Keeper) event(why wire.Reason, now lease.Instant) {
 	k.send(wire.Message{Kind: wire.Event, Reason: why, At: now})
 }
 
-// info tells the agent how the deadman is. Where an answer follows it comes first, so that who has the answer knows.
+// info sends the deadman's state to the agent. It precedes any answer, so that the agent knows the state by the time it
+// has the answer.
 func (k *Keeper) info() { k.send(wire.Message{Kind: wire.Info, State: k.State()}) }
 
 // State describes the deadman as an Info does.

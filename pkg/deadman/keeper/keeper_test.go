@@ -18,7 +18,7 @@ type rig struct {
 	t        *testing.T
 	k        *Keeper
 	now      lease.Instant
-	asleep   time.Duration // how long CLOCK_MONOTONIC stood still so far
+	asleep   time.Duration // total time for which CLOCK_MONOTONIC was stopped
 	conn     uint64
 	drawn    byte
 	requests []wire.Message
@@ -29,7 +29,7 @@ type rig struct {
 	kills    []lease.Instant
 	resets   []wire.Reason
 	timeout  time.Duration // what the device has in force
-	granule  time.Duration // what the device counts in
+	granule  time.Duration // the device's timeout granularity
 	broken   bool          // the device refuses everything
 	seq      uint32
 }
@@ -49,7 +49,7 @@ func (r *rig) reading() Reading {
 	return Reading{Boot: r.now, MonoBefore: mono, MonoAfter: mono}
 }
 
-// settle does what the keeper wants, and returns when it wants to look again.
+// settle performs the keeper's actions and returns its next wake-up time.
 func (r *rig) settle() lease.Instant {
 	r.t.Helper()
 	for range 100 {
@@ -121,7 +121,7 @@ func (r *rig) pass(d time.Duration) {
 		if at == 0 || at >= end {
 			break
 		}
-		r.now = max(r.now.Add(ms), at) // a keeper without a rule may want to look at a moment that is past
+		r.now = max(r.now.Add(ms), at) // with a rule removed, the wake-up time may be in the past
 	}
 	r.now = end
 	if len(r.resets) == 0 {
@@ -156,14 +156,14 @@ func (r *rig) hello(s wire.Settings) wire.Code {
 	return r.send(wire.Message{Kind: wire.Hello, Settings: s})
 }
 
-// serve brings the rig to where it serves an agent.
+// serve advances the rig until it serves an agent.
 func (r *rig) serve() *rig {
 	r.connect()
 	r.must(r.hello(fast))
 	return r
 }
 
-// arm brings it to where the node runs something under a fresh grant.
+// arm advances the rig until the node runs something under a fresh grant.
 func (r *rig) arm() *rig {
 	r.serve()
 	r.must(r.send(wire.Message{Kind: wire.Arm}))
@@ -257,7 +257,7 @@ func TestAsksEveryRenewAndOutOfTurn(t *testing.T) {
 	}
 }
 
-// grantCase is what becomes of a grant.
+// grantCase is a test case for the outcome of a grant.
 type grantCase struct {
 	name    string
 	without Rule
@@ -497,7 +497,7 @@ func TestB3SuspendResets(t *testing.T) {
 	}
 }
 
-// A preemption between two readings of clocks is no suspend.
+// A preemption between two clock readings is not mistaken for a suspend.
 func TestB3PreemptionIsNoSuspend(t *testing.T) {
 	r := newRig(t, 0).arm()
 	for range 20 {

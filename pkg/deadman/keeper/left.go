@@ -5,9 +5,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Left is what a successor has to know of a deadman that died, so that it goes on where that one was: the node's lease ends at the same moment, and a
-// node that holds nothing is not reset. It is stored before the agent hears of it. A Left that is a little older than its deadman's end is safe:
-// "armed" is then as old, or the lease ends sooner.
+// Left is the state that a successor needs to resume from a dead deadman, so that the node's lease ends at the same
+// moment and a node that holds nothing is not reset. It is stored before the agent learns of it. A slightly outdated
+// Left is safe: "armed" is then equally old, or the lease ends sooner.
 type Left struct {
 	Armed    bool
 	Holding  bool
@@ -18,7 +18,7 @@ type Left struct {
 // Enforces reports whether missing grants were to reset the node.
 func (l *Left) Enforces() bool { return l.Armed && !l.Settings.ModeEvent }
 
-// Left says what a successor would have to know now.
+// Left returns the state that a successor would need now.
 func (k *Keeper) Left() Left {
 	l := Left{Armed: k.armed, Holding: k.holding, Since: k.base}
 	if k.configured {
@@ -27,7 +27,7 @@ func (k *Keeper) Left() Left {
 	return l
 }
 
-// inherit goes on where the predecessor was.
+// inherit resumes from the predecessor's state.
 func (k *Keeper) inherit(l *Left, r Reading) {
 	if l.Settings.Hard > 0 {
 		k.set, k.configured = l.Settings, true

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// after is a deadman whose predecessor has left word.
+// after returns a keeper that inherits the given state.
 func after(now lease.Instant, l Left) *Keeper {
 	return New(Options{Class: lease.Independent, Watchdog: fast.Watchdog, Held: true, Left: &l}, at(now))
 }
@@ -41,7 +41,7 @@ func TestA2SuccessorGoesOnWhereItsPredecessorWas(t *testing.T) {
 	expect(t, k.Next(at(hard.Add(time.Minute))).Op == Pet, "in mode e a human decides")
 }
 
-// What is left says all that a successor needs, whatever happened before.
+// Left contains everything that a successor needs, after any sequence of events.
 func TestLeftIsWhatIsInherited(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.must(r.send(wire.Message{Kind: wire.Holds, Started: true}))

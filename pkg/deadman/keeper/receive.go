@@ -67,14 +67,15 @@ func (k *Keeper) Receive(r Reading, conn uint64, m *wire.Message) {
 	}
 }
 
-// fits says whether timings can be kept at all. pkg/lease judges them for the cluster; this is what the deadman itself needs.
+// fits reports whether the timings are feasible. pkg/lease validates them for the cluster; this checks only the
+// deadman's own needs.
 func fits(s *wire.Settings) bool {
 	return s.Watchdog > 0 && s.Hard > 0 && s.MaxAge > 0 && s.Margin > 0 && s.Renew > 0 &&
 		s.MaxAge+s.Margin < s.Watchdog && s.Hard <= s.Watchdog && s.Renew < s.Hard
 }
 
-// hello takes settings. Those that need another timeout of the device wait for it: outside a lease it is set at once, under a
-// lease with the next pet, because setting a timeout pets.
+// hello accepts settings. Settings that need a different device timeout wait until it is set: immediately outside a
+// lease, and with the next pet under a lease, because setting a timeout pets.
 func (k *Keeper) hello(r Reading, m *wire.Message) {
 	s := m.Settings
 	switch {
@@ -104,7 +105,8 @@ func (k *Keeper) hello(r Reading, m *wire.Message) {
 	}
 }
 
-// leavesEventLate: mode e is left for mode a while the lease has already run out; that would reset at once.
+// leavesEventLate reports whether s switches from mode e to mode a after the lease has expired, which would reset the
+// node immediately.
 func (k *Keeper) leavesEventLate(now lease.Instant, s *wire.Settings) bool {
 	return k.armed && k.configured && k.set.ModeEvent && !s.ModeEvent && now >= k.base.Add(s.Hard)
 }

@@ -1,7 +1,7 @@
 package keeper
 
-// A Rule is one of the keeper's defences. All of them hold always; the tests of this package take single ones away to see that
-// their checks notice.
+// A Rule is one of the keeper's defences. All rules always apply, except that this package's tests remove single ones
+// to verify that their checks notice.
 type Rule uint16
 
 // The rules.
@@ -14,10 +14,10 @@ const (
 	RuleSuspend                  // BOOTTIME against MONOTONIC (B3)
 	RuleLeader                   // the leader's clock against ours (B3)
 	RuleTaken                    // a descriptor that was taken over counts as armed (A2)
-	RuleHolding                  // who took over must assume that the node runs something (A2)
+	RuleHolding                  // a successor must assume that the node runs something (A2)
 )
 
-// rules holds those that were taken away.
+// rules holds the rules that were removed.
 type rules struct{ without Rule }
 
 func (r rules) has(x Rule) bool { return r.without&x == 0 }

@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A world is one node with its watchdog, deadman and agent, and a leader, in simulated time; everything that can go wrong goes
-// wrong by a seeded dice. Its checker knows nothing of the keeper: it sees what the leader issued, when the node's last effect
-// was, and the one inequality by which the leader frees what the node held.
+// A world simulates a leader and one node with its watchdog, deadman and agent, in simulated time with seeded random
+// faults. Its checker is independent of the keeper: it sees only the leader's grants, the time of the node's last
+// effect, and the inequality by which the leader frees the node's groups.
 type world struct {
 	dice    *rand.Rand
 	without Rule
@@ -61,7 +61,7 @@ type carried struct {
 	arrives lease.Instant
 }
 
-// counters say what a run went through.
+// counters count the events of a run.
 type counters struct{ both, steps, pauses, kills, takeovers, cuts, reconnects, hangs, delays, deaths, grants, starts int }
 
 func (c *counters) add(o counters) {
@@ -111,7 +111,7 @@ func (w *world) die() {
 	w.boot()
 }
 
-// check is the promise: while the node has effects, the leader must not call them gone.
+// check verifies the guarantee: while the node has effects, the leader must not consider them gone.
 func (w *world) check() {
 	ahead := w.issued[:0]
 	for _, at := range w.issued {
@@ -127,7 +127,7 @@ func (w *world) check() {
 	}
 }
 
-// advance lets time pass while the deadman does nothing. false says that the deadman, or the node, did not live to see its end.
+// advance lets time pass while the deadman is idle. It returns false if the deadman or the node died meanwhile.
 func (w *world) advance(d time.Duration) bool {
 	for end := w.now.Add(d); w.now < end; {
 		w.now = min(w.now.Add(step), end)
@@ -160,7 +160,7 @@ func (w *world) endBoth() {
 	w.device, w.late = w.now.Add(w.timeout), true
 }
 
-// pause may stop the deadman for a while at this point. false says that it did not survive that.
+// pause may stop the deadman for a while at this point. It returns false if the deadman did not survive.
 func (w *world) pause() bool {
 	if !w.chance(60) {
 		return true
@@ -205,7 +205,7 @@ func (w *world) pet(a Action) bool {
 		return false
 	}
 	if a.Kill != 0 && !w.noTimer {
-		w.kill = max(a.Kill, w.now.Add(step/10)) // one armed for the past fires a little later than at once
+		w.kill = max(a.Kill, w.now.Add(step/10)) // a timer armed for the past fires with a slight delay
 	}
 	if !w.pause() {
 		return false
@@ -228,7 +228,7 @@ func (w *world) pet(a Action) bool {
 	return true
 }
 
-// listen is the agent reading what its deadman says.
+// listen simulates the agent reading from its deadman.
 func (w *world) listen() {
 	w.left = w.k.Left() // stored before anybody hears of it
 	var m wire.Message
@@ -264,7 +264,7 @@ func (w *world) send(m wire.Message, then func(wire.Code)) {
 }
 
 func (w *world) reconnect() {
-	w.seq++ // connections are numbered by what no other one had
+	w.seq++ // each connection gets a unique number
 	w.conn = uint64(w.seq)
 	w.calls = map[uint32]func(wire.Code){}
 	w.asked, w.told, w.back = nil, false, 0
@@ -284,7 +284,7 @@ func (w *world) hang() {
 	w.hangs = w.now.Add(w.some(100*ms, time.Second, 3*time.Second))
 }
 
-// lead is the leader granting what reaches it, and the network in between.
+// lead simulates the network, and the leader granting the requests that reach it.
 func (w *world) lead() {
 	for _, q := range w.asked {
 		if w.now < w.cut || w.chance(30) {
@@ -388,7 +388,7 @@ func (w *world) live() {
 	w.settle()
 }
 
-// TestNoEffectAfterTheBound is the keeper's whole promise under everything at once.
+// The keeper's guarantee holds under all faults combined.
 func TestNoEffectAfterTheBound(t *testing.T) {
 	var sum counters
 	for seed := range uint64(80) {
@@ -407,7 +407,7 @@ func TestNoEffectAfterTheBound(t *testing.T) {
 	}
 }
 
-// TestHealthyWorldNeverDies is the other half: without faults no node is reset.
+// Conversely, no node is reset in the absence of faults.
 func TestHealthyWorldNeverDies(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(seed, func(w *world) { w.faults = false })

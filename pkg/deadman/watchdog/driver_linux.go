@@ -8,17 +8,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 )
 
-// A driver is what is known of a kernel's driver beyond what it says of itself.
+// A driver holds facts about a kernel driver that the driver does not report itself.
 type driver struct {
-	// twice: it may let its timeout pass twice before the machine is reset. iTCO counts down twice unless the firmware resets the machine at the first
-	// time. The kernel's driver allows for that from 5.14 on, but takes the firmware's word for it (Linux commit cb011044e34c). QEMU's q35 with Linux 6.1
-	// needs 10 s for 5 (test/vm/watchdog.sh).
+	// twice means that the timeout may pass twice before the machine is reset. iTCO counts down twice unless the
+	// firmware resets the machine on the first expiry. The kernel driver allows for that from 5.14 on, but trusts the
+	// firmware (Linux commit cb011044e34c). QEMU's q35 with Linux 6.1 takes 10 s for a timeout of 5 s
+	// (test/vm/watchdog.sh).
 	twice bool
-	// keeps: it goes on counting after an unexpected close, and does not say so in its options (drivers/char/ipmi/ipmi_watchdog.c: options are 0).
+	// keeps means that it keeps counting after an unexpected close, although its options do not say so
+	// (drivers/char/ipmi/ipmi_watchdog.c: options are 0).
 	keeps bool
-	// software: it lives in the kernel whose failure it should catch, and under a hypervisor it sleeps with it.
+	// software means that it runs in the kernel whose failure it should catch, and is paused with that kernel under a
+	// hypervisor.
 	software bool
-	// module has its parameters, where it does not belong to the kernel's class of watchdogs.
+	// module names the module that holds its parameters, if it is not in the kernel's watchdog class.
 	module string
 }
 
@@ -41,7 +44,7 @@ func (d driver) parameter(dir, identity, name string) string {
 	return attribute(dir, name)
 }
 
-// notes says what the leader has to count with.
+// notes returns the properties that the leader must allow for.
 func (d driver) notes() []wire.Warning {
 	switch {
 	case measured == 1:

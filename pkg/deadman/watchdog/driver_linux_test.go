@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 )
 
-// What drivers say of themselves is not all: these identities are those of the kernel's sources.
+// Drivers are recognised by identity, because they do not report all their properties. These identities come from the
+// kernel sources.
 func TestDriversByIdentity(t *testing.T) {
 	defer Measured(0)
 	for _, c := range []struct {
@@ -40,7 +41,7 @@ func TestDriversByIdentity(t *testing.T) {
 	}
 }
 
-// A device that takes no short timeout gets the shortest that it takes.
+// A device that refuses a short timeout gets the shortest one it accepts.
 func TestTimeoutThatIsTooShortForTheDevice(t *testing.T) {
 	for _, c := range []struct{ ask, shortest, got int32 }{{2, 3, 3}, {2, 5, 5}, {5, 3, 5}, {2, 60, 0}} {
 		got := int32(0)
@@ -57,7 +58,7 @@ func TestTimeoutThatIsTooShortForTheDevice(t *testing.T) {
 	}
 }
 
-// Guests by the files that their kernels show.
+// Virtual machines are recognised by the files that their kernels expose.
 func TestVirtual(t *testing.T) {
 	for _, c := range []struct {
 		name, file, text string

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// haltDevice is AIX's way, compiled but never run: the system has no watchdog device, so only the deadman's own timer stands
-// behind it.
+// haltDevice is the AIX backend; it has been compiled but never run. AIX has no watchdog device, so it relies on the
+// deadman's own timer alone.
 type haltDevice struct{ timeout time.Duration }
 
 // rebootHalt is RB_HALT of <sys/reboot.h>. It was not checked on a machine; halt -q follows if the call returns.

@@ -72,7 +72,8 @@ func openKernel(path string, running bool) (Device, error) {
 	return d, nil
 }
 
-// firedBefore asks the device why the machine has booted. Many drivers do not know, and answer 0 or an error: no.
+// firedBefore reports whether the device caused the last reboot. Many drivers do not know, and return 0 or an error,
+// which counts as no.
 func firedBefore(fd int) bool {
 	var status int32
 	return ioctl(fd, unix.WDIOC_GETBOOTSTATUS, unsafe.Pointer(&status)) == nil && status&statusReset != 0
@@ -139,7 +140,7 @@ func (d *kernelDevice) Pet() error {
 	return ioctl(d.fd, unix.WDIOC_KEEPALIVE, unsafe.Pointer(&d.sec))
 }
 
-// SetTimeout rounds up to whole seconds, which is what the kernel counts in, and reads back what the driver made of it.
+// SetTimeout rounds up to whole seconds, the kernel's unit, and reads back the timeout that the driver applied.
 func (d *kernelDevice) SetTimeout(t time.Duration) (time.Duration, error) {
 	err := d.set(int32((t + time.Second - 1) / time.Second))
 	if err != nil && !errors.Is(err, unix.EOPNOTSUPP) && !errors.Is(err, unix.ENOTTY) {
@@ -158,8 +159,9 @@ func (d *kernelDevice) set(sec int32) error {
 // roundUp is by how many seconds a device may need a longer timeout than it is asked for.
 const roundUp = 4
 
-// atLeast sets the shortest timeout from sec on that the device takes. Some refuse what is too short for them (iTCO_wdt below 3 s, or 5), and what is in
-// force counts, whatever was asked for: the node can do its work then, and a takeover takes a little longer.
+// atLeast sets the shortest timeout of at least sec that the device accepts. Some devices refuse short timeouts
+// (iTCO_wdt below 3 s, or 5). Only the timeout in force counts, so the node can still work, and a takeover just takes a
+// little longer.
 func atLeast(sec int32, set func(int32) error) error {
 	err := set(sec)
 	for more := int32(1); more <= roundUp && errors.Is(err, unix.EINVAL); more++ {

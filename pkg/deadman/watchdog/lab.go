@@ -107,7 +107,7 @@ func (d *labDevice) send(op byte, ms uint32) error {
 	return err
 }
 
-// ask sends an operation that is answered. What lies in the socket before is an answer to a predecessor that died.
+// ask sends an operation and reads the answer. Anything already in the socket is an answer to a dead predecessor.
 func (d *labDevice) ask(op byte, ms uint32) (time.Duration, error) {
 	for {
 		if n, err := unix.Read(d.fd, d.in[:]); n <= 0 || err != nil {
@@ -175,7 +175,7 @@ func ResetByLab(path string) error {
 	}
 	d := labDevice{fd: fd, path: path}
 	err = d.send(LabReset, 0)
-	if err == nil { // what answers refuses
+	if err == nil { // an answer means refusal
 		d.poll[0] = unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}
 		if n, _ := unix.Poll(d.poll[:], int(labAnswer/time.Millisecond)); n > 0 {
 			err = unix.EBUSY

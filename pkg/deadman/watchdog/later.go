@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A Later is a device that runs, and that nobody has open any more: its deadman died together with whoever held the descriptor too. To open it may pet
-// it, so it is opened with the first pet, which needs a right that this deadman does not have yet. Until then the device goes on counting, and only what
-// the last deadman knew of it is known.
+// A Later is a running device that nobody has open, because its deadman and the holder of its descriptor both died.
+// Opening it may pet it, so it is not opened until the first pet, which needs a right that this deadman does not have
+// yet. Until then the device keeps counting, and only the last deadman's information about it is available.
 type Later struct {
 	Device // nil until it is opened
 
@@ -58,7 +58,7 @@ func (l *Later) Pet() error {
 	return l.Device.Pet()
 }
 
-// SetTimeout does as well: setting a timeout pets.
+// SetTimeout also opens the device, because setting a timeout pets.
 func (l *Later) SetTimeout(t time.Duration) (time.Duration, error) {
 	if err := l.open(); err != nil {
 		return 0, err
@@ -66,7 +66,7 @@ func (l *Later) SetTimeout(t time.Duration) (time.Duration, error) {
 	return l.Device.SetTimeout(t)
 }
 
-// Timeout is the last one known.
+// Timeout returns the last known timeout.
 func (l *Later) Timeout() (time.Duration, error) {
 	if l.Device == nil {
 		return l.timeout, nil
@@ -102,7 +102,7 @@ func (l *Later) Descriptor() int {
 	return l.Device.Descriptor()
 }
 
-// Facts are the last deadman's until the device is open.
+// Facts returns the last deadman's facts until the device is open.
 func (l *Later) Facts() Facts {
 	if l.Device == nil {
 		return l.facts

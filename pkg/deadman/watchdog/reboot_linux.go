@@ -38,23 +38,22 @@ func (r *resetter) Reset() {
 	_ = unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART)
 }
 
-// ResetBySystem resets the node as a deadman does that has no other means, from any process with the right to it. It returns only when it has
-// failed, or a moment before the end.
+// ResetBySystem resets the node the way a deadman without a device does. Any sufficiently privileged process may call
+// it. It returns only on failure, or just before the reset.
 func ResetBySystem() error {
 	r := newResetter()
 	r.Reset()
 	return errors.New("the system was asked to reset the node, by sysrq and by reboot(2), but is still running")
 }
 
-// rebootDevice is no device: only the deadman's own timer stands behind it.
+// rebootDevice has no real device, and relies on the deadman's own timer alone.
 type rebootDevice struct {
 	resetter
 	fd      int
 	timeout time.Duration
 }
 
-// openReboot opens what stands for the device: a descriptor that a successor finds, and by which it knows that it has a
-// predecessor.
+// openReboot opens a placeholder descriptor, from which a successor can tell that it has a predecessor.
 func openReboot() (Device, error) {
 	fd, err := unix.Open("/dev/null", unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if err != nil {

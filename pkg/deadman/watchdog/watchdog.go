@@ -1,10 +1,10 @@
-// Package watchdog drives what stands behind a deadman: a kernel's watchdog device, the lab's emulation of one, or, where there
-// is none, nothing but the reset of the node itself.
+// Package watchdog drives a deadman's backend: a kernel watchdog device, the lab's emulation of one or, if there is
+// neither, just the reset of the node.
 //
-// Pet, SetTimeout, Timeout and Reset allocate nothing and do not wait for a disk. A Device is not safe for concurrent use.
+// Pet, SetTimeout, Timeout and Reset neither allocate nor wait for a disk. A Device is not safe for concurrent use.
 //
-// The package does not promise that a device keeps its word: how long a machine lives after its last pet is to be measured once
-// on that machine.
+// The package cannot guarantee that a device honours its timeout. Measure once on each machine how long it survives
+// after the last pet.
 package watchdog
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A Device is what a deadman pets.
+// A Device is a watchdog that a deadman pets.
 type Device interface {
 	// Pet starts the timeout again.
 	Pet() error
@@ -27,21 +27,22 @@ type Device interface {
 	Timeout() (time.Duration, error)
 	// Reset resets the node now. If it returns, it has failed, or the reset is on its way.
 	Reset()
-	// Stop ends the watching and closes the descriptor, which must be the last copy. It is an error where that cannot be done.
+	// Stop disables the watchdog and closes the descriptor, which must be the last copy. It returns an error if that is
+	// impossible.
 	Stop() error
-	// Descriptor is what a second holder must keep open too, -1 if there is none.
+	// Descriptor returns the descriptor that a second holder must keep open, or -1 if there is none.
 	Descriptor() int
 	// Facts describe the device.
 	Facts() Facts
 }
 
-// Facts are what is known of a device.
+// Facts describe a device.
 type Facts struct {
 	Name     string // as an operator knows it
 	Class    lease.Class
 	NoWayOut bool // cannot be stopped once open
 	Watches  bool // closing the last descriptor pets it; an owner's death must not close it
-	Fired    bool // the device says that it ended the machine before this boot; false also where it does not tell, or was taken over
+	Fired    bool // the device reports that it caused the last reset; false if unknown or taken over
 	Warnings []wire.Warning
 }
 
@@ -91,14 +92,15 @@ func Adopt(backend, path string, fd int) (Device, error) {
 	return nil, fmt.Errorf("the device of backend %q cannot be taken over from another process", backend)
 }
 
-// measured is what the operator has measured on this machine: how many timeouts pass before it is reset; 0: nothing.
+// measured is the number of timeouts that pass before this machine is reset, as measured by the operator; 0 if not
+// measured.
 var measured int
 
 // Measured tells the package what the operator has measured: after how many timeouts (1 or 2) the watchdog resets this machine. It is called before a
 // device is opened.
 func Measured(timeouts int) { measured = timeouts }
 
-// DefaultPath is the device that a backend uses if none is named.
+// DefaultPath returns the device that a backend uses if none is named.
 func DefaultPath(backend string) string {
 	if backend == Kernel {
 		return "/dev/watchdog"
@@ -106,7 +108,7 @@ func DefaultPath(backend string) string {
 	return ""
 }
 
-// errno is the system's number of an error for a Warning, 0 if it has none.
+// errno returns the system's number of an error for a Warning, 0 if it has none.
 func errno(err error) uint16 {
 	if n, ok := errors.AsType[syscall.Errno](err); ok {
 		return uint16(n)

@@ -106,7 +106,7 @@ func TestLabThatIsGone(t *testing.T) {
 	d.Reset() // fails, and does not end the process
 }
 
-// A lab that takes nothing more must not stop its deadman, who would miss its own time.
+// A lab that stops reading must not block its deadman, which would miss its deadline.
 func TestLabThatHangs(t *testing.T) {
 	d, _ := lab(t)
 	var err error

@@ -18,8 +18,8 @@ var troubleText = [...]string{
 	MuchLocked:     "the deadman has locked more than 4 MiB",
 }
 
-// A Note is something that agents understand from the version on in which it came. It travels as the number of a warning without a trouble, which
-// older agents skip; a new Trouble they would refuse, with the whole frame.
+// A Note is information that only newer agents may understand. It is sent as the number of a warning without a trouble,
+// which older agents skip; a new Trouble would make them refuse the whole frame.
 type Note uint16
 
 // The notes.
@@ -41,10 +41,10 @@ var noteText = map[Note]string{
 	Harmless: "the watchdog is configured to do nothing when its timeout ends; load ipmi_watchdog with action=reset",
 }
 
-// Warning makes the note travel.
+// Warning encodes the note as a warning.
 func (n Note) Warning() Warning { return Warning{Errno: uint16(n)} }
 
-// Note is the note that the warning carries, 0 if it carries none.
+// Note returns the note that the warning carries, 0 if it carries none.
 func (w Warning) Note() Note {
 	if w.Trouble != NoTrouble {
 		return 0
@@ -52,7 +52,8 @@ func (w Warning) Note() Note {
 	return Note(w.Errno)
 }
 
-// Text is the warning's sentence, with the system's reason where there is one; empty where there is nothing to warn of.
+// Text returns the warning's message, with the system's reason if there is one. It is empty if there is nothing to warn
+// about.
 func (w Warning) Text() string {
 	if w.Trouble == NoTrouble {
 		return noteText[w.Note()]

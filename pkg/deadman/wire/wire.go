@@ -33,9 +33,9 @@ const (
 	Arm                    // from now on pet only under grants
 	Disarm                 // everything here was probed stopped: pet freely
 	Holds                  // whether the node has started something in this arming
-	Reset                  // reset this node at once: it heard that it must not live on
+	Reset                  // reset this node immediately; it has learnt that it must not go on
 
-	Info    // what stands behind the deadman and how it is
+	Info    // the deadman's backend and state
 	Request // a nonce, and the moment it was drawn: to be carried to the leader
 	Ack     // the answer to the frame of the same Seq
 	Status  // figures, after each grant
@@ -59,7 +59,7 @@ const (
 	DeviceFailed       // the watchdog refused the operation
 	Resetting          // the deadman has decided to reset the node
 	LeaseRanOut        // mode e cannot be left while the lease has run out
-	NotAgent           // the frame is none that an agent sends
+	NotAgent           // not a frame that an agent sends
 	Pending            // settings: taken, in force with the next pet; the final answer follows under the same Seq
 	lastCode      = Pending
 )
@@ -79,7 +79,7 @@ var codeText = [...]string{
 	Pending:       "the settings take effect with the next grant",
 }
 
-// Text is the code's sentence.
+// Text returns the code's message.
 func (c Code) Text() string {
 	if int(c) < len(codeText) {
 		return codeText[c]
@@ -94,7 +94,7 @@ type Reason uint8
 const (
 	NoReason     Reason = iota
 	LeaseLost           // L_hard without a newer grant
-	PetLate             // a pet ended after its kill time: it may have been later than the leader counts with
+	PetLate             // a pet ended after its kill time, possibly later than the leader assumes
 	Suspended           // BOOTTIME grew against MONOTONIC: the machine slept
 	Asked               // the agent asked: the cluster has declared this boot dead
 	ClockLost           // the leader's clock advanced further than ours can explain: we were paused
@@ -118,7 +118,7 @@ var reasonText = [...]string{
 	PetFailed:    "the watchdog device refused a pet",
 }
 
-// Text is the reason's sentence.
+// Text returns the reason's message.
 func (r Reason) Text() string {
 	if int(r) < len(reasonText) {
 		return reasonText[r]
@@ -140,9 +140,9 @@ const (
 	NoSysrq                // opening /proc/sysrq-trigger
 	NotHeldTwice           // nobody else holds the descriptor
 	SoftwareDevice         // a software watchdog that does not count as independent
-	NoNowayout             // the watchdog can be stopped by who may open it
+	NoNowayout             // anyone who may open the watchdog can stop it
 	UnknownWayout          // whether it can be stopped is unknown
-	PlainTimers            // no real-time clockwork on this system
+	PlainTimers            // no real-time timers on this system
 	MuchLocked             // more memory locked than promised
 	lastTrouble    = MuchLocked
 )
@@ -159,9 +159,9 @@ type Settings struct {
 	ModeEvent                             bool // mode e
 }
 
-// State is what an Info carries.
+// State is the payload of an Info frame.
 type State struct {
-	Independent bool          // class; else process
+	Independent bool          // the class is independent rather than process
 	ModeEvent   bool          // mode in force
 	Armed       bool          // pets only under grants
 	Held        bool          // somebody else holds the descriptor too
@@ -172,7 +172,7 @@ type State struct {
 	Started     lease.Instant // when the process began
 	ArmedAt     lease.Instant // when the present arming began, 0 if disarmed
 	Warnings    [MaxWarnings]Warning
-	Fired       bool // the device says that it ended the machine before this boot
+	Fired       bool // the device reports that it caused the last reset
 }
 
 // Has reports whether the state carries the note.
@@ -185,7 +185,7 @@ func (s *State) Has(n Note) bool {
 	return false
 }
 
-// Figures are what a Status carries.
+// Figures are the payload of a Status frame.
 type Figures struct {
 	Granted   lease.Instant // t_req of the newest grant taken
 	PettedAt  lease.Instant // when the last pet ended
@@ -351,7 +351,7 @@ func (c *cursor) putState(s *State) {
 		c.put8(uint8(w.Trouble))
 		c.put16(w.Errno)
 	}
-	c.putBool(s.Fired) // last: a peer that does not know it yet reads the padding, which says no
+	c.putBool(s.Fired) // last, so that older peers' padding reads as false
 }
 
 func (c *cursor) putFigures(f *Figures) {

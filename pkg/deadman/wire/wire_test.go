@@ -97,7 +97,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-// FuzzDecode: whatever Decode takes, Encode writes back byte by byte.
+// FuzzDecode checks that Encode reproduces, byte for byte, any frame that Decode accepts.
 func FuzzDecode(f *testing.F) {
 	for k := Kind(1); k <= lastKind; k++ {
 		var b [Size]byte

@@ -1,8 +1,8 @@
-// Package account keeps the users and the groups of users of one node, by the commands that its system has for them.
+// Package account manages the users and groups of one node, using the system's own commands.
 //
-// What is to be done is always said as a change to what is there: the files are read, the commands follow from the difference, and the
-// files are read again. So a change that is asked for a second time does nothing, one that was cut off is completed, and a command
-// that ended well without effect is noticed.
+// Every request is a change to the current state: the files are read, the commands are derived from the difference, and
+// the files are read again. So a repeated change does nothing, an interrupted change is completed, and a command that
+// succeeded without effect is detected.
 package account
 
 import (
@@ -21,17 +21,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// A User is one user as the node's own files have it.
+// A User is a user as recorded in the node's local files.
 type User struct {
 	Name   string   `json:"name"`
 	ID     int      `json:"id"`
-	Group  string   `json:"group"`            // the primary group; its number where it has no name here
-	Groups []string `json:"groups,omitempty"` // the others that it is in, sorted
+	Group  string   `json:"group"`            // the primary group, or its ID if it has no name here
+	Groups []string `json:"groups,omitempty"` // supplementary groups, sorted
 	Home   string   `json:"home"`
 	Shell  string   `json:"shell"`
 	Info   string   `json:"info,omitempty"` // the comment (GECOS)
 	Locked bool     `json:"locked,omitempty"`
-	// Hash is the password as the system keeps it; empty: there is none, and nobody gets in by one.
+	// Hash is the password as the system stores it. If it is empty, there is no password and password login is
+	// impossible.
 	Hash string `json:"hash,omitempty"`
 }
 
@@ -39,16 +40,16 @@ type User struct {
 type Group struct {
 	Name  string   `json:"name"`
 	ID    int      `json:"id"`
-	Users []string `json:"users,omitempty"` // by the group's own list; whose primary group it is does not stand there
+	Users []string `json:"users,omitempty"` // listed members; omits users whose primary group it is
 }
 
-// A Book is what the node's own files have. Users and groups of a directory service are not in it.
+// A Book holds the accounts in the node's local files. It excludes users and groups of a directory service.
 type Database struct {
 	Users  []User
 	Groups []Group
 }
 
-// User finds a user; nil: there is none.
+// User returns the named user, or nil if there is none.
 func (b *Database) User(name string) *User {
 	i := slices.IndexFunc(b.Users, func(u User) bool { return u.Name == name })
 	if i < 0 {
@@ -57,7 +58,7 @@ func (b *Database) User(name string) *User {
 	return &b.Users[i]
 }
 
-// Group finds a group; nil: there is none.
+// Group returns the named group, or nil if there is none.
 func (b *Database) Group(name string) *Group {
 	i := slices.IndexFunc(b.Groups, func(g Group) bool { return g.Name == name })
 	if i < 0 {
@@ -66,7 +67,7 @@ func (b *Database) Group(name string) *Group {
 	return &b.Groups[i]
 }
 
-// PrimaryOf is a user whose primary group that is; empty: nobody's.
+// PrimaryOf returns a user with the given primary group, or "" if there is none.
 func (b *Database) PrimaryOf(group string) string {
 	i := slices.IndexFunc(b.Users, func(u User) bool { return u.Group == group })
 	if i < 0 {
@@ -75,11 +76,11 @@ func (b *Database) PrimaryOf(group string) string {
 	return b.Users[i].Name
 }
 
-// A Change says what is to be so. What is not said stays as it is.
+// A Change describes the desired state. Unset fields are left unchanged.
 type Change struct {
 	ID     int      `json:"id,omitempty"`
 	Group  string   `json:"group,omitempty"`
-	Groups []string `json:"groups,omitzero"` // nil: as they are; empty: none
+	Groups []string `json:"groups,omitzero"` // nil leaves them unchanged; empty removes all
 	Home   string   `json:"home,omitempty"`
 	Shell  string   `json:"shell,omitempty"`
 	Info   *string  `json:"info,omitempty"`
@@ -87,7 +88,7 @@ type Change struct {
 	Hash   string   `json:"hash,omitempty"`
 }
 
-// On is the user with the change.
+// On returns the user with the change applied.
 func (c Change) On(u User) User {
 	set := func(p *string, v string) {
 		if v != "" {
@@ -116,7 +117,8 @@ func (c Change) On(u User) User {
 	return u
 }
 
-// Differences names the attributes in which b is another than a, with both values; a password only by its name.
+// Differences lists the attributes in which b differs from a, with both values. A password is listed without its
+// values.
 func Differences(a, b User) []string {
 	var out []string
 	differ := func(name, x, y string) {
@@ -151,7 +153,7 @@ func yesNo(b bool) string {
 	return "no"
 }
 
-// The systems.
+// Supported systems.
 const (
 	Linux = "linux"
 	AIX   = "aix"
@@ -162,23 +164,26 @@ type Options struct {
 	Run func(context.Context, executor.Command) executor.Outcome
 	// System is Linux or AIX.
 	System string
-	// Root is the directory whose etc has the files; empty: "/". The commands always work on the system's own.
+	// Root is the directory whose etc holds the files, "/" by default. The commands always work on the system's own
+	// files.
 	Root string
-	// CommandDir is the only directory in which commands are looked for; empty: where the system has them.
+	// CommandDir, if set, is the only directory searched for commands. By default the system's directories are
+	// searched.
 	CommandDir string
-	Now        func() time.Time // nil: time.Now
+	Now        func() time.Time // defaults to time.Now
 }
 
-// A Keeper reads and changes the users of this node. Changes are to be made one at a time.
+// A Keeper reads and changes the users of this node. Callers must make changes one at a time.
 type Keeper struct {
 	o   Options
 	sys system
 }
 
-// A system says in which files and by which commands it is done. Its methods that return commands look at nothing but their arguments.
+// A system provides the files and commands of one operating system. Methods that return commands depend only on their
+// arguments.
 type system interface {
 	read(ctx context.Context, k *Keeper) (Database, error)
-	// own is the group that a user is in when none is said: empty, one of its own name.
+	// own returns the default primary group, or "" if each user gets a group of the same name.
 	own() string
 	shell(k *Keeper) string
 	addUser(u User) []command
@@ -198,7 +203,7 @@ type command struct {
 	stdin string
 }
 
-// New makes a keeper.
+// New creates a Keeper.
 func New(o Options) *Keeper {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -213,25 +218,26 @@ func New(o Options) *Keeper {
 	return k
 }
 
-// System is the system's name.
+// System returns the system's name.
 func (k *Keeper) System() string { return k.o.System }
 
-// OwnGroup is the primary group of a user for whom none is said; empty: one of the user's own name, with the user's number.
+// OwnGroup returns the default primary group, or "" if each user gets a group with the user's own name and ID.
 func (k *Keeper) OwnGroup() string { return k.sys.own() }
 
-// DefaultShell is the shell of a user for whom none is said.
+// DefaultShell returns the shell for users that specify none.
 func (k *Keeper) DefaultShell() string { return k.sys.shell(k) }
 
 // Read reads the node's files.
 func (k *Keeper) Read(ctx context.Context) (Database, error) { return k.sys.read(ctx, k) }
 
-// Stranger is the name under which a directory service knows a user ("passwd") or group ("group") that the node's own files do not
-// have; empty: nobody has that name or number.
+// Stranger returns the name of a user ("passwd") or group ("group") that a directory service knows but the local files
+// do not. It returns "" if no account has that name or ID.
 func (k *Keeper) Stranger(ctx context.Context, database, key string) (string, error) {
 	return k.sys.stranger(ctx, k, database, key)
 }
 
-// SetUser makes the user, or changes it to be so. made says that there was none. A primary group that is missing is made with groupID.
+// SetUser creates the user, or updates it to match. made reports whether it was created. A missing primary group is
+// created with groupID.
 func (k *Keeper) SetUser(ctx context.Context, name string, c Change, groupID int) (made bool, changed []string, err error) {
 	db, err := k.Read(ctx)
 	if err != nil {
@@ -260,7 +266,8 @@ func (k *Keeper) SetUser(ctx context.Context, name string, c Change, groupID int
 	return false, changed, k.isSo(ctx, want)
 }
 
-// halfNumbered adds to an error what no second attempt mends: the user has its new number, and its files may have the old one.
+// halfNumbered annotates an error that a retry cannot fix: the user has its new ID, but its files may still have the
+// old one.
 func (k *Keeper) halfNumbered(ctx context.Context, now, want User, err error) error {
 	db, unread := k.Read(ctx)
 	if u := db.User(want.Name); unread != nil || u == nil || u.ID == now.ID {
@@ -269,7 +276,7 @@ func (k *Keeper) halfNumbered(ctx context.Context, now, want User, err error) er
 	return fmt.Errorf("%w; the user now has the number %d, but files may still belong to %d: find %s -user %d -exec chown -h %d {} +", err, want.ID, now.ID, want.Home, now.ID, want.ID)
 }
 
-// isSo looks whether the commands have done what they said.
+// isSo checks that the commands had the intended effect.
 func (k *Keeper) isSo(ctx context.Context, want User) error {
 	db, err := k.Read(ctx)
 	if err != nil {
@@ -285,7 +292,7 @@ func (k *Keeper) isSo(ctx context.Context, want User) error {
 	return nil
 }
 
-// DeleteUser removes the user, and leaves its files. there says whether there was one.
+// DeleteUser removes the user but keeps its files. there reports whether the user existed.
 func (k *Keeper) DeleteUser(ctx context.Context, name string) (there bool, err error) {
 	db, err := k.Read(ctx)
 	if err != nil || db.User(name) == nil {
@@ -300,7 +307,7 @@ func (k *Keeper) DeleteUser(ctx context.Context, name string) (there bool, err e
 	return true, err
 }
 
-// SetGroup makes the group, or gives it another number.
+// SetGroup creates the group, or changes its ID.
 func (k *Keeper) SetGroup(ctx context.Context, want Group) (made, changed bool, err error) {
 	db, err := k.Read(ctx)
 	if err != nil {
@@ -327,7 +334,7 @@ func (k *Keeper) SetGroup(ctx context.Context, want Group) (made, changed bool, 
 	return made, changed, nil
 }
 
-// DeleteGroup removes the group. there says whether there was one.
+// DeleteGroup removes the group. there reports whether it existed.
 func (k *Keeper) DeleteGroup(ctx context.Context, name string) (there bool, err error) {
 	db, err := k.Read(ctx)
 	if err != nil || db.Group(name) == nil {
@@ -345,7 +352,7 @@ func (k *Keeper) DeleteGroup(ctx context.Context, name string) (there bool, err 
 	return true, err
 }
 
-// do runs commands one after the other, up to the first that fails.
+// do runs commands in order, stopping at the first failure.
 func (k *Keeper) do(ctx context.Context, list []command) error {
 	for _, c := range list {
 		if out := k.run(ctx, c, false); out.Err != nil {
@@ -355,7 +362,7 @@ func (k *Keeper) do(ctx context.Context, list []command) error {
 	return nil
 }
 
-// said is what a command that failed has written, which says more than its status.
+// said returns a failed command's output as an error, because it is more informative than the exit status.
 func said(o executor.Outcome) error {
 	text := strings.Join(strings.Fields(o.Output), " ")
 	if text == "" || o.Exit < 0 {
@@ -389,7 +396,7 @@ func (k *Keeper) run(ctx context.Context, c command, look bool) executor.Outcome
 	return executor.Outcome{Exit: -1, Err: fmt.Errorf("it is not in %s on this node", strings.Join(dirs, ", "))}
 }
 
-// lines reads a file of the system, without what is empty or a comment; a file that is missing has none.
+// lines reads a system file, skipping blank lines and comments. A missing file has no lines.
 func (k *Keeper) lines(path string) ([]string, error) {
 	b, err := os.ReadFile(filepath.Join(k.o.Root, path))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -407,7 +414,7 @@ func (k *Keeper) lines(path string) ([]string, error) {
 	return out, nil
 }
 
-// settle gives users their groups: the primary by its name, and the others by the groups' lists.
+// settle fills in each user's groups: the name of the primary group, and the others from the groups' member lists.
 func (b *Database) settle() {
 	member := map[string][]string{}
 	for _, g := range b.Groups {

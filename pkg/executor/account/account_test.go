@@ -25,7 +25,7 @@ func newKeeper(t *testing.T) (*Keeper, *fake.Users) {
 	return New(Options{Run: u.Run, System: Linux, Root: u.Dir, CommandDir: filepath.Join(u.Dir, "bin")}), u
 }
 
-// A user is made by what was said, changed by the difference alone, and not touched when there is none.
+// A user is created as specified, only the differences are applied later, and nothing runs if there are none.
 func TestUserOnLinux(t *testing.T) {
 	k, u := newKeeper(t)
 	ctx := t.Context()
@@ -63,7 +63,7 @@ func TestUserOnLinux(t *testing.T) {
 	}
 }
 
-// A command that says that all is well and has done nothing is not believed.
+// A command that reports success but has no effect counts as a failure.
 func TestCommandWithoutEffect(t *testing.T) {
 	k, u := newKeeper(t)
 	k.o.Run = func(context.Context, executor.Command) executor.Outcome { return executor.Outcome{Executed: true} }
@@ -79,7 +79,8 @@ func TestCommandWithoutEffect(t *testing.T) {
 	}
 }
 
-// usermod writes the new number first and gives it to the files then. Where it fails in between, a second attempt finds nothing to do.
+// usermod writes the new ID first and changes file ownership afterwards. If it fails in between, a second attempt finds
+// nothing to do.
 func TestNumberWithoutFiles(t *testing.T) {
 	k, u := newKeeper(t)
 	if _, _, err := k.SetUser(t.Context(), "bob", Change{ID: 1005, Group: "staff", Home: "/home/bob", Shell: "/bin/sh"}, 0); err != nil {
@@ -99,7 +100,7 @@ func TestNumberWithoutFiles(t *testing.T) {
 	}
 }
 
-// AIX's commands get these words. What they print is recorded; nothing of it has run on AIX.
+// The AIX commands get the expected arguments. Their output is recorded text; none of this has run on AIX.
 func TestUserOnAIX(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"bin/lsuser": "", "bin/lsgroup": "", "bin/mkuser": "", "bin/chuser": "", "bin/rmuser": "", "bin/chpasswd": "",

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// aixTools are the commands of AIX, for the registry of files. They have been tried against recorded output only.
+// aixTools uses the AIX commands with the files registry. It has been tested only against recorded output.
 type aixTools struct{}
 
 func (aixTools) own() string            { return "staff" }
@@ -76,7 +76,7 @@ func (aixTools) hashes(k *Keeper) (map[string]string, error) {
 	return out, err
 }
 
-// all is the user's list of groups as AIX has it: the primary is in it.
+// all returns the user's group list in AIX's form, which includes the primary group.
 func (u User) all() string { return strings.Join(append([]string{u.Group}, u.Groups...), ",") }
 
 func (t aixTools) addUser(u User) []command {
@@ -90,7 +90,7 @@ func (t aixTools) addUser(u User) []command {
 	return append([]command{{name: "mkuser", args: append(args, u.Name)}}, t.password(u)...)
 }
 
-// password: -c takes the flag away that would make the user choose another one at once.
+// password sets the password. -c clears the flag that would force the user to change it at once.
 func (aixTools) password(u User) []command {
 	if u.Hash == "" {
 		return nil
@@ -123,7 +123,7 @@ func (t aixTools) changeUser(now, want User) []command {
 }
 
 func (aixTools) deleteUser(name string) []command {
-	return []command{{name: "rmuser", args: []string{"-R", "files", "-p", name}}} // -p: its password, too
+	return []command{{name: "rmuser", args: []string{"-R", "files", "-p", name}}} // -p removes the password too
 }
 
 func (aixTools) addGroup(g Group) []command {
@@ -138,7 +138,7 @@ func (aixTools) deleteGroup(name string) []command {
 	return []command{{name: "rmgroup", args: []string{"-R", "files", name}}}
 }
 
-// stranger: a number that only a directory service has in use is not found here.
+// stranger does not find an ID that is used only in a directory service.
 func (aixTools) stranger(ctx context.Context, k *Keeper, database, key string) (string, error) {
 	if _, err := strconv.Atoi(key); err == nil {
 		return "", nil

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// linuxTools are the commands of the shadow suite.
+// linuxTools uses the commands of the shadow suite.
 type linuxTools struct{}
 
 func (linuxTools) own() string { return "" }
@@ -23,7 +23,7 @@ func (linuxTools) shell(k *Keeper) string {
 	return "/bin/sh"
 }
 
-// read reads the files themselves: the name service would mix in what a directory has, and what a cache remembers.
+// read reads the files directly, because the name service would mix in directory and cached entries.
 func (linuxTools) read(_ context.Context, k *Keeper) (Database, error) {
 	var b Database
 	var text [3][]string
@@ -37,7 +37,7 @@ func (linuxTools) read(_ context.Context, k *Keeper) (Database, error) {
 	for _, l := range text[1] {
 		f := strings.Split(l, ":")
 		id, err := strconv.Atoi(field(f, 2))
-		if err != nil || strings.ContainsAny(l[:1], "+-") { // lines of NIS
+		if err != nil || strings.ContainsAny(l[:1], "+-") { // NIS entries
 			continue
 		}
 		if _, known := names[f[2]]; !known {
@@ -62,10 +62,10 @@ func (linuxTools) read(_ context.Context, k *Keeper) (Database, error) {
 			u.Group = name
 		}
 		s := secret[u.Name]
-		if h := field(s, 1); len(h) > 4 && h[0] != '*' { // with a '!' before it, it is locked, and there all the same
+		if h := field(s, 1); len(h) > 4 && h[0] != '*' { // a leading '!' means locked, but the hash is still there
 			u.Hash = h
 		}
-		// A locked password alone would still let a key in. An account that has expired lets nobody in, by whatever proof.
+		// A locked password alone would still allow login with a key. An expired account blocks every kind of login.
 		if end, err := strconv.ParseInt(field(s, 7), 10, 64); err == nil && end >= 0 && end <= today {
 			u.Locked = true
 		}
@@ -93,7 +93,7 @@ func splitNames(s string) []string {
 }
 
 func (t linuxTools) addUser(u User) []command {
-	// -N: no group is made on the way, whose number could be another on each node.
+	// -N prevents the implicit creation of a group, whose ID could differ between nodes.
 	args := []string{"-N", "-m", "-u", strconv.Itoa(u.ID), "-g", u.Group, "-d", u.Home, "-s", u.Shell, "-c", u.Info}
 	if len(u.Groups) > 0 {
 		args = append(args, "-G", strings.Join(u.Groups, ","))
@@ -104,7 +104,7 @@ func (t linuxTools) addUser(u User) []command {
 	return append([]command{{name: "useradd", args: append(args, "--", u.Name)}}, t.password(u)...)
 }
 
-// password gives the user its password: the hash goes by the standard input, where no list of processes shows it.
+// password sets the user's password. The hash is passed on standard input, so that process listings do not show it.
 func (linuxTools) password(u User) []command {
 	if u.Hash == "" {
 		return nil
@@ -160,7 +160,7 @@ func (linuxTools) stranger(ctx context.Context, k *Keeper, database, key string)
 	case out.Err == nil:
 		name, _, _ := strings.Cut(out.Output, ":")
 		return name, nil
-	case out.Exit == 2: // there is none
+	case out.Exit == 2: // not found
 		return "", nil
 	}
 	return "", fmt.Errorf("getent %s %s: %w", database, key, said(out))

@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// Addresses is the executor of service or persistent addresses: aliases by ifconfig, which a reboot takes away. (An alias that
-// chdev sets would come back before the cluster does.) AIX announces an address by itself when it is configured.
+// Addresses is the executor of service or persistent addresses. It creates aliases with ifconfig, which do not survive
+// a reboot. (An alias set with chdev would come back before the cluster does.) AIX announces an address automatically
+// when it is configured.
 type Addresses struct {
 	kind executor.Kind
 	sys  *System
@@ -25,13 +26,13 @@ var (
 	_ executor.Announcer = (*Addresses)(nil)
 )
 
-// ServiceIP makes the executor of service addresses.
+// ServiceIP returns the executor of service addresses.
 func (s *System) ServiceIP() *Addresses { return &Addresses{executor.KindServiceIP, s} }
 
-// PersistentIP makes the executor of persistent addresses.
+// PersistentIP returns the executor of persistent addresses.
 func (s *System) PersistentIP() *Addresses { return &Addresses{executor.KindPersistentIP, s} }
 
-// Kind is that of service or of persistent addresses.
+// Kind returns the kind of service or persistent addresses.
 func (x *Addresses) Kind() executor.Kind { return x.kind }
 
 // Validate checks that this node has an interface for the address.
@@ -61,14 +62,15 @@ func (x *Addresses) interfaces(ctx context.Context, r executor.Resource) ([]*net
 	}
 	all, err := parseIfconfig(o.Output)
 	if w, bad := r.IP.Wanted(); bad == nil {
-		// The servers behind a load balancer have the service address on lo0 of every node. That one is the administrator's.
+		// Servers behind a load balancer have the service address on lo0 of every node. That copy belongs to the
+		// administrator.
 		own, _ := candidates(all, r.IP, w)
 		all = slices.DeleteFunc(all, func(i *netif) bool { return i.name == "lo0" && !slices.Contains(own, i) })
 	}
 	return all, err
 }
 
-// look fills in the interface's link. What entstat cannot say is unknown, and counts as up.
+// look fills in the interface's link state. If entstat cannot tell, the state is unknown and counts as up.
 func (x *Addresses) look(ctx context.Context, r executor.Resource, i *netif) {
 	if o := x.sys.ask(ctx, r, "entstat", "-d", i.name); o.Err == nil {
 		i.link = parseEntstat(o.Output)
@@ -124,7 +126,7 @@ func candidates(all []*netif, a *executor.Address, w executor.WantedAddress) ([]
 		return nil, a.NoInterface(w)
 	}
 	for _, i := range all {
-		// The first address of an interface is its own: the aliases follow.
+		// The first address of an interface is its own; the aliases follow.
 		if i != out[0] && len(i.addresses) > 0 && i.addresses[0].Masked() == subnet && i.addresses[0].Addr() != w.Addr {
 			out = append(out, i)
 		}
@@ -132,7 +134,7 @@ func candidates(all []*netif, a *executor.Address, w executor.WantedAddress) ([]
 	return out, nil
 }
 
-// choose picks the interface among the candidates that can be used, by the network's distribution preference.
+// choose picks an interface from the usable candidates, according to the network's distribution preference.
 func (x *Addresses) choose(ctx context.Context, r executor.Resource, all []*netif, w executor.WantedAddress) (*netif, int, error) {
 	list, err := candidates(all, r.IP, w)
 	if err != nil {
@@ -148,7 +150,7 @@ func (x *Addresses) choose(ctx context.Context, r executor.Resource, all []*neti
 		if !i.usable() {
 			continue
 		}
-		if _, here := i.carries(w.Addr); here { // good enough where it is: it is not moved between equals
+		if _, here := i.carries(w.Addr); here { // do not move it between equally good interfaces
 			return i, w.PrefixOn(i.addresses), nil
 		}
 		_, alsoPersistent := i.carries(persistent.Unmap())
@@ -209,14 +211,14 @@ func (x *Addresses) probe(ctx context.Context, r executor.Resource) (executor.Re
 	return say(executor.Running, "address %s is on %s", own, on[0].name), all
 }
 
-// Start puts the address on the right interface. An address that somebody else on the network answers for is not taken; one
-// that sits on a wrong interface of this node is moved.
+// Start puts the address on the right interface. It refuses an address that another host on the network answers for,
+// and moves one that is on the wrong local interface.
 func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before, all := x.probe(ctx, r)
 	if before.Status == executor.Unknown {
 		return before
 	}
-	w, _ := r.IP.Wanted() // the probe has read it
+	w, _ := r.IP.Wanted() // the probe has already parsed it
 	on, bits, err := x.choose(ctx, r, all, w)
 	if err != nil {
 		return because(before, err)
@@ -246,9 +248,10 @@ func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Res
 	return x.finish(ctx, r, w)
 }
 
-// wantedFirst reports whether an address that comes should stand first on its interface, which makes it the source of what the node sends
-// through that: the network's distribution preference wants a service IP to be it, and none that is wanted more is here. One that stands
-// first when a better one comes, or behind one that leaves, is not moved: it would be nowhere for a moment.
+// wantedFirst reports whether a new address should come first on its interface, which makes it the source address
+// there. It should if the network's distribution preference wants a service IP as the source and no more preferred one
+// is on this node. An existing address is not moved when a better one arrives or the one ahead of it leaves, because it
+// would briefly be missing.
 func wantedFirst(a *executor.Address, all []*netif, addr netip.Addr) bool {
 	if a.NeverSource || addr.Is6() {
 		return false
@@ -268,8 +271,8 @@ func wantedFirst(a *executor.Address, all []*netif, addr netip.Addr) bool {
 	return false
 }
 
-// noSource says why the address cannot be made the source of what the node sends, where that is wanted. It comes up nevertheless: whether
-// clients reach it matters more.
+// noSource explains why the address cannot become the node's source address, if that is wanted. The address is still
+// brought up, because it matters more that clients can reach it.
 func noSource(a *executor.Address, w executor.WantedAddress) error {
 	if w.Addr.Is4() || len(a.Sources) == 0 || a.NeverSource {
 		return nil
@@ -279,8 +282,8 @@ func noSource(a *executor.Address, w executor.WantedAddress) error {
 		w.Addr, a.Distribution, a.Network)
 }
 
-// finish looks whether the address is where it was put, and whether the first of its interface, whose address connections of the node
-// itself come from, is the one that should be it.
+// finish checks that the address is where it was put, and that the interface's first address, the source of the node's
+// own connections, is the intended one.
 func (x *Addresses) finish(ctx context.Context, r executor.Resource, w executor.WantedAddress) executor.Result {
 	res, all := x.probe(ctx, r)
 	if res.Status != executor.Running {
@@ -310,7 +313,7 @@ func (x *Addresses) finish(ctx context.Context, r executor.Resource, w executor.
 	return res
 }
 
-// add puts the address on the interface, before all that are there or after them.
+// add puts the address on the interface, before or after the existing addresses.
 func (x *Addresses) add(ctx context.Context, r executor.Resource, on *netif, p netip.Prefix, first bool) error {
 	args := []string{on.name, "inet6", p.String(), "alias"}
 	if p.Addr().Is4() {
@@ -326,7 +329,7 @@ func (x *Addresses) add(ctx context.Context, r executor.Resource, on *netif, p n
 	return nil
 }
 
-// remove deletes the alias. The words stand in this order because the other one left a route behind (APAR IV21533).
+// remove deletes the alias. The argument order matters, because the other order left a route behind (APAR IV21533).
 func (x *Addresses) remove(ctx context.Context, r executor.Resource, i *netif, a netip.Addr) error {
 	args := []string{i.name, "delete", a.String()}
 	if a.Is6() {
@@ -338,8 +341,8 @@ func (x *Addresses) remove(ctx context.Context, r executor.Resource, i *netif, a
 	return nil
 }
 
-// checkFree asks the network: what the system knows of the neighbour is forgotten (it may be the node that had the address
-// before), it is made to look again, and then its table tells whether anybody answered.
+// checkFree checks that no other host has the address. It deletes the cached neighbour entry (which may point to the
+// address's previous node), triggers a new lookup, and then reads the table to see whether any host answered.
 func (x *Addresses) checkFree(ctx context.Context, r executor.Resource, a netip.Addr) error {
 	if x.sys.o.ProbeWait < 0 {
 		return nil
@@ -348,7 +351,7 @@ func (x *Addresses) checkFree(ctx context.Context, r executor.Resource, a netip.
 	if a.Is6() {
 		tool = "ndp"
 	}
-	_ = x.sys.ask(ctx, r, tool, "-d", a.String()) // an entry that is not there cannot be deleted
+	_ = x.sys.ask(ctx, r, tool, "-d", a.String()) // fails if there is no such entry
 	x.sys.o.Poke(a)
 	if sleep.For(ctx, x.sys.o.ProbeWait) != nil {
 		return fmt.Errorf("check whether another machine uses address %s: %w", a, context.Cause(ctx))
@@ -363,7 +366,7 @@ func (x *Addresses) checkFree(ctx context.Context, r executor.Resource, a netip.
 	return nil
 }
 
-// Stop removes the address from all interfaces and sees that it is gone.
+// Stop removes the address from all interfaces and checks that it is gone.
 func (x *Addresses) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before, all := x.probe(ctx, r)
 	if before.Status == executor.Unknown || before.Status == executor.Stopped {
@@ -381,7 +384,7 @@ func (x *Addresses) Stop(ctx context.Context, r executor.Resource) executor.Resu
 	return res
 }
 
-// Announce configures the address once more where it is, which makes AIX announce it again.
+// Announce reconfigures the address in place, which makes AIX announce it again.
 func (x *Addresses) Announce(ctx context.Context, r executor.Resource) error {
 	res, all := x.probe(ctx, r)
 	if res.Status != executor.Running {

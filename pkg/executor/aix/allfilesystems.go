@@ -14,8 +14,9 @@ import (
 
 // AllFileSystems is the executor of all file systems of a volume group (FILESYSTEM=ALL).
 //
-// What is to be mounted is said by /etc/filesystems, which importvg keeps: the stanzas whose device is a logical volume of the volume group.
-// What is to be unmounted is said by the mount table: whatever is mounted from one of the logical volumes, wherever and by whomever.
+// It mounts the stanzas in /etc/filesystems, which importvg maintains, whose device is a logical volume of the volume
+// group. It unmounts according to the mount table: everything mounted from one of the logical volumes, regardless of
+// where and by whom.
 type AllFileSystems struct {
 	sys *System
 	fs  *FileSystems
@@ -23,15 +24,15 @@ type AllFileSystems struct {
 
 var _ executor.Executor = (*AllFileSystems)(nil)
 
-// AllFileSystems makes the executor of all file systems of a volume group.
+// AllFileSystems returns the executor of all file systems of a volume group.
 func (s *System) AllFileSystems() *AllFileSystems { return &AllFileSystems{s, s.FileSystems()} }
 
-// Kind is that of all file systems of a volume group.
+// Kind returns executor.KindAllFileSystems.
 func (x *AllFileSystems) Kind() executor.Kind { return executor.KindAllFileSystems }
 
-// Validate checks that the commands are there, and that none of the file systems is mounted at boot, as far as this node knows them.
-// A volume group that is unknown here is no fault of its file systems: they come with the import, and whether that can
-// happen is for the volume group's own Validate to say.
+// Validate checks that the commands exist, and that none of the file systems known to this node is mounted at boot. An
+// unknown volume group is not an error here: its file systems appear with the import, and the volume group's own
+// Validate checks that the import is possible.
 func (x *AllFileSystems) Validate(ctx context.Context, r executor.Resource) error {
 	if r.All == nil {
 		return errMissing("volume group")
@@ -52,16 +53,17 @@ func (x *AllFileSystems) Validate(ctx context.Context, r executor.Resource) erro
 	return errors.Join(errs...)
 }
 
-// volumes are what a node knows of a volume group's file systems.
+// volumes holds a node's knowledge of a volume group's file systems.
 type volumes struct {
 	known, on bool      // the volume group is in the ODM, and varied on
 	devices   []string  // of its logical volumes
-	mounted   []mounted // from these, the innermost first
-	stanzas   []stanza  // of these, the outermost first
+	mounted   []mounted // mounted from these devices, innermost first
+	stanzas   []stanza  // for these devices, outermost first
 }
 
-// look asks which logical volumes the volume group has, and what is mounted from them. Of one that is not varied on, the ODM is asked: it may have
-// been closed with file systems mounted. Nothing can be written to those any more.
+// look finds the volume group's logical volumes and their mounts. If the volume group is not varied on, it queries the
+// ODM, because the group may have been closed with file systems mounted. Those file systems can no longer be written
+// to.
 func (x *AllFileSystems) look(ctx context.Context, r executor.Resource) (volumes, error) {
 	name, v := r.All.VolumeGroup, volumes{known: true, on: true}
 	o := x.sys.ask(ctx, r, "lsvg", "-L", "-l", name)
@@ -95,7 +97,7 @@ func (x *AllFileSystems) look(ctx context.Context, r executor.Resource) (volumes
 	}
 	v.mounted = slices.DeleteFunc(all, func(m mounted) bool { return m.node != "" || !slices.Contains(v.devices, m.device) })
 	slices.SortStableFunc(v.mounted, func(a, b mounted) int { return strings.Compare(b.point, a.point) })
-	// A stanza whose device is gone makes lsfs fail, and the others are listed all the same.
+	// A stanza whose device is gone makes lsfs fail, but it still lists the others.
 	o = x.sys.ask(ctx, r, "lsfs", "-c")
 	list, err := parseStanzas(o.Output)
 	if err != nil {
@@ -106,18 +108,18 @@ func (x *AllFileSystems) look(ctx context.Context, r executor.Resource) (volumes
 	return v, nil
 }
 
-// on reports whether a mount point of the table is that of the stanza, whose path may lead over links.
+// on reports whether a mount point in the table matches the stanza, whose path may contain links.
 func (s stanza) on(point string) bool { return point == s.point || point == behind(s.point) }
 
-// one is one of the file systems, as the executor of file systems takes it, with the scope of all.
+// one returns a single file system as a resource for the file system executor, with the scope of the whole set.
 func one(r executor.Resource, s stanza) executor.Resource {
 	r.FileSystem = &cluster.FileSystem{Name: s.point, Device: s.device, MountPoint: s.point, Type: s.vfs, Options: s.options, StopTimeout: DefaultUnmountTimeout}
 	r.All = nil
 	return r
 }
 
-// Probe looks for what is mounted from the volume group. It is running when something is and all of that is well; what /etc/filesystems has got
-// since is told, and mounted by the next start.
+// Probe looks for mounts from the volume group. The resource is running if there is at least one and all are healthy.
+// Later additions to /etc/filesystems are reported, and mounted by the next start.
 func (x *AllFileSystems) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if r.All == nil {
 		return unknown(errMissing("volume group"))

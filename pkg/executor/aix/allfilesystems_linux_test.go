@@ -16,7 +16,7 @@ func all(n int) executor.Resource {
 	return executor.Resource{Kind: executor.KindAllFileSystems, Name: name, Group: "rg", All: &executor.AllFileSystems{VolumeGroup: name}}
 }
 
-// nested gives each volume group a second file system inside the first, and the node's table both.
+// nested gives each volume group a second file system inside the first, and adds both to the node's table.
 func (m *machine) nested() {
 	m.change(func(w *fake.World) {
 		for _, g := range w.Shared.Groups {
@@ -30,7 +30,7 @@ func (m *machine) nested() {
 	})
 }
 
-// mountsOf lists the devices that are mounted from the volume group, in the order in which they were.
+// mountsOf lists the devices mounted from the volume group, in mount order.
 func (m *machine) mountsOf(r executor.Resource) []string {
 	return see(m, func(w *fake.World) []string {
 		var out []string
@@ -43,7 +43,8 @@ func (m *machine) mountsOf(r executor.Resource) []string {
 	})
 }
 
-// All are mounted from the outer to the inner; a release takes what was mounted by hand too, and nothing of another volume group.
+// File systems are mounted outermost first. A release also unmounts manual mounts, but nothing from another volume
+// group.
 func TestAllFileSystems(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.nested()
@@ -84,7 +85,7 @@ func TestAllFileSystems(t *testing.T) {
 	}
 }
 
-// A volume group that LVM has closed leaves its mounts behind; they are seen, and unmounted.
+// Mounts left behind by a volume group that LVM has closed are detected and unmounted.
 func TestAllFileSystemsOfAClosedGroup(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.nested()

@@ -13,13 +13,13 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// subjects are the executors of this package as the conformance suite takes them, each with a world of its own.
+// subjects are this package's executors, prepared for the conformance suite, each with its own world.
 var subjects = map[string]func(t *testing.T) executortest.Subject{
 	"ServiceIP": addressSubject, "VolumeGroup": groupSubject, "FileSystem": fileSystemSubject, "Export": exportSubject, "Subsystem": subsystemSubject,
 	"AllFileSystems": allFileSystemsSubject, "RawDisk": rawDiskSubject,
 }
 
-// slow gives a resource whose start or stop command hangs, with a helper that has its output.
+// slow returns a resource whose start or stop command hangs, with a helper that holds its output open.
 func slow(m *machine, make func(n int) executor.Resource, start, stop fake.Fault) func(*testing.T, bool) executor.Resource {
 	return func(_ *testing.T, starting bool) executor.Resource {
 		f := stop
@@ -36,7 +36,7 @@ func fresh(make func(n int) executor.Resource) func(*testing.T, int) executor.Re
 	return func(_ *testing.T, n int) executor.Resource { return make(n) }
 }
 
-// blind gives a resource of which nothing can be seen.
+// blind returns a resource whose state cannot be observed.
 func blind(m *machine, make func(n int) executor.Resource, f fake.Fault) func(*testing.T) executor.Resource {
 	return func(*testing.T) executor.Resource {
 		f.Mode, f.Exit, f.Text = "fail", 1, "0514-000 something went wrong"
@@ -45,7 +45,7 @@ func blind(m *machine, make func(n int) executor.Resource, f fake.Fault) func(*t
 	}
 }
 
-// stubborn gives a running resource whose stop fails.
+// stubborn returns a running resource whose stop fails.
 func stubborn(m *machine, x executor.Executor, r executor.Resource, spoil func()) func(*testing.T) executor.Resource {
 	return func(t *testing.T) executor.Resource {
 		if res := x.Start(t.Context(), r); res.Err != nil {
@@ -97,7 +97,7 @@ func fileSystemSubject(t *testing.T) executortest.Subject {
 		m.must("varyonvg", vg(n).Name)
 	}
 	busy := m.fs(1)
-	busy.FileSystem.StopTimeout = 2 * time.Second // its stop uses up all the time
+	busy.FileSystem.StopTimeout = 2 * time.Second // its stop takes the whole timeout
 	return executortest.Subject{Executor: x, Resource: fresh(m.fs),
 		Present:  func(_ *testing.T, r executor.Resource) bool { return m.mounted(r) },
 		Invalid:  func(*testing.T) executor.Resource { r := m.fs(0); r.FileSystem.MountPoint = "data"; return r },
@@ -146,7 +146,7 @@ func subsystemSubject(t *testing.T) executortest.Subject {
 	m.master()
 	x := m.sys.Subsystems()
 	deaf := src(1)
-	deaf.App.StopTimeout = 4 * time.Second // its stop uses up all the time
+	deaf.App.StopTimeout = 4 * time.Second // its stop takes the whole timeout
 	return executortest.Subject{Executor: x, Resource: fresh(src),
 		Present: func(_ *testing.T, r executor.Resource) bool {
 			return see(m, func(w *fake.World) bool { _, ok := w.Run.Running[r.Name]; return ok })
@@ -165,7 +165,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// A liar says that a stop reached its goal, or that a resource is stopped, whatever is so.
+// A liar reports that a stop succeeded, or that a resource is stopped, regardless of the truth.
 type liar struct {
 	executor.Executor
 	stop, probe bool
@@ -198,7 +198,7 @@ func TestMutant(t *testing.T) {
 	})
 }
 
-// The suite would tell if an executor lied.
+// The conformance suite detects an executor that lies.
 func TestLiarsAreCaught(t *testing.T) {
 	if _, err := emulator(); err != nil { // once for all of them
 		t.Fatal(err)

@@ -12,14 +12,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// socketsLimit bounds the output of netstat -an that is read: 20,000 connections have 1.6 MB.
+// socketsLimit caps the output read from netstat -an. 20,000 connections take 1.6 MB.
 const socketsLimit = 4 << 20
 
-// A Connection has the two ends of an open TCP connection.
+// A Connection holds the two ends of an open TCP connection.
 type Connection struct{ Local, Remote netip.AddrPort }
 
-// Connections lists the open TCP connections of this node. AIX documents no way to end one that a process still has
-// open: rmsock refuses it.
+// Connections lists this node's open TCP connections. AIX documents no way to kill a connection that a process still
+// has open; rmsock refuses to.
 func (s *System) Connections(ctx context.Context) ([]Connection, error) {
 	o := s.run(ctx, step{r: executor.Resource{Kind: "network", Name: "connections"}, op: "look", timeout: s.o.QueryTimeout, look: true, output: socketsLimit,
 		command: "netstat", args: []string{"-an"}})
@@ -29,11 +29,11 @@ func (s *System) Connections(ctx context.Context) ([]Connection, error) {
 	return parseSockets(o.Output)
 }
 
-// waiting are the states in which the other end may wait for this node.
+// waiting lists the states in which the peer may be waiting for this node.
 var waiting = []string{"ESTABLISHED", "CLOSE_WAIT", "FIN_WAIT_1"}
 
-// parseSockets reads netstat -an: protocol, two queues, and both ends with the port behind the last dot. Addresses that
-// netstat has shortened cannot be read, and are left out.
+// parseSockets parses netstat -an: protocol, two queues, and both ends with the port after the last dot. Addresses that
+// netstat has truncated cannot be parsed, and are skipped.
 func parseSockets(text string) (out []Connection, err error) {
 	if !strings.Contains(text, "Proto Recv-Q Send-Q") {
 		return nil, errors.New("netstat shows no connections")

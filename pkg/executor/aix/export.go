@@ -11,18 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Exports is the executor of NFS exports: exportfs -i, so that /etc/exports says nothing of them and a reboot exports nothing.
+// Exports is the executor of NFS exports. It uses exportfs -i, so that the exports are not in /etc/exports and a reboot
+// exports nothing.
 type Exports struct{ sys *System }
 
 var _ executor.Executor = (*Exports)(nil)
 
-// Exports makes the executor of NFS exports.
+// Exports returns the executor of NFS exports.
 func (s *System) Exports() *Exports { return &Exports{s} }
 
-// Kind is that of NFS exports.
+// Kind returns executor.KindNFSExport.
 func (x *Exports) Kind() executor.Kind { return executor.KindNFSExport }
 
-// Validate checks the directory's form and that the command is there. The directory lies in a file system of the group.
+// Validate checks the directory's syntax and that the command exists. The directory itself is in one of the group's
+// file systems.
 func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 	e := r.Export
 	if e == nil {
@@ -47,8 +49,8 @@ func exportOptions(r executor.Resource) string {
 	return options
 }
 
-// Probe looks for the directory among the exports. AIX shows options in words of its own, so those that it was exported with are
-// looked for one by one.
+// Probe looks for the directory among the exports. AIX displays options in its own format, so each expected option is
+// checked separately.
 func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	e := r.Export
 	if e == nil {
@@ -73,7 +75,7 @@ func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Resul
 	shown := strings.Split(have, ",")
 	var lacks []string
 	for want := range strings.SplitSeq(exportOptions(r), ",") {
-		if want != "rw" && !contains(shown, want) { // rw is the default, and not shown by every level
+		if want != "rw" && !contains(shown, want) { // rw is the default, and not every AIX level shows it
 			lacks = append(lacks, want)
 		}
 	}
@@ -84,7 +86,7 @@ func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Resul
 	return say(executor.Running, "directory %s is exported", e.Directory)
 }
 
-// Start exports the directory; one that is exported otherwise is exported anew.
+// Start exports the directory. If it is exported with other options, it is exported again.
 func (x *Exports) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Running || before.Status == executor.Unknown {

@@ -10,11 +10,11 @@ import (
 
 var _ executor.Extender = (*FileSystems)(nil)
 
-// blockSize is what AIX counts sizes of file systems in, in bytes.
+// blockSize is AIX's unit for file system sizes, in bytes.
 const blockSize = 512
 
-// Extend makes the file system larger, and its logical volume with it: chfs does both while it is mounted. chfs makes a JFS2 smaller, too, when
-// it is told to; so the size is looked at first.
+// Extend grows the file system and its logical volume; chfs does both online. chfs can also shrink a JFS2, so the
+// current size is checked first.
 func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executor.Growth) (executor.Extension, error) {
 	var e executor.Extension
 	f := r.FileSystem
@@ -48,7 +48,7 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 	return e, nil
 }
 
-// size asks for the bytes of a file system that the node's own table knows, as chfs wants it to.
+// size returns the size of a file system in bytes. The file system must be in the node's own table, as chfs requires.
 func (x *FileSystems) size(ctx context.Context, r executor.Resource) (int64, error) {
 	f := r.FileSystem
 	o := x.sys.ask(ctx, r, "lsfs", "-c", f.MountPoint)

@@ -30,7 +30,7 @@ func TestExtend(t *testing.T) {
 	m.change(func(w *fake.World) {
 		w.ODM.FileSystems[r.FileSystem.MountPoint] = &fake.Stanza{Dev: r.FileSystem.Device, Mount: "false", Vfs: "jfs2"}
 	})
-	const gib = 1 << 30 // it has 5
+	const gib = 1 << 30 // the file system has 5 GiB
 	for _, s := range []struct {
 		g             executor.Growth
 		before, after int64
@@ -40,7 +40,7 @@ func TestExtend(t *testing.T) {
 			t.Errorf("%+v: %+v, %v", s.g, e, err)
 		}
 	}
-	refuses(executor.Growth{Bytes: gib}, "does not shrink") // chfs would
+	refuses(executor.Growth{Bytes: gib}, "does not shrink") // chfs would shrink it
 	refuses(executor.Growth{}, "set SIZE")
 	m.fault(fake.Fault{Command: "chfs", Mode: "fail", Text: "0516-404 allocp: This system cannot fulfill the allocation request."})
 	refuses(executor.Growth{Bytes: gib, More: true}, "0516-404 allocp")

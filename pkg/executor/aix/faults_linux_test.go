@@ -14,7 +14,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// The stories that the conformance suite does not tell: what AIX does to those who fail over.
+// AIX failover scenarios that the conformance suite does not cover.
 
 func started(t *testing.T, x executor.Executor, r executor.Resource) executor.Result {
 	t.Helper()
@@ -34,7 +34,7 @@ func stopped(t *testing.T, x executor.Executor, r executor.Resource) executor.Re
 	return res
 }
 
-// refused expects a start that fails and says all of these words.
+// refused expects the start to fail with a message that contains all of these words.
 func refused(t *testing.T, x executor.Executor, r executor.Resource, words ...string) {
 	t.Helper()
 	res := x.Start(t.Context(), r)
@@ -171,7 +171,7 @@ func TestAnUnknownVolumeGroupIsImported(t *testing.T) {
 	refused(t, x, r, "00f6f42affffffff")
 }
 
-// A file system that another node added while it had the volume group must be there when it moves here.
+// A file system that another node added while it held the volume group must be available when the group moves here.
 func TestChangesOfTheOtherNodeAreLearned(t *testing.T) {
 	ms := machines(t, 2)
 	started(t, ms[0].sys.VolumeGroups(), vg(0))
@@ -188,7 +188,8 @@ func TestChangesOfTheOtherNodeAreLearned(t *testing.T) {
 		t.Errorf("the node knows only %v", v)
 	}
 	stopped(t, ms[1].sys.VolumeGroups(), vg(0))
-	// Without the tools that show the timestamps it is learned each time, and a failure of that is no obstacle.
+	// Without the tools that show the timestamps, the changes are imported every time, and a failure to do so does not
+	// block the start.
 	ms[1].fault(fake.Fault{Command: "lqueryvg", Mode: "fail"})
 	ms[1].fault(fake.Fault{Command: "importvg", Mode: "fail", Text: "0516-024 lqueryvg: Unable to open physical volume."})
 	started(t, ms[1].sys.VolumeGroups(), vg(0))
@@ -234,7 +235,8 @@ func TestWhatKeepsAVolumeGroupOnIsNamed(t *testing.T) {
 	}
 }
 
-// The emulator itself: with -O nothing keeps a second node off, so that only the cluster does; and it tells.
+// This tests the emulator itself. With -O, only the cluster keeps a second node out, and the emulator reports the
+// overlap.
 func TestTheEmulatorNotesOverlaps(t *testing.T) {
 	ms := machines(t, 2)
 	for _, m := range ms {
@@ -249,7 +251,7 @@ func TestTheEmulatorNotesOverlaps(t *testing.T) {
 	}
 }
 
-// crashed leaves fs0 mounted by node1, guarded if so wanted, and crashes that node.
+// crashed leaves fs0 mounted by node1, with mount guard if requested, and crashes that node.
 func crashed(t *testing.T, guard bool) []*machine {
 	ms := machines(t, 2)
 	ms[0].change(func(w *fake.World) { ms[0].group(w, "vg0").Volumes["lv0"].Guard = guard })
@@ -292,7 +294,7 @@ func TestBusyFileSystem(t *testing.T) {
 	m.master()
 	started(t, m.sys.VolumeGroups(), vg(0))
 	x, r := m.sys.FileSystems(), m.fs(0)
-	r.FileSystem.StopTimeout = 3 * time.Second // users are killed only after it
+	r.FileSystem.StopTimeout = 3 * time.Second // users are killed only after this timeout
 	started(t, x, r)
 	started(t, m.sys.Subsystems(), src(0)) // a process to be killed
 	pid := see(m, func(w *fake.World) int { return w.Run.Running["app0"].PID })
@@ -327,7 +329,7 @@ func TestBusyFileSystem(t *testing.T) {
 	}
 }
 
-// The way to the mount point leads over a link. The emulator's table shows what the mount was given.
+// The path to the mount point contains a link. The emulator's table shows the path that mount was given.
 func TestMountPointBehindALinkOnAIX(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.master()
@@ -345,7 +347,7 @@ func TestMountPointBehindALinkOnAIX(t *testing.T) {
 	}
 	stopped(t, x, r)
 	started(t, x, r)
-	m.change(func(w *fake.World) { w.Run.Mounts[0].Point = r.FileSystem.MountPoint }) // as a system would that keeps the links
+	m.change(func(w *fake.World) { w.Run.Mounts[0].Point = r.FileSystem.MountPoint }) // like a system that does not resolve the links
 	if res := x.Probe(t.Context(), r); res.Status != executor.Running {
 		t.Errorf("%+v", res)
 	}
@@ -407,8 +409,8 @@ func TestAddressesOfBothFamilies(t *testing.T) {
 	}
 }
 
-// A wrapper that ends while its helper keeps the pipe, one that hangs, one that prints megabytes and one that says it is done:
-// the executor comes back in time, and tells the truth.
+// The executor returns in time and reports the true state when a wrapper exits while its helper holds the pipe, hangs,
+// prints megabytes, or falsely reports success.
 func TestBadCommands(t *testing.T) {
 	m := machines(t, 1)[0]
 	x := m.sys.VolumeGroups()
@@ -444,13 +446,13 @@ func TestSubsystemThatDoesNotStop(t *testing.T) {
 		w.ODM.Subsystems["app0"].Path = script(t, "trap '' TERM; while :; do sleep 0.1; done")
 	})
 	x, r := m.sys.Subsystems(), src(0)
-	r.App.StopTimeout = 12 * time.Second // the last quarter is for the cancel, of which SRC waits for a second
+	r.App.StopTimeout = 12 * time.Second // the last quarter is for the cancel, in which SRC waits for a second
 	started(t, x, r)
 	stopped(t, x, r) // cancelled, and then killed by SRC
 	r = src(1)
 	m.change(func(w *fake.World) { w.ODM.Subsystems["app1"].Path = script(t, "exit 3") })
 	r.App.StartTimeout = 2 * time.Second
-	// SRC calls it active for as long as its process lives, so the start may succeed. Its end must be seen.
+	// SRC reports it as active while its process lives, so the start may succeed. Its exit must be detected.
 	start := x.Start(t.Context(), r)
 	if (start.Status == executor.Running) != (start.Err == nil) {
 		t.Errorf("the start of a subsystem that ends at once: %+v", start)
@@ -477,7 +479,7 @@ func TestWatchLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // the watch must have ended before the emulator's directory goes
+	t.Cleanup(func() { // the watch must stop before the emulator's directory is removed
 		for open := true; open; {
 			_, open = <-events
 		}
@@ -534,8 +536,8 @@ func TestMissingCommands(t *testing.T) {
 	}
 }
 
-// The first address of an interface is the source of what the node sends through it: by ACS and the like the service IP comes there, by
-// the others and by NOALI it stands behind the node's own.
+// An interface's first address is the source address of its traffic. With ACS and similar preferences the service IP
+// comes first; with the others, and with NOALI, it follows the node's own address.
 func TestTheSourceStandsFirst(t *testing.T) {
 	m := machines(t, 1)[0]
 	x := m.sys.ServiceIP()
@@ -588,7 +590,7 @@ func TestTheSourceStandsFirst(t *testing.T) {
 	stopped(t, x, six)
 }
 
-// What a monitor sees of a volume group: all well, a disk that is missing, and closed by LVM for the loss of its quorum.
+// A monitor distinguishes a healthy volume group, one with a missing disk, and one that LVM closed after losing quorum.
 func TestVolumeGroupMonitor(t *testing.T) {
 	m := machines(t, 1)[0]
 	x := m.sys.VolumeGroups()

@@ -14,26 +14,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// FileSystems is the executor of file systems: JFS2 on a logical volume of a volume group that is varied on before.
+// FileSystems is the executor of file systems: JFS2 on a logical volume of a volume group that has already been varied
+// on.
 //
-// A file system that was not unmounted is replayed from its log by the mount, or checked in preen mode when the mount asks for that. Mount
-// guard that is still set means that another node may have it mounted: it is overridden (noguard) only when a proof of that node's
-// end is known (executor.Proof), and else the mount is refused.
+// If a file system was not unmounted, mount replays its log, or it is checked in preen mode when mount asks for that. A
+// mount guard that is still set means that another node may have it mounted. The guard is overridden (noguard) only
+// with a proof that the node is gone (executor.Proof); otherwise the mount is refused.
 //
-// What mount and umount say is translated, and in the C locale it has no numbers and other words. So success is read from the status, and
-// "busy" from the mount table: what is still there after an umount that failed is in use.
+// The messages of mount and umount are localised, and in the C locale they have different wording and no numbers. So
+// success is read from the exit status, and "busy" from the mount table: anything still mounted after a failed umount
+// is in use.
 type FileSystems struct{ sys *System }
 
 var _ executor.Executor = (*FileSystems)(nil)
 
-// FileSystems makes the executor of file systems.
+// FileSystems returns the executor of file systems.
 func (s *System) FileSystems() *FileSystems { return &FileSystems{s} }
 
-// Kind is that of file systems.
+// Kind returns executor.KindFileSystem.
 func (x *FileSystems) Kind() executor.Kind { return executor.KindFileSystem }
 
-// Validate checks that device and mount point can be used and that the commands are there. The device itself comes and goes
-// with its volume group.
+// Validate checks that the device and mount point are usable and that the commands exist. The device itself comes and
+// goes with its volume group.
 func (x *FileSystems) Validate(_ context.Context, r executor.Resource) error {
 	f := r.FileSystem
 	if f == nil {
@@ -49,12 +51,12 @@ func (x *FileSystems) Validate(_ context.Context, r executor.Resource) error {
 	return errors.Join(errs...)
 }
 
-// A finding is what the mount table says of a file system.
+// A finding describes a file system's state in the mount table.
 type finding struct {
 	here      *mounted
 	times     int
-	other     *mounted  // something else on the point
-	elsewhere *mounted  // the device on another point
+	other     *mounted  // something else on the mount point
+	elsewhere *mounted  // the device on another mount point
 	below     []mounted // mounts inside it
 	held      heldMount
 }
@@ -77,7 +79,7 @@ func (x *FileSystems) find(ctx context.Context, r executor.Resource) (finding, e
 	point, device := d.held.Point, d.held.Device
 	for i := range all {
 		m := &all[i]
-		on := m.point == point || m.point == f.MountPoint // whether the table shows the links on the way is not known
+		on := m.point == point || m.point == f.MountPoint // it is unknown whether the table resolves links
 		same := m.node == "" && (m.device == f.Device || m.device == device || behind(m.device) == device)
 		switch {
 		case on && same:
@@ -93,7 +95,7 @@ func (x *FileSystems) find(ctx context.Context, r executor.Resource) (finding, e
 	return d, nil
 }
 
-// behind is the path behind all symbolic links.
+// behind returns the path with all symbolic links resolved.
 func behind(path string) string {
 	if !strings.HasPrefix(path, "/") {
 		return path
@@ -101,7 +103,7 @@ func behind(path string) string {
 	return executor.RealPath(path, func(string) bool { return false })
 }
 
-// inside chooses what is to be unmounted before the file system: the innermost of what somebody has mounted in it.
+// inside picks the innermost mount within the file system, which must be unmounted first.
 func (x *FileSystems) inside(r executor.Resource, below []mounted) (*mounted, error) {
 	m := &below[0]
 	for i := range below {
@@ -146,7 +148,7 @@ func (x *FileSystems) Probe(ctx context.Context, r executor.Resource) executor.R
 	return say(executor.Stopped, "%s is not mounted on %s", f.Device, f.MountPoint)
 }
 
-// Start mounts the file system, and makes it clean first where the mount asks for that.
+// Start mounts the file system, checking it first if mount asks for that.
 func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.Result {
 	f := r.FileSystem
 	before := x.Probe(ctx, r)
@@ -156,13 +158,13 @@ func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.R
 	case executor.Degraded:
 		return because(before, fmt.Errorf("file system %s was not mounted: %s", f.Name, before.Detail))
 	}
-	x.record(f, heldMount{}) // from here on, what is on the point cannot be taken for an older daemon's mount
+	x.record(f, heldMount{}) // from now on, a mount on the point cannot be mistaken for an older daemon's
 	how, err := "", x.prepare(ctx, r)
 	if err == nil {
 		h := named(f)
 		x.record(f, h) // for the next daemon, should this one die meanwhile
 		how, err = x.mount(ctx, r)
-		x.record(f, h) // a watcher that looked too early has dropped it
+		x.record(f, h) // a watcher that probed too early has dropped it
 	}
 	if err != nil {
 		return because(x.Probe(context.WithoutCancel(ctx), r), err)
@@ -175,7 +177,7 @@ func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.R
 	return res
 }
 
-// prepare makes the mount point if it is missing, and refuses one on which something else is mounted.
+// prepare creates the mount point if it is missing, and fails if something else is mounted on it.
 func (x *FileSystems) prepare(ctx context.Context, r executor.Resource) error {
 	f := r.FileSystem
 	if err := executor.CheckMountPoint(f); err != nil {
@@ -194,20 +196,21 @@ func (x *FileSystems) prepare(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// What mount says, in any language that keeps the numbers, and in the C locale, which has none. The guard's message has no number.
+// Messages of mount, both for locales that keep the message numbers and for the C locale, which has none. The guard's
+// message has no number.
 var (
-	saysDirty   = []string{"0506-342", "is dirty", "incompatible media", "format is not correct"} // it is to be checked
+	saysDirty   = []string{"0506-342", "is dirty", "incompatible media", "format is not correct"} // it needs a check
 	saysGuarded = []string{"guarded filesystem", "mounted on another node"}
 )
 
-// says reports whether one of the texts is in the output, without regard to case and to where the lines end.
+// says reports whether the output contains one of the texts, ignoring case and line breaks.
 func says(o executor.Outcome, texts []string) bool {
 	all := strings.ToLower(strings.Join(strings.Fields(o.Output), " "))
 	return slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(all, t) })
 }
 
-// mount mounts the file system. First as it is: a clean one needs no check, and a guard that is set shows only so. The result is
-// a clause for the operator.
+// mount mounts the file system. It tries a plain mount first, because a clean file system needs no check, and a set
+// guard shows up only that way. It returns a clause for the operator's message.
 func (x *FileSystems) mount(ctx context.Context, r executor.Resource) (string, error) {
 	f := r.FileSystem
 	ways, err := x.ways(ctx, r)
@@ -218,7 +221,7 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource) (string, e
 	for {
 		o := x.sys.do(ctx, r, "mount", "mount", ways[0].arguments(guard)...)
 		switch {
-		case o.Err == nil: // also when noguard makes it say that the file system may be mounted on another node
+		case o.Err == nil: // even if noguard warns that it may be mounted on another node
 			return how, nil
 		case o.Exit < 0:
 			return "", fmt.Errorf("mount file system %s: %w", f.Name, failed(o))
@@ -245,8 +248,8 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource) (string, e
 	}
 }
 
-// check checks in preen mode, which replays the log and repairs what is safe to repair. More is a human's decision. It is without -f, which
-// leaves out what looks as if it had been unmounted in order.
+// check runs a check in preen mode, which replays the log and makes the safe repairs. Anything more needs a human
+// decision. It omits -f, which would skip a file system that appears to be cleanly unmounted.
 func (x *FileSystems) check(ctx context.Context, r executor.Resource) error {
 	f := r.FileSystem
 	o := x.sys.do(ctx, r, "fsck", "fsck", "-p", f.Device)
@@ -257,7 +260,7 @@ func (x *FileSystems) check(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// Stop unmounts the file system. Who holds it is named and, when the orderly time is over, killed.
+// Stop unmounts the file system. Processes that hold it are reported, and killed once the grace period is over.
 func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
@@ -268,7 +271,7 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 	if timeout <= 0 {
 		timeout = DefaultUnmountTimeout
 	}
-	// As much again for the killing and the unmount after it.
+	// Allow the same time again for killing them and unmounting.
 	ctx, cancel := stall.WithTimeout(ctx, 2*timeout)
 	defer cancel()
 	err := x.unmount(ctx, r, timeout)
@@ -289,7 +292,7 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly time.Duration) error {
 	began := time.Now()
 	var users []int
-	var last *mounted // what an umount has failed for
+	var last *mounted // the mount for which umount failed
 	var why error
 	busy := func(at string) error {
 		after, cancel := stall.WithTimeout(context.WithoutCancel(ctx), x.sys.o.QueryTimeout)
@@ -310,8 +313,8 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 		case at == nil:
 			return nil
 		}
-		// It is still there after an umount that failed, so somebody uses it. Only now may its users be looked for: where nothing is mounted
-		// on the directory, fuser means those of the file system around it.
+		// It is still mounted after a failed umount, so it is in use. Only now is it safe to look for its users: on a
+		// directory with nothing mounted, fuser reports the users of the enclosing file system.
 		if last != nil && last.point == at.point {
 			now, err := x.users(ctx, r, at.point, time.Since(began) >= orderly)
 			switch {
@@ -331,7 +334,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 		case o.Err == nil:
 			return nil
 		case ctx.Err() != nil && !errors.Is(o.Err, executor.ErrStuck):
-			return busy(at.point) // the time ran out while it was tried once more: what was in the way all the time is the reason
+			return busy(at.point) // timed out during a retry; report the original obstacle
 		case o.Exit < 0:
 			return fmt.Errorf("unmount %s: %w", at.point, failed(o))
 		default:
@@ -340,8 +343,8 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 	}
 }
 
-// next chooses what is to be unmounted next: the innermost of what is mounted inside the file system, or itself, or nothing.
-// more says that this unmount will not be the last.
+// next picks the next mount to unmount: the innermost mount inside the file system, the file system itself, or nothing.
+// more reports whether further unmounts will follow.
 func (x *FileSystems) next(ctx context.Context, r executor.Resource) (at *mounted, more bool, err error) {
 	d, err := x.find(ctx, r)
 	if err != nil {
@@ -350,14 +353,14 @@ func (x *FileSystems) next(ctx context.Context, r executor.Resource) (at *mounte
 	if at = d.here; at == nil {
 		at = d.elsewhere
 	}
-	if at == nil || len(d.below) == 0 { // umount takes the uppermost off the point, and the device may be on another one too
+	if at == nil || len(d.below) == 0 { // umount removes the topmost mount, and the device may be mounted elsewhere too
 		return at, d.here != nil && (d.other != nil || d.times > 1 || d.elsewhere != nil), nil
 	}
 	at, err = x.inside(r, d.below)
 	return at, true, err
 }
 
-// users lists the processes that hold the mount, and kills them where kill says so.
+// users lists the processes that hold the mount, and kills them if kill is set.
 func (x *FileSystems) users(ctx context.Context, r executor.Resource, point string, kill bool) ([]int, error) {
 	args := []string{"-xuc", point}
 	if kill {
@@ -374,7 +377,7 @@ func (x *FileSystems) users(ctx context.Context, r executor.Resource, point stri
 	return users, nil
 }
 
-// holders says what keeps a mount busy: processes, or what fuser does not see.
+// holders describes why a mount is busy: processes, or users that fuser cannot see.
 func (x *FileSystems) holders(ctx context.Context, r executor.Resource, point string, users []int) string {
 	if len(users) > 0 {
 		return fmt.Sprintf(", used by processes %v", users)

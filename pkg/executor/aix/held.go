@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// What this node has acquired is known by a record, not by resolving its name again: see executor.Holdings. A volume
-// group needs none, because AIX cannot rename one that is varied on.
+// Resources that this node has acquired are identified by a record, not by resolving their names again; see
+// executor.Holdings. A volume group needs no record, because AIX cannot rename one that is varied on.
 
 var (
 	_ executor.Tracker = (*FileSystems)(nil)
@@ -20,12 +20,12 @@ var (
 	_ executor.Tracker = (*Exports)(nil)
 )
 
-// A heldMount is a logical volume and its mount point, behind all links. An open logical volume keeps its name. The zero
-// value says that this node had the file system, and that it is gone.
+// A heldMount is a logical volume and its mount point, with all links resolved. An open logical volume keeps its name.
+// The zero value means that this node had the file system and no longer has it.
 type heldMount struct {
 	Device string `json:"device"`
 	Point  string `json:"point"`
-	// ReadOnly: the definition asked for that then. Other options count from the next start.
+	// ReadOnly is set if the definition asked for it at mount time. Other options take effect at the next start.
 	ReadOnly bool `json:"read_only,omitempty"`
 }
 
@@ -40,8 +40,8 @@ func (x *FileSystems) record(f *cluster.FileSystem, h heldMount) {
 	x.sys.mounts.Save(mountKey(f), h)
 }
 
-// identify says what to look for in the mount table: the recorded device while that is mounted, else what the names say.
-// The caller has locked the record.
+// identify returns the mount to look for in the mount table: the recorded device while it is mounted, otherwise the one
+// that the names resolve to. The caller has locked the record.
 func (x *FileSystems) identify(ctx context.Context, f *cluster.FileSystem, all []mounted) (heldMount, error) {
 	inTable := func(h heldMount) bool {
 		return h.Device != "" && slices.ContainsFunc(all, func(m mounted) bool {
@@ -67,10 +67,10 @@ func (x *FileSystems) identify(ctx context.Context, f *cluster.FileSystem, all [
 	return h, nil
 }
 
-// Strayed says which names of a mounted file system do not lead to it any more.
+// Strayed reports which names of a mounted file system no longer resolve to it.
 func (x *FileSystems) Strayed(_ context.Context, r executor.Resource) []string {
 	f := r.FileSystem
-	h, _, _ := x.sys.mounts.Load(mountKey(f)) // the probe tells of an error
+	h, _, _ := x.sys.mounts.Load(mountKey(f)) // the probe reports any error
 	if now := named(f); h.Device != "" && (h.Device != now.Device || h.Point != now.Point) {
 		return []string{fmt.Sprintf("%s is mounted on %s, but the definition now leads to %s on %s", h.Device, h.Point, now.Device, now.Point)}
 	}
@@ -80,13 +80,13 @@ func (x *FileSystems) Strayed(_ context.Context, r executor.Resource) []string {
 // A heldDisk is the disk that an application was given.
 type heldDisk struct {
 	Disk    string `json:"disk"`
-	Strayed bool   `json:"strayed,omitempty"` // it had another PVID, or none, at the last look
+	Strayed bool   `json:"strayed,omitempty"` // it had another PVID, or none, at the last check
 }
 
 func diskKey(r executor.Resource) string { return r.Disk.Name + " from " + r.Disk.Device }
 
-// identify finds the disk: the one that was given to the application, as long as the node has it. A copy of it has the same
-// PVID, and a database may overwrite the PVID. nil: it is not on this node.
+// identify returns the disk that was given to the application, as long as the node has it. The PVID is not enough: a
+// copy of the disk has the same one, and a database may overwrite it. It returns nil if the disk is not on this node.
 func (x *RawDisks) identify(ctx context.Context, r executor.Resource, all []pvInfo) (*pvInfo, error) {
 	defer x.sys.disks.Lock(diskKey(r))()
 	old, recorded, err := x.sys.disks.Load(diskKey(r))
@@ -120,7 +120,7 @@ func (x *RawDisks) forget(r executor.Resource) {
 	x.sys.disks.Forget(diskKey(r))
 }
 
-// Strayed says that the application's disk has lost its PVID.
+// Strayed reports that the application's disk has lost its PVID.
 func (x *RawDisks) Strayed(_ context.Context, r executor.Resource) []string {
 	if h, _, _ := x.sys.disks.Load(diskKey(r)); h.Strayed {
 		return []string{fmt.Sprintf("the application has %s, which no longer has the PVID %s", h.Disk, r.Disk.Device)}
@@ -128,13 +128,13 @@ func (x *RawDisks) Strayed(_ context.Context, r executor.Resource) []string {
 	return nil
 }
 
-// directory is what is exported for the resource, or else its name.
+// directory returns the directory that is exported for the resource, or else the configured name.
 func (x *Exports) directory(r executor.Resource) string {
-	dir, _, _ := x.sys.exports.Load(r.Export.Directory) // the probe tells of an error
+	dir, _, _ := x.sys.exports.Load(r.Export.Directory) // the probe reports any error
 	return cmp.Or(dir, r.Export.Directory)
 }
 
-// Strayed says that the path of the export does not lead to the exported directory.
+// Strayed reports that the export's path no longer leads to the exported directory.
 func (x *Exports) Strayed(_ context.Context, r executor.Resource) []string {
 	name := r.Export.Directory
 	if dir := x.directory(r); dir != name && dir != behind(name) {

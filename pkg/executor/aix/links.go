@@ -9,12 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A LinkEvent is executor.LinkEvent: the index is a number of the watch's own.
+// A LinkEvent is an executor.LinkEvent whose index is assigned by the watch.
 type LinkEvent = executor.LinkEvent
 
-// WatchLinks reports the state of every network interface, and then each change, until the context ends; then the channel is
-// closed. It looks every WatchEvery, because AIX's commands cannot be waited on. A look that fails tells nothing and is
-// repeated. A virtual adapter's link says that the hypervisor's switch works, not that the network behind it does.
+// WatchLinks reports the state of every network interface, and then each change, until the context is cancelled; it
+// then closes the channel. It polls every WatchEvery, because AIX's commands cannot wait for changes. A failed poll
+// reports nothing and is repeated. A virtual adapter's link shows that the hypervisor's switch works, not that the
+// network behind it does.
 func (s *System) WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 	if err := s.need("ifconfig", "entstat"); err != nil {
 		return nil, fmt.Errorf("watch the network interfaces: %w", err)
@@ -39,7 +40,7 @@ func (s *System) WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 	return out, nil
 }
 
-// links takes one look.
+// links polls the interfaces once.
 func (s *System) links(ctx context.Context) ([]*netif, error) {
 	r := executor.Resource{Kind: "network", Name: "interfaces"}
 	x := s.ServiceIP()
@@ -54,7 +55,7 @@ func (s *System) links(ctx context.Context) ([]*netif, error) {
 	return all, ctx.Err()
 }
 
-// linkEvents is a look at all interfaces; one that was never seen gets the next number.
+// linkEvents returns an event for each interface. A new interface gets the next number.
 func linkEvents(all []*netif, numbers map[string]int) []LinkEvent {
 	var out []LinkEvent
 	for _, i := range all {

@@ -11,7 +11,8 @@ import (
 
 var _ executor.Maker = (*VolumeGroups)(nil)
 
-// Make makes a logical volume and a JFS2 on it. The other nodes learn of both when they take the volume group over (refresh).
+// Make creates a logical volume with a JFS2 on it. The other nodes learn of both when they take over the volume group
+// (refresh).
 func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor.NewFileSystem) (string, error) {
 	g := r.VolumeGroup
 	if g == nil {
@@ -20,7 +21,7 @@ func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor
 	if n.Type != "" && n.Type != "jfs2" {
 		return "", fmt.Errorf("a file system of type %s cannot be created on AIX; use jfs2", n.Type)
 	}
-	if len(n.Disks) > 0 { // the caller makes the volume group first, because all nodes have to learn of it: executor.Sharer
+	if len(n.Disks) > 0 { // the caller creates the volume group first, because all nodes must import it; see executor.Sharer
 		return "", errMissing("existing volume group")
 	}
 	if err := x.sys.need("mklv", "crfs", "rmlv"); err != nil {
@@ -29,7 +30,7 @@ func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor
 	if seen := x.Probe(ctx, r); seen.Status != executor.Running {
 		return "", fmt.Errorf("no file system was created in volume group %s: %s", g.Name, seen.Detail)
 	}
-	megabytes := (n.Bytes + 1<<20 - 1) >> 20 // mklv gives whole partitions
+	megabytes := (n.Bytes + 1<<20 - 1) >> 20 // mklv allocates whole partitions
 	if o := x.sys.do(ctx, r, "mklv", "mklv", "-y", n.Name, "-t", "jfs2", g.Name, strconv.FormatInt(megabytes, 10)+"M"); o.Err != nil {
 		return "", fmt.Errorf("create the logical volume %s in %s: %w", n.Name, g.Name, failed(o))
 	}

@@ -11,15 +11,15 @@ import (
 
 // A mountWay is one form of the command that mounts a file system.
 //
-// JFS2 has its log either inside or on a logical volume of its own, and mount must know which. The entry of /etc/filesystems says it, and by
-// what is published mount looks there only when it is given the directory alone. So that is the first choice, and where there is no entry for
-// the directory, or one for another device, the log is named.
+// A JFS2 log is either inline or on a separate logical volume, and mount must know which. The entry in /etc/filesystems
+// specifies it, but according to the documentation mount reads that entry only when it is given just the directory. So
+// that form is tried first. If the directory has no entry, or one for another device, the log is named explicitly.
 type mountWay struct {
-	vfs, device, point string // vfs and device are empty where /etc/filesystems names them
+	vfs, device, point string // vfs and device are empty if /etc/filesystems names them
 	options            []string
 }
 
-// arguments are those of mount, with one option more if it is not empty.
+// arguments returns the arguments for mount, adding the option more if it is not empty.
 func (w mountWay) arguments(more string) []string {
 	var args []string
 	if w.vfs != "" {
@@ -38,11 +38,11 @@ func (w mountWay) arguments(more string) []string {
 	return append(args, w.point)
 }
 
-// ways lists how the file system may be mounted, the likeliest first.
+// ways lists the possible ways to mount the file system, most likely first.
 func (x *FileSystems) ways(ctx context.Context, r executor.Resource) ([]mountWay, error) {
 	f := r.FileSystem
 	options := optionsOf(f.Options)
-	// An entry that is not there makes lsfs fail; a table that cannot be read is none.
+	// lsfs fails for a missing entry. An unreadable table is treated as empty.
 	if list, err := parseStanzas(x.sys.ask(ctx, r, "lsfs", "-c", f.MountPoint).Output); err == nil {
 		for _, s := range list {
 			if s.point == f.MountPoint && s.device == f.Device && (f.Type == "" || f.Type == "auto" || f.Type == s.vfs) {

@@ -11,19 +11,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// New volume groups. A node of AIX knows of one only when it has imported it, and importvg varies it on. So the node that makes one varies it off
-// again, the others import it one after another, and only then it is used. mkvg and extendvg are never given -f: they refuse a disk that
-// belongs to another volume group.
+// New volume groups. An AIX node knows a volume group only after importing it, and importvg varies it on. So the
+// creating node varies it off again, the others import it one at a time, and only then is it used. mkvg and extendvg
+// never get -f, so they refuse a disk that belongs to another volume group.
 
 var (
 	_ executor.Sharer     = (*VolumeGroups)(nil)
 	_ executor.DiskLister = (*VolumeGroups)(nil)
 )
 
-// maxDisks bounds the disks whose size is asked for, each by a command.
+// maxDisks caps the number of disks whose size is queried, because each needs a command.
 const maxDisks = 1024
 
-// Disks lists what lspv shows.
+// Disks lists the disks that lspv shows.
 func (x *VolumeGroups) Disks(ctx context.Context) ([]executor.Disk, error) {
 	r := executor.Resource{Kind: executor.KindVolumeGroup, Name: "disks"}
 	o := x.sys.ask(ctx, r, "lspv")
@@ -44,7 +44,7 @@ func (x *VolumeGroups) Disks(ctx context.Context) ([]executor.Disk, error) {
 	return out, ctx.Err()
 }
 
-// free finds the names that disks have here, and refuses those that belong to a volume group.
+// free returns the local names of the disks, and refuses disks that belong to a volume group.
 func (x *VolumeGroups) free(ctx context.Context, r executor.Resource, disks []string) ([]string, error) {
 	o := x.sys.ask(ctx, r, "lspv")
 	if o.Err != nil {
@@ -65,7 +65,7 @@ func (x *VolumeGroups) free(ctx context.Context, r executor.Resource, disks []st
 	return out, nil
 }
 
-// Create makes the volume group, not to be varied on at boot, and varies it off.
+// Create creates the volume group with varyon at boot disabled, and varies it off.
 func (x *VolumeGroups) Create(ctx context.Context, r executor.Resource, disks []string) error {
 	g := r.VolumeGroup
 	if g == nil {
@@ -104,7 +104,7 @@ func (x *VolumeGroups) Create(ctx context.Context, r executor.Resource, disks []
 	return nil
 }
 
-// off varies the volume group off, and sees that it is.
+// off varies the volume group off, and checks the result.
 func (x *VolumeGroups) off(ctx context.Context, r executor.Resource) error {
 	if res := x.Stop(ctx, r); res.Status != executor.Stopped {
 		return fmt.Errorf("volume group %s could not be varied off: %s", r.Name, res.Detail)
@@ -112,7 +112,7 @@ func (x *VolumeGroups) off(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// ownerLives marks work beside a node that lives and has the disks: whoever has reserved one keeps it.
+// ownerLives marks work done while a live node has the disks. No reserve is broken during such work.
 type ownerLives struct{}
 
 // Learn imports the volume group, and varies it off.
@@ -152,7 +152,8 @@ func (x *VolumeGroups) Forget(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// Destroy takes its disks from the volume group, which ends with the last of them. reducevg refuses one on which a logical volume is.
+// Destroy removes the disks from the volume group, which disappears with the last one. reducevg refuses a disk that
+// holds a logical volume.
 func (x *VolumeGroups) Destroy(ctx context.Context, r executor.Resource, disks []string) error {
 	g := r.VolumeGroup
 	o := x.sys.ask(ctx, r, "lspv")

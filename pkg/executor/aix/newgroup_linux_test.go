@@ -11,7 +11,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// A volume group is made on one node, known to the other, and on at one of them at a time.
+// A volume group is created on one node, imported by the other, and varied on at only one of them at a time.
 func TestNewVolumeGroup(t *testing.T) {
 	ms := machines(t, 2)
 	free := []string{pvid(20), pvid(21), pvid(22)}

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// The parsers take text as the commands print it with LC_ALL=C. They skip lines that they do not know, and fail when the whole
-// is not what it should be: an empty answer is not an answer.
+// The parsers take text as the commands print it with LC_ALL=C. They skip unknown lines, and fail if the output as a
+// whole is malformed. Empty output is not a valid answer.
 
 // A netif is one network interface as ifconfig -a and entstat show it.
 type netif struct {
@@ -117,8 +117,8 @@ func checked(a netip.Addr, bits int) (netip.Prefix, error) {
 	return p, nil
 }
 
-// parseEntstat reads entstat -d: the link of the adapter, or of any port of an aggregate. Virtual Ethernet has no link of its
-// own; it says whether it is operational, as "LAN State: Operational" or "LAN state(14): LAN_OPERATIONAL".
+// parseEntstat parses entstat -d for the link state of the adapter, or of any port of an aggregate. Virtual Ethernet
+// has no link of its own, and reports "LAN State: Operational" or "LAN state(14): LAN_OPERATIONAL" instead.
 func parseEntstat(text string) linkState {
 	state := linkUnknown
 	for line := range strings.Lines(text) {
@@ -147,7 +147,8 @@ func better(old linkState, up bool) linkState {
 
 var arpLine = regexp.MustCompile(`\(([0-9a-fA-F.:]+)(?:%\w+)?\) at (?:link#\d+ +)?(\S+)|^([0-9a-fA-F:]+)\S*\s+([0-9a-f]+:\S+)`)
 
-// parseARP reads arp -an, or ndp -an, which names the interface before the hardware address: who has answered for which address.
+// parseARP returns which host answered for which address. It parses arp -an, or ndp -an, which prints the interface
+// before the hardware address.
 func parseARP(text string) map[netip.Addr]string {
 	out := map[netip.Addr]string{}
 	for line := range strings.Lines(text) {
@@ -162,7 +163,7 @@ func parseARP(text string) map[netip.Addr]string {
 	return out
 }
 
-// A vgInfo is lsvg of one volume group.
+// A vgInfo is the lsvg output for one volume group.
 type vgInfo struct {
 	name, id, state, permission, quorum string
 	total, active, stale, open          int
@@ -171,8 +172,8 @@ type vgInfo struct {
 	mode                                string // "Concurrent", or ""
 }
 
-// lsvgKeys are the keys of lsvg VG that stand in the second column, in the order of their length: a line is split where one of
-// them begins, because values have blanks too.
+// lsvgKeys are the keys in the second column of lsvg VG, ordered by length. A line is split where one of them begins,
+// because values contain spaces too.
 var lsvgKeys = []string{"MAX PPs per VG:", "VG IDENTIFIER:", "VG DESCRIPTORS:", "INFINITE RETRY:", "Auto-Concurrent:", "DISK BLOCK SIZE:",
 	"Active Nodes:", "CRITICAL PVs:", "CRITICAL VG:", "BB POLICY:", "AUTO SYNC:", "TOTAL PPs:", "STALE PPs:", "FREE PPs:", "USED PPs:", "PP SIZE:", "MAX PVs:", "AUTO ON:", "QUORUM:"}
 
@@ -277,7 +278,8 @@ type mounted struct {
 
 var clock = regexp.MustCompile(`^[0-2][0-9]:[0-5][0-9]$`)
 
-// parseMounts reads mount without arguments, from the right: columns overflow, and the first may be empty.
+// parseMounts parses the output of mount without arguments. It works from the right, because columns overflow and the
+// first may be empty.
 func parseMounts(text string) ([]mounted, error) {
 	var out []mounted
 	ruled := false
@@ -302,7 +304,7 @@ func parseMounts(text string) ([]mounted, error) {
 	return out, nil
 }
 
-// mountLine: [node] device point vfs Mon DD HH:MM [options].
+// mountLine parses "[node] device point vfs Mon DD HH:MM [options]".
 func mountLine(f []string) (mounted, error) {
 	at := -1
 	for i := len(f) - 1; i > 2; i-- {
@@ -335,7 +337,7 @@ type subsystem struct {
 	pid          int
 }
 
-// parseLssrc reads lssrc -s NAME or -a. Group and PID may be missing, each by itself.
+// parseLssrc parses lssrc -s NAME or -a. Group and PID may each be missing.
 func parseLssrc(text string) []subsystem {
 	var out []subsystem
 	for line := range strings.Lines(text) {
@@ -363,7 +365,7 @@ func parseLssrc(text string) []subsystem {
 type stanza struct {
 	device, point, vfs, options string
 	auto                        bool  // it is mounted at boot
-	blocks                      int64 // of 512 bytes; 0: not known
+	blocks                      int64 // 512-byte blocks; 0 if unknown
 }
 
 // parseStanzas reads lsfs -c: #MountPoint:Device:Vfs:Nodename:Type:Size:Options:AutoMount:Acct.
@@ -420,7 +422,7 @@ func parseReservation(text string) (state string, open bool) {
 
 var userNumber = regexp.MustCompile(`\b([0-9]+)`)
 
-// parseUsers reads fuser, whose numbers go to one output and whose letters to the other.
+// parseUsers parses fuser, which prints PIDs to one stream and letters to the other.
 func parseUsers(text, point string) []int {
 	text = strings.ReplaceAll(text, point, "")
 	var out []int
@@ -434,7 +436,7 @@ func parseUsers(text, point string) []int {
 
 func contains(list []string, s string) bool { return slices.Contains(list, s) }
 
-// netmask writes a prefix length as ifconfig takes it.
+// netmask formats a prefix length for ifconfig.
 func netmask(bits int) string {
 	var b [4]byte
 	binary.BigEndian.PutUint32(b[:], ^uint32(0)<<(32-bits))

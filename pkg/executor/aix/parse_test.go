@@ -12,7 +12,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// The texts are as they are published for AIX 7.2 and 7.3, with what makes them hard to read.
+// These samples are published output of AIX 7.2 and 7.3, including the quirks that make it hard to parse.
 
 const ifconfigText = `en0: flags=1e084863,104c0<UP,BROADCAST,NOTRAILERS,RUNNING,SIMPLEX,MULTICAST,GROUPRT,64BIT,CHECKSUM_OFFLOAD(ACTIVE),LARGESEND,CHAIN>
         inet 10.10.10.101 netmask 0xffffff00 broadcast 10.10.10.255
@@ -127,7 +127,8 @@ func TestParseLsvg(t *testing.T) {
 	if g, err := parseLsvg(strings.Replace(lsvgText, "read/write  ", "passive-only", 1)); err != nil || g.permission != "passive-only" {
 		t.Errorf("%+v, %v", g, err)
 	}
-	// One that PowerHA has, where Active Nodes has no value, and one of the first kind, which has a line of its own.
+	// A volume group under PowerHA, where Active Nodes has no value, and one of the original type, which has an extra
+	// line.
 	other := strings.Replace(strings.Replace(lsvgText, "Nodes:       2", "Nodes:", 1), "MAX PPs per VG:     32768                    MAX PVs:        1024",
 		"MAX PPs per VG:     32512                                     \nMAX PPs per PV:     1016                     MAX PVs:        32", 1)
 	if g, err := parseLsvg(other); err != nil || !reflect.DeepEqual(g, want) {
@@ -255,7 +256,7 @@ udp4       0      0  *.514                  *.*
 	}
 }
 
-// readers are the parsers by the command whose output they read; each says what it cannot be content with.
+// readers maps each command to the parser of its output. Each returns an error for output that it cannot handle.
 var readers = map[string]func(r fake.Record) error{
 	"ifconfig -a": func(r fake.Record) error { _, err := parseIfconfig(r.Out); return err },
 	"netstat -an": func(r fake.Record) error { _, err := parseSockets(r.Out); return err },
@@ -298,8 +299,8 @@ func readerOf(r fake.Record) func(fake.Record) error {
 	return readers[r.Command]
 }
 
-// Whatever capture lies in testdata is read by the parsers: what was recorded on a real machine becomes a test by being put
-// there. The one that is there was recorded on the emulator.
+// The parsers accept every capture in testdata, so a recording from a real machine becomes a test by being put there.
+// The existing capture comes from the emulator.
 func TestCaptures(t *testing.T) {
 	captures, err := fake.ReadCaptures("testdata")
 	if err != nil {

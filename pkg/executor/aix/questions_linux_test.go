@@ -11,9 +11,9 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// Where sources disagree, or say nothing, the executors must live with each answer (fake.Questions).
+// Where the documentation is contradictory or silent, the executors must handle every possible answer (fake.Questions).
 
-// each runs a test with every answer to a question, on a node of its own, whose volume group vg0 is varied on.
+// each runs a test once per answer to a question, each time on a fresh node with the volume group vg0 varied on.
 func each(t *testing.T, question string, test func(t *testing.T, m *machine)) {
 	t.Helper()
 	for _, a := range fake.Answers(question) {
@@ -27,7 +27,7 @@ func each(t *testing.T, question string, test func(t *testing.T, m *machine)) {
 	}
 }
 
-// held makes a process use a file system of the node, and reports whether it lives.
+// held starts a process that uses a file system of the node. The returned function reports whether it is alive.
 func held(t *testing.T, m *machine, r executor.Resource) (lives func() bool) {
 	t.Helper()
 	cmd := exec.Command("sleep", "600")
@@ -48,7 +48,7 @@ func held(t *testing.T, m *machine, r executor.Resource) (lives func() bool) {
 	}
 }
 
-// In the C locale umount says that a file system is busy in words that nobody can be sure of.
+// The wording of umount's "busy" message in the C locale is uncertain.
 func TestABusyFileSystemIsFreedWhateverUmountSays(t *testing.T) {
 	each(t, "umount-busy", func(t *testing.T, m *machine) {
 		x, r := m.sys.FileSystems(), m.fs(0)
@@ -63,7 +63,8 @@ func TestABusyFileSystemIsFreedWhateverUmountSays(t *testing.T) {
 	})
 }
 
-// An umount that fails although nothing is mounted any more must not lead to fuser: on a plain directory that ends the users of /.
+// If umount fails although nothing is mounted any more, fuser must not run: on a plain directory it would kill the
+// users of /.
 func TestFuserIsAskedOnlyAboutWhatIsMounted(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.must("varyonvg", "vg0")
@@ -79,7 +80,8 @@ func TestFuserIsAskedOnlyAboutWhatIsMounted(t *testing.T) {
 	}
 }
 
-// A file system whose log does not suffice is checked, whichever form the message has: that of the C locale or one with a number.
+// A file system that log replay cannot repair is checked, whether the message is in the C locale's form or has a
+// number.
 func TestADirtyFileSystemIsChecked(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.must("varyonvg", "vg0")
@@ -99,7 +101,7 @@ func TestADirtyFileSystemIsChecked(t *testing.T) {
 	}
 }
 
-// mount must know the log: from /etc/filesystems, or because it is told.
+// mount must learn the log device either from /etc/filesystems or from its arguments.
 func TestTheLogOfAFileSystem(t *testing.T) {
 	each(t, "mount-log", func(t *testing.T, m *machine) {
 		x, r := m.sys.FileSystems(), m.fs(0)
@@ -133,7 +135,7 @@ func TestTheLogOfAFileSystem(t *testing.T) {
 	})
 }
 
-// lsfs shows "--" where there are no options. That is no option.
+// lsfs shows "--" when there are no options. It must not be treated as an option.
 func TestNoOptions(t *testing.T) {
 	each(t, "no-options", func(t *testing.T, m *machine) {
 		m.nested()
@@ -148,7 +150,7 @@ func TestNoOptions(t *testing.T) {
 	})
 }
 
-// The scripts of LVM may show under their own names or under their shell's, and their work is done by programs with other names.
+// LVM scripts may appear under their own name or their shell's, and programs with other names do their work.
 func TestWhoHoldsALock(t *testing.T) {
 	each(t, "script-name", func(t *testing.T, m *machine) {
 		m.must("varyoffvg", "vg0")
@@ -161,7 +163,7 @@ func TestWhoHoldsALock(t *testing.T) {
 	})
 }
 
-// What varyonvg and importvg say of disks on which the reserve of a dead node is, is not published.
+// The messages of varyonvg and importvg for disks reserved by a dead node are undocumented.
 func TestReservesAreBrokenWhateverVaryonvgSays(t *testing.T) {
 	for _, a := range fake.Answers("reserved-disks") {
 		t.Run(a, func(t *testing.T) {
@@ -189,7 +191,7 @@ func TestReservesAreBrokenWhateverVaryonvgSays(t *testing.T) {
 	}
 }
 
-// The link of a virtual adapter, in both forms; and ndp, which is not as arp is.
+// Both forms of a virtual adapter's link state are parsed, and so is ndp, whose format differs from arp's.
 func TestVirtualAdaptersAndIPv6(t *testing.T) {
 	each(t, "lan-state", func(t *testing.T, m *machine) {
 		x := m.sys.ServiceIP()
@@ -205,7 +207,7 @@ func TestVirtualAdaptersAndIPv6(t *testing.T) {
 	})
 }
 
-// The parsers read the layouts of every level.
+// The parsers accept the output formats of every AIX level.
 func TestLevels(t *testing.T) {
 	for _, level := range []string{"7.1", "7.2", "7.3"} {
 		t.Run(level, func(t *testing.T) {

@@ -14,19 +14,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// RawDisks is the executor of disks that applications use as they are.
+// RawDisks is the executor of disks that applications use directly.
 //
-// The disk has another hdisk number on each node, so the application gets a name of its own: cluster.RawDiskDir/NAME, a link to the disk's
-// character device, which has the owner and the mode that are asked for while the group is here. Taking both away ends nobody's access who has the
-// disk open already: a disk is stopped only when fuser finds nobody who has it.
+// The disk has a different hdisk number on each node, so the application gets a stable name: cluster.RawDiskDir/NAME, a
+// link to the disk's character device. The device has the requested owner and mode while the group is here. Removing
+// both does not cut off a process that already has the disk open, so a disk is stopped only when fuser finds no users.
 type RawDisks struct{ sys *System }
 
 var _ executor.Executor = (*RawDisks)(nil)
 
-// RawDisks makes the executor of raw disks.
+// RawDisks returns the executor of raw disks.
 func (s *System) RawDisks() *RawDisks { return &RawDisks{s} }
 
-// Kind is that of raw disks.
+// Kind returns executor.KindRawDisk.
 func (x *RawDisks) Kind() executor.Kind { return executor.KindRawDisk }
 
 // Validate checks that the disk is on this node and in no volume group, and that its owner is known.
@@ -59,7 +59,7 @@ func inGroup(r executor.Resource, p *pvInfo) error {
 	return nil
 }
 
-// find looks the disk up; nil: it is not on this node.
+// find returns the disk, or nil if it is not on this node.
 func (x *RawDisks) find(ctx context.Context, r executor.Resource) (*pvInfo, error) {
 	o := x.sys.ask(ctx, r, "lspv")
 	if o.Err != nil {
@@ -73,7 +73,7 @@ func (x *RawDisks) link(r executor.Resource) string {
 }
 func (x *RawDisks) device(p *pvInfo) string { return filepath.Join(x.sys.o.DeviceDir, "r"+p.disk) }
 
-// Probe looks for the application's name of the disk, and without it for anybody else who has the disk open.
+// Probe looks for the application's link to the disk and, if that is missing, for any process that has the disk open.
 func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if r.Disk == nil {
 		return unknown(errMissing("disk"))
@@ -111,7 +111,7 @@ func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Resu
 	return say(executor.Stopped, "no process has raw disk %s (%s) open", r.Name, p.disk)
 }
 
-// users lists the processes that have the device open, and kills them where kill says so.
+// users lists the processes that have the device open, and kills them if kill is set.
 func (x *RawDisks) users(ctx context.Context, r executor.Resource, device string, kill bool) ([]int, error) {
 	args := []string{"-u", device}
 	if kill {
@@ -124,7 +124,7 @@ func (x *RawDisks) users(ctx context.Context, r executor.Resource, device string
 	return parseUsers(o.Output, device), nil
 }
 
-// Start gives the disk to the application. One that is in use is refused.
+// Start gives the disk to the application. It refuses a disk that is in use.
 func (x *RawDisks) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	switch before.Status {
@@ -167,7 +167,8 @@ func (x *RawDisks) give(ctx context.Context, r executor.Resource, given bool) er
 	return nil
 }
 
-// Stop takes the disk from its owner and ends those who still have it open. Its name goes last: as long as it is there the disk is not stopped.
+// Stop takes the disk from its owner and kills processes that still have it open. The link is removed last, because the
+// disk does not count as stopped while it exists.
 func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Stopped {
@@ -191,11 +192,12 @@ func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Resul
 	return res
 }
 
-// patience is how long those who have a disk open may take to end by themselves: their application was stopped before.
+// patience is how long processes that have a disk open get to exit on their own. Their application has already been
+// stopped.
 const patience = time.Second
 
 func (x *RawDisks) take(ctx context.Context, r executor.Resource) error {
-	device, err := os.Readlink(x.link(r)) // what the application has, whatever the disk is called now
+	device, err := os.Readlink(x.link(r)) // the application's device, whatever the disk is called now
 	if errors.Is(err, fs.ErrNotExist) {
 		var p *pvInfo
 		if p, err = x.find(ctx, r); err == nil && p == nil {

@@ -21,7 +21,7 @@ func rawDisk(n int) executor.Resource {
 		Disk: &cluster.RawDisk{Name: name, Device: freePVID(n), Owner: "4711", Group: "4712", Permissions: "0640"}}
 }
 
-// spare gives the machine disks that are in no volume group, hdisk20 and on, with their devices.
+// spare gives the machine disks that are in no volume group, from hdisk20 up, with their devices.
 func (m *machine) spare() {
 	m.t.Helper()
 	if os.Getuid() != 0 {

@@ -13,16 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// Subsystems is the executor of applications that the System Resource Controller runs ("src:NAME"). startsrc and stopsrc only
-// ask; this executor waits until lssrc shows the effect.
+// Subsystems is the executor of applications that the System Resource Controller runs ("src:NAME"). startsrc and
+// stopsrc only submit a request, so this executor waits until lssrc shows the effect.
 type Subsystems struct{ sys *System }
 
 var _ executor.Executor = (*Subsystems)(nil)
 
-// Subsystems makes the executor of SRC subsystems.
+// Subsystems returns the executor of SRC subsystems.
 func (s *System) Subsystems() *Subsystems { return &Subsystems{s} }
 
-// Kind is that of SRC subsystems.
+// Kind returns executor.KindSubsystem.
 func (x *Subsystems) Kind() executor.Kind { return executor.KindSubsystem }
 
 const (
@@ -32,7 +32,7 @@ const (
 	idRequestedStop = "0513-044" // also: is currently inoperative
 )
 
-// srcPoll is how often lssrc is asked while a subsystem starts or stops.
+// srcPoll is how often lssrc is polled while a subsystem starts or stops.
 const srcPoll = 100 * time.Millisecond
 
 func nameOf(r executor.Resource) (string, error) {
@@ -83,7 +83,7 @@ func (x *Subsystems) Probe(ctx context.Context, r executor.Resource) executor.Re
 	return judge(name, parseLssrc(o.Output))
 }
 
-// judge reads the rows of one subsystem. After a change of its definition there may be two, one of them inoperative.
+// judge interprets the rows of one subsystem. After its definition changes there may be two, one of them inoperative.
 func judge(name string, rows []subsystem) executor.Result {
 	found := subsystem{}
 	for _, s := range rows {
@@ -108,12 +108,12 @@ func (x *Subsystems) Start(ctx context.Context, r executor.Resource) executor.Re
 	if before.Status == executor.Running || before.Status == executor.Unknown {
 		return before
 	}
-	name, _ := nameOf(r) // the probe has read it
+	name, _ := nameOf(r) // the probe has already parsed it
 	limit := r.App.StartTimeout
 	def(&limit, DefaultStartTimeout)
 	ctx, cancel := stall.WithTimeout(ctx, limit)
 	defer cancel()
-	if before.Status == executor.Degraded { // it may be on its way down
+	if before.Status == executor.Degraded { // it may be stopping
 		if res := x.await(ctx, r, executor.Stopped); res.Status != executor.Stopped {
 			return because(res, fmt.Errorf("start subsystem %s: %s and does not become inoperative", name, res.Detail))
 		}
@@ -130,7 +130,7 @@ func (x *Subsystems) Start(ctx context.Context, r executor.Resource) executor.Re
 	return res
 }
 
-// startArguments are appended to the subsystem's own by startsrc -a.
+// startArguments returns the arguments that startsrc -a appends to the subsystem's own.
 func startArguments(r executor.Resource) []string {
 	if len(r.App.StartArgs) == 0 {
 		return nil
@@ -138,7 +138,7 @@ func startArguments(r executor.Resource) []string {
 	return []string{"-a", strings.Join(r.App.StartArgs, " ")}
 }
 
-// await looks until the subsystem is so, or no longer on its way, or the context ends.
+// await polls until the subsystem reaches the wanted status, is no longer in transition, or the context is cancelled.
 func (x *Subsystems) await(ctx context.Context, r executor.Resource, want executor.Status) executor.Result {
 	for {
 		res := x.Probe(ctx, r)
@@ -148,7 +148,7 @@ func (x *Subsystems) await(ctx context.Context, r executor.Resource, want execut
 	}
 }
 
-// lastLook replaces what a probe of an ended context says.
+// lastLook replaces the result of a probe whose context was cancelled.
 func (x *Subsystems) lastLook(ctx context.Context, r executor.Resource, res executor.Result) executor.Result {
 	if ctx.Err() == nil {
 		return res
@@ -156,14 +156,15 @@ func (x *Subsystems) lastLook(ctx context.Context, r executor.Resource, res exec
 	return x.look(ctx, r)
 }
 
-// look probes although the context may have ended.
+// look probes even if the context has been cancelled.
 func (x *Subsystems) look(ctx context.Context, r executor.Resource) executor.Result {
 	ctx, cancel := stall.WithTimeout(context.WithoutCancel(ctx), x.sys.o.QueryTimeout)
 	defer cancel()
 	return x.Probe(ctx, r)
 }
 
-// Stop asks SRC to stop the subsystem, and when three quarters of the time are over to cancel it, which ends in SIGKILL.
+// Stop asks SRC to stop the subsystem. After three quarters of the timeout it asks SRC to cancel it, which ends in
+// SIGKILL.
 func (x *Subsystems) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {

@@ -19,37 +19,38 @@ import (
 
 // Defaults of Options.
 const (
-	DefaultQueryTimeout   = 10 * time.Second // for a command that only looks
-	DefaultLockTimeout    = 5 * time.Second  // how long a volume group's lock is waited for before its owner is looked for
+	DefaultQueryTimeout   = 10 * time.Second // for a read-only command
+	DefaultLockTimeout    = 5 * time.Second  // wait for a volume group's lock before looking for its owner
 	DefaultProbeWait      = 50 * time.Millisecond
 	DefaultUnmountTimeout = 10 * time.Second
 	DefaultStartTimeout   = 60 * time.Second // of a subsystem
 	DefaultStopTimeout    = 60 * time.Second
-	DefaultWatchEvery     = 2 * time.Second // between two looks at the interfaces
+	DefaultWatchEvery     = 2 * time.Second // between polls of the interfaces
 )
 
-// commandDirs are where AIX has its commands.
+// commandDirs are the directories that hold AIX's commands.
 var commandDirs = []string{"/usr/sbin", "/usr/bin", "/etc", "/sbin", "/usr/lib/ras"}
 
 // Options configure the executors. Runner is required.
 type Options struct {
 	Runner *executor.Runner
-	// CommandDir is the only directory in which commands are looked for; empty: where AIX has them.
+	// CommandDir, if set, is the only directory searched for commands. By default AIX's directories are searched.
 	CommandDir   string
 	QueryTimeout time.Duration
 	LockTimeout  time.Duration
-	// ProbeWait is how long a stranger on the network has to show that an address is his; negative: addresses are taken without
-	// looking.
+	// ProbeWait is how long to wait for another host to answer for an address. If it is negative, addresses are taken
+	// without checking.
 	ProbeWait  time.Duration
 	WatchEvery time.Duration
-	// DeviceDir is where the disks' devices are, default /dev; RawDiskDir is where applications find theirs, default cluster.RawDiskDir.
+	// DeviceDir holds the disks' devices, and defaults to /dev. RawDiskDir holds the links for applications, and
+	// defaults to cluster.RawDiskDir.
 	DeviceDir, RawDiskDir string
-	// Poke makes the system look for a neighbour, by sending something to its address; nil: an empty UDP datagram.
+	// Poke triggers a neighbour lookup by sending something to the address. The default sends an empty UDP datagram.
 	Poke   func(netip.Addr)
 	Logger *slog.Logger
 }
 
-// A System runs AIX's commands for all executors of this package. Its methods may be called by any goroutine.
+// A System runs AIX's commands for all executors of this package. It is safe for concurrent use.
 type System struct {
 	o   Options
 	log *slog.Logger
@@ -59,7 +60,7 @@ type System struct {
 	exports *executor.Holdings[string]
 }
 
-// New makes a System.
+// New creates a System.
 func New(o Options) *System {
 	def(&o.QueryTimeout, DefaultQueryTimeout)
 	def(&o.LockTimeout, DefaultLockTimeout)
@@ -86,7 +87,7 @@ func def[T comparable](p *T, v T) {
 	}
 }
 
-// Executors lists the executors of this package, all kinds that it has.
+// Executors returns one executor for each kind that this package supports.
 func (s *System) Executors() []executor.Executor {
 	return []executor.Executor{s.ServiceIP(), s.PersistentIP(), s.VolumeGroups(), s.FileSystems(), s.AllFileSystems(), s.RawDisks(), s.Exports(), s.Subsystems()}
 }
@@ -116,7 +117,7 @@ func (s *System) find(name string) (string, error) {
 	return "", fmt.Errorf("the command %s is not in %s on this node", name, strings.Join(dirs, ", "))
 }
 
-// need checks that commands are there.
+// need checks that the commands exist.
 func (s *System) need(names ...string) error {
 	var errs []error
 	for _, n := range names {
@@ -131,9 +132,9 @@ func (s *System) need(names ...string) error {
 type step struct {
 	r       executor.Resource
 	op      string
-	timeout time.Duration // 0: the context's
-	look    bool          // it changes nothing
-	output  int           // bytes of its output that are kept; 0: the runner's limit
+	timeout time.Duration // if 0, the context's deadline applies
+	look    bool          // the command is read-only
+	output  int           // bytes of output to keep; 0 for the runner's limit
 	command string
 	args    []string
 }
@@ -152,7 +153,7 @@ func (s *System) ask(ctx context.Context, r executor.Resource, command string, a
 	return s.run(ctx, step{r: r, op: "look", timeout: s.o.QueryTimeout, look: true, command: command, args: args})
 }
 
-// do runs a command that changes something, for as long as the context lets it.
+// do runs a command that changes something, limited only by the context.
 func (s *System) do(ctx context.Context, r executor.Resource, op, command string, args ...string) executor.Outcome {
 	return s.run(ctx, step{r: r, op: op, command: command, args: args})
 }
@@ -160,7 +161,8 @@ func (s *System) do(ctx context.Context, r executor.Resource, op, command string
 // has reports whether a message with this id is in the output.
 func has(o executor.Outcome, id string) bool { return strings.Contains(o.Output, id) }
 
-// failed is what to tell of a command that failed: its messages, which say more than its status.
+// failed returns the error for a failed command. It uses the command's messages, which are more informative than its
+// exit status.
 func failed(o executor.Outcome) error {
 	var messages []string
 	for l := range strings.Lines(o.Output) {
@@ -176,7 +178,7 @@ func failed(o executor.Outcome) error {
 	return fmt.Errorf("%w: %s", errStatus(o), text)
 }
 
-// errStatus is the outcome's error without the quoted last line.
+// errStatus returns the outcome's error without the quoted last line.
 func errStatus(o executor.Outcome) error {
 	if o.Exit > 0 {
 		return fmt.Errorf("exit status %d", o.Exit)
@@ -184,7 +186,8 @@ func errStatus(o executor.Outcome) error {
 	return o.Err
 }
 
-// atWork reports a command of this or an earlier daemon that still runs on the resource: what is seen now is worth nothing.
+// atWork returns an error if a command of this or an earlier daemon is still running on the resource, which makes the
+// observed state unreliable.
 func (s *System) atWork(r executor.Resource) error {
 	scope := executor.ScopeOf(r)
 	if err := s.o.Runner.Blocked(scope); err != nil {
@@ -204,17 +207,17 @@ func say(status executor.Status, format string, args ...any) executor.Result {
 	return executor.Result{Status: status, Detail: fmt.Sprintf(format, args...)}
 }
 
-// because makes the result of an operation that did not reach its goal: what is seen now, and why.
+// because builds the result of an operation that did not reach its goal, from the observed state and the cause.
 func because(seen executor.Result, err error) executor.Result {
 	return executor.Result{Status: seen.Status, Detail: err.Error(), Err: err}
 }
 
-// errMissing is a resource of the wrong kind.
+// errMissing returns the error for a resource of the wrong kind.
 func errMissing(what string) error {
 	return fmt.Errorf("internal error: the resource has no %s", what)
 }
 
-// LogError writes an entry into the system's error log (errpt shows it as OPMSG), at most 1024 bytes of it.
+// LogError writes up to 1024 bytes to the system's error log, where errpt shows the entry as OPMSG.
 func (s *System) LogError(ctx context.Context, text string) error {
 	text = shorten.Middle(text, 1024)
 	o := s.run(ctx, step{r: executor.Resource{Kind: "errlog", Name: "errlogger"}, op: "errlogger", timeout: s.o.QueryTimeout, look: true,

@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// VolumeGroups is the executor of volume groups: plain varyonvg and varyoffvg, or, where the definition says so and RSCT's
-// group services run, enhanced concurrent mode, active here and passive elsewhere.
+// VolumeGroups is the executor of volume groups. It uses plain varyonvg and varyoffvg or, if the definition asks for it
+// and RSCT's group services run, enhanced concurrent mode, active here and passive elsewhere.
 //
-// LVM notes on the disks that a volume group is varied on, and a crash leaves that note behind. It is overridden (-O) only when
-// the last holder is proven to be gone (executor.Proof). Nothing rests on the note: that only one node has the volume group is the
-// work of the lease and the fence.
+// LVM marks on the disks that a volume group is varied on, and a crash leaves that mark behind. It is overridden (-O)
+// only when the last holder is proven to be gone (executor.Proof). Safety does not depend on the mark: the lease and
+// the fence ensure that only one node has the volume group.
 type VolumeGroups struct{ sys *System }
 
 var (
@@ -26,13 +26,13 @@ var (
 	_ executor.Watcher  = (*VolumeGroups)(nil)
 )
 
-// VolumeGroups makes the executor of volume groups.
+// VolumeGroups returns the executor of volume groups.
 func (s *System) VolumeGroups() *VolumeGroups { return &VolumeGroups{s} }
 
-// Kind is that of volume groups.
+// Kind returns executor.KindVolumeGroup.
 func (x *VolumeGroups) Kind() executor.Kind { return executor.KindVolumeGroup }
 
-// Ids of messages, as they are published.
+// Message IDs, as documented.
 const (
 	idNotVariedOn = "0516-010" // must be varied on
 	idNoGroup     = "0516-306" // not in the ODM
@@ -41,10 +41,10 @@ const (
 	idNotOpened   = "0516-024" // a disk cannot be opened
 	idOpenVolume  = "0516-012" // a logical volume must be closed
 	idLocked      = "0516-1201"
-	idElsewhere   = "0516-1972" // varied on in another node; from memory, so it only adds advice
+	idElsewhere   = "0516-1972" // varied on at another node; ID from memory, so used only for advice
 )
 
-// Validate checks that the volume group is known here, or can be imported, and that its mode can be had.
+// Validate checks that the volume group is known here or can be imported, and that its mode is available.
 func (x *VolumeGroups) Validate(ctx context.Context, r executor.Resource) error {
 	g := r.VolumeGroup
 	if g == nil {
@@ -72,7 +72,7 @@ func (x *VolumeGroups) Validate(ctx context.Context, r executor.Resource) error 
 	return errors.Join(errs...)
 }
 
-// groupServices checks that enhanced concurrent mode is to be had: it needs RSCT's group services.
+// groupServices checks that RSCT's group services are available, because enhanced concurrent mode needs them.
 func (x *VolumeGroups) groupServices(ctx context.Context, r executor.Resource) error {
 	for _, name := range []string{"cthags", "grpsvcs"} {
 		o := x.sys.ask(ctx, r, "lssrc", "-s", name)
@@ -113,8 +113,8 @@ func (x *VolumeGroups) disk(ctx context.Context, r executor.Resource) (string, e
 	return "", fmt.Errorf("no disk of volume group %s is on this node: lspv shows none of the PVIDs %s", g.Name, strings.Join(g.PhysicalVolumes, ", "))
 }
 
-// Probe asks which volume groups are varied on here in active mode. Answers that wait for no lock (lsvg -L) may be out of date:
-// they describe the volume group, they do not decide.
+// Probe checks which volume groups are varied on here in active mode. Output that bypasses the lock (lsvg -L) may be
+// stale, so it is used only for the description, never for the status.
 func (x *VolumeGroups) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	g := r.VolumeGroup
 	if g == nil {
@@ -145,7 +145,7 @@ func (x *VolumeGroups) describe(ctx context.Context, r executor.Resource) execut
 	case has(o, idNotVariedOn):
 		return say(executor.Stopped, "volume group %s is not varied on", g.Name)
 	case o.Err != nil || err != nil:
-		return say(executor.Running, "volume group %s is varied on", g.Name) // lsvg -o has said so
+		return say(executor.Running, "volume group %s is varied on", g.Name) // according to lsvg -o
 	case info.permission == "passive-only":
 		return say(executor.Stopped, "volume group %s is varied on in passive mode only", g.Name)
 	case info.permission == "read-only":
@@ -156,8 +156,9 @@ func (x *VolumeGroups) describe(ctx context.Context, r executor.Resource) execut
 	return say(executor.Running, "volume group %s is varied on", g.Name)
 }
 
-// Monitor looks whether the volume group is still varied on, and with all its disks. Degraded without an error: disks are missing. An
-// error: it is varied on for reading only, or not at all, as after the loss of its quorum (LVM_SA_QUORCLOSE).
+// Monitor checks that the volume group is still varied on with all its disks. Degraded without an error means that
+// disks are missing. An error means that it is varied on read-only or not at all, as after a loss of quorum
+// (LVM_SA_QUORCLOSE).
 func (x *VolumeGroups) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
 	res := x.Probe(ctx, r)
 	switch res.Status {
@@ -174,7 +175,7 @@ func (x *VolumeGroups) Monitor(ctx context.Context, r executor.Resource, _ int) 
 	return res
 }
 
-// Start makes the volume group known here and up to date, clears a lock that nobody holds any more, and varies it on.
+// Start imports or refreshes the volume group, clears a stale lock, and varies it on.
 func (x *VolumeGroups) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Degraded {
@@ -213,8 +214,9 @@ func (x *VolumeGroups) Start(ctx context.Context, r executor.Resource) executor.
 	return res
 }
 
-// importGroup makes an unknown volume group known, and varied on. importvg sets quorum and automatic varyon to their defaults, so both are set
-// again: a cluster's volume group must not come up at boot, nor go off while a majority of copies is lost.
+// importGroup imports an unknown volume group and varies it on. importvg resets quorum and automatic varyon to their
+// defaults, so both are set again: a cluster's volume group must not come up at boot, nor go offline when a majority of
+// copies is lost.
 func (x *VolumeGroups) importGroup(ctx context.Context, r executor.Resource) error {
 	g := r.VolumeGroup
 	if !g.AutoImport {
@@ -237,7 +239,7 @@ func (x *VolumeGroups) importGroup(ctx context.Context, r executor.Resource) err
 	if o.Err != nil {
 		return fmt.Errorf("import volume group %s from %s: %w%s", g.Name, disk, failed(o), heldElsewhere(o, "importvg -O -y "+g.Name+" "+disk, g.Name))
 	}
-	if x.Probe(ctx, r).Status != executor.Running { // enhanced concurrent capable ones are not varied on by the import
+	if x.Probe(ctx, r).Status != executor.Running { // the import does not vary on enhanced concurrent capable groups
 		if _, err := x.varyOn(ctx, r); err != nil {
 			return err
 		}
@@ -248,7 +250,8 @@ func (x *VolumeGroups) importGroup(ctx context.Context, r executor.Resource) err
 	return nil
 }
 
-// unlock clears a lock that an LVM command left behind when it was killed. A lock whose command may still run is respected.
+// unlock clears a lock left behind by a killed LVM command. It leaves the lock alone if the command may still be
+// running.
 func (x *VolumeGroups) unlock(ctx context.Context, r executor.Resource) error {
 	g := r.VolumeGroup
 	o := x.sys.run(ctx, step{r: r, op: "look", timeout: x.sys.o.LockTimeout, look: true, command: "lsvg", args: []string{g.Name}})
@@ -256,7 +259,7 @@ func (x *VolumeGroups) unlock(ctx context.Context, r executor.Resource) error {
 		return nil // it answered, or it failed for a cause that the varyon will show
 	}
 	if o.Err == nil {
-		return nil // the lock was given back while lsvg waited
+		return nil // the lock was released while lsvg waited
 	}
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("volume group %s is locked: %w", g.Name, context.Cause(ctx))
@@ -275,13 +278,14 @@ func (x *VolumeGroups) unlock(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// lvmCommands take the lock of a volume group. Most are shell scripts, whose work is done by programs with an l before the name (lextendlv).
+// lvmCommands take the lock of a volume group. Most are shell scripts that call programs with an l prefix (lextendlv).
 var lvmCommands = strings.Fields(`varyonvg varyoffvg importvg exportvg chvg extendvg reducevg mkvg mklv rmlv chlv extendlv mirrorvg unmirrorvg
 	syncvg synclv resynclv migratepv replacepv mklvcopy rmlvcopy redefinevg synclvodm savevg restvg reorgvg splitvg joinvg mkvg4vp chfs crfs rmfs
 	changevg createvg deletevg createlv deletelv changelv reducelv migratepp migratelp installpv deletepv copylv`)
 
-// lvmAtWork names an LVM command that runs on this node. A script may show as its shell, so that its name is only among the arguments
-// (/bin/ksh /usr/sbin/extendvg datavg hdisk3). A name too many is respected for nothing; one that is overlooked costs the volume group.
+// lvmAtWork returns the name of an LVM command running on this node. A script may appear as its shell, with its own
+// name only among the arguments (/bin/ksh /usr/sbin/extendvg datavg hdisk3). A false match only leaves a lock in place
+// needlessly, but a missed one can destroy the volume group.
 func (x *VolumeGroups) lvmAtWork(ctx context.Context, r executor.Resource) (string, error) {
 	o := x.sys.ask(ctx, r, "ps", "-e", "-o", "args")
 	if o.Err != nil {
@@ -299,13 +303,13 @@ func (x *VolumeGroups) lvmAtWork(ctx context.Context, r executor.Resource) (stri
 	return "", nil
 }
 
-// refresh makes this node learn what another has changed in the volume group while it had it (the lazy update): when the
-// timestamp in the disks is not the one in the ODM, or when one of them cannot be read. A failure is no reason not to vary on.
+// refresh picks up changes that another node made while it held the volume group (the lazy update). It does so if the
+// timestamps on the disks and in the ODM differ, or if either is unreadable. A failure does not prevent the varyon.
 func (x *VolumeGroups) refresh(ctx context.Context, r executor.Resource) {
 	g := r.VolumeGroup
 	disk, err := x.disk(ctx, r)
 	if err != nil {
-		return // the varyon will tell
+		return // the varyon will report it
 	}
 	here := x.sys.ask(ctx, r, "getlvodm", "-T", g.Name)
 	there := x.sys.ask(ctx, r, "lqueryvg", "-p", disk, "-T")
@@ -319,17 +323,17 @@ func (x *VolumeGroups) refresh(ctx context.Context, r executor.Resource) {
 	x.sys.log.Info("this node has read the changes to a volume group", "volume_group", g.Name, "disk", disk)
 }
 
-// unreadable reports that disks did not answer, which a reserve of another node can be the cause of. Which of the messages that gives is not
-// published.
+// unreadable reports whether disks did not respond, which another node's reserve can cause. It is undocumented which of
+// the messages a reserve produces.
 func unreadable(o executor.Outcome) bool {
 	return has(o, idNoQuorum) || has(o, idNoCopies) || has(o, idNotOpened)
 }
 
-// varyOn varies the volume group on. When disks do not answer, reserves of a node that is gone are broken once; when they are
-// missing, only FORCED_VARYON goes on without them. The result is a clause for the operator.
+// varyOn varies the volume group on. If disks do not respond, it breaks a departed node's reserves, once. If disks are
+// missing, it continues only with FORCED_VARYON. It returns a clause for the operator's message.
 func (x *VolumeGroups) varyOn(ctx context.Context, r executor.Resource) (string, error) {
 	g := r.VolumeGroup
-	args := append(override(ctx), "-n", g.Name) // stale partitions are synchronised by the administrator's own means: it takes its time
+	args := append(override(ctx), "-n", g.Name) // synchronising stale partitions is slow, so it is left to the administrator
 	if g.Mode == cluster.VolumeGroupEnhanced {
 		args = []string{"-n", "-c", "-A", "-O", g.Name}
 	}
@@ -339,7 +343,7 @@ func (x *VolumeGroups) varyOn(ctx context.Context, r executor.Resource) (string,
 	}
 	if unreadable(o) {
 		if broken := x.breakReserves(ctx, r); len(broken) > 0 {
-			x.refresh(ctx, r) // before, they could not be read
+			x.refresh(ctx, r) // the disks were unreadable until now
 			if o = x.sys.do(ctx, r, "varyonvg", "varyonvg", args...); o.Err == nil {
 				return "; the disk reserve of another node was broken on " + strings.Join(broken, ", "), nil
 			}
@@ -360,7 +364,8 @@ func (x *VolumeGroups) varyOn(ctx context.Context, r executor.Resource) (string,
 	return "; forced, without " + lost, nil
 }
 
-// override is the flag that takes a volume group from a holder that has not varied it off, if that holder is proven to be gone.
+// override returns the flag that takes a volume group from a holder that has not varied it off, if that holder is
+// proven to be gone.
 func override(ctx context.Context) []string {
 	if executor.Proof(ctx) == "" {
 		return nil
@@ -368,7 +373,7 @@ func override(ctx context.Context) []string {
 	return []string{"-O"}
 }
 
-// heldElsewhere is advice for a command that was refused because the disks name another holder.
+// heldElsewhere returns advice for a command that was refused because the disks name another holder.
 func heldElsewhere(o executor.Outcome, command, group string) string {
 	if !has(o, idElsewhere) {
 		return ""
@@ -390,8 +395,8 @@ func missing(output string) string {
 	return strings.Join(out, ", ")
 }
 
-// breakReserves breaks SCSI-2 reserves on the volume group's disks that this node does not hold itself. The start is under a
-// proof that the other holder is gone; a reserve outlives its node.
+// breakReserves breaks other nodes' SCSI-2 reserves on the volume group's disks. The start runs under a proof that the
+// other holder is gone, but a reserve outlives its node.
 func (x *VolumeGroups) breakReserves(ctx context.Context, r executor.Resource) []string {
 	if ctx.Value(ownerLives{}) != nil {
 		return nil
@@ -417,7 +422,8 @@ func (x *VolumeGroups) breakReserves(ctx context.Context, r executor.Resource) [
 	return out
 }
 
-// Stop varies the volume group off, or back to passive mode. While a logical volume is open it cannot be: who holds it is named.
+// Stop varies the volume group off, or back to passive mode. That fails while a logical volume is open, and the error
+// names the holder.
 func (x *VolumeGroups) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {

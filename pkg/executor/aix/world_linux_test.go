@@ -18,7 +18,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// The test's own program is the emulator, when it is called by a command's name.
+// The test binary acts as the emulator when it is invoked under a command's name.
 func TestMain(m *testing.M) {
 	if fake.Called(os.Args[0]) {
 		os.Exit(fake.Main(os.Args))
@@ -36,11 +36,12 @@ func TestMain(m *testing.M) {
 // built is the directory of an emulator that was built for this run.
 var built string
 
-// emulatorVariable tells the runs that a test starts of this program where the emulator is, so that each does not build its own.
+// emulatorVariable passes the emulator's path to child runs of this test binary, so that they do not each build their
+// own.
 const emulatorVariable = "HOLDFAST_TEST_AIXEMU"
 
-// emulator is the program that plays the commands. It is not this one: a small program starts faster, and the commands are many. Under the
-// race detector each program would wait for a second when it ends, too.
+// emulator returns the program that emulates the commands. It is separate from the test binary because a small program
+// starts faster, and many commands run. Under the race detector, each would also wait a second on exit.
 var emulator = sync.OnceValues(func() (string, error) {
 	if path := os.Getenv(emulatorVariable); path != "" {
 		return path, nil
@@ -63,16 +64,16 @@ var emulator = sync.OnceValues(func() (string, error) {
 type machine struct {
 	t   *testing.T
 	cfg fake.Config
-	dir string // of the commands
+	dir string // holds the commands
 	sys *System
 	run *executor.Runner
 }
 
-// pvid is the nth shared disk's identifier.
+// pvid returns the nth shared disk's identifier.
 func pvid(n int) string { return fmt.Sprintf("00f6f42a8bd9ee%02x", n) }
 
-// machines makes emulated nodes that share storage: volume groups vg0 to vg3, each of two disks, with a log and a file system.
-// Disks have another number on each node.
+// machines creates emulated nodes that share storage: volume groups vg0 to vg3, each with two disks, a log and a file
+// system. Disk numbers differ between nodes.
 func machines(t *testing.T, n int) []*machine {
 	t.Helper()
 	self, err := emulator()
@@ -148,7 +149,7 @@ func (m *machine) fault(f fake.Fault) {
 	m.change(func(w *fake.World) { w.Run.Faults = append(w.Run.Faults, &f) })
 }
 
-// answer makes the emulator give another answer to a question that nobody can answer without an AIX machine.
+// answer changes the emulator's answer to a question that only a real AIX machine could settle.
 func (m *machine) answer(question, answer string) {
 	m.t.Helper()
 	if err := fake.Reconfigure(m.dir, func(c *fake.Config) { c.Answers = map[string]string{question: answer} }); err != nil {
@@ -188,7 +189,7 @@ func (m *machine) master() {
 	m.t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 }
 
-// reboot is a crash and a boot: what the node had in use stays as it was in the disks, and nobody has it any more.
+// reboot simulates a crash and a boot. The node's in-use marks stay on the disks, although nobody holds them any more.
 func (m *machine) reboot() {
 	m.change(func(w *fake.World) {
 		interfaces := w.Run.Interfaces

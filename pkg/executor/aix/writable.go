@@ -10,7 +10,7 @@ import (
 
 var _ executor.Watcher = (*FileSystems)(nil)
 
-// Monitor is Probe, and tells a file system that is read-only although the definition does not want it so.
+// Monitor is like Probe, but also reports a file system that is read-only contrary to its definition.
 func (x *FileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
 	res := x.Probe(ctx, r)
 	if res.Status != executor.Degraded || contains(strings.Split(r.FileSystem.Options, ","), "ro") {

@@ -10,10 +10,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// mutantVariable names, in the environment of a test run again by Mutants, how the executor lies.
+// mutantVariable is the environment variable that tells a test rerun by Mutants how the executor lies.
 const mutantVariable = "HOLDFAST_EXECUTOR_MUTANT"
 
-// lies are the ways in which an executor is made to lie, each with what the suite then complains of.
+// lies lists the ways in which an executor is made to lie, each with the complaint expected from the suite.
 var lies = []struct{ name, complaint string }{
 	{"a stop that does nothing and says Stopped", "is there after a stop"},
 	{"a start that does nothing and says Running", "is not there after a start"},
@@ -21,8 +21,8 @@ var lies = []struct{ name, complaint string }{
 	{"a probe that always says Running", "wanted stopped"},
 }
 
-// Mutants runs a test that runs the suite again, in a process of its own for each way of lying, and fails when the suite passes:
-// a check that a liar passes checks nothing. The test's Subject must have Present.
+// Mutants reruns a test of the suite in a separate process for each way of lying, and fails if the suite passes,
+// because a check that a liar passes is worthless. The test's Subject must have Present.
 func Mutants(t *testing.T, test string) {
 	t.Helper()
 	if os.Getenv(mutantVariable) != "" {
@@ -45,10 +45,10 @@ func Mutants(t *testing.T, test string) {
 	}
 }
 
-// mutant reports whether this process is to test a liar; one check is enough for that.
+// mutant reports whether this process tests a liar. One check is enough for that.
 func mutant() bool { return os.Getenv(mutantVariable) != "" }
 
-// mutated is the executor, or the liar that this process is to test.
+// mutated returns the executor, or the liar that this process tests.
 func mutated(x executor.Executor) executor.Executor {
 	if name := os.Getenv(mutantVariable); name != "" {
 		return liar{x, name}

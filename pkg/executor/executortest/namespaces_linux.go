@@ -13,9 +13,9 @@ import (
 
 const insideVariable = "HOLDFAST_TEST_NAMESPACE"
 
-// InNamespaces runs this program again, in a network and mount namespace of its own (an ordinary user's in a user namespace, too),
-// and returns its exit status: then the caller ends with it. In that second run inside is true, mounts are private, and a tmpfs
-// lies on each of the directories. What goes wrong on the way is said on stderr.
+// InNamespaces reruns this program in its own network and mount namespaces (and a user namespace for an ordinary user),
+// and returns the exit status, with which the caller should exit. In the second run, inside is true, mounts are
+// private, and each directory has a tmpfs mounted on it. Errors are printed to stderr.
 func InNamespaces(tmpfs ...string) (inside bool, status int) {
 	if os.Getenv(insideVariable) == "" {
 		return false, again()
@@ -43,7 +43,7 @@ func again() int {
 		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: uid, Size: 1}}
 		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
 	}
-	runtime.LockOSThread() // the child dies with the thread that made it
+	runtime.LockOSThread() // the child dies with the thread that created it
 	err := cmd.Run()
 	var exit *exec.ExitError
 	switch {

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// ScriptDir makes a directory, for the time of the test, in which scripts pass executor.CheckScript: the temporary directory
-// does not do, because everybody can write it.
+// ScriptDir creates a directory, for the duration of the test, in which scripts pass executor.CheckScript. The
+// temporary directory is unsuitable because it is world-writable.
 func ScriptDir(t testing.TB) string {
 	t.Helper()
 	home, _ := os.UserHomeDir()
@@ -48,7 +48,7 @@ func Script(t testing.TB, dir, name, body string) string {
 	return path
 }
 
-// Runner makes a runner with a state directory of its own. cgroups is executor.RunnerOptions.CgroupRoot.
+// Runner creates a runner with its own state directory. cgroups is executor.RunnerOptions.CgroupRoot.
 func Runner(t testing.TB, cgroups string) *executor.Runner {
 	t.Helper()
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), Node: "n1", CgroupRoot: cgroups})

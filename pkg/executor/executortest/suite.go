@@ -10,21 +10,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A Subject is one executor under test, with what the suite needs to know of its world. Functions that are nil leave their
-// checks out.
+// A Subject is an executor under test, with the hooks that the suite needs into its environment. A nil function skips
+// its checks.
 type Subject struct {
 	Executor executor.Executor
-	// Resource makes the nth resource. Resources of different n are independent of each other.
+	// Resource returns the nth resource. Resources with different n are independent.
 	Resource func(t *testing.T, n int) executor.Resource
-	// Present looks at the real world, without the executor, whether the resource is there.
+	// Present reports whether the resource really exists, without using the executor.
 	Present func(t *testing.T, r executor.Resource) bool
 	// Invalid is a resource that Validate must refuse.
 	Invalid func(t *testing.T) executor.Resource
-	// Slow makes a resource whose Start (start true) or Stop hangs until its context ends.
+	// Slow returns a resource whose Start (if start is true) or Stop hangs until its context is done.
 	Slow func(t *testing.T, start bool) executor.Resource
-	// Stubborn makes a resource that is running and whose Stop fails.
+	// Stubborn returns a running resource whose Stop fails.
 	Stubborn func(t *testing.T) executor.Resource
-	// Blind makes a resource whose state cannot be seen.
+	// Blind returns a resource whose state cannot be observed.
 	Blind func(t *testing.T) executor.Resource
 }
 
@@ -118,7 +118,7 @@ func probesWithoutEffect(t *testing.T, s Subject) {
 	s.stop(t, r)
 }
 
-// endedContext: a call whose context has ended may do its work or not, but what it says must be so.
+// endedContext checks that a call with a cancelled context reports the true state, whether or not it does its work.
 func endedContext(t *testing.T, s Subject) {
 	r := s.Resource(t, 0)
 	ended, cancel := context.WithCancel(t.Context())
@@ -255,7 +255,7 @@ func (s Subject) stop(t *testing.T, r executor.Resource) {
 	s.expectProbe(t, r, executor.Stopped)
 }
 
-// settle brings a resource of uncertain state down.
+// settle stops a resource whose state is uncertain.
 func (s Subject) settle(t *testing.T, r executor.Resource) {
 	t.Helper()
 	s.stop(t, r)
@@ -273,7 +273,7 @@ func (s Subject) expectProbe(t *testing.T, r executor.Resource, want executor.St
 	}
 }
 
-// expectTruth checks a result against the world.
+// expectTruth checks a result against the real state.
 func (s Subject) expectTruth(t *testing.T, r executor.Resource, what string, res executor.Result) {
 	t.Helper()
 	if s.Present == nil {

@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// doubtful refuses a success that proves nothing.
+// doubtful rejects a success that proves nothing.
 //
-// fence_lpar (of fence-agents 4.12) knows four states in which a partition runs, and takes every other state for off.
-// It then answers "Already OFF" and switches nothing. By the help of the HMC itself a partition in the state "Error" or
-// "Migrating - Running" runs, and one that is "Not Available" is on a server that the HMC has lost contact with. If that
-// answer were a proof, two nodes could hold one group. Where the agent has switched the partition off itself, the HMC has
-// taken the order, and that is a proof.
+// fence_lpar (fence-agents 4.12) recognises four states in which a partition runs, and treats every other state as off.
+// It then answers "Already OFF" and switches nothing. According to the HMC's own help, a partition in the state "Error"
+// or "Migrating - Running" is running, and one that is "Not Available" is on a server that the HMC has lost contact
+// with. If that answer counted as a proof, two nodes could hold one group. If the agent switched the partition off
+// itself, the HMC accepted the command, and that is a proof.
 func doubtful(m *Metadata, d *cluster.FenceDevice, node string, out *executor.Outcome) error {
 	if m.Name != "fence_lpar" || !alreadyOff(out) {
 		return nil

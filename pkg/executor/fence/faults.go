@@ -15,18 +15,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A FaultKind says what a fault is about.
+// A FaultKind classifies a fault.
 type FaultKind string
 
 // The kinds of faults.
 const (
 	FaultAgent      FaultKind = "agent"      // this node cannot run the agent, or it is of the wrong kind
 	FaultDefinition FaultKind = "definition" // the device does not fit its agent
-	FaultShared     FaultKind = "shared"     // two nodes lead to one port
+	FaultShared     FaultKind = "shared"     // two nodes map to the same port
 	FaultIdle       FaultKind = "idle"       // a heuristic has no device to guard; this does no harm
 )
 
-// A Fault is something wrong with a fence device. Its text is the same from one call to the next.
+// A Fault is a problem with a fence device. Its text is stable across calls.
 type Fault struct {
 	Device string    `json:"device"`
 	Kind   FaultKind `json:"kind"`
@@ -38,8 +38,8 @@ func UsedBy(d *cluster.FenceDevice, node string) bool {
 	return d.Storage || slices.ContainsFunc(d.Nodes, func(other string) bool { return other != node })
 }
 
-// Faults lists what is wrong with the devices, as the node self sees it. It runs the agents' actions metadata and
-// validate-all, which talk to no device. What could not be found out before ctx ended is not a fault.
+// Faults lists the devices' problems, as seen from the node self. It runs the agents' metadata and validate-all
+// actions, which contact no device. A check that does not finish before ctx is done is not a fault.
 func (f *Fencer) Faults(ctx context.Context, devices []cluster.FenceDevice, self string) []Fault {
 	agents, failures := map[string]*Metadata{}, map[string]error{}
 	for i := range devices {
@@ -49,7 +49,7 @@ func (f *Fencer) Faults(ctx context.Context, devices []cluster.FenceDevice, self
 	}
 	each := make([][]Fault, len(devices))
 	var wg sync.WaitGroup
-	few := make(chan struct{}, 4) // each agent is an interpreter that has to start
+	few := make(chan struct{}, 4) // each agent has to start an interpreter
 	for i := range devices {
 		d := &devices[i]
 		if err := failures[d.Agent]; err == nil {
@@ -72,7 +72,7 @@ func (f *Fencer) faultsOf(ctx context.Context, d *cluster.FenceDevice, m *Metada
 		return []Fault{{d.Name, FaultAgent, why}}
 	}
 	texts := slices.Concat(missingActions(d, m), wrongParameters(d, m))
-	// Only now: the agent would echo a misspelt parameter with its value, which may be a password.
+	// Run this last, because the agent would echo a misspelt parameter with its value, which may be a password.
 	if len(texts) == 0 && UsedBy(d, self) {
 		texts = slices.Concat(f.objections(ctx, d, m), f.unknownSenders(ctx, d, m))
 	}
@@ -98,10 +98,10 @@ func missingActions(d *cluster.FenceDevice, m *Metadata) []string {
 	return out
 }
 
-// ownParameters are those that Holdfast sets.
+// ownParameters are the parameters that Holdfast sets.
 var ownParameters = []string{"action", "plug", "port", "nodename"}
 
-// wrongParameters compares the parameters with the agent's list, if it has one. An agent ignores what it does not know.
+// wrongParameters compares the parameters with the agent's list, if it has one. An agent ignores unknown parameters.
 func wrongParameters(d *cluster.FenceDevice, m *Metadata) []string {
 	if len(m.Parameters) == 0 {
 		return nil
@@ -144,7 +144,7 @@ func wrongParameters(d *cluster.FenceDevice, m *Metadata) []string {
 func tooSlow(d *cluster.FenceDevice, m *Metadata) []string {
 	values := m.values(d)
 	seconds := func(value string) time.Duration {
-		n, _ := strconv.ParseInt(strings.TrimSpace(value), 10, 32) // the agent itself objects to anything else
+		n, _ := strconv.ParseInt(strings.TrimSpace(value), 10, 32) // the agent itself rejects non-numeric values
 		return time.Duration(n) * time.Second
 	}
 	of := func(name string) time.Duration { return seconds(m.effective(values, name)) }
@@ -172,8 +172,8 @@ func tooSlow(d *cluster.FenceDevice, m *Metadata) []string {
 		strings.Join(causes, " and "), cluster.FormatSeconds(wait), cluster.FormatSeconds(timeout(d)), cluster.FormatSeconds(wait+DefaultTimeout))}
 }
 
-// objections are what the agent finds itself. It knows more than its metadata says: that it needs a password or a
-// script for one, or which values it accepts.
+// objections returns the problems that the agent itself finds. It knows more than its metadata shows, such as that it
+// needs a password or a password script, or which values it accepts.
 func (f *Fencer) objections(ctx context.Context, d *cluster.FenceDevice, m *Metadata) []string {
 	if !slices.Contains(m.Actions, "validate-all") || len(d.Nodes) == 0 {
 		return nil
@@ -184,7 +184,7 @@ func (f *Fencer) objections(ctx context.Context, d *cluster.FenceDevice, m *Meta
 	}
 	var texts []string
 	for line := range strings.Lines(out.Output) {
-		if _, why, found := strings.Cut(line, "Failed: "); found { // what stands before it is a time stamp
+		if _, why, found := strings.Cut(line, "Failed: "); found { // the text before it is a timestamp
 			texts = append(texts, "the agent "+d.Agent+" objects: "+executor.Outcome{Output: why}.LastLine())
 		}
 	}

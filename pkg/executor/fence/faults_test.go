@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 )
 
-// faultsOf lists the faults as a node sees them that none of the devices switches.
+// faultsOf lists the faults as seen from a node that none of the devices switches.
 func faultsOf(t *testing.T, f *fence.Fencer, devices ...cluster.FenceDevice) string {
 	var out []string
 	for _, x := range f.Faults(t.Context(), devices, "observer") {
@@ -22,8 +22,8 @@ func faultsOf(t *testing.T, f *fence.Fencer, devices ...cluster.FenceDevice) str
 	return strings.Join(out, "\n")
 }
 
-// installed is a device with an agent of the fence-agents package. nodes are NODE or NODE=PLUG, params are NAME=VALUE.
-// The tests below run such agents only for their metadata and validate-all, unless they say otherwise.
+// installed returns a device with an agent from the fence-agents package. nodes are NODE or NODE=PLUG, params are
+// NAME=VALUE. The tests below run such agents only for metadata and validate-all, unless they say otherwise.
 func installed(t *testing.T, agent, nodes, params string) cluster.FenceDevice {
 	d := cluster.FenceDevice{Agent: "/usr/sbin/fence_" + agent, Params: map[string]string{}, Plugs: map[string]string{}}
 	if _, err := os.Stat(d.Agent); err != nil {
@@ -132,7 +132,7 @@ func TestASharedPortIsAFaultOfBothDevices(t *testing.T) {
 	}
 }
 
-// The stand-in succeeds in off, and would even report "off" afterwards.
+// The fake agent's off action succeeds, and it would even report "off" afterwards.
 func TestAHeuristicProvesNothing(t *testing.T) {
 	b := newBench(t)
 	b.write(t, "metadata", strings.NewReplacer(`<action name="status" />`, "", "fence_test", "fence_heuristics_test",

@@ -1,11 +1,11 @@
-// Package fence switches nodes off through fence agents: programs with the public interface of the fence-agents project, which
-// take name=value lines on standard input and answer with their exit status.
+// Package fence switches nodes off through fence agents: programs with the public interface of the fence-agents
+// project, which take name=value lines on standard input and answer with their exit status.
 //
-// A node counts as off only when the agent's action off has succeeded and its action status then says off. What an agent that
-// reboots says is not asked, and a device that does not answer means that nothing is known. Who may shoot, and whether the
-// victim is still the one that was meant, is the caller's to decide; he is asked again just before the shot.
+// A node counts as off only when the agent's off action has succeeded and its status action then reports off. An
+// agent's reboot action is not relied on, and if a device does not answer, the state is unknown. The caller decides who
+// may fence, and whether the target is still the intended one; it is asked again just before the node is switched off.
 //
-// Two kinds of agents have no status: see Role. The package also finds faults in the definition of a device (Faults).
+// Two kinds of agents have no status; see Role. The package also finds faults in a device's definition (Faults).
 package fence
 
 import (
@@ -25,32 +25,32 @@ import (
 // DefaultTimeout bounds one call of an agent that has no timeout of its own.
 const DefaultTimeout = 20 * time.Second
 
-// ErrUnknown says that nothing is known about the node's power: it must be taken to be on.
+// ErrUnknown means that the node's power state is unknown. The node must be assumed to be on.
 var ErrUnknown = errors.New("the node may still be running")
 
-// A Power is what an agent says of a plug.
+// A Power is the power state that an agent reports for a plug.
 type Power string
 
-// The powers.
+// The power states.
 const (
 	On  Power = "on"
 	Off Power = "off"
 )
 
-// A Fencer runs fence agents. Its methods may be called by any goroutine.
+// A Fencer runs fence agents. It is safe for concurrent use.
 type Fencer struct {
 	run   *executor.Runner
-	pause time.Duration // between two questions for the status
+	pause time.Duration // between status queries
 
 	described sync.Map // *Metadata by agentFile
-	resolved  sync.Map // []string by host name: the addresses that it had when it was last resolved
+	resolved  sync.Map // []string by host name: its last resolved addresses
 }
 
-// New makes a fencer over the runner.
+// New returns a Fencer that uses the runner.
 func New(run *executor.Runner) *Fencer { return &Fencer{run: run, pause: 100 * time.Millisecond} }
 
-// Off switches the node off and sees that it is off. still is asked just before the shot, and an error of it calls the shot
-// off; nil is not asked. The proof is a sentence for the log. Every error means that the node may be running.
+// Off switches the node off and confirms that it is off. still, unless nil, is called just before switching, and an
+// error from it aborts the fencing. The proof is a sentence for the log. Any error means that the node may be running.
 func (f *Fencer) Off(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (proof string, err error) {
 	m, err := f.fitting(ctx, d)
 	if err != nil {
@@ -92,7 +92,7 @@ func (f *Fencer) Off(ctx context.Context, d *cluster.FenceDevice, node string, s
 
 const foundOff = " was already off"
 
-// FoundOff reports whether a proof from Off says that the device had nothing to switch.
+// FoundOff reports whether a proof from Off says that the node was already off.
 func FoundOff(proof string) bool { return strings.HasSuffix(proof, foundOff) }
 
 // alreadyOff recognises how the agents of the fence-agents project answer for a machine that is off.
@@ -100,7 +100,7 @@ func alreadyOff(out *executor.Outcome) bool {
 	return strings.Contains(strings.ToLower(out.Output), "already off")
 }
 
-// awaitOff asks for the status until it is off: some devices answer off before the power is gone.
+// awaitOff polls the status until it is off, because some devices acknowledge off before the power is gone.
 func (f *Fencer) awaitOff(ctx context.Context, d *cluster.FenceDevice, node string) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout(d))
 	defer cancel()
@@ -134,7 +134,7 @@ func (f *Fencer) On(ctx context.Context, d *cluster.FenceDevice, node string) er
 	return err
 }
 
-// Status asks for the node's power. Every answer but on and off is ErrUnknown.
+// Status queries the node's power state. Any answer other than on or off yields ErrUnknown.
 func (f *Fencer) Status(ctx context.Context, d *cluster.FenceDevice, node string) (Power, error) {
 	out, err := f.call(ctx, d, node, "status")
 	switch {
@@ -148,8 +148,8 @@ func (f *Fencer) Status(ctx context.Context, d *cluster.FenceDevice, node string
 	return "", fmt.Errorf("query the power of node %s with device %s: %w: %w", node, d.Name, ErrUnknown, out.Err)
 }
 
-// Check finds out whether the device could do its work for the node, and changes nothing: its agent is of the kind that the definition says,
-// and answers for the node. The power is empty if the agent is not a switch and so has none to report.
+// Check verifies, without changing anything, that the device could fence the node: its agent is of the kind that the
+// definition specifies, and answers for the node. The power state is empty if the agent is not a switch.
 func (f *Fencer) Check(ctx context.Context, d *cluster.FenceDevice, node string) (Power, error) {
 	m, err := f.fitting(ctx, d)
 	switch {
@@ -158,7 +158,8 @@ func (f *Fencer) Check(ctx context.Context, d *cluster.FenceDevice, node string)
 	case m.Role() == Switch:
 		return f.Status(ctx, d, node)
 	case m.Role() == Heuristic && m.parameter("ping_targets") != nil:
-		// A test that always fails would block its level. Only of this heuristic do we know that its off is harmless.
+		// A test that always fails would block its level. This is the only heuristic whose off action is known to be
+		// harmless.
 		return "", f.Allows(ctx, d, node)
 	}
 	return "", nil
@@ -177,9 +178,8 @@ func (f *Fencer) fitting(ctx context.Context, d *cluster.FenceDevice) (*Metadata
 	return m, nil
 }
 
-// wrongKind refuses an agent that takes disks away where the definition says that it switches the power, and the other
-// way round. To take the one for the other would prove the death of a node that runs on, with its addresses and
-// applications.
+// wrongKind rejects a storage agent where the definition specifies a power switch, and vice versa. Confusing the two
+// would prove the death of a node that is still running, with its addresses and applications.
 func wrongKind(d *cluster.FenceDevice, m *Metadata) string {
 	switch {
 	case m.Storage == d.Storage:
@@ -191,7 +191,7 @@ func wrongKind(d *cluster.FenceDevice, m *Metadata) string {
 		"set STORAGE=yes; this alone does not confirm that the node is down"
 }
 
-// ScopeOf is under what the calls of a device's agent run.
+// ScopeOf returns the scope in which a device's agent runs.
 func ScopeOf(d *cluster.FenceDevice) executor.Scope {
 	return executor.Scope{Kind: "fence", Name: d.Name}
 }
@@ -207,7 +207,7 @@ func (f *Fencer) call(ctx context.Context, d *cluster.FenceDevice, node, action 
 	return f.callAs(ctx, Switch, d, node, action)
 }
 
-// plugNames are the parameters by which agents are told the node. A heuristic has none.
+// plugNames are the parameters that pass the node to an agent. A heuristic has none.
 var plugNames = map[Role]string{Switch: "plug", Listener: "nodename"}
 
 func (f *Fencer) callAs(ctx context.Context, role Role, d *cluster.FenceDevice, node, action string) (executor.Outcome, error) {
@@ -224,8 +224,8 @@ func (f *Fencer) callAs(ctx context.Context, role Role, d *cluster.FenceDevice, 
 	return out, nil
 }
 
-// inputFor is what the agent reads. Nothing of it stands in an argument vector or in a log. plugName is the
-// parameter that names the node; it is empty for an agent that takes none.
+// inputFor returns the agent's input, none of which appears in an argument vector or a log. plugName is the parameter
+// that names the node; it is empty for an agent that takes none.
 func inputFor(d *cluster.FenceDevice, plugName, node, action string) (input []byte, secrets []string, err error) {
 	var b strings.Builder
 	line := func(name, value string) error {
@@ -254,7 +254,7 @@ func inputFor(d *cluster.FenceDevice, plugName, node, action string) (input []by
 	return []byte(b.String()), secrets, errors.Join(errs...)
 }
 
-// plugOf is what the device calls the node.
+// plugOf returns the device's name for the node.
 func plugOf(d *cluster.FenceDevice, node string) string {
 	if plug, ok := d.Plugs[node]; ok {
 		return plug

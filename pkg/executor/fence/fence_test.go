@@ -16,8 +16,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 )
 
-// agent is a fence agent over a directory: the file power.PLUG holds on or off, the file broken makes every action fail, lie
-// makes off say yes and do nothing, slow makes the power go away only at the third status, already is what off prints, doing nothing.
+// agent is a fence agent backed by a directory. The file power.PLUG holds on or off. broken makes every action fail,
+// lie makes off succeed without effect, slow delays the power-off until the third status, and already holds text that
+// off prints instead of acting.
 const agent = `
 cd "$(dirname "$0")"
 while IFS= read -r l; do
@@ -84,7 +85,7 @@ func (b bench) calls(t *testing.T) string {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
-	return strings.ReplaceAll(string(text), "metadata \n", "") // it is asked what it is before its first work
+	return strings.ReplaceAll(string(text), "metadata \n", "") // its metadata is queried before its first action
 }
 
 func TestOffIsProvenByTheStatusAfterIt(t *testing.T) {
@@ -108,7 +109,8 @@ func TestOffIsProvenByTheStatusAfterIt(t *testing.T) {
 	}
 }
 
-// fence_lpar says "Already OFF" of partitions that may run, so that its word proves nothing. Of another agent it does.
+// fence_lpar reports "Already OFF" for partitions that may be running, so that answer proves nothing. From other agents
+// it is a proof.
 func TestAlreadyOff(t *testing.T) {
 	for name, known := range map[string]bool{"fence_lpar": false, "fence_pdu": true} {
 		b := newBench(t)
@@ -211,13 +213,14 @@ func FuzzParseMetadata(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, text string) { _, _ = fence.ParseMetadata(text) })
 }
 
-// An agent that takes disks away is no power switch, whatever the definition says, and one that does not tell what it is is none either.
+// A storage agent is not accepted as a power switch, whatever the definition says. Nor is an agent that does not
+// describe itself.
 func TestTheAgentSaysWhatItIs(t *testing.T) {
 	scsi := strings.Replace(metadata, `automatic="0"`, `on_target="1" automatic="1"`, 1)
 	for _, c := range []struct {
 		metadata string
 		storage  bool
-		want     string // empty: it works
+		want     string // empty if it works
 	}{
 		{metadata, false, ""}, {scsi, true, ""}, {scsi, false, "set STORAGE=yes"}, {strings.Replace(metadata, `automatic="0"`, `automatic="1"`, 1), false, "set STORAGE=yes"},
 		{metadata, true, "set STORAGE=no"}, {"nothing", false, "it is unknown whether"},
@@ -239,7 +242,7 @@ func TestTheAgentSaysWhatItIs(t *testing.T) {
 	}
 }
 
-// Who has asked the agent beforehand does not lose the time in a shot.
+// Metadata that was fetched in advance is not fetched again during fencing.
 func TestWhatAnAgentIsIsAskedOnce(t *testing.T) {
 	b := newBench(t)
 	if got := faultsOf(t, b.f, *b.d); got != "" {

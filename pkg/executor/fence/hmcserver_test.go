@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/hmc"
 )
 
-// A server that is switched off runs nothing. Of one that the console cannot reach, nothing is known.
+// A server that is switched off runs nothing. The state of a server that the console cannot reach is unknown.
 func TestPartitionOfAServerThatFailed(t *testing.T) {
 	t.Parallel()
 	agent := agents(t)["fence_hmc in sh"]
@@ -23,7 +23,7 @@ func TestPartitionOfAServerThatFailed(t *testing.T) {
 	}
 }
 
-// A silent node is asked for again and again.
+// The status of a silent node is polled repeatedly.
 func TestStatusOfAPartitionTakesOneCommand(t *testing.T) {
 	t.Parallel()
 	c, f, d, _ := console(t, agents(t)["fence_hmc in sh"])

@@ -12,11 +12,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A Role is what an agent contributes to a fencing.
+// A Role is the function that an agent has in a fencing operation.
 type Role int
 
-// The roles. An agent without the action status that is neither a known heuristic nor fence_kdump counts as a switch:
-// it can never confirm its work, and so never gives a proof.
+// The roles. An agent without a status action that is neither a known heuristic nor fence_kdump counts as a switch. It
+// can never confirm its work, and so never gives a proof.
 const (
 	// A Switch switches the node off, and its status confirms that.
 	Switch Role = iota
@@ -28,8 +28,8 @@ const (
 	Listener
 )
 
-// Role tells the role from what the agent says. The name is that of the file, which may be a link, so the description
-// counts too.
+// Role derives the role from the agent's metadata. The name is the file's name, which may be a link, so the description
+// is checked too.
 func (m *Metadata) Role() Role {
 	switch {
 	case slices.Contains(m.Actions, "status"):
@@ -42,17 +42,17 @@ func (m *Metadata) Role() Role {
 	return Switch
 }
 
-// A Level is the devices of one fence level by their roles, which are used in this order.
+// A Level holds the devices of one fence level, grouped by role. The roles are used in this order.
 type Level struct {
 	Heuristics, Listeners, Switches []*cluster.FenceDevice
 }
 
-// surveyPatience bounds how long a fencing waits for host names and for other devices' agents. Normally both are
-// remembered from the last call of Faults.
+// surveyPatience limits how long a fencing operation waits for host names and for other devices' agents. Normally both
+// are cached from the last call of Faults.
 const surveyPatience = 2 * time.Second
 
-// Arrange sorts the devices of a level by role. It refuses a level that could prove nothing about the node: one with
-// heuristics only, or with a device that would switch another node. all are the devices of the definition.
+// Arrange sorts the devices of a level by role. It rejects a level that could prove nothing about the node: one with
+// only heuristics, or with a device that would switch another node. all holds all devices in the definition.
 func (f *Fencer) Arrange(ctx context.Context, all, devices []cluster.FenceDevice, node string) (Level, error) {
 	var level Level
 	for i := range devices {
@@ -73,7 +73,7 @@ func (f *Fencer) Arrange(ctx context.Context, all, devices []cluster.FenceDevice
 	brief, cancel := context.WithTimeout(ctx, surveyPatience)
 	defer cancel()
 	agentOf := func(d *cluster.FenceDevice) *Metadata {
-		m, _ := f.known(brief, d) // without it the ports are compared as far as the definition tells
+		m, _ := f.known(brief, d) // without metadata, ports are compared from the definition alone
 		return m
 	}
 	others := portsOf(brief, all, agentOf, f.remembered)

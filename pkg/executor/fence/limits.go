@@ -24,7 +24,7 @@ var cautions = map[string]string{
 	"fence_vmware_rest": "it calls a suspended machine off; never resume a node that was suspended while it had groups",
 }
 
-// Limits says what to know before using the agent at path. The error says that no device can use it.
+// Limits returns the caveats for the agent at path. An error means that no device can use it.
 func (m *Metadata) Limits(path string) (notes []string, err error) {
 	if missing := missingActions(&cluster.FenceDevice{Agent: path}, m); len(missing) > 0 {
 		return nil, errors.New(missing[0])

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/hmc"
 )
 
-// console starts a stand-in for an HMC with the partitions lpar1 and lpar2, which run, and returns a device that
-// reaches it by the agent.
+// console starts a fake HMC with the running partitions lpar1 and lpar2, and returns a device that reaches it through
+// the agent.
 func console(t *testing.T, agent string) (*hmc.Console, *fence.Fencer, *cluster.FenceDevice, *bytes.Buffer) {
 	t.Helper()
 	dir := t.TempDir()
@@ -54,8 +54,8 @@ func console(t *testing.T, agent string) (*hmc.Console, *fence.Fencer, *cluster.
 	return c, fence.New(run), d, log
 }
 
-// agents are those that reach an HMC: that of the fence-agents project, and our own, also in a Korn shell, which
-// /bin/sh is on AIX.
+// agents returns the HMC agents: the one from the fence-agents project, and our own, which also runs under the Korn
+// shell because that is /bin/sh on AIX.
 func agents(t *testing.T) map[string]string {
 	t.Helper()
 	const theirs = "/usr/sbin/fence_lpar"
@@ -81,8 +81,7 @@ func agents(t *testing.T) map[string]string {
 	return out
 }
 
-// TestPartitionIsSwitchedOff: both agents switch a partition off and on through a console, and what they say is a
-// proof.
+// Both agents switch a partition off and on through a console, and their answer counts as a proof.
 func TestPartitionIsSwitchedOff(t *testing.T) {
 	t.Parallel()
 	for name, agent := range agents(t) {
@@ -109,7 +108,7 @@ func TestPartitionIsSwitchedOff(t *testing.T) {
 	}
 }
 
-// TestAPartitionThatMayRunIsNotOff: in these states a partition runs, or may run. fence_lpar takes them for off.
+// A partition in these states is or may be running, although fence_lpar treats it as off.
 func TestAPartitionThatMayRunIsNotOff(t *testing.T) {
 	t.Parallel()
 	for name, agent := range agents(t) {
@@ -123,8 +122,7 @@ func TestAPartitionThatMayRunIsNotOff(t *testing.T) {
 	}
 }
 
-// TestAPartitionThatHaltedIsOff: a node of AIX that lost its lease halts itself. fence_hmc proves it, fence_lpar
-// cannot.
+// An AIX node that loses its lease halts itself. fence_hmc can prove that, but fence_lpar cannot.
 func TestAPartitionThatHaltedIsOff(t *testing.T) {
 	t.Parallel()
 	for name, agent := range agents(t) {
@@ -137,8 +135,7 @@ func TestAPartitionThatHaltedIsOff(t *testing.T) {
 	}
 }
 
-// TestConsoleThatIsNotKnown: fence_hmc speaks to no console whose key is not in known_hosts. (fence_lpar takes any key
-// at the first contact.)
+// fence_hmc refuses a console whose key is not in known_hosts. (fence_lpar accepts any key on first contact.)
 func TestConsoleThatIsNotKnown(t *testing.T) {
 	t.Parallel()
 	c, f, d, _ := console(t, agents(t)["fence_hmc in sh"])
@@ -151,7 +148,7 @@ func TestConsoleThatIsNotKnown(t *testing.T) {
 	}
 }
 
-// TestOldNamesOfParameters: an agent lists a required parameter under both of its names, and one of them is enough.
+// An agent lists a required parameter under both of its names, and either is enough.
 func TestOldNamesOfParameters(t *testing.T) {
 	t.Parallel()
 	_, f, d, _ := console(t, agents(t)["fence_lpar"])

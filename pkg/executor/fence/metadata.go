@@ -37,8 +37,8 @@ type Parameter struct {
 	Obsoletes  string // an older name that the agent still accepts
 }
 
-// parameter finds a parameter under any spelling that the agent accepts; nil: it has none of that name. For an older
-// name it returns the parameter that replaced it.
+// parameter finds a parameter under any spelling that the agent accepts, or returns nil. For an obsolete name it
+// returns the parameter that replaced it.
 func (m *Metadata) parameter(name string) *Parameter {
 	same := func(other string) bool {
 		return other != "" && strings.ReplaceAll(other, "-", "_") == strings.ReplaceAll(name, "-", "_")
@@ -53,8 +53,8 @@ func (m *Metadata) parameter(name string) *Parameter {
 	return &m.Parameters[at]
 }
 
-// values are the device's parameters as the agent reads them: by their current names, and without enclosing double
-// quotes. Of two spellings the later line wins.
+// values returns the device's parameters as the agent reads them: under their current names, and without enclosing
+// double quotes. If a parameter has two spellings, the later line wins.
 func (m *Metadata) values(d *cluster.FenceDevice) map[string]string {
 	out := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(d.Params)) {
@@ -75,7 +75,7 @@ func unquoted(value string) string {
 	return value
 }
 
-// effective is the value with which the agent works: the given one, or else its default.
+// effective returns the value that the agent uses: the given one, or else its default.
 func (m *Metadata) effective(values map[string]string, name string) string {
 	if value, given := values[name]; given {
 		return value
@@ -101,7 +101,7 @@ func fileOf(d *cluster.FenceDevice) (agentFile, error) {
 	return agentFile{d.Agent, info.Size(), info.ModTime()}, nil
 }
 
-// known is Metadata, remembered until the agent's file changes, so that a fencing does not wait for it.
+// known is like Metadata, but caches the result until the agent's file changes, so that fencing does not wait for it.
 func (f *Fencer) known(ctx context.Context, d *cluster.FenceDevice) (*Metadata, error) {
 	file, err := fileOf(d)
 	if err != nil {
@@ -162,7 +162,7 @@ type metadataXML struct {
 // maxMetadata bounds an agent's description.
 const maxMetadata = 256 << 10
 
-// ParseMetadata reads an agent's description, with warnings around it that the agent may have printed.
+// ParseMetadata parses an agent's description, ignoring any warnings printed around it.
 func ParseMetadata(text string) (*Metadata, error) {
 	if len(text) > maxMetadata {
 		return nil, fmt.Errorf("it has %d bytes, but the limit is %d", len(text), maxMetadata)

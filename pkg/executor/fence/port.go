@@ -16,21 +16,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Two nodes must not lead to the same port of a switch. Fencing one would switch the other off, and the status "off"
-// would then pass for the proof that the first is dead.
+// Two nodes must not map to the same port of a switch. Fencing one would switch the other off, and the status "off"
+// would then pass as proof that the first is dead.
 
-// A port is what a device switches for a node: one BMC, one outlet, one virtual machine.
+// A port is the thing that a device switches for a node: one BMC, one outlet, one virtual machine.
 type port struct {
 	device *cluster.FenceDevice
 	node   string
-	agent  *Metadata         // nil: unknown on this node
+	agent  *Metadata         // nil if unknown on this node
 	values map[string]string // the device's parameters, as the agent reads them
-	host   string            // as it is written; empty: the agent takes none
+	host   string            // as written; empty if the agent takes none
 	hosts  []string          // host and the addresses that it resolves to
 	plug   string
 }
 
-// A resolver gives the addresses of a host name; none if it cannot.
+// A resolver returns the addresses of a host name, or none if it cannot resolve it.
 type resolver func(ctx context.Context, name string) []string
 
 // portsOf lists the ports of all devices.
@@ -57,7 +57,7 @@ func portsFor(ctx context.Context, d *cluster.FenceDevice, agent *Metadata, node
 	if _, given := values["port_as_ip"]; given { // the library ignores its value
 		host, plug = plug, ""
 	}
-	for _, name := range []string{"uuid", "key"} { // fence_openstack, fence_scsi and fence_mpath prefer them to the plug
+	for _, name := range []string{"uuid", "key"} { // fence_openstack, fence_scsi and fence_mpath prefer these to the plug
 		if values[name] != "" && slices.Contains([]string{"fence_openstack", "fence_scsi", "fence_mpath"}, m.Name) {
 			plug = values[name]
 		}
@@ -83,8 +83,8 @@ func portsFor(ctx context.Context, d *cluster.FenceDevice, agent *Metadata, node
 	return out
 }
 
-// TakesPlug reports whether the agent tells machines apart by their plug. An agent for a BMC accepts a plug and ignores
-// it. An agent that lists no parameters at all is taken at the definition's word.
+// TakesPlug reports whether the agent distinguishes machines by plug. A BMC agent accepts a plug and ignores it. If an
+// agent lists no parameters at all, the definition is trusted.
 func (m *Metadata) TakesPlug() bool {
 	switch {
 	case len(m.Parameters) == 0, m.Name == "fence_powerman", m.Name == "fence_vmware": // these two use a plug that they do not declare
@@ -95,12 +95,12 @@ func (m *Metadata) TakesPlug() bool {
 	return m.parameter("plug") != nil || m.parameter("port") != nil
 }
 
-// clashes reports whether the two are one port that belongs to different nodes.
+// clashes reports whether p and q are the same port but belong to different nodes.
 func (p port) clashes(q port) bool {
 	if p.node == q.node || p.device.Storage != q.device.Storage {
 		return false
 	}
-	// An agent that is unknown here is taken to be like the other one.
+	// An agent that is unknown here is assumed to behave like the other one.
 	a, b := cmp.Or(p.agent, q.agent, &Metadata{}), cmp.Or(q.agent, p.agent, &Metadata{})
 	if a.Role() != b.Role() {
 		return false
@@ -142,7 +142,8 @@ func sameValue(a, b string) bool {
 	return plain(a) == plain(b)
 }
 
-// manners are parameters that say how to talk to a device, not which machine is meant. The host is compared by itself.
+// manners are parameters that control how to talk to a device, not which machine is meant. The host is compared
+// separately.
 var manners = strings.Fields(`ip ipaddr port_as_ip username login identity_file auth cipher lanplus privlvl hexadecimal_kg
 	method delay power_wait retry_on stonith_status_sleep quiet verbose verbose_level debug debug_file separator
 	plug_separator command_prompt cmd_prompt secure sudo use_sudo inet4_only inet6_only notls tls1.0 insecure
@@ -175,11 +176,11 @@ func sharing(p, q port) string {
 	return fmt.Sprintf("node %s and node %s lead to %s, so fencing one would switch the other off", p.node, q.node, what)
 }
 
-// lookupLimit bounds the resolution of one name.
+// lookupLimit is the timeout for resolving one name.
 const lookupLimit = 2 * time.Second
 
-// lookUp resolves a name anew. If that fails, the last known addresses stand: a name server that is down must not hide
-// a clash.
+// lookUp resolves a name again. On failure it keeps the last known addresses, because a name server outage must not
+// hide a clash.
 func (f *Fencer) lookUp(ctx context.Context, name string) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()

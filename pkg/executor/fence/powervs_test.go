@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/powervs"
 )
 
-// The real program, against a stand-in for IBM Cloud.
+// This runs the real program against a fake IBM Cloud.
 func TestFencingOnPowerVirtualServer(t *testing.T) {
 	agent := filepath.Join(executortest.ScriptDir(t), "fence_powervs")
 	if out, err := exec.Command("go", "build", "-o", agent, "../../../cmd/fence_powervs").CombinedOutput(); err != nil {

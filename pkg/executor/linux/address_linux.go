@@ -30,23 +30,24 @@ type Addresses struct {
 	mu        sync.Mutex
 	announces map[netip.Addr]*announcement
 	prepared  map[netip.Addr]*preparation
-	coming    map[netip.Addr]int // addresses that are being put on an interface, by its index
+	coming    map[netip.Addr]int // addresses being added, with the target interface's index
 	closed    bool
 }
 
-// A preparation is a probe made ahead.
+// A preparation is a probe made in advance.
 type preparation struct {
 	index int // of the interface
 	begun time.Time
-	done  chan struct{} // closed at its end
+	done  chan struct{} // closed when the probe finishes
 	free  bool          // nobody answered; read it after done
 }
 
-// changes lets one change of addresses go on at a time in this process: the kernel removes addresses together, and what is put
-// back after one removal must not be what another one is removing. It is held for some netlink calls, never for a wait.
+// changes serialises address changes in this process. The kernel removes related addresses together, and restoring them
+// after one removal must not bring back an address that another is removing. It is held only for a few netlink calls,
+// never while waiting.
 var changes sync.Mutex
 
-// An announcement is repeated in the background until it is through or stopped.
+// An announcement is repeated in the background until it completes or is stopped.
 type announcement struct {
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -65,10 +66,10 @@ var (
 	_ executor.Witness   = (*Addresses)(nil)
 )
 
-// NewServiceIP makes the executor of service addresses. Close it to end its announcements.
+// NewServiceIP returns the executor of service addresses. Close it to stop its announcements.
 func NewServiceIP(o AddressOptions) *Addresses { return newAddresses(executor.KindServiceIP, o) }
 
-// NewPersistentIP makes the executor of persistent addresses. Close it to end its announcements.
+// NewPersistentIP returns the executor of persistent addresses. Close it to stop its announcements.
 func NewPersistentIP(o AddressOptions) *Addresses { return newAddresses(executor.KindPersistentIP, o) }
 
 func newAddresses(kind executor.Kind, o AddressOptions) *Addresses {
@@ -82,10 +83,10 @@ func newAddresses(kind executor.Kind, o AddressOptions) *Addresses {
 		announces: map[netip.Addr]*announcement{}, prepared: map[netip.Addr]*preparation{}, coming: map[netip.Addr]int{}}
 }
 
-// Kind is that of service or of persistent addresses.
+// Kind returns the kind of service or persistent addresses.
 func (x *Addresses) Kind() executor.Kind { return x.kind }
 
-// Close ends the announcements in the background and waits for them. Addresses stay where they are.
+// Close stops the background announcements and waits for them. Addresses stay where they are.
 func (x *Addresses) Close() {
 	x.mu.Lock()
 	x.closed = true
@@ -97,7 +98,8 @@ func (x *Addresses) Close() {
 	}
 }
 
-// Validate checks that this node has an interface for the address. A link that is down now is no fault of the definition.
+// Validate checks that this node has an interface for the address. A link that is currently down is not an error in the
+// definition.
 func (x *Addresses) Validate(_ context.Context, r executor.Resource) error {
 	all, err := interfacesFor(r.IP)
 	if err != nil {
@@ -123,7 +125,7 @@ func (x *Addresses) Probe(_ context.Context, r executor.Resource) executor.Resul
 	return describe(w.Addr, holders(all, w.Addr))
 }
 
-// describe is what a probe says of an address that is on those interfaces.
+// describe returns the probe result for an address that is on the given interfaces.
 func describe(addr netip.Addr, on []*netInterface) executor.Result {
 	switch {
 	case len(on) == 0:
@@ -139,8 +141,8 @@ func describe(addr netip.Addr, on []*netInterface) executor.Result {
 	return executor.Result{Status: executor.Running, Detail: fmt.Sprintf("address %s is on %s", own.prefix, on[0].name)}
 }
 
-// Start puts the address on the right interface and announces it. An address that somebody else on the network answers for is
-// not taken; one that sits on a wrong interface of this node is moved.
+// Start puts the address on the right interface and announces it. It refuses an address that another host on the
+// network answers for, and moves one that is on the wrong local interface.
 func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Result {
 	all, err := interfacesFor(r.IP)
 	if err != nil {
@@ -151,7 +153,7 @@ func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Res
 		return x.failed(ctx, r, err)
 	}
 	defer arrived()
-	w, _ := r.IP.Wanted() // reserve has read it
+	w, _ := r.IP.Wanted() // reserve has already parsed it
 	if len(holders(all, w.Addr)) == 0 {
 		if err := x.checkFree(ctx, c.on, all, w.Addr); err != nil {
 			return x.failed(ctx, r, err)
@@ -174,12 +176,13 @@ func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Res
 	return res
 }
 
-// Relocate takes the address to an interface of its network that is well, when the one that it is on is not.
+// Relocate moves the address to a healthy interface on its network, if its current interface is unhealthy.
 //
-// No two machines hold it by that: it stays on this one, whose lease covers it before, meanwhile and after, and a caller relocates
-// only what it holds. Nobody is asked whether the address is free: this node is the one who may answer for it. It leaves the old
-// interface first, also one without a carrier, on which it would else stay configured: for a moment it is nowhere, and never on
-// two interfaces. If it cannot be taken off the old one, it is not put on another.
+// This cannot put the address on two machines: it stays on this one, whose lease covers it before, during and after the
+// move, and a caller relocates only addresses that it holds. There is no probe for whether the address is free, because
+// this node is entitled to answer for it. The address is removed from the old interface first, even from one without a
+// carrier, where it would otherwise stay configured. So it is briefly nowhere, but never on two interfaces. If it
+// cannot be removed from the old interface, it is not added to another.
 func (x *Addresses) Relocate(ctx context.Context, r executor.Resource) (executor.Relocation, error) {
 	all, err := interfacesFor(r.IP)
 	if err != nil {
@@ -190,7 +193,7 @@ func (x *Addresses) Relocate(ctx context.Context, r executor.Resource) (executor
 		return executor.Relocation{}, err
 	}
 	defer arrived()
-	w, _ := r.IP.Wanted() // reserve has read it
+	w, _ := r.IP.Wanted() // reserve has already parsed it
 	held := holders(all, w.Addr)
 	if len(held) == 1 && slices.ContainsFunc(c.also, func(i *netInterface) bool { return i.index == held[0].index }) {
 		return executor.Relocation{From: held[0].name, To: held[0].name, Why: held[0].name + " has it already"}, nil
@@ -211,8 +214,9 @@ func (x *Addresses) Relocate(ctx context.Context, r executor.Resource) (executor
 	return m, nil
 }
 
-// reserve chooses the interface for an address, and lets it count there for other choices until arrived is called: addresses come side
-// by side, and each must see where the others go. An address that is on one that is good enough stays there.
+// reserve chooses the interface for an address, and counts the address on it for other choices until arrived is called.
+// Addresses are started in parallel, and each must see where the others go. An address that is already on a good enough
+// interface stays there.
 func (x *Addresses) reserve(all []*netInterface, a *executor.Address) (c choice, arrived func(), err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -230,7 +234,7 @@ func (x *Addresses) reserve(all []*netInterface, a *executor.Address) (c choice,
 	if c, err = choose(all, a); err != nil {
 		return c, nil, err
 	}
-	for _, i := range c.also { // good enough where it is: do not move it between equals
+	for _, i := range c.also { // do not move it between equally good interfaces
 		if _, ok := i.carries(w.Addr); ok {
 			c.on, c.prefix, c.why = i, w.PrefixOn(i.prefixes()), i.name+" has it already"
 		}
@@ -243,17 +247,17 @@ func (x *Addresses) reserve(all []*netInterface, a *executor.Address) (c choice,
 	}, nil
 }
 
-// failed is the result of a start that ended with err, with what is there now.
+// failed returns the result of a start that failed with err, including the current state.
 func (x *Addresses) failed(ctx context.Context, r executor.Resource, err error) executor.Result {
 	res := x.Probe(ctx, r)
 	return executor.Result{Status: res.Status, Detail: err.Error(), Err: err}
 }
 
-// Prepare asks the network whether the address is free, so that a Start within preparedFor need not wait for that. An answer is
-// not kept: at that time the address may still be with the node that is to lose it, so a Start asks again.
+// Prepare probes whether the address is free, so that a Start within preparedFor need not wait for a probe. A reply is
+// not remembered, because the address may still be on the node that is about to release it, so Start probes again.
 //
-// It is for IPv4 only, whose probe names no sender. Two nodes that solicit the same IPv6 address at once each take the other for
-// one that is about to use it: a node that only gets ready must not keep another from its start.
+// It applies only to IPv4, whose probe names no sender. Two nodes that solicit the same IPv6 address at once each
+// conclude that the other is about to use it, and a node that is only preparing must not block another node's start.
 func (x *Addresses) Prepare(ctx context.Context, r executor.Resource) {
 	all, err := interfacesFor(r.IP)
 	if err != nil {
@@ -280,7 +284,7 @@ func (x *Addresses) Prepare(ctx context.Context, r executor.Resource) {
 	p.free = err == nil && who == nil && ctx.Err() == nil
 }
 
-// foundFree takes the outcome of a preparation, once, and reports whether it found the address free a moment ago.
+// foundFree consumes the outcome of a preparation, and reports whether it recently found the address free.
 func (x *Addresses) foundFree(ctx context.Context, on *netInterface, addr netip.Addr) bool {
 	x.mu.Lock()
 	p := x.prepared[addr]
@@ -297,8 +301,9 @@ func (x *Addresses) foundFree(ctx context.Context, on *netInterface, addr netip.
 	}
 }
 
-// Others asks the network once who else answers for an address. It is for IPv4 only: a host that takes an IPv6 address
-// asks for it first, and this node's kernel answers; and such a question of ours could keep another node from its start (Prepare).
+// Others probes once for other hosts that answer for an address. It applies only to IPv4: a host that takes an IPv6
+// address probes for it first, and this node's kernel answers. Our own IPv6 probe could also block another node's start
+// (see Prepare).
 func (x *Addresses) Others(ctx context.Context, r executor.Resource) (string, error) {
 	w, err := r.IP.Wanted()
 	if err != nil || w.Addr.Is6() {
@@ -370,8 +375,8 @@ func (x *Addresses) place(c choice, wanted *executor.Address, addr netip.Addr) e
 	prefix := netip.PrefixFrom(addr, c.prefix)
 	a := &netlink.Addr{IPNet: ipNet(prefix)}
 	if addr.Is6() {
-		// No duplicate address detection: it takes a second, and we have asked already. And not preferred as a source:
-		// connections of the node itself come from its own address.
+		// Skip duplicate address detection, which takes a second; we have already probed. Do not prefer the address as
+		// a source, so that the node's own connections come from its own address.
 		a.Flags = unix.IFA_F_NODAD
 		a.ValidLft = math.MaxUint32
 		if !hasOwnIn(c.on, prefix.Masked(), addr) && !wanted.NeverSource {
@@ -394,8 +399,8 @@ func hint(err error, addr netip.Addr) string {
 	return ""
 }
 
-// Stop removes the address from all interfaces and sees that it is gone. Addresses that the kernel removes together with it
-// are put back.
+// Stop removes the address from all interfaces and checks that it is gone. Addresses that the kernel removes along with
+// it are restored.
 func (x *Addresses) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	w, err := r.IP.Wanted()
 	if err != nil {
@@ -445,7 +450,7 @@ func remove(i *netInterface, own ifAddress) error {
 	}
 	if !own.secondary && len(siblings) > 0 {
 		path := "/proc/sys/net/ipv4/conf/" + strings.ReplaceAll(i.name, "/", ".") + "/promote_secondaries"
-		_ = os.WriteFile(path, []byte("1"), 0) // without it they are put back below
+		_ = os.WriteFile(path, []byte("1"), 0) // if this fails, they are restored below
 	}
 	err = netlink.AddrDel(link, &netlink.Addr{IPNet: ipNet(own.prefix)})
 	if err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
@@ -461,7 +466,7 @@ func remove(i *netInterface, own ifAddress) error {
 	return errors.Join(errs...)
 }
 
-// Announce tells the neighbours again where the address is: at once, and several times in the background.
+// Announce announces the address to the neighbours again: once immediately, and several times in the background.
 func (x *Addresses) Announce(ctx context.Context, r executor.Resource) error {
 	w, err := r.IP.Wanted()
 	if err != nil {
@@ -494,7 +499,7 @@ func (x *Addresses) announce(_ context.Context, i *netInterface, addr netip.Addr
 	return first
 }
 
-// repeat announces the address again until the schedule is through.
+// repeat announces the address again until the schedule is complete.
 func (x *Addresses) repeat(ctx context.Context, a *announcement, i *netInterface, addr netip.Addr) {
 	defer close(a.done)
 	defer a.cancel()
@@ -518,7 +523,7 @@ func (x *Addresses) repeat(ctx context.Context, a *announcement, i *netInterface
 	}
 }
 
-// quiet ends the announcements of the address; when it returns no further frame goes out.
+// quiet stops the address's announcements. No further frame is sent after it returns.
 func (x *Addresses) quiet(addr netip.Addr) {
 	x.mu.Lock()
 	a := x.announces[addr]
@@ -563,11 +568,12 @@ func interfaces() ([]*netInterface, error) {
 	return out, nil
 }
 
-// interfacesFor is a snapshot in which the interfaces that the definition gives to the address count, whatever their type.
+// interfacesFor returns a snapshot in which the interfaces that the definition assigns to the address are eligible,
+// whatever their type.
 func interfacesFor(a *executor.Address) ([]*netInterface, error) {
 	all, err := interfaces()
 	if w, bad := a.Wanted(); bad == nil {
-		own, _, _ := candidatesFor(all, a, w) // whoever needs one tells why there is none
+		own, _, _ := candidatesFor(all, a, w) // callers that need an interface report the error
 		for _, i := range own {
 			i.inward = false
 		}
@@ -575,7 +581,7 @@ func interfacesFor(a *executor.Address) ([]*netInterface, error) {
 	return all, err
 }
 
-// retryDump repeats a listing that the kernel says was changed under it.
+// retryDump repeats a listing that the kernel reports as interrupted by a change.
 func retryDump[T any](list func() ([]T, error)) ([]T, error) {
 	for try := 0; ; try++ {
 		out, err := list()

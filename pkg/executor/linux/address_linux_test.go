@@ -98,8 +98,8 @@ func TestAnAddressInUseIsNotTaken(t *testing.T) {
 	}
 }
 
-// answers waits until the peer answers for an address that it has: the kernel takes a moment, more on a busy machine, until it listens to questions for a
-// new IPv6 address.
+// answers waits until the peer answers for one of its addresses. The kernel takes a moment, longer on a busy machine,
+// before it answers solicitations for a new IPv6 address.
 func answers(t *testing.T, w *network, addr string) {
 	t.Helper()
 	all, err := interfaces()
@@ -115,7 +115,8 @@ func answers(t *testing.T, w *network, addr string) {
 	t.Fatalf("nobody answers for %s", addr)
 }
 
-// An answer that has come counts, also when whoever asked looks at it after the time for answers: a busy machine holds a process up for longer than that.
+// An answer that arrived in time counts even if it is read after the deadline, because a busy machine can delay a
+// process for that long.
 func TestLateLookAtAnAnswer(t *testing.T) {
 	p, w := newPeer(t)
 	addAddress(t, p.h, "br0", w.ip("200")+"/24")
@@ -132,7 +133,7 @@ func TestLateLookAtAnAnswer(t *testing.T) {
 	t.Error("no answer was seen")
 }
 
-// A probe that was made ahead spares one start the wait, for a moment, and only if nobody answered it.
+// An advance probe saves one start the wait, but only briefly, and only if nobody answered it.
 func TestPreparedAddress(t *testing.T) {
 	const bit = "200"
 	start := func(t *testing.T, x *Addresses, w *network, taken bool) {
@@ -148,7 +149,7 @@ func TestPreparedAddress(t *testing.T) {
 		x.Prepare(t.Context(), service(w, bit))
 		addAddress(t, p.h, "br0", w.ip(bit)+"/24") // too late for the probe, and too late for one made now by as much
 		for _, done := range x.prepared {
-			done.begun = done.begun.Add(time.Hour) // it must not get old on a busy machine
+			done.begun = done.begun.Add(time.Hour) // it must not expire on a busy machine
 		}
 		start(t, x, w, false)
 		if res := x.Stop(t.Context(), service(w, bit)); res.Err != nil {
@@ -185,7 +186,7 @@ func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
 	for _, c := range []struct {
 		addr  string
 		proto uint16
-		per   int // frames each time
+		per   int // frames per announcement
 	}{{w.ip("101"), frames.EtherARP, 2}, {fmt.Sprintf("fd09:%d::101", w.n), frames.EtherIPv6, 1}} {
 		r := service(w, "101")
 		r.IP.Address, r.IP.Interface = c.addr, w.names[0]
@@ -197,7 +198,7 @@ func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
 		listener := p.listen(t, c.proto)
 		check(t, listener.joinMulticast(frames.AllNodesMAC))
 		x := newIP(t)
-		x.wait = -1 // the IPv6 probe is a frame with the address too
+		x.wait = -1 // the IPv6 probe would also be a frame with the address
 		if res := x.Start(t.Context(), r); res.Err != nil {
 			t.Fatal(res)
 		}
@@ -219,11 +220,11 @@ func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
 		if got := listener.frames(t, claim, addr, c.per, 10*time.Second); len(got) != c.per {
 			t.Errorf("%s: %d frames when announced on demand", addr, len(got))
 		}
-		// What is stopped is not announced any more.
+		// A stopped address is no longer announced.
 		if res := x.Stop(t.Context(), r); res.Err != nil {
 			t.Fatal(res)
 		}
-		listener.frames(t, claim, addr, 1000, time.Millisecond) // what is in the queue
+		listener.frames(t, claim, addr, 1000, time.Millisecond) // drain the queue
 		if got := listener.frames(t, claim, addr, 1, 300*time.Millisecond); len(got) != 0 {
 			t.Errorf("%s is announced after it was removed", addr)
 		}

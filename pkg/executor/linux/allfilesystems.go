@@ -9,9 +9,9 @@ import (
 // AllFileSystemsOptions configure the executor of all file systems of a volume group.
 type AllFileSystemsOptions struct {
 	Runner *executor.Runner // required: runs fsck, mount and umount
-	// Table is the system's own table of file systems; empty: /etc/fstab.
+	// Table is the system's file system table, /etc/fstab by default.
 	Table string
-	// SysDir is where sysfs is mounted; empty: /sys.
+	// SysDir is the mount point of sysfs, /sys by default.
 	SysDir string
 	Logger *slog.Logger
 }

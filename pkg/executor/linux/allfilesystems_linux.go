@@ -22,19 +22,20 @@ import (
 
 // AllFileSystems is the executor of all file systems of a volume group (FILESYSTEM=ALL).
 //
-// What is to be mounted is said by the node's /etc/fstab: the lines whose device is a logical volume of the volume group. They are read when
-// the volume group is active, because a UUID says only then whose it is. What is to be unmounted is said by the kernel: whatever is
-// mounted from one of the volume group's devices, wherever and by whomever. So a line that has gone from the table leaves nothing behind.
+// It mounts the lines of the node's /etc/fstab whose device is a logical volume of the volume group. They are read
+// while the volume group is active, because a UUID can be resolved only then. It unmounts according to the kernel:
+// everything mounted from one of the volume group's devices, regardless of where and by whom. So removing a line from
+// the table leaves no mount behind.
 type AllFileSystems struct {
 	fs     *FileSystems
-	groups *VolumeGroups // for what the kernel has of them
+	groups *VolumeGroups // lists their devices in the kernel
 	table  string
 	log    *slog.Logger
 }
 
 var _ executor.Executor = (*AllFileSystems)(nil)
 
-// NewAllFileSystems makes the executor of all file systems of a volume group.
+// NewAllFileSystems returns the executor of all file systems of a volume group.
 func NewAllFileSystems(o AllFileSystemsOptions) *AllFileSystems {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -44,13 +45,13 @@ func NewAllFileSystems(o AllFileSystemsOptions) *AllFileSystems {
 		table:  cmp.Or(o.Table, "/etc/fstab"), log: o.Logger.With("component", "file systems")}
 }
 
-// Kind is that of all file systems of a volume group.
+// Kind returns executor.KindAllFileSystems.
 func (x *AllFileSystems) Kind() executor.Kind { return executor.KindAllFileSystems }
 
 var errNoAll = errors.New("internal error: the resource has no volume group for its file systems")
 
-// Validate checks that the node's table has file systems of the volume group, and mounts none of them at boot. Where the volume group is not
-// active, a line that names its file system by UUID or label may be one of them.
+// Validate checks that the node's table has file systems of the volume group, and mounts none of them at boot. While
+// the volume group is inactive, any line that uses a UUID or label may be one of them.
 func (x *AllFileSystems) Validate(_ context.Context, r executor.Resource) error {
 	if r.All == nil {
 		return errNoAll
@@ -89,7 +90,7 @@ func (x *AllFileSystems) noLine(r executor.Resource) error {
 // A tableLine is one file system of /etc/fstab.
 type tableLine struct{ device, point, fsType, options string }
 
-// readTable reads the system's table, without what is not mounted on a directory.
+// readTable reads the system's table, skipping entries that are not mounted on a directory.
 func readTable(path string) ([]tableLine, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -112,7 +113,7 @@ func readTable(path string) ([]tableLine, error) {
 	return out, nil
 }
 
-// volume is the device-mapper name of the logical volume, where the line names it as one of the volume group.
+// volume returns the device-mapper name of the line's logical volume, if the line names one in the volume group.
 func (l tableLine) volume(group string) (string, bool) {
 	if lv, ok := strings.CutPrefix(l.device, "/dev/"+group+"/"); ok {
 		return mapperName(group, lv), true
@@ -121,7 +122,8 @@ func (l tableLine) volume(group string) (string, bool) {
 	return name, ok && ofGroup(name, group)
 }
 
-// absent reports whether the line names a file system by what stands in it, and none such is seen now.
+// absent reports whether the line identifies a file system by UUID or label, and none with that tag is currently
+// visible.
 func (l tableLine) absent() bool {
 	if filepath.IsAbs(l.device) || !strings.Contains(l.device, "=") {
 		return false
@@ -130,7 +132,7 @@ func (l tableLine) absent() bool {
 	return !found
 }
 
-// numberOf is the device's number: of a path, or of a file system's UUID or label as udev has linked it.
+// numberOf returns the device number for a path, or for a UUID or label through udev's links.
 func numberOf(device string) (uint64, bool) {
 	if tag, value, ok := strings.Cut(device, "="); ok && !filepath.IsAbs(device) {
 		dir := tagDirs[tag]
@@ -148,7 +150,7 @@ func numberOf(device string) (uint64, bool) {
 
 func (d dmDevice) number() uint64 { return unix.Mkdev(d.major, d.minor) }
 
-// known lists the file systems of the volume group that the table knows, the outer before the inner.
+// known lists the volume group's file systems that are in the table, outermost first.
 func (x *AllFileSystems) known(lines []tableLine, r executor.Resource, devices []dmDevice) []*cluster.FileSystem {
 	var out []*cluster.FileSystem
 	mounts, _ := mtab.Read("self") // without it paths stay as they are written
@@ -156,7 +158,7 @@ func (x *AllFileSystems) known(lines []tableLine, r executor.Resource, devices [
 		name, named := l.volume(r.All.VolumeGroup)
 		number, seen := numberOf(l.device)
 		f := &cluster.FileSystem{Name: l.point, Device: l.device, MountPoint: l.point, Type: l.fsType, Options: l.options, StopTimeout: DefaultUnmountTimeout}
-		h, _, _ := x.fs.held.Load(mountKey(f)) // the look at the file system tells of an error
+		h, _, _ := x.fs.held.Load(mountKey(f)) // the file system's probe reports any error
 		if slices.ContainsFunc(devices, func(d dmDevice) bool {
 			return named && d.name == name || seen && d.number() == number || d.number() == h.Disk.Number && !h.Disk.Replaced()
 		}) {
@@ -169,14 +171,14 @@ func (x *AllFileSystems) known(lines []tableLine, r executor.Resource, devices [
 	return out
 }
 
-// devices are those of the volume group, without snapshots of a backup: these are the volume group's to remove.
+// devices lists the volume group's devices, except backup snapshots, which the volume group executor removes.
 func (x *AllFileSystems) devices(group string) ([]dmDevice, error) {
 	all, err := x.groups.devices(group)
 	return slices.DeleteFunc(all, dmDevice.isSnapshot), err
 }
 
-// one is one of the file systems, as the executor of file systems takes it. It has the scope of all, so that what a daemon before this one has
-// left at work on one of them is seen.
+// one returns a single file system as a resource for the file system executor. It has the scope of the whole set, so
+// that commands left running by an earlier daemon on any of them are detected.
 func one(r executor.Resource, f *cluster.FileSystem) executor.Resource {
 	r.FileSystem, r.All = f, nil
 	return r
@@ -188,7 +190,7 @@ type volumeMount struct {
 	device dmDevice
 }
 
-// mountsOf lists what is mounted from the devices, in the order in which it was, and all mounts.
+// mountsOf returns the mounts of the devices in mount order, and the list of all mounts.
 func mountsOf(devices []dmDevice) ([]volumeMount, []mtab.Mount, error) {
 	all, err := mtab.Read("self")
 	if err != nil {
@@ -205,8 +207,9 @@ func mountsOf(devices []dmDevice) ([]volumeMount, []mtab.Mount, error) {
 	return out, all, nil
 }
 
-// Probe looks in the kernel for what is mounted from the volume group. It is running when something is and all of that is well: a file system
-// that the table has got since, or that was unmounted by hand, is told and is no reason to stop what runs. A start mounts what is missing.
+// Probe asks the kernel for mounts from the volume group. The resource is running if there is at least one and all are
+// healthy. A file system that was added to the table later, or unmounted by hand, is reported but is no reason to stop
+// the rest. A start mounts the missing ones.
 func (x *AllFileSystems) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if r.All == nil {
 		return unknown(errNoAll)
@@ -255,9 +258,9 @@ func (x *AllFileSystems) Probe(ctx context.Context, r executor.Resource) executo
 	return executor.Result{Status: executor.Running, Detail: text}
 }
 
-// Strayed says which names of the mounted file systems do not lead to them any more.
+// Strayed reports which names of the mounted file systems no longer resolve to them.
 func (x *AllFileSystems) Strayed(ctx context.Context, r executor.Resource) []string {
-	lines, _ := readTable(x.table) // the probe tells of errors
+	lines, _ := readTable(x.table) // the probe reports any error
 	devices, _ := x.devices(r.All.VolumeGroup)
 	var out []string
 	for _, f := range x.known(lines, r, devices) {
@@ -266,7 +269,7 @@ func (x *AllFileSystems) Strayed(ctx context.Context, r executor.Resource) []str
 	return out
 }
 
-// Start mounts all file systems of the volume group that the table knows, one after another in the order of their paths.
+// Start mounts all of the volume group's file systems that are in the table, one at a time in path order.
 func (x *AllFileSystems) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Unknown {
@@ -288,7 +291,7 @@ func (x *AllFileSystems) Start(ctx context.Context, r executor.Resource) executo
 	return res
 }
 
-// mountAll mounts them, and lists the logical volumes that the table does not know.
+// mountAll mounts the file systems, and lists the logical volumes that are missing from the table.
 func (x *AllFileSystems) mountAll(ctx context.Context, r executor.Resource) ([]string, error) {
 	devices, err := x.devices(r.All.VolumeGroup)
 	if err != nil {
@@ -336,7 +339,7 @@ func (x *AllFileSystems) mountOne(ctx context.Context, r executor.Resource) erro
 	return res.Err
 }
 
-// unlisted lists the logical volumes that the table does not know; those that others are made of are left out.
+// unlisted lists the logical volumes that are missing from the table, except those that are components of others.
 func (x *AllFileSystems) unlisted(r executor.Resource, devices []dmDevice, known []*cluster.FileSystem) []string {
 	var out []string
 	for _, d := range devices {
@@ -408,7 +411,8 @@ func (x *AllFileSystems) unmountAll(ctx context.Context, r executor.Resource) er
 	}
 }
 
-// flushTimeout is how long writing out the data of one of them may take: nobody can say it for each, as with those that are listed.
+// flushTimeout is the timeout for flushing one file system. Unlike for listed file systems, it cannot be set
+// individually.
 const flushTimeout = time.Minute
 
 func (x *AllFileSystems) unmountOne(ctx context.Context, r executor.Resource, m mtab.Mount) error {

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// A volumeBox has volume groups without LVM: loop devices that a made-up sysfs shows as logical volumes.
+// A volumeBox provides volume groups without LVM: loop devices that a fake sysfs presents as logical volumes.
 type volumeBox struct {
 	t              *testing.T
 	dir, sys, file string
@@ -34,7 +34,7 @@ func newVolumeBox(t *testing.T) *volumeBox {
 	return b
 }
 
-// volume makes an active logical volume with a file system, and returns its device.
+// volume creates an active logical volume with a file system, and returns its device.
 func (b *volumeBox) volume(group, name string) string {
 	b.t.Helper()
 	out, err := exec.Command("losetup", "--find", "--show", image(b.t, b.dir, group+name)).Output()
@@ -73,7 +73,7 @@ func allOf(group string) executor.Resource {
 	return executor.Resource{Kind: executor.KindAllFileSystems, Name: group, Group: "rg", All: &executor.AllFileSystems{VolumeGroup: group}}
 }
 
-// group makes a volume group with two file systems, one inside the other; the inner one stands first in the table.
+// group creates a volume group with two nested file systems. The inner one comes first in the table.
 func (b *volumeBox) group(n int) executor.Resource {
 	b.t.Helper()
 	name := fmt.Sprint("vg-", n)
@@ -83,7 +83,7 @@ func (b *volumeBox) group(n int) executor.Resource {
 	return allOf(name)
 }
 
-// points lists what is mounted below the box, in the order in which it was.
+// points lists the mounts below the box, in mount order.
 func (b *volumeBox) points(below string) []string {
 	b.t.Helper()
 	all, err := mtab.Read("self")
@@ -140,12 +140,13 @@ func TestAllFileSystemsConformance(t *testing.T) {
 	})
 }
 
-// A release takes all that is mounted from the volume group: on other directories too, by hand, and what the table has forgotten.
+// A release unmounts everything from the volume group, including mounts on other directories, manual mounts, and mounts
+// no longer in the table.
 func TestAllFileSystemsReleaseWhatWasMountedByHand(t *testing.T) {
 	b := newVolumeBox(t)
 	r := b.group(1)
 	scratch := b.volume("vg-1", "scratch")
-	other := b.volume("vg-1-1", "lv") // of another volume group, whose name begins the same way
+	other := b.volume("vg-1-1", "lv") // in another volume group with the same name prefix
 	res := b.starts(r)
 	if !strings.Contains(res.Detail, "vg--1-scratch") || strings.Contains(res.Detail, "outer;") {
 		t.Errorf("the volume without a line in the table is not told: %s", res.Detail)
@@ -174,7 +175,7 @@ func TestAllFileSystemsReleaseWhatWasMountedByHand(t *testing.T) {
 	}
 }
 
-// A line that the table has got since is no reason to stop what runs; a start mounts it.
+// A line that was added to the table later is no reason to stop the running file systems. The next start mounts it.
 func TestAllFileSystemsGrow(t *testing.T) {
 	b := newVolumeBox(t)
 	r := b.group(1)
@@ -191,7 +192,7 @@ func TestAllFileSystemsGrow(t *testing.T) {
 	b.stops(r)
 }
 
-// Mistakes of an administrator: each is refused with what to do, and nothing is mounted.
+// Each administrator's mistake is refused with advice, and nothing is mounted.
 func TestAllFileSystemsRefuse(t *testing.T) {
 	b := newVolumeBox(t)
 	refuses := func(r executor.Resource, why string) {

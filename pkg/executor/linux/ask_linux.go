@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/frames"
 )
 
-// Ask asks on one interface who has the targets, by ARP and neighbour solicitation, and reports whether any of them answered in
-// time. It goes past the routing tables: what it says is true of this interface alone. The answer of an interface of this machine
-// does not count. An interface without neighbours, or without a link, has nobody to ask: false.
-// from are the addresses that may be named as the sender.
+// Ask probes for the targets on one interface, by ARP and neighbour solicitation, and reports whether any of them
+// answered in time. It bypasses the routing tables, so the result applies to this interface alone. Answers from this
+// machine's own interfaces do not count. It returns false for an interface without neighbours or without a link. from
+// lists the addresses that may be used as the sender.
 func Ask(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error) {
 	all, err := interfaces()
 	if err != nil {

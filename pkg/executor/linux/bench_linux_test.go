@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// BenchmarkAddress is the start (with the question whether the address is free) and the stop of an address.
+// BenchmarkAddress measures starting an address (including the probe) and stopping it.
 func BenchmarkAddress(b *testing.B) {
 	x := NewServiceIP(AddressOptions{})
 	b.Cleanup(x.Close)
@@ -41,7 +41,7 @@ func BenchmarkAddress(b *testing.B) {
 	}
 }
 
-// both measures the starts of the resources one after another and side by side; they are stopped in between.
+// both measures starting the resources sequentially and in parallel. They are stopped in between.
 func both(b *testing.B, x executor.Executor, list []executor.Resource) {
 	each := func(b *testing.B, beside bool, step func(r executor.Resource) executor.Result) {
 		var wg sync.WaitGroup
@@ -71,7 +71,7 @@ func both(b *testing.B, x executor.Executor, list []executor.Resource) {
 	}
 }
 
-// BenchmarkTwentyAddresses is the acquisition of 20 addresses, with the question whether each is free.
+// BenchmarkTwentyAddresses measures acquiring 20 addresses, including the probe for each.
 func BenchmarkTwentyAddresses(b *testing.B) {
 	check(b, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "twenty0"}, PeerName: "twenty1"}))
 	for _, name := range []string{"twenty1", "twenty0"} {
@@ -88,8 +88,8 @@ func BenchmarkTwentyAddresses(b *testing.B) {
 	both(b, x, list)
 }
 
-// BenchmarkTwentyFileSystems is the acquisition of 20 ext4 file systems on loop devices: each is checked and mounted. "programs alone" is fsck and
-// mount for the same file systems, side by side, and nothing else: less is not possible.
+// BenchmarkTwentyFileSystems measures checking and mounting 20 ext4 file systems on loop devices. "programs alone" runs
+// only fsck and mount for the same file systems, in parallel, which is the lower bound.
 func BenchmarkTwentyFileSystems(b *testing.B) {
 	if _, err := os.Stat("/dev/loop-control"); err != nil || os.Getuid() != 0 {
 		b.Skip("this needs loop devices")
@@ -112,7 +112,7 @@ func BenchmarkTwentyFileSystems(b *testing.B) {
 	b.Run("programs alone", func(b *testing.B) {
 		run := func(tool string, args ...string) error {
 			cmd := exec.CommandContext(b.Context(), must(findTool(tool)), args...)
-			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // a share of the processors of its own, as the runner's commands have
+			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // its own CPU share, like the runner's commands
 			return cmd.Run()
 		}
 		each := func(step func(f *cluster.FileSystem) error) {

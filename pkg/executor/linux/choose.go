@@ -19,8 +19,8 @@ type netInterface struct {
 	up        bool // administratively
 	carrier   bool
 	broadcast bool // an Ethernet-like interface on which neighbours are found by broadcast
-	// inward: loopback, dummy or tunl0. The real servers behind a load balancer with direct routing have the service address
-	// there, on every node. That one is the administrator's, and not the resource.
+	// inward is set for loopback, dummy and tunl0. With direct routing, the real servers behind a load balancer have
+	// the service address there, on every node. That copy belongs to the administrator and is not the resource.
 	inward    bool
 	addresses []ifAddress
 }
@@ -52,7 +52,7 @@ func (i *netInterface) carries(a netip.Addr) (ifAddress, bool) {
 	return ifAddress{}, false
 }
 
-// prefixes lists the interface's addresses in the order in which the system has them.
+// prefixes lists the interface's addresses in the system's order.
 func (i *netInterface) prefixes() []netip.Prefix {
 	var out []netip.Prefix
 	for _, a := range i.addresses {
@@ -61,8 +61,8 @@ func (i *netInterface) prefixes() []netip.Prefix {
 	return out
 }
 
-// aliases counts the addresses beyond the first of each subnet, the wanted one left out: how much the interface carries
-// already.
+// aliases measures the interface's load by counting the addresses beyond the first of each subnet, excluding the wanted
+// one.
 func (i *netInterface) aliases(without netip.Addr) int {
 	seen, n := map[netip.Prefix]bool{}, 0
 	for _, own := range i.addresses {
@@ -79,12 +79,12 @@ func (i *netInterface) aliases(without netip.Addr) int {
 	return n
 }
 
-// A choice is where an address goes, and why.
+// A choice is the interface chosen for an address, with the reason.
 type choice struct {
 	on     *netInterface
 	prefix int
 	why    string // a clause: "eth0 carries ..."
-	// also lists the interfaces that would do as well; the address is left on one of them if it is there already.
+	// also lists equally good interfaces. An address that is already on one of them stays there.
 	also []*netInterface
 }
 
@@ -110,7 +110,7 @@ func choose(all []*netInterface, a *executor.Address) (choice, error) {
 		states = append(states, c.name+" "+c.state())
 	}
 	if len(usable) == 0 {
-		usable = doubtful // it has a link and hears nothing: better than nowhere
+		usable = doubtful // it has a link but hears nothing; still better than none
 	}
 	if len(usable) == 0 {
 		return choice{on: candidates[0], prefix: w.PrefixOn(candidates[0].prefixes())},
@@ -179,7 +179,8 @@ func hasOwnIn(i *netInterface, subnet netip.Prefix, without netip.Addr) bool {
 	return false
 }
 
-// named lists the interfaces that the definition names for the network. One that is missing is no obstacle while another is there.
+// named lists the interfaces that the definition names for the network. A missing one is ignored as long as another
+// exists.
 func named(all []*netInterface, a *executor.Address) ([]*netInterface, string, error) {
 	var out []*netInterface
 	for _, name := range a.Interfaces {
@@ -208,8 +209,8 @@ func distribute(usable []*netInterface, a *executor.Address, addr netip.Addr) (*
 	return usable[best], why
 }
 
-// services counts the service addresses on the interface, the wanted one left out: those of a list, or, when the caller gives
-// none, all that look like aliases.
+// services counts the service addresses on the interface, excluding the wanted one. It counts those in list or, if list
+// is empty, all that look like aliases.
 func (i *netInterface) services(list []string, without netip.Addr) int {
 	if len(list) == 0 {
 		return i.aliases(without)

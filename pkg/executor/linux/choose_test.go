@@ -31,7 +31,7 @@ func TestChoose(t *testing.T) {
 		a      executor.Address
 		on     string
 		prefix int
-		why    string // in the reason, or in the error when on is empty
+		why    string // expected in the reason, or in the error if on is empty
 	}{
 		"own address":       {one, executor.Address{Address: "10.0.9.9", NodeAddress: "10.0.0.1", Network: "net1"}, "eth0", 16, "has the node's address 10.0.0.1 on network net1"},
 		"own prefix":        {one, executor.Address{Address: "10.0.9.9", NodeAddress: "10.0.0.1/16", Prefix: 24}, "eth0", 24, "has the node's address"},
@@ -95,7 +95,7 @@ func TestFrames(t *testing.T) {
 			t.Errorf("checksum over the whole message is %#x, wanted 0", sum)
 		}
 	}
-	for n := range 80 { // frames that are cut anywhere are no claims, and no panic
+	for n := range 80 { // a truncated frame is not a claim, and causes no panic
 		frames.ARPSender(make([]byte, n))
 		f := frames.UnsolicitedAdvertisement(mac, v6)
 		if _, _, ok := frames.NeighbourClaim(f[:min(n, 77)]); ok {

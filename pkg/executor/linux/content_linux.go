@@ -22,7 +22,7 @@ func (x *FileSystems) CheckContent(ctx context.Context, r executor.Resource) err
 	d, err := x.deviceOf(ctx, r)
 	anyType := f.Type == "" || f.Type == "auto"
 	if err != nil || !d.Block && !d.Loop || strings.Contains(f.Options, "offset=") || !anyType && typeFamilies[f.Type] == "" {
-		return nil // Validate tells of a device that is missing
+		return nil // Validate reports a missing device
 	}
 	switch have, sure := x.probeType(ctx, r, d); {
 	case !sure:
@@ -40,7 +40,7 @@ func (x *FileSystems) CheckContent(ctx context.Context, r executor.Resource) err
 	return nil
 }
 
-// probeType reads from the device what it contains; empty: nothing that blkid knows.
+// probeType reads the content type from the device. The type is empty if blkid does not recognise it.
 func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d device) (fsType string, sure bool) {
 	tool, err := findTool("blkid")
 	if err != nil {
@@ -49,7 +49,7 @@ func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d devi
 	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "blkid", Path: tool, Trusted: true, Unrecorded: true,
 		Args: []string{"-p", "-o", "value", "-s", "TYPE", d.Path}, Timeout: 30 * time.Second})
 	if out.Err != nil {
-		return "", out.Exit == 2 && strings.TrimSpace(out.Output) == "" // it has found nothing, and has no complaint
+		return "", out.Exit == 2 && strings.TrimSpace(out.Output) == "" // blkid found nothing and reported no error
 	}
 	return strings.TrimSpace(out.Output), true
 }

@@ -15,7 +15,7 @@ import (
 
 var _ executor.DiskLister = (*VolumeGroups)(nil)
 
-// A blockDevice is one of lsblk --json, with what is made of it.
+// A blockDevice is an entry of lsblk --json, with the devices built on it.
 type blockDevice struct {
 	Name       string          `json:"name"`
 	Path       string          `json:"path"`
@@ -29,7 +29,7 @@ type blockDevice struct {
 
 const lsblkColumns = "NAME,PATH,TYPE,SIZE,SERIAL,FSTYPE,MOUNTPOINT"
 
-// Disks lists the disks of this node as lsblk and LVM show them: one with several paths (multipath) once.
+// Disks lists this node's disks as lsblk and LVM show them. A multipath disk is listed once.
 func (x *VolumeGroups) Disks(ctx context.Context) ([]executor.Disk, error) {
 	r := executor.Resource{Kind: executor.KindVolumeGroup, Name: "disks"}
 	ask := executor.Command{Scope: executor.ScopeOf(r), Op: "look", Args: []string{"--json", "--bytes", "--output", lsblkColumns}, Unrecorded: true,
@@ -47,11 +47,12 @@ func (x *VolumeGroups) Disks(ctx context.Context) ([]executor.Disk, error) {
 	return disksOf(doc.Devices, x.groupsOfDisks(ctx, r), stableNames("/dev/disk/by-id")), nil
 }
 
-// groupsOfDisks says to which volume group a device belongs. Without an answer nobody knows, and lsblk still shows that it belongs to one.
+// groupsOfDisks maps devices to their volume groups. If LVM does not answer, the names are unknown, but lsblk still
+// shows that a device belongs to a volume group.
 func (x *VolumeGroups) groupsOfDisks(ctx context.Context, r executor.Resource) map[string]string {
 	out := map[string]string{}
 	o := x.ask(ctx, r, "pvs", "--foreign", "--reportformat", "json", "--options", "pv_name,vg_name")
-	at := strings.IndexByte(o.Output, '{') // warnings may stand before it
+	at := strings.IndexByte(o.Output, '{') // warnings may precede it
 	if at < 0 {
 		return out
 	}
@@ -85,7 +86,7 @@ func disksOf(all []blockDevice, groups, names map[string]string) []executor.Disk
 			slices.ContainsFunc(out, func(d executor.Disk) bool { return d.Path == b.Path }) {
 			continue
 		}
-		device := b.Path // /dev/mapper/mpatha is a link, and names has what links lead to
+		device := b.Path // /dev/mapper/mpatha is a link, and names is keyed by link targets
 		if to, err := filepath.EvalSymlinks(device); err == nil {
 			device = to
 		}
@@ -98,7 +99,7 @@ func disksOf(all []blockDevice, groups, names map[string]string) []executor.Disk
 	return out
 }
 
-// look collects what a device, and what is made of it, is used for.
+// look collects the uses of a device and of the devices built on it.
 func (b *blockDevice) look(d *executor.Disk, groups map[string]string, uses *[]string) {
 	switch {
 	case b.FSType == "LVM2_member":
@@ -108,7 +109,7 @@ func (b *blockDevice) look(d *executor.Disk, groups map[string]string, uses *[]s
 		if slices.ContainsFunc(b.Children, func(c blockDevice) bool { return c.Type == "lvm" }) {
 			d.State = "active"
 		}
-		return // the file systems in it are the volume group's
+		return // its file systems belong to the volume group
 	case b.MountPoint != "":
 		*uses = append(*uses, "mounted on "+b.MountPoint)
 	case b.FSType != "":
@@ -121,7 +122,7 @@ func (b *blockDevice) look(d *executor.Disk, groups map[string]string, uses *[]s
 	}
 }
 
-// stableNames finds for each device the best of its names that are the same on every node.
+// stableNames finds each device's best name among those that are the same on every node.
 func stableNames(dir string) map[string]string {
 	best := []string{"wwn-", "nvme-eui.", "dm-uuid-mpath-", "nvme-", "scsi-3", "scsi-", "virtio-", "ata-"}
 	rank := func(name string) int {

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// As lsblk of util-linux 2.39 prints it: a system disk, a disk of LVM with two paths, an empty one, and what is no disk.
+// Output of lsblk from util-linux 2.39: a system disk, an LVM disk with two paths, an empty disk, and devices that are
+// not disks.
 const lsblkText = `{"blockdevices": [
  {"name":"sda","path":"/dev/sda","type":"disk","size":10737418240,"serial":"S1","fstype":null,"mountpoint":null,"children":[
   {"name":"sda1","path":"/dev/sda1","type":"part","size":1048576,"serial":null,"fstype":null,"mountpoint":null},
@@ -61,7 +62,7 @@ func TestStableNames(t *testing.T) {
 	}
 }
 
-// The real lsblk of this machine is understood.
+// The output of this machine's real lsblk can be parsed.
 func TestDisksOfThisMachine(t *testing.T) {
 	if _, err := findTool("lsblk"); err != nil {
 		t.Skip("lsblk is not installed")

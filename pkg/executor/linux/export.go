@@ -9,8 +9,8 @@ import (
 // ExportOptions configure the executor of NFS exports.
 type ExportOptions struct {
 	Runner *executor.Runner // required: runs exportfs
-	// ServerDir is where the kernel's NFS server shows itself; empty: /proc/fs/nfsd.
+	// ServerDir is the control directory of the kernel's NFS server, /proc/fs/nfsd by default.
 	ServerDir string
-	ProcDir   string // where its daemons are looked for; empty: /proc
+	ProcDir   string // where to look for its daemons; /proc if empty
 	Logger    *slog.Logger
 }

@@ -18,30 +18,32 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// exportQuery is how long a question to exportfs may take: it may have to ask for the names of hosts.
+// exportQuery is the timeout for querying exportfs, which may have to resolve host names.
 const exportQuery = 20 * time.Second
 
-// exportTable is where exportfs keeps what is exported.
+// exportTable is the file in which exportfs lists the exports.
 const exportTable = "/var/lib/nfs/etab"
 
-// Exports is the executor of NFS exports, NFSv3 and NFSv4: by exportfs, so that /etc/exports says nothing of them and a boot exports
-// nothing. The NFS server itself is the node's, and runs on every node all the time (nfs-server.service).
+// Exports is the executor of NFSv3 and NFSv4 exports. It uses exportfs, so that the exports are not in /etc/exports and
+// a boot exports nothing. The NFS server itself belongs to the node, and runs on every node all the time
+// (nfs-server.service).
 //
-// exportfs exits with 0 for a host that it cannot resolve and for a directory that is not there; so what is exported is looked at after
-// each step. Locks of NFSv3 clients are given up when the directory is unexported, so that its file system can be unmounted, and nobody tells the clients.
-// The state of NFSv4 clients stays the server's, who forgets it when it hinders the unmount (expireNFSClients): they cannot take their locks again
-// elsewhere unless the server's memory goes with the group. docs/nfs.md says what clients see.
+// exportfs exits with 0 for an unresolvable host and for a missing directory, so the exports are checked after each
+// step. NFSv3 clients' locks are dropped when the directory is unexported, so that its file system can be unmounted,
+// and the clients are not notified. NFSv4 clients' state stays with the server, which drops it if it blocks the unmount
+// (expireNFSClients). They cannot reclaim their locks elsewhere unless the server's client records move with the group.
+// docs/nfs.md describes the effect on clients.
 type Exports struct {
 	run    *executor.Runner
 	server *exportfs.Server
-	ask    time.Duration              // how long a question to exportfs may take
+	ask    time.Duration              // timeout for querying exportfs
 	held   *executor.Holdings[string] // the directory, as exportfs lists it
 	log    *slog.Logger
 }
 
 var _ executor.Executor = (*Exports)(nil)
 
-// NewExport makes the executor of NFS exports.
+// NewExport returns the executor of NFS exports.
 func NewExport(o ExportOptions) *Exports {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -51,13 +53,13 @@ func NewExport(o ExportOptions) *Exports {
 		held: executor.NewHoldings[string](o.Runner, executor.KindNFSExport, o.Logger), log: o.Logger.With("component", "export")}
 }
 
-// Kind is that of NFS exports.
+// Kind returns executor.KindNFSExport.
 func (x *Exports) Kind() executor.Kind { return executor.KindNFSExport }
 
 var errNoExport = errors.New("internal error: the resource has no export")
 
-// Validate checks the directory's form, that exportfs is there and that the NFS server runs. The directory lies in a file system of the
-// group, and comes with it.
+// Validate checks the directory's syntax, that exportfs exists and that the NFS server runs. The directory is in one of
+// the group's file systems, and appears with it.
 func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 	e := r.Export
 	if e == nil {
@@ -71,7 +73,7 @@ func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 	return errors.Join(errs...)
 }
 
-// shown lists what is exported of the directory.
+// shown lists the current exports of the directory.
 func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.Entry, error) {
 	tool, err := findTool("exportfs")
 	if err != nil {
@@ -90,7 +92,7 @@ func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.En
 		if _, err := os.Stat(exportTable); errors.Is(err, os.ErrNotExist) {
 			return nil, nil // nothing was ever exported here
 		}
-		if try == 2 { // it was not made just now
+		if try == 2 { // it was not just created
 			return nil, fmt.Errorf("list the exported directories: %s cannot be read", exportTable)
 		}
 	}
@@ -104,13 +106,13 @@ func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.En
 	return slices.DeleteFunc(all, func(e exportfs.Entry) bool { return e.Directory != dir }), err
 }
 
-// resolved is the path behind all symbolic links, which is what exportfs exports.
+// resolved returns the path with all symbolic links resolved, which is the path that exportfs exports.
 func resolved(path string) string {
-	mounts, _ := mtab.Read("self") // without it, mount points are asked whether they are links
+	mounts, _ := mtab.Read("self") // without it, mount points are checked for being links
 	return realPath(path, mounts)
 }
 
-// directory is what is exported for the resource, or would be.
+// directory returns the directory that is, or would be, exported for the resource.
 func (x *Exports) directory(r executor.Resource) string {
 	if dir, held, _ := x.held.Load(r.Export.Directory); held {
 		return dir
@@ -118,7 +120,7 @@ func (x *Exports) directory(r executor.Resource) string {
 	return resolved(r.Export.Directory)
 }
 
-// Strayed says that the path of the export does not lead to the exported directory.
+// Strayed reports that the export's path no longer leads to the exported directory.
 func (x *Exports) Strayed(_ context.Context, r executor.Resource) []string {
 	if dir, now := x.directory(r), resolved(r.Export.Directory); dir != now {
 		return []string{fmt.Sprintf("%s is exported, but the path %s now leads to %s", dir, r.Export.Directory, now)}
@@ -167,7 +169,7 @@ func (x *Exports) atWork(r executor.Resource) error {
 	return nil
 }
 
-// Start exports the directory to each client. One that is exported in another way is exported anew.
+// Start exports the directory to each client. If it is exported differently, it is exported again.
 func (x *Exports) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Running || before.Status == executor.Unknown {
@@ -178,7 +180,7 @@ func (x *Exports) Start(ctx context.Context, r executor.Resource) executor.Resul
 	defer cancel()
 	res := x.Probe(after, r)
 	switch {
-	case res.Status == executor.Running && ctx.Err() == nil: // the first export of all on a machine fails, and is made all the same
+	case res.Status == executor.Running && ctx.Err() == nil: // a machine's very first export reports failure but still takes effect
 		return res
 	case err != nil:
 		return because(res, err)
@@ -195,7 +197,7 @@ func (x *Exports) export(ctx context.Context, r executor.Resource) error {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return fmt.Errorf("export %s: %s is not a directory on this node; check that its file system belongs to the group and is mounted", e.Name, e.Directory)
 	}
-	defer x.held.Save(e.Directory, dir) // a watcher that looked too early has dropped it
+	defer x.held.Save(e.Directory, dir) // a watcher that probed too early has dropped it
 	x.held.Save(e.Directory, dir)
 	var errs []error
 	for _, c := range exportfs.ClientsOf(e) {
@@ -214,7 +216,8 @@ func (x *Exports) exportfs(ctx context.Context, r executor.Resource, op string, 
 	return x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: op, Path: tool, Args: args, Trusted: true})
 }
 
-// Stop unexports the directory from everybody, those too to whom it was exported by hand: each would keep the file system busy.
+// Stop unexports the directory from all clients, including manually added ones, because each would keep the file system
+// busy.
 func (x *Exports) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
@@ -248,10 +251,11 @@ func (x *Exports) unexport(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// asWord writes a path as the kernel's server reads it: without blanks, and ended.
+// asWord escapes a path for the kernel's server, which reads it as a terminated word without spaces.
 var asWord = strings.NewReplacer(`\`, `\134`, " ", `\040`, "\t", `\011`, "\n", `\012`)
 
-// unlock makes the server give up the locks that clients hold in the file system; since Linux 6.9 also what NFSv4 clients have open there.
+// unlock makes the server drop clients' locks in the file system and, since Linux 6.9, the files that NFSv4 clients
+// have open there.
 func (x *Exports) unlock(directory string) {
 	f, err := os.OpenFile(filepath.Join(x.server.Dir, "unlock_filesystem"), os.O_WRONLY, 0)
 	if err == nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/exportfs"
 )
 
-// The tests run exportfs itself over a table of their own. The kernel's server is played by a directory: a machine without one has the
-// table all the same.
+// The tests run the real exportfs on a private table. A directory stands in for the kernel's server, because the table
+// works without one.
 
-// newExports makes the executor, with an empty table of exports.
+// newExports returns the executor, with an empty table of exports.
 func newExports(t *testing.T) (*Exports, string) {
 	t.Helper()
 	if _, err := findTool("exportfs"); err != nil {
@@ -101,7 +101,7 @@ func TestExportOptions(t *testing.T) {
 			t.Errorf("%s is not among the options: %s", o, etab(t))
 		}
 	}
-	// Another node gives it the same file system id, another export another.
+	// The file system ID is the same on another node, and different for another export.
 	if other := (&cluster.NFSExport{Name: "exp1", Directory: r.Export.Directory}); exportfs.FileSystemID(other) == exportfs.FileSystemID(r.Export) || len(exportfs.FileSystemID(other)) != 36 {
 		t.Error(exportfs.FileSystemID(other))
 	}
@@ -110,14 +110,14 @@ func TestExportOptions(t *testing.T) {
 	if res.Status != executor.Degraded || !strings.Contains(res.Detail, "without rw, fsid=7") {
 		t.Errorf("%+v", res)
 	}
-	must(executor.Running, "is exported", x.Start(t.Context(), r)) // anew
+	must(executor.Running, "is exported", x.Start(t.Context(), r)) // exported again
 	tool(t, "exportfs", "-o", "rw,fsid=7", "10.9.9.9:"+r.Export.Directory)
 	r.Export.Clients = append(r.Export.Clients, "10.1.1.2")
 	if res := x.Probe(t.Context(), r); res.Status != executor.Degraded || !strings.Contains(res.Detail, "not exported to 10.1.1.2") {
 		t.Errorf("%+v", res)
 	}
 	must(executor.Running, "is exported", x.Start(t.Context(), r))
-	must(executor.Stopped, "is not exported", x.Stop(t.Context(), r)) // from the stranger too, who would keep the file system busy
+	must(executor.Stopped, "is not exported", x.Stop(t.Context(), r)) // from the extra client too, which would keep the file system busy
 	if text := etab(t); text != "" {
 		t.Error(text)
 	}
@@ -151,12 +151,12 @@ func TestExportOptions(t *testing.T) {
 	}
 }
 
-// Somebody holds the lock of the table.
+// Another process holds the table's lock.
 func TestExportThatHangs(t *testing.T) {
 	x, _ := newExports(t)
 	x.ask = 300 * time.Millisecond
 	r := export(t, t.TempDir(), 0)
-	tool(t, "exportfs", "-s") // makes the table
+	tool(t, "exportfs", "-s") // creates the table
 	f, err := os.OpenFile("/var/lib/nfs/.etab.lock", os.O_CREATE|os.O_RDWR, 0o600)
 	check(t, err)
 	defer f.Close()

@@ -16,14 +16,14 @@ import (
 
 var _ executor.Alarm = (*Exports)(nil)
 
-// Changes tells when exportfs writes its table: somebody exports or unexports, or the NFS server is started again, which exports what
-// stands in /etc/exports and nothing else. A client that finds its directory unexported is told that its files are gone for good, so this
-// must not wait for the next look.
+// Changes signals when exportfs writes its table. That happens when somebody exports or unexports, or when the NFS
+// server restarts, which exports only the contents of /etc/exports. A client that finds its directory unexported is
+// told that its files are gone for good, so this must not wait for the next probe.
 func (x *Exports) Changes(ctx context.Context) (<-chan struct{}, error) {
 	return fileChanges(ctx, exportTable)
 }
 
-// fileChanges tells when a file has been written or replaced (inotify(7)). Its directory must exist.
+// fileChanges signals when a file has been written or replaced (inotify(7)). Its directory must exist.
 func fileChanges(ctx context.Context, path string) (<-chan struct{}, error) {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
@@ -33,7 +33,7 @@ func fileChanges(ctx context.Context, path string) (<-chan struct{}, error) {
 	if _, err := unix.InotifyAddWatch(fd, filepath.Dir(path), unix.IN_MOVED_TO|unix.IN_CLOSE_WRITE|unix.IN_DELETE|unix.IN_ONLYDIR); err != nil {
 		return nil, errors.Join(fmt.Errorf("watch %s: %w", path, err), f.Close())
 	}
-	stop := context.AfterFunc(ctx, func() { _ = f.Close() }) // ends the read
+	stop := context.AfterFunc(ctx, func() { _ = f.Close() }) // unblocks the read
 	out := make(chan struct{}, 1)
 	go func() {
 		defer close(out)
@@ -57,7 +57,8 @@ func fileChanges(ctx context.Context, path string) (<-chan struct{}, error) {
 	return out, nil
 }
 
-// about reports whether one of the events is about the file; name ends with a zero. A queue that has overflowed may have held one.
+// about reports whether any of the events concerns the file; name is NUL-terminated. A queue overflow counts, because
+// such an event may have been lost.
 func about(events, name []byte) bool {
 	for len(events) >= unix.SizeofInotifyEvent {
 		length := binary.NativeEndian.Uint32(events[12:]) // of the name that follows

@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// exportfs writes its table beside the old one and puts it into its place; its lock lies beside it, and tells nothing.
+// exportfs writes a new table and renames it over the old one. Its lock file, in the same directory, triggers no
+// notification.
 func TestExportsAreTold(t *testing.T) {
 	dir := t.TempDir()
 	table := filepath.Join(dir, "etab")
@@ -35,7 +36,8 @@ func TestExportsAreTold(t *testing.T) {
 	}
 }
 
-// A restart or reload of the NFS server runs `exportfs -r`, which removes what is not in /etc/exports. That is told, seen, and put right.
+// A restart or reload of the NFS server runs `exportfs -r`, which removes exports that are not in /etc/exports. The
+// loss is signalled, detected and repaired.
 func TestAReloadedServerLosesExports(t *testing.T) {
 	x, _ := newExports(t)
 	r := export(t, t.TempDir(), 1, "10.1.1.0/24")

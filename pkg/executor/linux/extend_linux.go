@@ -16,11 +16,11 @@ import (
 
 var _ executor.Extender = (*FileSystems)(nil)
 
-// Extend makes the device larger, if it is a logical volume or an image file, and then the file system, while it is mounted. A disk or a
-// partition grows where it comes from; the file system is then made as large as that, without a size.
+// Extend grows the device, if it is a logical volume or an image file, and then the mounted file system. A disk or
+// partition must be grown externally; Extend without a size then grows the file system to fill it.
 //
-// LVM lets only the host whose system id the volume group has change it, and that is the node that holds the group: another node that
-// were asked by mistake would be refused by LVM as well.
+// LVM lets only the host with the volume group's system ID change it, and that is the node that holds the group. So if
+// another node were asked by mistake, LVM would refuse too.
 func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executor.Growth) (executor.Extension, error) {
 	var e executor.Extension
 	s, err := x.look(ctx, r)
@@ -31,7 +31,7 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 	if seen := s.judge(); seen.Status != executor.Running {
 		return e, fmt.Errorf("file system %s cannot be extended: %s", f.Name, seen.Detail)
 	}
-	if strayed := x.Strayed(ctx, r); len(strayed) > 0 { // the tools go by names
+	if strayed := x.Strayed(ctx, r); len(strayed) > 0 { // the tools work by name
 		return e, fmt.Errorf("file system %s cannot be extended: %s", f.Name, strayed[0])
 	}
 	m := s.here[0]
@@ -58,7 +58,7 @@ func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executo
 	return e, nil
 }
 
-// growTool finds the program that makes a mounted file system as large as its device.
+// growTool finds the program that grows a mounted file system to the size of its device.
 func growTool(m mtab.Mount, d device) (string, []string, error) {
 	var name string
 	var args []string
@@ -86,7 +86,7 @@ func sizeOf(point string) (int64, error) {
 	return int64(s.Blocks) * s.Frsize, nil //nolint:gosec // no file system has that many
 }
 
-// extendDevice makes the device as large as is asked for.
+// extendDevice grows the device to the requested size.
 func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d device, m mtab.Mount, g executor.Growth) error {
 	volume, now, err := x.deviceSize(d)
 	if err != nil {
@@ -119,8 +119,8 @@ func (x *FileSystems) extendDevice(ctx context.Context, r executor.Resource, d d
 	return nil
 }
 
-// deviceSize is how many bytes a device has that can be made larger from here: a logical volume, by the name that LVM takes, or an image file, which
-// has none.
+// deviceSize returns the size in bytes of a device that can be grown from here. It also returns LVM's name for a
+// logical volume; an image file has none.
 func (x *FileSystems) deviceSize(d device) (volume string, bytes int64, err error) {
 	if !d.Block {
 		info, err := os.Stat(d.Path)
@@ -149,7 +149,7 @@ func (x *FileSystems) deviceSize(d device) (volume string, bytes int64, err erro
 	return "/dev/mapper/" + strings.TrimSpace(string(name)), sectors * 512, nil
 }
 
-// extendImage makes an image file larger, and lets its loop device know.
+// extendImage grows an image file, and notifies its loop device.
 func extendImage(path, loop string, size int64) error {
 	if err := os.Truncate(path, size); err != nil {
 		return fmt.Errorf("extend the image file: %w", err)

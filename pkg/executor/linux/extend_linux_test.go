@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// xfsImage makes an image with an XFS: the kernel lets this be extended without the right to exceed quotas, which a container may not have and
-// which ext4 wants. XFS begins at 300 MiB.
+// xfsImage creates an XFS image. Unlike ext4, XFS can be extended without the right to exceed quotas, which a container
+// may lack. XFS needs at least 300 MiB.
 func xfsImage(t *testing.T, dir, name string) string {
 	t.Helper()
 	needLoop(t)
@@ -40,7 +40,7 @@ func starts(t *testing.T, x executor.Executor, r executor.Resource) {
 	}
 }
 
-// extends expects a file system of about these sizes in MiB, less what its log and maps take.
+// extends expects a file system of about these sizes in MiB, minus the space for its log and maps.
 func extends(t *testing.T, x *FileSystems, r executor.Resource, g executor.Growth, before, after int64) {
 	t.Helper()
 	e, err := x.Extend(t.Context(), r, g)
@@ -71,7 +71,7 @@ func TestExtendImage(t *testing.T) {
 	}
 }
 
-// lvextend plays LVM's, over a loop device: it knows one logical volume, and gives 1 GiB at most.
+// lvextend emulates LVM's command on a loop device. It knows one logical volume, and allocates at most 1 GiB.
 const lvextend = `#!/bin/sh
 [ "$1 $2 $4" = "lvextend --size /dev/mapper/vg-lv" ] || { echo "  wrong: $*" >&2; exit 3; }
 size=${3%%b}
@@ -97,7 +97,7 @@ func TestExtendLogicalVolume(t *testing.T) {
 	if _, err := x.Extend(t.Context(), r, executor.Growth{Bytes: 1 << 29}); err == nil || !strings.Contains(err.Error(), "is not a logical volume") {
 		t.Errorf("a disk: %v", err)
 	}
-	check(t, os.Truncate(image, 400<<20)) // the disk is made larger where it comes from
+	check(t, os.Truncate(image, 400<<20)) // the disk is grown externally
 	tool(t, "losetup", "-c", device)
 	extends(t, x, r, executor.Growth{}, 320, 400)
 	check(t, os.WriteFile(filepath.Join(sys, "size"), []byte("819200\n"), 0o600))
@@ -123,7 +123,7 @@ func TestExtendWhatCannotBe(t *testing.T) {
 			t.Errorf("%s: %v", r.Name, err)
 		}
 	}
-	// Where the kernel refuses, its words arrive; where it does not, the file system has grown.
+	// If the kernel refuses, its message is passed on; otherwise the file system has grown.
 	r := fileSystem("e", image(t, dir, "e"), filepath.Join(dir, "e4"), "ext4", "loop")
 	starts(t, x, r)
 	switch e, err := x.Extend(t.Context(), r, executor.Growth{Bytes: 4 << 20, More: true}); {

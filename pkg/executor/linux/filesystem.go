@@ -7,17 +7,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// DefaultUnmountTimeout is how long an unmount may take, the killing of its users included.
+// DefaultUnmountTimeout is the timeout for an unmount, including killing its users.
 const DefaultUnmountTimeout = 10 * time.Second
 
 // FileSystemOptions configure the executor of file systems.
 type FileSystemOptions struct {
 	Runner *executor.Runner // required: runs fsck, mount and umount
-	// SysDir is where sysfs is mounted; empty: /sys.
+	// SysDir is the mount point of sysfs, /sys by default.
 	SysDir string
-	// CommandDir is the only directory in which lvm is looked for, which makes logical volumes larger; empty: where systems have it.
+	// CommandDir, if set, is the only directory searched for lvm, which grows logical volumes. By default the usual
+	// directories are searched.
 	CommandDir string
-	// ServerDir is where the kernel's NFS server shows itself; empty: /proc/fs/nfsd.
+	// ServerDir is the control directory of the kernel's NFS server, /proc/fs/nfsd by default.
 	ServerDir string
 	Logger    *slog.Logger
 }

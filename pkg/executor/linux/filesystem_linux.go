@@ -27,15 +27,15 @@ import (
 type FileSystems struct {
 	run      *executor.Runner
 	sys      string // where sysfs is
-	commands string // where lvm is; empty: where systems have it
-	nfs      string // where the kernel's NFS server shows itself
+	commands string // directory of lvm; empty for the usual ones
+	nfs      string // control directory of the kernel's NFS server
 	held     *executor.Holdings[heldMount]
 	log      *slog.Logger
 }
 
 var _ executor.Executor = (*FileSystems)(nil)
 
-// NewFileSystem makes the executor of file systems.
+// NewFileSystem returns the executor of file systems.
 func NewFileSystem(o FileSystemOptions) *FileSystems {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -44,7 +44,7 @@ func NewFileSystem(o FileSystemOptions) *FileSystems {
 		held: executor.NewHoldings[heldMount](o.Runner, executor.KindFileSystem, o.Logger), log: o.Logger.With("component", "file system")}
 }
 
-// Kind is that of file systems.
+// Kind returns executor.KindFileSystem.
 func (x *FileSystems) Kind() executor.Kind { return executor.KindFileSystem }
 
 // Validate checks that the device exists, that the mount point can be used and that the tools are there.
@@ -68,22 +68,22 @@ func (x *FileSystems) Validate(ctx context.Context, r executor.Resource) error {
 	return errors.Join(errs...)
 }
 
-// A device is what a file system is mounted from, resolved on this node.
+// A device is the source of a mount, resolved on this node.
 type device struct {
-	Path  string      `json:"path"` // what mount is given
+	Path  string      `json:"path"` // the argument for mount
 	Block bool        `json:"block,omitempty"`
 	Rdev  uint64      `json:"rdev,omitempty"` // of a block device
 	Bind  bool        `json:"bind,omitempty"`
 	Loop  bool        `json:"loop,omitempty"`
 	Dev   uint64      `json:"dev,omitempty"` // file system and inode of an image file or a directory
 	Ino   uint64      `json:"ino,omitempty"`
-	Mount *mtab.Mount `json:"mount,omitempty"` // how the mount table showed it, once it was seen there
+	Mount *mtab.Mount `json:"mount,omitempty"` // its mount table entry, once seen
 }
 
-// deviceOf finds the device. Types without one (tmpfs, NFS, ...) keep their text.
+// deviceOf resolves the device. For types without one (tmpfs, NFS, ...), the text is kept as it is.
 func (x *FileSystems) deviceOf(ctx context.Context, r executor.Resource) (device, error) {
 	f := r.FileSystem
-	if ofNetwork(f.Type) { // "//server/share" is no path, and "user@cluster.name=/" of Ceph no tag
+	if ofNetwork(f.Type) { // "//server/share" is not a path, and Ceph's "user@cluster.name=/" is not a tag
 		return device{Path: f.Device}, nil
 	}
 	d := device{Path: f.Device, Bind: f.Type == "bind" || mtab.HasOption(f.Options, "bind"), Loop: mtab.HasOption(f.Options, "loop")}
@@ -122,7 +122,7 @@ func (x *FileSystems) deviceOf(ctx context.Context, r executor.Resource) (device
 	return d, nil
 }
 
-// tagDirs are where udev links devices by what stands on them.
+// tagDirs are the directories in which udev links devices by their tags.
 var tagDirs = map[string]string{"UUID": "by-uuid", "LABEL": "by-label", "PARTUUID": "by-partuuid", "PARTLABEL": "by-partlabel"}
 
 func (x *FileSystems) deviceByTag(ctx context.Context, r executor.Resource, tag, value string) (string, error) {
@@ -147,7 +147,7 @@ func (x *FileSystems) deviceByTag(ctx context.Context, r executor.Resource, tag,
 	return path, nil
 }
 
-// is reports whether the mount is one of the device.
+// is reports whether m is a mount of the device.
 func (d device) is(m mtab.Mount, f *cluster.FileSystem) bool {
 	switch {
 	case d.Mount != nil && d.wasMountedAs(m):
@@ -155,7 +155,7 @@ func (d device) is(m mtab.Mount, f *cluster.FileSystem) bool {
 	case d.Mount != nil && !d.Block && !d.Loop:
 		return false
 	case d.Bind:
-		var st unix.Stat_t // of the directory that is mounted; it is local, or the bind mount's own file system hangs anyway
+		var st unix.Stat_t // of the bound directory; it is local, or the bind mount's own file system hangs anyway
 		if err := unix.Stat(m.Point, &st); err != nil {
 			return false
 		}
@@ -164,20 +164,21 @@ func (d device) is(m mtab.Mount, f *cluster.FileSystem) bool {
 		if unix.Mkdev(m.Major, m.Minor) == d.Rdev {
 			return true
 		}
-		return m.Major == 0 && sameDevice(m.Source, d.Rdev) // btrfs and its like show a number of their own
+		return m.Major == 0 && sameDevice(m.Source, d.Rdev) // btrfs and similar show their own device number
 	case d.Loop:
 		return loopOf(m, d)
 	}
 	return m.Source == f.Device && sameType(f.Type, m.Type)
 }
 
-// sameType reports whether the kernel's word for a type is that of the definition: NFS shows its version, and a file system of a process FUSE.
+// sameType reports whether the kernel's name for a type matches the definition's. The kernel shows NFS with its
+// version, and user-space file systems as FUSE.
 func sameType(want, have string) bool {
 	return want == "" || want == have || want == "nfs" && have == "nfs4" || have == "fuse."+want
 }
 
-// ofNetwork reports whether a server has the file systems of a type. Several nodes may have such a one mounted, and when the server is gone whatever
-// touches it waits.
+// ofNetwork reports whether the type is a network file system. Several nodes may mount such a file system, and every
+// access blocks while its server is gone.
 func ofNetwork(fsType string) bool {
 	return slices.Contains([]string{"nfs", "nfs3", "nfs4", "cifs", "smb3", "glusterfs", "ceph"}, strings.TrimPrefix(fsType, "fuse."))
 }
@@ -213,11 +214,11 @@ func loopOf(m mtab.Mount, d device) bool {
 	return err == nil && info.Device == d.Dev && info.Inode == d.Ino
 }
 
-// A finding is what the mount table says of a file system.
+// A finding describes a file system's state in the mount table.
 type finding struct {
 	here      []mtab.Mount // mounts of the device on its point
-	covered   bool         // something else lies over it
-	other     *mtab.Mount  // something else on the point
+	covered   bool         // something else is mounted over it
+	other     *mtab.Mount  // something else on the mount point
 	elsewhere []mtab.Mount // mounts of the device on other points
 	// sharers are other file systems of the definition that are mounted from the same device, each on its own point.
 	sharers map[owner]mtab.Mount
@@ -243,8 +244,8 @@ func find(mounts []mtab.Mount, d device, r executor.Resource) finding {
 	return fd
 }
 
-// Probe looks for the file system in the mount table, by what was mounted and not by its names. It runs also when
-// something has been mounted over it: to stop the group would not help.
+// Probe looks for the file system in the mount table by the identity of what was mounted, not by its names. It counts
+// as running even if something is mounted over it, because stopping the group would not help.
 func (x *FileSystems) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	s, err := x.look(ctx, r)
 	if err != nil {
@@ -253,8 +254,8 @@ func (x *FileSystems) Probe(ctx context.Context, r executor.Resource) executor.R
 	return s.judge()
 }
 
-// atWork reports a mount or unmount, of this daemon or an earlier one, that has not ended: the mount table may change at any
-// moment then, so what it says now is worth nothing.
+// atWork returns an error if a mount or unmount by this or an earlier daemon is still running. The mount table may then
+// change at any moment, so it cannot be trusted.
 func (x *FileSystems) atWork(r executor.Resource) error {
 	s := executor.ScopeOf(r)
 	if err := x.run.Blocked(s); err != nil {
@@ -266,8 +267,9 @@ func (x *FileSystems) atWork(r executor.Resource) error {
 	return nil
 }
 
-// probeWithoutDevice: the device cannot be found (a disk that this node does not see). If nothing is mounted on the point and
-// nothing that could be the device is mounted, it is stopped; else who knows.
+// probeWithoutDevice handles a device that cannot be found, such as a disk that this node does not see. The file system
+// is stopped if nothing is mounted on its mount point and nothing that could be the device is mounted. Otherwise its
+// state is unknown.
 func probeWithoutDevice(f *cluster.FileSystem, mounts []mtab.Mount, cause error) executor.Result {
 	for _, m := range mounts {
 		if m.Point == f.MountPoint || m.Source == f.Device {
@@ -335,14 +337,15 @@ func (x *FileSystems) Start(ctx context.Context, r executor.Resource) executor.R
 	return res
 }
 
-// checkAndMount resolves no name again, so what is checked is what is mounted, and what the release unmounts.
+// checkAndMount does not resolve any name again, so the check, the mount and the later release all act on the same
+// device.
 func (x *FileSystems) checkAndMount(ctx context.Context, key string, s *sight) (string, error) {
 	r, h := s.r, s.held
 	record := func(h heldMount) {
 		defer x.held.Lock(key)()
 		x.held.Save(key, h)
 	}
-	record(heldMount{}) // from here on, what is on the point cannot be taken for an older daemon's mount
+	record(heldMount{}) // from now on, a mount on the point cannot be mistaken for an older daemon's
 	if s.noDevice != nil {
 		return "", s.noDevice
 	}
@@ -359,12 +362,12 @@ func (x *FileSystems) checkAndMount(ctx context.Context, key string, s *sight) (
 	}
 	h.Started = true
 	record(h)       // for the next daemon, should this one die meanwhile
-	defer record(h) // a watcher that looked too early has dropped it
+	defer record(h) // a watcher that probed too early has dropped it
 	return checked, x.mount(ctx, r, h.Device)
 }
 
-// prepare makes the mount point if it is missing, and refuses one that something else is mounted on. shared says that another file system of the
-// group has mounted the same device.
+// prepare creates the mount point if it is missing, and fails if something else is mounted on it. shared is true if
+// another file system of the group has mounted the same device.
 func (x *FileSystems) prepare(r executor.Resource, d device) (shared bool, err error) {
 	f := r.FileSystem
 	if err := executor.CheckMountPoint(f); err != nil {
@@ -409,7 +412,7 @@ func (x *FileSystems) check(ctx context.Context, r executor.Resource, d device, 
 		return "", nil
 	}
 	if shared {
-		return "", nil // it was checked when the first of them was mounted, and fsck refuses it now
+		return "", nil // it was checked before the first mount, and fsck would refuse it now
 	}
 	fsType := f.Type
 	if fsType == "" || fsType == "auto" {
@@ -447,7 +450,8 @@ func fsckArgs(fsType, path string) []string {
 	return []string{"-p", path}
 }
 
-// mount uses mount(8), which knows every type's helper, and in a process of its own, which can hang without us.
+// mount uses mount(8), which knows every type's helper and runs in a separate process, so a hang does not block the
+// daemon.
 func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) error {
 	f := r.FileSystem
 	tool, err := findTool("mount")
@@ -471,8 +475,8 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) 
 	return nil
 }
 
-// Stop writes the file system's data out and unmounts it. Processes that hold it are named, asked to end, and killed after
-// half of the time. It is never unmounted lazily: what is reported as stopped is unmounted.
+// Stop flushes the file system and unmounts it. Processes that hold it are reported, asked to exit, and killed after
+// half of the timeout. It is never unmounted lazily, so a file system reported as stopped really is unmounted.
 func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	s, err := x.look(ctx, r)
 	if err != nil {
@@ -510,9 +514,10 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 	return executor.Result{Status: res.Status, Detail: err.Error(), Err: err}
 }
 
-// leave unmounts a file system of the network. Half of the time is for doing so in order; then it is taken away although its server does not answer
-// or somebody holds it: what waits for the server fails, and no new access finds it. Nothing else depends on its being unmounted, since other nodes
-// may have it at the same time, so here that is no lie.
+// leave unmounts a network file system. It spends half of the timeout on an orderly unmount, and then detaches it even
+// if its server does not answer or it is in use. Calls that wait for the server then fail, and no new access finds it.
+// Reporting that as stopped is safe: nothing else depends on the unmount, since other nodes may have it mounted at the
+// same time.
 func (x *FileSystems) leave(ctx context.Context, r executor.Resource, point string, timeout time.Duration) error {
 	orderly, cancel := stall.WithTimeout(ctx, timeout/2)
 	defer cancel()
@@ -520,7 +525,8 @@ func (x *FileSystems) leave(ctx context.Context, r executor.Resource, point stri
 	if err == nil || errors.Is(err, executor.ErrStuck) {
 		return err
 	}
-	// What is mounted inside goes with it: a local file system would be seen as stopped while processes write to it.
+	// Nested mounts would be detached too, and a local file system would then appear stopped while processes write to
+	// it.
 	mounts, unread := mtab.Read("self")
 	if unread != nil || slices.ContainsFunc(mounts, func(m mtab.Mount) bool { return mtab.Below(m.Point, point) && !ofNetwork(m.Type) }) {
 		return err
@@ -528,11 +534,11 @@ func (x *FileSystems) leave(ctx context.Context, r executor.Resource, point stri
 	return x.detach(ctx, r, point, err)
 }
 
-// flush writes the data out. A device that does not answer holds the call in the kernel, so it is waited for with a bound.
+// flush writes the data out. An unresponsive device blocks the call in the kernel, so the wait has a timeout.
 func (x *FileSystems) flush(ctx context.Context, f *cluster.FileSystem) error {
 	fd, err := unix.Open(f.MountPoint, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return nil // covered or gone; the unmount says more
+		return nil // covered or gone; the unmount reports the details
 	}
 	done := make(chan error, 1)
 	go func() {
@@ -550,10 +556,10 @@ func (x *FileSystems) flush(ctx context.Context, f *cluster.FileSystem) error {
 	}
 }
 
-// maxMounts bounds the loops that remove one mount in each round; a container engine may have left hundreds.
+// maxMounts bounds the loops that remove one mount per iteration. A container engine may have left hundreds.
 const maxMounts = 4096
 
-// unmountAll unmounts the device from its point, and from others where it was found, each time with what is mounted inside.
+// unmountAll unmounts the device from its mount point and from any others where it was found, including nested mounts.
 func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeout time.Duration) error {
 	for range maxMounts {
 		s, err := x.look(ctx, r)
@@ -585,7 +591,7 @@ func (x *FileSystems) unmountAll(ctx context.Context, r executor.Resource, timeo
 	return fmt.Errorf("file system %s is mounted too many times", r.FileSystem.Name)
 }
 
-// unmount unmounts one mount, and ends its users when it is busy.
+// unmount unmounts one mount, and kills its users if it is busy.
 func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.Mount, timeout time.Duration) error {
 	tool, err := findTool("umount")
 	if err != nil {
@@ -646,7 +652,7 @@ func (x *FileSystems) signal(users []busy.User, sig syscall.Signal, done map[int
 	}
 }
 
-// findTool finds a program of the operating system in its usual places; PATH is not asked.
+// findTool finds an operating system program in its usual places, ignoring PATH.
 func findTool(name string) (string, error) {
 	for _, dir := range []string{"/usr/sbin", "/usr/bin", "/sbin", "/bin"} {
 		path := filepath.Join(dir, name)

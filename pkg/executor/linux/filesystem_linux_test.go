@@ -33,7 +33,7 @@ func newFS(t *testing.T) *FileSystems {
 	return NewFileSystem(FileSystemOptions{Runner: executortest.Runner(t, "")})
 }
 
-// image makes a file with an ext4 file system.
+// image creates a file with an ext4 file system.
 func image(t *testing.T, dir, name string) string {
 	t.Helper()
 	path := filepath.Join(dir, name)
@@ -45,7 +45,7 @@ func image(t *testing.T, dir, name string) string {
 	return path
 }
 
-// tool runs a program, and unmounts nothing: what the tests mount goes away with their mount namespace.
+// tool runs a program. Nothing needs unmounting, because the tests' mounts vanish with their mount namespace.
 func tool(t *testing.T, name string, args ...string) {
 	t.Helper()
 	path, err := findTool(name)
@@ -114,7 +114,7 @@ func TestFileSystemConformance(t *testing.T) {
 					},
 					Stubborn: func(t *testing.T) executor.Resource {
 						r := make(t, dir, 7)
-						r.FileSystem.StopTimeout = 2 * time.Second // its stop uses up all the time
+						r.FileSystem.StopTimeout = 2 * time.Second // its stop takes the whole timeout
 						unmountAtEnd(t, r)
 						if res := newFS(t).Start(t.Context(), r); res.Err != nil {
 							t.Fatal(res)
@@ -128,7 +128,7 @@ func TestFileSystemConformance(t *testing.T) {
 	}
 }
 
-// needLoop leaves a test out where there is no right to loop devices (in a user namespace); CI has it.
+// needLoop skips a test if loop devices are not permitted, as in a user namespace. CI permits them.
 func needLoop(t *testing.T) {
 	t.Helper()
 	if err := unix.Access("/dev/loop-control", unix.W_OK); err != nil {
@@ -150,7 +150,7 @@ func tmpfs(t *testing.T) executor.Resource {
 	return fileSystem("fs", "none", filepath.Join(t.TempDir(), "mnt"), "tmpfs", "")
 }
 
-// holdOpen keeps a directory busy by this process, which is never ended for it.
+// holdOpen keeps a directory busy from this process, which the executor never kills.
 func holdOpen(t *testing.T, dir string) {
 	t.Helper()
 	f, err := os.Open(dir)
@@ -198,8 +198,8 @@ func TestUsersOfAMountAreEndedBeforeItIsUnmounted(t *testing.T) {
 	}
 }
 
-// While this process has the mount open, what it forks has it open too, until it executes its program. Taken for a user of the mount it
-// would get a signal, and that would be another file system's umount: stopping several at once failed by it.
+// While this process has the mount open, so do its forks until they execute their program. A fork mistaken for a user
+// of the mount would get a signal, which could hit another file system's umount and make parallel stops fail.
 func TestAForkIsNoUserOfAMount(t *testing.T) {
 	r := tmpfs(t)
 	x := newFS(t)
@@ -239,8 +239,8 @@ func TestAForkIsNoUserOfAMount(t *testing.T) {
 	}
 }
 
-// An NFSv4 client that has a file open keeps the file system busy, and no process does. The kernel's server is played here; make vm VM=nfs has
-// a real one.
+// An NFSv4 client with an open file keeps the file system busy although no process does. The kernel's server is faked
+// here; make vm VM=nfs uses a real one.
 func TestNFSClientsAreForgottenBeforeAnUnmount(t *testing.T) {
 	r, server := tmpfs(t), t.TempDir()
 	x := started(t, r)
@@ -384,7 +384,7 @@ func TestProbeSeesMoreThanTheMountPoint(t *testing.T) {
 		t.Errorf("stop of a file system that is mounted elsewhere: %+v", res)
 	}
 
-	// Something else sits on the point.
+	// Something else is mounted on the mount point.
 	check(t, unix.Mount("foreign", r.FileSystem.MountPoint, "tmpfs", 0, ""))
 	expect(executor.Stopped, "foreign is mounted")
 	if res := x.Start(t.Context(), r); res.Err == nil || !strings.Contains(res.Detail, "foreign is mounted") {
@@ -436,7 +436,7 @@ func TestMountTable(t *testing.T) {
 	}
 }
 
-// deadServer mounts a file system of the network whose every access waits.
+// deadServer mounts a network file system on which every access blocks.
 func deadServer(t *testing.T, device, fsType, point string) executor.Resource {
 	t.Helper()
 	fuse, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
@@ -452,7 +452,7 @@ func deadServer(t *testing.T, device, fsType, point string) executor.Resource {
 	return r
 }
 
-// A server that is gone does not hinder a release: a file system of the network whose every access waits is taken away in time.
+// A dead server does not block a release. A network file system on which every access blocks is detached in time.
 func TestFileSystemOfADeadServer(t *testing.T) {
 	for fsType, device := range map[string]string{"glusterfs": "server:/share", "cifs": "//server/share"} {
 		r := deadServer(t, device, fsType, filepath.Join(t.TempDir(), "mnt"))
@@ -472,7 +472,7 @@ func TestFileSystemOfADeadServer(t *testing.T) {
 	}
 }
 
-// What is taken away lazily takes along what is mounted inside: a local file system would be seen as stopped while processes write to it.
+// A lazy unmount also detaches nested mounts, so a local file system would appear stopped while processes write to it.
 func TestLocalFileSystemInsideADeadServers(t *testing.T) {
 	point := filepath.Join(t.TempDir(), "mnt")
 	inside := filepath.Join(point, "in") // as the table shows it; nothing can be mounted through a server that does not answer

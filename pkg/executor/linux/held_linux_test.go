@@ -39,13 +39,13 @@ func relink(t *testing.T, target, link string) {
 	check(t, os.Symlink(target, link))
 }
 
-// mountsBelow lists what the kernel has mounted in a directory.
+// mountsBelow lists the kernel's mounts in a directory.
 func mountsBelow(t *testing.T, dir string) []mtab.Mount {
 	t.Helper()
 	return slices.DeleteFunc(must(mtab.Read("self")), func(m mtab.Mount) bool { return !mtab.Below(m.Point, dir) })
 }
 
-// scratch is a directory in which nothing stays mounted after the test.
+// scratch returns a directory in which nothing stays mounted after the test.
 func scratch(t *testing.T) string {
 	dir := t.TempDir()
 	t.Cleanup(func() {
@@ -56,7 +56,8 @@ func scratch(t *testing.T) string {
 	return dir
 }
 
-// linkedFileSystem has a link as its device, dir/device, and a link in its mount point, dir/way. other is another such device.
+// linkedFileSystem returns a file system whose device is a link (dir/device) and whose mount point contains a link
+// (dir/way). other is a second such device.
 func linkedFileSystem(t *testing.T, dir, kind string) (r executor.Resource, other string) {
 	t.Helper()
 	r = fileSystem("fs", dir+"/device", dir+"/way/mnt", "ext4", "")
@@ -165,7 +166,7 @@ func TestRecordOfAMountDoesNotMislead(t *testing.T) {
 	})
 }
 
-// The kernel shows this mount with another type than the definition has.
+// The kernel shows this mount with a different type from the definition's.
 func TestWhatAStartHasMountedIsReleased(t *testing.T) {
 	dir := scratch(t)
 	check(t, os.Mkdir(dir+"/source", 0o755))
@@ -186,7 +187,7 @@ func TestLazilyUnmountedFileSystemIsNotReleasedWhileItLives(t *testing.T) {
 	dir := scratch(t)
 	r, _ := linkedFileSystem(t, dir, "disk")
 	x := started(t, r)
-	own := must(os.Open(dir + "/a/mnt")) // this process is never ended
+	own := must(os.Open(dir + "/a/mnt")) // this process is never killed
 	defer own.Close()
 	user := holder(t, dir+"/a/mnt", false)
 	check(t, unix.Unmount(dir+"/a/mnt", unix.MNT_DETACH))
@@ -315,7 +316,8 @@ func TestExportIsReleasedAfterItsPathHasMoved(t *testing.T) {
 	}
 }
 
-// The emulator has no vgrename. This does what that does: the names change on the disks and in the kernel, the UUIDs stay.
+// The emulator has no vgrename, so the test simulates it: the names change on the disks and in the kernel, and the
+// UUIDs stay.
 func TestVolumeGroupIsReleasedAfterItWasRenamed(t *testing.T) {
 	h, r := lvmHosts(t, 1)[0], lvmGroup(3)
 	h.starts(r)

@@ -9,20 +9,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Settings of LVM for one call. A version that does not know one warns of it and goes on.
+// Per-call LVM settings. A version that does not know a setting warns and continues.
 const (
-	// noHints: by default LVM reads only the disks that a file of this host names (/run/lvm/hints, since 2.03.02), and that does not follow what
-	// another host does: a disk that was added there is missing here (lib/label/hints.c).
+	// noHints disables hints. By default LVM reads only the disks listed in a local file (/run/lvm/hints, since
+	// 2.03.02), which does not track other hosts' changes, so a disk added elsewhere is missing here
+	// (lib/label/hints.c).
 	noHints = `devices/hints="none"`
-	// noDevicesFile: where there is a devices file LVM uses only what stands in it, and vgextend adds to that of its own host only (lvmdevices(8)).
+	// noDevicesFile disables the devices file. If one exists, LVM uses only the devices in it, and vgextend updates
+	// only its own host's file (lvmdevices(8)).
 	noDevicesFile = `devices/use_devicesfile=0`
 	noFilter      = `devices/filter=["a|.*|"] devices/global_filter=["a|.*|"]`
 )
 
-// hinted are the commands that believe the hints. The others remove them, and would leave them to be believed if they were told that there are none.
+// hinted lists the commands that trust the hints. The other commands remove the hints, but would leave stale ones in
+// place if hints were disabled.
 var hinted = []string{"fullreport", "lvchange", "lvcreate", "lvextend", "lvremove", "lvs", "vgchange"}
 
-// withSettings gives a command of LVM settings. --config can be given only once.
+// withSettings adds settings to an LVM command. --config can be given only once.
 func withSettings(args []string, settings ...string) []string {
 	if slices.Contains(hinted, args[0]) {
 		settings = append([]string{noHints}, settings...)
@@ -33,7 +36,8 @@ func withSettings(args []string, settings ...string) []string {
 	return append([]string{args[0], "--config", strings.Join(settings, " ")}, args[1:]...)
 }
 
-// lvm runs lvm to change something. owner is the system id of another host that it may take for this one's, for this call.
+// lvm runs an lvm command that changes something. owner is another host's system ID, which LVM may treat as its own for
+// this call.
 func (x *VolumeGroups) lvm(ctx context.Context, r executor.Resource, op, owner string, args ...string) executor.Outcome {
 	var settings []string
 	if safeID(owner) {
@@ -42,16 +46,16 @@ func (x *VolumeGroups) lvm(ctx context.Context, r executor.Resource, op, owner s
 	return x.command(ctx, r, op, "lvm", withSettings(args, settings...)...)
 }
 
-// report asks LVM about the volume group; nil: it is not among the disks that LVM sees. The exit status is not asked: LVM fails for
-// another volume group's sake too, and what it printed is read.
+// report queries LVM about the volume group. It returns nil if the group is not on the disks that LVM sees. It parses
+// the output and ignores the exit status, because LVM also fails for problems with other volume groups.
 func (x *VolumeGroups) report(ctx context.Context, r executor.Resource, settings ...string) (*vgReport, error) {
 	name := r.VolumeGroup.Name
 	o := x.ask(ctx, r, withSettings(reportArgs(name, !x.old.Load()), settings...)...)
-	if !x.old.Load() && strings.Contains(o.Output, "Unrecognised field: "+autoField) { // one such field, and there is no report
+	if !x.old.Load() && strings.Contains(o.Output, "Unrecognised field: "+autoField) { // one unknown field suppresses the whole report
 		x.old.Store(true)
 		o = x.ask(ctx, r, withSettings(reportArgs(name, false), settings...)...)
 	}
-	if o.Exit < 0 { // it was not run, or did not end by itself
+	if o.Exit < 0 { // it was not run, or did not exit on its own
 		return nil, fmt.Errorf("query LVM about volume group %s: %w", name, o.Err)
 	}
 	v, err := parseReport(o.Output, name)
@@ -64,8 +68,8 @@ func (x *VolumeGroups) report(ctx context.Context, r executor.Resource, settings
 	return v, err
 }
 
-// known finds the volume group. Disks that only LVM's devices file does not have are added to it: all of them where that is asked for, and the
-// others of a volume group that it has already, because another node has extended it.
+// known finds the volume group. Disks that are missing only from LVM's devices file are added to it: all of them if
+// that is requested, and the remaining disks of an already listed volume group that another node has extended.
 func (x *VolumeGroups) known(ctx context.Context, r executor.Resource) (*vgReport, error) {
 	g := r.VolumeGroup
 	v, err := x.report(ctx, r)
@@ -83,7 +87,8 @@ func (x *VolumeGroups) known(ctx context.Context, r executor.Resource) (*vgRepor
 	return v, usable(g, v)
 }
 
-// findDisks looks for the disks that are missing in the report. What this node sees is not lost: a volume group is never activated without it.
+// findDisks looks for the disks that the report lists as missing. A disk that this node sees is not lost, and a volume
+// group is never activated without it.
 func (x *VolumeGroups) findDisks(ctx context.Context, r executor.Resource, v *vgReport) (*vgReport, error) {
 	out := x.leftOut(ctx, r, v)
 	if out.unlisted {
@@ -107,10 +112,10 @@ func (x *VolumeGroups) findDisks(ctx context.Context, r executor.Resource, v *vg
 	return v, nil
 }
 
-// An omission is what LVM leaves out of a volume group although this node sees it.
+// An omission describes disks that LVM leaves out of a volume group although this node sees them.
 type omission struct {
 	disks    []string
-	unlisted bool // LVM's devices file does not have them, and nothing else keeps LVM from all of them
+	unlisted bool // only LVM's devices file keeps LVM from using all of them
 }
 
 func (o omission) refusal(group string) error {
@@ -118,8 +123,8 @@ func (o omission) refusal(group string) error {
 		"(vgimportdevices %s), and check the filters in /etc/lvm/lvm.conf", group, strings.Join(o.disks, ", "), group)
 }
 
-// leftOut compares a report with one of all devices. Where there is no devices file it must not be made here: LVM would see nothing but what
-// stands in it from then on.
+// leftOut compares a report with one that covers all devices. It must not create a devices file where there is none,
+// because LVM would then see only the devices in it.
 func (x *VolumeGroups) leftOut(ctx context.Context, r executor.Resource, v *vgReport) omission {
 	var o omission
 	if v != nil && len(v.lost()) == 0 {

@@ -14,8 +14,8 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/lvm"
 )
 
-// A realLVM is LVM itself as one of several hosts has it, that see the same disks: with a configuration, a system id, hints and a devices file
-// of its own. There is no device-mapper where the tests run, so nothing is activated.
+// A realLVM is the real LVM of one of several hosts that see the same disks. Each has its own configuration, system ID,
+// hints and devices file. The tests run without device-mapper, so nothing is activated.
 type realLVM struct {
 	t   *testing.T
 	dir string
@@ -61,7 +61,8 @@ func (h *realLVM) lvm(args ...string) string {
 	return string(out)
 }
 
-// A volume group is extended on the node that has it (by clmgr or by hand), and another one has to take it over: the disk is there, and LVM leaves it out.
+// A volume group is extended on the node that holds it (by clmgr or by hand), and another node must take it over. That
+// node sees the new disk, but its LVM leaves it out.
 func TestVolumeGroupThatWasExtendedElsewhere(t *testing.T) {
 	needLoop(t)
 	only := func(disks ...string) string {
@@ -87,13 +88,13 @@ func TestVolumeGroupThatWasExtendedElsewhere(t *testing.T) {
 			b := newRealLVM(t, "n2", c.settings(disks))
 			r := lvmGroup(0)
 			r.VolumeGroup.Name = fmt.Sprintf("lvm-grown-%d", os.Getpid())
-			r.VolumeGroup.Forced = true // it must not be used for a disk that is there
+			r.VolumeGroup.Forced = true // it must not be used for a disk that is present
 			group := r.VolumeGroup.Name
 			a.lvm("vgcreate", group, disks[0])
 			if strings.Contains(name, "devices file") {
 				b.lvm("vgimportdevices", "--foreign", group)
 			}
-			b.lvm("vgs", "--foreign", group) // LVM's own look, which leaves hints
+			b.lvm("vgs", "--foreign", group) // a plain LVM scan, which leaves hints
 			a.lvm("vgextend", group, disks[1])
 			addVolume(t, a.lvm, filepath.Join(a.dir, "backup"), group)
 			if out := b.lvm("vgs", "--foreign", "--noheadings", "-o", "vg_missing_pv_count", group); !strings.Contains(out, "1") {
@@ -120,7 +121,7 @@ func TestVolumeGroupThatWasExtendedElsewhere(t *testing.T) {
 	}
 }
 
-// A host without a devices file must not get one from us: LVM would see nothing but these disks on it from then on.
+// The executor must not create a devices file on a host without one, because LVM would then see only these disks.
 func TestNoDevicesFileIsMade(t *testing.T) {
 	needLoop(t)
 	var disks []string
@@ -144,7 +145,7 @@ func TestNoDevicesFileIsMade(t *testing.T) {
 	}
 }
 
-// The disk was added elsewhere, and FORCED_VARYON is set: it is found, and nothing is activated with holes.
+// Even with FORCED_VARYON set, a disk that was added elsewhere is found, and nothing is activated partially.
 func TestVolumeGroupIsNotForcedForDisksThatAreThere(t *testing.T) {
 	h := lvmHosts(t, 2)
 	r := lvmGroup(0)
@@ -156,7 +157,7 @@ func TestVolumeGroupIsNotForcedForDisksThatAreThere(t *testing.T) {
 	h[1].stops(r)
 }
 
-// A stand-in for LVM before 2.03.12: it knows neither the field vg_autoactivation nor the option that changes it.
+// The fake LVM predates 2.03.12: it knows neither the field vg_autoactivation nor the option that changes it.
 func TestVolumeGroupByAnOldLVM(t *testing.T) {
 	h := lvmHosts(t, 2)
 	for _, n := range h {

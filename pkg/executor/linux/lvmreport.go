@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/lvmsnapshot"
 )
 
-// A vgReport is what LVM knows of one volume group, from its disks.
+// A vgReport is LVM's report on one volume group, read from its disks.
 type vgReport struct {
 	Name      string `json:"vg_name"`
 	UUID      string `json:"vg_uuid"`
@@ -35,15 +35,15 @@ type pvReport struct {
 // An lvReport is one visible logical volume.
 type lvReport struct {
 	Name   string `json:"lv_name"`
-	Active string `json:"lv_active"` // "active", "", or what it cannot say
+	Active string `json:"lv_active"` // "active", "", or a note that it is unknown
 	Open   string `json:"lv_device_open"`
 	Health string `json:"lv_health_status"` // "", "partial", "refresh needed", ...
 	Skip   string `json:"lv_skip_activation"`
-	Tags   string `json:"lv_tags"` // with commas
+	Tags   string `json:"lv_tags"` // comma-separated
 }
 
-// tagNew is on a logical volume until its file system is made. What has it belongs to nobody yet: a start does without it, and the next Make of its
-// name goes on with it.
+// tagNew marks a logical volume until its file system has been created. Such a volume is not in use yet: a start skips
+// it, and the next Make with its name resumes it.
 const tagNew = "holdfast_new"
 
 // ofBackup reports whether the volume is a snapshot that a backup reads.
@@ -51,13 +51,14 @@ func (l *lvReport) ofBackup() bool {
 	return slices.Contains(strings.Split(l.Tags, ","), lvmsnapshot.Tag)
 }
 
-// unfinished reports whether the file system that the volume is for was never made.
+// unfinished reports whether the volume's file system was never created.
 func (l *lvReport) unfinished() bool { return slices.Contains(strings.Split(l.Tags, ","), tagNew) }
 
-// autoField came with LVM 2.03.12, and an older version makes no report at all when it is asked for it.
+// autoField appeared in LVM 2.03.12. Older versions print no report at all if it is requested.
 const autoField = "vg_autoactivation"
 
-// reportArgs ask for everything at once. A foreign volume group is shown too: what it is like is asked before it is ours.
+// reportArgs returns arguments that request everything at once. Foreign volume groups are included, because a group is
+// inspected before this node owns it.
 func reportArgs(group string, auto bool) []string {
 	fields := "vg_name,vg_uuid,vg_systemid,vg_exported,vg_lock_type,vg_clustered"
 	if auto {
@@ -70,11 +71,11 @@ func reportArgs(group string, auto bool) []string {
 		"--configreport", "seg", "-o", "lv_name", "--configreport", "pvseg", "-o", "pv_name", group}
 }
 
-// errNoReport: what LVM printed is no report.
+// errNoReport means that LVM's output is not a report.
 var errNoReport = errors.New("lvm printed no report")
 
-// parseReport reads lvm fullreport. The warnings that LVM prints to its other output stand between the lines. A volume group
-// that is not among the disks gives nil without an error only when LVM says that it was not found.
+// parseReport parses lvm fullreport, in which LVM's warnings from stderr may be interleaved. For a volume group that is
+// not on the disks, it returns nil without an error only if LVM says that it was not found.
 func parseReport(output, group string) (*vgReport, error) {
 	var kept, said strings.Builder
 	for line := range strings.Lines(output) {
@@ -128,10 +129,10 @@ func (v *vgReport) lost() []string {
 	return out
 }
 
-// quorum reports whether more than half of the disks are there, as AIX asks for before it varies on.
+// quorum reports whether more than half of the disks are present, as AIX requires for a varyon.
 func (v *vgReport) quorum() bool { return 2*len(v.lost()) < len(v.disks) }
 
-// volume finds a logical volume; nil: there is none of that name.
+// volume returns the named logical volume, or nil if there is none.
 func (v *vgReport) volume(name string) *lvReport {
 	for i := range v.volumes {
 		if v.volumes[i].Name == name {
@@ -141,7 +142,7 @@ func (v *vgReport) volume(name string) *lvReport {
 	return nil
 }
 
-// wanted lists the logical volumes that an activation of the volume group activates, and that somebody may need.
+// wanted lists the logical volumes that are activated with the volume group and may be needed.
 func (v *vgReport) wanted() []lvReport {
 	var out []lvReport
 	for _, l := range v.volumes {
@@ -152,7 +153,7 @@ func (v *vgReport) wanted() []lvReport {
 	return out
 }
 
-// incomplete lists logical volumes that have lost data with a disk, of those that an activation activates.
+// incomplete lists the logical volumes that would be activated but have lost data with a disk.
 func (v *vgReport) incomplete() []string {
 	var out []string
 	for _, l := range v.wanted() {
@@ -174,18 +175,18 @@ func (v *vgReport) open() []string {
 	return out
 }
 
-// mapperName is the device-mapper name of a logical volume: a hyphen in either name is doubled.
+// mapperName returns the device-mapper name of a logical volume. Hyphens in either name are doubled.
 func mapperName(group, volume string) string { return mangle(group) + "-" + mangle(volume) }
 
 func mangle(s string) string { return strings.ReplaceAll(s, "-", "--") }
 
-// ofGroup reports whether a device-mapper name is that of a logical volume, or of a part of one, of the volume group.
+// ofGroup reports whether a device-mapper name belongs to a logical volume of the volume group, or to a part of one.
 func ofGroup(name, group string) bool {
 	rest, ok := strings.CutPrefix(name, mangle(group)+"-")
 	return ok && rest != "" && rest[0] != '-' // a-b: volume b of group a; a--b-c: volume c of group a-b
 }
 
-// plural counts things in words.
+// plural formats a count with the singular or plural noun.
 func plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one

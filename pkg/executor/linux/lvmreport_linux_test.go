@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The files are what LVM 2.03.16 printed, both outputs together, on a machine without device-mapper.
+// The files hold the combined stdout and stderr of LVM 2.03.16 on a machine without device-mapper.
 func TestReport(t *testing.T) {
 	read := func(name string) string {
 		t.Helper()
@@ -34,7 +34,7 @@ func TestReport(t *testing.T) {
 	if v, err = parseReport(read("fullreport-none"), "nosuch"); v != nil || err != nil {
 		t.Errorf("a volume group that is not there: %+v, %v", v, err)
 	}
-	// What is no answer is not taken for one: least of all for "it is not there".
+	// Invalid output is never accepted as an answer, least of all as "not found".
 	for _, text := range []string{"", "  {", "{}", read("fullreport-none"), strings.ReplaceAll(read("fullreport"), "lvmtry", "other"),
 		read("fullreport")[:700], "  Volume group \"lvmtry2\" not found\n"} {
 		if v, err := parseReport(text, "lvmtry"); err == nil {

@@ -21,7 +21,7 @@ import (
 
 // TestMain runs the tests in network and mount namespaces of their own, as an ordinary user in a user namespace.
 func TestMain(m *testing.M) {
-	if fake.Called(os.Args[0]) { // the test's own program is the emulator of LVM's commands
+	if fake.Called(os.Args[0]) { // the test binary also emulates LVM's commands
 		os.Exit(fake.Main(os.Args))
 	}
 	inside, status := executortest.InNamespaces()
@@ -43,7 +43,7 @@ var numbers struct {
 	next int
 }
 
-// newPeer makes a network of two interfaces here, with addresses 10.9.n.1 and 10.9.n.2, and a peer with 10.9.n.9.
+// newPeer creates a network of two local interfaces, with addresses 10.9.n.1 and 10.9.n.2, and a peer with 10.9.n.9.
 func newPeer(t *testing.T) (*peer, *network) {
 	t.Helper()
 	p := &peer{ns: newNamespace(t)}
@@ -88,7 +88,7 @@ func newPeer(t *testing.T) (*peer, *network) {
 		}
 		return true
 	})
-	waitUntil(t, "the bridge forwards", func() bool { // a port begins to when the kernel's work queue gets to it
+	waitUntil(t, "the bridge forwards", func() bool { // a port starts forwarding when the kernel's work queue gets to it
 		for _, name := range net.names {
 			if who, err := inUse(t.Context(), snapshot(t, name), nil, netip.MustParseAddr(net.ip("9")), 50*time.Millisecond); err != nil || who == nil {
 				return false
@@ -114,7 +114,7 @@ func newNamespace(t *testing.T) *os.File {
 	}
 	c := make(chan result)
 	go func() {
-		runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			c <- result{nil, err}
 			return
@@ -188,7 +188,7 @@ func snapshot(t testing.TB, name string) *netInterface {
 	return nil
 }
 
-// waitUntil waits, on the kernel's events of interfaces and a slow tick, until the condition holds.
+// waitUntil waits until the condition holds, checking on each kernel interface event and on a slow tick.
 func waitUntil(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	deadline := time.After(time.Minute)
@@ -210,7 +210,7 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// frames collects the frames that claim the address at the peer's end until enough are there or the time is over.
+// frames collects frames that claim the address at the peer's end, until it has enough or the timeout expires.
 func (w *wire) frames(t *testing.T, claim func([]byte) (net.HardwareAddr, netip.Addr, bool), addr netip.Addr, enough int, d time.Duration) [][]byte {
 	t.Helper()
 	var out [][]byte

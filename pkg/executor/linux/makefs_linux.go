@@ -10,11 +10,12 @@ import (
 
 var _ executor.Maker = (*VolumeGroups)(nil)
 
-// forceArgs let mkfs overwrite what it finds, without a question: on a volume with tagNew that is what an earlier one has begun.
+// forceArgs make mkfs overwrite existing data without asking. On a volume with tagNew, that data comes from an
+// unfinished mkfs.
 var forceArgs = map[string][]string{"ext2": {"-q", "-F"}, "ext3": {"-q", "-F"}, "ext4": {"-q", "-F"}, "xfs": {"-q", "-f"}, "btrfs": {"-q", "-f"}}
 
-// Make makes a logical volume and a file system on it. LVM gives it space that no other logical volume has, and only to the host whose system id
-// the volume group has.
+// Make creates a logical volume with a file system on it. LVM allocates only space that no other logical volume has,
+// and only for the host with the volume group's system ID.
 func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor.NewFileSystem) (string, error) {
 	g := r.VolumeGroup
 	if g == nil {
@@ -27,7 +28,7 @@ func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor
 	if !known {
 		return "", fmt.Errorf("a file system of type %s cannot be created; use ext4, xfs, btrfs, ext3 or ext2", n.Type)
 	}
-	if _, err := x.find("mkfs." + n.Type); err != nil { // before anything is made
+	if _, err := x.find("mkfs." + n.Type); err != nil { // before anything is created
 		return "", err
 	}
 	if len(n.Disks) > 0 {
@@ -92,10 +93,10 @@ func (x *VolumeGroups) unmake(ctx context.Context, r executor.Resource, volume s
 	}
 }
 
-// create makes a volume group. LVM asks before it writes to a disk on which it finds something, nobody answers, and it refuses.
+// create creates a volume group. LVM asks before overwriting a disk with existing data, gets no answer, and refuses.
 func (x *VolumeGroups) create(ctx context.Context, r executor.Resource, disks []string) error {
 	g := r.VolumeGroup
-	if _, err := x.systemID(ctx, r); err != nil { // it would be nobody's
+	if _, err := x.systemID(ctx, r); err != nil { // without a system ID it would have no owner
 		return err
 	}
 	if v, err := x.report(ctx, r); err != nil || v != nil {
@@ -115,7 +116,7 @@ func (x *VolumeGroups) create(ctx context.Context, r executor.Resource, disks []
 	return err
 }
 
-// uncreate removes a volume group that was made in vain, and LVM's labels on its disks.
+// uncreate removes a new volume group after a failure, along with LVM's labels on its disks.
 func (x *VolumeGroups) uncreate(ctx context.Context, r executor.Resource, disks []string) {
 	o := x.lvm(ctx, r, "vgremove", "", "vgremove", "--yes", r.VolumeGroup.Name)
 	if o.Err == nil {
@@ -154,7 +155,7 @@ func (x *VolumeGroups) Unmake(ctx context.Context, r executor.Resource, name, _ 
 	return err
 }
 
-// AddDisks extends the volume group. LVM refuses a disk on which it finds something, as in create.
+// AddDisks extends the volume group. As in create, LVM refuses a disk with existing data.
 func (x *VolumeGroups) AddDisks(ctx context.Context, r executor.Resource, disks []string) error {
 	g := r.VolumeGroup
 	if g == nil {

@@ -15,7 +15,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/lvm"
 )
 
-// mkfs plays the program that makes a file system: it notes its words, and fails where a file says so.
+// mkfs is a fake mkfs. It records its arguments, and fails if a marker file tells it to.
 const mkfs = `#!/bin/sh
 dir=$(dirname "$0")
 echo "$*" >> "$dir/made"
@@ -53,7 +53,7 @@ func TestMakeFileSystem(t *testing.T) {
 	data := executor.NewFileSystem{Name: "da-ta", Bytes: 50<<20 + 1, Type: "xfs"}
 	refuses(h[0], data, "no logical volume of volume group vg-1 is active")
 	h[0].starts(r)
-	refuses(h[1], data, "no logical volume of volume group vg-1 is active") // it is n1's
+	refuses(h[1], data, "no logical volume of volume group vg-1 is active") // it belongs to n1
 	refuses(h[0], executor.NewFileSystem{Name: "mir", Bytes: 1 << 20}, "a logical volume mir already, which was not changed")
 	refuses(h[0], executor.NewFileSystem{Name: "big", Bytes: 1 << 30}, "insufficient free space")
 	refuses(h[0], executor.NewFileSystem{Name: "new", Bytes: 1 << 20, Type: "vfat"}, "type vfat cannot be created")
@@ -83,7 +83,8 @@ func TestMakeFileSystem(t *testing.T) {
 	h[1].starts(r)
 }
 
-// A logical volume whose file system was never made is nobody's: the group does without it, and the next attempt takes it.
+// A logical volume whose file system was never created is unused. The group starts without it, and the next attempt
+// reuses it.
 func TestMakeFileSystemIsBrokenOff(t *testing.T) {
 	h := lvmHosts(t, 1)[0]
 	r := lvmGroup(0)

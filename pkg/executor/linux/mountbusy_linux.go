@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// freeFromKernel ends the kernel's own uses of files in a mount: swap files, and loop devices with what is mounted from
-// them. It returns the processes that have such a loop device open.
+// freeFromKernel stops the kernel's own uses of files in a mount: swap files, and loop devices with their mounts. It
+// returns the processes that have such a loop device open.
 func (x *FileSystems) freeFromKernel(ctx context.Context, r executor.Resource, m mtab.Mount, timeout time.Duration) ([]busy.User, error) {
-	if ofNetwork(m.Type) { // a server that is gone would hold up whoever asks about a file
+	if ofNetwork(m.Type) { // any file query would block if the server is gone
 		return nil, nil
 	}
 	if err := x.swapOff(ctx, r, func(path string) bool { return mtab.Below(path, m.Point) }); err != nil {
@@ -68,7 +68,7 @@ func (x *FileSystems) swapOff(ctx context.Context, r executor.Resource, is func(
 	return nil
 }
 
-// unmountDependents unmounts, wherever they are, mounts that are made of files of the file system.
+// unmountDependents unmounts all mounts that are backed by files in the file system, wherever they are.
 func (x *FileSystems) unmountDependents(ctx context.Context, r executor.Resource, timeout time.Duration, depends func(mtab.Mount) bool) error {
 	for range maxMounts {
 		mounts, err := mtab.Read("self")
@@ -86,8 +86,8 @@ func (x *FileSystems) unmountDependents(ctx context.Context, r executor.Resource
 	return fmt.Errorf("too many mounts depend on file system %s", r.FileSystem.Name)
 }
 
-// uncover deals with a mount that hides the file system from above: umount and the search for users go by the path, and
-// would hit the wrong file system. One that lies over another file system of the group has to go anyway.
+// uncover deals with a mount that hides the file system from above. umount and the search for users work by path, and
+// would hit the wrong file system. A mount that covers another of the group's file systems has to be removed anyway.
 func (x *FileSystems) uncover(ctx context.Context, r executor.Resource, cover mtab.Mount, mounts []mtab.Mount, timeout time.Duration) error {
 	if o, is := ownerAt(r, cover.Point, mounts); is && o.group == r.Group && mtab.On(cover.Point, mounts).ID != cover.ID {
 		return x.unmount(ctx, r, mtab.LeafOf(cover, mounts), timeout)
@@ -103,7 +103,8 @@ func hidden(r executor.Resource, cover mtab.Mount) error {
 // lingerLimit is how long the kernel may keep a disk after the unmount when no process can be found that holds it.
 const lingerLimit = 2 * time.Second
 
-// awaitGone ends the processes that keep an unmounted file system alive, and waits until the kernel has let its disk go.
+// awaitGone kills the processes that keep an unmounted file system alive, and waits until the kernel has released its
+// disk.
 func (x *FileSystems) awaitGone(ctx context.Context, r executor.Resource, s sight, timeout time.Duration) error {
 	m := mtab.Mount{Point: s.held.Point}
 	began, asked, killed := time.Now(), map[int]bool{}, map[int]bool{}

@@ -17,18 +17,19 @@ import (
 
 var _ executor.Tracker = (*FileSystems)(nil)
 
-// A heldMount is the record of a file system that this node has. The zero value says that it had one, and that it is gone.
+// A heldMount is the record of a file system that this node holds. The zero value means that the node had one and it is
+// gone.
 type heldMount struct {
-	Device   device          `json:"device"` // to which the names led
+	Device   device          `json:"device"` // the device that the names resolved to
 	Point    string          `json:"point"`
-	Disk     blockdev.Device `json:"disk"`                // what the kernel writes to; none for tmpfs, NFS or a bind mount
-	Started  bool            `json:"started,omitempty"`   // a start made it, so whatever appears on the point is its mount
-	ReadOnly bool            `json:"read_only,omitempty"` // the definition asked for that then; other options count from the next start
+	Disk     blockdev.Device `json:"disk"`                // the disk that the kernel writes to; none for tmpfs, NFS or a bind mount
+	Started  bool            `json:"started,omitempty"`   // recorded by a start, so any mount that appears on the point is its own
+	ReadOnly bool            `json:"read_only,omitempty"` // as defined at mount time; other options take effect at the next start
 }
 
 func mountKey(f *cluster.FileSystem) string { return f.Device + " on " + f.MountPoint }
 
-// attach notes a mount of the device.
+// attach records a mount of the device.
 func (h *heldMount) attach(m mtab.Mount) {
 	h.Device.Mount = &m
 	if !h.Device.Block && !h.Device.Loop {
@@ -36,12 +37,12 @@ func (h *heldMount) attach(m mtab.Mount) {
 	}
 	if m.Major != 0 {
 		h.Disk = blockdev.Of(unix.Mkdev(m.Major, m.Minor))
-	} else if n, ok := blockdev.NumberAt(m.Source); ok { // btrfs shows a number of its own
+	} else if n, ok := blockdev.NumberAt(m.Source); ok { // btrfs shows its own device number
 		h.Disk = blockdev.Of(n)
 	}
 }
 
-// follow updates the record from the mount table. It reports false if the device's number is another device's by now.
+// follow updates the record from the mount table. It returns false if the device number now belongs to another device.
 func (h *heldMount) follow(mounts []mtab.Mount) bool {
 	was := h.Device.Mount
 	if was == nil {
@@ -59,8 +60,8 @@ func (h *heldMount) follow(mounts []mtab.Mount) bool {
 	return !h.Disk.Replaced()
 }
 
-// renamedTo reports whether the mount is elsewhere because a directory above it was renamed. Its id does not prove that:
-// the kernel gives it to the next mount at once.
+// renamedTo reports whether the mount has moved because a parent directory was renamed. Its ID is no proof, because the
+// kernel reuses IDs immediately.
 func (h *heldMount) renamedTo(m mtab.Mount) bool {
 	if m.Parent != h.Device.Mount.Parent || filepath.Base(m.Point) != filepath.Base(h.Point) {
 		return false
@@ -84,15 +85,15 @@ func (d device) wasMountedAs(m mtab.Mount) bool {
 	return m.Source == was.Source && (m.Root == was.Root || m.ID == was.ID) // the source of a bind mount can be renamed
 }
 
-// A sight is what one look at a file system found.
+// A sight is the result of one probe of a file system.
 type sight struct {
 	finding
 	r      executor.Resource // with the mount point that the kernel shows
 	held   heldMount
 	mounts []mtab.Mount
-	// lingers says that it is in no mount table of this node, but not gone.
+	// lingers is set if the file system is in none of this node's mount tables, but is not gone.
 	lingers error
-	// noDevice says that this node has no record of it, and that the device's name leads nowhere.
+	// noDevice is set if this node has no record of the file system, and the device's name does not resolve.
 	noDevice error
 }
 
@@ -106,7 +107,8 @@ func (s *sight) see(r executor.Resource, h heldMount) (mounted bool) {
 	return len(s.here)+len(s.elsewhere) > 0
 }
 
-// look finds the file system by its record. Only when that thing is gone, or there is no record, are its names resolved.
+// look finds the file system by its record. It resolves the names only if the recorded object is gone, or there is no
+// record.
 func (x *FileSystems) look(ctx context.Context, r executor.Resource) (s sight, err error) {
 	if r.FileSystem == nil {
 		return s, errors.New("internal error: the resource has no file system")
@@ -165,8 +167,8 @@ func (h *heldMount) mountID() int {
 	return h.Device.Mount.ID
 }
 
-// inherit finds the mount of a daemon that kept no records, when a name has moved since. The log says that this node has
-// the file system, so it is what is mounted on its point, or else the only mount of its device.
+// inherit finds a mount made by a daemon that kept no records, after one of its names has moved. The log says that this
+// node has the file system, so it is the mount on its mount point, or else the only mount of its device.
 func (h *heldMount) inherit(s *sight, f *cluster.FileSystem) bool {
 	d, m := &h.Device, mtab.On(h.Point, s.mounts)
 	if s.noDevice == nil && len(s.elsewhere) == 1 && m == nil && h.Point != f.MountPoint {
@@ -183,15 +185,15 @@ func (h *heldMount) inherit(s *sight, f *cluster.FileSystem) bool {
 	return true
 }
 
-// lingering says why a file system that this node does not have mounted any more is not gone: the kernel writes to the
-// disk as long as anything refers to the file system.
+// lingering explains why a file system that this node has unmounted is not gone yet. The kernel writes to the disk as
+// long as anything refers to the file system.
 func lingering(ctx context.Context, s *sight) error {
 	h, name := &s.held, s.r.FileSystem.Name
 	if h.Disk.Number == 0 {
 		return nil
 	}
 	for _, pid := range busy.OtherNamespaces() {
-		mounts, _ := mtab.Read(pid) // the process may have ended
+		mounts, _ := mtab.Read(pid) // the process may have exited
 		for _, m := range mounts {
 			if !h.Device.is(m, s.r.FileSystem) {
 				continue
@@ -202,7 +204,8 @@ func lingering(ctx context.Context, s *sight) error {
 			}
 		}
 	}
-	// Nodes that are containers share a kernel. There a disk that this node never acquired is in use by its holder.
+	// Nodes that run as containers share a kernel. There, a disk that this node never acquired is in use by its real
+	// holder.
 	foreign := !h.Started && executor.TenureOf(ctx) == executor.Foreign
 	if len(s.sharers) > 0 || foreign || !h.Disk.HasFileSystem(ctx, h.Device.Path) {
 		return nil
@@ -211,7 +214,7 @@ func lingering(ctx context.Context, s *sight) error {
 		"have files open since it was unmounted lazily): %w", name, h.Device.Path, executor.ErrStuck)
 }
 
-// cover is what is mounted over the file system or over a directory above it, or nil.
+// cover returns the mount that covers the file system or one of its parent directories, or nil.
 func (s *sight) cover() *mtab.Mount {
 	switch {
 	case len(s.here) == 0:
@@ -222,7 +225,7 @@ func (s *sight) cover() *mtab.Mount {
 	return mtab.Hider(s.here[0], s.mounts)
 }
 
-// Strayed says which names of a mounted file system do not lead to it any more.
+// Strayed reports which names of a mounted file system no longer resolve to it.
 func (x *FileSystems) Strayed(ctx context.Context, r executor.Resource) []string {
 	s, err := x.look(ctx, r)
 	if err != nil || len(s.here) == 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// realPath is the path behind all symbolic links, as the mount table shows it.
+// realPath returns the path with all symbolic links resolved, as the mount table shows it.
 func realPath(path string, mounts []mtab.Mount) string {
 	points := map[string]bool{}
 	for _, m := range mounts {
@@ -24,7 +24,8 @@ func realPath(path string, mounts []mtab.Mount) string {
 	return executor.RealPath(path, func(p string) bool { return points[p] })
 }
 
-// pointOf is the mount point as the kernel would show it. A path such as /var/run/app has a link on one node and not on another.
+// pointOf returns the mount point as the kernel would show it. A path such as /var/run/app may contain a link on one
+// node and not on another.
 func pointOf(f *cluster.FileSystem, mounts []mtab.Mount) string {
 	if !filepath.IsAbs(f.MountPoint) || filepath.Clean(f.MountPoint) != f.MountPoint {
 		return f.MountPoint // a start refuses it
@@ -35,15 +36,17 @@ func pointOf(f *cluster.FileSystem, mounts []mtab.Mount) string {
 // An owner is another file system of the definition, and its group.
 type owner struct{ name, group string }
 
-// ownerAt finds the other file system of the definition whose mount point this is. Two subvolumes of btrfs have one device in one group; between
-// groups it is a mistake, which must not end the application that uses the device.
+// ownerAt finds the other file system in the definition that has this mount point. Within one group, two btrfs
+// subvolumes can share a device. Between groups that is a mistake, but it must not stop the application that uses the
+// device.
 func ownerAt(r executor.Resource, point string, mounts []mtab.Mount) (owner, bool) {
 	name, group, ok := executor.OwnerAt(r, point, func(p string) string { return realPath(p, mounts) })
 	return owner{name, group}, ok
 }
 
-// taken refuses the device of another group's file system or raw disk. Two names of one device look like two to the definition. Which of the two
-// groups may have it is the same on all nodes: that whose file system is defined first; so a mistake in a new one stops no old one.
+// taken refuses the device of another group's file system or raw disk. In the definition, two names for one device look
+// like two devices. All nodes give the device to the group whose file system is defined first, so a mistake in a new
+// group does not stop an old one.
 func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) error {
 	if r.Definition == nil || !d.Block && !d.Loop {
 		return nil
@@ -79,8 +82,8 @@ func (x *FileSystems) taken(ctx context.Context, r executor.Resource, d device) 
 	return nil
 }
 
-// unmountInside unmounts what somebody has mounted inside the file system or over it: /proc of a chroot, an image, what a container engine
-// has left. Its users are ended as those of the file system are. A server that is gone does not hold it up.
+// unmountInside unmounts anything mounted inside or over the file system, such as a chroot's /proc, an image, or a
+// container engine's leftovers. Their users are killed like the file system's own. A dead server does not block it.
 func (x *FileSystems) unmountInside(ctx context.Context, r executor.Resource, m mtab.Mount, mounts []mtab.Mount, timeout time.Duration) error {
 	f := r.FileSystem
 	where := "inside it"
@@ -107,7 +110,7 @@ func (x *FileSystems) unmountInside(ctx context.Context, r executor.Resource, m 
 	return nil
 }
 
-// detach takes a file system of the network away although its server does not answer or somebody holds it.
+// detach detaches a network file system even if its server does not answer or it is in use.
 func (x *FileSystems) detach(ctx context.Context, r executor.Resource, point string, cause error) error {
 	tool, err := findTool("umount")
 	if err != nil {
@@ -122,7 +125,8 @@ func (x *FileSystems) detach(ctx context.Context, r executor.Resource, point str
 	return nil
 }
 
-// hides refuses a mount point below which this daemon has its own files: it would go on without its log.
+// hides refuses a mount point that would hide this daemon's own files, because the daemon would continue without its
+// log.
 func hides(f *cluster.FileSystem) error {
 	links, _ := filepath.Glob("/proc/self/fd/*")
 	for _, l := range append(links, "/proc/self/exe") {
@@ -133,7 +137,8 @@ func hides(f *cluster.FileSystem) error {
 	return nil
 }
 
-// makeMountPoint makes the directory and those above it so that everybody may pass, whatever umask the daemon has.
+// makeMountPoint creates the directory and its parents so that everybody can traverse them, whatever the daemon's
+// umask.
 func makeMountPoint(path string) error {
 	if _, err := os.Stat(path); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err

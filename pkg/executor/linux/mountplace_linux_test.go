@@ -18,7 +18,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// The way to a mount point leads over a link, as /var/run leads to /run: the file system is seen and unmounted where the kernel has it.
+// If the path to a mount point contains a link, as /var/run leads to /run, the file system is found and unmounted where
+// the kernel has it.
 func TestMountPointBehindALink(t *testing.T) {
 	needLoop(t)
 	dir := t.TempDir()
@@ -67,10 +68,11 @@ func TestRealPath(t *testing.T) {
 	}
 }
 
-// /proc of a chroot, an image, a container's leftovers, and something over the file system itself: all goes with it, and so do its users.
+// A chroot's /proc, an image, a container's leftovers and a mount over the file system itself are all unmounted with
+// it, and their users are killed.
 func TestWhatIsMountedInsideGoesWithIt(t *testing.T) {
 	r := tmpfs(t)
-	r.FileSystem.StopTimeout = 8 * time.Second // a busy machine is slow to find the users, and they get half of it
+	r.FileSystem.StopTimeout = 8 * time.Second // finding the users is slow on a busy machine, and they get half of this
 	x := started(t, r)
 	point := r.FileSystem.MountPoint
 	for _, m := range []struct{ at, source, fsType, options string }{
@@ -111,8 +113,8 @@ func ofGroups(rs ...*executor.Resource) {
 	}
 }
 
-// One device under two names, in two groups: the new group neither takes the old one's mount for its own, nor ends who uses it, nor mounts the
-// device, here or on a node where nobody has it.
+// Two groups use one device under different names. The new group does not mistake the old group's mount for its own,
+// does not kill its users, and does not mount the device, even on a node where it is unused.
 func TestOneDeviceUnderTwoNames(t *testing.T) {
 	needLoop(t)
 	dir := t.TempDir()
@@ -149,7 +151,7 @@ func TestOneDeviceUnderTwoNames(t *testing.T) {
 	started(t, old)
 	check(t, unix.Unmount(old.FileSystem.MountPoint, 0))
 
-	// Within one group that is no mistake: subvolumes of btrfs are mounted so.
+	// Within one group this is valid, because btrfs subvolumes are mounted this way.
 	young.Group = old.Group
 	ofGroups(&old, &young)
 	started(t, old)
@@ -207,7 +209,7 @@ func TestNothingHidesTheDaemonsOwnFiles(t *testing.T) {
 	}
 }
 
-// Applications of other users must be able to reach a mount point that was made, whatever umask the daemon has.
+// Other users' applications must be able to reach a newly created mount point, whatever the daemon's umask.
 func TestMountPointThatIsMadeCanBeReached(t *testing.T) {
 	before := unix.Umask(0o077)
 	t.Cleanup(func() { unix.Umask(before) })

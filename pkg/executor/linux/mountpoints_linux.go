@@ -4,7 +4,7 @@ import "github.com/holdfast-ha/holdfast/pkg/executor"
 
 // MountPoints implements executor.Mounter.
 func (x *AllFileSystems) MountPoints(r executor.Resource) (points []string) {
-	devices, _ := x.devices(r.All.VolumeGroup) // what is not known is left out
+	devices, _ := x.devices(r.All.VolumeGroup) // unknown devices are skipped
 	mounts, _, _ := mountsOf(devices)
 	for _, m := range mounts {
 		points = append(points, m.Point)

@@ -20,14 +20,15 @@ var (
 	_ executor.Watcher = (*AllFileSystems)(nil)
 )
 
-// mountsPause is the least time between two tokens: a machine with containers mounts and unmounts all the time.
+// mountsPause is the minimum interval between notifications, because a machine with containers mounts and unmounts all
+// the time.
 const mountsPause = 200 * time.Millisecond
 
-// Changes tells of each mount, unmount and remount on this node. The kernel lets whoever polls the mount table know, as an exceptional
-// condition of the file (proc_pid_mounts(5)); nothing is looked at while nothing happens. A file system that the kernel itself makes
-// read-only changes no mount, and is not told.
+// Changes signals each mount, unmount and remount on this node. The kernel reports them to pollers of the mount table
+// as an exceptional condition (proc_pid_mounts(5)), so nothing is read while nothing happens. When the kernel itself
+// makes a file system read-only, no mount changes and there is no signal.
 func (x *FileSystems) Changes(ctx context.Context) (<-chan struct{}, error) {
-	// Not by package os: its files are polled by the runtime, and the kernel tells each change to one poll only.
+	// Avoid package os: the runtime polls its files, and the kernel reports each change to only one poll.
 	table, err := unix.Open("/proc/self/mountinfo", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("watch the mount table: %w", err)
@@ -66,8 +67,9 @@ func (x *FileSystems) Changes(ctx context.Context) (<-chan struct{}, error) {
 	return out, nil
 }
 
-// Monitor is Probe, and tells a file system that cannot be written although the definition wants that.
-// One that was unmounted lazily counts as stopped here, so that it is mounted again: new files would land below it.
+// Monitor is like Probe, but also reports a file system that is not writable although the definition says it should be.
+// A lazily unmounted file system counts as stopped here, so that it is mounted again; otherwise new files would land in
+// the directory below it.
 func (x *FileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
 	s, err := x.look(ctx, r)
 	if err != nil {
@@ -77,7 +79,7 @@ func (x *FileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) e
 	switch {
 	case s.lingers != nil:
 		return say(executor.Stopped, "%s is not mounted on %s", s.held.Device.Path, s.held.Point)
-	case s.cover() != nil: // whether the cover can be written says nothing
+	case s.cover() != nil: // whether the covering mount is writable is irrelevant
 		res.Status = executor.Degraded
 	case len(s.here) > 0:
 		return checkWritable(res, s.r.FileSystem)
@@ -85,7 +87,8 @@ func (x *FileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) e
 	return res
 }
 
-// Monitor is Probe, and tells a file system that cannot be written although the node's own table wants that.
+// Monitor is like Probe, but also reports a file system that is not writable although the node's own table says it
+// should be.
 func (x *AllFileSystems) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
 	res := x.Probe(ctx, r)
 	if res.Status != executor.Running && res.Status != executor.Degraded {
@@ -104,12 +107,12 @@ func (x *AllFileSystems) Monitor(ctx context.Context, r executor.Resource, _ int
 	return res
 }
 
-// checkWritable adds to a look at a mounted file system why it cannot be written. It writes nothing, and reads nothing from the disk: it asks
-// what the kernel knows already, which has several ways to say it: a mount or file system that is read-only says so to statfs; ext4 of newer
-// kernels (6.18) stays "rw" after an error with errors=remount-ro, and shows emergency_ro or shutdown among its options; XFS that has shut
-// down answers each question about a file with an input/output error.
+// checkWritable adds to a probe result the reason why a mounted file system is not writable. It neither writes nor
+// reads the disk, but uses state that the kernel already has, which shows in several ways. A read-only mount or file
+// system shows in statfs. On newer kernels (6.18), ext4 with errors=remount-ro stays "rw" after an error, and shows
+// emergency_ro or shutdown among its options. XFS that has shut down fails every file query with an I/O error.
 func checkWritable(res executor.Result, f *cluster.FileSystem) executor.Result {
-	if mtab.HasOption(f.Options, "ro") || ofNetwork(f.Type) { // a server that is gone would hold up whoever asks
+	if mtab.HasOption(f.Options, "ro") || ofNetwork(f.Type) { // the query would block if the server is gone
 		return res
 	}
 	unusable := func(why string) executor.Result {

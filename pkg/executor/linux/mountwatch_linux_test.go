@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// The kernel tells of each mount, remount and unmount, and of nothing else.
+// The kernel signals each mount, remount and unmount, and nothing else.
 func TestMountsAreTold(t *testing.T) {
 	point := t.TempDir()
 	changes, err := newFS(t).Changes(t.Context())
@@ -38,7 +38,7 @@ func TestMountsAreTold(t *testing.T) {
 	}
 }
 
-// A file system that takes no more writes is found, in each of the ways in which the kernel shows it.
+// A file system that no longer accepts writes is detected, in each way that the kernel can show it.
 func TestFileSystemTakesNoMoreWrites(t *testing.T) {
 	for name, spoil := range map[string]func(t *testing.T, r executor.Resource){
 		"read-only file system": func(t *testing.T, r executor.Resource) {
@@ -90,7 +90,7 @@ func TestFileSystemTakesNoMoreWrites(t *testing.T) {
 	}
 }
 
-// A stranger with an address of ours is found, by a question that does not disturb the address.
+// A foreign host that uses one of our addresses is detected by a probe that does not disturb the address.
 func TestStrangerWithOurAddress(t *testing.T) {
 	p, w := newPeer(t)
 	x := NewServiceIP(AddressOptions{ProbeWait: time.Second})

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/frames"
 )
 
-// networkOrder gives a protocol number as the kernel wants it in a link-layer address.
+// networkOrder converts a protocol number to the byte order that the kernel expects in a link-layer address.
 func networkOrder(v uint16) uint16 {
 	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, v))
 }
@@ -26,10 +26,10 @@ type wire struct {
 	late  int // frames that were read after a deadline
 }
 
-// maxLate bounds what is read after a deadline: on a busy network there is always another frame.
+// maxLate caps the frames read after a deadline, because on a busy network there is always another frame.
 const maxLate = 4096
 
-// openWire opens a raw socket; with a protocol it also receives, without it only sends.
+// openWire opens a raw socket. With a protocol it can also receive; without one it can only send.
 func openWire(i *netInterface, protocol uint16) (*wire, error) {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -56,8 +56,8 @@ func (w *wire) send(frame []byte) error {
 	return unix.Sendto(w.fd, frame, 0, &unix.SockaddrLinklayer{Ifindex: w.index})
 }
 
-// receive waits for the next frame that others sent, until the deadline. It returns nil when the time is over and nothing more has come: what came in
-// time counts, also when this process was held up meanwhile and looks at it late.
+// receive waits until the deadline for the next frame from another host. It returns nil once the deadline has passed
+// and nothing is queued. Frames that arrived in time count, even if this process was delayed and reads them late.
 func (w *wire) receive(ctx context.Context, deadline time.Time) ([]byte, error) {
 	buf := make([]byte, 2048)
 	for {
@@ -90,9 +90,9 @@ func (w *wire) receive(ctx context.Context, deadline time.Time) ([]byte, error) 
 	}
 }
 
-// inUse asks the network once whether somebody has the address, and returns his hardware address if one answers in time.
-// Answers from the machine's own interfaces do not count. An interface without neighbours (loopback, tunnel) has no such
-// question.
+// inUse probes once for a host with the address, and returns that host's hardware address if it answers in time.
+// Answers from the machine's own interfaces do not count. Interfaces without neighbours (loopback, tunnels) are not
+// probed.
 func inUse(ctx context.Context, i *netInterface, own []net.HardwareAddr, addr netip.Addr, wait time.Duration) (net.HardwareAddr, error) {
 	if !i.broadcast || wait < 0 {
 		return nil, nil

@@ -9,12 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// nfsServerDir is where the kernel's NFS server shows itself, when it runs.
+// nfsServerDir is the control directory of the kernel's NFS server, while it runs.
 const nfsServerDir = "/proc/fs/nfsd"
 
-// nfsClientsOf lists the clients of this node's NFS server that have something open or locked in the file system, as directories of the kernel
-// (Linux 5.3). An NFSv4 client keeps it busy also when it is exported no more and the client cannot be reached: no process of this node has
-// the files open, and the server waits for the client's lease, 90 s by default.
+// nfsClientsOf lists the kernel's directories (Linux 5.3) for the clients of this node's NFS server that have open or
+// locked files in the file system. An NFSv4 client keeps the file system busy even after it is unexported and the
+// client is unreachable. No local process has the files open, and the server waits for the client's lease, 90 s by
+// default.
 func nfsClientsOf(server string, m mtab.Mount) []string {
 	dirs, _ := filepath.Glob(filepath.Join(server, "clients", "*"))
 	var out []string
@@ -26,9 +27,10 @@ func nfsClientsOf(server string, m mtab.Mount) []string {
 	return out
 }
 
-// expireNFSClients makes the server forget the clients that hold the mount. It is called when nothing of it is exported any more: they find their files
-// again where the group goes, and open them anew. Their locks are lost, except where the server's memory of its clients goes with the
-// group (docs/nfs.md). The server forgets all that such a client has from it: in another group's exports it opens its files anew too.
+// expireNFSClients makes the server forget the clients that hold the mount. It is called once no part of the mount is
+// exported. The clients find their files on the group's next node and reopen them. Their locks are lost unless the
+// server's client records move with the group (docs/nfs.md). The server drops all of such a client's state, so the
+// client also reopens its files in other groups' exports.
 func (x *FileSystems) expireNFSClients(m mtab.Mount) {
 	for _, dir := range nfsClientsOf(x.nfs, m) {
 		info, _ := os.ReadFile(filepath.Join(dir, "info"))
@@ -39,7 +41,7 @@ func (x *FileSystems) expireNFSClients(m mtab.Mount) {
 	}
 }
 
-// nfsClientAddress is the client's address in what the kernel says of it.
+// nfsClientAddress extracts the client's address from the kernel's info text.
 func nfsClientAddress(info string) string {
 	for line := range strings.Lines(info) {
 		if address, ok := strings.CutPrefix(line, "address: "); ok {

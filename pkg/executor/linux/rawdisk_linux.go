@@ -396,7 +396,7 @@ func mountsEverywhere(numbers map[uint64]bool) ([]string, error) {
 		if len(out) > 0 {
 			break
 		}
-		mounts, _ := mtab.Read(pid) // the process may have ended
+		mounts, _ := mtab.Read(pid) // the process may have exited
 		look(mounts, " in the mount namespace of process "+pid)
 	}
 	return out, nil

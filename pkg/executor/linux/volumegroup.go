@@ -21,7 +21,7 @@ type VolumeGroupOptions struct {
 	Self func(systemID string) error
 	// CommandDir is the only directory in which lvm and dmsetup are looked for; empty: where systems have them.
 	CommandDir string
-	// SysDir is where sysfs is mounted; empty: /sys.
+	// SysDir is the mount point of sysfs, /sys by default.
 	SysDir       string
 	QueryTimeout time.Duration // default DefaultLVMQuery
 	Logger       *slog.Logger

@@ -557,7 +557,7 @@ func renamed(r executor.Resource, devices []dmDevice) executor.Resource {
 // Strayed says that the volume group was renamed while it is active.
 func (x *VolumeGroups) Strayed(_ context.Context, r executor.Resource) []string {
 	was := r.VolumeGroup.Name
-	devices, _ := x.devices(was) // the probe tells of errors
+	devices, _ := x.devices(was) // the probe reports any error
 	if now := renamed(r, devices).VolumeGroup.Name; now != was {
 		return []string{fmt.Sprintf("the volume group was renamed to %s, so no node can activate it as %s", now, was)}
 	}

@@ -18,7 +18,7 @@ type Disk struct {
 	data []byte
 }
 
-// NewDisk makes a disk of zeros.
+// NewDisk creates a disk of zeros.
 func NewDisk(size int64) *Disk { return &Disk{data: make([]byte, size)} }
 
 // Size is in bytes.
@@ -38,14 +38,14 @@ func (d *Disk) Set(off int64, b []byte) {
 	copy(d.data[off:], b)
 }
 
-// A Handle is one process's way to a disk; it is a repository.Device.
+// A Handle is one process's access to a disk. It implements repository.Device.
 type Handle struct {
 	disk *Disk
 	// Before, if it is set, is called before every access; its error ends the access. It may block: then the access hangs.
 	Before func(write bool, off int64, n int) error
 }
 
-// Open gives a new handle.
+// Open returns a new handle.
 func (d *Disk) Open() *Handle { return &Handle{disk: d} }
 
 func (h *Handle) reach(write bool, off int64, n int) error {

@@ -1,5 +1,6 @@
-// Package rework plans a change of a running group as a whole: what must stop because something that it uses is replaced or removed, and
-// what starts afterwards. The plan that an operator is shown, the planner of groups and the node that does the work all ask this package.
+// Package rework plans a change to a running group as a whole: which parts must stop because something they use is
+// replaced or removed, and which start afterwards. The plan shown to the operator, the group planner and the node that
+// does the work all use this package.
 package rework
 
 import (
@@ -9,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Fate is what a change does with a part.
+// Fate is the effect of a change on a part.
 type Fate int
 
 const (
@@ -22,11 +23,11 @@ const (
 type Part struct {
 	cluster.Thing
 	Fate Fate
-	// From is the definition that describes it: a former one for a part that is Gone.
+	// From is the definition that describes the part, which is a former one if the part is Gone.
 	From *cluster.Definition
 	// Uses are the parts that must be there while this one runs.
 	Uses []*Part
-	// For is the part for whose sake one that is Kept stops; nil: it keeps running.
+	// For is the part that makes a Kept part stop. It is nil if the part keeps running.
 	For *Part
 
 	step   cluster.Step
@@ -36,7 +37,7 @@ type Part struct {
 
 // A Plan says how a running group is changed.
 type Plan struct {
-	// Parts are all that the group has or is losing, each after those that it uses.
+	// Parts lists all parts that the group has or is losing, each after those that it uses.
 	Parts []*Part
 	// Stop is done first and Start afterwards, each in this order.
 	Stop, Start []*Part
@@ -58,7 +59,8 @@ func Between(old, d *cluster.Definition, group string) Plan {
 	return plan(after, d.Group(group))
 }
 
-// Pending plans what the log says that a node has still to do with a group. A change whose thing no known definition has is left out.
+// Pending plans the changes to a group that, according to the log, a node has yet to make. It skips a change whose
+// thing is in no known definition.
 func Pending(v *state.State, group, node string) Plan {
 	parts := partsOf(v.Definition, group)
 	formers := map[uint64][]*Part{}
@@ -79,15 +81,15 @@ func Pending(v *state.State, group, node string) Plan {
 	return plan(parts, v.Definition.Group(group))
 }
 
-// Interrupts reports whether the group's service is away for a while: an application or an export stops, and it or another one starts.
-// The children of the group stop for that.
+// Interrupts reports whether the group's service is interrupted, that is, whether an application or export stops and it
+// or another one starts. The group's children stop during that time.
 func (p Plan) Interrupts() bool {
 	stops := func(f func(*Part) bool) bool { return slices.ContainsFunc(p.Stop, f) }
 	return stops((*Part).isApplication) && slices.ContainsFunc(p.Start, (*Part).isApplication) ||
 		stops(func(x *Part) bool { return x.Fate == Kept && x.export != nil })
 }
 
-// Cause is the part that comes or goes for whose sake this one stops, or the part itself.
+// Cause returns the added or removed part that makes this one stop, or the part itself.
 func (p *Part) Cause() *Part {
 	for p.For != nil {
 		p = p.For
@@ -95,7 +97,8 @@ func (p *Part) Cause() *Part {
 	return p
 }
 
-// Checkable reports whether the node can look at the part before the plan begins: it does not lie on storage that is still to come.
+// Checkable reports whether the node can check the part before the plan starts, because it is not on storage that has
+// yet to be acquired.
 func (p *Part) Checkable() bool {
 	return !slices.ContainsFunc(p.Uses, func(u *Part) bool {
 		switch {
@@ -112,7 +115,8 @@ func index(parts []*Part, key string) int {
 	return slices.IndexFunc(parts, func(p *Part) bool { return p.Key == key })
 }
 
-// withGone puts a part that the group loses where it was: before the part that takes its name, else after the one that it came after.
+// withGone inserts a part that the group loses at its old position: before the part that takes its name, or else after
+// its former predecessor.
 func withGone(parts, former []*Part, p *Part) []*Part {
 	p.Fate = Gone
 	at := slices.IndexFunc(parts, func(o *Part) bool { return o.step == p.step })
@@ -155,7 +159,7 @@ func (p *Part) stopsFor(used *Part) bool {
 	return used.Fate == Gone || used.For != nil || used.Fate == Added && used.files != nil && p.liesIn(used)
 }
 
-// sorted puts each part after those that it uses, and otherwise keeps the order. Where parts use each other in a circle, it is cut.
+// sorted puts each part after those that it uses, and otherwise keeps the order. It breaks any cycles.
 func sorted(parts []*Part) []*Part {
 	var out []*Part
 	begun, done := map[*Part]bool{}, map[*Part]bool{}
@@ -177,7 +181,8 @@ func sorted(parts []*Part) []*Part {
 	return out
 }
 
-// Competes reports whether the one part may need the place of the other, so that it cannot come while the other is still there.
+// Competes reports whether one part may need the other's place, so that it cannot be acquired while the other is still
+// there.
 func (p *Part) Competes(o *Part) bool {
 	return p.step.Class == o.step.Class || p.isStorage() && o.isStorage()
 }

@@ -30,7 +30,7 @@ func names(parts []*Part) string {
 	return strings.Join(out, " ")
 }
 
-// logged is the state after the change, as the log has it for a node that holds the group.
+// logged returns the state after the change, as the log has it for a node that holds the group.
 func logged(t *testing.T, old, d *cluster.Definition) *state.State {
 	v := state.New()
 	v.Definition, v.DefinitionVersion = old, 1

@@ -17,7 +17,7 @@ const (
 	classVolumeGroup = "volume_group"
 )
 
-// partsOf lists what a group consists of, in the order of acquisition; nil if the definition does not have the group.
+// partsOf lists a group's parts in acquisition order. It returns nil if the group is not defined.
 func partsOf(d *cluster.Definition, group string) []*Part {
 	if d == nil || d.Group(group) == nil {
 		return nil
@@ -63,7 +63,7 @@ type relations struct {
 func (r relations) uses(p, o *Part, earlier bool) bool {
 	switch {
 	case p.Fate == Gone && o.Fate == Added, p.Fate == Added && o.Fate == Gone:
-		return false // they are never there at the same time
+		return false // they never coexist
 	case p.isApplication() && o.isStorage() && earlier, p.liesIn(o):
 		return true
 	case p.isApplication() && o.step.Class == classAddress && o.Fate != Kept && earlier && r.readdressed:
@@ -72,8 +72,9 @@ func (r relations) uses(p, o *Part, earlier bool) bool {
 	return r.ordered(p, o)
 }
 
-// readdressed reports whether the group loses one address and gains another. Applications bind to addresses when they start, so they need
-// a restart to serve the new one. An address that only comes, only goes or gets another label leaves them alone.
+// readdressed reports whether the group loses one address and gains another. Applications bind to addresses when they
+// start, so they need a restart to serve the new one. Merely adding, removing or relabelling an address leaves them
+// alone.
 func readdressed(parts []*Part) bool {
 	only := func(fate, other Fate) bool {
 		return slices.ContainsFunc(parts, func(p *Part) bool {
@@ -99,7 +100,7 @@ func (p *Part) isCalled(name string) bool {
 	return name == p.step.Name || name == p.step.Class+"/"+p.step.Name
 }
 
-// liesIn reports whether a file system or an export is, or may be, made of the other part.
+// liesIn reports whether a file system or an export is, or may be, stored on the other part.
 func (p *Part) liesIn(o *Part) bool {
 	switch {
 	case p.files != nil && o.files != nil:
@@ -127,7 +128,7 @@ func mayBeOn(f *cluster.FileSystem, volumeGroup string) bool {
 	return strings.HasPrefix(f.Device, "UUID=") || strings.HasPrefix(f.Device, "LABEL=")
 }
 
-// mayHoldProgram reports whether something that the application is started or stopped with may lie on the storage.
+// mayHoldProgram reports whether the storage may hold a file needed to start or stop the application.
 func mayHoldProgram(storage *Part, a *cluster.ApplicationController) bool {
 	if storage.files == nil {
 		return storage.step.Class == cluster.FileSystemsOf

@@ -137,7 +137,7 @@ func (b *Backend) answers() []api.Answer {
 	}
 }
 
-// hook calls f, which a test may set later; without it the answer is otherwise.
+// hook calls f, which a test may set later. If f is unset, it returns otherwise.
 func hook[Q, A any](f *func(Q) (A, error), otherwise A) func(context.Context, Q) (A, error) {
 	return func(_ context.Context, question Q) (A, error) {
 		if *f == nil {
@@ -147,7 +147,7 @@ func hook[Q, A any](f *func(Q) (A, error), otherwise A) func(context.Context, Q)
 	}
 }
 
-// hookBy is hook for a function that is told who asks.
+// hookBy is like hook, for a function that also receives the caller.
 func hookBy[Q, A any](f *func(api.Caller, Q) (A, error), otherwise A) func(context.Context, api.Caller, Q) (A, error) {
 	return func(_ context.Context, who api.Caller, question Q) (A, error) {
 		if *f == nil {

@@ -30,9 +30,9 @@ type Backend struct {
 	OnAddClient  func(api.Caller, api.NewClient) (api.ClientAccess, error)
 	OnLogs       func(api.LogsRequest) (api.LogsPart, error)
 	OnExplain    func(group, node string) (api.Explanation, error)
-	// OnWait hears of each long poll before it waits.
+	// OnWait is called before each long poll waits.
 	OnWait func(since uint64)
-	// Own are functions that take the place of this backend's own, or of the hooks; see also Answers.
+	// Own overrides this backend's functions and hooks; see also Answers.
 	Own []api.Answer
 
 	mu       sync.Mutex
@@ -54,7 +54,7 @@ type Backend struct {
 	replies      map[string]api.Reply
 }
 
-// New makes a backend with a status; its version starts at 1.
+// New creates a backend with a status; its version starts at 1.
 func New(st api.Status) *Backend {
 	st.Version = 1
 	if st.Instance == "" {
@@ -82,7 +82,7 @@ func (b *Backend) SetYAML(y string) {
 	b.yaml = y
 }
 
-// ChangeYAML is a change of the definition by somebody else: it has another version then.
+// ChangeYAML simulates a change of the definition by someone else, which gives it a new version.
 func (b *Backend) ChangeYAML(y string) {
 	b.mu.Lock()
 	b.yaml = y
@@ -92,7 +92,7 @@ func (b *Backend) ChangeYAML(y string) {
 	b.Change(func(st *api.Status) { st.Cluster.DefinitionVersion = version })
 }
 
-// YAML is the definition's text and version.
+// YAML returns the definition's text and version.
 func (b *Backend) YAML() (string, uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -130,7 +130,7 @@ func (b *Backend) Status() api.Status {
 	return clone(b.status)
 }
 
-// Version is the status's.
+// Version returns the version of the status.
 func (b *Backend) Version() (instance string, version uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -180,7 +180,7 @@ func (b *Backend) Events(since uint64, limit int) (api.EventList, error) {
 	return out, nil
 }
 
-// Confirm finds what it has the newest, or fails with ConfirmError.
+// Confirm returns ConfirmError, and succeeds if that is nil.
 func (b *Backend) Confirm(context.Context) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -188,7 +188,7 @@ func (b *Backend) Confirm(context.Context) error {
 	return b.ConfirmError
 }
 
-// definition is the text.
+// definition returns the definition's text.
 func (b *Backend) definition(_ context.Context, q api.DefinitionQuery) (api.Definition, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -357,7 +357,7 @@ func (b *Backend) replace(c api.DefinitionChange) (uint64, error) {
 	return b.version, nil
 }
 
-// AccessNews says that there is nothing to know.
+// AccessNews returns no news.
 func (b *Backend) AccessNews() (api.AccessNews, string, error) { return api.AccessNews{}, "", nil }
 
 // clone copies what Change may edit in place.

@@ -1,5 +1,5 @@
 // Package clients has the rules of the replicated list of clients: workstations and programs with certificates, shared
-// consoles, and the logins of people at these consoles. It is pure; package state changes the list by its answers.
+// consoles, and users' logins at those consoles. It is pure; package state changes the list based on its answers.
 package clients
 
 import (
@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// A Client is a client's certificate that is good, or a login.
+// A Client is a valid client certificate or a login.
 type Client struct {
 	Name   string `json:"name"`
 	Role   string `json:"role"`   // view, operate, admin or console
-	Number uint64 `json:"number"` // of the certificate: the index of the entry that allowed it
+	Number uint64 `json:"number"` // the certificate's number: the index of the entry that allowed it
 	Key    string `json:"key"`    // SHA-256 of its public key, or of a login's secret; 64 hexadecimal digits
 
 	Since   time.Time `json:"since"`
@@ -21,7 +21,7 @@ type Client struct {
 	By      string    `json:"by,omitempty"`
 
 	URL   string `json:"url,omitempty"`   // where browsers reach a shared console
-	Login Stage  `json:"login,omitempty"` // empty: a certificate
+	Login Stage  `json:"login,omitempty"` // empty for a certificate
 }
 
 // An Add allows a client's certificate, or a login's link.
@@ -34,12 +34,12 @@ type Add struct {
 	Login   bool      `json:"login,omitempty"`
 }
 
-// A List has the clients by their names.
+// A List maps names to clients.
 type List map[string]*Client
 
 const digestLength = 64
 
-// goodRole keeps the role console to clients with a URL. An older leader drops the URL, and so old and new daemons
+// goodRole restricts the role console to clients with a URL. An older leader drops the URL, so old and new daemons
 // refuse its entry alike.
 func goodRole(role, url string, login bool) bool {
 	if url != "" {
@@ -48,7 +48,7 @@ func goodRole(role, url string, login bool) bool {
 	return slices.Contains([]string{"view", "operate", "admin"}, role)
 }
 
-// Refuses says why a client cannot be added; empty if it can.
+// Refuses returns why a client cannot be added, or "" if it can.
 func (l List) Refuses(c *Add, now time.Time) string {
 	switch old := l[c.Name]; {
 	case c.Name == "" || len(c.Name) > 64:
@@ -68,7 +68,7 @@ func (l List) Refuses(c *Add, now time.Time) string {
 	return ""
 }
 
-// Kind is "certificate" or "login".
+// Kind returns "certificate" or "login".
 func (c *Client) Kind() string {
 	if c.Login != "" {
 		return "login"
@@ -84,11 +84,11 @@ func (l List) Any(meets func(*Client) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(l)), meets)
 }
 
-// WellFormed reports whether a decoded client, which may be nil, can stand under that name.
+// WellFormed reports whether a decoded client, which may be nil, is valid under that name.
 func (c *Client) WellFormed(name string) bool {
 	return c != nil && c.Name == name && goodRole(c.Role, c.URL, c.Login != "") &&
 		slices.Contains([]Stage{"", Link, InUse}, c.Login)
 }
 
-// Day is a time as events show it.
+// Day formats a time for events.
 func Day(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -7,14 +7,14 @@ type Stage string
 
 // The stages. The log orders all attempts to use a link, so that only one browser gets the login.
 const (
-	Link  Stage = "link" // the secret in the link, which is good only for an Open
+	Link  Stage = "link" // the secret in the link, valid only for an Open
 	InUse Stage = "used" // the secret of the browser that has used the link
 )
 
-// linkLife is short because links stay behind in terminals and messages.
+// linkLife is short because links linger in terminals and messages.
 const linkLife = time.Hour
 
-// An Open uses a link: the digest of the browser's secret replaces that of the link's.
+// An Open redeems a link, replacing the digest of the link's secret with that of the browser's.
 type Open struct {
 	Link string `json:"link"`
 	Key  string `json:"key"`
@@ -22,7 +22,7 @@ type Open struct {
 
 const secretInUse = "the secret is in use already; make a new one"
 
-// End is when the client expires, or its link if that is still unused.
+// End returns when the client expires, or when its link does if that is still unused.
 func (c *Client) End() time.Time {
 	if end := c.Since.Add(linkLife); c.Login == Link && end.Before(c.Expires) {
 		return end
@@ -33,7 +33,7 @@ func (c *Client) End() time.Time {
 // OfConsole reports whether the client is a shared console, or a login at one.
 func (c *Client) OfConsole() bool { return c.URL != "" || c.Login != "" }
 
-// Login finds the good login with that digest; nil if there is none. No two logins have the same digest.
+// Login returns the valid login with that digest, or nil if there is none. No two logins have the same digest.
 func (l List) Login(stage Stage, key string, now time.Time) *Client {
 	for _, c := range l {
 		if c.Login == stage && c.Key == key && c.Good(now) {
@@ -43,7 +43,7 @@ func (l List) Login(stage Stage, key string, now time.Time) *Client {
 	return nil
 }
 
-// Opened is the login after its link was used, or the reason why the link cannot be used.
+// Opened returns the login after its link is redeemed, or the reason why the link cannot be used.
 func (l List) Opened(o *Open, now time.Time) (login *Client, refused string) {
 	old := l.Login(Link, o.Link, now)
 	switch {

@@ -1,6 +1,7 @@
 // Package concern holds the known failures that nodes report through the log, so that every node can show them: a
-// standby that could not take over, an overdue backup, a certificate near its end. Concerns are for people. The planner,
-// the leases and the votes never read them; they can only make the leader refuse an operator's request. The package is pure.
+// standby that could not take over, an overdue backup, a certificate close to expiry. Concerns are for operators. The
+// planner, the leases and the votes never read them; they can only make the leader refuse an operator's request. The
+// package is pure.
 package concern
 
 import (
@@ -12,15 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// A Concern is one known failure. Its texts have no ages or counters, because each change of them is a log entry.
+// A Concern is one known failure. Its texts contain no ages or counters, because every change to them costs a log
+// entry.
 type Concern struct {
 	Code   string `json:"code"`            // for programs: not_ready, backup_overdue
-	Class  string `json:"class,omitempty"` // what it is about, in the words of clmgr
+	Class  string `json:"class,omitempty"` // the subject's class, in clmgr's terms
 	Object string `json:"object,omitempty"`
 	Group  string `json:"group,omitempty"` // the resource group that it affects
 
-	Blocks   bool `json:"blocks,omitempty"`   // the node that reports it could not take Group over now
-	Critical bool `json:"critical,omitempty"` // a service is lost or at stake; otherwise it is a warning
+	Blocks   bool `json:"blocks,omitempty"`   // the reporting node could not take Group over now
+	Critical bool `json:"critical,omitempty"` // a service is lost or at risk; otherwise it is a warning
 	Quiet    bool `json:"quiet,omitempty"`    // its source records its own events, so the history gets no second one
 
 	What    string `json:"what"`
@@ -34,7 +36,7 @@ func (c Concern) Is(other Concern) bool {
 	return c.Code == other.Code && c.Class == other.Class && c.Object == other.Object && c.Group == other.Group
 }
 
-// Sentence is the failure with its cause.
+// Sentence describes the failure and its cause.
 func (c Concern) Sentence() string {
 	if c.Why == "" {
 		return c.What
@@ -45,7 +47,7 @@ func (c Concern) Sentence() string {
 // Raised is a concern with its origin.
 type Raised struct {
 	Concern
-	Node   string    `json:"node,omitempty"` // empty: it is about the whole cluster
+	Node   string    `json:"node,omitempty"` // empty if it concerns the whole cluster
 	Source string    `json:"source"`         // the part of the daemon that found it
 	Since  time.Time `json:"since"`
 }
@@ -108,7 +110,7 @@ func (b Board) From(node, source string) []Concern {
 	return out
 }
 
-// Replace returns the board with a new list for one source, and the concerns that came and went with it. A concern that
+// Replace returns the board with a new list for one source, and the concerns that this adds and removes. A concern that
 // stays keeps its time.
 func (b Board) Replace(node, source string, list []Concern, now time.Time) (next Board, found, solved []Concern) {
 	var old Board
@@ -137,7 +139,7 @@ func (b Board) Replace(node, source string, list []Concern, now time.Time) (next
 	return next, found, solved
 }
 
-// OfNodes returns the concerns of the whole cluster and those of the nodes that keep accepts.
+// OfNodes returns the cluster-wide concerns, and those of the nodes for which keep returns true.
 func (b Board) OfNodes(keep func(node string) bool) Board {
 	var out Board
 	for _, r := range b {
@@ -148,8 +150,8 @@ func (b Board) OfNodes(keep func(node string) bool) Board {
 	return out
 }
 
-// Unready returns a function that says why a node could not take a group over; empty if no concern says so. A concern
-// without a group blocks all groups on its node.
+// Unready returns a function that says why a node could not take a group over, or returns "" if no concern blocks it. A
+// concern without a group blocks all groups on its node.
 func (b Board) Unready() func(group, node string) string {
 	type place struct{ group, node string }
 	why := map[place]string{}

@@ -1,6 +1,6 @@
 // Package downgrade encodes the state for a reader that knows only an older format, such as the clmgr of an earlier
-// release, which refuses every key that it does not know. The result lacks what is newer, so it is good for
-// simulations and must never be stored.
+// release, which refuses every unknown key. The result lacks the newer data, so it is suitable for simulations but must
+// never be stored.
 package downgrade
 
 import (
@@ -28,18 +28,18 @@ var formatOfKey = sync.OnceValue(func() map[string]int {
 	out := map[string]int{}
 	for line := range strings.Lines(keyList) {
 		format, key, _ := strings.Cut(strings.TrimSpace(line), " ")
-		out[key], _ = strconv.Atoi(format) // TestStoredKeys has read each line
+		out[key], _ = strconv.Atoi(format) // TestStoredKeys validates each line
 	}
 	return out
 })
 
-// encoded has the shape of what state.Encode writes.
+// encoded mirrors the output of state.Encode.
 type encoded struct {
 	state.State
 	Events []state.Event `json:"events"`
 }
 
-// Encode is s.Encode without the keys that came after format, which must be at least Oldest.
+// Encode is like s.Encode, but omits the keys added after format, which must be at least Oldest.
 func Encode(s *state.State, format int) ([]byte, error) {
 	if format < Oldest {
 		return nil, fmt.Errorf("cannot write the state in format %d: the oldest is %d", format, Oldest)
@@ -106,7 +106,7 @@ func prune(value json.RawMessage, t reflect.Type, path string, format int) (json
 	return value, nil
 }
 
-// fieldOf is the type of the struct's field that has the key in JSON, or nil.
+// fieldOf returns the type of the struct field with this JSON key, or nil.
 func fieldOf(t reflect.Type, key string) reflect.Type {
 	for _, f := range reflect.VisibleFields(t) {
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.IsExported() && (name == key || name == "" && f.Name == key) {

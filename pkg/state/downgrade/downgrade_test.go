@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// mapKey is the key of every map of the filled state. It is also a key of format 9, which a group may be named like.
+// mapKey is the key of every map in the filled state. It is also a key of format 9, because a group may have such a
+// name.
 const mapKey = "retry"
 
 // fill sets every field, so that every key is written.

@@ -9,10 +9,10 @@ import (
 	"io"
 )
 
-// ErrUnknown says that a newer version has written something.
+// ErrUnknown means that the data was written by a newer version.
 var ErrUnknown = errors.New("written by a newer version of Holdfast")
 
-// An Envelope has the version first, so that a reader can tell new from broken.
+// An Envelope starts with the version, so that a reader can tell newer data from corrupt data.
 type Envelope struct {
 	Format  int             `json:"format"`
 	Command json.RawMessage `json:"command,omitempty"`

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// OfDefinition is the oldest format in which the definition can be written.
+// OfDefinition returns the oldest format in which the definition can be written.
 func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
@@ -38,24 +38,24 @@ func OfDefinition(d *cluster.Definition) int {
 		return 9
 	}
 	if slices.ContainsFunc(d.ApplicationMonitors, func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
-		return 9 // an older daemon would take the application for dead, and restart it
+		return 9 // an older daemon would consider the application dead and restart it
 	}
 	if slices.ContainsFunc(d.ServiceIPs, func(s cluster.ServiceIP) bool { return s.NoConnectionReset }) {
 		return 9
 	}
 	if len(d.Settings.AcquisitionOrder)+len(d.Settings.ReleaseOrder) > 0 {
-		return 7 // an older leader would start them side by side
+		return 7 // an older leader would start them concurrently
 	}
 	if len(d.UserEvents) > 0 {
 		return 7
 	}
 	for i := range d.FenceDevices {
 		if f := &d.FenceDevices[i]; f.Storage || f.CheckInterval != nil {
-			return 7 // an older daemon would take a node without disks for one without power
+			return 7 // an older daemon would mistake disk fencing for a power-off
 		}
 	}
 	if len(d.RawDisks) > 0 || slices.ContainsFunc(d.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.AllFileSystems }) {
-		return 7 // an older daemon would take a group for released, or well, without looking at them
+		return 7 // an older daemon would call a group released or healthy without probing them
 	}
 	for i := range d.Methods {
 		if d.Methods[i].Type == cluster.MethodNotify {
@@ -113,8 +113,8 @@ func OfDefinition(d *cluster.Definition) int {
 	if len(d.Methods)+len(d.Waivers) > 0 || s.VerificationHour != 0 || s.NoDailyVerification || s.VerificationInterval != 0 || s.Changes != "" {
 		return 2
 	}
-	// An older daemon would take an application of an agent for one without scripts, and devices of one fence level, each of which
-	// proves nothing by itself, for devices that do.
+	// An older daemon would treat an agent's application as one without scripts. It would also accept each device of a
+	// fence level as proof, although none proves anything by itself.
 	for i := range d.ApplicationControllers {
 		if d.ApplicationControllers[i].OwnTimes() {
 			return 2

@@ -7,7 +7,7 @@ type Ring[T any] struct {
 	tail   []T         // shorter than Block
 }
 
-// Block is by how many entries a list may be over its limit.
+// Block is the number of entries by which a list may exceed its limit.
 const Block = 32
 
 // Push returns the list with v added, and with its oldest block dropped when at least limit entries are left without it.
@@ -39,7 +39,7 @@ func (r Ring[T]) Each(f func(*T)) {
 	}
 }
 
-// Last is the newest entry, nil if there is none.
+// Last returns the newest entry, or nil if there is none.
 func (r Ring[T]) Last() *T {
 	if n := len(r.tail); n > 0 {
 		return &r.tail[n-1]
@@ -57,7 +57,7 @@ func (r Ring[T]) List() []T {
 	return out
 }
 
-// Of makes a ring of the newest entries of the list.
+// Of builds a ring from the newest entries of the list.
 func Of[T any](list []T, limit int) Ring[T] {
 	var r Ring[T]
 	for _, v := range list {

@@ -1,7 +1,7 @@
-// Package ledger is what a cluster remembers of its signatures, outside the stores. Whoever can write to a store can take
-// a signature away, and the image then looks like one of an older version. Only the ledger tells the two apart.
+// Package ledger records a cluster's signatures outside the stores. Anyone with write access to a store can strip a
+// signature, which makes the image look as if an older version had created it. Only the ledger can tell the two apart.
 //
-// Each member has a copy. Facts are only added, so copies can be merged in any order, and need no place in the log.
+// Each member has a copy. Facts are only added, so copies can be merged in any order, and need not be in the log.
 package ledger
 
 import (
@@ -17,18 +17,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// Facts are the content of a ledger, or something to add to it.
+// Facts holds the content of a ledger, or an addition to it.
 type Facts struct {
 	// Signers are the fingerprints of all CAs that the cluster has had, and of clusters whose stores it has taken over.
 	Signers []string         `json:"signers,omitempty"`
 	Stores  map[string]Store `json:"stores,omitempty"` // by directory or URL
 }
 
-// Store is what is known of one store.
+// Store holds the facts about one store.
 type Store struct {
-	Adopted bool `json:"adopted,omitempty"` // it was another cluster's
+	Adopted bool `json:"adopted,omitempty"` // it belonged to another cluster
 	Pinned  bool `json:"pinned,omitempty"`  // an administrator has named that cluster's signers
-	// Signed and Unsigned are the images that this cluster has made, by subject. Older daemons make unsigned ones.
+	// Signed and Unsigned list the images that this cluster has created, by subject. Older daemons create unsigned
+	// images.
 	Signed   map[string]Numbers `json:"signed,omitempty"`
 	Unsigned map[string]Numbers `json:"unsigned,omitempty"`
 }
@@ -63,7 +64,7 @@ func union(into, from map[string]Numbers) map[string]Numbers {
 	return into
 }
 
-// Made is the fact that the cluster has made an image. signer is empty if it is unsigned.
+// Made returns the fact that the cluster has created an image. signer is empty if the image is unsigned.
 func Made(store, subject string, number uint64, signer string) Facts {
 	one := map[string]Numbers{subject: {{number, number}}}
 	if signer == "" {
@@ -72,13 +73,13 @@ func Made(store, subject string, number uint64, signer string) Facts {
 	return Facts{Signers: []string{signer}, Stores: map[string]Store{store: {Signed: one}}}
 }
 
-// A Ledger is this node's copy. Any goroutine may use it.
+// A Ledger is this node's copy. It is safe for concurrent use.
 type Ledger struct {
 	path  string
 	mu    sync.Mutex
 	facts Facts
 
-	saving sync.Mutex // apart from mu, so that a slow disk holds up no reader
+	saving sync.Mutex // separate from mu, so that a slow disk does not block readers
 	saved  []byte
 }
 
@@ -118,7 +119,7 @@ func (l *Ledger) Facts() (out Facts) {
 	return out
 }
 
-// Add adds facts, and saves the ledger if it has changed. They count also if that fails.
+// Add adds facts, and saves the ledger if it has changed. The facts take effect even if saving fails.
 func (l *Ledger) Add(more ...Facts) error {
 	l.mu.Lock()
 	for _, f := range more {
@@ -137,7 +138,7 @@ func (l *Ledger) Add(more ...Facts) error {
 	return err
 }
 
-// Knows reports whether the cluster has made this image, in any store.
+// Knows reports whether the cluster has created this image, in any store.
 func (f *Facts) Knows(subject string, number uint64) bool {
 	for store := range f.Stores {
 		if f.HasMade(store, subject, number) {
@@ -153,8 +154,8 @@ func (f *Facts) HasMade(store, subject string, number uint64) bool {
 	return s.Signed[subject].has(number) || s.Unsigned[subject].has(number)
 }
 
-// Trust says what the signature of an image must be. From the first signed image of a subject on, all need one, except
-// those that an older daemon is known to have made. No image has the number 0.
+// Trust returns the signature requirements for an image. From a subject's first signed image onwards, every image must
+// be signed, except those known to come from an older daemon. No image has the number 0.
 func (f *Facts) Trust(store, subject string, number uint64) seal.Trust {
 	s := f.Stores[store]
 	signed := s.Signed[subject]

@@ -12,7 +12,7 @@ var history = []Facts{Made("/b", "j/n", 3, "ca1"), Made("/b", "j/n", 4, "ca1"), 
 
 func filled(t *testing.T, facts []Facts) Facts {
 	path := filepath.Join(t.TempDir(), "ledger")
-	for _, f := range facts { // as if the daemon were started anew each time
+	for _, f := range facts { // as if the daemon were restarted each time
 		l, err := Open(path)
 		if err == nil {
 			err = l.Add(f)

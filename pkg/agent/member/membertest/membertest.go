@@ -1,5 +1,5 @@
-// Package membertest has small clusters for the tests of the daemon's parts: several members in one process, with a log that applies
-// commands through state.Apply as the real one does, and calls that run the other member's handler.
+// Package membertest provides small clusters for testing the daemon's parts: several members in one process, with a log
+// that applies commands through state.Apply as the real one does, and calls that run the other member's handler.
 package membertest
 
 import (
@@ -26,20 +26,20 @@ import (
 type Cluster struct {
 	t     testing.TB
 	Clock *Clock
-	// Intercept, if set before the first call, stands between the nodes: it may do without the call, or lose its answer.
+	// Intercept, if set before the first call, sits between the nodes. It may skip a call or drop its answer.
 	Intercept func(from, to, method string, body []byte, call func() ([]byte, error)) ([]byte, error)
 
 	mu      sync.Mutex
 	nodes   map[string]*node
-	leader  string // "": nobody leads
+	leader  string // "" if there is no leader
 	term    uint64
 	endTerm context.CancelFunc
 	index   uint64
 	cut     map[string]bool
-	cutAt   map[string]lease.Instant // when that was changed last
+	cutAt   map[string]lease.Instant // when that last changed
 }
 
-// A node is one member with what it is given.
+// A node is one member with its dependencies.
 type node struct {
 	c        *Cluster
 	name     string
@@ -52,7 +52,7 @@ type node struct {
 	det   *detector.Detector
 }
 
-// New makes the members and opens their log. Everything ends with the test.
+// New creates the members and opens their log. Everything stops when the test ends.
 func New(t testing.TB, names ...string) *Cluster {
 	c := &Cluster{t: t, Clock: &Clock{began: time.Now()}, nodes: map[string]*node{}, cut: map[string]bool{}, cutAt: map[string]lease.Instant{}}
 	params, err := lease.Profile("")
@@ -88,7 +88,7 @@ func New(t testing.TB, names ...string) *Cluster {
 	return c
 }
 
-// Loop runs f on a member's loop, and returns when f has ended: what only the loop may touch is not touched by the test meanwhile.
+// Loop runs f on a member's loop and waits for it, so that the test does not race with the loop for its state.
 func (c *Cluster) Loop(name string, f func()) {
 	done := make(chan struct{})
 	c.nodes[name].m.OnLoop(func() {
@@ -98,10 +98,10 @@ func (c *Cluster) Loop(name string, f func()) {
 	<-done
 }
 
-// Member is a node's member.
+// Member returns a node's member.
 func (c *Cluster) Member(name string) *member.Member { return c.nodes[name].m }
 
-// Lead ends the term and begins one of the node; "": nobody leads.
+// Lead ends the current term and starts one for the node. An empty name leaves the cluster without a leader.
 func (c *Cluster) Lead(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,7 +127,7 @@ func (c *Cluster) Cut(name string, off bool) {
 	c.cutAt[name] = c.Clock.Now()
 }
 
-// Commit brings a command into the log, whoever leads. A refusal fails the test.
+// Commit appends a command to the log, whichever node is the leader. A refusal fails the test.
 func (c *Cluster) Commit(command *state.Command) state.Result {
 	c.t.Helper()
 	if command.At.IsZero() {
@@ -144,7 +144,7 @@ func (c *Cluster) Commit(command *state.Command) state.Result {
 	return r
 }
 
-// Definition is the smallest one with these nodes: they are in one network, and there are no groups.
+// Definition returns the smallest definition with these nodes: one network and no groups.
 func Definition(nodes ...string) *cluster.Definition {
 	d := &cluster.Definition{Name: "c", Networks: []cluster.Network{{Name: "net1"}}}
 	for i, name := range nodes {
@@ -224,7 +224,7 @@ func (n *node) Configuration() []consensus.Server {
 	return out
 }
 
-// Confirm implements member.Lead: whoever leads is confirmed.
+// Confirm implements member.Lead. The current leader is always confirmed.
 func (n *node) Confirm(ctx context.Context) (consensus.Confirmed, error) {
 	if leader, _ := n.Leader(); leader != n.name+"-1" {
 		return consensus.Confirmed{}, consensus.ErrNotLeader
@@ -272,7 +272,7 @@ func (n *node) call(ctx context.Context, to, method string, body []byte) ([]byte
 	return answer, nil
 }
 
-// A Clock goes with the time of the test, which testing/synctest can fake, and can be set forward.
+// A Clock follows the test's time, which testing/synctest can fake, and can be set forward.
 type Clock struct {
 	began   time.Time
 	skipped atomic.Int64

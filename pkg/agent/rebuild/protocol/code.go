@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// codeRounds makes each guess at a key with a code that somebody has seen cost some milliseconds. The code has 40 bits.
+// codeRounds makes each attempt to find a key for a known code cost a few milliseconds. The code has 40 bits.
 const codeRounds = 1 << 16
 
-// codeLetters are Crockford's: there is no i, l, o and u.
+// codeLetters is Crockford's alphabet, which omits i, l, o and u.
 var codeLetters = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
 
-// Code is what the rescue system with this key shows.
+// Code returns the code that the rescue system with this key displays.
 func Code(key string) string {
 	sum, err := pbkdf2.Key(sha256.New, key, []byte("holdfast rescue"), codeRounds, 5)
 	if err != nil { // only for keys that are too short in FIPS mode

@@ -1,4 +1,4 @@
-// Package scriptstest plays the commands that run around events, for tests.
+// Package scriptstest fakes the commands that run around events, for tests.
 package scriptstest
 
 import (
@@ -12,23 +12,24 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Commands are played: what a command does is in its name, /hang, /fail or anything else. Each is noted as it begins.
+// Commands fakes commands. A command's name determines what it does: /hang, /fail or anything else. Each is recorded
+// when it starts.
 type Commands struct {
 	Env   map[string][]string // of each command, by event/phase:name
-	Stuck bool                // a command that is killed does not end
-	Fails map[string]int      // how often a command is still to fail, by its path
+	Stuck bool                // a killed command does not exit
+	Fails map[string]int      // how many more times a command fails, by path
 
 	mu     sync.Mutex
 	notes  []string
 	inside map[executor.Scope]int
 }
 
-// New has no notes yet.
+// New returns a Commands that has recorded nothing.
 func New() *Commands {
 	return &Commands{Env: map[string][]string{}, inside: map[executor.Scope]int{}, Fails: map[string]int{}}
 }
 
-// Unfinished says that a command of the scope has not ended.
+// Unfinished returns an error if a command of the scope has not exited.
 func (r *Commands) Unfinished(s executor.Scope) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -38,21 +39,21 @@ func (r *Commands) Unfinished(s executor.Scope) error {
 	return nil
 }
 
-// Note adds a word to what Noted returns.
+// Note appends a word to the record that Noted returns.
 func (r *Commands) Note(s string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.notes = append(r.notes, s)
 }
 
-// Noted has the commands so far, in the order in which they began.
+// Noted returns the commands so far, in the order in which they started.
 func (r *Commands) Noted() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return strings.Join(r.notes, " ")
 }
 
-// Forget forgets what was noted.
+// Forget clears the record.
 func (r *Commands) Forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -83,7 +84,7 @@ func (r *Commands) Play(ctx context.Context, c executor.Command) executor.Outcom
 		select {
 		case <-ctx.Done():
 			if r.Stuck {
-				return executor.Outcome{Exit: -1, Err: executor.ErrStuck} // it stays inside
+				return executor.Outcome{Exit: -1, Err: executor.ErrStuck} // it cannot be killed
 			}
 		case <-time.After(c.Timeout):
 		}

@@ -17,17 +17,18 @@ import (
 // LoopMajor is the major number of loop devices.
 const LoopMajor = 7
 
-// A Device is a block device. The zero value is none.
+// A Device is a block device. The zero value means no device.
 type Device struct {
 	Number uint64 `json:"number,omitempty"`
-	// Serial tells it from a later device with the same number: loop devices and logical volumes reuse numbers at once.
+	// Serial distinguishes it from a later device with the same number, because loop devices and logical volumes reuse
+	// numbers immediately.
 	Serial string `json:"serial,omitempty"`
 }
 
-// Of is the device that has the number now.
+// Of returns the device that currently has the number.
 func Of(number uint64) Device {
 	d := Device{Number: number}
-	for _, name := range []string{"dm/uuid", "diskseq", "../diskseq"} { // the last for a partition; diskseq since Linux 5.15
+	for _, name := range []string{"dm/uuid", "diskseq", "../diskseq"} { // the last is for partitions; diskseq needs Linux 5.15
 		if text, _ := os.ReadFile(d.dir() + "/" + name); d.Serial == "" {
 			d.Serial = strings.TrimSpace(string(text))
 		}
@@ -35,7 +36,7 @@ func Of(number uint64) Device {
 	return d
 }
 
-// NumberAt is the number of the block device at a path.
+// NumberAt returns the number of the block device at a path.
 func NumberAt(path string) (uint64, bool) {
 	var st unix.Stat_t
 	if unix.Stat(path, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFBLK {
@@ -50,13 +51,13 @@ func (d Device) String() string {
 
 func (d Device) dir() string { return "/sys/dev/block/" + d.String() }
 
-// Replaced reports whether the number is known to belong to another device by now.
+// Replaced reports whether the number is known to belong to another device now.
 func (d Device) Replaced() bool {
 	now := Of(d.Number).Serial
 	return d.Serial != "" && now != "" && now != d.Serial
 }
 
-// Removed reports whether the kernel is known not to have the device any more.
+// Removed reports whether the device is known to be gone from the kernel.
 func (d Device) Removed() bool {
 	_, noSysfs := os.Stat("/sys/dev/block")
 	_, err := os.Stat(d.dir())
@@ -68,7 +69,7 @@ func (d Device) kernelName() string {
 	return filepath.Base(target)
 }
 
-// Path finds a name of the device: one of the hints, or the kernel's own. Empty: it has none.
+// Path returns a name for the device: one of the hints, or the kernel's own. It returns "" if there is none.
 func (d Device) Path(hints ...string) string {
 	for _, path := range append(hints, "/dev/"+strings.ReplaceAll(d.kernelName(), "!", "/"), "/dev/block/"+d.String()) {
 		if n, ok := NumberAt(path); ok && n == d.Number {
@@ -96,11 +97,11 @@ func (d Device) WithPartitions() (numbers []uint64, holders []string) {
 	return numbers, holders
 }
 
-// HasFileSystem reports whether the kernel may still have a file system open on the device. It does so without any
-// mount while a container has it below an overlay, or processes go on writing after a lazy unmount.
+// HasFileSystem reports whether the kernel may still have a file system open on the device. That can happen without any
+// mount, while a container uses it below an overlay or processes keep writing after a lazy unmount.
 func (d Device) HasFileSystem(ctx context.Context, hints ...string) bool {
 	if _, holders := d.WithPartitions(); len(holders) > 0 {
-		return false // multipath has claimed it, which it can do only when no file system has
+		return false // multipath has claimed it, so no file system can have
 	}
 	path := d.Path(hints...)
 	if path == "" {
@@ -111,11 +112,11 @@ func (d Device) HasFileSystem(ctx context.Context, hints ...string) bool {
 	return errors.Is(err, unix.EBUSY) || errors.Is(err, executor.ErrStuck)
 }
 
-// claimTimeout is how long a disk that answers may take to be opened.
+// claimTimeout is how long opening a responsive disk may take.
 const claimTimeout = 5 * time.Second
 
-// Claim opens a disk exclusively for a moment. The kernel refuses that (EBUSY) while anything of its own has the disk or
-// a part of it, in whatever namespace. The call may hang with the disk, so the wait for it is bounded.
+// Claim briefly opens a disk exclusively. That fails with EBUSY while the kernel uses the disk or a part of it, in any
+// namespace. The call may hang along with the disk, so it has a timeout.
 func Claim(ctx context.Context, path string) error {
 	done := make(chan error, 1)
 	go func() {

@@ -54,10 +54,11 @@ func (l Loop) open(use func(fd int) error) error {
 	return use(fd)
 }
 
-// Detach makes the loop device let go of its file. If it is open, the kernel does so when the last user closes it.
+// Detach detaches the loop device from its file. If the device is open, the kernel does so when the last user closes
+// it.
 func (l Loop) Detach() error {
 	err := l.open(func(fd int) error {
-		if l.Replaced() { // it went with its last mount, and the number has been given out again
+		if l.Replaced() { // it vanished with its last mount, and the number has been reused
 			return nil
 		}
 		return unix.IoctlSetInt(fd, unix.LOOP_CLR_FD, 0)

@@ -27,8 +27,8 @@ type User struct {
 
 func (u User) String() string { return fmt.Sprintf("%d (%s, %s %s)", u.PID, u.Command, u.How, u.What) }
 
-// usersOf lists the processes that hold the mount by their working directory, root, program, an open file or a mapped one:
-// what fuser(1) does, without asking the file system, which may hang.
+// usersOf lists the processes that hold the mount through their working directory, root, executable, or an open or
+// mapped file. It works like fuser(1), but without accessing the file system, which may hang.
 func usersOf(m mtab.Mount) ([]User, error) {
 	pids, err := executor.Processes()
 	if err != nil {
@@ -48,8 +48,8 @@ func usersOf(m mtab.Mount) ([]User, error) {
 	return out, nil
 }
 
-// Users lists those users that hold the mount at two looks. A program that the kernel has just executed holds for some
-// microseconds what is closed by its execution.
+// Users lists the processes that hold the mount in two consecutive scans. A newly executed program holds its
+// close-on-exec files for a few microseconds.
 func Users(m mtab.Mount) ([]User, error) {
 	first, err := usersOf(m)
 	if err != nil || len(first) == 0 {
@@ -61,7 +61,7 @@ func Users(m mtab.Mount) ([]User, error) {
 	}), err
 }
 
-// A process is this one, as others can be compared with it.
+// A process describes the current process, for comparison with others.
 type process struct{ pid, exe, commandLine string }
 
 func self() process {
@@ -70,9 +70,9 @@ func self() process {
 	return process{pid: strconv.Itoa(os.Getpid()), exe: exe, commandLine: string(line)}
 }
 
-// forked reports whether the process was forked by this one and has not executed its program yet. Until then it has copies of all our
-// descriptors: also of one on the mount, when data was just written out. It is no user of it; and a signal would hit the program that it
-// is about to execute, another file system's umount for example.
+// forked reports whether the process was forked by this one and has not executed its program yet. Until then it has
+// copies of all our descriptors, including one on the mount if data was just flushed. It is not a real user of the
+// mount, and a signal would hit the program that it is about to execute, for example another file system's umount.
 func (p process) forked(pid string) bool {
 	dir := "/proc/" + pid
 	if exe, err := os.Readlink(filepath.Join(dir, "exe")); err != nil || exe != p.exe {
@@ -86,7 +86,7 @@ func (p process) forked(pid string) bool {
 		return false
 	}
 	f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	return len(f) > 1 && f[1] == p.pid // after the state, the parent
+	return len(f) > 1 && f[1] == p.pid // the parent's PID follows the state
 }
 
 func holds(pid string, m mtab.Mount, sockets map[string]string) (how, what string) {
@@ -110,7 +110,7 @@ func holds(pid string, m mtab.Mount, sockets map[string]string) (how, what strin
 	return "", ""
 }
 
-// socketsIn maps what /proc shows for the descriptor of a socket to its path, for the sockets in a directory.
+// socketsIn maps the /proc descriptor name of each socket in a directory to the socket's path.
 func socketsIn(dir string) map[string]string {
 	out := map[string]string{}
 	text, _ := os.ReadFile("/proc/thread-self/net/unix")
@@ -123,8 +123,8 @@ func socketsIn(dir string) map[string]string {
 	return out
 }
 
-// UsersOfUnmounted lists the processes that hold files of the file system on a disk after a lazy unmount, when these
-// have no paths any more. Processes of other mount namespaces have mounts of their own and are left out.
+// UsersOfUnmounted lists the processes that hold files on a disk's file system after a lazy unmount, when those files
+// no longer have paths. Processes in other mount namespaces have their own mounts and are skipped.
 func UsersOfUnmounted(disk uint64) []User {
 	own, _ := os.Readlink("/proc/self/ns/mnt")
 	return slices.DeleteFunc(usersBy(func(st *unix.Statx_t) bool { return unix.Mkdev(st.Dev_major, st.Dev_minor) == disk }), func(u User) bool {
@@ -133,7 +133,8 @@ func UsersOfUnmounted(disk uint64) []User {
 	})
 }
 
-// UsersOfDevice lists the processes that have one of the block devices open at two looks: udev has each for a moment.
+// UsersOfDevice lists the processes that have one of the block devices open in two consecutive scans, because udev
+// opens each briefly.
 func UsersOfDevice(numbers ...uint64) []User {
 	is := func(st *unix.Statx_t) bool {
 		return st.Mode&unix.S_IFMT == unix.S_IFBLK && slices.Contains(numbers, unix.Mkdev(st.Rdev_major, st.Rdev_minor))
@@ -146,7 +147,7 @@ func UsersOfDevice(numbers ...uint64) []User {
 	return slices.DeleteFunc(usersBy(is), func(u User) bool { return !slices.Contains(first, u) })
 }
 
-// usersBy asks only for what the kernel has cached of each file, because a server that is gone would not answer.
+// usersBy uses only the kernel's cached attributes of each file, because a dead server would not answer.
 func usersBy(is func(*unix.Statx_t) bool) []User {
 	pids, _ := executor.Processes()
 	var out []User
@@ -181,7 +182,7 @@ func mapped(dir string, m mtab.Mount) string {
 	return ""
 }
 
-// NameUsers is a clause for the message about a mount that stays busy.
+// NameUsers returns a clause for the message about a mount that stays busy.
 func NameUsers(users []User) string {
 	if len(users) == 0 {
 		return "; its user cannot be found (check for an NFS export, or a container that uses it)"
@@ -197,7 +198,7 @@ func NameUsers(users []User) string {
 	return "; used by " + strings.Join(out, ", ")
 }
 
-// OtherNamespaces names one process of each mount namespace that is visible and not our own.
+// OtherNamespaces returns one process from each visible mount namespace other than our own.
 func OtherNamespaces() []string {
 	own, _ := os.Readlink("/proc/self/ns/mnt")
 	seen := map[string]bool{own: true, "": true}
@@ -213,7 +214,7 @@ func OtherNamespaces() []string {
 	return out
 }
 
-// CommandOf is the name of a process.
+// CommandOf returns the name of a process.
 func CommandOf(pid string) string {
 	text, err := os.ReadFile("/proc/" + pid + "/comm")
 	if err != nil {

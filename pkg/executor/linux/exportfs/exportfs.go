@@ -37,7 +37,7 @@ func Parse(text string) ([]Entry, error) {
 	return out, nil
 }
 
-// ClientsOf lists the clients of an export; everybody is *.
+// ClientsOf lists the clients of an export, with * for everybody.
 func ClientsOf(e *cluster.NFSExport) []string {
 	if len(e.Clients) == 0 {
 		return []string{"*"}
@@ -45,7 +45,7 @@ func ClientsOf(e *cluster.NFSExport) []string {
 	return e.Clients
 }
 
-// ClientArg writes a client as exportfs takes it: an IPv6 address stands in brackets.
+// ClientArg formats a client for exportfs. An IPv6 address is put in brackets.
 func ClientArg(client string) string {
 	if address, bits, cut := strings.Cut(client, "/"); strings.Count(address, ":") > 1 && !strings.HasPrefix(address, "[") {
 		if cut {
@@ -56,9 +56,9 @@ func ClientArg(client string) string {
 	return client
 }
 
-// FileSystemID is what tells the export from others in clients' file handles. It must be the same on every node, or a move makes all handles
-// stale; where the options give none it is made of the export's name and directory, so that no device number and no UUID of a file system
-// comes into it.
+// FileSystemID returns the ID that identifies the export in clients' file handles. It must be the same on every node,
+// or a move makes all handles stale. If the options set none, it is derived from the export's name and directory, so
+// that it depends on no device number or file system UUID.
 func FileSystemID(e *cluster.NFSExport) string {
 	h := sha256.Sum256([]byte("holdfast nfs_export\x00" + e.Name + "\x00" + e.Directory))
 	return fmt.Sprintf("%x-%x-%x-%x-%x", h[0:4], h[4:6], h[6:8], h[8:10], h[10:16])
@@ -89,11 +89,12 @@ func Options(e *cluster.NFSExport) []string {
 	return out
 }
 
-// opposites are options of which one always holds, and the other is shown when it does.
+// opposites pairs mutually exclusive options. One of each pair always applies, and exportfs shows the other if that
+// applies instead.
 var opposites = map[string]string{"rw": "ro", "ro": "rw", "sync": "async", "async": "sync", "root_squash": "no_root_squash",
 	"no_root_squash": "root_squash", "all_squash": "no_all_squash", "no_all_squash": "all_squash"}
 
-// Lacks lists what an export was to have and has not, as far as exportfs shows it: it leaves defaults out.
+// Lacks lists the wanted options that an export does not have, as far as exportfs shows; exportfs omits defaults.
 func (x Entry) Lacks(want []string) []string {
 	shown := map[string]bool{}
 	for _, o := range x.Options {
@@ -111,7 +112,8 @@ func (x Entry) Lacks(want []string) []string {
 	return out
 }
 
-// MissingClients lists the clients that none of the exports is for. exportfs shows a host by its full name, which may be quite another.
+// MissingClients lists the clients that have no export. exportfs shows a host by its full name, which may be quite
+// different.
 func MissingClients(want []string, have []Entry) []string {
 	left := map[string]bool{}
 	for _, x := range have {
@@ -143,7 +145,7 @@ func MissingClients(want []string, have []Entry) []string {
 	return missing
 }
 
-// sameClient writes a client in one form.
+// sameClient normalises a client.
 func sameClient(c string) string {
 	c = strings.ToLower(strings.NewReplacer("[", "", "]", "").Replace(c))
 	if c == "<world>" {
@@ -158,7 +160,7 @@ func sameClient(c string) string {
 	return c
 }
 
-// isHost reports whether a client is one host, by name.
+// isHost reports whether a client is a single host name.
 func isHost(c string) bool {
 	if strings.ContainsAny(c, "*?@/:") || c == "" {
 		return false

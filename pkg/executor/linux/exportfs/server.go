@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 )
 
-// mountDaemons are the programs that tell the kernel's server what is exported. Without one, a client hangs as soon as
+// mountDaemons are the programs that supply the exports to the kernel's server. Without one, a client hangs as soon as
 // the kernel has to ask: at a mount, after a takeover, and when its cache expires.
 var mountDaemons = []string{"rpc.mountd", "nfsv4.exportd"}
 

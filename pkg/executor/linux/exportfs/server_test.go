@@ -14,7 +14,7 @@ func TestServerNeedsThreadsAndMountDaemon(t *testing.T) {
 		{s.Proc, "1/comm", "systemd", "the NFS server does not run"},
 		{s.Dir, "threads", "8", "rpc.mountd does not run"},
 		{s.Proc, "20/comm", "rpc.mountd", ""},
-		{s.Proc, "20/comm", "bash", "rpc.mountd does not run"}, // its process ID is used again
+		{s.Proc, "20/comm", "bash", "rpc.mountd does not run"}, // its process ID is reused
 		{s.Proc, "30/comm", "nfsv4.exportd", ""},
 		{s.Dir, "threads", "0", "the NFS server does not run"},
 	} {

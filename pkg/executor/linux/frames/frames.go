@@ -46,12 +46,13 @@ func arpFrame(op uint16, src net.HardwareAddr, sender netip.Addr, targetMAC net.
 	return append(b, target.AsSlice()...)
 }
 
-// ARPProbe asks who has the address without saying that we want it.
+// ARPProbe builds a frame that asks who has the address, without claiming it.
 func ARPProbe(src net.HardwareAddr, addr netip.Addr) []byte {
 	return arpFrame(ARPRequest, src, netip.IPv4Unspecified(), make(net.HardwareAddr, 6), addr)
 }
 
-// GratuitousARP says that the address is ours, in both forms: some systems listen to the request, some to the reply.
+// GratuitousARP builds frames that claim the address, in both forms, because some systems honour the request and others
+// the reply.
 func GratuitousARP(src net.HardwareAddr, addr netip.Addr) [][]byte {
 	return [][]byte{
 		arpFrame(ARPRequest, src, addr, make(net.HardwareAddr, 6), addr),
@@ -59,7 +60,7 @@ func GratuitousARP(src net.HardwareAddr, addr netip.Addr) [][]byte {
 	}
 }
 
-// ARPSender reads who says in an ARP frame that he has which address.
+// ARPSender returns the hardware address of an ARP frame's sender, and the IP address that it claims.
 func ARPSender(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 	if len(frame) < 14+28 || binary.BigEndian.Uint16(frame[12:]) != EtherARP {
 		return nil, netip.Addr{}, false
@@ -71,7 +72,7 @@ func ARPSender(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 	return net.HardwareAddr(p[8:14]), netip.AddrFrom4([4]byte(p[14:18])), true
 }
 
-// icmpFrame is one ICMPv6 message in one Ethernet frame.
+// icmpFrame wraps one ICMPv6 message in an Ethernet frame.
 func icmpFrame(dstMAC, srcMAC net.HardwareAddr, src, dst netip.Addr, body []byte) []byte {
 	b := ethernet(dstMAC, srcMAC, EtherIPv6)
 	b = append(b, 0x60, 0, 0, 0)
@@ -83,7 +84,7 @@ func icmpFrame(dstMAC, srcMAC net.HardwareAddr, src, dst netip.Addr, body []byte
 	return append(b, body...)
 }
 
-// ICMPChecksum is the checksum of an ICMPv6 message.
+// ICMPChecksum returns the checksum of an ICMPv6 message.
 func ICMPChecksum(src, dst netip.Addr, body []byte) uint16 {
 	pseudo := append(src.AsSlice(), dst.AsSlice()...)
 	pseudo = binary.BigEndian.AppendUint32(pseudo, uint32(len(body)))
@@ -103,7 +104,8 @@ func ICMPChecksum(src, dst netip.Addr, body []byte) uint16 {
 	return ^uint16(sum)
 }
 
-// NeighbourProbe is the solicitation of duplicate address detection: from nobody, so that the answer goes to all nodes.
+// NeighbourProbe builds a solicitation for duplicate address detection. Its source is unspecified, so that the answer
+// goes to all nodes.
 func NeighbourProbe(src net.HardwareAddr, addr netip.Addr) []byte {
 	a := addr.As16()
 	group := netip.AddrFrom16([16]byte{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, a[13], a[14], a[15]})
@@ -111,7 +113,7 @@ func NeighbourProbe(src net.HardwareAddr, addr netip.Addr) []byte {
 	return icmpFrame(net.HardwareAddr{0x33, 0x33, 0xff, a[13], a[14], a[15]}, src, netip.IPv6Unspecified(), group, body)
 }
 
-// UnsolicitedAdvertisement says to all nodes that the address is ours now, whatever they have noted.
+// UnsolicitedAdvertisement builds a frame that tells all nodes that the address is now ours, overriding their caches.
 func UnsolicitedAdvertisement(src net.HardwareAddr, addr netip.Addr) []byte {
 	body := append([]byte{icmpAdvertisement, 0, 0, 0, flagOverride, 0, 0, 0}, addr.AsSlice()...)
 	body = append(body, optionTarget, 1)
@@ -119,7 +121,7 @@ func UnsolicitedAdvertisement(src net.HardwareAddr, addr netip.Addr) []byte {
 	return icmpFrame(AllNodesMAC, src, addr, allNodes, body)
 }
 
-// NeighbourClaim reads who says in a frame that he has, or is about to take, which IPv6 address.
+// NeighbourClaim returns the sender of a frame, and the IPv6 address that it has or is about to take.
 func NeighbourClaim(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 	const ip, icmp = 14, 14 + 40
 	if len(frame) < icmp+24 || binary.BigEndian.Uint16(frame[12:]) != EtherIPv6 || frame[ip+6] != 58 || frame[ip+7] != 255 {

@@ -7,9 +7,9 @@ import (
 	"net/netip"
 )
 
-// Question asks who has the target, from the first of the own addresses that is in its subnet. If there is none it asks
-// from no address. That is a last resort: a machine that is just configuring the target takes such a probe for a rival,
-// and gives its address up (RFC 5227, 2.1.1; RFC 4862, 5.4.3).
+// Question builds a request for the target, sent from the first of the node's addresses in the target's subnet. If
+// there is none, the source is unspecified. That is a last resort: a machine that is just configuring the target
+// mistakes such a probe for a rival, and gives up its address (RFC 5227, 2.1.1; RFC 4862, 5.4.3).
 func Question(src net.HardwareAddr, own []netip.Prefix, target netip.Addr) []byte {
 	for _, p := range own {
 		switch {
@@ -30,7 +30,8 @@ func Question(src net.HardwareAddr, own []netip.Prefix, target netip.Addr) []byt
 	return NeighbourProbe(src, target)
 }
 
-// ARPAnswerTo is ARPSender for replies to one interface only. Other frames also arrive at an interface that cannot send.
+// ARPAnswerTo is like ARPSender, but accepts only replies to one interface. Other frames arrive even at an interface
+// that cannot send.
 func ARPAnswerTo(own net.HardwareAddr) func(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 	return func(frame []byte) (net.HardwareAddr, netip.Addr, bool) {
 		mac, who, ok := ARPSender(frame)

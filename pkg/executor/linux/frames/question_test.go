@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A router that boots must not take a question for a claim to its address.
+// A booting router must not mistake a request for a claim to its address.
 func TestAQuestionComesFromAnOwnAddress(t *testing.T) {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
 	own := []netip.Prefix{netip.MustParsePrefix("198.51.100.1/24"), netip.MustParsePrefix("192.0.2.1/24"), netip.MustParsePrefix("fe80::5/64")}

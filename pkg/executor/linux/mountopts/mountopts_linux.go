@@ -20,8 +20,8 @@ func isGeneric(key string) bool {
 		strings.HasPrefix(strings.ToLower(key), "x-") || strings.HasPrefix(key, "verity.")
 }
 
-// Check returns an error only if the driver itself calls an option unknown or its value bad. A kernel or a driver that
-// cannot be asked refuses nothing.
+// Check returns an error only if the driver itself rejects an option as unknown or its value as bad. If the kernel or
+// the driver cannot be queried, all options pass.
 func Check(fsType, options string) error {
 	fd, err := unix.Fsopen(fsType, unix.FSOPEN_CLOEXEC)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package mtab reads the mount table of Linux and says how its mounts lie in and over each other.
+// Package mtab reads the Linux mount table and works out how mounts nest in and cover each other.
 package mtab
 
 import (
@@ -52,8 +52,9 @@ func Below(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// LeafOf is the mount that has to go before the given one can: one that lies in it or over it, and has none itself. It is the given one when
-// there is none. What lies over it comes first: the others cannot be reached by their paths before.
+// LeafOf returns the mount that must be removed before the given one: a mount inside or over it that has none of its
+// own. If there is none, it returns the given mount. Covering mounts come first, because the others cannot be reached
+// by path until those are gone.
 func LeafOf(m Mount, mounts []Mount) Mount {
 	for range mounts { // each round goes one level down
 		var over, in *Mount
@@ -76,7 +77,7 @@ func LeafOf(m Mount, mounts []Mount) Mount {
 	return m
 }
 
-// On is the lowest mount on a point, or nil.
+// On returns the lowest mount on a mount point, or nil.
 func On(point string, mounts []Mount) *Mount {
 	var out *Mount
 	for i := range mounts {
@@ -87,7 +88,7 @@ func On(point string, mounts []Mount) *Mount {
 	return out
 }
 
-// Hider is what has been mounted on a directory above a mount, so that the mount's path no longer leads to it; or nil.
+// Hider returns the mount on a parent directory that makes the given mount unreachable by its path, or nil.
 func Hider(m Mount, mounts []Mount) *Mount {
 	for range mounts { // each round goes one level up
 		var parent *Mount

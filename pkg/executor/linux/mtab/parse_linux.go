@@ -36,8 +36,8 @@ func Parse(text string) ([]Mount, error) {
 	return out, nil
 }
 
-// withoutLongOptions takes the last field off very long lines, and returns those fields by line number. An overlay
-// with hundreds of layers has such a line, and it must not keep a group's file systems from being released.
+// withoutLongOptions strips the last field from very long lines, and returns those fields by line number. An overlay
+// with hundreds of layers has such a line, and it must not prevent the release of a group's file systems.
 func withoutLongOptions(text string) (string, map[int]string) {
 	if len(text) < longLine {
 		return text, nil
