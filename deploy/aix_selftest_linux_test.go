@@ -103,7 +103,7 @@ func TestSelftestWithASpareDisk(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	records := s.records()
-	for _, line := range []string{"mkvg -S -n -y hfcapturevg hdisk7", "importvg -O -y hfcapturevg hdisk7", "spare_test TestSpareDiskTakesRawIO"} {
+	for _, line := range []string{"mkvg -S -n -y hfcapturevg hdisk7", "importvg -O -y hfcapturevg hdisk7", "spare_test TestSpareDiskSupportsRawIO"} {
 		if r, ok := records[line]; !ok || r.Status != 0 || r.Out == "" {
 			t.Errorf("%s: %+v", line, r)
 		}

@@ -423,7 +423,7 @@ if [ -n "$DISK" ]; then
         run exportvg $SPARE
         run importvg -O -y $SPARE "$DISK"
         remove_spare
-        run spare_test TestSpareDiskTakesRawIO
+        run spare_test TestSpareDiskSupportsRawIO
     else
         echo "${0##*/}: mkvg has refused $DISK, so nothing was tried on it" >&2
     fi

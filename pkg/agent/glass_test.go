@@ -211,7 +211,7 @@ func TestBreakGlassStartAndStop(t *testing.T) {
 }
 
 // Another node's break-glass start, recorded on the volume, keeps that group and no other from starting here.
-func TestGroupHeldByGlassIsNotStarted(t *testing.T) {
+func TestGroupHeldByBreakGlassIsNotStarted(t *testing.T) {
 	b := newGlassBench(t, testCluster)
 	runner, err := executor.NewRunner(executor.RunnerOptions{Dir: filepath.Join(b.dir, "runner"), Node: "n1", BootID: "boot1", CgroupRoot: "none"})
 	if err != nil {

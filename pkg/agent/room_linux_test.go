@@ -54,7 +54,7 @@ func fillDisk(t *testing.T, path string) *os.File {
 }
 
 // The daemon starts even if an application from an older daemon has filled the disk and keeps printing.
-func TestADaemonStartsWhereOutputHasFilledTheDisk(t *testing.T) {
+func TestDaemonStartsWhenOutputHasFilledDisk(t *testing.T) {
 	n := smallNode(t)
 	out := fillDisk(t, filepath.Join(diskspace.FormerOutputs(n), "app_rg.application.app.log"))
 	a, err := New(Options{Node: n, BootID: "b1"})
@@ -71,7 +71,7 @@ func TestADaemonStartsWhereOutputHasFilledTheDisk(t *testing.T) {
 }
 
 // The daemon waits while its disk is full or read-only.
-func TestADaemonWaitsForItsStateDirectory(t *testing.T) {
+func TestDaemonWaitsForWritableStateDirectory(t *testing.T) {
 	for name, mend := range map[string]func(n *config.Node) func() error{
 		"full": func(n *config.Node) func() error {
 			stuff := filepath.Join(filepath.Dir(n.StateDir), "stuff")

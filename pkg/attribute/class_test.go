@@ -86,7 +86,7 @@ func get(t *testing.T, d *cluster.Definition, class, name, attr string) string {
 	return v
 }
 
-func TestAdministratorsSession(t *testing.T) {
+func TestAdministratorSession(t *testing.T) {
 	d := session(t)
 	for _, w := range []struct{ class, name, attr, want string }{
 		{"cluster", "", "NODES", "node1,node2,node3"},
@@ -122,7 +122,7 @@ func TestAdministratorsSession(t *testing.T) {
 }
 
 // Passing a query's output back to modify succeeds and changes nothing.
-func TestEveryAttributeTakesWhatItShows(t *testing.T) {
+func TestQueryOutputRoundTripsThroughModify(t *testing.T) {
 	d := session(t)
 	before := d.Clone()
 	for _, c := range Classes() {
@@ -223,7 +223,7 @@ func TestRenameAndForce(t *testing.T) {
 }
 
 // Computed defaults follow their inputs, while explicit values stay.
-func TestComputedDefaultsFollow(t *testing.T) {
+func TestComputedDefaultsFollowTheirInputs(t *testing.T) {
 	d := session(t)
 	for _, w := range []struct{ line, interval, stabilization string }{
 		{"modify application_monitor app1_mon RESTARTCOUNT=10", "990", "60"},

@@ -32,7 +32,7 @@ func typedChanges(words ...string) (set []Assignment) {
 	return set
 }
 
-func TestListsChangeByElements(t *testing.T) {
+func TestAddAndRemoveListElements(t *testing.T) {
 	for _, c := range []struct{ class, name, words, want, note string }{
 		{"rg", "a", "NODES+=n3,n4", "n1,n2,n3,n4", ""},
 		{"rg", "a", "nodes-=n1|NODES+=n1", "n2,n1", ""},

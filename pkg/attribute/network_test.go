@@ -8,7 +8,7 @@ import (
 
 // A single-node cluster is created with a default network. Once a script adds another network and moves the node to it,
 // that network is implied for service addresses and for the next node.
-func TestTheNetworkInUseIsMeant(t *testing.T) {
+func TestNetworkInUseIsTheDefault(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1", Addresses: map[string]string{"net_ether_01": "10.1.1.1/24"}}}, Networks: []cluster.Network{{Name: "net_ether_01"}}}
 	class := func(name string) *Class { return classOf(name) }
 	must := func(err error) {

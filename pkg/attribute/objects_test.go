@@ -107,7 +107,7 @@ func TestAllFileSystemsAsAttribute(t *testing.T) {
 	}
 }
 
-func TestOrderByTheCommand(t *testing.T) {
+func TestResourceOrderAttributes(t *testing.T) {
 	class, err := FindClass("resource_group")
 	if err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func TestOrderByTheCommand(t *testing.T) {
 }
 
 // A method limited to one group is deleted with that group, because it would otherwise notify about everything.
-func TestAMethodGoesWithItsGroup(t *testing.T) {
+func TestMethodIsDeletedWithItsOnlyGroup(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1"}}, ResourceGroups: []cluster.ResourceGroup{{Name: "g", Nodes: []string{"n1"}}},
 		Methods: []cluster.Method{{Name: "m", Type: cluster.MethodNotify, File: "/ha/tell", Groups: []string{"g"}}}}
 	c, err := FindClass("resource_group")
@@ -158,7 +158,7 @@ func TestAMethodGoesWithItsGroup(t *testing.T) {
 }
 
 // A preference is accepted in upper or lower case and stored in its canonical spelling.
-func TestDistributionInAnyCase(t *testing.T) {
+func TestDistributionIsCaseInsensitive(t *testing.T) {
 	class, err := FindClass("network")
 	if err != nil {
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func TestDistributionInAnyCase(t *testing.T) {
 	}
 }
 
-func TestASessionMakesAValidDefinition(t *testing.T) {
+func TestSessionProducesValidDefinition(t *testing.T) {
 	for _, p := range session(t).Validate() {
 		t.Error(p)
 	}

@@ -32,7 +32,7 @@ func TestQuotedPairs(t *testing.T) {
 	}
 }
 
-func TestPrintedPairsCanBeTypedAgain(t *testing.T) {
+func TestPrintedPairsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := rapid.MapOf(rapid.StringMatching(`[a-c]`), rapid.StringMatching(`[a,: "'*\\]{0,5}`)).Draw(t, "values")
 		var got values

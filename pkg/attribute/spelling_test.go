@@ -9,7 +9,7 @@ import (
 )
 
 // Every key of the cluster file has an attribute, so that a message about the one can always name the other.
-func TestEveryKeyOfTheClusterFileHasAnAttribute(t *testing.T) {
+func TestEveryClusterFileKeyHasAttribute(t *testing.T) {
 	without := map[string]bool{ // written by the cluster itself, or found another way
 		"repository.lost": true, "cluster.timings": true,
 	}

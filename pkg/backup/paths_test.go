@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestANameThatWasSplitIsNoticed(t *testing.T) {
+func TestSplitNameIsDetected(t *testing.T) {
 	for text, want := range map[string]bool{"My Music": true, `"My Music"`: false, "a,b": false, "/a /b": false, "core *.tmp": false} {
 		if got := SplitName(text); got != want {
 			t.Errorf("%s: %v", text, got)
@@ -42,7 +42,7 @@ func TestSplitPaths(t *testing.T) {
 	}
 }
 
-func TestShownPathsCanBeTypedAgain(t *testing.T) {
+func TestJoinedPathsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		paths := rapid.SliceOf(rapid.StringOfN(rapid.SampledFrom([]rune(`/a ,*"'\`)), 1, 6, -1)).Draw(t, "paths")
 		if back, err := SplitPaths(JoinPaths(paths)); err != nil || !slices.Equal(back, paths) {
@@ -51,7 +51,7 @@ func TestShownPathsCanBeTypedAgain(t *testing.T) {
 	})
 }
 
-func TestExcludesThatMisleadAreRefused(t *testing.T) {
+func TestMisleadingExcludesAreRefused(t *testing.T) {
 	for pattern, refused := range map[string]bool{"tmp/": true, "data/priv": true, "*/cache": true, "./x": true, "/tmp/": false, "*.tmp": false} {
 		if err := CheckExclude(pattern); (err != nil) != refused {
 			t.Errorf("%s: %v", pattern, err)

@@ -43,7 +43,7 @@ func (s *shelf) has(t *testing.T, want ...uint64) {
 	}
 }
 
-func TestACollapsePushesNothingOut(t *testing.T) {
+func TestCollapsedImageEvictsNoSoundImages(t *testing.T) {
 	for name, c := range map[string]struct{ files, bytes, filesAfter, bytesAfter int64 }{
 		"not mounted":            {8, 800_000, 0, 0},
 		"one small file is cut":  {1, 20, 1, 0},
@@ -87,7 +87,7 @@ func TestSlowShrinkingIsNoticed(t *testing.T) {
 	}
 }
 
-func TestChangesAreJudgedByTheJobsHabit(t *testing.T) {
+func TestChangesAreJudgedAgainstJobBaseline(t *testing.T) {
 	dumps, calm, told := shelf{keep: 2}, shelf{keep: 2}, shelf{keep: 2, guard: GuardSize}
 	for night := 1; night <= 20; night++ {
 		if doubt := dumps.add(20, 1<<20, night%7 < 5) + told.add(20, 1<<20, night%7 == 0); doubt != "" {
@@ -102,7 +102,7 @@ func TestChangesAreJudgedByTheJobsHabit(t *testing.T) {
 	calm.has(t, 3, 4, 5, 19, 20)
 }
 
-func TestANewJobsChangeIsJudgedByItsNextImage(t *testing.T) {
+func TestChangeInNewJobIsJudgedByNextImage(t *testing.T) {
 	s := shelf{keep: 1}
 	s.add(20, 1<<20, false)
 	if s.add(20, 1<<20, true) != "" || s.add(20, 1<<20, false) == "" {
@@ -111,7 +111,7 @@ func TestANewJobsChangeIsJudgedByItsNextImage(t *testing.T) {
 	s.has(t, 1, 2, 3)
 }
 
-func TestWithoutAGuardEmptyImagesStillPushNothingOut(t *testing.T) {
+func TestEmptyImagesEvictNothingEvenWithoutGuard(t *testing.T) {
 	s := shelf{keep: 1, guard: GuardNone}
 	if doubt := s.add(50, 1<<20, false) + s.add(1, 9, true) + s.add(0, 0, false) + s.add(0, 0, false); doubt != "" {
 		t.Error(doubt)
@@ -119,7 +119,7 @@ func TestWithoutAGuardEmptyImagesStillPushNothingOut(t *testing.T) {
 	s.has(t, 2, 4)
 }
 
-func TestUnreadableImagesDoNotLowerTheBar(t *testing.T) {
+func TestUnreadableImagesDoNotLowerBaseline(t *testing.T) {
 	s := shelf{keep: 1}
 	s.add(8, 1<<20, false)
 	s.images[0].State = Unknown
@@ -133,7 +133,7 @@ func TestUnreadableImagesDoNotLowerTheBar(t *testing.T) {
 
 // Over a random sequence of days, pruning never deletes an indispensable image and keeps the number of other images
 // bounded.
-func TestPruneKeepsWhatMustStay(t *testing.T) {
+func TestPruneKeepsIndispensableImages(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := shelf{keep: rapid.IntRange(1, 4).Draw(t, "keep")}
 		for range rapid.IntRange(1, 60).Draw(t, "days") {
@@ -204,7 +204,7 @@ func TestSudden(t *testing.T) {
 	}
 }
 
-func TestAnImageThatTakesNoRoomIsInDoubt(t *testing.T) {
+func TestImageUsingNoSpaceIsSuspect(t *testing.T) {
 	first := Image{Number: 1, State: Good, Files: 3, Bytes: 300_000, Stored: 300_000, Packing: "none", Baseline: &Baseline{}}
 	for name, c := range map[string]struct {
 		earlier []Image
@@ -225,7 +225,7 @@ func TestAnImageThatTakesNoRoomIsInDoubt(t *testing.T) {
 	}
 }
 
-func TestAWeeklyChangeIsAcceptedOnce(t *testing.T) {
+func TestWeeklyChangeNeedsOnlyOneAcceptance(t *testing.T) {
 	s, alarms := shelf{keep: 3}, 0
 	for night := range 40 {
 		if s.add(100, 1<<20, night%7 == 6) != "" {
@@ -251,7 +251,7 @@ func TestAcceptingRestoredFilesDoesNotSilenceTheNextAlarm(t *testing.T) {
 	}
 }
 
-func TestAFullStoreGivesUpImagesInDoubtFirst(t *testing.T) {
+func TestFullStoreDeletesSuspectImagesFirst(t *testing.T) {
 	s := shelf{keep: 5}
 	for night := range 9 {
 		s.add(30, 1<<20, night == 5)

@@ -32,7 +32,7 @@ func drawPart(t *rapid.T) Part {
 }
 
 // Members that receive the same updates end up with the same run, regardless of order, duplicates and route.
-func TestNewsInAnyOrder(t *testing.T) {
+func TestRunUpdatesConvergeInAnyOrder(t *testing.T) {
 	start := at("2026-03-02 02:00:00")
 	rapid.Check(t, func(t *rapid.T) {
 		news := rapid.SliceOfN(rapid.Custom(drawPart), 1, 12).Draw(t, "news")
@@ -68,7 +68,7 @@ func TestNewsInAnyOrder(t *testing.T) {
 // A simulated cluster follows the leader's requests while nodes fail and return, groups move, leaders change, and an
 // operator may stop the run. The run always finishes. Parts respect the concurrency limit and run only on the subject's
 // node. No attempt starts twice.
-func TestEachRunEnds(t *testing.T) {
+func TestEveryRunTerminates(t *testing.T) {
 	subjects := []string{"data", "node1", "node2", "node3"}
 	rapid.Check(t, func(t *rapid.T) {
 		rules := Rules{Parallel: rapid.IntRange(0, 3).Draw(t, "parallel"), Retry: rapid.IntRange(0, 2).Draw(t, "retry"), Timeout: 3 * time.Hour}
@@ -159,7 +159,7 @@ func TestEachRunEnds(t *testing.T) {
 	})
 }
 
-func TestReasonsAndSum(t *testing.T) {
+func TestPartReasonsAndRunState(t *testing.T) {
 	now := at("2026-03-02 02:00:00")
 	rules := Rules{Retry: 1, Timeout: time.Hour}
 	run := NewRun("system", now, []string{"node1", "node3", "data"}, now)
@@ -194,7 +194,7 @@ func TestReasonsAndSum(t *testing.T) {
 
 // A cluster that stays unstable while it waits for an operator is still backed up. A group that runs nowhere may yet
 // come online.
-func TestAnUnstableClusterIsBackedUp(t *testing.T) {
+func TestUnstableClusterIsStillBackedUp(t *testing.T) {
 	now := at("2026-03-02 02:00:00")
 	run := NewRun("system", now, []string{"node1", "data"}, now)
 	seen := Seen{Nodes: map[string]NodeState{"node1": Up}, Home: map[string]string{"node1": "node1"}}

@@ -145,7 +145,7 @@ func TestEachPlannedTimeIsDueOnce(t *testing.T) {
 }
 
 // A clock that was a year ahead for a while stops neither the backups nor the alarm for the following year.
-func TestAClockThatWasAYearAhead(t *testing.T) {
+func TestScheduleRecoversFromClockYearAhead(t *testing.T) {
 	s, now := schedule(t, "0 2 * * *"), at("2026-03-01 12:00:00")
 	wrong, _ := s.Due(at("2026-03-01 02:00:00"), now.AddDate(1, 0, 0))
 	if !s.Overdue(wrong, now, 0) || !s.Overdue(wrong, now, 48*time.Hour) {

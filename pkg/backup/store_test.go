@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestStoresThatAreNotPossible(t *testing.T) {
+func TestInvalidStoresAreRefused(t *testing.T) {
 	for want, s := range map[string]Store{
 		"":                           {URL: "sftp://backup@server:2222/export/backup", KeyFile: "/root/.ssh/backup"},
 		"directory: a store has":     {},

@@ -54,7 +54,7 @@ func withApp(a ApplicationController, monitors ...ApplicationMonitor) *Definitio
 		ResourceGroups: []ResourceGroup{{Name: "rg", Nodes: []string{"n1"}, Startup: "OHN", Fallover: "FNPN", Fallback: "NFB", Applications: []string{"app"}}}}
 }
 
-func TestApplicationsOfAgents(t *testing.T) {
+func TestValidateAgentApplications(t *testing.T) {
 	for what, c := range map[string]struct {
 		d    *Definition
 		says string
@@ -85,7 +85,7 @@ func TestApplicationsOfAgents(t *testing.T) {
 	}
 }
 
-func TestAnAgentWatchesAnApplicationWithoutMonitors(t *testing.T) {
+func TestAgentMonitorsApplicationByDefault(t *testing.T) {
 	d := withApp(ApplicationController{Agent: "ocf:heartbeat:nginx"})
 	d.Defaults()
 	a := d.ApplicationController("app")

@@ -37,7 +37,7 @@ func TestBackups(t *testing.T) {
 }
 
 // A job limited to one node or group is deleted with it, because it would otherwise back up everything.
-func TestBackupsGoWithWhatTheyAreFor(t *testing.T) {
+func TestBackupJobIsDeletedWithItsOnlyTarget(t *testing.T) {
 	d := &Definition{Nodes: []Node{{Name: "n1"}}, ResourceGroups: []ResourceGroup{{Name: "g"}}, Stores: []Store{{Name: "s"}},
 		Backups: []Backup{{Name: "one", Nodes: []string{"n1"}}, {Name: "two", Nodes: []string{"n1", "n2"}}, {Name: "group", ResourceGroup: "g"}, {Name: "all", Store: "s"}}}
 	if users := d.Users("store", "s"); !slices.Equal(users, []string{"backup all"}) {

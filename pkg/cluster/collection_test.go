@@ -52,7 +52,7 @@ func TestFileCollections(t *testing.T) {
 }
 
 // Removing a node stops the automatic synchronisation of collections that used it as their source.
-func TestForgottenNodeOfCollections(t *testing.T) {
+func TestForgetNodeUpdatesCollections(t *testing.T) {
 	d := &Definition{Nodes: []Node{{Name: "a"}, {Name: "b"}}, FileCollections: []FileCollection{
 		{Name: "alone", Files: []string{"/a"}, Nodes: []string{"a"}},
 		{Name: "some", Files: []string{"/b"}, Nodes: []string{"a", "b"}, Source: "a", SyncWhenChanged: true, SyncWithCluster: true}}}

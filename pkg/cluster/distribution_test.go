@@ -39,7 +39,7 @@ func TestPlaceAddress(t *testing.T) {
 }
 
 // The preferences with a source, and NOALI, place addresses like their plain forms.
-func TestSourcesDoNotChangeThePlace(t *testing.T) {
+func TestSourcePreferenceDoesNotAffectPlacement(t *testing.T) {
 	places := []Place{{"eth0", 2, true}, {"eth1", 0, false}, {"eth2", 3, false}}
 	for form, plain := range map[string]string{"ACS": "AC", "CS": "C", "ACPLS": "ACPL", "NOALI": "AC"} {
 		for n := range len(places) + 1 {

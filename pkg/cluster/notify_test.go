@@ -17,7 +17,7 @@ func mailMethod() Method {
 	return Method{Type: MethodNotify, Contacts: []string{"a@example.com"}, Server: "mail.example.com", From: "c@example.com"}
 }
 
-func TestMethodsThatTell(t *testing.T) {
+func TestValidateNotifyMethods(t *testing.T) {
 	good := map[string]Method{
 		"mail":              mailMethod(),
 		"mail with a port":  {Type: MethodNotify, Contacts: []string{"a@b"}, Server: "[fd00::1]:2525", From: "c@b", TLS: TLSNone},
@@ -76,7 +76,7 @@ func TestMethodsThatTell(t *testing.T) {
 	}
 }
 
-func TestWhatAMethodTells(t *testing.T) {
+func TestNotifyMethodFiltersEvents(t *testing.T) {
 	bare := Method{Type: MethodNotify}
 	some := Method{Type: MethodNotify, Events: []string{"node_up", "node_dead"}}
 	errorsOnly := Method{Type: MethodNotify, Severity: "error", Events: []string{"node_up", "node_dead"}}

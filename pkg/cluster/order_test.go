@@ -65,7 +65,7 @@ func shown(stages [][]Step) string {
 	return strings.Join(out, " ")
 }
 
-func TestStagesOfAGroup(t *testing.T) {
+func TestGroupStages(t *testing.T) {
 	const usual = "vg:v vg:w ip:a ip:b fs:f=/f fs:in=/f/in fs:g=/g app:x app:y app:z"
 	const exports = usual + " ex:e=/f/in/x"
 	for _, c := range []struct{ resources, order, want string }{
@@ -114,7 +114,7 @@ func TestStagesOfAGroup(t *testing.T) {
 }
 
 // An impossible order is refused with the path of the offending rule.
-func TestOrdersThatAreRefused(t *testing.T) {
+func TestImpossibleOrdersAreRefused(t *testing.T) {
 	const usual = "vg:v ip:a ip:b fs:f=/f fs:in=/f/in ex:e=/f/x app:x app:y app:z"
 	for _, c := range []struct{ order, path, want string }{
 		{"x>nobody", "after.x[0]", `the group has no resource "nobody"`},
@@ -172,7 +172,7 @@ func TestOrdersThatAreRefused(t *testing.T) {
 
 // Every accepted order is honoured. Each resource is in exactly one stage, after all its predecessors, and resources of
 // a serial kind share a stage only if marked parallel.
-func TestStagesKeepWhatIsSaid(t *testing.T) {
+func TestStagesHonourOrderingRules(t *testing.T) {
 	accepted := 0
 	for seed := range uint64(3000) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
@@ -235,7 +235,7 @@ func TestStagesKeepWhatIsSaid(t *testing.T) {
 	}
 }
 
-func TestOrderFollowsNames(t *testing.T) {
+func TestOrderFollowsRenames(t *testing.T) {
 	d, g := ordered(t, "ip:a fs:data=/d vg:data app:x app:y app:z", "x>file_system/data,y serial:y,x,z parallel:a,z")
 	d.RenameReferences("file_system", "data", "store")
 	d.RenameReferences("application_controller", "x", "xx")

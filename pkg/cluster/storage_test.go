@@ -16,7 +16,7 @@ func storageDefinition() *Definition {
 	return d
 }
 
-func TestStorageMistakes(t *testing.T) {
+func TestInvalidStorageIsRefused(t *testing.T) {
 	for want, spoil := range map[string]func(d *Definition){
 		"both a list of file systems and all": func(d *Definition) {
 			d.FileSystems = []FileSystem{{Name: "fs", Device: "/dev/sda1", MountPoint: "/x"}}

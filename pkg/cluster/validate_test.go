@@ -52,7 +52,7 @@ func whole() *Definition {
 	}
 }
 
-func TestAWholeDefinitionIsValid(t *testing.T) {
+func TestFullDefinitionIsValid(t *testing.T) {
 	for _, p := range whole().Validate() {
 		t.Error(p)
 	}
@@ -284,7 +284,7 @@ func TestValidate(t *testing.T) {
 }
 
 // All problems are reported at once, so that one mistake does not hide another.
-func TestAllProblemsAtOnce(t *testing.T) {
+func TestValidateReportsAllProblems(t *testing.T) {
 	d := whole()
 	d.Name = "a b"
 	d.Nodes[0].Name = "-"
@@ -343,7 +343,7 @@ func drawDefinition(t *rapid.T) *Definition {
 }
 
 // For any input, Validate does not panic, is deterministic, gives every problem a text and changes nothing.
-func TestValidateAnswersAlways(t *testing.T) {
+func TestValidateHandlesArbitraryInput(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawDefinition(t)
 		before := d.Clone()
@@ -389,7 +389,7 @@ func deref(d *Definition) any {
 
 // A cycle is found exactly when one exists. The reference is a naive implementation that keeps removing groups that
 // wait for no other.
-func TestCirclesAgainstASecondOpinion(t *testing.T) {
+func TestCycleDetectionMatchesReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := []string{"a", "b", "c", "d", "e", "f"}
 		d := &Definition{Name: "c", Nodes: []Node{{Name: "n"}}}

@@ -2,7 +2,7 @@ package config
 
 import "testing"
 
-func TestARoleWithoutEntriesIsForNobody(t *testing.T) {
+func TestEmptyRoleGrantsNoAccess(t *testing.T) {
 	for text, want := range map[string]int{
 		"access:\n  view:\n  # - alice\n  operate:\n": 0,
 		"access: {view: [], operate: []}\n":           0,
@@ -15,7 +15,7 @@ func TestARoleWithoutEntriesIsForNobody(t *testing.T) {
 	}
 }
 
-func TestProgramsWithoutEntriesAreNoticed(t *testing.T) {
+func TestEmptyProgramsListIsDetected(t *testing.T) {
 	for text, want := range map[string]bool{"programs: []\n": true, "programs:\n# - /opt\n": true, "programs: [/opt]\n": false, "": false} {
 		if n, err := DecodeNode("node.yaml", []byte(text)); err != nil || n.EmptyPrograms() != want {
 			t.Errorf("%q: %+v %v", text, n, err)

@@ -135,7 +135,7 @@ func TestDecodeCluster(t *testing.T) {
 }
 
 // A file decodes to the same definition however it is encoded on disk.
-func TestTheSameFileInOtherBytes(t *testing.T) {
+func TestDecodeIgnoresFileEncoding(t *testing.T) {
 	want, err := DecodeCluster("f", []byte(full))
 	if err != nil {
 		t.Fatal(err)
@@ -158,7 +158,7 @@ func TestTheSameFileInOtherBytes(t *testing.T) {
 	}
 }
 
-func TestFaultsOfAClusterFile(t *testing.T) {
+func TestClusterFileFaults(t *testing.T) {
 	base := "name: c\nnodes: [node1, node2]\n"
 	for _, w := range []struct {
 		name, text string
@@ -307,7 +307,7 @@ settings:
 }
 
 // Each fault is reported in one line, without follow-on errors.
-func TestNoEchoes(t *testing.T) {
+func TestFollowOnFaultsAreOmitted(t *testing.T) {
 	for name, text := range map[string]string{
 		"nodes unreadable": "name: c\nnodes: 5\nresource_groups:\n  - {name: g, nodes: [a, b]}\n",
 		"node unreadable":  "name: c\nnodes: [a, [b]]\nresource_groups:\n  - {name: g, nodes: [a, b]}\n",

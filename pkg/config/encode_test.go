@@ -107,7 +107,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-func TestWrittenAsPeopleWrite(t *testing.T) {
+func TestEncodeUsesHandwrittenStyle(t *testing.T) {
 	d, err := DecodeCluster("f", []byte(full))
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestWrittenAsPeopleWrite(t *testing.T) {
 	}
 }
 
-func TestEncodeRefusesWhatDecodeWould(t *testing.T) {
+func TestEncodeRejectsInvalidDefinition(t *testing.T) {
 	if _, err := EncodeCluster(&cluster.Definition{Name: "c"}); err == nil || !strings.Contains(err.Error(), "at least one node") {
 		t.Error(err)
 	}
@@ -249,7 +249,7 @@ func TestDiffSeesEveryField(t *testing.T) {
 	}
 }
 
-func TestAListItemLongerThanALineIsWritten(t *testing.T) {
+func TestEncodeLongListItem(t *testing.T) {
 	long := strings.Repeat("x", 2*widest)
 	d := &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}}, ApplicationControllers: []cluster.ApplicationController{
 		{Name: "app", StartScript: "/start", StartArgs: []string{long, "short"}, StopScript: "/stop"}}}
@@ -260,7 +260,7 @@ func TestAListItemLongerThanALineIsWritten(t *testing.T) {
 	}
 }
 
-func TestSettingsThatWereEmptiedAreLeftOut(t *testing.T) {
+func TestEncodeOmitsEmptiedSettings(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1"}}, Settings: cluster.Settings{Timings: map[string]time.Duration{}}}
 	if text, err := EncodeCluster(d); err != nil || bytes.Contains(text, []byte("settings")) {
 		t.Errorf("%s, %v", text, err)

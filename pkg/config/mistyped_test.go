@@ -27,7 +27,7 @@ func TestSyntaxErrorsNameTheirCause(t *testing.T) {
 	}
 }
 
-func TestWordsAndUnitsInAnyCase(t *testing.T) {
+func TestKeywordsAndUnitsAreCaseInsensitive(t *testing.T) {
 	d, err := DecodeCluster("f", []byte(withBackup+"    compress: GZIP\n    timeout: 90min\n    max_age: 7D1H\n"+
 		"resource_groups: [{name: G, nodes: [a], fallback: nfb}]\nwaivers: [{name: w, check: V1201, reason: known}]\n"))
 	if err != nil {

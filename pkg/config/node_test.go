@@ -54,7 +54,7 @@ func TestNodeDefaults(t *testing.T) {
 	}
 }
 
-func TestFaultsOfANodeFile(t *testing.T) {
+func TestNodeFileFaults(t *testing.T) {
 	for text, want := range map[string]string{
 		"nmae: node1\n":                         `f:1:1: nmae: ...did you mean "name"`,
 		"name: a b\n":                           "f:1:7: name: ...letters, digits",
@@ -84,7 +84,7 @@ func TestFaultsOfANodeFile(t *testing.T) {
 	}
 }
 
-func TestLoadNodeThatCannotBeRead(t *testing.T) {
+func TestLoadNodeUnreadableFile(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := LoadNode(filepath.Join(dir, "none.yaml")); !errors.Is(err, os.ErrNotExist) {
 		t.Error(err)
@@ -94,7 +94,7 @@ func TestLoadNodeThatCannotBeRead(t *testing.T) {
 	}
 }
 
-func TestFaultsOfAccess(t *testing.T) {
+func TestAccessSettingsFaults(t *testing.T) {
 	for text, want := range map[string]string{
 		"access: {operate: [everyone]}":    "access.operate[0]",
 		"access: {admin: [\"%\"]}":         "access.admin[0]",
@@ -112,7 +112,7 @@ func TestFaultsOfAccess(t *testing.T) {
 }
 
 // The node file says who is an administrator, so nobody else may change it.
-func TestNodeFileThatOthersCanChange(t *testing.T) {
+func TestNodeFileWritableByOthersIsRefused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node.yaml")
 	for mode, want := range map[os.FileMode]string{0o644: "", 0o600: "", 0o646: "chmod go-w " + path, 0o666: "chmod go-w " + path} {
 		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, mode)); err != nil {

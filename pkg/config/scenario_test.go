@@ -64,7 +64,7 @@ func TestSmallScenario(t *testing.T) {
 	}
 }
 
-func TestFaultsOfAScenario(t *testing.T) {
+func TestScenarioFaults(t *testing.T) {
 	base := "cluster:\n  name: c\n  nodes: [n1, n2]\n  resource_groups:\n    - {name: g, nodes: [n1]}\n"
 	for text, want := range map[string]string{
 		base + "stpes: []\n": `f:6:1: stpes: ...did you mean "steps"`,

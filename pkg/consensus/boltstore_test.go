@@ -22,7 +22,7 @@ var storedEntries = map[string]raft.Log{
 		Index: 8, Term: 3, Type: raft.LogNoop},
 }
 
-func TestEntriesOfEarlierVersions(t *testing.T) {
+func TestEntryEncodingMatchesEarlierVersions(t *testing.T) {
 	for stored, want := range storedEntries {
 		b, err := hex.DecodeString(stored)
 		must(t, err)

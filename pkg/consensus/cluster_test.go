@@ -335,7 +335,7 @@ func TestElectionProposalAndPropagation(t *testing.T) {
 	})
 }
 
-func TestProposeOnAFollowerDoesNothing(t *testing.T) {
+func TestProposeOnFollowerDoesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -353,7 +353,7 @@ func TestProposeOnAFollowerDoesNothing(t *testing.T) {
 	})
 }
 
-func TestLeadEndsWithLeadershipAndOutcomeIsUnknown(t *testing.T) {
+func TestLostLeadershipEndsLeadWithUnknownOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -380,7 +380,7 @@ func TestLeadEndsWithLeadershipAndOutcomeIsUnknown(t *testing.T) {
 	})
 }
 
-func TestLeadersNeverShareATermAndComeInOrder(t *testing.T) {
+func TestLeaderTermsAreUniqueAndOrdered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -505,7 +505,7 @@ func TestRestartAtSnapshotBoundaries(t *testing.T) {
 	})
 }
 
-func TestBootstrapIsRefusedTheSecondTime(t *testing.T) {
+func TestSecondBootstrapIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -523,7 +523,7 @@ func TestBootstrapIsRefusedTheSecondTime(t *testing.T) {
 	})
 }
 
-func TestHurrySpeedsAnElection(t *testing.T) {
+func TestHurrySpeedsUpElection(t *testing.T) {
 	elect := func(hurry bool) (took time.Duration) {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t)
@@ -554,7 +554,7 @@ func TestHurrySpeedsAnElection(t *testing.T) {
 	t.Logf("lead after the leader's silence: %v; hurried at 250ms: %v", slow, quick)
 }
 
-func TestHurryOfANonVoterIsRefused(t *testing.T) {
+func TestHurryIsRefusedOnNonVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -579,7 +579,7 @@ func TestHurryOfANonVoterIsRefused(t *testing.T) {
 }
 
 // Followers hear from the leader at every beat, and a server that stops leading reverts to a follower's timeouts.
-func TestHeartbeatsKeepTheirPace(t *testing.T) {
+func TestHeartbeatsAreRegular(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -631,7 +631,7 @@ func TestA13PreVoteStaysOn(t *testing.T) {
 
 // After a long absence, a follower receives the log as soon as it is heard from again, without waiting for raft's
 // backoff.
-func TestFollowerThatComesBackGetsTheLogAtOnce(t *testing.T) {
+func TestReturningFollowerCatchesUpImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()

@@ -36,7 +36,7 @@ func TestConfirmCountsAMajority(t *testing.T) {
 	})
 }
 
-func TestConfirmOfASingleServer(t *testing.T) {
+func TestConfirmOnSingleServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -205,7 +205,7 @@ func confirmLater(ctx context.Context, l *Lead) <-chan confirmEnd {
 
 // A request that arrives after a round's first message was sent is not served by that round, even if the round ends
 // later.
-func TestA11LateRequestIsNotServedByTheRoundUnderWay(t *testing.T) {
+func TestA11RunningRoundDoesNotServeLateRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -238,7 +238,7 @@ func TestA11LateRequestIsNotServedByTheRoundUnderWay(t *testing.T) {
 }
 
 // A voter that holds a round up does not hold up the requests that come later.
-func TestConfirmOverlapsARoundThatIsHeldUp(t *testing.T) {
+func TestConfirmOverlapsDelayedRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -307,7 +307,7 @@ func TestA11LeaderReadsItsOwnTermLast(t *testing.T) {
 }
 
 // As above, but only the leader's own term reveals the change. The last step of a round reads it.
-func TestA11RoundEndsWithTheLeadersOwnTerm(t *testing.T) {
+func TestA11RoundRechecksLeaderTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -330,7 +330,7 @@ func TestA11RoundEndsWithTheLeadersOwnTerm(t *testing.T) {
 
 // A voter that voted in a newer term refuses, even while raft still shows the older term and before the vote is on
 // disk.
-func TestA11VoterThatVotedInANewerTermRefuses(t *testing.T) {
+func TestA11VoterRefusesAfterVotingInNewerTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		terms := newTerms("b", "test", timeClock{})
 		hung := &hungStable{StableStore: raft.NewInmemStore(), gate: make(chan struct{})}
@@ -369,7 +369,7 @@ func TestA11VoterThatVotedInANewerTermRefuses(t *testing.T) {
 
 // A term counts once its write completes. Before that raft has done nothing in the term, and afterwards no restart can
 // lose it.
-func TestATermIsNotedOnceItIsWritten(t *testing.T) {
+func TestTermCountsOnlyOncePersisted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hung := &hungStable{StableStore: raft.NewInmemStore(), gate: make(chan struct{})}
 		start := func() (*terms, *stableStore) {
@@ -402,7 +402,7 @@ func TestATermIsNotedOnceItIsWritten(t *testing.T) {
 }
 
 // A stalled voter confirms a newer term without bringing a proof forward, remembers that, and confirms no older one.
-func TestAStalledVoterConfirmsANewerTerm(t *testing.T) {
+func TestStalledVoterConfirmsNewerTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		terms := newTerms("b", "test", timeClock{})
 		ask := func(term uint64, stalled bool) ConfirmReply {
@@ -441,7 +441,7 @@ func (h *hungStable) Set(k, v []byte) error {
 }
 
 // Raft's heartbeat handler may write an older term after the main loop wrote a newer one. It must not.
-func TestA11TermNeverGoesBack(t *testing.T) {
+func TestA11TermNeverDecreases(t *testing.T) {
 	exits := make(chan string, 1)
 	g := newGuard(Config{StoreTimeout: time.Minute, Exit: func(r string) { exits <- r }})
 	s, err := openStable(raft.NewInmemStore(), g, func(uint64) {})
@@ -523,7 +523,7 @@ func TestAgesCoverTheOldLeadersConfirmations(t *testing.T) {
 }
 
 // A newly promoted voter knows nothing about older voters' confirmations, and its answer reflects that.
-func TestAgeIsNotMoreThanTheVotersTimeAsVoter(t *testing.T) {
+func TestAgeIsBoundedByTimeAsVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -541,7 +541,7 @@ func TestAgeIsNotMoreThanTheVotersTimeAsVoter(t *testing.T) {
 	})
 }
 
-func TestConfirmEndsWithTheLead(t *testing.T) {
+func TestConfirmFailsWhenLeadEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()

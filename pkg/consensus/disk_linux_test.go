@@ -33,7 +33,7 @@ func smallDisk(t *testing.T, options string) string {
 }
 
 // If the disk fills up while the server leads, the process exits with the reason and the store stays intact.
-func TestFullDiskEndsTheProcessAndLeavesTheStoreWhole(t *testing.T) {
+func TestFullDiskExitsWithStoreIntact(t *testing.T) {
 	dir := smallDisk(t, "size=400k")
 	var want, got []string
 	synctest.Test(t, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestFullDiskEndsTheProcessAndLeavesTheStoreWhole(t *testing.T) {
 	}
 }
 
-func TestFullAndReadOnlyDiskAreSaidAtOpen(t *testing.T) {
+func TestOpenReportsFullOrReadOnlyDisk(t *testing.T) {
 	dir := smallDisk(t, "size=64k")
 	open := func() (err error) {
 		synctest.Test(t, func(t *testing.T) {
@@ -103,7 +103,7 @@ func TestFullAndReadOnlyDiskAreSaidAtOpen(t *testing.T) {
 
 // A disk that fills up under load does no harm while the reserve lasts: acknowledged entries survive a crash, and the
 // server stays leader. Another writer takes every byte that becomes free.
-func TestAFullDiskWithAReserveIsNoFailure(t *testing.T) {
+func TestReserveKeepsServerRunningOnFullDisk(t *testing.T) {
 	dir := smallDisk(t, "size=8m")
 	must(t, durable.Reserve(dir, 6<<20))
 	fill := func() {
@@ -153,7 +153,7 @@ func TestAFullDiskWithAReserveIsNoFailure(t *testing.T) {
 }
 
 // A snapshot that does not fit does not terminate the process, and leaves nothing behind.
-func TestASnapshotWithoutRoomIsTriedAgain(t *testing.T) {
+func TestSnapshotIsRetriedAfterFullDisk(t *testing.T) {
 	dir := smallDisk(t, "size=3m")
 	half := filepath.Join(dir, "a", snapshotsDir, "1-1-1.tmp")
 	synctest.Test(t, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 // If the kernel cannot flush directories, as on AIX, snapshots are still taken, old ones are removed, and a server
 // starts from the newest.
-func TestSnapshotsWhereNoDirectoryIsFlushed(t *testing.T) {
+func TestSnapshotsWorkWithoutDirectorySync(t *testing.T) {
 	aixkernel.Run(t, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t)

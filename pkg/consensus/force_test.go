@@ -62,7 +62,7 @@ func TestForce(t *testing.T) {
 }
 
 // A server that never belonged to a cluster has no state to force.
-func TestForceOfNothing(t *testing.T) {
+func TestForceRefusesEmptyStore(t *testing.T) {
 	if err := Force(Forcing{ID: "a", ClusterID: "test", Dir: t.TempDir(), Commands: [][]byte{{1}}, Config: Config{Clock: timeClock{}}}); err == nil ||
 		!strings.Contains(err.Error(), "the log is empty") {
 		t.Errorf("got %v", err)

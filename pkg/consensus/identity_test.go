@@ -62,7 +62,7 @@ func TestA10CopiedStoreIsRefused(t *testing.T) {
 
 // An administrator removes the directory while the service manager starts the daemon. No start may create an empty
 // store for a server that has voted.
-func TestA10AnExistingServerGetsNoNewStore(t *testing.T) {
+func TestA10StoreIsNotRecreatedForExistingServer(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "raft")
 	existing := func(c *Config) { c.Existing = true }
 	refused := func(what string) {
@@ -92,7 +92,7 @@ func TestA10AnExistingServerGetsNoNewStore(t *testing.T) {
 	refused("a directory whose files are gone")
 }
 
-func TestA10EachPartOfThePlaceCounts(t *testing.T) {
+func TestA10EveryLocationFieldIsChecked(t *testing.T) {
 	dir := t.TempDir()
 	_, err := createIdentity(dir, "test", "a", "m")
 	must(t, err)
@@ -118,7 +118,7 @@ func TestA10EachPartOfThePlaceCounts(t *testing.T) {
 }
 
 // A restored store is detected because its newest boot is older than the one in the log.
-func TestA10OlderStoreIsFoundByItsBoots(t *testing.T) {
+func TestA10BootRecordsRevealRestoredStore(t *testing.T) {
 	dir := t.TempDir()
 	id, err := createIdentity(dir, "test", "a", "m")
 	must(t, err)
@@ -171,7 +171,7 @@ func TestA10OlderStoreIsFoundByItsBoots(t *testing.T) {
 	}
 }
 
-func TestDamagedIdentityIsSaid(t *testing.T) {
+func TestDamagedIdentityIsReported(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, identityName)
 	for name, text := range map[string]string{

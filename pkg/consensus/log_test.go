@@ -33,7 +33,7 @@ func TestRaftLoggerMapsLevels(t *testing.T) {
 }
 
 // A peer that is away for hours must not fill the log.
-func TestRaftLoggerSaysRepeatedWarningsRarely(t *testing.T) {
+func TestRaftLoggerThrottlesRepeatedWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		l := newRaftLogger(slog.New(slog.NewTextHandler(&out, nil)))

@@ -70,7 +70,7 @@ func withoutUUID(t *testing.T, dir string) {
 }
 
 // A disk gets another number at a boot, when a disk was added or disks are found in another order. The store on it is the same; a copy of it is not.
-func TestA10StoreWhoseDiskGetsAnotherNumber(t *testing.T) {
+func TestA10StoreSurvivesDeviceRenumbering(t *testing.T) {
 	for _, fsType := range []string{"xfs", "ext4"} {
 		t.Run(fsType, func(t *testing.T) {
 			disk := newDisk(t, fsType)
@@ -119,7 +119,7 @@ func TestA10StoreWhoseDiskGetsAnotherNumber(t *testing.T) {
 }
 
 // The kernel has two calls for the UUID; the one for all file systems is not on every kernel.
-func TestUUIDIsThatOfTheSuperblock(t *testing.T) {
+func TestUUIDMatchesSuperblock(t *testing.T) {
 	disk := newDisk(t, "xfs")
 	disk.boot(t)
 	want := strings.ReplaceAll(run1(t, "blkid", "-p", "-o", "value", "-s", "UUID", disk.device), "-", "")

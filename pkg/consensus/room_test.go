@@ -71,7 +71,7 @@ func takeSnapshot(r *records, index uint64, data []byte) error {
 }
 
 // A snapshot that does not fit next to the previous one replaces it in one write. A crash leaves one of the two.
-func TestASnapshotNeedsNoRoomBesideTheOneBefore(t *testing.T) {
+func TestSnapshotReplacesPreviousWhenSpaceIsShort(t *testing.T) {
 	a := &smallArea{size: 1 << 20}
 	r := opened(t, a)
 	for i := range uint64(5) {
@@ -97,7 +97,7 @@ func TestASnapshotNeedsNoRoomBesideTheOneBefore(t *testing.T) {
 
 // For any sequence of writes and any fill level, the next host finds all live records, or the call fails with ErrNoRoom
 // because they cannot fit. A volume that is full of live records can be reopened.
-func TestTheAreaNeverLosesWhatCounts(t *testing.T) {
+func TestAreaNeverLosesLiveRecords(t *testing.T) {
 	refused, rewrote, tight := 0, 0, 0
 	for seed := range uint64(10) {
 		rng := rand.New(rand.NewPCG(seed, 5))
@@ -173,7 +173,7 @@ func TestTheAreaNeverLosesWhatCounts(t *testing.T) {
 
 // If a store asks for a rewrite although it has room, the next append rewrites the area once and keeps all live
 // records.
-func TestAnAreaIsWrittenAnewWhenTheStoreWantsIt(t *testing.T) {
+func TestAreaIsRewrittenOnStoreRequest(t *testing.T) {
 	a := &smallArea{size: 1 << 20}
 	r := opened(t, a)
 	for i := uint64(1); i <= 20; i++ {

@@ -65,7 +65,7 @@ func (d *disks) confirms(lead *Lead, long time.Duration) {
 }
 
 // No majority can write, so nobody is asked to stand: the lead lasts, and commits at once when the disks are back.
-func TestNoHandOverIntoAStall(t *testing.T) {
+func TestNoHandOverWhileMajorityStalls(t *testing.T) {
 	for _, stalled := range []string{"a b c", "b c", "a b", "a c"} {
 		t.Run(stalled, func(t *testing.T) {
 			withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
@@ -95,7 +95,7 @@ func TestNoHandOverIntoAStall(t *testing.T) {
 }
 
 // A leader whose store stalls hands over, learns who leads, and confirms that one's term, even as its only follower.
-func TestAStalledLeaderFollowsItsSuccessor(t *testing.T) {
+func TestStalledLeaderFollowsSuccessor(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, old *Lead) {
 		d.stall("a")
 		s, lead := d.anyLead(3*time.Second, "b", "c")
@@ -113,7 +113,7 @@ func TestAStalledLeaderFollowsItsSuccessor(t *testing.T) {
 }
 
 // An election that starts during a stall makes no progress and does not affect the leader.
-func TestAnElectionInAStallLeavesTheLead(t *testing.T) {
+func TestElectionDuringStallDoesNotDeposeLeader(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
 		d.stall("a", "b", "c")
 		must(t, d.server("b").node.Hurry())
@@ -124,7 +124,7 @@ func TestAnElectionInAStallLeavesTheLead(t *testing.T) {
 
 // The limit counts only while the others can write, so the last disk to recover is tolerated like a single stalled
 // disk.
-func TestDisksComeBackOneAfterAnother(t *testing.T) {
+func TestStaggeredDiskRecoveryIsTolerated(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
 		d.stall("a", "b", "c")
 		d.confirms(lead, 2*time.Minute)
@@ -140,7 +140,7 @@ func TestDisksComeBackOneAfterAnother(t *testing.T) {
 }
 
 // Older daemons answer a probe like a confirmation, and leadership is still handed over to them.
-func TestAStalledLeaderHandsOverToOlderDaemons(t *testing.T) {
+func TestStalledLeaderHandsOverToOlderDaemons(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, _ *Lead) {
 		d.mu.Lock()
 		d.intercept = func(_, to string, req ConfirmRequest, _ func() (ConfirmReply, error)) (ConfirmReply, error) {

@@ -56,7 +56,7 @@ func TestNoSuccessorWithoutAMajority(t *testing.T) {
 }
 
 // A lead that is lost again at once must leave a follower's timeouts behind, in whatever order its goroutines run.
-func TestTimeoutsOfAShortLead(t *testing.T) {
+func TestBriefLeadRestoresFollowerTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()

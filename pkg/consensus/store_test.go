@@ -54,7 +54,7 @@ func withBadLogs(c *cluster) map[string]*badLogs {
 }
 
 // A store that hangs beyond the limit ends the process of the leader, and of a follower; the others go on.
-func TestB6HungStoreEndsTheProcess(t *testing.T) {
+func TestB6HungStoreTerminatesProcess(t *testing.T) {
 	for _, victim := range []string{"a", "b"} {
 		t.Run(victim, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -90,7 +90,7 @@ func TestB6HungStoreEndsTheProcess(t *testing.T) {
 }
 
 // A disk that is slow but within the limit does not cost the leadership, because heartbeats do not wait for it.
-func TestSlowStoreKeepsTheLead(t *testing.T) {
+func TestSlowStoreDoesNotCostLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
@@ -109,7 +109,7 @@ func TestSlowStoreKeepsTheLead(t *testing.T) {
 }
 
 // A store that fails ends the process, of a leader and of a follower, and raft does not lead again on it.
-func TestFailedStoreEndsTheProcess(t *testing.T) {
+func TestFailedStoreTerminatesProcess(t *testing.T) {
 	for _, victim := range []string{"a", "b"} {
 		t.Run(victim, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -257,7 +257,7 @@ func TestDamagedStoreIsRefused(t *testing.T) {
 }
 
 // A bit that rots inside an entry's data is found too, before it is applied.
-func TestRottenEntryIsRefused(t *testing.T) {
+func TestCorruptEntryIsRefused(t *testing.T) {
 	dir, _ := store(t)
 	got, err := reopen(t, dir, func(to string) {
 		path := filepath.Join(to, boltName)
@@ -313,7 +313,7 @@ func TestDamagedSnapshot(t *testing.T) {
 	}
 }
 
-func TestStoreInUseIsSaid(t *testing.T) {
+func TestStoreInUseIsReported(t *testing.T) {
 	dir := t.TempDir()
 	s, err := openBolt(filepath.Join(dir, boltName), true)
 	must(t, err)
@@ -323,7 +323,7 @@ func TestStoreInUseIsSaid(t *testing.T) {
 	}
 }
 
-func TestUnusableDirectoryIsSaid(t *testing.T) {
+func TestUnusableDirectoryIsReported(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	must(t, os.WriteFile(file, nil, 0o600))
 	synctest.Test(t, func(t *testing.T) {

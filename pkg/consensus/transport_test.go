@@ -10,7 +10,7 @@ import (
 )
 
 // Only a heartbeat that changes nothing may bypass raft's main loop. A heartbeat in a new term must go through it.
-func TestA11HeartbeatOfANewTermTakesTheMainLoop(t *testing.T) {
+func TestA11NewTermHeartbeatGoesThroughMainLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		var fast, slow atomic.Int32

@@ -178,7 +178,7 @@ func exited(h *hosted) string {
 // Acceptance test: a leads and hosts the voter, the network between the nodes is cut, and b claims the volume. From
 // then on a and its fenced-off voter confirm no entry and no term, either before or after b leads. Without the re-read
 // they do.
-func TestStaleLeaderConfirmsNothingThroughAFencedOffVoter(t *testing.T) {
+func TestStaleLeaderCannotConfirmViaFencedVoter(t *testing.T) {
 	for _, trust := range []bool{false, true} {
 		t.Run(map[bool]string{false: "gated", true: "without the gate"}[trust], func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { staleLeader(t, trust) })

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestBusyAddressesDisplaceOnlyEachOther(t *testing.T) {
+func TestBusyAddressesEvictOnlyEachOther(t *testing.T) {
 	for _, addresses := range []int{1, 5} {
 		r := Room[int]{Places: 8, PerAddress: 3}
 		r.Enter("quiet", -1)

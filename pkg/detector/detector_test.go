@@ -40,7 +40,7 @@ func second(t testing.TB) (Params, lease.Params) {
 
 // A node is probed directly before it is lost, because one lost packet must not cause a failover. If it was answering
 // the log's heartbeats, the probe comes early enough to find another route to it.
-func TestALookBeforeTheLoss(t *testing.T) {
+func TestNodeIsProbedBeforeItIsLost(t *testing.T) {
 	for _, name := range lease.Profiles() {
 		for _, answered := range []bool{false, true} {
 			p, timings := params(t, name)
@@ -146,7 +146,7 @@ func TestNeverHeardNodeIsLostNotFlapping(t *testing.T) {
 }
 
 // While a daemon restarts, its kernel refuses connections, and the node is given the length of its lease.
-func TestRefusedProbesHoldLostBack(t *testing.T) {
+func TestRefusedProbesDelayLostVerdict(t *testing.T) {
 	p, lp := second(t)
 	l := newLoop(p, "n2")
 	l.lead("")
@@ -163,7 +163,7 @@ func TestRefusedProbesHoldLostBack(t *testing.T) {
 }
 
 // A node whose loop hangs is eventually lost, even though other goroutines keep communicating.
-func TestHungLoopIsLostInTheEnd(t *testing.T) {
+func TestNodeWithHungLoopIsEventuallyLost(t *testing.T) {
 	p, lp := second(t)
 	l := newLoop(p, "n2")
 	l.lead("")
@@ -174,7 +174,7 @@ func TestHungLoopIsLostInTheEnd(t *testing.T) {
 	l.want(t, "0s n2 unknown>alive", "600ms n2 alive>suspect", lp.Soft.String()+" n2 suspect>lost")
 }
 
-func TestGossipHurriesOnlyTheLook(t *testing.T) {
+func TestGossipOnlyTriggersEarlierProbe(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n2")
 	l.lead("")
@@ -253,7 +253,7 @@ func TestIsolated(t *testing.T) {
 // An isolated node that is heard over a network again is not lost before it requests its lease, although it now writes
 // to the volume less often. This grace ends Patience after its last heartbeat there, or Silence after it was last
 // heard.
-func TestIsolatedComesBack(t *testing.T) {
+func TestReturningIsolatedNodeIsNotLost(t *testing.T) {
 	p, _ := second(t)
 	for _, heard := range []Path{PathPeer, PathRaft} {
 		for name, c := range map[string]struct {
@@ -297,7 +297,7 @@ func TestIsolatedComesBack(t *testing.T) {
 
 // A node seen only through its disk heartbeat counts as silent for callers that want to reach it, and a follower does
 // not consider it alive.
-func TestDiskIsNoNetwork(t *testing.T) {
+func TestDiskHeartbeatIsNotNetworkContact(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n2")
 	l.observe(at(0), "n2", PathRaft)
@@ -346,7 +346,7 @@ func TestTransferredLeadership(t *testing.T) {
 }
 
 // A follower never gives the verdict Lost, and the next leader judges lost nodes again.
-func TestFollowerJudgesNobody(t *testing.T) {
+func TestFollowerDeclaresNoNodeLost(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n2")
 	l.observe(at(0), "n2", PathPeer)
@@ -370,7 +370,7 @@ func TestFollowerJudgesNobody(t *testing.T) {
 	}
 }
 
-func TestWatchAndStrangers(t *testing.T) {
+func TestUnwatchedNodesAreIgnored(t *testing.T) {
 	p, _ := second(t)
 	l := newLoop(p, "n3", "n2")
 	l.lead("")
@@ -455,7 +455,7 @@ func drawParams(t *rapid.T) Params {
 }
 
 // If the loop runs on time, each verdict matches a naive implementation that examines the whole history.
-func TestPropertySameAsStupid(t *testing.T) {
+func TestPropertyMatchesNaiveImplementation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
 		l := newLoop(p, "n2", "n3")
@@ -563,7 +563,7 @@ func TestPropertyLeasesKeepANodeAlive(t *testing.T) {
 }
 
 // A node that falls completely silent is lost after Silence plus one pass, regardless of its history.
-func TestPropertySilenceIsFound(t *testing.T) {
+func TestPropertySilenceIsDetected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
 		l := newLoop(p, "n2", "n3")
@@ -582,7 +582,7 @@ func TestPropertySilenceIsFound(t *testing.T) {
 }
 
 // A stall of the observer loses no node, provided that queued messages are read within Silence afterwards.
-func TestPropertyOwnStallLosesNobody(t *testing.T) {
+func TestPropertyObserverStallLosesNoNode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
 		l := newLoop(p, "n2")
@@ -622,7 +622,7 @@ func TestPropertyDeterministic(t *testing.T) {
 	})
 }
 
-func TestPropertyNextIsAheadAndSoon(t *testing.T) {
+func TestPropertyNextIsInNearFuture(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawParams(t)
 		l := newLoop(p, "n2", "n3")
@@ -719,7 +719,7 @@ func (l *loop) lead(previous string) {
 
 // An ended silence is reported once, on the leader only, whichever path ended it. The usual gaps between heartbeats are
 // not reported.
-func TestSilencesThatEnded(t *testing.T) {
+func TestEndedSilencesAreReportedOnce(t *testing.T) {
 	p := Params{Silence: time.Second, Patience: 4 * time.Second, Doubt: 600 * time.Millisecond, ProbeEvery: 125 * time.Millisecond}
 	at := func(ms int) lease.Instant { return lease.Instant(time.Hour + time.Duration(ms)*time.Millisecond) }
 	d := New(p, at(0))

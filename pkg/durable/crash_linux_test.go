@@ -11,7 +11,7 @@ import (
 
 // XFS simulates a power cut: "shutdown -f" writes its metadata log and drops everything else in memory. A file that was
 // only renamed comes back empty, which is why this package exists.
-func TestAPowerCutLeavesTheOldOrTheNewFile(t *testing.T) {
+func TestPowerCutLeavesOldOrNewFile(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("mounting a file system needs root")
 	}

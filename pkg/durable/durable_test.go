@@ -37,7 +37,7 @@ func TestWriteReplacesTheWholeFile(t *testing.T) {
 	}
 }
 
-func TestAFailedWriteLeavesTheOldFile(t *testing.T) {
+func TestFailedWriteKeepsOldFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
 	if err := os.Mkdir(path, 0o700); err != nil { // a file cannot replace a directory
@@ -81,7 +81,7 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-func TestRecordsOfOtherVersions(t *testing.T) {
+func TestRecordsFromOtherVersions(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "record.json")
 	for _, c := range []struct {
 		text string
@@ -108,7 +108,7 @@ func TestRecordsOfOtherVersions(t *testing.T) {
 }
 
 // AIX flushes regular files only. The names in a directory are in the log of its file system, and a write is none the worse for it.
-func TestADirectoryThatCannotBeFlushed(t *testing.T) {
+func TestWriteSucceedsWithoutDirectorySync(t *testing.T) {
 	durable.PlayAIX(true)
 	t.Cleanup(func() { durable.PlayAIX(false) })
 	if err := durable.Write(filepath.Join(t.TempDir(), "file"), []byte("x"), 0o600); err != nil {

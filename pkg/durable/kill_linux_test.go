@@ -32,7 +32,7 @@ func promise(path string) {
 
 // The disk is filled while promises are written, and the writer is killed at any moment: the file is whole each time, and has the newest
 // promise that was reported as written, or the one after.
-func TestAKilledWriterOnAFullDiskBreaksNoPromise(t *testing.T) {
+func TestAcknowledgedWritesSurviveKillOnFullDisk(t *testing.T) {
 	dir := disk(t, "ext4", 32)
 	path := filepath.Join(dir, "promise")
 	used := 0

@@ -57,7 +57,7 @@ func stuff(t *testing.T, dir string) {
 
 // On a full disk, one small file can be written per slice of the reserve, even if another writer takes the rest of each
 // slice.
-func TestTheReserveLetsSmallFilesBeWritten(t *testing.T) {
+func TestReserveAllowsSmallWritesOnFullDisk(t *testing.T) {
 	for kind, size := range map[string]int{"ext4": 64, "xfs": 320} {
 		t.Run(kind, func(t *testing.T) {
 			dir := disk(t, kind, size)
@@ -96,7 +96,7 @@ func TestTheReserveLetsSmallFilesBeWritten(t *testing.T) {
 }
 
 // A disk without an inode left, full of small files, is full as well.
-func TestTheReserveHasInodes(t *testing.T) {
+func TestReserveIncludesInodes(t *testing.T) {
 	dir := disk(t, "ext4", 16)
 	if err := durable.Reserve(dir, 4<<20); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestTheReserveHasInodes(t *testing.T) {
 }
 
 // Without a reserve, and when it is used up, a full disk is an error, and the old content stays.
-func TestAFullDiskLeavesTheOldContent(t *testing.T) {
+func TestFullDiskKeepsOldContent(t *testing.T) {
 	dir := disk(t, "ext4", 16)
 	path := filepath.Join(dir, "promise")
 	if err := durable.Write(path, []byte("old"), 0o600); err != nil {

@@ -200,7 +200,7 @@ func TestFormsOnAllNetworks(t *testing.T) {
 }
 
 // When one of two networks fails, only that network is reported down.
-func TestNetworksAreTold(t *testing.T) {
+func TestNetworkFailureIsReportedPerNetwork(t *testing.T) {
 	onLAN(t, "default", []string{"net1", "net2"}, three, func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })
 		c.lan.Isolate("n3", "net2")
@@ -368,7 +368,7 @@ func TestStrangersAreIgnored(t *testing.T) {
 }
 
 // A node with the right label and key is refused if it is not a member, or uses a member's name at another address.
-func TestOnlyMembersAtTheirAddresses(t *testing.T) {
+func TestNonMemberOrWrongAddressIsRefused(t *testing.T) {
 	onLAN(t, "default", nil1, three[:2], func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })
 		c.lan.Host("n3")
@@ -413,7 +413,7 @@ func TestRemovedAndReturnedMember(t *testing.T) {
 
 // Packet loss does not get live nodes declared down, thanks to TCP pings. The race tests (-short) run for only a
 // minute.
-func TestLossKillsNobody(t *testing.T) {
+func TestPacketLossMarksNoNodeDown(t *testing.T) {
 	long := 10 * time.Minute
 	if testing.Short() {
 		long = time.Minute
@@ -464,7 +464,7 @@ func TestTrafficAtRest(t *testing.T) {
 }
 
 // An interface that is down at the start does not keep the node from starting, and is taken when it comes.
-func TestListensLater(t *testing.T) {
+func TestListensOnceInterfaceComesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, "default", nil1, "n1")
 		c.lan.Host("n2")

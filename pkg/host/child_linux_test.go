@@ -8,7 +8,7 @@ import (
 )
 
 // Waiting for a child's exit starts no process, and leaves the child to be reaped.
-func TestTheWaitForAChildStartsNothing(t *testing.T) {
+func TestWaitForChildSpawnsNoProcess(t *testing.T) {
 	dir := playAIX(t, nil)
 	asked := filepath.Join(dir, "asked")
 	if err := os.WriteFile(filepath.Join(dir, "ps"), []byte("#!/bin/sh\ntouch "+asked+"\n"), 0o755); err != nil {

@@ -24,7 +24,7 @@ func playAIX(t *testing.T, commands map[string]string) string {
 	return dir
 }
 
-func TestTheNodeFileChoosesTheSystem(t *testing.T) {
+func TestNodeFileSelectsSystem(t *testing.T) {
 	own := Here().Name()
 	playAIX(t, nil)
 	if !OnAIX() {
@@ -37,7 +37,7 @@ func TestTheNodeFileChoosesTheSystem(t *testing.T) {
 }
 
 // `who -b` of AIX names month, day and minute. It prints in the caller's time zone, and another one must not look like another boot.
-func TestTheBootOfAIX(t *testing.T) {
+func TestAIXBootIDIgnoresTimeZone(t *testing.T) {
 	playAIX(t, map[string]string{"who": `[ "$1" = -b ] && [ "$TZ" = UTC0 ] && [ "$LC_ALL" = C ] && echo "   .        system boot Nov 14 09:01"`})
 	if b, err := Here().Boot(t.Context()); err != nil || b != (Boot{Mark: "Nov 14 09:01"}) {
 		t.Errorf("%+v, %v", b, err)
@@ -56,7 +56,7 @@ const psLines = `       1     root A 197-03:22:24 init            /etc/init
  5243318     root A       00:59 ksh             /bin/ksh /opt/agent/agent.sh
 `
 
-func TestProcessesOfAIX(t *testing.T) {
+func TestAIXProcessList(t *testing.T) {
 	// As POSIX has it: everything behind the first = of an option is the heading of a single column.
 	playAIX(t, map[string]string{"ps": `for a; do case $a in *=*[a-z]*) echo "one column"; exit 0;; esac; done
 cat <<'END'
@@ -82,7 +82,7 @@ cat <<'END'
 }
 
 // Without kernel support the wait polls ps, but not fifty times a second for the whole run of a start script.
-func TestTheWaitForAChildByPSSlowsDown(t *testing.T) {
+func TestWaitForChildBacksOffPolling(t *testing.T) {
 	dir := playAIX(t, nil)
 	count := filepath.Join(dir, "count")
 	script := `#!/bin/sh

@@ -9,7 +9,7 @@ import (
 
 // These tests run on AIX itself, from the archive of `make aix-selftest`.
 
-func TestAIXTellsItsBootAndDisks(t *testing.T) {
+func TestAIXReportsBootAndDisks(t *testing.T) {
 	if boot, err := Here().Boot(t.Context()); err != nil || boot.Mark == "" {
 		t.Errorf("%+v, %v", boot, err)
 	}
@@ -18,7 +18,7 @@ func TestAIXTellsItsBootAndDisks(t *testing.T) {
 	}
 }
 
-func TestAIXShowsAChildAndItsEnd(t *testing.T) {
+func TestAIXReportsChildAndItsExit(t *testing.T) {
 	child := exec.Command("sleep", "600")
 	child.Env = []string{"HOLDFAST_TEST=yes"}
 	if err := child.Start(); err != nil {
@@ -45,7 +45,7 @@ func TestAIXShowsAChildAndItsEnd(t *testing.T) {
 	}
 }
 
-func TestAIXTellsWhoHasConnected(t *testing.T) {
+func TestAIXReportsPeerCredentials(t *testing.T) {
 	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ func init() {
 }
 
 // ps cuts a name at eight characters, and a monitor would then not find the processes of its owner.
-func TestTheOwnerOfAProcessIsANumber(t *testing.T) {
+func TestProcessOwnerIsNumeric(t *testing.T) {
 	self, err := os.Executable()
 	dir := t.TempDir()
 	if err == nil {

@@ -19,7 +19,7 @@ import (
 
 // A write lease on a file makes every exec of it wait, as a stalled disk does. With os/exec the collection below never
 // ends, and the kernel breaks the lease after 45 s.
-func TestCollectionsGoOnWhileAProgramCannotBeLoaded(t *testing.T) {
+func TestBlockedExecDoesNotStallGarbageCollection(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "monitor")
 	if err := os.WriteFile(path, []byte("#!/bin/sh\nexit 7\n"), 0o700); err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestCollectionsGoOnWhileAProgramCannotBeLoaded(t *testing.T) {
 	}
 }
 
-func TestAChildInheritsWhatOneOfOSExecDoes(t *testing.T) {
+func TestChildInheritsSameStateAsOSExec(t *testing.T) {
 	const script = `grep -E '^(Sig(Blk|Ign)|Umask)' /proc/self/status; cat /proc/self/limits; pwd; env; cat
 set -- $(cat /proc/$$/stat); echo "leads its group: $(($5 == $$)), its session: $(($6 == $$))"; echo error >&2`
 	for _, attr := range []syscall.SysProcAttr{{}, {Setsid: true}, {Setpgid: true}} {
@@ -85,7 +85,7 @@ set -- $(cat /proc/$$/stat); echo "leads its group: $(($5 == $$)), its session: 
 	}
 }
 
-func TestStartReportsWhyAProgramDoesNotRun(t *testing.T) {
+func TestStartReportsCauseOfExecFailure(t *testing.T) {
 	elsewhere, buffered := exec.Command("/bin/sh"), exec.Command("/bin/sh")
 	elsewhere.Dir, buffered.Stdout = "/no/such/directory", &strings.Builder{}
 	for cmd, want := range map[*exec.Cmd]error{

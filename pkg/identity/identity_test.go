@@ -107,7 +107,7 @@ func TestNewClusterThenLoad(t *testing.T) {
 }
 
 // A killed attempt leaves a directory beside the real one; the next success removes it, and an empty target is no obstacle.
-func TestStoreIsOneStep(t *testing.T) {
+func TestStoreIsAtomic(t *testing.T) {
 	parent := t.TempDir()
 	dir := filepath.Join(parent, "identity")
 	for _, d := range []string{dir, filepath.Join(parent, "identity.new-123")} {
@@ -470,7 +470,7 @@ func TestJoinTLSPinsTheCA(t *testing.T) {
 }
 
 // A clock at its epoch or far in the future stops no cluster.
-func TestCertificatesHoldUnderAnyClock(t *testing.T) {
+func TestCertificatesAreValidWithWrongClock(t *testing.T) {
 	id := newCluster(t, "prod", "n1")
 	for _, now := range []time.Time{time.Unix(0, 0), time.Unix(1e9, 0), time.Date(2999, 1, 1, 0, 0, 0, 0, time.UTC)} {
 		if _, err := id.cert.Verify(x509.VerifyOptions{Roots: id.roots, CurrentTime: now}); err != nil {

@@ -49,7 +49,7 @@ func copyOf(t *testing.T, id *Identity) *Identity {
 
 // A copy of a removed member's disk holds the CA's key, which can sign any name and number, but no member accepts such
 // a certificate. Without the log's key list they are all accepted.
-func TestCopiedDiskOpensNothing(t *testing.T) {
+func TestCopiedDiskGrantsNoAccess(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2, n3 := mustJoinAt(t, n1, "n2", 3), mustJoinAt(t, n1, "n3", 5)
 	thief := copyOf(t, n3)
@@ -106,7 +106,7 @@ func TestCopiedDiskOpensNothing(t *testing.T) {
 
 // A member that was away while another joined and was removed sees an unchanged key list. It must not accept the
 // removed node's key on the voucher of the leader that admitted it.
-func TestAbsenceBringsNoRemovedNodeBack(t *testing.T) {
+func TestReturningMemberRejectsRemovedNode(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoinAt(t, n1, "n2", 3)
 	follow(t, ringOf(10, n1, n2), n2)
@@ -131,7 +131,7 @@ func TestAbsenceBringsNoRemovedNodeBack(t *testing.T) {
 
 // An outdated key list locks out no honest node. A node that was away while others renewed their keys, rejoined or ran
 // the repository voter recognises them through the keys that it knows.
-func TestWhoWasAwayKnowsTheOthers(t *testing.T) {
+func TestStaleKeyListStillAdmitsHonestNodes(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	away := mustJoinAt(t, n1, "n2", 3)
 	n3 := mustJoinAt(t, n1, "n3", 5)
@@ -179,7 +179,7 @@ func TestWhoWasAwayKnowsTheOthers(t *testing.T) {
 }
 
 // Of two nodes that join at once, the later one is known to a member that has read the log only up to the entry that lists the earlier one.
-func TestTwoJoinAtOnce(t *testing.T) {
+func TestConcurrentJoins(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	member := mustJoinAt(t, n1, "n2", 3)
 	early := mustJoinAt(t, n1, "n3", 10)
@@ -199,7 +199,7 @@ func TestTwoJoinAtOnce(t *testing.T) {
 
 // A member that has not announced its key yet is accepted on the CA's signature, and a damaged key file locks nobody
 // out.
-func TestKeysThatAreNotToldYet(t *testing.T) {
+func TestUnannouncedKeyIsAcceptedByCASignature(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")
 	k := ringOf(10, n1)

@@ -57,7 +57,7 @@ func TestFenceDevicesAreChecked(t *testing.T) {
 	}
 }
 
-func TestALyingDeviceIsReportedAtItsFirstCheck(t *testing.T) {
+func TestFalseOffIsReportedOnFirstCheck(t *testing.T) {
 	w, c := newWorld(t, 1), &Checks{}
 	w.checked(c, time.Hour, "it reports node n2 "+NodeAnswers)
 	if !Lies(w.s.FenceChecks["f1"].Failed) {
@@ -65,7 +65,7 @@ func TestALyingDeviceIsReportedAtItsFirstCheck(t *testing.T) {
 	}
 }
 
-func TestADeviceThatFailedInAFencingIsCheckedAtOnce(t *testing.T) {
+func TestDeviceIsCheckedRightAfterFailedFencing(t *testing.T) {
 	w, c := newWorld(t, 1), &Checks{}
 	look, _ := w.checked(c, time.Hour, "")
 	c.Doubt(look.Device)
@@ -75,7 +75,7 @@ func TestADeviceThatFailedInAFencingIsCheckedAtOnce(t *testing.T) {
 }
 
 // The last device gets its turn even if checks are so slow that the first is due again.
-func TestSlowChecksKeepNoDeviceWaiting(t *testing.T) {
+func TestSlowChecksDoNotStarveDevices(t *testing.T) {
 	w, c, asked := newWorld(t, 1, 2, 3), &Checks{}, map[string]int{}
 	w.now = w.now.Add(time.Hour)
 	c.Due(w.s, "n1", w.now)
@@ -95,7 +95,7 @@ func TestSlowChecksKeepNoDeviceWaiting(t *testing.T) {
 }
 
 // An aborted probe is ignored, and a device whose definition changed is probed at once.
-func TestChecksThatSayNothing(t *testing.T) {
+func TestInconclusiveChecksAreIgnored(t *testing.T) {
 	w, c := newWorld(t, 1), &Checks{}
 	w.checked(c, time.Hour, "")
 	for range 5 {
@@ -144,7 +144,7 @@ func TestWhoAsks(t *testing.T) {
 
 // A node with storage fence devices is dead by time only once its disk access is revoked, after its lease has run out.
 // It gets no grant during the attempt, but may after a failure.
-func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
+func TestDisksAreFencedBeforeTimeProof(t *testing.T) {
 	w := newWorld(t)
 	d := w.s.Definition.Clone()
 	d.FenceDevices = []cluster.FenceDevice{{Name: "pr", Agent: "/f", Nodes: []string{"n2"}, Storage: true}}
@@ -189,7 +189,7 @@ func TestDisksAreTakenBeforeAProofByTime(t *testing.T) {
 
 // A power-off proof with an unknown outcome may still be committed, so the node gets no grant, whatever happens to its
 // disks.
-func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
+func TestDiskFencingDoesNotLiftPendingPowerProof(t *testing.T) {
 	w := newWorld(t, 1)
 	d := w.s.Definition.Clone()
 	d.FenceDevices = append(d.FenceDevices, cluster.FenceDevice{Name: "pr", Agent: "/f", Nodes: []string{"n2"}, Storage: true})
@@ -213,7 +213,7 @@ func TestDisksDoNotSpareWhomAnotherProofHasDoomed(t *testing.T) {
 }
 
 // A wrong plug of the leader would otherwise be found only when the leader has to be fenced.
-func TestAnotherNodeChecksThePortOfTheLeader(t *testing.T) {
+func TestAnotherNodeChecksLeaderPort(t *testing.T) {
 	w := newWorld(t, 1)
 	got := whoAsks(w.s, &cluster.FenceDevice{Name: "f", Nodes: []string{"n1", "n2"}}, "n1")
 	if got.Then == nil || got.Then.By == "n1" || !slices.Equal(got.Then.Nodes, []string{"n1"}) {

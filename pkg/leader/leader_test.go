@@ -182,7 +182,7 @@ func TestFoundAgainUnlessDoomed(t *testing.T) {
 }
 
 // The leader never treats itself as lost or proposes a proof against itself, whatever an earlier leader said.
-func TestItself(t *testing.T) {
+func TestLeaderNeverDeclaresItselfLost(t *testing.T) {
 	w := newWorld(t)
 	w.pass(time.Second, "n2", "n3")
 	w.must(state.Command{NodeLost: &state.NodeLost{Node: "n1", Incarnation: 1, Sentence: "by an earlier leader"}})
@@ -195,7 +195,7 @@ func TestItself(t *testing.T) {
 }
 
 // A refused proof spares its subject, which may be granted again, and is not repeated at once.
-func TestRefusedProofSpares(t *testing.T) {
+func TestRefusedProofAllowsGrantsAgain(t *testing.T) {
 	w := newWorld(t)
 	w.pass(2*time.Second, "n2", "n3")
 	w.pass(5*time.Second, "n2")
@@ -241,7 +241,7 @@ func TestForcedNodeIsFenced(t *testing.T) {
 
 // Levels are tried in order, with all devices of a level together. A cancelled shot is fired again, and each failed
 // round is followed by a longer pause.
-func TestLevels(t *testing.T) {
+func TestFenceLevelsAreTriedInOrder(t *testing.T) {
 	w := newWorld(t, 1, 1, 2)
 	w.must(state.Command{NewEpoch: &state.NewEpoch{Epoch: w.s.Epoch + 1}}) // time proves nothing
 	w.pass(2*time.Second, "n2", "n3")

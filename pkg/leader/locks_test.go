@@ -9,7 +9,7 @@ import (
 
 // An idle node opened a session under the long lease and is cut off. It may never learn that the timings have become
 // short since, so its locks end by the session's own limit.
-func TestLocksEndByTheLeaseOfTheirSession(t *testing.T) {
+func TestLocksExpireByTheirSessionLease(t *testing.T) {
 	w := newWorld(t)
 	w.must(state.Command{LockOpen: &state.LockOpen{Session: "session0000000000", Node: "n3", Incarnation: 1, TTL: 5 * time.Second, Soft: 33 * time.Second}})
 	w.must(state.Command{Proof: &state.Proof{Node: "n3", Incarnation: 1, Kind: state.ProofNeverArmed}})

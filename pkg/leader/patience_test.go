@@ -38,7 +38,7 @@ func (w *world) answer(off ...bool) {
 	}
 }
 
-func TestASilentNodeIsOnlyAskedAboutUntilTheToleranceIsOver(t *testing.T) {
+func TestOnlyStatusIsQueriedWithinTolerance(t *testing.T) {
 	w := patient(t, 1)
 	w.lose()
 	for range 8 {
@@ -53,7 +53,7 @@ func TestASilentNodeIsOnlyAskedAboutUntilTheToleranceIsOver(t *testing.T) {
 	w.want("shot n2 f1") // the pending query blocks nothing
 }
 
-func TestALevelThatSaysOffIsUsedAtOnce(t *testing.T) {
+func TestLevelReportingOffIsUsedImmediately(t *testing.T) {
 	w := patient(t, 1, 2, 2)
 	w.lose()
 	w.want("ask n2 f1", "ask n2 f2+f3")
@@ -64,7 +64,7 @@ func TestALevelThatSaysOffIsUsedAtOnce(t *testing.T) {
 	w.commit(w.want("proof n2 fenced"))
 }
 
-func TestAnEarlyOrderThatFailsIsNotRepeatedAndCostsNoLevel(t *testing.T) {
+func TestFailedEarlyShotIsNotRepeatedAndSkipsNoLevel(t *testing.T) {
 	w := patient(t, 1, 2)
 	w.lose()
 	w.want("ask n2 f1", "ask n2 f2")
@@ -78,7 +78,7 @@ func TestAnEarlyOrderThatFailsIsNotRepeatedAndCostsNoLevel(t *testing.T) {
 	w.want("shot n2 f1")
 }
 
-func TestAnAnswerAboutAnEarlierSilenceIsIgnored(t *testing.T) {
+func TestAnswerAboutEarlierSilenceIsIgnored(t *testing.T) {
 	w := patient(t, 1)
 	w.lose()
 	w.want("ask n2 f1")
@@ -92,7 +92,7 @@ func TestAnAnswerAboutAnEarlierSilenceIsIgnored(t *testing.T) {
 }
 
 // After a blackout the old leader's port comes back a little later than the others.
-func TestTheToleranceCountsFromTheTermAfterABlackout(t *testing.T) {
+func TestToleranceCountsFromNewTermAfterBlackout(t *testing.T) {
 	for _, c := range []struct{ silentBefore, shotAfter time.Duration }{
 		{20 * time.Second, 6 * time.Second},
 		{time.Second, 5 * time.Second}, // an ordinary election
@@ -114,7 +114,7 @@ func TestTheToleranceCountsFromTheTermAfterABlackout(t *testing.T) {
 	}
 }
 
-func TestAnIdleStandbyIsNotDeclaredDeadWithinTheTolerance(t *testing.T) {
+func TestIdleStandbyIsNotDeclaredDeadWithinTolerance(t *testing.T) {
 	w := patient(t)
 	w.pass(1100*time.Millisecond, "n2")
 	w.commit(w.want("lost n3"))
@@ -125,7 +125,7 @@ func TestAnIdleStandbyIsNotDeclaredDeadWithinTheTolerance(t *testing.T) {
 }
 
 // A daemon that answers but never asks for its lease is not tolerated for ever.
-func TestPatienceEndsWithTheLease(t *testing.T) {
+func TestToleranceEndsWhenLeaseExpires(t *testing.T) {
 	w := patient(t, 1)
 	w.lose()
 	w.want("ask n2 f1")
@@ -137,7 +137,7 @@ func TestPatienceEndsWithTheLease(t *testing.T) {
 	w.want("shot n2 f1")
 }
 
-func TestAFenceProofIsRepeatedUntilTheLogAnswers(t *testing.T) {
+func TestFenceProofIsRepeatedUntilLogAnswers(t *testing.T) {
 	w := patient(t, 1)
 	w.lose()
 	w.pass(5*time.Second, "n3")
@@ -159,7 +159,7 @@ func TestAFenceProofIsRepeatedUntilTheLogAnswers(t *testing.T) {
 }
 
 // The old host reports a migrated machine as off, so switches are not used until the lease is over.
-func TestNoSwitchIsUsedDuringAMigrationBeforeTheLeaseIsOver(t *testing.T) {
+func TestMigratingNodeIsNotFencedBeforeLeaseExpires(t *testing.T) {
 	w := patient(t, 1)
 	w.must(state.Command{Migrate: &state.Migrate{Node: "n2"}})
 	w.lose()

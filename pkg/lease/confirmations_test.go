@@ -8,7 +8,7 @@ import (
 // A voter confirms term 5, takes part in many failed elections, and is then asked by the leader of term 12. It must not
 // report its last older confirmation as being as old as its process, or the leader would free resources that a lease of
 // term 5 still covers.
-func TestA11AgeCoversConfirmationsOfTermsLongGone(t *testing.T) {
+func TestA11AgeCoversConfirmationsOfOldTerms(t *testing.T) {
 	start := Instant(time.Second)
 	c := NewConfirmations(start)
 	confirmed := start.Add(time.Hour)

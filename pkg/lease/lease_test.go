@@ -22,7 +22,7 @@ func TestProfilesAreSafe(t *testing.T) {
 	}
 }
 
-func TestValidateNamesWhatIsWrong(t *testing.T) {
+func TestValidateNamesViolatedConstraint(t *testing.T) {
 	for _, c := range []struct {
 		key  string
 		d    time.Duration

@@ -12,7 +12,7 @@ const (
 
 type singles = map[string]time.Duration
 
-func TestTimingsOfATolerance(t *testing.T) {
+func TestTimingsDerivedFromTolerance(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		choice        Choice
@@ -59,7 +59,7 @@ func TestEveryToleranceIsValid(t *testing.T) {
 
 // A definition without a tolerance is valid exactly if daemons without tolerance support accept it, and its lease is
 // never shorter.
-func TestSingleTimingsStayValid(t *testing.T) {
+func TestTimingOverridesStayValid(t *testing.T) {
 	values := []time.Duration{0, 900 * milli, 3 * sec, 4600 * milli, 5 * sec, 6 * sec, 20 * sec, 10 * time.Minute}
 	for i := range len(values) * len(values) * len(values) * len(values) {
 		single := singles{}

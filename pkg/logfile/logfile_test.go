@@ -45,7 +45,7 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-func TestIsNoLink(t *testing.T) {
+func TestLogFileRefusesSymlink(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Symlink(filepath.Join(dir, "elsewhere"), filepath.Join(dir, "log")); err != nil {
 		t.Fatal(err)

@@ -48,7 +48,7 @@ func TestQueueKeepsOrderAndCountsDroppedLines(t *testing.T) {
 	})
 }
 
-func TestPatientQueueWaitsOnceInAStall(t *testing.T) {
+func TestPatientQueueWaitsOncePerStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &stalledFile{released: make(chan struct{})}
 		q := &Queue{To: f, Gap: PlainGap, Patience: time.Second}

@@ -13,7 +13,7 @@ import (
 
 // A series that nothing feeds looks like one that has nothing to report. This test reads the daemon's sources, so it
 // also covers backups, notifications and the like; TestAClusterFeedsItsSeries in test/cluster looks at the values.
-func TestTheDaemonUsesEveryInstrument(t *testing.T) {
+func TestDaemonUsesEveryInstrument(t *testing.T) {
 	used := usesIn(t, filepath.Join("..", "agent"))
 	for m := range reflect.TypeFor[*Metrics]().Methods() {
 		if !used["Metrics."+m.Name] {

@@ -85,7 +85,7 @@ func TestScrape(t *testing.T) {
 }
 
 // Unknown values are omitted, because a zero would be mistaken for a measurement.
-func TestTheUnknownIsLeftOut(t *testing.T) {
+func TestUnknownValuesAreOmitted(t *testing.T) {
 	m := New("x")
 	got := scrape(t, m)
 	m.SetSource(func() Sample {

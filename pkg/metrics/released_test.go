@@ -29,7 +29,7 @@ func shown(text string) []string {
 }
 
 // Every series of the first release still exists with its labels, so existing dashboards and alerts keep working.
-func TestReleasedSeriesStay(t *testing.T) {
+func TestReleasedSeriesRemainAvailable(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "released.txt"))
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-func TestAgentIsAskedAtOnceAfterCrashButNotDuringRestart(t *testing.T) {
+func TestAgentIsProbedAfterCrashButNotDuringRestart(t *testing.T) {
 	app := newApplication(t, "hfmon-crash")
 	first, second := app.start(), app.start()
 	var pid, looks, queries atomic.Int64

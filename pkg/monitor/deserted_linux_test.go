@@ -12,7 +12,7 @@ import (
 )
 
 // A method that always succeeds does not hide that no process is left, and a real method is run immediately.
-func TestTheLastProcessEndsBehindAContentMonitor(t *testing.T) {
+func TestLastProcessExitIsSeenDespitePassingMonitor(t *testing.T) {
 	app := newApplication(t, "hfmon-content")
 	var honest atomic.Bool
 	none := 0

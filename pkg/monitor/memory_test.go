@@ -51,7 +51,7 @@ func (p *patient) after(t *testing.T, d time.Duration, want ...Kind) {
 	}
 }
 
-func TestANewWatchLeavesAStartingApplicationItsTime(t *testing.T) {
+func TestNewWatchHonoursStartupTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPatient()
 		first := Watch(t.Context(), p.Config)
@@ -64,7 +64,7 @@ func TestANewWatchLeavesAStartingApplicationItsTime(t *testing.T) {
 	})
 }
 
-func TestAChangedMonitorRestartsNothingUntilItHasSeenTheApplicationWell(t *testing.T) {
+func TestChangedMonitorDoesNotRestartBeforeFirstSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPatient()
 		p.Running = true
@@ -79,7 +79,7 @@ func TestAChangedMonitorRestartsNothingUntilItHasSeenTheApplicationWell(t *testi
 	})
 }
 
-func TestANewWatchRemembersThatThereWasAProcess(t *testing.T) {
+func TestNewWatchRemembersEarlierProcess(t *testing.T) {
 	var gone atomic.Bool
 	events := make(chan Event, 16)
 	c := Config{Running: true, Suspect: true, Memory: &Memory{}, Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeProcess}},

@@ -86,7 +86,7 @@ func TestCustomMonitorRestartsAndGivesUp(t *testing.T) {
 	})
 }
 
-func TestStabilizationForgivesOnlyBeforeTheFirstSuccess(t *testing.T) {
+func TestStabilizationIgnoresFailuresUntilFirstSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := custom()
 		none := 0
@@ -119,7 +119,7 @@ func TestStabilizationForgivesOnlyBeforeTheFirstSuccess(t *testing.T) {
 	})
 }
 
-func TestAHungMethodIsAFailureAndGetsItsSignal(t *testing.T) {
+func TestHungMethodFailsAndIsSignalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{health: func(time.Duration) Outcome { return Outcome{Exit: -1, Hung: true, Err: errors.New("timed out")} }}
 		m := custom()
@@ -137,7 +137,7 @@ func TestAHungMethodIsAFailureAndGetsItsSignal(t *testing.T) {
 	})
 }
 
-func TestAFailedRestartCountsAsAFailure(t *testing.T) {
+func TestFailedRestartCountsAsFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{health: func(time.Duration) Outcome { return sick }, fail: errors.New("no licence")}
 		three := 3
@@ -222,7 +222,7 @@ func TestStartupMonitors(t *testing.T) {
 	})
 }
 
-func TestLookJoinsTheMonitors(t *testing.T) {
+func TestLookCombinesMonitorResults(t *testing.T) {
 	outcomes := map[string]Outcome{"/up": {}, "/down": sick, "/hung": {Hung: true, Err: errors.New("timed out")}}
 	c := Config{Run: func(_ context.Context, m Method) Outcome { return outcomes[m.Path] }}
 	for _, x := range []struct {
@@ -241,7 +241,7 @@ func TestLookJoinsTheMonitors(t *testing.T) {
 }
 
 // Methods that are due within a moment begin together, and none loses time in the long run.
-func TestMethodsBeginTogether(t *testing.T) {
+func TestMethodsDueTogetherStartTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var mu sync.Mutex

@@ -29,7 +29,7 @@ func TestRestartsThatFailAtOnceArePaced(t *testing.T) {
 }
 
 // An event is reported when a suspect application is found healthy.
-func TestASuspectIsToldWhenItIsWell(t *testing.T) {
+func TestSuspectApplicationIsReportedWhenHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{health: func(time.Duration) Outcome { return Outcome{} }}
 		conf := f.config(cluster.ApplicationMonitor{Name: "m", Type: TypeCustom, MonitorMethod: "/m"})

@@ -38,7 +38,7 @@ func TestRestartPolicy(t *testing.T) {
 	}
 }
 
-func TestRestartPolicyNeverRestartsMoreThanItMay(t *testing.T) {
+func TestRestartPolicyNeverExceedsLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := RestartPolicy{Count: rapid.IntRange(0, 5).Draw(t, "count"), Interval: time.Duration(rapid.IntRange(1, 100).Draw(t, "interval"))}
 		now, row := time.Unix(0, 0), 0

@@ -111,7 +111,7 @@ func next(t *testing.T, events <-chan Event, want Kind) Event {
 	}
 }
 
-func TestADeathIsAnEventAndTheApplicationIsRestarted(t *testing.T) {
+func TestProcessExitEventRestartsApplication(t *testing.T) {
 	app := newApplication(t, "hfmon-restart")
 	first := app.start()
 	restarted := make(chan time.Time, 10)
@@ -236,7 +236,7 @@ func TestPIDFile(t *testing.T) {
 	}
 }
 
-func TestAnApplicationMayComeUpSlowly(t *testing.T) {
+func TestSlowApplicationStartIsTolerated(t *testing.T) {
 	app := newApplication(t, "hfmon-slow")
 	m := processMonitor("hfmon-slow")
 	m.Stabilization = time.Minute
@@ -262,7 +262,7 @@ func TestAnApplicationMayComeUpSlowly(t *testing.T) {
 	next(t, events, Died)
 }
 
-func TestNamesOfProcesses(t *testing.T) {
+func TestProcessNames(t *testing.T) {
 	p := process{comm: "postgres", argv0: "/usr/lib/postgresql/bin/postgres"}
 	long := process{comm: "a-name-that-is-", argv0: "a-name-that-is-long"}
 	kernel := process{comm: "kworker/u8:1-ev"}

@@ -10,7 +10,7 @@ import (
 
 // A monitor without names watches the processes left by the start script. The application fails only when the last one
 // exits.
-func TestAMonitorWithoutNamesWatchesWhatTheStartLeft(t *testing.T) {
+func TestMonitorWithoutNamesWatchesStartedProcesses(t *testing.T) {
 	app := newApplication(t, "hfmon-own")
 	none := 0
 	c := Config{Running: true, Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeProcess, RestartCount: &none, FailureAction: ActionFallover}},
@@ -44,7 +44,7 @@ func TestAMonitorWithoutNamesWatchesWhatTheStartLeft(t *testing.T) {
 }
 
 // A start that leaves no process is reported but not restarted, because a service manager may run the application.
-func TestAStartThatLeavesNothingIsToldAndNotRestarted(t *testing.T) {
+func TestStartWithoutProcessIsReportedNotRestarted(t *testing.T) {
 	restarted := false
 	c := Config{Running: true, Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeProcess, FailureAction: ActionFallover}},
 		Own:     func(context.Context) []int { return nil },

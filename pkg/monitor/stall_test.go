@@ -22,7 +22,7 @@ func stalledBetween(t *testing.T, from, to time.Duration) *stall.Disks {
 	})
 }
 
-func TestFailuresOfAMonitorWhileDisksStall(t *testing.T) {
+func TestMonitorFailuresDuringDiskStall(t *testing.T) {
 	const s = time.Second
 	for name, c := range map[string]struct {
 		stallFrom, stallTo, sickFrom, sickTo time.Duration

@@ -33,7 +33,7 @@ func countedPS(t *testing.T) (runs func() int) {
 }
 
 // On AIX a process is found by ps, with its owner.
-func TestADeathIsSeenOnAIX(t *testing.T) {
+func TestProcessExitIsDetectedOnAIX(t *testing.T) {
 	runs := countedPS(t)
 	app := newApplication(t, "hfmon-aix")
 	first := app.start()

@@ -35,7 +35,7 @@ func (c *claims) whose(_ context.Context, pid int, _ uint64) Claim {
 }
 
 // Two applications with one program, as two databases are: each is watched by its own processes.
-func TestAProcessOfTheSameNameIsNotTheApplication(t *testing.T) {
+func TestUnrelatedProcessWithSameNameIsIgnored(t *testing.T) {
 	app := newApplication(t, "hfmon-twins")
 	foreign := app.start()
 	var c claims
@@ -61,7 +61,7 @@ func TestAProcessOfTheSameNameIsNotTheApplication(t *testing.T) {
 }
 
 // A pid file on the group's own disk, written on another node, names whatever process has that number here.
-func TestAnOldPIDFileNamesAStranger(t *testing.T) {
+func TestStalePIDFileNamesUnrelatedProcess(t *testing.T) {
 	app := newApplication(t, "hfmon-stranger")
 	stranger := app.start()
 	var c claims

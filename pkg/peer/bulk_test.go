@@ -10,7 +10,7 @@ import (
 )
 
 // A reader that waits for its disk keeps its connection, in both directions. Only real TCP can show that.
-func TestAStreamSurvivesAPause(t *testing.T) {
+func TestStreamSurvivesPausedReader(t *testing.T) {
 	c := newCluster(t, nil, "n1", "n2")
 	defer c.peers["n1"].Close()
 	defer c.peers["n2"].Close()

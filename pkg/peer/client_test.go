@@ -89,7 +89,7 @@ func counted(p *Peer, enough func(Refused) bool) Refused {
 	return p.Refused()
 }
 
-func TestDoorForClients(t *testing.T) {
+func TestClientConnections(t *testing.T) {
 	c := newCluster(t, nil, "n1", "n2")
 	defer c.close()
 	c.peers["n2"].Close()
@@ -200,7 +200,7 @@ func refusedBy(addr string, cfg *tls.Config) error {
 }
 
 // Without Config.Client, all clients are refused.
-func TestNoDoorForClients(t *testing.T) {
+func TestClientsAreRefusedWithoutHandler(t *testing.T) {
 	c := newCluster(t, nil, "n1")
 	defer c.close()
 	good := clientOf(t, c.ids["n1"], "alice", 7, time.Now().Add(time.Hour))

@@ -13,7 +13,7 @@ import (
 
 // Members of different epochs cannot connect in either direction, and the one left behind learns why. Members of the
 // same epoch always can (attack A12).
-func TestEpochsDoNotTalk(t *testing.T) {
+func TestDifferentEpochsCannotConnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, fake.NewLAN(), "a", "b", "d")
 		defer func() {
@@ -81,7 +81,7 @@ func TestEpochsDoNotTalk(t *testing.T) {
 
 // A node left behind learns of the newer epoch even if it is no longer a member and its certificate is void, because
 // two such nodes may form a majority of the old configuration.
-func TestStrangersHearOfTheEpoch(t *testing.T) {
+func TestFormerMembersLearnOfNewerEpoch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, fake.NewLAN(), "a", "b")
 		defer func() {

@@ -21,7 +21,7 @@ func count(p *Peer) *int {
 	return served
 }
 
-func TestTheFirstCallAfterARebootIsServed(t *testing.T) {
+func TestFirstCallAfterRebootSucceeds(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "to the old boot")
 		c.lan.Host("n2").PowerOff()
@@ -35,7 +35,7 @@ func TestTheFirstCallAfterARebootIsServed(t *testing.T) {
 	})
 }
 
-func TestTheFirstCallAfterTheLossOfANetworkIsServed(t *testing.T) {
+func TestFirstCallAfterNetworkLossSucceeds(t *testing.T) {
 	onLAN(t, []string{"net1", "net2"}, func(t *testing.T, c *cluster) {
 		served := count(c.peers["n2"])
 		c.mustCall("n1", "n2", "echo", "over net1")
@@ -48,7 +48,7 @@ func TestTheFirstCallAfterTheLossOfANetworkIsServed(t *testing.T) {
 }
 
 // Callers rely on this timeout to fall back to another node.
-func TestACallOnAnIdleConnectionToADeadNodeEndsAtTheStall(t *testing.T) {
+func TestIdleCallToDeadNodeFailsAtStallTimeout(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
 		c.lan.Host("n2").PowerOff()
@@ -61,7 +61,7 @@ func TestACallOnAnIdleConnectionToADeadNodeEndsAtTheStall(t *testing.T) {
 	})
 }
 
-func TestOnlyOrdinaryCallsOnIdleConnectionsCostAPing(t *testing.T) {
+func TestOnlyOrdinaryCallsPingIdleConnections(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.peers["n1"].SetQuick("inline")
 		frames := func(method string, after time.Duration) int {

@@ -15,7 +15,7 @@ import (
 
 // Image requests are unauthenticated until they are read, so only a few may make the node wait and reserve memory. A
 // rescue system gets its image once they are gone.
-func TestStrangersWhoAskForImagesAreBounded(t *testing.T) {
+func TestUnauthenticatedImageRequestsAreBounded(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.peers["n1"].Close()
 		c.start("n1", func(cfg *Config) {

@@ -233,7 +233,7 @@ func TestConcurrentCallsKeepTheirBodies(t *testing.T) {
 	wg.Wait()
 }
 
-func TestTimedOutCallDoesNotPoison(t *testing.T) {
+func TestTimedOutCallDoesNotAffectLaterCalls(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		release := make(chan struct{})
 		c.peers["n2"].Handle("slow", func(context.Context, string, []byte) ([]byte, error) {
@@ -286,7 +286,7 @@ func TestSlowHandlerKeepsTheConnection(t *testing.T) {
 }
 
 // A peer whose process stands still (its kernel still acknowledges) is given up after the stall timeout.
-func TestStalledPeerIsGivenUp(t *testing.T) {
+func TestStalledPeerIsDisconnected(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
 		resume := make(chan struct{})
@@ -342,7 +342,7 @@ func TestReconnectAfterHeal(t *testing.T) {
 	}
 }
 
-func TestUnreachableSaysWhy(t *testing.T) {
+func TestUnreachableErrorNamesCause(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.peers["n2"].Close()
 		_, err := c.call("n1", "n2", "echo", nil, time.Second)
@@ -421,7 +421,7 @@ func TestLinkMovesToTheOtherNetwork(t *testing.T) {
 }
 
 // A link whose node answers pings stays, however long a call waits.
-func TestLinkDoesNotMoveWithoutNeed(t *testing.T) {
+func TestHealthyLinkDoesNotMove(t *testing.T) {
 	onLAN(t, []string{"net1", "net2"}, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
 		l := c.peers["n1"].links["n2"]
@@ -576,7 +576,7 @@ func TestSilentStrangersDoNotBlockMembers(t *testing.T) {
 }
 
 // A fault during a handshake costs only that connection.
-func TestAFaultInAHandshakeEndsOneConnection(t *testing.T) {
+func TestHandshakeFaultClosesOnlyItsConnection(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		good := c.peers["n1"].cfg.Members
 		c.peers["n1"].cfg.Members = func(node string) ([]string, bool) {

@@ -133,7 +133,7 @@ func TestNoRelay(t *testing.T) {
 }
 
 // A relay serves members only, for members only, and ends with their membership.
-func TestRelayOfRemoved(t *testing.T) {
+func TestRelayRefusesRemovedMembers(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.lan.Cut("n1", "n2")
 		if _, err := c.call("n1", "n2", "echo", nil, 2*time.Second); err != nil {
@@ -170,7 +170,7 @@ func TestRefusedIsNotRelayed(t *testing.T) {
 }
 
 // A node that is down costs its relays little: they are asked ever more rarely, however many want to reach it.
-func TestRelaysOfADeadNode(t *testing.T) {
+func TestRelayAttemptsToDeadNodeBackOff(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
 		c.lan.Host("n2").PowerOff()

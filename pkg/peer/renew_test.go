@@ -154,7 +154,7 @@ func TestVoidCertificates(t *testing.T) {
 
 // An attacker with a copy of a removed node's disk signs a certificate with a member's name and any number. Once the
 // members' keys are listed, the attacker's connections are closed and refused, while members carry on.
-func TestCAKeyAloneOpensNothing(t *testing.T) {
+func TestCAKeyAloneGrantsNoAccess(t *testing.T) {
 	numbered(t, func(c *cluster, _ map[string]*atomic.Uint64) {
 		forged, err := c.ids["n3"].As("n2", "n2")
 		if err == nil {
@@ -191,7 +191,7 @@ func TestCAKeyAloneOpensNothing(t *testing.T) {
 }
 
 // Many refusals produce only one log line, so cheap traffic cannot fill the log.
-func TestRefusalsAreToldRarely(t *testing.T) {
+func TestRefusalLoggingIsRateLimited(t *testing.T) {
 	numbered(t, func(c *cluster, floors map[string]*atomic.Uint64) {
 		r := &c.peers["n1"].refused
 		for range 1000 {

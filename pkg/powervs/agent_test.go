@@ -78,7 +78,7 @@ func TestOnlyAnIdleShutOffInstanceIsOff(t *testing.T) {
 	check("SHUTOFF", "", "", exitFailed)
 }
 
-func TestAStopThatIsAcceptedAndNeverHappens(t *testing.T) {
+func TestAcceptedStopThatNeverCompletes(t *testing.T) {
 	c := fake.Start(t)
 	c.Do(func(s *fake.State) { s.Looks = -1 })
 	expect(t, c, 1, `with the task "powering-off"`, "action=reboot", "power_timeout=2")
@@ -87,7 +87,7 @@ func TestAStopThatIsAcceptedAndNeverHappens(t *testing.T) {
 	}
 }
 
-func TestOffOutlastsOtherStates(t *testing.T) {
+func TestOffWaitsThroughIntermediateStates(t *testing.T) {
 	for _, before := range []func(*fake.State){
 		func(s *fake.State) { s.Status = "ERROR" },
 		func(s *fake.State) { s.Status = "MIGRATING"; s.Begin("migrating", "ACTIVE") },
@@ -140,7 +140,7 @@ func TestRetriesAndRateLimits(t *testing.T) {
 	expect(t, c, 1, "429", "action=status")
 }
 
-func TestNoFailureIsAProof(t *testing.T) {
+func TestFailureNeverCountsAsProof(t *testing.T) {
 	c := fake.Start(t)
 	expect(t, c, 1, "could not be found", "action=off", "token="+fake.Key+"x")
 	expect(t, c, 1, "404", "action=off", "plug="+fake.Workspace)
@@ -184,7 +184,7 @@ func TestBadOptionsSendNothing(t *testing.T) {
 	}
 }
 
-func TestTheKeyInAFile(t *testing.T) {
+func TestKeyIsReadFromFile(t *testing.T) {
 	c, file := fake.Start(t), filepath.Join(t.TempDir(), "key")
 	for _, text := range []string{fake.Key + "\n", `{"name": "fence", "apikey": "` + fake.Key + `"}`, `{"Apikey": "` + fake.Key + `"}`} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -227,7 +227,7 @@ func TestUnknownOptionsAreRefused(t *testing.T) {
 	}
 }
 
-func TestOptionsForEveryAgentAreAccepted(t *testing.T) {
+func TestCommonAgentOptionsAreAccepted(t *testing.T) {
 	expect(t, fake.Start(t), 0, "Powered OFF", "option=off", "", "  # a comment", "nodename=node1", "nodeid=1", "plug=", "port="+fake.ID,
 		"pcmk_host_map=node1:"+fake.ID, "CRM_meta_timeout=20000", "crm_feature_set=3.19.0", "agent=fence_powervs", "verbose=1",
 		"verbose-level=2", "debug_file=log", "login_timeout=5", "disable_timeout=true", "power_wait=0", "retry_on=1", "quiet=1")

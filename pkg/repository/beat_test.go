@@ -20,7 +20,7 @@ type firstBeat struct {
 }
 
 // Old and new daemons share a volume during an upgrade.
-func TestHeartbeatsOfOldAndNewDaemonsMix(t *testing.T) {
+func TestOldAndNewHeartbeatsAreCompatible(t *testing.T) {
 	shared := Beat{Incarnation: 3, Boot: "b", Held: []Held{{"g", 2}}, Networks: []Network{{Name: "lan", Up: true}}, Leads: 7}
 	newer := shared
 	newer.Lease, newer.Apart, newer.Networks = 2*time.Minute, true, []Network{{Name: "lan", Up: true, Targets: Missed}}

@@ -96,7 +96,7 @@ func wantRecords(t testing.TB, w *Voter, want ...string) {
 	}
 }
 
-func TestClaimInheritsWhatWasAcknowledged(t *testing.T) {
+func TestClaimInheritsAcknowledgedRecords(t *testing.T) {
 	unhurried(t)
 	path := formatted(t, "a", "b")
 	a := claim(t, openAs(t, path, "a", RoleVoter))
@@ -132,7 +132,7 @@ func TestClaimInheritsWhatWasAcknowledged(t *testing.T) {
 	}
 }
 
-func TestAStaleHostCannotPromise(t *testing.T) {
+func TestStaleHostCannotPromise(t *testing.T) {
 	unhurried(t)
 	path := formatted(t, "a", "b")
 	a := claim(t, openAs(t, path, "a", RoleVoter))

@@ -68,7 +68,7 @@ func TestRecordsAreConcealed(t *testing.T) {
 }
 
 // Only its owner can access a volume's file, even if it was created with the usual umask.
-func TestTheFileOfAVolumeIsPrivate(t *testing.T) {
+func TestVolumeFileIsPrivate(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "repo.vol")
 	if err := os.WriteFile(path, make([]byte, MinLabSize), 0o600); err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func TestTheFileOfAVolumeIsPrivate(t *testing.T) {
 }
 
 // On a network file system some nodes may need the mode that the file has.
-func TestTheModeStaysOnANetworkFileSystem(t *testing.T) {
+func TestFileModeIsKeptOnNetworkFileSystem(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "repo.vol")
 	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, 0o666)); err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheFileOfAVolumeIsMadeOnRequest(t *testing.T) {
+func TestVolumeFileIsCreatedOnRequest(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "repo.vol")
 	made, err := CreateFile(path, MinLabSize, true)
@@ -36,7 +36,7 @@ func TestTheFileOfAVolumeIsMadeOnRequest(t *testing.T) {
 }
 
 // Where the shared file system is not mounted, its directory is one of this machine's: no file is made there, not even with -f.
-func TestNoFileWhereNothingIsMounted(t *testing.T) {
+func TestVolumeFileIsNotCreatedWithoutMount(t *testing.T) {
 	path := fmt.Sprintf("/holdfast-test-%d.vol", os.Getpid())
 	defer os.Remove(path)
 	if made, err := CreateFile(path, MinSize, false); made || err == nil || !strings.Contains(err.Error(), "Mount the shared file system there") {
@@ -48,7 +48,7 @@ func TestNoFileWhereNothingIsMounted(t *testing.T) {
 }
 
 // The stable names of disks are links, and are followed; a link outside of /dev is not, and one that leads out of it neither.
-func TestStableNamesOfDisks(t *testing.T) {
+func TestStableDiskNames(t *testing.T) {
 	link := fmt.Sprintf("/dev/holdfast-test-%d", os.Getpid())
 	if err := os.Symlink("null", link); err != nil {
 		t.Skip("links in /dev are root's: ", err)

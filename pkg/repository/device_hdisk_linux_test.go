@@ -102,7 +102,7 @@ func TestTwoLPARsShareOneHdisk(t *testing.T) {
 }
 
 // On AIX a seek to the end of a disk does not tell its size. Here the raw device is a file, so it is made to tell another.
-func TestTheSizeOfAnHdiskComesFromTheDriver(t *testing.T) {
+func TestHdiskSizeComesFromDriver(t *testing.T) {
 	_, b := twoLPARs(t)
 	if err := os.Truncate(b.cfg.DiskFile(repositoryPVID), BlockSize); err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestTheSizeOfAnHdiskComesFromTheDriver(t *testing.T) {
 	}
 }
 
-func TestHdisksThatAreRefused(t *testing.T) {
+func TestUnsuitableHdisksAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*fake.World){
 		"chdev -l hdisk5 -a reserve_policy=no_reserve": func(w *fake.World) { w.Shared.Disks[repositoryPVID].Policy = "single_path" },
 		"reserve_policy=PR_exclusive":                  func(w *fake.World) { w.Shared.Disks[repositoryPVID].Policy = "PR_exclusive" },
@@ -143,7 +143,7 @@ func TestHdisksThatAreRefused(t *testing.T) {
 }
 
 // The leader formats, and its hdisk2 may be another disk than the one that the administrator has looked at.
-func TestAnHdiskIsNotFormattedByItsNumber(t *testing.T) {
+func TestFormatRefusesHdiskByNumber(t *testing.T) {
 	twoLPARs(t)
 	for _, path := range []string{"/dev/hdisk2", "/dev/rhdisk2"} {
 		_, err := Format(FormatOptions{Path: path, Cluster: "6f1c2b1e-3a4d-4c5e-8f60-718293a4b5c6", Force: true})
@@ -153,7 +153,7 @@ func TestAnHdiskIsNotFormattedByItsNumber(t *testing.T) {
 	}
 }
 
-func TestWhatIsOnAnHdisk(t *testing.T) {
+func TestHdiskContentIsDetected(t *testing.T) {
 	_, b := twoLPARs(t)
 	signature := func(want string) {
 		t.Helper()
@@ -176,9 +176,9 @@ func TestWhatIsOnAnHdisk(t *testing.T) {
 }
 
 // The tests that selftest.sh runs on a spare disk pass on an emulated one.
-func TestTheTestsOfASpareHdisk(t *testing.T) {
+func TestSpareDiskTestsPassOnEmulatedHdisk(t *testing.T) {
 	twoLPARs(t)
 	t.Setenv("HOLDFAST_SPARE_DISK", "hdisk5")
 	TestSpareDiskIsEmpty(t)
-	TestSpareDiskTakesRawIO(t)
+	TestSpareDiskSupportsRawIO(t)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-func TestALocalFileIsRefused(t *testing.T) {
+func TestLocalFileIsRefused(t *testing.T) {
 	dirs := []string{t.TempDir()}
 	if _, err := os.Stat("/dev/shm"); err == nil {
 		dirs = append(dirs, "/dev/shm")
@@ -53,7 +53,7 @@ func TestNFSMustBeHard(t *testing.T) {
 	}
 }
 
-func TestFileSystemsOfTheNetwork(t *testing.T) {
+func TestNetworkFileSystems(t *testing.T) {
 	for fs, want := range map[int64]bool{nfsMagic: true, 0x00c36400: true, 0x47504653: true, 0x01161970: false, unix.EXT4_SUPER_MAGIC: false} {
 		if got := ofNetwork(fs); got != want {
 			t.Errorf("file system %#x: %v", fs, got)

@@ -34,7 +34,7 @@ func TestSpareDiskIsEmpty(t *testing.T) {
 }
 
 // The first and the last block of a volume are written, read through another descriptor, and put back.
-func TestSpareDiskTakesRawIO(t *testing.T) {
+func TestSpareDiskSupportsRawIO(t *testing.T) {
 	path := host.ByPVID + spareDisk(t).PVID
 	writer, size, err := OpenDevice(path, true, false)
 	if err != nil {

@@ -207,7 +207,7 @@ func FuzzArea(f *testing.F) {
 
 // Encoded records survive the loss of any single block. A batch with a part lost in both copies ends the records, and
 // is an error if a later batch exists.
-func TestAreaComesBack(t *testing.T) {
+func TestAreaSurvivesLossOfAnyBlock(t *testing.T) {
 	c := fuzzCodec()
 	batches := [][][]byte{{}, {[]byte("one")}, {nil, bytes.Repeat([]byte("x"), 9000), []byte("y")}, {bytes.Repeat([]byte("z"), areaData-4)}, {[]byte("end")}}
 	var blocks []areaBlock

@@ -39,7 +39,7 @@ func openRebuilt(t *testing.T, d *repositorytest.Disk, dir, node string, role Ro
 
 // A node that returns with a new certificate gets a new place, and can open the volume, host the voter and inherit its
 // records. The former identity is locked out, and its writes do not count against the new one.
-func TestARebuiltNodeGetsAPlaceOfItsOwn(t *testing.T) {
+func TestRebuiltNodeGetsNewPlace(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b"), t.TempDir()
 	a := claim(t, openDisk(t, d, dir, "a", RoleVoter))
@@ -127,7 +127,7 @@ func (r nth) Open(sealed []byte) ([]byte, error) {
 // A node can be rebuilt any number of times while the other hosts the voter. Each rebuild creates a key, and the host
 // is asked in time to rewrite its area, which retires the older keys. A host that does not comply shows why that is
 // necessary.
-func TestRebuiltAgainAndAgain(t *testing.T) {
+func TestNodeCanBeRebuiltRepeatedly(t *testing.T) {
 	unhurried(t)
 	for _, obeys := range []bool{true, false} {
 		d, dir := memoryDisk(t, "a", "b"), fastTemp(t)
@@ -203,7 +203,7 @@ func openVoterAgain(t *testing.T, d *repositorytest.Disk, dir string) *Volume {
 
 // A deposed leader's change lands late, in whichever order: the newer leader's is in force, for everybody, and no block becomes
 // unreadable under a key that both made.
-func TestADeposedLeadersChangeIsNeverInForce(t *testing.T) {
+func TestDeposedLeaderChangeNeverTakesEffect(t *testing.T) {
 	unhurried(t)
 	for _, first := range []string{"deposed first", "deposed last"} {
 		t.Run(first, func(t *testing.T) {
@@ -281,7 +281,7 @@ func TestADeposedLeadersChangeIsNeverInForce(t *testing.T) {
 }
 
 // If a header lands and is used between another leader's read and write, that leader adopts its key.
-func TestAKeyThatWasUsedMeanwhileIsKept(t *testing.T) {
+func TestConcurrentlyUsedKeyIsKept(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b", "c"), t.TempDir()
 	late := openDisk(t, d, dir, "a", RoleKeeper)
@@ -328,7 +328,7 @@ func TestAKeyThatWasUsedMeanwhileIsKept(t *testing.T) {
 }
 
 // The layout leaves the voter the room that it is asked for, in as few places as the members need, or says how large the volume must be.
-func TestLayoutUsesTheRoomThereIs(t *testing.T) {
+func TestLayoutFitsAvailableSpace(t *testing.T) {
 	for _, c := range []struct {
 		mib     int64
 		members int

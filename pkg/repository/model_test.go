@@ -27,7 +27,7 @@ const (
 	bugInPlace                // compaction overwrites the live area
 	bugGhost                  // a host starts again while a write of its former process is under way
 	bugNewLimit               // compaction looks for ballots above its new one, and not above its old one
-	bugNoPublishLook          // serves without a check after publishing; harmless, see TestModelOfWhatIsNotNeeded
+	bugNoPublishLook          // serves without a check after publishing; harmless, see TestModelIsSafeWithoutOptionalChecks
 	bugNoCopyLook             // no check between copying and publishing; also harmless
 	bugTornIsEmpty            // both copies of a ballot written at once, and what cannot be read counts as never written
 )
@@ -573,7 +573,7 @@ func TestModelFindsBugs(t *testing.T) {
 
 // Safety needs only the check before an acknowledgement, not the two checks during a claim. The code keeps those so
 // that a lost claim ends early.
-func TestModelOfWhatIsNotNeeded(t *testing.T) {
+func TestModelIsSafeWithoutOptionalChecks(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		bug  modelBug

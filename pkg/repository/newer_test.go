@@ -11,7 +11,7 @@ import (
 )
 
 // During a rolling upgrade the node that was upgraded first writes headers that the others read.
-func TestHeadersOfNewerVersions(t *testing.T) {
+func TestHeadersFromNewerVersions(t *testing.T) {
 	c := fuzzCodec()
 	l, err := newLayout(MinLabSize/BlockSize, 4)
 	if err != nil {
@@ -56,7 +56,7 @@ func TestHeadersOfNewerVersions(t *testing.T) {
 	}
 }
 
-func TestMarksOfNewerVersions(t *testing.T) {
+func TestMarksFromNewerVersions(t *testing.T) {
 	dir, volume := t.TempDir(), UUID{1}
 	path := filepath.Join(dir, "volume-agent-"+volume.String()+".json")
 	for _, test := range []struct {

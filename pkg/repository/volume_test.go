@@ -47,7 +47,7 @@ func openDisk(t testing.TB, d *repositorytest.Disk, dir, node string, role Role)
 	return v
 }
 
-func TestFormatRefusesWhatHoldsData(t *testing.T) {
+func TestFormatRefusesDeviceWithData(t *testing.T) {
 	put := func(off int, text string) func([]byte) { return func(b []byte) { copy(b[off:], text) } }
 	for name, make := range map[string]func([]byte){
 		"ext":            put(1080, "\x53\xef"),
@@ -82,8 +82,8 @@ func TestFormatRefusesWhatHoldsData(t *testing.T) {
 
 func make8MiB() []byte { return make([]byte, MinLabSize) }
 
-// TestFormatKnowsRealFileSystems asks the real tools to make what is refused.
-func TestFormatKnowsRealFileSystems(t *testing.T) {
+// TestFormatDetectsRealFileSystems asks the real tools to make what is refused.
+func TestFormatDetectsRealFileSystems(t *testing.T) {
 	for _, argv := range [][]string{{"mkfs.ext4", "-q", "-F"}, {"mkswap", "-q"}, {"mkfs.xfs", "-q", "-f"}} {
 		tool, err := exec.LookPath(argv[0])
 		if err != nil {
@@ -234,7 +234,7 @@ func TestBeatsAndMail(t *testing.T) {
 }
 
 // A volume that is restored to an older copy (an array's snapshot) counts as failed, although all its blocks are valid.
-func TestA10ARestoredVolumeHasFailed(t *testing.T) {
+func TestA10RestoredVolumeCountsAsFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), t.TempDir()
 		open := func(node string, role Role) *Volume { return openDisk(t, d, dir, node, role) }
@@ -277,7 +277,7 @@ func TestA10ARestoredVolumeHasFailed(t *testing.T) {
 }
 
 // One node creates a new key and stops. The other starts alone, unaware of that key, and can still open the volume.
-func TestB7ANodeAloneOpensWhatAnotherRotated(t *testing.T) {
+func TestB7LoneNodeOpensVolumeAfterKeyRotation(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b"), t.TempDir()
 	va := openDisk(t, d, dir, "a", RoleVoter)
@@ -317,7 +317,7 @@ func TestB7ANodeAloneOpensWhatAnotherRotated(t *testing.T) {
 	wantRecords(t, b, "old key", "new key")
 }
 
-func TestMembersComeAndGo(t *testing.T) {
+func TestAddAndRemoveMembers(t *testing.T) {
 	unhurried(t)
 	d, dir := memoryDisk(t, "a", "b"), t.TempDir()
 	agent, keeper := openDisk(t, d, dir, "a", RoleAgent), openDisk(t, d, dir, "a", RoleKeeper)
@@ -414,7 +414,7 @@ func TestHandOverIsNotTakenBack(t *testing.T) {
 }
 
 // A claim inherits all acknowledged records, whichever single block is corrupted.
-func TestGarbageInEveryBlockInTurn(t *testing.T) {
+func TestClaimSurvivesAnyCorruptBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, base := memoryDisk(t, "a", "b"), fastTemp(t)
 		va := openDisk(t, d, base, "a", RoleVoter)
@@ -472,10 +472,10 @@ func fastTemp(t testing.TB) string {
 	return dir
 }
 
-// TestB8TheDiskLoadOfAnIdleClusterIsSmall counts the accesses of two nodes for a minute: heartbeats of both agents, one voter with the
+// TestB8IdleClusterDiskLoadIsLow counts the accesses of two nodes for a minute: heartbeats of both agents, one voter with the
 // answers that an idle log needs, one that waits. The real log's answers are counted in the end-to-end tests; here 8 looks and half a
 // record per second stand for them.
-func TestB8TheDiskLoadOfAnIdleClusterIsSmall(t *testing.T) {
+func TestB8IdleClusterDiskLoadIsLow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		timings := TimingsFor(1500 * time.Millisecond)
 		d, dir := repositorytest.NewDisk(MinLabSize), fastTemp(t)
@@ -539,7 +539,7 @@ func TestB8TheDiskLoadOfAnIdleClusterIsSmall(t *testing.T) {
 }
 
 // On a hung disk, calls still return, nothing is written after a hung write, and the lock is kept.
-func TestADiskThatNeverAnswersBlocksNobody(t *testing.T) {
+func TestHungDiskDoesNotBlockCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), fastTemp(t)
 		o := openOptions(t, d, dir, "a", RoleVoter)
@@ -602,7 +602,7 @@ func TestADiskThatNeverAnswersBlocksNobody(t *testing.T) {
 
 // After an unclean exit, a node writes nothing while an access of its former process may be pending. It still counts
 // the silence of the voter's host from the start, so that a host failure at that moment costs no extra time.
-func TestAReturnedNodeWatchesTheHostFromTheStart(t *testing.T) {
+func TestRestartedNodeWatchesHostImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), fastTemp(t)
 		o := openOptions(t, d, dir, "a", RoleVoter)

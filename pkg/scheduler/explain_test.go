@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-func TestExplainSaysWhatItDoesNotKnow(t *testing.T) {
+func TestExplainReportsUnknowns(t *testing.T) {
 	if e := Explain(nil, "a", start); len(e.Sentences) != 1 || !strings.Contains(e.Sentences[0], "no cluster") {
 		t.Fatalf("%+v", e)
 	}
@@ -21,7 +21,7 @@ func TestExplainSaysWhatItDoesNotKnow(t *testing.T) {
 	}
 }
 
-func TestPlanOfNothing(t *testing.T) {
+func TestPlanOfEmptyState(t *testing.T) {
 	if p := Plan(nil, start); len(p.Decisions) != 0 {
 		t.Fatalf("%+v", p)
 	}
@@ -34,7 +34,7 @@ func TestPlanOfNothing(t *testing.T) {
 }
 
 // Next, until which the leader sleeps, is when the plan for an unchanged state changes.
-func TestNextIsWhenTheSameStateIsPlannedOtherwise(t *testing.T) {
+func TestNextIsWhenTimerChangesPlan(t *testing.T) {
 	w := newLocalWorld(t)
 	d := *w.s.Definition
 	d.Settings.SettlingTime = 30 * time.Second

@@ -50,7 +50,7 @@ func TestForecastWithoutALease(t *testing.T) {
 	}
 }
 
-func TestForecastTellsThatTheFencingFails(t *testing.T) {
+func TestForecastReportsFailingFencing(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
 	w.lost("n1")
@@ -84,7 +84,7 @@ func TestExplainCountsVotes(t *testing.T) {
 }
 
 // A failure is no longer mentioned once the group runs on that node again.
-func TestExplainForgetsFailuresThatArePast(t *testing.T) {
+func TestExplainOmitsResolvedFailures(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeAcquireFailed)
 	if got := strings.Join(Explain(w.s, "a", start).Sentences, "\n"); !strings.Contains(got, "could not be acquired on n1") {

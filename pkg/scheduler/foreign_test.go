@@ -38,7 +38,7 @@ func TestForeignStopsArePaced(t *testing.T) {
 
 // A new boot reports separately on each group that an earlier boot held, so a group that cannot be probed does not
 // block the others.
-func TestEachGroupOfAnEarlierBootIsFreedByItself(t *testing.T) {
+func TestGroupsOfEarlierBootAreFreedIndividually(t *testing.T) {
 	world := func(format int) *localWorld {
 		w := newLocalWorld(t)
 		w.acquire("n1")

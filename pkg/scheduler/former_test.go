@@ -8,7 +8,7 @@ import (
 )
 
 // A concurrent parent shown as UNMANAGED on a node that has since died does not satisfy its child's dependency.
-func TestChildWaitsForAParentThatIsUnmanagedOnADeadNode(t *testing.T) {
+func TestChildWaitsForUnmanagedParentOnDeadNode(t *testing.T) {
 	d := &cluster.Definition{Name: "demo", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
 		ResourceGroups: []cluster.ResourceGroup{
 			{Name: "parent", Nodes: []string{"n1"}, Startup: cluster.OnlineOnAllAvailable, Fallover: cluster.FalloverBringOffline, Fallback: cluster.NeverFallback},

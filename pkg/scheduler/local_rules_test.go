@@ -25,7 +25,7 @@ var mayRun = map[string]LocalGroup{
 }
 
 // A node whose lease ran out comes back without a reset only if it has seen that everything here is stopped, and has disarmed.
-func TestNodeThatLetGoInTimeBeginsANewLife(t *testing.T) {
+func TestNodeThatReleasedInTimeRejoinsWithoutReset(t *testing.T) {
 	w := newLocalWorld(t)
 	w.dead(state.ProofTime)
 	w.want("new-life")
@@ -89,7 +89,7 @@ func TestUntouchedNodeIsSparedTheReset(t *testing.T) {
 }
 
 // Log entries about an earlier or later life do not apply to this one.
-func TestLivesOfOneBoot(t *testing.T) {
+func TestOtherLivesOfSameBootAreIgnored(t *testing.T) {
 	t.Run("the own state is behind", func(t *testing.T) {
 		w := newLocalWorld(t)
 		w.dead(state.ProofOperator)
@@ -135,7 +135,7 @@ func TestLivesOfOneBoot(t *testing.T) {
 }
 
 // Nothing is armed, and no arming is proposed, before the log knows this incarnation.
-func TestNothingIsArmedBeforeTheLogKnowsTheIncarnation(t *testing.T) {
+func TestNoArmingBeforeIncarnationIsLogged(t *testing.T) {
 	w := newLocalWorld(t)
 	w.set(LocalGroup{Seen: SeenRunning})
 	w.want("arm")
@@ -149,7 +149,7 @@ func TestNothingIsArmedBeforeTheLogKnowsTheIncarnation(t *testing.T) {
 }
 
 // Something that may run keeps the deadman armed, whatever the log says of it.
-func TestWhatMayRunArms(t *testing.T) {
+func TestPossiblyRunningGroupKeepsDeadmanArmed(t *testing.T) {
 	for how, g := range mayRun {
 		if how == "started" { // seen stopped since, so it is only stopped once more
 			continue
@@ -168,7 +168,7 @@ func TestWhatMayRunArms(t *testing.T) {
 }
 
 // A group that is no longer defined is probed and stopped.
-func TestGroupsThatAreNoLongerDefined(t *testing.T) {
+func TestUndefinedGroupIsProbedAndStopped(t *testing.T) {
 	w := newLocalWorld(t)
 	w.view.Groups["zz"], w.view.Groups["gone"] = LocalGroup{}, LocalGroup{}
 	w.want("probe gone", "probe zz")
@@ -186,7 +186,7 @@ func TestGroupsThatAreNoLongerDefined(t *testing.T) {
 
 // A group that the node does not hold is stopped with the log's latest generation, and is called foreign only if this
 // process did not start it.
-func TestStopOfWhatIsNotOurs(t *testing.T) {
+func TestUnassignedGroupIsStopped(t *testing.T) {
 	w := newLocalWorld(t)
 	gen := w.acquire("n2")
 	w.armed()
@@ -218,7 +218,7 @@ func TestStopOfWhatIsNotOurs(t *testing.T) {
 }
 
 // Within one boot, only a grant, a release in progress or an expired lease shows that a group is not ours.
-func TestNothingIsStoppedOnAnOldState(t *testing.T) {
+func TestStaleStateStopsNothing(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
 	w.set(LocalGroup{Seen: SeenRunning, Started: 1})
@@ -288,7 +288,7 @@ func TestGroupInErrorIsProbed(t *testing.T) {
 }
 
 // Before a start, another generation is stopped, a running group is adopted, and a partly running group is started.
-func TestWhatIsFoundBeforeAStart(t *testing.T) {
+func TestProbeResultDecidesStopAdoptOrStart(t *testing.T) {
 	w, gen := withGroup(t)
 	for _, c := range []struct {
 		g    LocalGroup
@@ -325,7 +325,7 @@ func TestWhatIsFoundBeforeAStart(t *testing.T) {
 }
 
 // An application's failure is reported once.
-func TestApplicationFailureIsSaidOnce(t *testing.T) {
+func TestApplicationFailureIsReportedOnce(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
 	w.set(LocalGroup{Seen: SeenRunning, Started: gen, AppFailed: gen + 1})
@@ -337,7 +337,7 @@ func TestApplicationFailureIsSaidOnce(t *testing.T) {
 }
 
 // A grant's list applies unless the instance is newer than the entries that the grant is based on.
-func TestGrantThatIsOlderThanTheInstance(t *testing.T) {
+func TestGrantOlderThanInstance(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
 	w.granted()
@@ -359,7 +359,7 @@ func TestGrantThatIsOlderThanTheInstance(t *testing.T) {
 }
 
 // A tombstoned group is reported only after a probe.
-func TestPromiseIsReportedAfterALook(t *testing.T) {
+func TestTombstoneIsReportedOnlyAfterProbe(t *testing.T) {
 	w, gen := withGroup(t)
 	w.set(LocalGroup{Tombstone: gen})
 	w.want("probe a")

@@ -144,7 +144,7 @@ func TestOrderOfAcquisition(t *testing.T) {
 }
 
 // A1: a fresh lease does not make an old state fresh.
-func TestA1OldStateStartsNothing(t *testing.T) {
+func TestA1StaleStateStartsNothing(t *testing.T) {
 	t.Run("the grant does not list it", func(t *testing.T) {
 		w := newLocalWorld(t)
 		w.acquire("n1")
@@ -253,7 +253,7 @@ func TestB2IsolatedHandsOver(t *testing.T) {
 
 // A node learns of a group assigned just after it was cut off only from the grant. The group is tombstoned and reported
 // once it is seen stopped, and only by a daemon that knows everything that an earlier one may have started.
-func TestB2IsolatedGivesBackWhatItMissed(t *testing.T) {
+func TestB2IsolatedNodeReleasesMissedAssignment(t *testing.T) {
 	w := newLocalWorld(t)
 	old := w.acquire("n1")
 	gen := old + 1
@@ -293,7 +293,7 @@ func TestB2IsolatedGivesBackWhatItMissed(t *testing.T) {
 // A group assigned after the grant through the volume is not given back; the node requests the next grant instead. An
 // isolated node that becomes leader assigns itself groups before its first grant, and would otherwise release and
 // acquire them in a tight loop.
-func TestB2IsolationEndsWithWhatIsNewer(t *testing.T) {
+func TestB2AssignmentAfterIsolatedGrantIsKept(t *testing.T) {
 	w := newLocalWorld(t)
 	w.acquire("n1")
 	w.armed()
@@ -308,7 +308,7 @@ func TestB2IsolationEndsWithWhatIsNewer(t *testing.T) {
 // A group that the node believes to be UNMANAGED keeps running, even if the leader knows that it is managed again and
 // lists it for stopping. Once the node knows that too, it hands the group over like the rest, without having armed for
 // it.
-func TestB2IsolatedLeavesWhatIsUnmanaged(t *testing.T) {
+func TestB2IsolatedNodeLeavesUnmanagedGroupRunning(t *testing.T) {
 	w := newLocalWorld(t)
 	gen := w.acquire("n1")
 	w.armed()
@@ -335,7 +335,7 @@ func TestB2IsolatedLeavesWhatIsUnmanaged(t *testing.T) {
 // A4: a restarted daemon's state may predate a group that its predecessor started. That group runs here while the
 // others prove by time that the node is reset. So seeing everything stopped is no reason to disarm before the daemon
 // has caught up.
-func TestA4ADaemonStartedAgainDoesNotDisarmByAnOldState(t *testing.T) {
+func TestA4RestartedDaemonDoesNotDisarmOnStaleState(t *testing.T) {
 	w := newLocalWorld(t)
 	w.armed()
 	old := w.s // group c is defined, and started here, after this
@@ -362,7 +362,7 @@ func TestA4ADaemonStartedAgainDoesNotDisarmByAnOldState(t *testing.T) {
 
 // A restarted daemon may have a stale state in which a group was being released, or had been, while a newer generation
 // runs here. Only a state that has caught up, or the end of the lease, stops that group.
-func TestADaemonStartedAgainStopsNothingByAnOldState(t *testing.T) {
+func TestRestartedDaemonStopsNothingOnStaleState(t *testing.T) {
 	for _, released := range []bool{false, true} {
 		w, gen := withGroup(t)
 		w.report(gen, state.OutcomeOnline)
@@ -387,7 +387,7 @@ func TestADaemonStartedAgainStopsNothingByAnOldState(t *testing.T) {
 }
 
 // A stop that fails at once, because an earlier daemon's action still hangs, is retried only after a pause.
-func TestAStopOfWhatWasPromisedIsPaced(t *testing.T) {
+func TestStopOfTombstonedGroupBacksOff(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
 	w.set(LocalGroup{Seen: SeenUnclear, Tombstone: gen, StopFailed: true, StopFailedSince: w.s.Instance("a", "n1").Since})
@@ -412,7 +412,7 @@ func TestB2IsolatedStartsNothing(t *testing.T) {
 }
 
 // A release that failed and was then found stopped is over: the next generation starts, and is not given back at once.
-func TestEndedReleaseDoesNotStickToTheNextGeneration(t *testing.T) {
+func TestFinishedReleaseDoesNotAffectNextGeneration(t *testing.T) {
 	w, gen := withGroup(t)
 	w.set(LocalGroup{Seen: SeenStopped, Leaving: true, StopFailed: true, Tombstone: gen - 1})
 	w.want("start a")
@@ -421,7 +421,7 @@ func TestEndedReleaseDoesNotStickToTheNextGeneration(t *testing.T) {
 }
 
 // A8: while an older action may still be running, the group is neither probed nor reported.
-func TestA8NothingIsReportedBeforeItIsSeen(t *testing.T) {
+func TestA8NothingIsReportedBeforeProbe(t *testing.T) {
 	w, gen := withGroup(t)
 	w.set(LocalGroup{})
 	w.want("probe a")
@@ -518,7 +518,7 @@ func TestUnmanagedIsLeftAlone(t *testing.T) {
 
 // A group that was deliberately left running causes no reset, even if its node was silent long enough to be declared
 // dead, and the restarted daemon saw the group running before it learnt that.
-func TestWhatIsUnmanagedOutlivesADeath(t *testing.T) {
+func TestUnmanagedGroupSurvivesDeclaredDeath(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
 	w.do(state.Command{NodeServices: &state.NodeServices{Nodes: []string{"n1"}, Stop: state.StopUnmanage}})
@@ -543,7 +543,7 @@ func TestWhatIsUnmanagedOutlivesADeath(t *testing.T) {
 	w.want("reset") // after that proof it may run elsewhere
 }
 
-func TestFailedReleaseIsReportedOnceAndTriedAgainWhenCleared(t *testing.T) {
+func TestFailedReleaseIsReportedOnceAndRetriedOnClear(t *testing.T) {
 	w, gen := withGroup(t)
 	w.report(gen, state.OutcomeOnline)
 	w.release(gen)

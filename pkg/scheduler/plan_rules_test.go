@@ -122,7 +122,7 @@ func TestOneReleaseForEachInstance(t *testing.T) {
 
 // A node gives up its lease only when it has no controllable instance left, of any kind of group, that is running,
 // starting or being released.
-func TestResetWaitsForAllThatCanStillLeave(t *testing.T) {
+func TestResetWaitsForControllableInstances(t *testing.T) {
 	reset := concurrent("c")
 	reset.OnReleaseFailure = cluster.OnReleaseFailureReset
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{reset, {Name: "a", Nodes: []string{"n1"}}, concurrent("d")}})
@@ -173,7 +173,7 @@ func TestResetWaitsForAnAcquisition(t *testing.T) {
 
 // A node where no group is displaced is preferred to one where a lower-tier group would be, regardless of definition
 // order.
-func TestNobodyIsDisplacedWhereThereIsAnotherNode(t *testing.T) {
+func TestFreeNodeIsPreferredToDisplacement(t *testing.T) {
 	for _, names := range [][]string{{"low", "high"}, {"high", "low"}, {"x", "low", "high"}} {
 		d := &cluster.Definition{Dependencies: []cluster.Dependency{{DifferentNodes: &cluster.DifferentNodes{High: []string{"high"}, Low: []string{"low"}}}}}
 		for _, n := range names {
@@ -189,7 +189,7 @@ func TestNobodyIsDisplacedWhereThereIsAnotherNode(t *testing.T) {
 }
 
 // After a forced configuration, the nodes report one by one which groups they do not hold.
-func TestNothingStartsBesideAGroupThatOtherNodesMayHoldToo(t *testing.T) {
+func TestNoStartBesideGroupWithSeveralPossibleHolders(t *testing.T) {
 	for _, nodes := range [][2]string{{"n1", "n2"}, {"n2", "n1"}} {
 		w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
 			ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1", "n2"}}, {Name: "b", Nodes: nodes[:1]}},
@@ -202,7 +202,7 @@ func TestNothingStartsBesideAGroupThatOtherNodesMayHoldToo(t *testing.T) {
 }
 
 // If every node would displace a group, the node with the lowest tier is chosen.
-func TestTheLowestTierIsDisplaced(t *testing.T) {
+func TestLowestTierIsDisplaced(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "mid", Nodes: []string{"n1", "n2"}}, {Name: "low", Nodes: []string{"n1", "n2"}}, {Name: "high", Nodes: []string{"n1", "n2"}}},
 		Dependencies:   []cluster.Dependency{{DifferentNodes: &cluster.DifferentNodes{High: []string{"high"}, Intermediate: []string{"mid"}, Low: []string{"low"}}}}})
@@ -212,7 +212,7 @@ func TestTheLowestTierIsDisplaced(t *testing.T) {
 }
 
 // A group whose release has failed is not displaced, so no higher group is placed where it would wait for it.
-func TestWhatCannotBeOrderedIsNotDisplaced(t *testing.T) {
+func TestGroupWithFailedReleaseIsNotDisplaced(t *testing.T) {
 	def := func() *cluster.Definition {
 		return &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "high", Nodes: []string{"n1"}}, {Name: "low"}},
 			Dependencies: []cluster.Dependency{{DifferentNodes: &cluster.DifferentNodes{High: []string{"high"}, Low: []string{"low"}}}}}
@@ -442,7 +442,7 @@ func TestAdmitOfConcurrentGroups(t *testing.T) {
 }
 
 // No orders go to a silent node or an earlier boot, whatever the operator wants.
-func TestNothingIsReleasedWhereNobodyHears(t *testing.T) {
+func TestNoReleaseOnSilentNodeOrEarlierBoot(t *testing.T) {
 	for what, spoil := range map[string]func(*planWorld){
 		"silent":          func(w *planWorld) { w.s.Nodes["n1"].Lost = &state.Loss{Sentence: "test"} },
 		"an earlier boot": func(w *planWorld) { w.s.Nodes["n1"].Incarnation++ },
@@ -460,7 +460,7 @@ func TestNothingIsReleasedWhereNobodyHears(t *testing.T) {
 }
 
 // The recovery chain of a group that must not start is not given up. It resumes when the group may start again.
-func TestNobodyGivesUpForAGroupThatMayNotStart(t *testing.T) {
+func TestBlockedGroupKeepsItsRecoveryChain(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p", Nodes: []string{"n1"}}, {Name: "ch", Nodes: []string{"n2"}}},
 		Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}}})
 	w.online("p", "n1")
@@ -478,7 +478,7 @@ func TestNobodyGivesUpForAGroupThatMayNotStart(t *testing.T) {
 }
 
 // Explain says what would move a group only if the group runs and the cluster may move it.
-func TestWhatWouldMoveIsSaidOfWhatRuns(t *testing.T) {
+func TestExplainPredictsMovesOnlyForRunningGroups(t *testing.T) {
 	says := func(w *planWorld, group string) bool {
 		e := Explain(w.s, group, start)
 		return slices.ContainsFunc(e.Sentences, func(s string) bool { return strings.Contains(s, "if n1 fails, it ") })
@@ -521,7 +521,7 @@ func TestConcurrentChildStopsWithItsParent(t *testing.T) {
 }
 
 // A start lists the facts that it is based on: what freed the group, and what must be online first.
-func TestAStartNamesWhatItRequires(t *testing.T) {
+func TestStartListsItsPrerequisites(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p"}, {Name: "q"}, {Name: "ch"}},
 		Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}, {Start: "ch", After: "q"}}})
 	requires := func() []string {
@@ -564,7 +564,7 @@ func TestStandsOn(t *testing.T) {
 }
 
 // Among nodes where a group of the same tier would be displaced the first of the list is taken.
-func TestOfEqualTiersTheFirstNode(t *testing.T) {
+func TestEqualTiersPickFirstNode(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "l1"}, {Name: "l2"}, {Name: "high", Nodes: []string{"n1", "n2"}}},
 		Dependencies: []cluster.Dependency{{DifferentNodes: &cluster.DifferentNodes{High: []string{"high"}, Low: []string{"l1", "l2"}}}}})
 	w.online("l1", "n1")
@@ -573,7 +573,7 @@ func TestOfEqualTiersTheFirstNode(t *testing.T) {
 }
 
 // All transitive dependants of a stopping group are found, regardless of definition order.
-func TestAllLevelsStop(t *testing.T) {
+func TestTransitiveDependantsStop(t *testing.T) {
 	for _, names := range [][]string{{"gc", "ch", "p"}, {"p", "ch", "gc"}, {"ch", "p", "gc"}} {
 		d := &cluster.Definition{Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}, {Parent: "ch", Child: "gc"}}}
 		for _, n := range names {
@@ -589,7 +589,7 @@ func TestAllLevelsStop(t *testing.T) {
 }
 
 // A node that is not in the state yet takes no groups, and is reported as never seen.
-func TestNodeThatTheStateDoesNotHave(t *testing.T) {
+func TestUnknownNodeTakesNoGroups(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n3", "n1"}}}})
 	delete(w.s.Nodes, "n3")
 	w.want("acquire a n1")
@@ -599,7 +599,7 @@ func TestNodeThatTheStateDoesNotHave(t *testing.T) {
 }
 
 // The plan has a note on what a start waits for.
-func TestWhatAStartWaitsForIsNoted(t *testing.T) {
+func TestWaitingStartIsNoted(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "p"}, {Name: "ch"}}, Dependencies: []cluster.Dependency{{Parent: "p", Child: "ch"}}})
 	if notes := Plan(w.s, start).Notes; !slices.Contains(notes, Note{Group: "ch", Sentence: "it starts after its parent p is online"}) {
 		t.Fatalf("%+v", notes)
@@ -607,7 +607,7 @@ func TestWhatAStartWaitsForIsNoted(t *testing.T) {
 }
 
 // A single controllable group, in any state, keeps a node from giving up its lease.
-func TestOneGroupKeepsTheLease(t *testing.T) {
+func TestOneControllableGroupDelaysReset(t *testing.T) {
 	for what, stand := range map[string]func(*planWorld){
 		"acquiring": func(w *planWorld) { w.acquiring("a", "n1") },
 		"online":    func(w *planWorld) { w.online("a", "n1") },
@@ -634,7 +634,7 @@ func TestOneGroupKeepsTheLease(t *testing.T) {
 }
 
 // The measure is shown as the node reported it, so an idle disk shows 0.
-func TestMeasureIsShownAsItIs(t *testing.T) {
+func TestMeasureIsShownAsReported(t *testing.T) {
 	for value, want := range map[float64]string{0: "(disk: 0 % busy)", 7.5: "(disk: 7.5 % busy)"} {
 		g := cluster.ResourceGroup{Name: "a", Startup: cluster.OnlineOnFirstAvailable, Fallover: cluster.FalloverUsingDNP, Fallback: cluster.NeverFallback,
 			NodePriorityPolicy: cluster.PriorityDisk}
@@ -649,7 +649,7 @@ func TestMeasureIsShownAsItIs(t *testing.T) {
 }
 
 // A group that is being released still counts towards the load, even on the smallest node.
-func TestAStartWaitsForTheWeightThatLeaves(t *testing.T) {
+func TestStartWaitsForCapacityToBeReleased(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1", Capacity: 1}, {Name: "n2"}},
 		ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1", "n2"}, Weight: 1}, {Name: "b", Nodes: []string{"n1"}, Weight: 1}}})
 	w.online("a", "n1")
@@ -663,7 +663,7 @@ func TestAStartWaitsForTheWeightThatLeaves(t *testing.T) {
 }
 
 // A dependency on a group that does not exist is ignored.
-func TestDependencyOnNothing(t *testing.T) {
+func TestDependencyOnMissingGroupIsIgnored(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, {Name: "b"}}})
 	def := *w.s.Definition
 	def.Dependencies = []cluster.Dependency{{Parent: "zz", Child: "b"}, {Start: "b", After: "zz"}, {Stop: "zz", After: "b"}, {Parent: "b", Child: "zz"}}

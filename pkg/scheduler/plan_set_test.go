@@ -15,7 +15,7 @@ func member(name string, fallback cluster.Fallback, nodes ...string) cluster.Res
 
 // Members of a same-node set that are not running wait while the set moves, rather than starting on the node that it
 // leaves.
-func TestWaitingMembersDoNotStartWhereTheSetLeaves(t *testing.T) {
+func TestWaitingMembersDoNotStartOnNodeSetIsLeaving(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{
 		member("a", cluster.FallbackToHigherPriority, "n1", "n2"), member("b", cluster.FallbackToHigherPriority, "n1", "n2")},
 		Dependencies: []cluster.Dependency{{SameNode: []string{"a", "b"}}}})
@@ -51,7 +51,7 @@ func TestFollowerDisplacesALowerGroup(t *testing.T) {
 }
 
 // The rest of a set follows a member that was released to move, but not to a node where one of them has failed.
-func TestSetDoesNotFollowToWhereOneHasFailed(t *testing.T) {
+func TestSetAvoidsNodeWhereMemberFailed(t *testing.T) {
 	for what, spoil := range map[string]func(*planWorld){
 		"nothing": func(*planWorld) {},
 		"b has failed there": func(w *planWorld) {
@@ -79,7 +79,7 @@ func TestSetDoesNotFollowToWhereOneHasFailed(t *testing.T) {
 }
 
 // A set member that no node can take ends its recovery chain, unless another member is moving or about to start.
-func TestGivingUpInASet(t *testing.T) {
+func TestGiveUpInSameNodeSet(t *testing.T) {
 	def := func() *cluster.Definition {
 		return &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1"}}, {Name: "b", Nodes: []string{"n1"}}},
 			Dependencies: []cluster.Dependency{{SameNode: []string{"a", "b"}}}}
@@ -102,7 +102,7 @@ func TestGivingUpInASet(t *testing.T) {
 }
 
 // When no node can take all of a set, its most important member starts at once, before the others give up.
-func TestTheMostImportantOfASetDoesNotWaitForTheOthersToGiveUp(t *testing.T) {
+func TestSetLeadStartsBeforeOthersGiveUp(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a", Nodes: []string{"n1"}}, {Name: "b", Nodes: []string{"n1"}}},
 		Dependencies: []cluster.Dependency{{SameNode: []string{"a", "b"}}}})
 	w.acquiring("a", "n1")
@@ -150,7 +150,7 @@ func TestAdmitCountsTheWaitingMembersOnce(t *testing.T) {
 
 // The planner copes with a definition that validation would refuse, by leaving ineligible groups out of a same-node
 // set.
-func TestSameNodeSetTakesOnlyWhatCanBeInOne(t *testing.T) {
+func TestSameNodeSetSkipsIneligibleGroups(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, concurrent("c"), {Name: "b"}, {Name: "d"}}})
 	def := *w.s.Definition
 	def.Dependencies = []cluster.Dependency{{SameNode: []string{"a", "c", "zz"}}, {SameNode: []string{"a", "b"}}, {SameNode: []string{"c", "zz"}}}
@@ -171,7 +171,7 @@ func TestSameNodeSetTakesOnlyWhatCanBeInOne(t *testing.T) {
 
 // A set in a recovery chain is placed as a whole on a node that can take all members, even the first node of the
 // definition.
-func TestSetGoesOnTogether(t *testing.T) {
+func TestRecoveringSetIsPlacedAsWhole(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}, {Name: "b"}},
 		Dependencies: []cluster.Dependency{{SameNode: []string{"a", "b"}}}})
 	w.acquiring("a", "n2")
@@ -181,7 +181,7 @@ func TestSetGoesOnTogether(t *testing.T) {
 
 // If one member of a set is recovering, all are placed as in a recovery, whatever the leader's startup policy, because
 // they must stay together.
-func TestSetIsRecoveredWithAMemberThatStarts(t *testing.T) {
+func TestStartingMemberFollowsRecoveringSet(t *testing.T) {
 	for _, phase := range []state.Phase{state.PhaseRecover, state.PhaseActive} {
 		a := member("a", cluster.NeverFallback, "n1", "n2")
 		a.Startup = cluster.OnlineOnHomeNode

@@ -25,7 +25,7 @@ func (w *localWorld) queued(want string) {
 }
 
 // Between the stop on one node and the decision to start it on the next, a group runs nowhere and nothing is under way.
-func TestAGroupInTheMiddleOfItsMoveIsQueued(t *testing.T) {
+func TestGroupIsQueuedMidMove(t *testing.T) {
 	w, gen := withGroup(t)
 	w.do(state.Command{OfflineGroup: &state.OfflineGroup{Group: "b"}})
 	w.report(gen, state.OutcomeOnline)
@@ -40,7 +40,7 @@ func TestAGroupInTheMiddleOfItsMoveIsQueued(t *testing.T) {
 	}
 }
 
-func TestAChildIsQueuedWhileItsParentIsOnItsWay(t *testing.T) {
+func TestChildIsQueuedWhileParentIsStarting(t *testing.T) {
 	w, gen := withGroup(t)
 	w.s.Definition.Dependencies = []cluster.Dependency{{Parent: "a", Child: "b"}}
 	w.queued("b n2")

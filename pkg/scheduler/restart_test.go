@@ -8,7 +8,7 @@ import (
 )
 
 // A restart that makes no sense is refused with the reason, and with the command that does what was probably meant.
-func TestRestartIsAdmitted(t *testing.T) {
+func TestAdmitRestart(t *testing.T) {
 	w := newLocalWorld(t)
 	ask := func(group, app, want string) {
 		t.Helper()

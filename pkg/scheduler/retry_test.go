@@ -62,7 +62,7 @@ func TestRetriesWaitForAllDaemons(t *testing.T) {
 }
 
 // The planner asks to be run again when the retry is due, and not before.
-func TestARetryWakesThePlanner(t *testing.T) {
+func TestRetryWakesPlanner(t *testing.T) {
 	w := inErrorOn(t, 9)
 	p := Plan(w.s, start)
 	if len(p.Decisions) != 0 || !p.Next.Equal(start.Add(15*time.Second)) {
@@ -75,7 +75,7 @@ func TestARetryWakesThePlanner(t *testing.T) {
 
 // A retry's clean-up fails, and the group's policy is to reset the node. That policy is meant for a release that others
 // wait for. A failed retry resets no node, or one node after another would go down with everything on it.
-func TestATryResetsNoNode(t *testing.T) {
+func TestFailedRetryResetsNoNode(t *testing.T) {
 	w := inErrorOn(t, 9)
 	d := w.s.Definition.Clone()
 	d.Group("a").OnReleaseFailure = cluster.OnReleaseFailureReset

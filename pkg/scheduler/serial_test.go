@@ -28,7 +28,7 @@ func TestAcquisitionOrder(t *testing.T) {
 }
 
 // An order that a dependency contradicts gives way to it.
-func TestDependenciesComeBeforeTheAcquisitionOrder(t *testing.T) {
+func TestDependenciesOverrideAcquisitionOrder(t *testing.T) {
 	d := ordered([]string{"child", "parent"}, []string{"parent", "child"}, cluster.ResourceGroup{Name: "parent"}, cluster.ResourceGroup{Name: "child"})
 	d.Dependencies = []cluster.Dependency{{Parent: "parent", Child: "child"}}
 	w := newPlanWorld(t, d)

@@ -21,7 +21,7 @@ func stuckOnN1() *state.State {
 }
 
 // Only a group that the node has seen stopped gets a tombstone, and with it the report that frees the group.
-func TestAFailedReleaseIsTriedAgainAndFreesNothingByItself(t *testing.T) {
+func TestFailedReleaseIsRetriedWithoutFreeingGroup(t *testing.T) {
 	tries := ReleaseTries{}.Failed(1)
 	for _, c := range []struct {
 		what string
@@ -54,7 +54,7 @@ func TestAFailedReleaseIsTriedAgainAndFreesNothingByItself(t *testing.T) {
 	}
 }
 
-func TestThePausesBetweenReleasesGrow(t *testing.T) {
+func TestReleaseRetriesBackOff(t *testing.T) {
 	var tries ReleaseTries
 	for i := range 100 {
 		want := time.Minute
@@ -67,7 +67,7 @@ func TestThePausesBetweenReleasesGrow(t *testing.T) {
 	}
 }
 
-func TestTheStopOfServicesThatRunAgainIsNoReasonForAStart(t *testing.T) {
+func TestStartReasonOmitsEarlierServicesStop(t *testing.T) {
 	v := stuckOnN1()
 	v.Groups["db"] = &state.Group{Name: "db", Phase: state.PhaseRecover, Freed: servicesStop("n1") + ", and its groups move"}
 	for _, d := range Plan(v, time.Time{}).Decisions {

@@ -118,7 +118,7 @@ func TestGaps(t *testing.T) {
 	}
 }
 
-func TestAFailedStartKeepsItsCause(t *testing.T) {
+func TestFailedStartKeepsItsCause(t *testing.T) {
 	const cause = `"ocf-exit-reason:In PostgreSQL 12 and later, recovery.conf is no longer supported; remove it from the data directory"`
 	g := &group{st: &state.Group{Tried: []string{"n1"}, Instances: map[string]*state.Instance{
 		"n1": {Sentence: strings.Repeat("ocf_agent pg could not be acquired: ", 10) + cause}}}}
@@ -134,7 +134,7 @@ func BenchmarkGaps(b *testing.B) {
 	}
 }
 
-func TestExplainPromisesNothingOfAnUnfitNode(t *testing.T) {
+func TestExplainDoesNotPromiseUnfitNode(t *testing.T) {
 	e := ExplainKnowing(pair(), "db", start, nil, func(_, node string) string { return node + " has no unit" })
 	if !e.Nodes[0].Can || e.Nodes[1].Can || !strings.Contains(strings.Join(e.Sentences, "; "), "tries n2 first, but n2 has no unit") {
 		t.Errorf("%+v", e)

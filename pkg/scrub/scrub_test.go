@@ -86,7 +86,7 @@ func TestLine(t *testing.T) {
 }
 
 // A secret is masked in the same way in collected logs, in a program's line and in a sentence.
-func TestEveryWayOutMasksTheSame(t *testing.T) {
+func TestAllOutputsMaskSecretsAlike(t *testing.T) {
 	for _, in := range []string{"AWS_SECRET_ACCESS_KEY=MARK", "as app/MARK@db", "PGPASSWORD=MARK", "--private-key MARK",
 		`PARAMS="hexadecimal_kg:MARK,passphrase:MARK,private_key:MARK"`, `detail="erlang_cookie=MARK"`, "password: MARK",
 		"api_key: MARK", `{"access_key": "MARK"}`, "postgres://u:MARK@db/x", "password = MARK",
@@ -99,7 +99,7 @@ func TestEveryWayOutMasksTheSame(t *testing.T) {
 	}
 }
 
-func TestOurOwnSentencesStayWhole(t *testing.T) {
+func TestOwnMessagesAreNotMasked(t *testing.T) {
 	for _, in := range []string{"read the token: permission denied", "TOKEN= is missing", "/etc/passwd: no such file",
 		"group tokenizer: 3 starts have failed", "dial secretdb:5432: refused", "SECRET_FILE=/etc/holdfast/mail",
 		"read the secret: /etc/x is empty", "clmgr join cluster TOKEN=..."} {

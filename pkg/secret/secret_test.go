@@ -35,7 +35,7 @@ var harmless = strings.Fields(`
 	key key_value tlskey replication_master_ssl_key`) // a SCSI reservation, a value in etcd, and two paths
 
 // Every parameter of an installed agent that sounds like a secret is either masked or has been reviewed as harmless.
-func TestTheListCoversTheInstalledAgents(t *testing.T) {
+func TestListCoversInstalledAgents(t *testing.T) {
 	found := map[string]string{}
 	collect := func(pattern string, parameter *regexp.Regexp) {
 		files, _ := filepath.Glob(pattern)

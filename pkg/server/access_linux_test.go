@@ -106,7 +106,7 @@ func TestRolesByPeerCredentials(t *testing.T) {
 	}
 }
 
-func TestSocketOfRootAloneCannotBeOpenedByOthers(t *testing.T) {
+func TestRootOnlySocketRejectsOtherUsers(t *testing.T) {
 	r := start(t, server.Access{})
 	openParents(t, r.socket)
 	var got string
@@ -116,7 +116,7 @@ func TestSocketOfRootAloneCannotBeOpenedByOthers(t *testing.T) {
 	}
 }
 
-func TestACrowdOfViewersDoesNotKeepRootOut(t *testing.T) {
+func TestManyViewersDoNotLockOutRoot(t *testing.T) {
 	r := start(t, server.Access{EveryoneViews: true}, func(c *server.Config) { c.MaxConns = 8 })
 	openParents(t, r.socket)
 	var held []net.Conn
@@ -158,7 +158,7 @@ func openParents(t *testing.T, path string) {
 }
 
 // Users and groups of the access settings get their role, whoever else is there.
-func TestRolesOfUsers(t *testing.T) {
+func TestUserRoles(t *testing.T) {
 	r := start(t, server.Access{AdminUsers: []int{7501}, OperateUsers: []int{7502}, ViewUsers: []int{7503}, AdminGroups: []int{7010}})
 	if err := os.Chmod(filepath.Dir(r.socket), 0o755); err != nil {
 		t.Fatal(err)

@@ -150,7 +150,7 @@ func (d *door) call(cert *tls.Certificate, method, path, body string) (int, stri
 	return res.StatusCode, string(text)
 }
 
-func TestClientsHaveTheRolesOfTheirCertificates(t *testing.T) {
+func TestClientRoleComesFromCertificate(t *testing.T) {
 	d := startDoor(t)
 	names := map[string]*tls.Certificate{}
 	for _, n := range []string{"vera", "otto", "alice", "nobody"} {
@@ -212,7 +212,7 @@ func TestClientsHaveTheRolesOfTheirCertificates(t *testing.T) {
 }
 
 // The record names the certificate and where the call came from.
-func TestAuditOfClients(t *testing.T) {
+func TestAuditLogIdentifiesClients(t *testing.T) {
 	d := startDoor(t)
 	cert := d.ca.issueNamed("holdfast-client://u/otto", pkix.Name{CommonName: "otto", SerialNumber: "42"})
 	d.call(&cert, "POST", api.PathRequests, `{"id":"`+client.NewID()+`","op":"start"}`)

@@ -75,7 +75,7 @@ func TestWaitsOutliveTheReadDeadline(t *testing.T) {
 	}
 }
 
-func TestACallerThatLeavesEndsItsWait(t *testing.T) {
+func TestDisconnectCancelsWait(t *testing.T) {
 	p, path := startPatient(t, Config{})
 	c, err := net.Dial("unix", path)
 	if err != nil {
@@ -88,7 +88,7 @@ func TestACallerThatLeavesEndsItsWait(t *testing.T) {
 	}
 }
 
-func TestABodyThatDoesNotComeIsNotWaitedFor(t *testing.T) {
+func TestMissingRequestBodyTimesOut(t *testing.T) {
 	_, path := startPatient(t, Config{})
 	c, err := net.Dial("unix", path)
 	if err != nil {

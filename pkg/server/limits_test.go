@@ -57,7 +57,7 @@ func (d limitedServer) call(who api.Caller, call *api.Call, body io.Reader) *htt
 }
 
 // An unprivileged caller cannot push an administrator's changes out of the audit log by repeating refused calls.
-func TestRefusalsDoNotWashTheRecordAway(t *testing.T) {
+func TestRefusalsCannotFloodAuditLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
@@ -102,7 +102,7 @@ func TestRefusalsDoNotWashTheRecordAway(t *testing.T) {
 
 // Nor can a caller with thousands of user ids, as for containers, or with long texts. A change is always logged, even
 // if its answer was lost or it was only partly applied.
-func TestNoChangeHidesBehindRefusals(t *testing.T) {
+func TestChangesAreAuditedDespiteRefusalFlood(t *testing.T) {
 	var log bytes.Buffer
 	b := servertest.New(api.Status{})
 	answer, failure := api.Reply{}, error(nil)
@@ -146,7 +146,7 @@ func TestNoChangeHidesBehindRefusals(t *testing.T) {
 }
 
 // A stopping daemon writes its pending refusal counts, and an administrator's refused calls are always logged.
-func TestRefusalsAreCountedAtTheEnd(t *testing.T) {
+func TestRefusalCountsAreFlushedOnShutdown(t *testing.T) {
 	var log bytes.Buffer
 	d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{}), Audit: slog.New(slog.NewJSONHandler(&log, nil))})
 	for range refusalLines + 5 {
@@ -234,7 +234,7 @@ func TestHeavyCallsAreBounded(t *testing.T) {
 }
 
 // A confirmed event stream counts as a heavy call only until it is confirmed: the same user can still ask for the status.
-func TestConfirmedStreamsEndBeingHeavy(t *testing.T) {
+func TestStreamIsHeavyOnlyUntilConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newLimitedServer(t, Config{Backend: servertest.New(api.Status{})})
 		h := d.s.handler(func(*http.Request) (api.Caller, error) { return mary, nil })
@@ -300,7 +300,7 @@ func TestShortCallsTakeTurns(t *testing.T) {
 }
 
 // If the metrics port is in use, the daemon warns instead of exiting, and serves metrics once the port is free.
-func TestMetricsWaitForTheirPort(t *testing.T) {
+func TestMetricsListenerRetriesBusyPort(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -378,7 +378,7 @@ func TestSyslogWriter(t *testing.T) {
 }
 
 // Messages that any caller can trigger at will are logged once per caller and time window.
-func TestSeldomSaid(t *testing.T) {
+func TestCallerWarningsAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s seldom
 		said := 0

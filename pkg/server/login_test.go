@@ -15,7 +15,7 @@ func logins(secret, _ string) (string, api.Role, bool) {
 	return "carol", api.Role(role), ok
 }
 
-func TestAConsoleAloneCanDoNothing(t *testing.T) {
+func TestConsoleWithoutLoginHasNoRights(t *testing.T) {
 	d := startDoor(t)
 	web := d.ca.issue("holdfast-client://u/web")
 	for _, c := range api.Calls() {
@@ -26,7 +26,7 @@ func TestAConsoleAloneCanDoNothing(t *testing.T) {
 	}
 }
 
-func TestALoginCanDoOnlyWhatThePagesOffer(t *testing.T) {
+func TestLoginIsLimitedToConsoleCalls(t *testing.T) {
 	d := startDoor(t)
 	web := d.ca.issue("holdfast-client://u/web")
 	d.login = "unknown"

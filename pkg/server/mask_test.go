@@ -24,7 +24,7 @@ func TestSecretsAreMasked(t *testing.T) {
 	}
 }
 
-func TestNoSentenceLeavesWithASecret(t *testing.T) {
+func TestMessagesNeverLeakSecrets(t *testing.T) {
 	const said = "exit status 1: cannot connect as app/MARK@db password=MARK"
 	for _, answer := range []any{api.Event{Sentence: said}, api.Errorf(api.CodeRefused, said),
 		api.ImageList{Images: []api.BackupImage{{Reason: said}}}, api.Problem{Why: said}} {

@@ -82,10 +82,10 @@ func TestDescriptionIsSound(t *testing.T) {
 	}
 }
 
-// TestCallsAreAsDescribed sends every call, with everything set that can be, to a running server whose backend answers
+// TestCallsMatchDescription sends every call, with everything set that can be, to a running server whose backend answers
 // with everything set, and then with nothing set, and holds requests and answers to the description. The schemas of
 // answers are closed for this: a field that is not described fails.
-func TestCallsAreAsDescribed(t *testing.T) {
+func TestCallsMatchDescription(t *testing.T) {
 	doc := load(t)
 	closeSchemas(doc)
 	f := filler{words: readWords(t)}

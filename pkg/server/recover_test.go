@@ -9,7 +9,7 @@ import (
 )
 
 // A configuration is forced only where the same names were given twice.
-func TestRecoverNeedsTheNamesTwice(t *testing.T) {
+func TestRecoverRequiresRepeatedNames(t *testing.T) {
 	r := start(t, server.Access{})
 	asked := 0
 	r.backend.OnRecover = func(api.Recover) (api.Reply, error) { asked++; return api.Reply{Index: 7}, nil }

@@ -12,7 +12,7 @@ import (
 
 // Programs written for the first release keep working: every call that it described still exists, accepts the same
 // input and returns the same fields. Requests and answers may grow.
-func TestReleasedCallsStay(t *testing.T) {
+func TestReleasedCallsRemainCompatible(t *testing.T) {
 	read := func(path string) any {
 		text, err := os.ReadFile(path)
 		if err != nil {

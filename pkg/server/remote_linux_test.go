@@ -12,7 +12,7 @@ import (
 
 // Running arbitrary commands is a separate right: administrators do not have it implicitly, and it implies only the
 // view role. File collections and users need an administrator; comparing them needs an operator.
-func TestRightsToOperationsOnNodes(t *testing.T) {
+func TestNodeOperationPermissions(t *testing.T) {
 	r := start(t, server.Access{AdminUsers: []int{7601}, OperateUsers: []int{7602}, ViewUsers: []int{7603}, CommandUsers: []int{7604}, CommandGroups: []int{7020}})
 	r.backend.OnRemote = func(who api.Caller, q api.RemoteRequest) (api.RemoteOperation, error) {
 		return api.RemoteOperation{By: who.String()}, nil
@@ -63,7 +63,7 @@ func TestRightsToOperationsOnNodes(t *testing.T) {
 }
 
 // Invalid operations do not reach the backend.
-func TestImpossibleOperationsOnNodes(t *testing.T) {
+func TestInvalidNodeOperationsAreRejected(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.OnRemote = func(_ api.Caller, q api.RemoteRequest) (api.RemoteOperation, error) {
 		t.Errorf("it got through: %+v", q)

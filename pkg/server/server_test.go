@@ -136,7 +136,7 @@ func TestRoundTripOfEveryCall(t *testing.T) {
 	}
 }
 
-func TestOneIDIsOneRequest(t *testing.T) {
+func TestRequestIDIdentifiesOneRequest(t *testing.T) {
 	r := start(t, server.Access{})
 	req := api.Request{ID: client.NewID(), Op: api.OpMove, Groups: []string{"g"}, Node: "n2"}
 	for range 3 {
@@ -149,7 +149,7 @@ func TestOneIDIsOneRequest(t *testing.T) {
 	}
 }
 
-func TestRequestsThatNoClusterCouldDo(t *testing.T) {
+func TestInvalidRequestsAreRejected(t *testing.T) {
 	r := start(t, server.Access{})
 	for _, tc := range []struct {
 		req  api.Request
@@ -220,7 +220,7 @@ func TestBadInputOnTheWire(t *testing.T) {
 	}
 }
 
-func TestAuditLineOfEachWrite(t *testing.T) {
+func TestEveryWriteIsAudited(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.OnDo = func(_ api.Caller, q api.Request) (api.Reply, error) {
 		if q.Op == api.OpOffline {
@@ -249,7 +249,7 @@ func TestAuditLineOfEachWrite(t *testing.T) {
 	}
 }
 
-func TestPanicOfABackendIsOneFailedCall(t *testing.T) {
+func TestBackendPanicFailsOnlyOneCall(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) { panic("boom") }
 	if _, err := r.client.Do(t.Context(), api.Request{Op: api.OpStart}); api.CodeOf(err) != api.CodeInternal || strings.Contains(err.Error(), "boom") {
@@ -263,7 +263,7 @@ func TestPanicOfABackendIsOneFailedCall(t *testing.T) {
 	}
 }
 
-func TestLongPollEndsWithAChange(t *testing.T) {
+func TestLongPollReturnsOnChange(t *testing.T) {
 	r := start(t, server.Access{})
 	waiting := make(chan struct{}, 10)
 	r.backend.OnWait = func(uint64) { waiting <- struct{}{} }
@@ -284,7 +284,7 @@ func TestLongPollEndsWithAChange(t *testing.T) {
 	}
 }
 
-func TestLongPollOfAnotherRunAnswersAtOnce(t *testing.T) {
+func TestLongPollFromOtherRunReturnsImmediately(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.OnWait = func(uint64) { t.Error("it waited for a version of another run") }
 	st, err := r.client.Next(t.Context(), &api.Status{Version: 1, Instance: "an older run"}, api.MaxWait)
@@ -293,7 +293,7 @@ func TestLongPollOfAnotherRunAnswersAtOnce(t *testing.T) {
 	}
 }
 
-func TestWaitForEndsWithItsContext(t *testing.T) {
+func TestWaitForHonoursContext(t *testing.T) {
 	r := start(t, server.Access{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	late := errors.New("time is up")
@@ -304,7 +304,7 @@ func TestWaitForEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestWaitForOutlivesARestartOfTheDaemon(t *testing.T) {
+func TestWaitForSurvivesDaemonRestart(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	c := client.New(socket)
 	defer c.Close()
@@ -344,7 +344,7 @@ func TestUnreachableDaemonIsNamed(t *testing.T) {
 	}
 }
 
-func TestSocketOfADeadDaemonIsReplacedAndOfALivingOneNot(t *testing.T) {
+func TestOnlyStaleSocketIsReplaced(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	l, err := server.ListenLocal(path, server.Access{})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // Each event carries its severity and advice, both in an answer and in the stream.
-func TestEventsSayHowSerious(t *testing.T) {
+func TestEventsIncludeSeverityAndAdvice(t *testing.T) {
 	r := start(t, server.Access{})
 	r.backend.AddEvent(api.Event{Kind: "node_quarantined", Node: "n1", Sentence: "n1 was reset three times"})
 	check := func(how string, e api.Event) {

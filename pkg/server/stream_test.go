@@ -122,7 +122,7 @@ func until(t *testing.T, b *bufio.Reader, text string) string {
 	}
 }
 
-func TestStreamOfEvents(t *testing.T) {
+func TestEventStream(t *testing.T) {
 	r := startStreams(t, func(s *Server) { s.beat = 20 * time.Millisecond })
 	r.event(3)
 	res, b := r.open("?follow", "")
@@ -143,7 +143,7 @@ func TestStreamOfEvents(t *testing.T) {
 	until(t, b, "id: 5")
 }
 
-func TestStreamBeginsWhereItIsAskedTo(t *testing.T) {
+func TestStreamStartsAtRequestedPosition(t *testing.T) {
 	r := startStreams(t, nil)
 	r.event(200)
 	for _, tc := range []struct {
@@ -166,7 +166,7 @@ func TestStreamBeginsWhereItIsAskedTo(t *testing.T) {
 	}
 }
 
-func TestStreamTellsWhatIsLost(t *testing.T) {
+func TestStreamReportsLostEvents(t *testing.T) {
 	r := startStreams(t, nil)
 	r.event(20)
 	r.backend.ForgetEvents(10)
@@ -177,7 +177,7 @@ func TestStreamTellsWhatIsLost(t *testing.T) {
 	until(t, b, "id: 20")
 }
 
-func TestStreamRefusesBadPlaces(t *testing.T) {
+func TestStreamRefusesInvalidPositions(t *testing.T) {
 	r := startStreams(t, nil)
 	for _, tc := range [][2]string{{"?follow&since=x", ""}, {"?follow&limit=-1", ""}, {"?follow", "yesterday"}} {
 		if res, _ := r.open(tc[0], tc[1]); res.StatusCode != http.StatusUnprocessableEntity {
@@ -187,7 +187,7 @@ func TestStreamRefusesBadPlaces(t *testing.T) {
 }
 
 // A client that stops reading loses its connection and is named in the log, without affecting others.
-func TestSlowReaderOfAStreamIsDropped(t *testing.T) {
+func TestSlowStreamReaderIsDropped(t *testing.T) {
 	r := startStreams(t, func(s *Server) { s.patience = 2 * time.Second })
 	dropped := make(chan struct{})
 	r.log.seen = dropped
@@ -220,7 +220,7 @@ func TestSlowReaderOfAStreamIsDropped(t *testing.T) {
 }
 
 // A client receives each event once and in order, across daemon restarts.
-func TestFollowGoesOn(t *testing.T) {
+func TestFollowResumesAfterDaemonRestart(t *testing.T) {
 	r := startStreams(t, nil)
 	r.event(10)
 	cl := client.New(r.path)
@@ -277,7 +277,7 @@ func TestFollowGoesOn(t *testing.T) {
 	}
 }
 
-func TestFollowEndsWithTheHearersError(t *testing.T) {
+func TestFollowReturnsCallbackError(t *testing.T) {
 	r := startStreams(t, nil)
 	r.event(3)
 	cl := client.New(r.path)

@@ -26,7 +26,7 @@ func stalling(t *testing.T, borne, from, to, latency time.Duration) (*Disks, *at
 	}), tests
 }
 
-func TestWhenALimitEnds(t *testing.T) {
+func TestLimitExpiry(t *testing.T) {
 	const s, ms = time.Second, time.Millisecond
 	for name, c := range map[string]struct{ limit, borne, from, to, latency, least, most time.Duration }{
 		"healthy disks":                {limit: 30 * s, latency: 5 * ms, least: 30 * s, most: 30*s + 5*ms},
@@ -56,7 +56,7 @@ func TestWhenALimitEnds(t *testing.T) {
 	}
 }
 
-func TestErrorsAreThoseOfAnOrdinaryLimit(t *testing.T) {
+func TestErrorsMatchOrdinaryTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, _ := stalling(t, NodeLimit, 0, time.Minute, 0)
 		parent, stop := context.WithCancel(With(t.Context(), d))
@@ -80,7 +80,7 @@ func TestErrorsAreThoseOfAnOrdinaryLimit(t *testing.T) {
 	})
 }
 
-func TestQuickWorkTouchesNoDiskAndSlowWorkSharesATest(t *testing.T) {
+func TestOnlySlowWorkTriggersSharedDiskProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, tests := stalling(t, NodeLimit, 0, time.Minute, 0)
 		ctx := With(t.Context(), d)

@@ -50,7 +50,7 @@ func servingApps(t *testing.T) (say func(Command) Result, now func() *State) {
 }
 
 // A node's report on an application is replicated to all nodes, and ends with the instance.
-func TestApplicationsAreKnownToAll(t *testing.T) {
+func TestApplicationStatusIsReplicated(t *testing.T) {
 	say, now := servingApps(t)
 	report := AppReport{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Application: "db", Trouble: TroubleFailed, Sentence: "licence expired"}
 	if r := say(Command{AppReport: &report}); r.Refused != "" {
@@ -78,7 +78,7 @@ func TestApplicationsAreKnownToAll(t *testing.T) {
 
 // clear restarts only applications that failed and were left alone, and stays compatible with daemons that lack this
 // feature.
-func TestClearRestartsWhatFailed(t *testing.T) {
+func TestClearRestartsFailedApplications(t *testing.T) {
 	say, now := servingApps(t)
 	say(Command{AppReport: &AppReport{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Application: "db", Trouble: TroubleFailed}})
 	if say(Command{ClearGroup: &ClearGroup{Group: "rg"}}); now().Instance("rg", "a").Restart != nil {
@@ -106,7 +106,7 @@ func TestClearRestartsWhatFailed(t *testing.T) {
 
 // After a successful restart, a group that had a failed application and no other node is healthy again, and does not
 // move when another node comes up. A restart that skipped a failed application, or did not work, changes nothing.
-func TestARestartMendsAFailedGroup(t *testing.T) {
+func TestSuccessfulRestartClearsGroupFailure(t *testing.T) {
 	say, now := servingApps(t)
 	say(Command{Report: &Report{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Outcome: OutcomeAppFailed, Sentence: "db died"}})
 	say(Command{AppReport: &AppReport{Node: "a", Incarnation: 1, Group: "rg", Generation: first, Application: "db", Trouble: TroubleFailed}})

@@ -11,7 +11,7 @@ import (
 
 // Two Armed facts of one node are in flight at once, and the older one arrives last. Silence must be judged by the
 // newer one, under which groups run, and the node must not be left with an arming that the log considers over.
-func TestAnOvertakenArmedFactIsRefused(t *testing.T) {
+func TestOvertakenArmedFactIsRefused(t *testing.T) {
 	s, index := New(), uint64(0)
 	do := func(c Command) string {
 		index++

@@ -136,7 +136,7 @@ func TestCASteps(t *testing.T) {
 }
 
 // Only an absent member can be left out, by name. It must rejoin, and nothing is expected of it until then.
-func TestCAWithout(t *testing.T) {
+func TestCARotationWithoutAbsentMember(t *testing.T) {
 	l := newCALog(t)
 	without := func(nodes ...string) Command { return Command{CA: &CAStep{Step: CAWithout, Nodes: nodes}} }
 	l.refused("no rotation", without("c"))

@@ -76,7 +76,7 @@ func (l *log) pending(group, node, want string) {
 	}
 }
 
-func TestWhatAGroupLosesStaysWithItsHolder(t *testing.T) {
+func TestRemovedResourceStaysWithItsHolder(t *testing.T) {
 	l := newLog(t, withThings(map[string][]string{"a": {"fs1", "ip1", "app1"}}))
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")
@@ -138,7 +138,7 @@ func TestWhatAGroupLosesStaysWithItsHolder(t *testing.T) {
 }
 
 // Changes end when the hold ends. After a death by time they remain only for the node that comes back without a reset.
-func TestChangesEndWithTheHold(t *testing.T) {
+func TestChangesEndWhenInstanceIsFreed(t *testing.T) {
 	begin := func(t *testing.T) *log {
 		l := newLog(t, withThings(map[string][]string{"a": {"fs1", "ip1"}}))
 		l.up("n1", "n2", "n3")
@@ -178,7 +178,7 @@ func TestChangesEndWithTheHold(t *testing.T) {
 }
 
 // A restarted daemon whose state predates a file system being added to the group does not see that it is mounted.
-func TestAReportByAnOldStateSaysNothingOfWhatWasAdded(t *testing.T) {
+func TestStaleReportDoesNotReleaseAddedResources(t *testing.T) {
 	l := newLog(t, withThings(map[string][]string{"a": {"ip1"}}))
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")
@@ -205,7 +205,7 @@ func TestAReportByAnOldStateSaysNothingOfWhatWasAdded(t *testing.T) {
 	l.ok(Command{Report: &again})
 }
 
-func TestChangesNeedTheirFormat(t *testing.T) {
+func TestChangesRequireNewerFormat(t *testing.T) {
 	l := newLog(t, withThings(map[string][]string{"a": {"fs1"}}))
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")

@@ -67,7 +67,7 @@ func TestClientsAreBounded(t *testing.T) {
 	}
 }
 
-func TestBrokenClientsAreRefused(t *testing.T) {
+func TestMalformedClientsAreRefused(t *testing.T) {
 	for _, text := range []string{`{"a":null}`, `{"a":{"name":"b","role":"view"}}`, `{"a":{"name":"a","role":"root"}}`} {
 		if _, err := Decode([]byte(`{"format":6,"state":{"format":5,"clients":` + text + `}}`)); err == nil || !strings.Contains(err.Error(), "client") {
 			t.Errorf("%s: %v", text, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/ring"
 )
 
-func TestDecodeRefusesWhatItDoesNotKnow(t *testing.T) {
+func TestDecodeRefusesUnknownData(t *testing.T) {
 	for name, c := range map[string]struct {
 		in    string
 		newer bool

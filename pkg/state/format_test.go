@@ -11,7 +11,7 @@ import (
 )
 
 // Data that an older daemon can read is written without a new format or new keys.
-func TestTheOldestFormatThatCanSayIt(t *testing.T) {
+func TestOldestSufficientFormatIsUsed(t *testing.T) {
 	plain := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "a"}}}
 	plain.Defaults()
 	for name, tc := range map[string]struct {

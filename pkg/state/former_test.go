@@ -3,7 +3,7 @@ package state
 import "testing"
 
 // A proof against an earlier boot may free the last group that a stop of the node's services was waiting for.
-func TestServicesStopWhenAnEarlierBootIsProvenGone(t *testing.T) {
+func TestProofAgainstEarlierBootCompletesServicesStop(t *testing.T) {
 	d := three()
 	d.Nodes[0].PlatformRestart = true
 	l := newLog(t, d)

@@ -86,7 +86,7 @@ func TestCertificateFloors(t *testing.T) {
 }
 
 // Until some certificate has been numbered, older daemons may be present, so a removal must write no new fields.
-func TestRemovalBeforeAnyNumber(t *testing.T) {
+func TestNodeRemovalBeforeAnyNumberedCertificate(t *testing.T) {
 	apply := founded(t, "a", "b", "c", "d")
 	s := apply(Command{Noop: &Noop{}})
 	less := s.Definition.Clone()

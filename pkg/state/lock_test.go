@@ -145,7 +145,7 @@ func TestLateLockCommands(t *testing.T) {
 }
 
 // Silence frees no locks. Sessions end only on evidence that their clients have ended.
-func TestLocksOfANodeThatEnds(t *testing.T) {
+func TestLocksOfDeadNode(t *testing.T) {
 	for name, tc := range map[string]struct {
 		armed bool
 		end   func(l *log)
@@ -192,7 +192,7 @@ func TestLocksOfANodeThatEnds(t *testing.T) {
 }
 
 // If the platform may run a second copy of a node, a boot does not prove that the first copy's programs have ended.
-func TestLocksOfASecondCopy(t *testing.T) {
+func TestLocksSurviveBootOfPossibleSecondCopy(t *testing.T) {
 	d := three()
 	d.Nodes[0].PlatformRestart = true
 	l := newLog(t, d)
@@ -427,7 +427,7 @@ func (m *lockModel) broken(before, after *State, c *Command, res Result) string 
 	return ""
 }
 
-func TestLocksNeedTheirFormat(t *testing.T) {
+func TestLocksRequireNewerFormat(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	if l.s.needs() >= 3 {

@@ -14,7 +14,7 @@ var (
 	loginOpen  = &LoginOpen{Link: linkKey, Key: strings.Repeat("2", 64)}
 )
 
-func TestALinkWorksOnceAndForAnHour(t *testing.T) {
+func TestLoginLinkIsSingleUseAndExpiresAfterAnHour(t *testing.T) {
 	apply := founded(t, "a")
 	unused := apply(Command{ClientAdd: loginAdd})
 	used := apply(Command{LoginOpen: loginOpen})

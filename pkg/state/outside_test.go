@@ -9,7 +9,7 @@ import (
 // A4: an instance that ran UNMANAGED stays outside the lease until its node, knowing that it is managed again, reports
 // that it holds it under an arming. Until then neither time nor the lack of an arming frees it, because the node may
 // have disarmed while it was UNMANAGED and be cut off before it hears of the change.
-func TestA4ManagedAgainIsOutsideTheLeaseUntilAdopted(t *testing.T) {
+func TestA4RemanagedGroupIsOutsideLeaseUntilAdopted(t *testing.T) {
 	begin := func(t *testing.T, disarm bool) *log {
 		l := newLog(t, three())
 		l.up("n1", "n2", "n3")

@@ -9,7 +9,7 @@ import (
 
 // While a cluster is half upgraded, an older daemon must not get an entry or a snapshot that contains a rebuild. A
 // cluster without rebuilds keeps the older format.
-func TestARebuildNeedsNewerDaemons(t *testing.T) {
+func TestRebuildRequiresNewerDaemons(t *testing.T) {
 	apply := founded(t, "a", "b")
 	apply(Command{NodeBoot: &NodeBoot{Node: "a", BootID: "a-1", AllStopped: true, Format: 9}})
 	s := apply(Command{NodeBoot: &NodeBoot{Node: "b", BootID: "b-1", AllStopped: true, Format: 8}})

@@ -10,7 +10,7 @@ import (
 )
 
 // A group's retry state carries over from one failure to the next, and is cleared by an operator's request.
-func TestWhenAGroupIsTriedAgain(t *testing.T) {
+func TestRetryStatePersistsAcrossFailures(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	giveUp := func(tries int) {
@@ -67,7 +67,7 @@ func TestRetriesAndFormerBootsNeedFormat9(t *testing.T) {
 }
 
 // A boot that could not confirm everything stopped frees each group that it has seen stopped.
-func TestABootFreesGroupByGroup(t *testing.T) {
+func TestBootFreesGroupsIndividually(t *testing.T) {
 	d := three()
 	d.ResourceGroups[0].Nodes = []string{"n1", "n2", "n3"}
 	l := newLog(t, d)
@@ -115,7 +115,7 @@ func TestABootFreesGroupByGroup(t *testing.T) {
 }
 
 // If the platform may run a second copy of a node, its boot proves nothing for any group.
-func TestABootThatMayBeASecondCopyFreesNothing(t *testing.T) {
+func TestBootOfPossibleSecondCopyFreesNothing(t *testing.T) {
 	d := three()
 	d.Nodes[0].PlatformRestart = true
 	l := newLog(t, d)
@@ -128,7 +128,7 @@ func TestABootThatMayBeASecondCopyFreesNothing(t *testing.T) {
 
 // A resource that was added to a group without the node's knowledge was not probed, so the boot does not free the
 // group.
-func TestABootThatDoesNotKnowTheGroupFreesNothing(t *testing.T) {
+func TestBootWithStaleGroupDefinitionFreesNothing(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")
@@ -146,7 +146,7 @@ func TestABootThatDoesNotKnowTheGroupFreesNothing(t *testing.T) {
 }
 
 // If no node can take a group for days, the history keeps how it began, plus an occasional event.
-func TestTriesDoNotPushOutTheHistory(t *testing.T) {
+func TestRetriesDoNotFloodHistory(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	for tries := 1; tries < 1000; tries++ {
@@ -171,7 +171,7 @@ func TestTriesDoNotPushOutTheHistory(t *testing.T) {
 }
 
 // Events of other groups are still recorded every time.
-func TestOthersAreToldInFull(t *testing.T) {
+func TestEventsOfOtherGroupsAreNotFolded(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.ok(l.acquire("a", "n1"))
@@ -192,7 +192,7 @@ func TestOthersAreToldInFull(t *testing.T) {
 	}
 }
 
-func TestANoteThatOnlyRepeatsTheLast(t *testing.T) {
+func TestRepeatedNoteIsDetected(t *testing.T) {
 	l := newLog(t, three())
 	say := func(event string) bool {
 		n := &Note{Event: event, Node: "n1", Group: "a", Sentence: "so"}

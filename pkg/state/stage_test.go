@@ -83,7 +83,7 @@ func TestStageAndActivate(t *testing.T) {
 }
 
 // If two administrators stage at once, one wins and the other is refused.
-func TestTwoStage(t *testing.T) {
+func TestConcurrentStagingHasOneWinner(t *testing.T) {
 	x := newStager(t)
 	mine, yours := x.changed("mine"), x.changed("yours")
 	x.do(&Command{Stage: &Stage{Version: 0, Definition: mine}}, "")
@@ -96,7 +96,7 @@ func TestTwoStage(t *testing.T) {
 }
 
 // A staged change does not undo a live change that was made after its base version.
-func TestStageNamesWhatItWasMadeFrom(t *testing.T) {
+func TestStageRefusesStaleBase(t *testing.T) {
 	x := newStager(t)
 	v := x.s.DefinitionVersion
 	mine, live := x.changed("mine"), x.changed("live")
@@ -124,7 +124,7 @@ func TestUndo(t *testing.T) {
 }
 
 // Like a live change, a sync cannot remove a group that is held.
-func TestActivateKeepsWhatIsHeld(t *testing.T) {
+func TestActivateCannotRemoveHeldGroup(t *testing.T) {
 	x := newStager(t)
 	d := x.s.Definition.Clone()
 	d.ResourceGroups = nil

@@ -166,7 +166,7 @@ func TestAcquireIsRefusedWhileAnotherNodeHolds(t *testing.T) {
 	l.ok(l.acquire("c", "n3")) // concurrent
 }
 
-func TestAcquireOnAnOldPlanIsRefused(t *testing.T) {
+func TestAcquireFromStalePlanIsRefused(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	stale := l.acquire("a", "n2")
@@ -177,7 +177,7 @@ func TestAcquireOnAnOldPlanIsRefused(t *testing.T) {
 	l.ok(l.acquire("a", "n2"))
 }
 
-func TestGenerationsAreGivenOnceAndOrderedByEpoch(t *testing.T) {
+func TestGenerationsAreUniqueAndOrderedByEpoch(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")
@@ -421,7 +421,7 @@ func TestCommandsApplyOnce(t *testing.T) {
 	}
 }
 
-func TestDefinitionCannotHideWhatIsHeld(t *testing.T) {
+func TestDefinitionCannotHideHeldInstances(t *testing.T) {
 	change := func(f func(*cluster.Definition)) Command {
 		d := three()
 		f(d)
@@ -445,7 +445,7 @@ func TestDefinitionCannotHideWhatIsHeld(t *testing.T) {
 	}
 }
 
-func TestNeverArmedBeginsANewLifeWithoutReboot(t *testing.T) {
+func TestNeverArmedNodeRejoinsWithoutReboot(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	life := func(life string, replaces uint64) Command {
@@ -513,7 +513,7 @@ func TestNextFiring(t *testing.T) {
 }
 
 // A9: late messages about a removed node do not affect a new node with the same name.
-func TestA9RemovedNodeIsNumberedOn(t *testing.T) {
+func TestA9ReusedNodeNameContinuesIncarnations(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.boot("n3", "n3-boot2", 1, true)
@@ -533,7 +533,7 @@ func TestA9RemovedNodeIsNumberedOn(t *testing.T) {
 }
 
 // A6: a boot that found everything stopped also frees the instances that an earlier proof by time could not.
-func TestA6BootFreesWhatTimeCouldNot(t *testing.T) {
+func TestA6BootFreesInstancesLeftByTimeProof(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.online("a", "n1")
@@ -546,7 +546,7 @@ func TestA6BootFreesWhatTimeCouldNot(t *testing.T) {
 }
 
 // A new life of the same boot frees groups that the old life was assigned but never started.
-func TestNewLifeFreesWhatWasNeverBegun(t *testing.T) {
+func TestNewLifeFreesUnstartedGroups(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.ok(l.acquire("a", "n1"))
@@ -554,7 +554,7 @@ func TestNewLifeFreesWhatWasNeverBegun(t *testing.T) {
 	l.ok(l.acquire("a", "n2"))
 }
 
-func TestNetworkUpEndsOnlyMarksOfAcquisition(t *testing.T) {
+func TestNetworkUpClearsOnlyAcquisitionMarks(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.ok(l.acquire("a", "n2"))
@@ -571,7 +571,7 @@ func TestNetworkUpEndsOnlyMarksOfAcquisition(t *testing.T) {
 	}
 }
 
-func TestApplyOfNothing(t *testing.T) {
+func TestApplyWithNilStateOrMalformedCommand(t *testing.T) {
 	c := Command{Noop: &Noop{}}
 	if s, r := Apply(nil, Entry{Index: 1, Term: 1, Command: &c}); s == nil || s.Index != 1 || r.Refused != "" {
 		t.Fatalf("%+v %+v", s, r)
@@ -618,7 +618,7 @@ func TestUnreleased(t *testing.T) {
 
 // The operator's placement on a node ends when the node fails, that is, when it dies or hands its groups over because
 // no network reaches it. A reachable node that gives a group up keeps its placement.
-func TestAPlacementEndsWithItsNode(t *testing.T) {
+func TestPlacementEndsWhenNodeFails(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		l := newLog(t, three())
 		l.up("n1", "n2", "n3")

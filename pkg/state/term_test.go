@@ -6,7 +6,7 @@ import (
 )
 
 // A9: any decision that was in flight when its leader was deposed is refused in a later term.
-func TestA9ADecisionOfAnOlderTermIsRefused(t *testing.T) {
+func TestA9DecisionFromOlderTermIsRefused(t *testing.T) {
 	s := New()
 	s.Term = 4
 	next, r := Apply(s, Entry{Index: 1, Term: 5, Command: &Command{Term: 4, Noop: &Noop{}}})

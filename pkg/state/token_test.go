@@ -7,7 +7,7 @@ import (
 )
 
 // A new token for a node revokes the previous one, and a refusal can be determined without a log entry.
-func TestANewTokenWithdrawsTheOneBefore(t *testing.T) {
+func TestNewTokenRevokesPreviousToken(t *testing.T) {
 	apply := founded(t, "a", "b")
 	hash := func(c string) string { return strings.Repeat(c, 64) }
 	apply(Command{TokenAdd: &TokenAdd{Hash: hash("1"), Node: "b", Expires: t0.Add(time.Hour)}})

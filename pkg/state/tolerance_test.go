@@ -35,7 +35,7 @@ func (l *timedLog) runs(node string, format int) {
 	l.do(Command{NodeBoot: &NodeBoot{Node: node, BootID: "b", AllStopped: true, Format: format}})
 }
 
-func TestTheDefaultToleranceWaitsForAllDaemons(t *testing.T) {
+func TestDefaultToleranceWaitsForAllDaemons(t *testing.T) {
 	l := newTimedLog()
 	has := func(when string, tolerance, watchdog time.Duration) {
 		t.Helper()
@@ -53,7 +53,7 @@ func TestTheDefaultToleranceWaitsForAllDaemons(t *testing.T) {
 	has("it migrates", 2*time.Minute, 122*time.Second)
 }
 
-func TestALateShortFactIsRefused(t *testing.T) {
+func TestLateShorterArmedFactIsRefused(t *testing.T) {
 	l := newTimedLog()
 	for _, step := range []struct {
 		number  uint64
@@ -147,7 +147,7 @@ func (n *pacedNode) restart() {
 // The timings change at random under an arming, while proposals arrive late and out of order, the deadman's answers are
 // lost, and the daemon restarts. The fact in the log must always cover the device. In the end both match the wanted
 // timings, as far as the device supports them.
-func TestTheLogAlwaysCoversTheWatchdog(t *testing.T) {
+func TestLoggedFactAlwaysCoversWatchdog(t *testing.T) {
 	const s = time.Second
 	for name, d := range map[string]struct {
 		counts func(time.Duration) time.Duration

@@ -108,7 +108,7 @@ var addresses = []struct{ name, listen, address string }{
 
 // One segment tells a waiting client that its connection's machine is gone. A client with a live connection notices
 // nothing.
-func TestClientsOfADeadConnectionAreReset(t *testing.T) {
+func TestClientsOnDeadConnectionsAreReset(t *testing.T) {
 	for _, a := range addresses {
 		t.Run(a.name, func(t *testing.T) {
 			s := serve(t, a.listen)
@@ -165,7 +165,7 @@ func TestClientsThatDropInvalidPacketsAreReset(t *testing.T) {
 	}
 }
 
-func TestNothingIsSentFromAnAddressOfOthers(t *testing.T) {
+func TestNothingIsSentFromForeignAddress(t *testing.T) {
 	for _, address := range []string{"192.0.2.1", "2001:db8::1"} {
 		c := New(netip.AddrPortFrom(netip.MustParseAddr(address), 80), netip.MustParseAddrPort("127.0.0.1:4000"))
 		if err := SendACKs([]Conn{c}, 0); !errors.Is(err, unix.EADDRNOTAVAIL) {
@@ -243,7 +243,7 @@ func TestListAndClose(t *testing.T) {
 	}
 }
 
-func TestOpenedRefusesWhatItCannotRead(t *testing.T) {
+func TestOpenedRejectsUnreadableInput(t *testing.T) {
 	for _, text := range []string{"", "Tcp: ActiveOpens PassiveOpens\n", "Tcp: ActiveOpens PassiveOpens\nTcp: 1\n", "Tcp: ActiveOpens PassiveOpens\nTcp: 1 x\n", "Tcp: A\nTcp: 1\n"} {
 		if n, err := opened([]byte(text)); err == nil {
 			t.Errorf("%q: %d", text, n)

@@ -187,7 +187,7 @@ func (w *site) spared(t interface{ Fatalf(string, ...any) }, r *Run) {
 	}
 }
 
-func TestTheLastGoodNodeIsNotTouched(t *testing.T) {
+func TestLastGoodNodeIsNotUpdated(t *testing.T) {
 	for _, f := range flaws {
 		for _, nodes := range [][]string{{"n1", "n2"}, {"n1", "n2", "n3"}} {
 			t.Run(string(f)+" on "+strings.Join(nodes, " "), func(t *testing.T) {
@@ -221,7 +221,7 @@ func TestTheLastGoodNodeIsNotTouched(t *testing.T) {
 }
 
 // The last node holds nothing when its turn comes, because the groups have returned to the updated one.
-func TestAGroupThatFallsBackAndFails(t *testing.T) {
+func TestGroupFailsAfterFallbackToUpdatedNode(t *testing.T) {
 	for _, f := range flaws {
 		t.Run(string(f), func(t *testing.T) {
 			w := newSite(f, "n2", "n1")
@@ -236,7 +236,7 @@ func TestAGroupThatFallsBackAndFails(t *testing.T) {
 	}
 }
 
-func TestGroupsThatDoNotAllFitComeBack(t *testing.T) {
+func TestGroupsReturnWhenNotAllFitElsewhere(t *testing.T) {
 	w := newSite(noFlaw, "n1", "n2")
 	w.room = 1
 	r := w.run()
@@ -247,7 +247,7 @@ func TestGroupsThatDoNotAllFitComeBack(t *testing.T) {
 	}
 }
 
-func TestTheStoppedNodeStartsWhenTheOtherOneCrashes(t *testing.T) {
+func TestStoppedNodeRestartsWhenPeerCrashes(t *testing.T) {
 	w := newSite(noFlaw, "n1", "n2")
 	r := w.run()
 	for w.up["n1"] || r.Current().Well.IsZero() {
@@ -263,7 +263,7 @@ func TestTheStoppedNodeStartsWhenTheOtherOneCrashes(t *testing.T) {
 }
 
 // A new leader has only the stored run, and an order may be lost with the old one.
-func TestAnyLeaderSparesTheLastGoodNode(t *testing.T) {
+func TestLastGoodNodeIsSparedAcrossLeaderChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newSite(rapid.SampledFrom(flaws).Draw(t, "flaw"), "n1", "n2")
 		r := w.run()
@@ -283,7 +283,7 @@ func TestAnyLeaderSparesTheLastGoodNode(t *testing.T) {
 	})
 }
 
-func TestAdviceFollowsTheCluster(t *testing.T) {
+func TestAdviceReflectsClusterState(t *testing.T) {
 	r := New("run", "/patch", "root", time.Minute, []string{"n1"}, time.Time{})
 	r.Parts[0] = Part{Node: "n1", Step: Running, Try: 1, Over: true, Failed: "exit status 3", Ran: []string{"db"}}
 	for want, s := range map[string]Seen{

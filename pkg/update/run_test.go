@@ -150,7 +150,7 @@ func (w *world) finish(t interface{ Fatalf(string, ...any) }, r *Run) {
 func (w *world) run() *Run { return New("run", "/patch", "root", time.Minute, names, w.now) }
 
 // Nodes are updated one at a time, the one with the fewest groups first and the leader last. Only one is ever away.
-func TestOneNodeAfterAnother(t *testing.T) {
+func TestNodesAreUpdatedOneAtATime(t *testing.T) {
 	for _, exit := range []int{0, RebootNeeded} {
 		w := newWorld(exit)
 		r := w.run()
@@ -206,7 +206,7 @@ func TestFailures(t *testing.T) {
 }
 
 // A new verification error ends the update, but an existing one does not.
-func TestNewErrorsCount(t *testing.T) {
+func TestOnlyNewVerificationErrorsEndUpdate(t *testing.T) {
 	w := newWorld(0)
 	w.faults = []string{"old"}
 	r := w.run()
@@ -221,7 +221,7 @@ func TestNewErrorsCount(t *testing.T) {
 }
 
 // If the cluster never stays quiet for long enough, the update ends and can be resumed later.
-func TestAClusterThatIsNeverQuiet(t *testing.T) {
+func TestUpdateEndsIfClusterNeverSettles(t *testing.T) {
 	w := newWorld(0)
 	r := w.run()
 	for r.Current() == nil || r.Current().Step != Soaking {
@@ -243,7 +243,7 @@ func TestAClusterThatIsNeverQuiet(t *testing.T) {
 }
 
 // A stopped update finishes its current node first, and resumes when it is started again.
-func TestStopAndGoOn(t *testing.T) {
+func TestStopAndResume(t *testing.T) {
 	w := newWorld(RebootNeeded)
 	r := w.run()
 	for r.Current() == nil || r.Current().Step != Running {
@@ -266,7 +266,7 @@ func TestStopAndGoOn(t *testing.T) {
 
 // Whenever a leader is lost, with or without its latest decision, and whichever node succeeds it, the program runs once
 // on each node, one node is away at a time, and the update succeeds.
-func TestAnyLeaderGoesOn(t *testing.T) {
+func TestUpdateSurvivesLeaderChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.SampledFrom([]int{0, RebootNeeded}).Draw(t, "exit"))
 		r := w.run()

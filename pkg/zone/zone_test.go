@@ -73,7 +73,7 @@ func writeTable(t *testing.T) {
 }
 
 // Daemons with different tables would compute different states from one log.
-func TestTableBelongsToTheFormat(t *testing.T) {
+func TestTableIsPartOfStateFormat(t *testing.T) {
 	if *database != "" {
 		writeTable(t)
 		return
@@ -84,7 +84,7 @@ func TestTableBelongsToTheFormat(t *testing.T) {
 }
 
 // The past does not change, so any recent database can serve as the reference.
-func TestAgreesWithTheSystem(t *testing.T) {
+func TestTableAgreesWithSystemDatabase(t *testing.T) {
 	for _, name := range strings.Fields("Europe/Berlin Europe/Dublin America/New_York America/Santiago America/Nuuk Australia/Lord_Howe Asia/Kathmandu Africa/Casablanca Africa/Cairo UTC") {
 		want, err := time.LoadLocation(name)
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // outOfReach are the series that stay 0 here, because these machines have no clients, programs or strangers, and their
-// disks take no time. TestTheDaemonUsesEveryInstrument in pkg/metrics covers them.
+// disks take no time. TestDaemonUsesEveryInstrument in pkg/metrics covers them.
 var outOfReach = regexp.MustCompile(`^holdfast_(connections_|backup_|notifications_|refused_connections_|raft_store_slowest_)`)
 
 var sampleLine = regexp.MustCompile(`(?m)^(holdfast_\w+)(\{.*\})? (\S+)$`)

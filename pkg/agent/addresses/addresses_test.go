@@ -12,7 +12,7 @@ import (
 )
 
 // Until its log has the definition, a node finds the members at their last known addresses.
-func TestMembersAreFoundBeforeTheLogIsOpen(t *testing.T) {
+func TestMembersAreFoundBeforeLogOpens(t *testing.T) {
 	voter := member.RepositoryPrefix + "0f0e0d0c-0b0a-0908-0706-050403020100"
 	node := &config.Node{StateDir: t.TempDir(), Port: 7, Listen: []string{"192.0.2.1/24"}}
 	c := membertest.New(t, "n1", "n2")

@@ -100,7 +100,7 @@ func logEndsAt(index uint64) LogEnd {
 
 // A starting daemon passes through old states: without a leader it stays at its snapshot, and with one it replays the
 // log. Neither may overwrite the stored definition.
-func TestAnOlderStateNeverReplacesTheStoredDefinition(t *testing.T) {
+func TestOlderStateNeverReplacesStoredDefinition(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader       string
 		logEnd, want uint64
@@ -334,7 +334,7 @@ func TestRefusals(t *testing.T) {
 
 // A cluster file is enough when the node has no stored definition. A machine that responds but runs no daemon is
 // reported.
-func TestByFile(t *testing.T) {
+func TestStartFromClusterFile(t *testing.T) {
 	b := newBench(t, "")
 	b.o.File, b.o.Confirm = filepath.Join(b.dir, "cluster.yaml"), "g n2 n3"
 	b.o.Dial = func(context.Context, string) error { return fmt.Errorf("dial: %w", syscall.ECONNREFUSED) }
@@ -383,7 +383,7 @@ func TestUndo(t *testing.T) {
 }
 
 // At a terminal, each step needs confirmation. Resources that were already running are left alone, even by an undo.
-func TestAsks(t *testing.T) {
+func TestInteractiveStartConfirmsEachStep(t *testing.T) {
 	b := newBench(t, testCluster)
 	b.o.Ask = strings.NewReader("g n2 n3\ny\nyes\nn\n")
 	if r := b.world.Executor(executor.KindServiceIP, "n1").Start(t.Context(), executor.Resource{Kind: executor.KindServiceIP, Name: "ip2"}); r.Err != nil {
@@ -423,7 +423,7 @@ func TestInterruptedBetweenSteps(t *testing.T) {
 }
 
 // Disks that support reservations must accept this node's writes before anything is started.
-func TestRegistersWithTheDisks(t *testing.T) {
+func TestStartRegistersWithDisksFirst(t *testing.T) {
 	b := newBench(t, "")
 	d, err := config.DecodeCluster("test", []byte(testCluster))
 	if err != nil {
@@ -518,7 +518,7 @@ func volumePair(t *testing.T) (a *repository.Volume, handle *repositorytest.Hand
 // The volume is watched for as long as a lease may last. A heartbeat in that time refuses the start, and so does an
 // unreadable volume unless the operator confirms that separately. Held groups are recorded on the volume, and the other
 // node's daemon honours the record.
-func TestVolume(t *testing.T) {
+func TestStartChecksRepositoryVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, handle, other := volumePair(t)
 		b := newBench(t, glassTwo)

@@ -313,7 +313,7 @@ func TestPlannedMove(t *testing.T) {
 	})
 }
 
-func TestAReleaseDoesNotWait(t *testing.T) {
+func TestReleaseDoesNotWaitForConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1")
 		n1 := w.nodes["n1"]
@@ -355,7 +355,7 @@ func TestSwitchedOff(t *testing.T) {
 }
 
 // Other nodes know a node's newest 20,000 connections, and the full list takes at most 512 KiB.
-func TestTheNewestConnectionsCount(t *testing.T) {
+func TestOnlyNewestConnectionsAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
 		var size, longest atomic.Int64
@@ -399,7 +399,7 @@ func TestTheNewestConnectionsCount(t *testing.T) {
 }
 
 // A node limits the lists that it keeps for other nodes, whatever they send.
-func TestTheReceiverHasABound(t *testing.T) {
+func TestReceivedConnectionsAreBounded(t *testing.T) {
 	w := begin(t, "n1", "n2")
 	n2 := w.nodes["n2"]
 	for i := range 2 * maxReceived / 5000 {
@@ -424,7 +424,7 @@ func TestTheReceiverHasABound(t *testing.T) {
 }
 
 // A daemon that does not support the call is asked once, and again only after it has been replaced.
-func TestAnOlderDaemon(t *testing.T) {
+func TestOlderDaemonIsAskedOnlyOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
 		var asked, young atomic.Int64
@@ -454,7 +454,7 @@ func TestAnOlderDaemon(t *testing.T) {
 
 // A node scans only while it has a service IP, lists connections only if there may be new ones, and stays within its
 // share of the processor.
-func TestHowOftenItLooks(t *testing.T) {
+func TestScanFrequency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "n1", "n2")
 		w.start()
@@ -495,7 +495,7 @@ func TestHowOftenItLooks(t *testing.T) {
 	})
 }
 
-func TestTheNextNodesAreTold(t *testing.T) {
+func TestNextNodesAreNotified(t *testing.T) {
 	w := begin(t, "n1", "n2", "n3", "n4", "n5", "n6")
 	w.change(func(s *state.State) {
 		s.Nodes["n3"].Lost = &state.Loss{}
@@ -508,7 +508,7 @@ func TestTheNextNodesAreTold(t *testing.T) {
 }
 
 // The message format must stay compatible with other versions.
-func TestTheFormOfAMessage(t *testing.T) {
+func TestMessageFormatIsStable(t *testing.T) {
 	b, err := json.Marshal(message{Address: "192.0.2.100", Run: "r", Number: 7, Whole: true, Opened: pack(clients(service4, 1, 2))})
 	if want := `{"address":"192.0.2.100","run":"r","number":7,"whole":true,"opened":{"5432":"xjMAAScR"}}`; err != nil || string(b) != want {
 		t.Errorf("%s\n%s", b, want)

@@ -17,7 +17,7 @@ import (
 
 // A leader proves the death of a silent node that has armed nothing, and leaves a responsive node alone. It proposes
 // nothing while earlier proposals are in flight.
-func TestTheLeaderDecides(t *testing.T) {
+func TestLeaderProvesDeathOfSilentUnarmedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2", "n3")
 		c.Found(membertest.Definition("n1", "n2", "n3"))
@@ -58,7 +58,7 @@ func TestTheLeaderDecides(t *testing.T) {
 
 // No grant is issued between reading the grants and a proof against a node: while the leader examines silent nodes it
 // holds the term's lock, which also guards grants (attack A9).
-func TestA9FindingsHoldTheTermsLock(t *testing.T) {
+func TestA9FindingsHoldTermLock(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))
 	term, params := c.Member("n1").Term(), c.Member("n1").Params()

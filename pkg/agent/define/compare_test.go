@@ -13,7 +13,7 @@ import (
 
 // A read-only user cannot discover a secret in the definition by comparing texts with it. An administrator is told that
 // the secret differs.
-func TestDiffTellsNoSecrets(t *testing.T) {
+func TestDiffDoesNotRevealSecrets(t *testing.T) {
 	view := func(password string) *state.State {
 		text := `name: c
 nodes: [{name: a, addresses: {n: 10.1.1.1/24}}, {name: b, addresses: {n: 10.1.1.2/24}}, {name: c, addresses: {n: 10.1.1.3/24}}]
@@ -41,7 +41,7 @@ application_controllers: [{name: app, start_script: /s, stop_script: /t, monitor
 }
 
 // Before a change is made, it reports its effects on running groups: what stops, what starts, and what is refused.
-func TestAChangeTellsWhatItDoesToRunningGroups(t *testing.T) {
+func TestChangeReportsEffectsOnRunningGroups(t *testing.T) {
 	read := func(group, more string) *cluster.Definition {
 		d, err := config.DecodeCluster("test", []byte(`name: c
 nodes: [{name: n1, addresses: {net: 10.1.1.1/24}}, {name: n2, addresses: {net: 10.1.1.2/24}}, {name: n3, addresses: {net: 10.1.1.3/24}}]

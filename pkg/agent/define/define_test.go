@@ -71,7 +71,7 @@ func TestChangeStageAndSync(t *testing.T) {
 
 // A client that times out retries with the same id. If its first request is applied while the retry is being checked,
 // the retry gets the first request's answer, and is not refused as a conflicting change.
-func TestAskedAgainWhileTheFirstIsApplied(t *testing.T) {
+func TestRetryRacingFirstRequestGetsFirstAnswer(t *testing.T) {
 	for _, stage := range []bool{false, true} {
 		_, all := nodes(t)
 		m := all["n1"]
@@ -98,7 +98,7 @@ func TestAskedAgainWhileTheFirstIsApplied(t *testing.T) {
 }
 
 // A snapshot is kept by all nodes that answer, and read from any of them.
-func TestSnapshotsAreEverywhere(t *testing.T) {
+func TestSnapshotsAreStoredOnAllNodes(t *testing.T) {
 	c, all := nodes(t)
 	c.Cut("n3", true)
 	r, err := all["n1"].AddSnapshot(t.Context(), boss, api.NewSnapshot{Name: "before"})

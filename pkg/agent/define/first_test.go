@@ -10,7 +10,7 @@ import (
 )
 
 // The founding definition is validated as a whole, because there is no cluster yet in which to correct it.
-func TestFirst(t *testing.T) {
+func TestFirstDefinitionIsValidated(t *testing.T) {
 	at := func(name, address string) api.Seed {
 		return api.Seed{Name: name, Addresses: map[string]string{"net1": address}}
 	}

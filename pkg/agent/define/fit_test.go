@@ -24,7 +24,7 @@ func (x installedUnits) Validate(_ context.Context, r executor.Resource) error {
 	return &executor.MissingError{Err: errors.New("systemd does not know the unit")}
 }
 
-func TestUnitsAreCheckedOnTheNodesOfTheirGroup(t *testing.T) {
+func TestUnitsAreCheckedOnGroupNodes(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))
 	with := func(agents ...string) Needs {

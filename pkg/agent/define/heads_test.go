@@ -12,7 +12,7 @@ import (
 )
 
 // A list of snapshots decodes only what has changed since the last one.
-func TestSnapshotHeadsAreKept(t *testing.T) {
+func TestSnapshotSummariesAreCached(t *testing.T) {
 	dir := t.TempDir()
 	var files []string
 	for i := range 3 {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-func TestRoomLevels(t *testing.T) {
+func TestFreeSpaceLevels(t *testing.T) {
 	const mib, gib = 1 << 20, 1 << 30
 	for _, c := range []struct {
 		name string
@@ -34,7 +34,7 @@ func TestRoomLevels(t *testing.T) {
 }
 
 // A disk that repeatedly fills and empties does not move groups each time.
-func TestRoomMustLast(t *testing.T) {
+func TestFreeSpaceMustLastBeforeItCounts(t *testing.T) {
 	var w watch
 	at := func(s int) lease.Instant { return lease.Instant(time.Duration(s) * time.Second) }
 	if !w.judge(at(1), Full) || w.is != Full {
@@ -62,7 +62,7 @@ func TestRoomMustLast(t *testing.T) {
 }
 
 // Every node shows the history's warnings about other nodes' disks, until there is space again or the node is gone.
-func TestRoomWarnings(t *testing.T) {
+func TestDiskSpaceWarnings(t *testing.T) {
 	k := New(membertest.New(t, "n1").Member("n1"), Needs{})
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
 	var view *state.State

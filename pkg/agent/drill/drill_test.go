@@ -17,7 +17,7 @@ import (
 
 // A test resets a node only if nothing else is lost: neither the quorum, nor a group that is on the node or arrives
 // before the reset.
-func TestResetCostsNothingElse(t *testing.T) {
+func TestResetIsRefusedIfQuorumOrGroupsAreAtRisk(t *testing.T) {
 	for _, c := range []struct {
 		what      string
 		spoil     func(*fakeNode)

@@ -11,7 +11,7 @@ import (
 )
 
 // The operator is asked once for each silence without a proof of death, and only if a group is waiting for it.
-func TestTheClusterAsksForAConfirmation(t *testing.T) {
+func TestConfirmationIsRequestedOncePerSilence(t *testing.T) {
 	view := state.New()
 	view.Definition = &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}}, ResourceGroups: []cluster.ResourceGroup{{Name: "g"}}}
 	lost := &state.Loss{Sentence: "silent"}

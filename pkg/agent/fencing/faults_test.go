@@ -56,7 +56,7 @@ func withFault(kind fence.FaultKind, timeout time.Duration) *cluster.Definition 
 	return d
 }
 
-func TestOnlyNewFaultsRefuseAChange(t *testing.T) {
+func TestOnlyNewFaultsBlockChange(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(withFault(fence.FaultShared, time.Second))
 	m := New(c.Member("n1"), Needs{Fencer: &picky{}})
@@ -101,7 +101,7 @@ func TestStoredFaultsBecomeConcerns(t *testing.T) {
 	})
 }
 
-func TestNothingIsSwitchedUnlessTheLevelIsAdmitted(t *testing.T) {
+func TestNoDeviceIsUsedUnlessLevelIsAdmitted(t *testing.T) {
 	no := errors.New("no")
 	level := []cluster.FenceDevice{{Name: "pdu1"}, {Name: "ping"}, {Name: "pdu2"}}
 	for _, c := range []struct {

@@ -15,7 +15,7 @@ import (
 // An isolated node is neither fenced nor proven dead while it accepts grants or holds nothing, and a fencing in
 // progress is cancelled for the same reasons. It is fenced once its heartbeat stops or it has accepted no grant for
 // L_hard.
-func TestPatienceWithTheIsolated(t *testing.T) {
+func TestIsolatedNodeIsNotFencedDuringHandover(t *testing.T) {
 	for _, c := range []struct {
 		what    string
 		holds   bool

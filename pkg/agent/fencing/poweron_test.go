@@ -10,7 +10,7 @@ import (
 )
 
 // One of two supplies may be off while the node runs on. Switching it on before the proof would undo the fencing.
-func TestNothingIsSwitchedOnWithoutTheClustersProof(t *testing.T) {
+func TestPowerOnRequiresProofOfDeath(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))
 	c.Commit(&state.Command{NodeLost: &state.NodeLost{Node: "n2", Incarnation: 1, Sentence: "silent"}})

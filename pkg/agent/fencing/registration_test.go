@@ -15,7 +15,7 @@ import (
 
 // After a registration, nothing starts until a grant arrives that was requested later. A machine that was paused while
 // registering, and whose disks were taken away meanwhile, gets no such grant.
-func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
+func TestStartRequiresGrantRequestedAfterRegistration(t *testing.T) {
 	at := lease.Instant(time.Hour)
 	own := &fakeLease{}
 	m := New(membertest.New(t, "n1").Member("n1"), Needs{Watchdog: own})
@@ -43,7 +43,7 @@ func TestNothingStartsBeforeAGrantAfterTheRegistration(t *testing.T) {
 }
 
 // A fencing cancels a running check, and no check starts during it.
-func TestAFencingHasTheRightOfWay(t *testing.T) {
+func TestFencingPreemptsDeviceChecks(t *testing.T) {
 	var d precedence
 	ctx, end := d.begin(t.Context())
 	go func() { <-ctx.Done(); end() }()
@@ -84,7 +84,7 @@ func (f busyFencer) Off(context.Context, *cluster.FenceDevice, string, func() er
 }
 
 // A verification also queries the devices, and a fencing does not wait for it.
-func TestAFencingEndsTheLooksOfAVerification(t *testing.T) {
+func TestFencingCancelsVerificationChecks(t *testing.T) {
 	f := busyFencer{make(chan struct{}), make(chan struct{})}
 	m := New(membertest.New(t, "n1").Member("n1"), Needs{Fencer: f})
 	d := &cluster.FenceDevice{Name: "ilo", Nodes: []string{"n2"}}

@@ -11,7 +11,7 @@ import (
 )
 
 // A11: a round serves only requests that arrived before it started, however many are batched.
-func TestA11AGatheringIsClosedBeforeItsRound(t *testing.T) {
+func TestA11GatheringClosesBeforeItsRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gatherer
 		var mu sync.Mutex
@@ -57,7 +57,7 @@ func TestA11AGatheringIsClosedBeforeItsRound(t *testing.T) {
 }
 
 // The round starts as soon as all requests have arrived.
-func TestAFullGatheringDoesNotWait(t *testing.T) {
+func TestFullGatheringDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gatherer
 		var rounds atomic.Int64
@@ -79,7 +79,7 @@ func TestAFullGatheringDoesNotWait(t *testing.T) {
 }
 
 // If the first request is cancelled, the others are still served.
-func TestAGatheringOutlivesItsFirstRequest(t *testing.T) {
+func TestGatheringOutlivesFirstRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gatherer
 		gone, leave := context.WithCancel(t.Context())
@@ -103,7 +103,7 @@ func TestAGatheringOutlivesItsFirstRequest(t *testing.T) {
 }
 
 // A node that joins while a gathering is already full does not fill it twice.
-func TestAGatheringIsFilledOnce(t *testing.T) {
+func TestGatheringFillsOnlyOnce(t *testing.T) {
 	full := &gathering{asked: 1, closed: true, full: make(chan struct{}), served: make(chan struct{})}
 	close(full.full)
 	close(full.served)

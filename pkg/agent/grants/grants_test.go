@@ -72,7 +72,7 @@ func requestOf(node string) lease.Request {
 
 // A request is refused without spending a round if the node is not the leader, if the leader makes no progress, or if
 // the request names another node.
-func TestRefusalsCostNoRound(t *testing.T) {
+func TestRefusalsSkipConfirmationRound(t *testing.T) {
 	loop := &fakeLoop{}
 	cluster, m, lead := leading(t, Needs{Loop: loop})
 	refused := func(what, from string, want string) {
@@ -92,7 +92,7 @@ func TestRefusalsCostNoRound(t *testing.T) {
 // A grant by mail follows the usual rules. It comes only after a round has confirmed the term, goes only to the live
 // incarnation with no proof pending against it, and is recorded, so that a proof by time counts from it. In addition,
 // the node must be isolated.
-func TestB2AGrantByMailIsAGrant(t *testing.T) {
+func TestB2GrantByMailFollowsGrantRules(t *testing.T) {
 	for _, c := range []struct {
 		what  string
 		want  bool
@@ -144,7 +144,7 @@ func (d *aDeadman) Grant(n lease.Nonce, _ string, _ lease.Instant, _ time.Durati
 
 // A request is retried until there is a leader, and its grant reaches the deadman. A node that is proven dead is told
 // so and gets no grant.
-func TestARequestWaitsForALeader(t *testing.T) {
+func TestRequestWaitsForLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster, _, _ := leading(t, Needs{})
 		cluster.Lead("")
@@ -176,7 +176,7 @@ func TestARequestWaitsForALeader(t *testing.T) {
 	})
 }
 
-func TestARequestWithoutAGrantCountsOnce(t *testing.T) {
+func TestRefusedRequestIsCountedOnce(t *testing.T) {
 	for _, c := range []struct {
 		name                                 string
 		noLeader, stuck, tooOld, mail, ended bool

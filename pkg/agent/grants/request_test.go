@@ -14,7 +14,7 @@ import (
 
 // The log of a node with a stalled store keeps naming the old leader, which may be that node itself. Every request
 // still reaches the newly elected leader.
-func TestARequestFindsALeaderThatTheLogDoesNotName(t *testing.T) {
+func TestRequestFindsNewLeaderDespiteStalledLog(t *testing.T) {
 	for _, asker := range []string{"n1", "n2"} {
 		synctest.Test(t, func(t *testing.T) {
 			names := []string{"n1", "n2", "n3"}

@@ -43,7 +43,7 @@ func (x *stepRecorder) Stop(_ context.Context, r executor.Resource) executor.Res
 	return executor.Result{Status: executor.Stopped}
 }
 
-func TestAChangeLeavesAsMuchRunningAsIsSafe(t *testing.T) {
+func TestChangeKeepsAsMuchRunningAsIsSafe(t *testing.T) {
 	define := func(name string) *cluster.Definition {
 		d := oneGroup().Definition
 		d.FileSystems, d.ResourceGroups[0].FileSystems = []cluster.FileSystem{{Name: "fs", Device: name, MountPoint: "/" + name}}, []string{"fs"}

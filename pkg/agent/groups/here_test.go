@@ -29,7 +29,7 @@ func TestHeld(t *testing.T) {
 }
 
 // A node that has not probed its group counts as possibly running it, and never as having stopped it.
-func TestNothingRunsOnlyWhenAllWasSeenStopped(t *testing.T) {
+func TestNothingRunsRequiresAllGroupsSeenStopped(t *testing.T) {
 	for _, c := range []struct {
 		what                           string
 		g                              *Group

@@ -9,7 +9,7 @@ import (
 )
 
 // A node prepares only for a group that is on its way to it, or whose holder is silent.
-func TestOccasionsToPrepare(t *testing.T) {
+func TestPrepareOnlyForIncomingGroupOrSilentHolder(t *testing.T) {
 	view := func(change func(*state.State)) *state.State {
 		s := &state.State{
 			Definition: &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "g", Nodes: []string{"a", "b"}}}},

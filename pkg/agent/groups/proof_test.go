@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-func TestWhenMarksOnTheDisksAreOverridden(t *testing.T) {
+func TestDiskMarksAreOverriddenOnlyIfHolderIsGone(t *testing.T) {
 	marked := func(kind state.MarkKind) map[string]*state.Mark { return map[string]*state.Mark{"n1": {Kind: kind}} }
 	for name, c := range map[string]struct {
 		group state.Group

@@ -89,7 +89,7 @@ func TestRemedies(t *testing.T) {
 
 // One check proves most faults, but not the loss of a disk path, or of a persistent address that was never here. An
 // inconclusive check changes nothing.
-func TestLooks(t *testing.T) {
+func TestAmbiguousFindingsNeedSecondCheck(t *testing.T) {
 	stopped := executor.Result{Status: executor.Stopped, Detail: "it is on no interface"}
 	running := executor.Result{Status: executor.Running}
 	unseen := executor.Result{Status: executor.Unknown, Err: errors.New("a timeout")}

@@ -8,7 +8,7 @@ import (
 )
 
 // Monitor events are turned into the application faults that are reported to the log.
-func TestTroubles(t *testing.T) {
+func TestMonitorResultsBecomeReports(t *testing.T) {
 	g := &Group{}
 	say := func(k monitor.Kind) { g.Heard(monitor.Event{App: "app", Kind: k, Detail: string(k)}) }
 	say(monitor.Failed)

@@ -91,7 +91,7 @@ func oneGroup(events ...cluster.EventCommands) *state.State {
 
 // A start fails, and so does the stop script of the clean-up. If everything is seen stopped, the next node may try;
 // otherwise the original cause is still reported first.
-func TestTheFirstCauseOfAFailure(t *testing.T) {
+func TestFailedStartReportsFirstCause(t *testing.T) {
 	for _, c := range []struct {
 		seen executor.Status
 		want state.Outcome
@@ -124,7 +124,7 @@ func TestTheFirstCauseOfAFailure(t *testing.T) {
 }
 
 // When an operator hands a group back, everything that runs belongs to the group, whoever started it.
-func TestWhatAnOperatorGivesBackIsTheGroups(t *testing.T) {
+func TestHandedBackApplicationsBelongToGroup(t *testing.T) {
 	synctest.Test(t, whatAnOperatorGivesBack)
 }
 
@@ -179,7 +179,7 @@ func (h *hand) Stop(context.Context, executor.Resource) executor.Result {
 
 // When the lease runs out, the loop itself unblocks a release that hangs in a pre-command. The group is not reported as
 // released while any of its commands is still alive.
-func TestReleaseAtSoftLimitPassesAHangingPreCommand(t *testing.T) {
+func TestReleaseAtSoftLimitSkipsHangingPreCommand(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			h := &hand{runs: true}
@@ -208,7 +208,7 @@ func TestReleaseAtSoftLimitPassesAHangingPreCommand(t *testing.T) {
 }
 
 // A daemon that is shutting down cannot notice the lease running out, so a release in progress is unblocked at once.
-func TestTheEndOfTheDaemonWaitsForNoCommand(t *testing.T) {
+func TestShutdownDoesNotWaitForCommands(t *testing.T) {
 	view := oneGroup()
 	m := newNode(t, view, &hand{})
 	run := m.needs.Scripts.Group(t.Context(), view.Definition, "rg")
@@ -222,7 +222,7 @@ func TestTheEndOfTheDaemonWaitsForNoCommand(t *testing.T) {
 
 // Extending a file system may keep its group busy for minutes. An address that must leave its interface does not wait
 // for that.
-func TestAnExtensionGivesWayToAFailedInterface(t *testing.T) {
+func TestFileSystemExtensionYieldsToAddressSwap(t *testing.T) {
 	for _, extending := range []bool{true, false} {
 		ended, view := false, oneGroup()
 		m := newNode(t, view, &hand{})
@@ -236,7 +236,7 @@ func TestAnExtensionGivesWayToAFailedInterface(t *testing.T) {
 
 // A failed attempt to move an address off a failed interface is retried while the network has other interfaces, even if
 // a test declares the network lost.
-func TestAnAddressOnAFailedInterfaceIsTriedAgain(t *testing.T) {
+func TestSwapFromFailedInterfaceIsRetried(t *testing.T) {
 	m := newNode(t, oneGroup(), &unlicensed{status: executor.Running})
 	for _, lost := range []bool{false, true} {
 		m.needs.Networks = downNetwork{lost}

@@ -14,7 +14,7 @@ import (
 
 // A follower starts an early election only when a majority of the voters has also lost the leader, and only once per
 // suspicion.
-func TestAnElectionIsHurriedOnlyWhenEnoughVotersMissTheLeader(t *testing.T) {
+func TestEarlyElectionNeedsMajorityWithoutLeader(t *testing.T) {
 	for _, c := range []struct {
 		what       string
 		otherHears bool

@@ -108,7 +108,7 @@ func TestIntroductionWaits(t *testing.T) {
 
 // An answer to one leader's nonce is invalid for the next leader, even the same node in a later term. The node asks
 // again and stops everything again, since it may have been given something meanwhile.
-func TestLeaderIsLostDuringTheIntroduction(t *testing.T) {
+func TestIntroductionRestartsAfterLeaderLoss(t *testing.T) {
 	for _, next := range []string{"n1", "n3", ""} {
 		t.Run("next leader "+next, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -130,7 +130,7 @@ func TestLeaderIsLostDuringTheIntroduction(t *testing.T) {
 }
 
 // Resources that could not be stopped stay with the previous boot, and this is reported to the log.
-func TestNotAllWasStopped(t *testing.T) {
+func TestUnstoppedGroupsStayWithPreviousBoot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := boots(t)
 		n.stopped = false
@@ -153,7 +153,7 @@ func TestNotAllWasStopped(t *testing.T) {
 }
 
 // An upgrade within a boot reports the new version, and does not create a new incarnation.
-func TestVersion(t *testing.T) {
+func TestUpgradeKeepsIncarnation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := boots(t)
 		n.pass(n.TellVersion)

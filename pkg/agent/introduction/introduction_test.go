@@ -47,7 +47,7 @@ func TestA6BootNonces(t *testing.T) {
 
 // A boot keeps its life across daemon restarts. A new boot gets a new life, and so does a boot that was told to start
 // again.
-func TestLife(t *testing.T) {
+func TestLifeSurvivesDaemonRestart(t *testing.T) {
 	dir := t.TempDir()
 	open := func(boot string) *Life {
 		l, err := OpenLife(dir, boot)

@@ -204,7 +204,7 @@ func TestJoinIsRefused(t *testing.T) {
 
 // Without a leader the token is not consumed. If the leader is lost after that point, the node needs a new token, and
 // belongs to no cluster until then.
-func TestLeaderIsLostWhileANodeJoins(t *testing.T) {
+func TestLeaderLossDuringJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		n2, token := w.machine("n2"), w.token("n2")
@@ -226,7 +226,7 @@ func TestLeaderIsLostWhileANodeJoins(t *testing.T) {
 }
 
 // A node that cannot start from the cluster's reply belongs to no cluster, and can join again.
-func TestJoinedNodeCannotBegin(t *testing.T) {
+func TestNodeThatFailsToStartCanRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		n2 := w.machine("n2")
@@ -295,7 +295,7 @@ func TestIdentityIsSetAside(t *testing.T) {
 }
 
 // A daemon may learn only at startup that the cluster has continued without it.
-func TestLeftBehindAtTheStart(t *testing.T) {
+func TestLeftBehindIsDetectedAtStartup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		n2 := w.machine("n2")

@@ -17,7 +17,7 @@ import (
 
 // A client's certificate is valid on every node, for its own key only, from its entry in the log until it is deleted or
 // replaced. The list shows the client's latest call, whichever node received it.
-func TestClientsAreGoodByTheLog(t *testing.T) {
+func TestClientCertificateValidityFollowsLog(t *testing.T) {
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(membertest.Definition("n1", "n2", "n3"))
 	id, err := identity.NewCluster(t.TempDir(), "c", "n1")

@@ -20,7 +20,7 @@ func (noLinks) Renewed(context.Context) error { return nil }
 // After a downgrade the log may mistake an older daemon for a new one. No key enters the log while such a daemon runs,
 // or while a live node does not answer. The log learns the daemon's real version, so that nothing else in the new
 // format enters it either.
-func TestNoKeyBeforeAllDaemonsUnderstand(t *testing.T) {
+func TestNoKeyIsLoggedUntilAllDaemonsSupportIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2", "n3")
 		c.Found(membertest.Definition("n1", "n2", "n3"))
@@ -78,7 +78,7 @@ func TestNoKeyBeforeAllDaemonsUnderstand(t *testing.T) {
 }
 
 // An answer that arrives after the node's next boot changes neither the version nor what the node held before.
-func TestALateAnswerCorrectsNothing(t *testing.T) {
+func TestAnswerFromPreviousBootIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		c.Found(membertest.Definition("n1", "n2"))

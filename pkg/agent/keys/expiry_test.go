@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/clients"
 )
 
-func TestTheEndOfAnAccessFileIsAnnounced(t *testing.T) {
+func TestAccessFileExpiryIsAnnounced(t *testing.T) {
 	end := time.Date(2027, 6, 1, 0, 0, 0, 0, time.UTC)
 	view := &state.State{Clients: map[string]*state.Client{
 		"prometheus": {Name: "prometheus", Role: "view", Expires: end},

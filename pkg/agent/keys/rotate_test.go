@@ -160,7 +160,7 @@ func TestCertificatesAreRenewedInTurn(t *testing.T) {
 
 // A node that does not renew its certificate delays the others only for a while. It renews when it is back, and
 // meanwhile no certificate that a live node uses becomes invalid.
-func TestRenewalPassesASilentNode(t *testing.T) {
+func TestRenewalSkipsSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
 		r.off["n1"] = true
@@ -184,7 +184,7 @@ func TestRenewalPassesASilentNode(t *testing.T) {
 
 // If a forced configuration has cut the log, a node may know a newer list of keys than the log has. It follows the log
 // again as soon as the log has caught up.
-func TestKeysAfterAForcedConfiguration(t *testing.T) {
+func TestKeysFollowLogAfterForcedConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t)
 		lost := r.view().Index + 30

@@ -13,7 +13,7 @@ import (
 )
 
 // A script's result is reported to the log, and reported again only when it has changed by more than a tenth.
-func TestLogLearnsWhatHasChanged(t *testing.T) {
+func TestLoadIsReportedOnlyOnSignificantChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		d := membertest.Definition("n1", "n2")

@@ -19,7 +19,7 @@ func (c stopped) Now() lease.Instant { return lease.Instant(c) }
 
 // A client gets a lock that the log gave it only while its node has a grant for the life that its view of the log
 // knows. Without such a grant the client keeps its place, but is not told that it holds the lock.
-func TestLockNeedsAGrant(t *testing.T) {
+func TestLockRequiresGrant(t *testing.T) {
 	const soft, index = 3 * time.Second, 10
 	clock := stopped(time.Hour)
 	now := clock.Now()

@@ -17,7 +17,7 @@ type bootedFor time.Duration
 func (c *bootedFor) Now() lease.Instant { return lease.Instant(*c) }
 
 // With a default node file, each boot on AIX has its own id, which is the same for every caller.
-func TestTheBootIDOnAIX(t *testing.T) {
+func TestBootIDOnAIX(t *testing.T) {
 	dir := t.TempDir()
 	boots := func(at string) {
 		script := "#!/bin/sh\necho '   .        system boot " + at + "'\n"
@@ -68,7 +68,7 @@ func TestTheBootIDOnAIX(t *testing.T) {
 	}
 }
 
-func TestTheBootIDFileMustNotBeEmpty(t *testing.T) {
+func TestEmptyBootIDFileIsRejected(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "id")
 	if err := os.WriteFile(file, []byte("\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func TestTheBootIDFileMustNotBeEmpty(t *testing.T) {
 }
 
 // The kernel's own id is unique, so it needs no record.
-func TestTheBootIDIsTheKernels(t *testing.T) {
+func TestKernelBootIDIsUsedUnchanged(t *testing.T) {
 	if host.OnAIX() {
 		t.Skip("AIX has none")
 	}

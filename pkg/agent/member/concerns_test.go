@@ -41,7 +41,7 @@ func wantShown(t *testing.T, c *membertest.Cluster, node string, want ...string)
 	}
 }
 
-func TestAConcernReachesAllNodesAndEnds(t *testing.T) {
+func TestConcernReachesAllNodesAndClears(t *testing.T) {
 	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
 		long := strings.Repeat("ä", 2000) + "\xff: permission denied"
 		c.Member("n2").Concerns.Raise("readiness", []concern.Concern{{Code: "not_ready", What: "not ready", Why: long}})
@@ -68,7 +68,7 @@ func TestAConcernReachesAllNodesAndEnds(t *testing.T) {
 	})
 }
 
-func TestOnlyTheLeaderSpeaksForTheCluster(t *testing.T) {
+func TestOnlyLeaderRaisesClusterConcerns(t *testing.T) {
 	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
 		c.Member("n2").Concerns.RaiseForCluster("backup", overdue)
 		pass()
@@ -93,7 +93,7 @@ func TestInheritedConcernsEndUnlessRaisedAgain(t *testing.T) {
 	})
 }
 
-func TestConcernsStayOutOfTheLogOfAnOlderDaemon(t *testing.T) {
+func TestConcernsAreNotLoggedWithOlderDaemon(t *testing.T) {
 	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
 		c.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "old", Replaces: 1, AllStopped: true, Format: 9}})
 		c.Member("n1").Concerns.RaiseForCluster("backup", overdue)
@@ -105,7 +105,7 @@ func TestConcernsStayOutOfTheLogOfAnOlderDaemon(t *testing.T) {
 	})
 }
 
-func TestConcernsOfAnEarlierBootAreRefused(t *testing.T) {
+func TestConcernsFromEarlierBootAreRefused(t *testing.T) {
 	withConcerns(t, func(t *testing.T, c *membertest.Cluster, _ func()) {
 		late := &state.Command{Concerns: &concern.Report{Node: "n2", Incarnation: 7, Source: "backup", List: overdue}}
 		if r, err := c.Member("n1").Commit(t.Context(), late); err != nil || r.Refused == "" {

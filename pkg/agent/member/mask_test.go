@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-func TestNoSecretGetsIntoTheLog(t *testing.T) {
+func TestSecretsAreMaskedInLog(t *testing.T) {
 	const said = "exit status 1: cannot connect as app/MARK@db password=MARK PGPASSWORD=MARK"
 	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
 		m := c.Member("n2")

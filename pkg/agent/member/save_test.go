@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 )
 
-func TestSavesRunInOrderAndTheNewestWins(t *testing.T) {
+func TestSavesRunInOrderAndNewestWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New(Config{})
 		disk := make(chan struct{})

@@ -11,7 +11,7 @@ import (
 )
 
 // A simulated network loss lasts for the requested time, while a real loss persists. Both are reported to the log.
-func TestNetworkOfATestComesBackByItself(t *testing.T) {
+func TestSimulatedNetworkLossExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1")
 		d := membertest.Definition("n1")

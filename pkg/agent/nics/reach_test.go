@@ -12,7 +12,7 @@ import (
 
 func second(s float64) lease.Instant { return lease.Instant(s * float64(time.Second)) }
 
-func TestATargetCountsOnlyIfItAnsweredJustBeforeTheCut(t *testing.T) {
+func TestTargetCountsOnlyIfItAnsweredJustBeforeOutage(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		r    reach
@@ -34,7 +34,7 @@ func TestATargetCountsOnlyIfItAnsweredJustBeforeTheCut(t *testing.T) {
 	}
 }
 
-func TestANetworkIsLostOnlyWhileAnotherNodeIsBetterOff(t *testing.T) {
+func TestNetworkIsLostOnlyWhileAnotherNodeIsBetterOff(t *testing.T) {
 	good := finding{}
 	unasked := finding{began: 2, lack: lacksTargets}
 	behind := finding{began: 1, lack: lacksTargets, asked: true, elsewhere: true}
@@ -66,7 +66,7 @@ func TestANetworkIsLostOnlyWhileAnotherNodeIsBetterOff(t *testing.T) {
 	}
 }
 
-func TestAProbeNeverComesFromAnAddressThatIsElsewhere(t *testing.T) {
+func TestProbeNeverUsesAddressHeldElsewhere(t *testing.T) {
 	service, own, local := netip.MustParsePrefix("10.1.1.100/24"), netip.MustParsePrefix("10.1.1.1/24"), netip.MustParsePrefix("fe80::1/64")
 	table := newNICTable("n1", 1)
 	table.see(linux.LinkEvent{Interface: "eth0", Index: 2, Present: true, Addresses: []netip.Prefix{service, local, own}})

@@ -52,7 +52,7 @@ func stands(t *nicTable) string {
 }
 
 // A single interface is found by the node's address, and is not forgotten when it disappears with that address.
-func TestStanding(t *testing.T) {
+func TestSingleInterfaceIsFoundAndRemembered(t *testing.T) {
 	d := twoNodes(nil)
 	now := lease.Instant(time.Hour)
 	table := newNICTable("n1", now)
@@ -95,7 +95,7 @@ func TestStanding(t *testing.T) {
 
 // A network's interfaces are those that the definition names, or those with an address of their own in the subnet. A
 // service address does not count.
-func TestInterfacesOfANetwork(t *testing.T) {
+func TestNetworkInterfaceSelection(t *testing.T) {
 	now := lease.Instant(time.Hour)
 	links := []linux.LinkEvent{link("eth2", 4, true, true, "10.1.0.61/24"), link("eth0", 2, true, true, "10.1.0.1/24"),
 		link("eth1", 3, true, true, "10.1.0.100/24"), link("eth3", 5, true, true, "10.2.0.1/24")}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-func TestAGroupIsNotStoppedForANodeThatIsNotReady(t *testing.T) {
+func TestGroupIsNotStoppedForUnreadyTarget(t *testing.T) {
 	d := membertest.Definition("n1", "n2")
 	d.ResourceGroups = []cluster.ResourceGroup{{Name: "web", Nodes: []string{"n1", "n2"}}}
 	d.Defaults()

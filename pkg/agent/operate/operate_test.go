@@ -36,7 +36,7 @@ func suspend(id string, groups ...string) Operation {
 }
 
 // A caller on a follower gets the leader's answer, and then sees the effect on that follower.
-func TestAnyNodePassesARequestToTheLeader(t *testing.T) {
+func TestAnyNodeForwardsRequestToLeader(t *testing.T) {
 	c, all := nodes(t)
 	r, err := all["n3"].Run(t.Context(), suspend("", "g1", "g2"))
 	if err != nil || r.Reply.Refused != "" || r.Reply.Already {
@@ -59,7 +59,7 @@ func TestAnyNodePassesARequestToTheLeader(t *testing.T) {
 
 // Without a leader, the caller learns that nothing was done. If an answer was lost, the outcome is reported as
 // uncertain.
-func TestWithoutAnAnswerOnlyTheTruthIsTold(t *testing.T) {
+func TestUnansweredRequestIsReportedAccurately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, all := nodes(t)
 		c.Lead("")

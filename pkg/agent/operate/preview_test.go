@@ -50,7 +50,7 @@ func TestPreviewChangesNothing(t *testing.T) {
 }
 
 // There is no preview without a leader, because a stale one would mislead.
-func TestNoPreviewWithoutALeader(t *testing.T) {
+func TestPreviewRequiresLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, all := nodes(t)
 		c.Lead("")

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-func TestEachRequestHasItsCommand(t *testing.T) {
+func TestEachRequestTranslatesToCommand(t *testing.T) {
 	for op, want := range map[api.Op]string{
 		api.OpOnline: "online_group", api.OpOffline: "offline_group", api.OpMove: "move_group", api.OpClear: "clear_group",
 		api.OpSuspend: "suspend_group", api.OpResume: "resume_group", api.OpManage: "manage_group", api.OpUnmanage: "unmanage_group",

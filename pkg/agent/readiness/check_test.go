@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-func TestWhatTheGroupBringsIsNoFault(t *testing.T) {
+func TestFilesOnGroupStorageAreNotFaults(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "current")
 	if err := os.Symlink("/shop/v2", link); err != nil {
 		t.Fatal(err)
@@ -59,14 +59,14 @@ func TestWhatTheGroupBringsIsNoFault(t *testing.T) {
 	}
 }
 
-func TestAFindingHasNoTime(t *testing.T) {
+func TestFindingContainsNoTimestamp(t *testing.T) {
 	found := (&Checker{}).ofError(item{}, errors.New(`ended with 5: "Mar 03 08:19:39 ERROR: no binfile"`))
 	if want := `ended with 5: "ERROR: no binfile"`; found[0].Why != want {
 		t.Errorf("got %q, want %q", found[0].Why, want)
 	}
 }
 
-func TestProgramsOfAnApplication(t *testing.T) {
+func TestApplicationPrograms(t *testing.T) {
 	dir := executortest.ScriptDir(t)
 	good, ksh := executortest.Script(t, dir, "good", "exit 0"), filepath.Join(dir, "ksh")
 	if err := os.WriteFile(ksh, []byte("#!/opt/none/ksh\n"), 0o755); err != nil {
@@ -90,7 +90,7 @@ func TestProgramsOfAnApplication(t *testing.T) {
 	}
 }
 
-func TestALogicalVolumeComesWithItsVolumeGroup(t *testing.T) {
+func TestLogicalVolumeComesWithVolumeGroup(t *testing.T) {
 	d := shop()
 	d.VolumeGroups = []cluster.VolumeGroup{{Name: "vg"}}
 	d.Group("shop").VolumeGroups = []string{"vg"}

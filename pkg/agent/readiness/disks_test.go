@@ -40,7 +40,7 @@ func withDisks(t *testing.T, uuids map[string]string, test func(s standby, n2 *R
 	})
 }
 
-func TestANameThatLeadsToAnotherGroupsDiskIsShownAndNotMounted(t *testing.T) {
+func TestNameOfOtherGroupsDiskIsReportedNotMounted(t *testing.T) {
 	withDisks(t, map[string]string{"/shop": "a", "/other": "b"}, func(s standby, n2 *Readiness, link func(string, string)) {
 		link("/dev/shop", "b")
 		if why := n2.MountedElsewhere(s.t.Context(), "shop"); !strings.Contains(why, "that group other has mounted on n1") {
@@ -57,7 +57,7 @@ func TestANameThatLeadsToAnotherGroupsDiskIsShownAndNotMounted(t *testing.T) {
 	})
 }
 
-func TestACloneWithTheSameUUIDStarts(t *testing.T) {
+func TestCloneWithSameUUIDStarts(t *testing.T) {
 	withDisks(t, map[string]string{"/shop": "a", "/other": "a"}, func(s standby, n2 *Readiness, _ func(string, string)) {
 		if why := n2.MountedElsewhere(s.t.Context(), "shop"); why != "" {
 			s.t.Error(why)

@@ -161,7 +161,7 @@ func (s standby) stops() (n int) {
 	return n
 }
 
-func TestAFaultOnAStandbyIsShownUntilItIsRepaired(t *testing.T) {
+func TestStandbyFaultIsShownUntilRepaired(t *testing.T) {
 	for _, name := range []string{"ip", "fs", "unit", "script"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newStandby(t, viewOf(shop(), "n1"), nil)
@@ -174,7 +174,7 @@ func TestAFaultOnAStandbyIsShownUntilItIsRepaired(t *testing.T) {
 	}
 }
 
-func TestAgentsAreValidatedAgain(t *testing.T) {
+func TestAgentsAreRevalidated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStandby(t, viewOf(shop(), "n1"), nil)
 		s.change(func() {
@@ -186,7 +186,7 @@ func TestAgentsAreValidatedAgain(t *testing.T) {
 	})
 }
 
-func TestAWaiverAcceptsAFinding(t *testing.T) {
+func TestWaiverAcceptsFinding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := shop()
 		d.Waivers = []cluster.Waiver{{Name: "w", Check: "V1210", Object: "application_controller unit"}}
@@ -209,7 +209,7 @@ func TestWarningsDoNotBlock(t *testing.T) {
 	})
 }
 
-func TestAStuckCheckIsShownAndHidesNoOther(t *testing.T) {
+func TestStuckCheckIsShownWithoutHidingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hang := make(chan struct{})
 		s := newStandby(t, viewOf(shop(), "n1"), func(x *machine) { x.hangs["fs"] = hang })
@@ -221,7 +221,7 @@ func TestAStuckCheckIsShownAndHidesNoOther(t *testing.T) {
 	})
 }
 
-func TestATakeoverDoesNotWaitForACheck(t *testing.T) {
+func TestTakeoverDoesNotWaitForCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStandby(t, viewOf(shop(), "n1"), func(x *machine) { x.slow = true })
 		before := s.waiting
@@ -234,7 +234,7 @@ func TestATakeoverDoesNotWaitForACheck(t *testing.T) {
 	})
 }
 
-func TestAnIdleStandbyRunsFewCommands(t *testing.T) {
+func TestIdleStandbyRunsFewCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStandby(t, viewOf(shop(), "n1"), nil)
 		s.after(time.Hour)
@@ -244,7 +244,7 @@ func TestAnIdleStandbyRunsFewCommands(t *testing.T) {
 	})
 }
 
-func TestAStrayIsStoppedAndShownIfItStays(t *testing.T) {
+func TestStrayIsStoppedAndShownIfItPersists(t *testing.T) {
 	for _, name := range []string{"unit", "agent"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newStandby(t, viewOf(shop(), "n1"), nil)
@@ -259,7 +259,7 @@ func TestAStrayIsStoppedAndShownIfItStays(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoStrayIsLeftAlone(t *testing.T) {
+func TestNonStrayApplicationsAreLeftAlone(t *testing.T) {
 	alsoHere := func(view *state.State, app cluster.ApplicationController) {
 		view.Definition.ApplicationControllers = append(view.Definition.ApplicationControllers, app)
 		view.Definition.Group("other").Applications = []string{app.Name}
@@ -307,7 +307,7 @@ func TestWhatIsNoStrayIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestAnAgentThatTellsItsApplicationsApartIsBelieved(t *testing.T) {
+func TestAgentThatDistinguishesInstancesIsTrusted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := shop()
 		d.ApplicationControllers = append(d.ApplicationControllers, cluster.ApplicationController{Name: "db2", Agent: "ocf:test:db"})
@@ -323,7 +323,7 @@ func TestAnAgentThatTellsItsApplicationsApartIsBelieved(t *testing.T) {
 
 // An agent with shared state reports the other node's application, which would be restarted there after every stop
 // here.
-func TestAnAgentWithSharedStateIsStoppedOnlyOnce(t *testing.T) {
+func TestAgentWithSharedStateIsStoppedOnlyOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStandby(t, viewOf(shop(), "n1"), func(x *machine) { x.reports["agent"] = executor.Report{Status: executor.Running} })
 		s.set("agent", executor.Stopped)
@@ -337,7 +337,7 @@ func TestAnAgentWithSharedStateIsStoppedOnlyOnce(t *testing.T) {
 }
 
 // Things that the start itself provides raise no concern, because a false alarm would also block moves to this node.
-func TestWhatTheStartBringsAlongIsNoFault(t *testing.T) {
+func TestPrerequisitesProvidedByStartAreNotFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := shop()
 		d.VolumeGroups = []cluster.VolumeGroup{{Name: "datavg"}}

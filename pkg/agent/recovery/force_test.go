@@ -12,7 +12,7 @@ import (
 
 // A node that refuses this node's certificate is alive. Heartbeats may not show that, because their key may have been
 // renewed too. Forcing a configuration here would create a second cluster with the same groups.
-func TestARefusalIsASignOfLife(t *testing.T) {
+func TestCertificateRefusalCountsAsSignOfLife(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))
 	f := &Forcing{m: &Recovery{Member: c.Member("n1")}, dead: []string{"n2"}}

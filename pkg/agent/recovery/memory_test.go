@@ -12,7 +12,7 @@ import (
 )
 
 // No log traffic is exchanged with a member, however clear its own answer, until all members have been asked.
-func TestA10NothingIsSaidBeforeAllWereAsked(t *testing.T) {
+func TestA10NoLogTrafficBeforeAllMembersAreAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &Recovery{}
 		m.memory.id, m.memory.asked, m.memory.cleared = &consensus.Identity{}, map[string]bool{"n2": true}, make(chan struct{})
@@ -34,7 +34,7 @@ func TestA10NothingIsSaidBeforeAllWereAsked(t *testing.T) {
 }
 
 // Unapplied entries of a log count too. A log that cannot be read to its end gives no answer yet.
-func TestA10AnswersOfALog(t *testing.T) {
+func TestA10AnswersIncludeUnappliedEntries(t *testing.T) {
 	value := func(n uint64) string { return bootValue("n1-aa", consensus.Boot{Number: n, Random: "r"}) }
 	entry := func(node, v string) []byte {
 		b, err := (&state.Command{BootRandom: &state.BootRandom{Node: node, Value: v}}).Encode()

@@ -31,7 +31,7 @@ func workerWithDisk(t *testing.T, i state.Instance) (*Worker, executor.Resource)
 	return m, executor.Resource{Kind: executor.KindFileSystem, Name: "data", Group: "db", FileSystem: &view.Definition.FileSystems[0]}
 }
 
-func TestMovedNameIsAConcernWhereTheGroupIsHeld(t *testing.T) {
+func TestMovedNameRaisesConcernOnGroupHolder(t *testing.T) {
 	m, _ := workerWithDisk(t, state.Instance{State: state.Online, Held: true})
 	got := m.strayedNames(t.Context(), m.View())
 	if len(got) != 1 || got[0].Class != "file_system" || got[0].Object != "data" || got[0].Group != "db" || !strings.Contains(got[0].Why, "/dev/sdc") {
@@ -45,7 +45,7 @@ func TestMovedNameIsAConcernWhereTheGroupIsHeld(t *testing.T) {
 
 // An executor assumes that whatever is on the mount point of an inherited file system is its own, so nothing else may
 // count as inherited.
-func TestOnlyWhatAnEarlierDaemonAcquiredIsInherited(t *testing.T) {
+func TestOnlyPreviouslyAcquiredResourcesAreInherited(t *testing.T) {
 	added := []state.Change{{Thing: "file_system/data//dev/link//data"}}
 	for name, c := range map[string]struct {
 		instance state.Instance

@@ -71,7 +71,7 @@ func TestStages(t *testing.T) {
 	}
 }
 
-func TestSideBySide(t *testing.T) {
+func TestResourcesInStageRunConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all []executor.Resource
 		for i := range 2*MaxAtOnce + 1 {
@@ -101,7 +101,7 @@ func TestSideBySide(t *testing.T) {
 }
 
 // A group's own order determines the stages for all kinds of resources, and is reversed for the release.
-func TestStagesAsTheGroupSays(t *testing.T) {
+func TestStagesFollowGroupOrder(t *testing.T) {
 	d := testDefinition(t)
 	g := d.Group("g") // ip, ip2, fs, app
 	m := New(membertest.New(t, "n1").Member("n1"), Needs{})

@@ -23,7 +23,7 @@ func TestOwnSystemID(t *testing.T) {
 }
 
 // A node that answers "it is active here", or that cannot tell, overrides the log. A silent node is not waited for.
-func TestVolumeGroupsHolder(t *testing.T) {
+func TestVolumeGroupHolder(t *testing.T) {
 	for _, c := range []struct {
 		answer  holdsAnswer
 		err     error
@@ -47,7 +47,7 @@ func TestVolumeGroupsHolder(t *testing.T) {
 
 // The node with a volume group's system id is asked, unless it is known to be gone. Without an answer the log decides,
 // as it does in a break-glass start, which has no connections.
-func TestOwnerOfAVolumeGroupIsAsked(t *testing.T) {
+func TestVolumeGroupOwnerIsAsked(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Found(membertest.Definition("n1", "n2"))
 	asked, answer := 0, `{"status":"running","detail":"active with 2"}`

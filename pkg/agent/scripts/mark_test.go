@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-func TestCommandsWaitForTheirMarkAndTheLoopDoesNot(t *testing.T) {
+func TestCommandsWaitForMarkWithoutBlockingLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := eventDefinition(cluster.EventCommands{Name: "node_up", Pre: []string{"/p"}})
 		r, now, disk := newEventRig(t), time.Now(), make(chan struct{})

@@ -13,7 +13,7 @@ import (
 )
 
 // A node records the completion of its cluster services once, when none of its groups is still starting.
-func TestNodeUpIsCompleteAfterItsGroups(t *testing.T) {
+func TestNodeUpCompletesAfterGroupsStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		own := c.Member("n1")

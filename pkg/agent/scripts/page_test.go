@@ -17,7 +17,7 @@ var (
 )
 
 // The example in docs/events.md matches the real hacmp.out, except for times and the command's output.
-func TestThePageShowsHacmpOut(t *testing.T) {
+func TestDocsMatchHacmpOut(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/events.md")
 	if err != nil {
 		t.Fatal(err)

@@ -118,7 +118,7 @@ func TestCommandsRunInOrder(t *testing.T) {
 }
 
 // Nothing waits for a notify command, not even that of another event.
-func TestAHangingNotifyCommandDelaysNothing(t *testing.T) {
+func TestHangingNotifyCommandDelaysNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newEventRig(t)
 		d := eventDefinition(cluster.EventCommands{Name: "node_down", Notify: "/hang", Post: []string{"/q"}, Timeout: time.Hour},
@@ -146,7 +146,7 @@ func TestAHangingNotifyCommandDelaysNothing(t *testing.T) {
 	})
 }
 
-func TestPreCommandsThatFail(t *testing.T) {
+func TestFailingPreCommands(t *testing.T) {
 	for _, c := range []struct {
 		what     string
 		commands cluster.EventCommands
@@ -195,7 +195,7 @@ func TestPreCommandsThatFail(t *testing.T) {
 
 // From L_soft on, a release waits neither for the running command nor for those of earlier events, and no new command
 // starts.
-func TestTheLeaseWaitsForNoCommand(t *testing.T) {
+func TestExpiringLeaseDoesNotWaitForCommands(t *testing.T) {
 	for _, first := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newEventRig(t)
@@ -241,7 +241,7 @@ func TestTheLeaseWaitsForNoCommand(t *testing.T) {
 
 // If the lease runs out while an acquisition waits for a command, the end of the wait does not let it continue.
 // Whatever it has acquired is released.
-func TestNothingStartsBecauseNobodyWaits(t *testing.T) {
+func TestAcquisitionAbortsWhenLeaseExpiresDuringCommand(t *testing.T) {
 	for _, name := range []string{"rg_move_acquire", "start_server"} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newEventRig(t)
@@ -267,7 +267,7 @@ func TestNothingStartsBecauseNobodyWaits(t *testing.T) {
 }
 
 // A command that cannot be killed does not delay a release, but the group does not count as released.
-func TestACommandThatCannotBeKilled(t *testing.T) {
+func TestUnkillableCommandKeepsGroupUnreleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newEventRig(t)
 		r.Stuck = true
@@ -291,7 +291,7 @@ func TestACommandThatCannotBeKilled(t *testing.T) {
 
 // After a restart of the daemon, commands that were already started are not run again, but new ones are. In a new boot,
 // no past command is run.
-func TestCommandsOfThePast(t *testing.T) {
+func TestPastCommandsAreNotRerun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := eventDefinition(cluster.EventCommands{Name: "node_down", Pre: []string{"/p"}}, cluster.EventCommands{Name: "node_up", Pre: []string{"/p"}})
 		r := newEventRig(t)
@@ -339,7 +339,7 @@ func TestCommandsOfThePast(t *testing.T) {
 }
 
 // An event's text can neither forge a line of hacmp.out nor reach a command except as a single value.
-func TestHostileSentences(t *testing.T) {
+func TestEventTextCannotInjectLinesOrArguments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newEventRig(t)
 		r.begun = true

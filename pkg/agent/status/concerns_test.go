@@ -24,14 +24,14 @@ func TestConcernsBecomeProblems(t *testing.T) {
 	}
 }
 
-func TestAConcernWithoutAGroupBlocksAllGroups(t *testing.T) {
+func TestConcernWithoutGroupBlocksAllGroups(t *testing.T) {
 	why := concern.Board([]concern.Raised{{Concern: concern.Concern{Group: "db", Blocks: true, What: "no unit"}, Node: "n1"}, {Concern: concern.Concern{Blocks: true, What: "no deadman"}, Node: "n2"}}).Unready()
 	if why("db", "n1") == "" || why("web", "n1") != "" || why("web", "n2") != "n2 is not ready: no deadman" {
 		t.Errorf("%q, %q, %q", why("db", "n1"), why("web", "n1"), why("web", "n2"))
 	}
 }
 
-func TestAnApplicationThatCannotBeWatchedIsNotShownAsMonitored(t *testing.T) {
+func TestUnwatchableApplicationIsNotShownAsMonitored(t *testing.T) {
 	s := statusOf(0)
 	s.Concerns = []api.Problem{{Code: notMonitored, Object: "app", Node: "node1", Why: "the unit has no process"}}
 	unwatched(&s)

@@ -12,7 +12,7 @@ import (
 )
 
 // A FIFO without a reader stands in for a file on a stalled disk.
-func TestTheLoopDoesNotWaitForTheHistory(t *testing.T) {
+func TestLoopDoesNotWaitForHistoryFile(t *testing.T) {
 	dir, counted := t.TempDir(), 0
 	b, err := New(membertest.New(t, "n1").Member("n1"), Needs{LogDir: dir, Events: countFunc(func(string) { counted++ })})
 	path := filepath.Join(dir, "adm", "cluster.log")

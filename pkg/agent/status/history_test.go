@@ -35,7 +35,7 @@ func TestHistoryLine(t *testing.T) {
 }
 
 // The history resumes where the previous daemon stopped.
-func TestHistoryGoesOn(t *testing.T) {
+func TestHistoryResumesAfterRestart(t *testing.T) {
 	dir := t.TempDir()
 	view := state.New()
 	apply := func(index uint64, c *state.Command) {
@@ -85,7 +85,7 @@ func TestHistoryGoesOn(t *testing.T) {
 }
 
 // Only a bounded number of daily history files is kept.
-func TestOldDaysOfTheHistoryGo(t *testing.T) {
+func TestOldDailyHistoryFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	now := time.Now()
 	for i := range 200 {

@@ -22,7 +22,7 @@ func statusOf(age float64) api.Status {
 }
 
 // Without a leader, the other node and its groups are unknown. The local groups are shown as this node sees them.
-func TestWhatCannotBeKnownIsUnknown(t *testing.T) {
+func TestRemoteStateIsUnknownWithoutLeader(t *testing.T) {
 	m := board(t, "node2")
 	m.here.Store(&map[string]string{"rg1": api.GroupOffline, "rg2": api.GroupOffline}) // rg2 was released when the lease ran out
 	view := &state.State{}
@@ -55,7 +55,7 @@ func TestWhatCannotBeKnownIsUnknown(t *testing.T) {
 }
 
 // An application that has failed on one node is shown as failed by every other node.
-func TestAFailedApplicationIsSeenByAll(t *testing.T) {
+func TestFailedApplicationIsShownOnAllNodes(t *testing.T) {
 	view := &state.State{Groups: map[string]*state.Group{"rg1": {Name: "rg1", Instances: map[string]*state.Instance{"node1": {State: state.Online, Held: true,
 		Restart: &state.Restart{Number: 7, By: "root"},
 		Apps:    map[string]*state.AppState{"app": {Trouble: state.TroubleFailed, Sentence: "licence expired"}}}}}}}

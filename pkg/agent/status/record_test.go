@@ -46,7 +46,7 @@ func describe(list []api.Span) string {
 	return strings.Join(out, ", ")
 }
 
-func TestRecordMakesOneSpanOfEachInterruption(t *testing.T) {
+func TestRecordHasOneSpanPerInterruption(t *testing.T) {
 	for _, tc := range []struct{ name, script, want string }{
 		{"a crash counts from the last sign of life", "1111??x^22", "1-2 online n1, 2-8 outage, 8-9 online n2"},
 		{"a node that answers again", "1111??11", "1-2 online n1, 2-6 silent n1, 6-7 online n1"},
@@ -75,7 +75,7 @@ func TestRecordFillsOnlyItsGapsFromAnotherNode(t *testing.T) {
 	}
 }
 
-func TestRecordDoesNotOverlapAfterTheClockIsSetBack(t *testing.T) {
+func TestRecordDoesNotOverlapAfterClockIsSetBack(t *testing.T) {
 	r := play(play(nil, 0, "1111111111"), 4, "2222")
 	if got := describe(r.Groups["g"]); got != "1-4 online n1, 5-7 online n2" {
 		t.Error(got)

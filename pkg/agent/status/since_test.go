@@ -8,7 +8,7 @@ import (
 )
 
 // Several callers read the timeBook, and one may have an older view. Times that have left the history must stay known.
-func TestAnOlderViewForgetsNoTimes(t *testing.T) {
+func TestOlderViewKeepsKnownTimes(t *testing.T) {
 	at := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	note := func(s *state.State) *state.State {
 		next, _ := state.Apply(s, state.Entry{Index: s.Index + 1, Term: 1, Command: &state.Command{At: at, Note: &state.Note{Event: "node_up", Sentence: "s"}}})

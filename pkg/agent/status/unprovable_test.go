@@ -10,7 +10,7 @@ import (
 )
 
 // A cluster whose nodes cannot be proven dead warns of that in its status before any has crashed.
-func TestNoTakeoverAfterACrashIsSaid(t *testing.T) {
+func TestStatusWarnsIfDeathCannotBeProven(t *testing.T) {
 	armed := func(c lease.Class, mode lease.Mode, waived bool) *lease.Armed {
 		return &lease.Armed{Class: c, Mode: mode, Waived: waived}
 	}

@@ -29,7 +29,7 @@ func TestEachSystemHasItsExecutors(t *testing.T) {
 }
 
 // Critical messages are written outside the loop, or dropped if the system has no error log.
-func TestTeller(t *testing.T) {
+func TestSystemLogIsWrittenOutsideLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		own := membertest.New(t, "n1").Member("n1")
 		Teller(own, nil)("lost")

@@ -13,7 +13,7 @@ import (
 )
 
 // A daemon opens the log with the timings that it last used, and reports when the log keeps running with older ones.
-func TestNextStartBeginsWithTheLastTimings(t *testing.T) {
+func TestNextStartUsesLastTimings(t *testing.T) {
 	var said bytes.Buffer
 	dir, log := t.TempDir(), slog.New(slog.NewTextHandler(&said, nil))
 	first := New(dir, log)

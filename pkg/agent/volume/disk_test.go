@@ -100,7 +100,7 @@ func run(t *testing.T, d time.Duration, nodes ...*diskNode) {
 
 // A heartbeat is dated as early as possible, so none is dated after its node's death, even if it is read later. Dating
 // it by the poll would keep a dead node alive for the interval between two polls.
-func TestDiskHeartbeatsAreNotDatedTooNew(t *testing.T) {
+func TestDiskHeartbeatsAreDatedConservatively(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, clock := diskPair(t)
 		run(t, 3*time.Second, a, b)
@@ -128,7 +128,7 @@ func TestDiskHeartbeatsAreNotDatedTooNew(t *testing.T) {
 }
 
 // A daemon whose loop is stuck writes no heartbeat, so that it is declared lost instead of isolated.
-func TestDiskHeartbeatNeedsTheLoop(t *testing.T) {
+func TestDiskHeartbeatRequiresLiveLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, _ := diskPair(t)
 		run(t, 2*time.Second, a, b)
@@ -195,7 +195,7 @@ func TestOutboxIsBounded(t *testing.T) {
 }
 
 // A hanging disk delays a poll by at most a few T_io, and everything works again when it responds.
-func TestDiskThatHangs(t *testing.T) {
+func TestHangingDiskTimesOutAndRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, clock := diskPair(t)
 		run(t, 2*time.Second, a, b)
@@ -240,7 +240,7 @@ func isolatedView(t *testing.T, lost bool) *state.State {
 
 // A node gets grants by mail only if the log shows it silent and the detector considers it isolated. A heartbeat from
 // another boot or life does not make a node isolated.
-func TestWhoIsIsolated(t *testing.T) {
+func TestOnlyIsolatedNodesGetGrantsByMail(t *testing.T) {
 	for _, c := range []struct {
 		what string
 		lost bool
@@ -271,7 +271,7 @@ func TestWhoIsIsolated(t *testing.T) {
 
 // An isolated node that is proven dead but still claims to hold something is told once to reset. One that holds nothing
 // is not.
-func TestPoisonIsWrittenToTheDead(t *testing.T) {
+func TestPoisonIsSentToDeadHolders(t *testing.T) {
 	view := isolatedView(t, true)
 	var r state.Result
 	view, r = state.Apply(view, state.Entry{Index: view.Index + 1, Term: 1, Command: &state.Command{At: time.Unix(0, 0),
@@ -309,7 +309,7 @@ func TestPoisonIsWrittenToTheDead(t *testing.T) {
 }
 
 // A report by mail is accepted only if it is about a group, and that group is the sender's.
-func TestMailReportIsOfItsSender(t *testing.T) {
+func TestMailReportMustConcernSendersGroup(t *testing.T) {
 	view := isolatedView(t, true)
 	m := leading(t, view)
 	send := func(from string, c *state.Command) int {
@@ -338,7 +338,7 @@ func TestMailReportIsOfItsSender(t *testing.T) {
 
 // A release that comes by mail enters the log after the fact that its node is silent, because only then does it end the
 // operator's placement. If that fact does not come, the release is not held back for long.
-func TestMailReportWaitsForTheSilence(t *testing.T) {
+func TestMailReportWaitsForSilenceFact(t *testing.T) {
 	holding := func(t *testing.T, lost bool) *state.State {
 		view := isolatedView(t, lost)
 		view.Groups = map[string]*state.Group{"g": {Name: "g", Instances: map[string]*state.Instance{"n2": {Held: true, Incarnation: 1, Generation: 1}}}}
@@ -431,7 +431,7 @@ func TestOwnBeat(t *testing.T) {
 // Poison resets only the incarnation that it names, because mail stays on the volume for the next boot and the next
 // life to read. A node that has released everything in time is not reset by poison that its last heartbeats caused,
 // unless something runs there after all.
-func TestPoisonNamesItsIncarnation(t *testing.T) {
+func TestPoisonResetsOnlyNamedIncarnation(t *testing.T) {
 	for _, c := range []struct {
 		what   string
 		own    uint64
@@ -466,7 +466,7 @@ func TestPoisonNamesItsIncarnation(t *testing.T) {
 
 // A grant by mail is accepted once, and only if it answers the newest request, names its sender as the leader, and is
 // for stopping. It does not count as contact over the networks.
-func TestMailGrantAnswersTheRequest(t *testing.T) {
+func TestMailGrantMustMatchRequest(t *testing.T) {
 	good := lease.Grant{Nonce: lease.Nonce{1}, Node: "n1", Leader: "n2", Isolated: true}
 	for what, change := range map[string]func(*lease.Grant){
 		"":                           func(*lease.Grant) {},

@@ -30,7 +30,7 @@ func (l loopback) Call(ctx context.Context, _, method string, body []byte) ([]by
 }
 
 // On AIX only a node that has imported a volume group knows its disks. The commands are stand-ins.
-func TestFormatAsksTheOtherNodesAboutTheDisk(t *testing.T) {
+func TestFormatAsksOtherNodesAboutDisk(t *testing.T) {
 	const pvid = "00f6f42a8bd9ee10"
 	id, err := identity.NewCluster(filepath.Join(t.TempDir(), "identity"), "c1", "n1")
 	if err != nil {

@@ -27,7 +27,7 @@ func twoNodes() *state.State {
 	return view
 }
 
-func TestVoterGoesToANodeThatAsksForIt(t *testing.T) {
+func TestVoterMovesToRequestingNode(t *testing.T) {
 	asks, content := repository.Beat{WantsHost: true}, repository.Beat{Boot: "b3/l"}
 	for _, c := range []struct {
 		name        string
@@ -60,7 +60,7 @@ func TestVoterGoesToANodeThatAsksForIt(t *testing.T) {
 	}
 }
 
-func TestWhoAsksForTheVoter(t *testing.T) {
+func TestConditionsForRequestingVoter(t *testing.T) {
 	for _, c := range []struct {
 		name            string
 		incarnation     uint64
@@ -85,7 +85,7 @@ func TestWhoAsksForTheVoter(t *testing.T) {
 
 // A daemon without a definition does not know what runs on its node. If its heartbeat counted for the incarnation, the
 // leader would wait for it to hand over groups that it knows nothing about.
-func TestAskingWithoutADefinitionIsNoSignOfLife(t *testing.T) {
+func TestRequestWithoutDefinitionIsNotSignOfLife(t *testing.T) {
 	m := leading(t, state.New())
 	m.repo.known.Store(&knownVolume{Version: 1, Volume: &cluster.Repository{Name: "repo", UUID: "u"}})
 	m.Publish(m.View())

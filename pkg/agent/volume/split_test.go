@@ -28,7 +28,7 @@ const (
 	holder, standby               = true, false
 )
 
-func TestWhoHostsTheVoteAndWhenToHandOver(t *testing.T) {
+func TestVoteHostAndHandoverTiming(t *testing.T) {
 	const tolerance, soft = 5 * time.Second, 33 * time.Second
 	const usual = tolerance + healTime
 	for _, c := range []struct {
@@ -64,7 +64,7 @@ func TestWhoHostsTheVoteAndWhenToHandOver(t *testing.T) {
 	}
 }
 
-func TestWithoutToleranceOnlyProbesAreWaitedFor(t *testing.T) {
+func TestZeroToleranceWaitsOnlyForProbes(t *testing.T) {
 	for _, c := range []struct {
 		own, other side
 		keep       time.Duration
@@ -82,7 +82,7 @@ func TestWithoutToleranceOnlyProbesAreWaitedFor(t *testing.T) {
 }
 
 // If the nodes disagreed, they would hand the vote back and forth.
-func TestBothNodesAgreeOnTheVote(t *testing.T) {
+func TestBothNodesAgreeOnVoteHost(t *testing.T) {
 	var sides []side
 	words := []repository.Reach{none, asking, reached, missed}
 	for _, a := range words {

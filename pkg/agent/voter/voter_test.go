@@ -11,7 +11,7 @@ import (
 
 // The voter obeys a handover order at once. When its input ends, the daemon has exited; the voter keeps running for a
 // while, so that a restarted daemon finds it running.
-func TestOrders(t *testing.T) {
+func TestVoterObeysOrdersAndOutlivesDaemon(t *testing.T) {
 	for _, c := range []struct {
 		what, orders string
 		why          error

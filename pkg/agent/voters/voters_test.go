@@ -130,7 +130,7 @@ func withVolume(d *cluster.Definition, uuid string) *cluster.Definition {
 	return d
 }
 
-func TestVotersFollowTheDefinition(t *testing.T) {
+func TestVotersFollowDefinition(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		d      *cluster.Definition
@@ -165,7 +165,7 @@ func TestVotersFollowTheDefinition(t *testing.T) {
 }
 
 // A refused change is tried again, and does not hold up the others for ever.
-func TestRefusedChangeIsTriedAgain(t *testing.T) {
+func TestRefusedChangeIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, v, log := leader(t, membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1 n3-1")
 		refused := 0
@@ -201,7 +201,7 @@ func TestLeaderLostBetweenTwoSteps(t *testing.T) {
 }
 
 // While a newcomer is being admitted, the loop changes no server. Afterwards it continues from the new configuration.
-func TestLockKeepsTheLoopAway(t *testing.T) {
+func TestAdmissionLockBlocksServerChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, v, log := leader(t, membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1 n3-1")
 		unlock, err := v.Lock(t.Context())

@@ -18,7 +18,7 @@ import (
 // A4: a deadman may be armed with the settings of its first connection, even if nothing has changed since. A restarted
 // daemon gives it the same settings, even if the definition has changed by then. Otherwise it could be in mode e, and
 // not reset, while the log says mode a.
-func TestA4SettingsGivenAtFirstAreGivenAgain(t *testing.T) {
+func TestA4InitialSettingsSurviveDaemonRestart(t *testing.T) {
 	start := func(dir string, mode lease.Mode) *Watchdog {
 		return New(membertest.New(t, "n1").Member("n1"), Needs{StateDir: dir, BootID: "b1", Mode: func(*state.State) lease.Mode { return mode }})
 	}
@@ -57,7 +57,7 @@ func patient(t *testing.T, file string) *Watchdog {
 
 // A new daemon finds its deadman armed under a fact of 5 s. Whatever has happened to the file, the deadman gets no
 // longer timings.
-func TestAnUpgradedDaemonGivesNoLongerTimings(t *testing.T) {
+func TestUpgradedDaemonNeverLengthensTimings(t *testing.T) {
 	released, err := os.ReadFile("testdata/deadman-0.1.json")
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestAnUpgradedDaemonGivesNoLongerTimings(t *testing.T) {
 }
 
 // The file has timings that this watchdog refuses. The node must still get its deadman.
-func TestAWatchdogThatRefusesTheLastSettings(t *testing.T) {
+func TestDeadmanStartsIfWatchdogRefusesStoredSettings(t *testing.T) {
 	m := patient(t, "")
 	if err := m.saveSettings(deadman.Settings{Params: m.Params(), Mode: lease.ModeReset}); err != nil {
 		t.Fatal(err)

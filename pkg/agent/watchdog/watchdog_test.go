@@ -78,7 +78,7 @@ func connected(t *testing.T) (*Watchdog, *aDeadman) {
 
 // A lease counts from the arming until the first grant, and then from the request of the newest grant. A grant that
 // answers an older request does not shorten it.
-func TestTheLeaseCountsFromTheRequest(t *testing.T) {
+func TestLeaseCountsFromRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, _ := connected(t)
 		if m.LeaseEnds(m.Now(), time.Hour) {
@@ -109,7 +109,7 @@ func TestTheLeaseCountsFromTheRequest(t *testing.T) {
 
 // If something runs here and the deadman does not reset the node, the guard does so a margin after L_hard, counted from
 // the request of the newest grant. A node that has released everything is not reset.
-func TestTheGuardEndsANodeWhoseDeadmanDoesNot(t *testing.T) {
+func TestGuardResetsNodeIfDeadmanDoesNot(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			m, dm := connected(t)

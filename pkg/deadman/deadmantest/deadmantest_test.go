@@ -102,7 +102,7 @@ func (b *bed) died() (lease.Instant, string) {
 	return b.diedAt, b.why
 }
 
-func TestHealthyNodeLivesOn(t *testing.T) {
+func TestHealthyNodeIsNotReset(t *testing.T) {
 	inBubble(t, "default", Options{}, func(t *testing.T, b *bed) {
 		b.arm()
 		time.Sleep(2 * time.Hour)
@@ -133,7 +133,7 @@ func TestLeaseLostResetsAtHardLimit(t *testing.T) {
 	})
 }
 
-func TestStoppedDeadmanLeavesTheWatchdog(t *testing.T) {
+func TestWatchdogFiresWhenDeadmanIsStopped(t *testing.T) {
 	inBubble(t, "fast", Options{}, func(t *testing.T, b *bed) {
 		b.arm()
 		b.d.Stop()
@@ -188,7 +188,7 @@ func TestReplacedDeadmanIsArmed(t *testing.T) {
 }
 
 // Settings that need another timeout of the device must not keep an agent from connecting to an armed deadman.
-func TestOtherTimingsForAnArmedDeadman(t *testing.T) {
+func TestAgentWithOtherTimingsConnectsToArmedDeadman(t *testing.T) {
 	inBubble(t, "fast", Options{Watchdog: 2 * time.Second}, func(t *testing.T, b *bed) {
 		b.arm()
 		b.c.Close()
@@ -216,7 +216,7 @@ func TestOtherTimingsForAnArmedDeadman(t *testing.T) {
 	})
 }
 
-func TestClientSaysWhatIsWrong(t *testing.T) {
+func TestClientErrorsNameCause(t *testing.T) {
 	inBubble(t, "default", Options{Class: lease.Process, Lonely: true}, func(t *testing.T, b *bed) {
 		b.connect()
 		if i := b.c.Info(); i.Class != lease.Process || i.Watchdog != i.Device || i.Held {
@@ -251,7 +251,7 @@ func TestClientSaysWhatIsWrong(t *testing.T) {
 }
 
 // An invalid frame closes the connection and has no other effect.
-func TestGarbageEndsTheConnection(t *testing.T) {
+func TestInvalidFrameClosesConnection(t *testing.T) {
 	inBubble(t, "fast", Options{}, func(t *testing.T, b *bed) {
 		b.arm()
 		conn, err := b.d.Dial()
@@ -274,7 +274,7 @@ func TestGarbageEndsTheConnection(t *testing.T) {
 }
 
 // A deadman that does not answer, because it is stopped, must not hold its agent for ever.
-func TestNoAnswer(t *testing.T) {
+func TestUnresponsiveDeadmanDoesNotBlockAgent(t *testing.T) {
 	inBubble(t, "default", Options{}, func(t *testing.T, b *bed) {
 		b.connect()
 		b.d.Stop()

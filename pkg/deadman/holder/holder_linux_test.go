@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestLabelSurvivesADescriptorsName(t *testing.T) {
+func TestLabelRoundTripsThroughDescriptorName(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		label := string(rapid.SliceOfN(rapid.Byte(), 0, MaxLabel).Draw(t, "label"))
 		name := escape(label)
@@ -52,7 +52,7 @@ func TestListenVariables(t *testing.T) {
 	}
 }
 
-func TestSystemdWithoutRoom(t *testing.T) {
+func TestSystemdWithoutFDStoreSpace(t *testing.T) {
 	for store, capable := range map[string]bool{"": false, "1": false, "2": true, "x": false} {
 		t.Setenv("NOTIFY_SOCKET", "relative")
 		t.Setenv("FDSTORE", store)

@@ -196,7 +196,7 @@ func expect(t *testing.T, ok bool, format string, args ...any) {
 
 // A grant may bring the next request forward, by no more than 20 ms after the last one, but never put it off: a leader that says
 // "in an hour" is asked again at the deadman's own pace.
-func TestAGrantNamesTheNextRequest(t *testing.T) {
+func TestGrantCanOnlyAdvanceNextRequest(t *testing.T) {
 	for _, c := range []struct{ next, want time.Duration }{
 		{0, fast.Renew}, {fast.Renew / 2, fast.Renew / 2}, {time.Microsecond, minAsk}, {time.Hour, fast.Renew},
 	} {
@@ -240,7 +240,7 @@ func TestArmedPetsOnlyUnderGrants(t *testing.T) {
 	expect(t, r.kills[before] == r.newest().At.Add(fast.MaxAge+fast.Margin), "the kill time is not t_req + A + p")
 }
 
-func TestAsksEveryRenewAndOutOfTurn(t *testing.T) {
+func TestRequestsGrantPeriodicallyAndOnDemand(t *testing.T) {
 	r := newRig(t, 0).serve()
 	r.pass(2 * time.Second)
 	n := len(r.requests)
@@ -265,7 +265,7 @@ type grantCase struct {
 	want    wire.Code
 }
 
-func TestGrantIsTakenOrRefused(t *testing.T) {
+func TestGrantIsAcceptedOrRefused(t *testing.T) {
 	old := func(d time.Duration) func(*rig) wire.Code {
 		return func(r *rig) wire.Code {
 			r.send(wire.Message{Kind: wire.Renew})
@@ -322,7 +322,7 @@ func replaced(r *rig) wire.Code {
 	return r.grant(q)
 }
 
-func TestA5ArmingVoidsWhatWasAskedBefore(t *testing.T) {
+func TestA5ArmingVoidsEarlierRequests(t *testing.T) {
 	for _, without := range []Rule{0, RuleArm} {
 		r := newRig(t, without).serve()
 		r.pass(fast.Renew)
@@ -387,7 +387,7 @@ func TestHardLimitResets(t *testing.T) {
 }
 
 // A deadman that slept through L_hard must not be saved by a grant that lies in its socket.
-func TestB3OwnLatenessBeyondHardLimit(t *testing.T) {
+func TestB3QueuedGrantIsIgnoredAfterHardLimit(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.pass(fast.Hard - 60*ms - minAsk)
 	r.send(wire.Message{Kind: wire.Renew})
@@ -415,7 +415,7 @@ func TestNodeThatStartedNothingDisarms(t *testing.T) {
 	expect(t, len(r.pets) > pets, "disarmed, and does not pet")
 }
 
-func TestModeEventTellsAndPets(t *testing.T) {
+func TestEventModeNotifiesAndKeepsPetting(t *testing.T) {
 	r := newRig(t, 0).serve()
 	s := fast
 	s.ModeEvent = true
@@ -436,7 +436,7 @@ func TestModeEventTellsAndPets(t *testing.T) {
 	expect(t, len(r.resets) > 0, "back in mode a the node outlives L_hard")
 }
 
-func TestA3LateAtAnyStepOfThePet(t *testing.T) {
+func TestA3DelayAtEachStepOfPet(t *testing.T) {
 	for _, step := range []string{"before the pet", "after the pet"} {
 		for _, without := range []Rule{0, RuleLate} {
 			r := newRig(t, without).arm()
@@ -498,7 +498,7 @@ func TestB3SuspendResets(t *testing.T) {
 }
 
 // A preemption between two clock readings is not mistaken for a suspend.
-func TestB3PreemptionIsNoSuspend(t *testing.T) {
+func TestB3PreemptionIsNotMistakenForSuspend(t *testing.T) {
 	r := newRig(t, 0).arm()
 	for range 20 {
 		rd := r.reading()
@@ -556,7 +556,7 @@ func TestB3LeaderClockShowsAPause(t *testing.T) {
 	}
 }
 
-func TestB5DisarmedIsAStateNotAnEnd(t *testing.T) {
+func TestB5KeeperKeepsRunningWhenDisarmed(t *testing.T) {
 	r := newRig(t, 0, func(o *Options) { o.NoWayOut = true }).arm()
 	expect(t, !r.k.MayStop(r.now), "a clean stop while armed")
 	r.must(r.send(wire.Message{Kind: wire.Disarm}))
@@ -669,7 +669,7 @@ func TestAgentAsksForReset(t *testing.T) {
 	expect(t, len(r.events) == 1 && r.events[0] == wire.Asked, "events %v", r.events)
 }
 
-func TestHolderLostIsTold(t *testing.T) {
+func TestLostHolderIsReported(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.k.SetHeld(r.now, false)
 	r.take()
@@ -679,7 +679,7 @@ func TestHolderLostIsTold(t *testing.T) {
 	expect(t, r.info.Held && len(r.events) == 1, "info %+v, events %v", r.info, r.events)
 }
 
-func TestPetThatFailsIsTold(t *testing.T) {
+func TestFailedPetIsReported(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.broken = true
 	r.pass(fast.Renew)
@@ -687,7 +687,7 @@ func TestPetThatFailsIsTold(t *testing.T) {
 	expect(t, len(r.events) == 1 && r.events[0] == wire.PetFailed, "events %v", r.events)
 }
 
-func TestAgentThatDoesNotReadHoldsNobodyUp(t *testing.T) {
+func TestNonReadingAgentDoesNotBlockKeeper(t *testing.T) {
 	r := newRig(t, 0).serve()
 	for range 10 * outSize {
 		r.now = r.now.Add(fast.Renew)

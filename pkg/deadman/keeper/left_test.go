@@ -15,7 +15,7 @@ func after(now lease.Instant, l Left) *Keeper {
 
 func at(now lease.Instant) Reading { return Reading{Boot: now, MonoBefore: now, MonoAfter: now} }
 
-func TestA2SuccessorGoesOnWhereItsPredecessorWas(t *testing.T) {
+func TestA2SuccessorResumesPredecessorState(t *testing.T) {
 	const since = lease.Instant(time.Hour)
 	hard := since.Add(fast.Hard)
 	k := after(since.Add(time.Second), Left{Armed: true, Holding: true, Since: since, Settings: fast})
@@ -42,7 +42,7 @@ func TestA2SuccessorGoesOnWhereItsPredecessorWas(t *testing.T) {
 }
 
 // Left contains everything that a successor needs, after any sequence of events.
-func TestLeftIsWhatIsInherited(t *testing.T) {
+func TestLeftStateSufficesForSuccessor(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.must(r.send(wire.Message{Kind: wire.Holds, Started: true}))
 	l := r.k.Left()

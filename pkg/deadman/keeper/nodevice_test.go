@@ -7,7 +7,7 @@ import (
 )
 
 // The backends halt and reboot begin without a timeout. A keeper that always had a pet due would never listen to its agent.
-func TestAKeeperWithoutATimeoutWaits(t *testing.T) {
+func TestKeeperWithoutTimeoutWaitsForAgent(t *testing.T) {
 	r := newRig(t, 0, func(o *Options) { o.Class, o.Watchdog = lease.Process, 0 })
 	now := r.reading()
 	r.k.Petted(now, true, 0)

@@ -420,8 +420,8 @@ func TestHealthyWorldNeverDies(t *testing.T) {
 	}
 }
 
-// TestMissingDefenceIsSeen takes defences away one by one. The checker has to notice each of those that the bound rests on.
-func TestMissingDefenceIsSeen(t *testing.T) {
+// TestCheckerDetectsMissingDefence takes defences away one by one. The checker has to notice each of those that the bound rests on.
+func TestCheckerDetectsMissingDefence(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		without Rule

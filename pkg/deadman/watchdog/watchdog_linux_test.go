@@ -53,7 +53,7 @@ func answer(t *testing.T, fd int, want byte, back ...[]byte) {
 }
 
 // A successor may find an answer in the socket that its predecessor asked for.
-func TestLabAnswersToAPredecessorAreNotTaken(t *testing.T) {
+func TestLabIgnoresAnswersToPredecessor(t *testing.T) {
 	d, fd := lab(t)
 	for _, f := range [][]byte{frame(LabSetTimeout, 1), frame(LabGetTimeout, 2)} {
 		if _, err := unix.Write(fd, f); err != nil {
@@ -92,7 +92,7 @@ func TestLabOperations(t *testing.T) {
 	answer(t, fd, LabMagicClose)
 }
 
-func TestLabThatIsGone(t *testing.T) {
+func TestLabDisconnected(t *testing.T) {
 	d, fd := lab(t)
 	if err := unix.Shutdown(fd, unix.SHUT_RDWR); err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func TestLabThatIsGone(t *testing.T) {
 }
 
 // A lab that stops reading must not block its deadman, which would miss its deadline.
-func TestLabThatHangs(t *testing.T) {
+func TestHungLabDoesNotBlockDeadman(t *testing.T) {
 	d, _ := lab(t)
 	var err error
 	for range 100000 {
@@ -127,7 +127,7 @@ func TestKernelStructs(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoWatchdog(t *testing.T) {
+func TestNonWatchdogFileIsRefused(t *testing.T) {
 	for path, says := range map[string]string{"/dev/null": "query the features", "/nowhere/watchdog": "no such file", t.TempDir(): "open the watchdog"} {
 		if _, err := Open(Kernel, path); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", path, err)

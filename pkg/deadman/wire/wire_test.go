@@ -53,7 +53,7 @@ func anyMessage(t *rapid.T) Message {
 	return m
 }
 
-func TestDecodeReturnsWhatWasEncoded(t *testing.T) {
+func TestEncodeDecodeRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := anyMessage(t)
 		var b [Size]byte
@@ -122,7 +122,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestEverythingHasASentence(t *testing.T) {
+func TestEveryCodeHasMessage(t *testing.T) {
 	for c := OK; c <= lastCode; c++ {
 		if c.Text() == "" || strings.HasPrefix(c.Text(), "unknown") {
 			t.Errorf("code %d says %q", c, c.Text())

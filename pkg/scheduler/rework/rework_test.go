@@ -42,7 +42,7 @@ func logged(t *testing.T, old, d *cluster.Definition) *state.State {
 	return v
 }
 
-func TestWhatUsesAChangedResourceStopsAndStarts(t *testing.T) {
+func TestUsersOfChangedResourceAreRestarted(t *testing.T) {
 	type def = *cluster.Definition
 	for _, c := range []struct {
 		what        string
@@ -84,7 +84,7 @@ func TestWhatUsesAChangedResourceStopsAndStarts(t *testing.T) {
 	}
 }
 
-func TestWhatLiesOnStorageThatIsToComeCannotBeChecked(t *testing.T) {
+func TestPartOnPendingStorageIsNotCheckable(t *testing.T) {
 	d := shop()
 	d.FileSystem("data").Device = "/dev/vg/new"
 	var checkable []*Part
@@ -98,7 +98,7 @@ func TestWhatLiesOnStorageThatIsToComeCannotBeChecked(t *testing.T) {
 	}
 }
 
-func TestWhichDevicesMayBeOnAVolumeGroup(t *testing.T) {
+func TestDeviceMayBeOnVolumeGroup(t *testing.T) {
 	for device, want := range map[string]bool{"/dev/a-vg/lv": true, "/dev/other/lv": false, "/dev/mapper/a--vg-lv": true, "/dev/mapper/other-lv": false,
 		"/dev/fslv00": true, "UUID=1": true, "/dev/disk/by-label/x": true, "/images/a.img": false, "server:/x": false} {
 		if mayBeOn(&cluster.FileSystem{Device: device}, "a-vg") != want {

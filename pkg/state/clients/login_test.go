@@ -6,7 +6,7 @@ import (
 )
 
 // Neither a link nor the digest of a certificate's public key can stand in for a browser's secret.
-func TestOnlyAUsedLoginLetsInAndOnlyUntilItsEnd(t *testing.T) {
+func TestOnlyRedeemedUnexpiredLoginIsAccepted(t *testing.T) {
 	now := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	end := now.Add(12 * time.Hour)
 	l := List{}

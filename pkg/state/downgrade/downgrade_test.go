@@ -97,7 +97,7 @@ func encodedKeys(t *testing.T, s *state.State, format int) (int, map[string]bool
 	return envelope.Format, keys
 }
 
-func TestAReaderGetsExactlyTheKeysOfItsFormat(t *testing.T) {
+func TestReaderGetsExactlyKeysOfItsFormat(t *testing.T) {
 	s := state.New()
 	fill(reflect.ValueOf(s).Elem(), nil)
 	_, all := encodedKeys(t, s, state.Format)
@@ -122,7 +122,7 @@ func TestAReaderGetsExactlyTheKeysOfItsFormat(t *testing.T) {
 	}
 }
 
-func TestAnOlderFormatKeepsTheRest(t *testing.T) {
+func TestDowngradePreservesRemainingData(t *testing.T) {
 	s := state.New()
 	s.Index = 1<<63 + 1 // a float would round it
 	s.Definition = &cluster.Definition{Name: "c", ResourceGroups: []cluster.ResourceGroup{{Name: "retry"}},
