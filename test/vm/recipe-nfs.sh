@@ -1,14 +1,18 @@
 #!/bin/bash
 # Types docs/recipes/nfs.md on two emulated machines with systemd. A third one writes to the export during a move, a reinstall of the
 # package on each node, kill -9 of the server's threads and of rpc.mountd, and a crash. No acknowledged line may be lost, and clmgr check
-# must tell the truth. Exit status 0: passed. TOLERANCE=SECONDS (20) is how long a busy host may hold up a machine.
+# must tell the truth. Exit status 0: passed. TOLERANCE=SECONDS (60) is how long a busy host may hold up a machine.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 . ./lib.sh
-export VMINIT=systemd VMBOOT=600 T=300
-TOLERANCE=${TOLERANCE:-20}
+export VMINIT=systemd VMBOOT=600 VMMEM=768 T=300
+TOLERANCE=${TOLERANCE:-60}
 address=10.9.0.101 package=nfs-kernel-server
 EXTRA=$VMLAB/pkg/$package.deb
+
+# eventually WHAT COMMAND...: asks seldom, because each question takes processor time from the daemons.
+eventually() { await 400 "$1" or_pause "${@:2}"; }
+or_pause() { "$@" || { sleep 4; false; }; }
 
 # type_section TITLE: runs the commands under this heading of the page, with the names and addresses of these machines.
 type_section() {
@@ -38,7 +42,7 @@ restarted() { [ "$(restarts "$1")" -gt "$2" ]; }
 start_writer() {
   file=$1
   on 3 "setsid vmagent append /mnt/files/$file /root/$file lock </dev/null >/dev/null 2>&1 & echo \$! >/root/writer"
-  await 300 "the client writes" grows
+  eventually "the client writes" grows
 }
 grows() { T=20 on 3 "a=\$(stat -c %s /mnt/files/$file) && sleep 1 && [ \$(stat -c %s /mnt/files/$file) -gt \$a ]"; }
 stop_writer() {
@@ -46,8 +50,8 @@ stop_writer() {
   is "$(on 3 "n=\$(awk '/^acknowledged/ {print \$2}' /root/$file); seq \$n | cmp - <(head -n \$n /mnt/files/$file) && echo whole")" whole "no acknowledged line is lost"
 }
 settled() {
-  await 300 "all is well on n$1" well "$1"
-  await 300 "the client writes" grows
+  eventually "all is well on n$1" well "$1"
+  eventually "the client writes" grows
 }
 
 version=$(dpkg-query --admindir="$VMLAB/root/var/lib/dpkg" -W -f '${Version}' $package) || exit 1
@@ -73,21 +77,21 @@ settled 1
 say "--- kill -9 of the server's threads"
 before=$(restarts 1)
 on 1 'kill -9 $(pgrep -x nfsd)'
-await 300 "the cluster has restarted the server" restarted 1 "$before"
+eventually "the cluster has restarted the server" restarted 1 "$before"
 settled 1
 
 say "--- kill -9 of rpc.mountd on the standby"
 on 2 'systemctl kill --signal=KILL nfs-mountd'
-await 300 "clmgr check names it" complains 1 rpc.mountd
+eventually "clmgr check names it" complains 1 rpc.mountd
 on 2 'systemctl start nfs-mountd' # as it advises
 settled 1
 
 say "--- n1 loses its power"
 on 1 sync # what the page has written to the root disk
 ./vm kill 1
-await 300 "n2 has taken over" online 2
-await 300 "the client writes" grows
-await 60 "clmgr check warns of n1" complains 2 n1
+eventually "n2 has taken over" online 2
+eventually "the client writes" grows
+eventually "clmgr check warns of n1" complains 2 n1
 ./vm boot 1 || give_up "n1 does not come back"
 settled 2
 stop_writer
@@ -96,16 +100,16 @@ say "--- a reinstall on the node that serves"
 start_writer second
 before=$(restarts 2)
 on 2 "dpkg -i /prog/$package.deb" >/dev/null 2>&1 || fail "dpkg has failed"
-await 300 "the server uses the group's record of its clients again" restarted 2 "$before"
-await 300 "all is well on n2" well 2
+eventually "the server uses the group's record of its clients again" restarted 2 "$before"
+eventually "all is well on n2" well 2
 stop_writer # it may have got an error, as the page says
 
 say "--- kill -9 of rpc.mountd on the node that serves"
 start_writer third
 on 2 'systemctl kill --signal=KILL nfs-mountd'
-await 300 "clmgr check names it" complains 2 rpc.mountd
-await 300 "n1 has taken over" online 1
-await 300 "the client writes" grows
+eventually "clmgr check names it" complains 2 rpc.mountd
+eventually "n1 has taken over" online 1
+eventually "the client writes" grows
 stop_writer
 ./vm down
 [ $bad = 0 ] && say "passed"
