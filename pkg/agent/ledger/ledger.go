@@ -14,6 +14,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -66,6 +67,8 @@ type Ledger struct {
 	copy   Copy
 	saving chan struct{} // held from Encode until the write ends, so that an older copy never replaces a newer one
 
+	damaged atomic.Bool // the file could not be read, and no good copy has arrived since
+
 	mu       sync.Mutex
 	progress gathering
 }
@@ -74,10 +77,12 @@ type Ledger struct {
 type gathering struct {
 	term   uint64
 	silent []string // nodes that have not sent theirs
+	heard  []string // nodes that have
 	tries  int
 }
 
-// Open merges this node's file into c and begins to answer other nodes. A damaged file is logged and skipped.
+// Open merges this node's file into c and begins to answer other nodes. A damaged file is replaced by the copy
+// of another node, and shown as a concern until then.
 func Open(m *member.Member, cfg Config, c Copy) *Ledger {
 	l := &Ledger{member: m, cfg: cfg, copy: c, saving: make(chan struct{}, 1)}
 	raw, err := os.ReadFile(cfg.Path)
@@ -87,7 +92,7 @@ func Open(m *member.Member, cfg Config, c Copy) *Ledger {
 		err = c.Merge(raw)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		m.Log().Error("a ledger cannot be read; this node gets it from the others", "file", cfg.Path, "error", err)
+		l.setAside(err)
 	}
 	member.Serve(m, cfg.ShareCall, func(_ context.Context, _ string, raw []byte) (struct{}, error) {
 		if err := c.Merge(raw); err != nil {
@@ -96,6 +101,7 @@ func Open(m *member.Member, cfg Config, c Copy) *Ledger {
 		return struct{}{}, l.Save()
 	})
 	member.Serve(m, cfg.FetchCall, func(context.Context, string, []byte) ([]byte, error) { return c.Encode() })
+	member.Serve(m, cfg.FetchCall+intactSuffix, l.serveIntact)
 	return l
 }
 
@@ -165,8 +171,16 @@ func (l *Ledger) Gather(ctx context.Context, term uint64) bool {
 		l.progress = gathering{term: term}
 	}
 	l.progress.silent = slices.Collect(maps.Keys(silent))
+	l.progress.heard = slices.AppendSeq(l.progress.heard, maps.Keys(copies))
 	l.progress.tries++
 	return true
+}
+
+// gatheredFrom reports whether Gather has merged a node's copy in this term.
+func (l *Ledger) gatheredFrom(term uint64, node string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.progress.term == term && slices.Contains(l.progress.heard, node)
 }
 
 // pending returns the nodes that Gather must ask, and whether a round is due.
