@@ -13,13 +13,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
 )
 
-// How long things may take at the start. In the loop a holder gets far less.
+// Timeouts at startup. Once the loop runs, a holder gets far less time.
 const (
 	holderStart    = 3 * time.Second
 	predecessorEnd = 10 * time.Second
 )
 
-// acquired is the device and who else holds it.
+// acquired is the device together with its second holder.
 type acquired struct {
 	device    watchdog.Device
 	takenOver bool
@@ -28,7 +28,7 @@ type acquired struct {
 	pidfd     int
 	held      bool
 	heldError error
-	former    *former // what the last deadman has left; nil: nothing is known of one
+	former    *former // the previous deadman's record; nil if there is none
 }
 
 // acquire takes the device over from a predecessor if one left it to a holder, and opens it if not.
@@ -71,9 +71,10 @@ func acquire(o options) (*acquired, error) {
 	return a, nil
 }
 
-// open opens the device. The last deadman may have died together with whoever held the descriptor too. That has left the device running, and its word
-// says whether groups may run here. If they may, the device is opened with the first pet, which needs a grant: a deadman that opened it now and petted
-// freely would keep a node alive whose lease others know to be over.
+// open opens the device. The previous deadman may have died together with the descriptor's second holder. That leaves
+// the device running, and its record says whether groups may be running here. If so, the device is opened with the
+// first pet, which needs a grant: a deadman that opened it now and petted freely would keep alive a node whose lease
+// the others know has expired.
 func (a *acquired) open(o options) (err error) {
 	switch {
 	case a.former == nil:
@@ -87,7 +88,7 @@ func (a *acquired) open(o options) (err error) {
 	return err
 }
 
-// findHolder connects to the holder process, starting one where nobody serves its socket, or finds systemd's store.
+// findHolder connects to the holder process, starting one if nothing listens on its socket, or finds systemd's store.
 func (a *acquired) findHolder(o options) (*holder.Copy, error) {
 	systemd, left, err := holder.FromSystemd()
 	if err != nil {
@@ -144,10 +145,10 @@ func awaitHolder(path string) (*holder.Process, *holder.Copy, error) {
 	}
 }
 
-// awaitPredecessor sees the last deadman gone. While it lives, stopped even, it may still pet.
+// awaitPredecessor waits until the previous deadman has exited. While it exists, even stopped, it may still pet.
 func awaitPredecessor(left *holder.Copy) error {
 	if left.PidFD < 0 {
-		return nil // systemd starts a service only when it has seen the last main process end
+		return nil // systemd starts a service only after the previous main process has exited
 	}
 	defer unix.Close(left.PidFD)
 	p := []unix.PollFd{{Fd: int32(left.PidFD), Events: unix.POLLIN}}
@@ -181,7 +182,7 @@ func (a *acquired) hold(o options) {
 	a.held = a.heldError == nil
 }
 
-// canHold reports whether there is somebody to give the descriptor to.
+// canHold reports whether a second holder is available.
 func (a *acquired) canHold() bool { return a.process != nil || a.systemd != nil && a.systemd.Capable() }
 
 // release makes the second holder give its copy up.

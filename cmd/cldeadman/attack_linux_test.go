@@ -22,7 +22,7 @@ func until(at lease.Instant) {
 	}
 }
 
-// lateness is what the fake watchdog may be late in noticing a pet.
+// lateness is how late the fake watchdog may notice a pet.
 const lateness = 400 * time.Millisecond
 
 // petsInTime checks that no pet came later than the newest grant allows.
@@ -45,14 +45,15 @@ func (n *node) signal(p *process, s os.Signal) {
 	}
 }
 
-// kill9 kills a process and waits for its end.
+// kill9 kills a process and waits for it to exit.
 func (n *node) kill9(p *process) {
 	n.t.Helper()
 	n.signal(p, syscall.SIGKILL)
 	<-p.done
 }
 
-// kill -9 of the deadman at several phases of its lease, just before L_hard among them; a service manager starts it again at once.
+// The bound holds when the deadman gets kill -9 at various phases of its lease, including just before L_hard, and a
+// service manager restarts it at once.
 func TestA2KillNineKeepsTheBound(t *testing.T) {
 	hard := timings(t).Hard
 	for name, phase := range map[string]time.Duration{
@@ -79,8 +80,8 @@ func TestA2KillNineKeepsTheBound(t *testing.T) {
 	}
 }
 
-// Without a second holder the death of the deadman closes the device, and that pets: the bound must notice, and the deadman must
-// have said that its timeout counts twice.
+// Without a second holder, the deadman's death closes the device, which pets it. The bound check must detect this, and
+// the deadman must have reported that its timeout counts twice.
 func TestA2ClosingPetsWhereNobodyElseHolds(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2ClosingPetsWhereNobodyElseHolds)
@@ -146,7 +147,7 @@ func checkA2SuccessorTakesOver(t testing.TB) {
 	}
 }
 
-// stopsCleanly ends a disarmed deadman, and sees that the watching has ended with it and that its holder is gone.
+// stopsCleanly stops a disarmed deadman and checks that the watchdog has stopped and the holder has exited.
 func (n *node) stopsCleanly(d *process) {
 	n.t.Helper()
 	n.signal(d, syscall.SIGTERM)
@@ -205,7 +206,8 @@ func TestA2DescriptorOfAnotherDeviceIsNotTaken(t *testing.T) {
 	}
 }
 
-// A deadman that is stopped inside the pet dies by its kill timer, or does not pet when it goes on. Without the timer it pets late.
+// A deadman that is stopped during a pet is killed by its kill timer, or does not pet when it resumes. Without the
+// timer it pets late.
 func TestA3StoppedInsideThePet(t *testing.T) {
 	for name, c := range map[string]struct{ point, without string }{
 		"before the timer": {"before timer", ""}, "before the pet": {"before pet", ""}, "after the pet": {"after pet", ""},
@@ -226,7 +228,8 @@ func TestA3StoppedInsideThePet(t *testing.T) {
 				return stopped(d.Process.Pid) || s == "" || s[0] == 'Z'
 			})
 			at := deadman.BootClock{}.Now()
-			// Inside the pet the timer kills a stopped process. Before the timer nothing does, nor where there is none.
+			// During the pet, the timer kills a stopped process. Nothing does before the timer is set, or if there is
+			// no timer.
 			if c.point != "before timer" && c.without == "" {
 				select {
 				case <-d.done:
@@ -241,7 +244,7 @@ func TestA3StoppedInsideThePet(t *testing.T) {
 				l.cancel()                 // or a new grant might make a late pet a timely one
 				n.signal(d, syscall.SIGCONT)
 			}
-			// Nobody can say whether the grant under which the deadman was stopped was taken: it counts.
+			// It is unknown whether the grant during which the deadman was stopped was accepted, so it counts.
 			granted := max(l.stop(), at.Add(-lateness))
 			end, how := n.end()
 			err := errors.Join(n.within(end, granted), n.petsInTime(granted))
@@ -253,7 +256,7 @@ func TestA3StoppedInsideThePet(t *testing.T) {
 	}
 }
 
-// A grant that a stopped agent carries late is refused, and costs nothing.
+// A grant that a stopped agent delivers late is refused and does no harm.
 func TestA3GrantCarriedLate(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA3GrantCarriedLate)
@@ -280,7 +283,7 @@ func checkA3GrantCarriedLate(t testing.TB) {
 	n.alive()
 }
 
-// newestRequest waits for a request and takes the newest one there is.
+// newestRequest waits for a request and returns the newest one available.
 func newestRequest(c *deadman.Client) deadman.Request {
 	r := <-c.Requests()
 	for {
@@ -319,7 +322,7 @@ func checkA3NewAgentVoidsOldRequests(t testing.TB) {
 	n.alive()
 }
 
-// SIGSTOP of agent and deadman together, and back: nothing survives its lease.
+// A node does not outlive its lease when agent and deadman get SIGSTOP together and then resume.
 func TestA3AgentAndDeadmanStopped(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA3AgentAndDeadmanStopped)
@@ -336,7 +339,7 @@ func checkA3AgentAndDeadmanStopped(t testing.TB) {
 	if err := n.within(end, granted); err != nil || how != "watchdog" {
 		t.Errorf("ended by its %s: %v", how, err)
 	}
-	// A real node would be dead. What wakes up here must not pet, but reset.
+	// A real node would be dead. The deadman that wakes up here must reset, not pet.
 	_, pets := n.dog.count()
 	n.signal(d, syscall.SIGCONT)
 	<-n.dog.reset

@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The benchmarks tell what this machine, as it is now, costs a lease. They say nothing about the watchdog: how long a node lives
-// after its last pet is measured by letting it be reset.
+// The benchmarks measure how much of a lease this machine uses up under its current load. They say nothing about the
+// watchdog: to measure how long a node lives after its last pet, let it be reset.
 
-// BenchmarkWake is how late the deadman wakes to ask.
+// BenchmarkWake measures how late the deadman wakes up to send a request.
 func BenchmarkWake(b *testing.B) {
 	n := newNode(b)
 	n.hold()
@@ -30,7 +30,8 @@ func BenchmarkWake(b *testing.B) {
 	report(b, late)
 }
 
-// BenchmarkGrant is the way of a grant through the agent's side and the deadman: frame in, timer, pet, timer, frame out.
+// BenchmarkGrant measures a grant's path through the agent's side and the deadman: frame in, timer, pet, timer, frame
+// out.
 func BenchmarkGrant(b *testing.B) {
 	n := newNode(b)
 	n.hold()

@@ -30,8 +30,8 @@ func (n *node) killAll(all ...*process) {
 	}
 }
 
-// Of a node that is cut off both processes die, which pets once more. The new deadman finds a device that runs and that nobody holds, and must end the
-// node when its lease is over, as the old one would have.
+// Both processes die on a node that is cut off, which pets once more. The new deadman finds a running device that
+// nobody holds, and must reset the node when its lease expires, as the old one would have.
 func TestA2BothHoldersDieUnderALease(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2BothHoldersDieUnderALease)
@@ -53,7 +53,8 @@ func checkA2BothHoldersDieUnderALease(t testing.TB) {
 	}
 }
 
-// The same on a node that is granted: the new deadman opens the device with its first grant, and the node lives on.
+// Both processes die on a node that still gets grants: the new deadman opens the device with its first grant, and the
+// node survives.
 func TestA2BothHoldersDieOfAHealthyNode(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2BothHoldersDieOfAHealthyNode)
@@ -116,7 +117,7 @@ func checkA2BothHoldersDieOfAnIdleNode(t testing.TB) {
 	n.alive()
 }
 
-// A recordOf says what a deadman of this boot has left; what is none is nothing.
+// A record returns the state left by a deadman of this boot. An invalid record is ignored.
 func TestRecord(t *testing.T) {
 	path := t.TempDir() + "/left"
 	if f, err := readRecord(path, "boot"); f != nil || err != nil {
@@ -146,7 +147,7 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// A process may leave the group that shares out processor time, and no other.
+// The process leaves the CPU cgroup and no other.
 func TestLeaveCPUGroup(t *testing.T) {
 	dir := t.TempDir()
 	mounts := ""
@@ -184,7 +185,8 @@ func (s *stuck) SetTimeout(d time.Duration) (time.Duration, error) {
 func (s *stuck) Timeout() (time.Duration, error) { return s.timeout, nil }
 func (s *stuck) Descriptor() int                 { return -1 }
 
-// A clean stop with nowayout ends at once. Where nobody can be left to pet, the machine has all the time that the device gives.
+// A clean stop with nowayout finishes at once. If no process can be left behind to pet, the device is set to its
+// longest timeout.
 func TestB5CleanStopWithNowayout(t *testing.T) {
 	s := &stuck{timeout: 5 * time.Second}
 	d := &daemon{a: &acquired{}, dev: s, k: disarmedKeeper()}
@@ -193,7 +195,7 @@ func TestB5CleanStopWithNowayout(t *testing.T) {
 	}
 }
 
-// Who pets while there is no deadman does so until the next one comes.
+// The process that pets in the absence of a deadman keeps doing so until the next deadman starts.
 func TestB5RestUntilTheNextDeadman(t *testing.T) {
 	t.Parallel()
 	steady(t, checkB5RestUntilTheNextDeadman)

@@ -81,7 +81,7 @@ func checkSecondDeadmanOfASocket(t testing.TB) {
 	n.alive()
 }
 
-// Whatever is written to the agent's socket ends that connection, and nothing else.
+// Garbage written to the agent's socket closes that connection and has no other effect.
 func TestGarbageFromAnAgent(t *testing.T) {
 	t.Parallel()
 	steady(t, checkGarbageFromAnAgent)
@@ -115,7 +115,7 @@ func checkGarbageFromAnAgent(t testing.TB) {
 	}
 }
 
-// What is no deadman gets nothing from a holder, and cannot make it give its copy up.
+// A peer that is not a deadman gets nothing from a holder, and cannot make it release its copy.
 func TestGarbageToAHolder(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
@@ -131,7 +131,7 @@ func TestGarbageToAHolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, _ = unix.Write(fd, b)
-		n.await("the holder to hang up", func() bool { // the end of any child process may interrupt the call
+		n.await("the holder to hang up", func() bool { // the exit of any child process may interrupt the call
 			ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 100)
 			return err == nil && ready == 1
 		})
@@ -169,7 +169,7 @@ func TestHolderThatIsGivenNothingEnds(t *testing.T) {
 	}
 }
 
-// notifier plays systemd: it takes the notifications of one service and stores descriptors.
+// notifier simulates systemd: it receives the notifications of one service and stores descriptors.
 type notifier struct {
 	path string
 	fd   int
@@ -180,7 +180,7 @@ type notifier struct {
 	seen  chan string
 }
 
-// stored is a copy of a descriptor in the store, nil if there is none of that name.
+// stored returns a copy of the named descriptor in the store, or nil if there is none.
 func (s *notifier) stored(name string) *os.File {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -244,7 +244,7 @@ func (s *notifier) take(text string, fds []int) {
 	name := fields["FDNAME"]
 	s.mu.Lock()
 	switch {
-	case fields["FDSTORE"] == "1" && len(fds) == 1 && s.store[name] == nil: // systemd knows the same open file again
+	case fields["FDSTORE"] == "1" && len(fds) == 1 && s.store[name] == nil: // systemd recognises the same open file
 		s.store[name] = os.NewFile(uintptr(fds[0]), name)
 		fds = nil
 	case fields["FDSTOREREMOVE"] == "1" && s.store[name] != nil:
@@ -273,7 +273,7 @@ func (s *notifier) await(t testing.TB, text string) {
 	}
 }
 
-// TestA2SystemdStoreHolds is the hand-over by way of a service manager's descriptor store.
+// The device is handed over through a service manager's descriptor store.
 func TestA2SystemdStoreHolds(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2SystemdStoreHolds)
@@ -348,8 +348,8 @@ func TestA2SystemdWithoutStore(t *testing.T) {
 	}
 }
 
-// The loop allocates nothing, because its garbage collector is off: here it runs inside the test, between an agent and a watchdog that
-// are ends of sockets. Its kill timer is left out: it would kill the test.
+// The loop must not allocate, because its garbage collector is off. Here it runs inside the test, with sockets standing
+// in for the agent and the watchdog. The kill timer is omitted because it would kill the test.
 func TestC2LoopAllocatesNothing(t *testing.T) {
 	agent, device := socketPair(t), socketPair(t)
 	dev, err := watchdog.Adopt(watchdog.Lab, "test", device[0])

@@ -14,8 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// labWatchdog plays the lab's supervisor: it emulates a kernel watchdog device behind a unix socket. It behaves at a close as a
-// kernel does: unless the magic close was the last operation, closing pets once more, and the timer runs on.
+// labWatchdog stands in for the lab's supervisor: it emulates a kernel watchdog device behind a unix socket. On close
+// it behaves like a kernel: unless the magic close was the last operation, closing pets once more and the timer keeps
+// running.
 type labWatchdog struct {
 	path  string
 	clock deadman.BootClock
@@ -24,7 +25,7 @@ type labWatchdog struct {
 	timeout time.Duration
 	timer   *time.Timer
 	opens   int
-	pets    []lease.Instant // receipt of each pet, opening and setting a timeout included
+	pets    []lease.Instant // when each pet arrived, including opens and timeout changes
 	closed  []lease.Instant
 	magic   bool
 	running bool
@@ -135,7 +136,7 @@ func (l *labWatchdog) operate(conn net.Conn, b [watchdog.LabFrame]byte) {
 	}
 }
 
-// lastPet is when the newest pet was received.
+// lastPet returns the time at which the latest pet was received.
 func (l *labWatchdog) lastPet() lease.Instant {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,11 +1,12 @@
-// Cldeadman is the deadman: the process that pets a node's watchdog for as long as the cluster's leader says that the node
-// holds its lease, and resets the node when that ends. It is small on purpose: no network, no consensus, nothing it does not
-// need, because it has to run when the rest of the machine hardly does.
+// Cldeadman is the deadman: the process that pets a node's watchdog for as long as the cluster's leader confirms the
+// node's lease, and resets the node when the lease ends. It is deliberately small, with no network, no consensus and
+// nothing else it does not need, because it has to run when the rest of the machine barely does.
 //
-// It serves one agent over a unix socket. Its safety rules are in pkg/deadman/keeper. Called as "cldeadman hold" it is the
-// second holder of the watchdog's descriptor, and does nothing else; "cldeadman rest" pets a device that cannot be stopped while there is no deadman.
+// It serves one agent over a unix socket. Its safety rules are in pkg/deadman/keeper. Run as "cldeadman hold", it is
+// the second holder of the watchdog's descriptor and does nothing else; "cldeadman rest" pets a device that cannot be
+// stopped while there is no deadman.
 //
-// It does not promise to survive everything: it promises that whatever stops it leaves a watchdog that is petted no more.
+// It does not promise to survive everything. It promises that, whatever stops it, the watchdog is no longer petted.
 package main
 
 import (
@@ -22,7 +23,7 @@ import (
 // version is set when a release is linked.
 var version = "devel"
 
-// options are the command line.
+// options holds the command-line options.
 type options struct {
 	socket  string
 	backend string
@@ -33,7 +34,7 @@ type options struct {
 	fires   int
 }
 
-// holderIdle is how long a holder process that was given nothing waits.
+// holderIdle is how long a holder process waits to be given a descriptor.
 const holderIdle = 30 * time.Second
 
 func main() {
@@ -58,7 +59,7 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := becomeRealtime(o) // does not return the first time: executes this program again
+	warnings, err := becomeRealtime(o) // the first call does not return: it re-executes this program
 	if err != nil {
 		return err
 	}
@@ -105,6 +106,6 @@ func hold(args []string) error {
 	if *socket == "" {
 		return fmt.Errorf("hold needs --socket")
 	}
-	ignoreSignals() // it ends when its deadman says so
+	ignoreSignals() // it exits when its deadman tells it to
 	return holder.Run(*socket, holderIdle)
 }

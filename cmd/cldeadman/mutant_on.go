@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	without = os.Getenv("DEADMAN_WITHOUT") // a defence that is taken away
-	stopAt  = os.Getenv("DEADMAN_STOP_AT") // a point at which the process stops itself, once, when the file of DEADMAN_STOP_WHEN is there
+	without = os.Getenv("DEADMAN_WITHOUT") // the defence to disable
+	stopAt  = os.Getenv("DEADMAN_STOP_AT") // where the process stops itself, once, if the file named by DEADMAN_STOP_WHEN exists
 	trigger = os.Getenv("DEADMAN_STOP_WHEN")
 )
 
@@ -25,5 +25,5 @@ func interrupt(point string) {
 		return
 	}
 	stopAt = ""
-	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), unix.SIGSTOP) // to this thread: to the process, another one may take it first
+	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), unix.SIGSTOP) // signal this thread; if sent to the process, another thread may take it first
 }

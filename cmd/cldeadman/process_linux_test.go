@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The program, and the same with the switches that tests need.
+// The program, and a build of it with the test switches.
 var program, mutants string
 
 func TestMain(m *testing.M) {
@@ -45,10 +45,10 @@ func buildAndRun(m *testing.M) int {
 	return m.Run()
 }
 
-// patience bounds waits for things that must come; it asserts nothing about speed.
+// patience bounds waits for events that must happen; it asserts nothing about speed.
 const patience = 30 * time.Second
 
-// timings are the fast profile.
+// timings returns the fast profile.
 func timings(t testing.TB) lease.Params {
 	t.Helper()
 	p, err := lease.Profile("fast")
@@ -61,7 +61,7 @@ func timings(t testing.TB) lease.Params {
 // slack is R of these tests: how late the fake watchdog, an ordinary process on a busy machine, may be.
 const slack = time.Second
 
-// node is a fake node: the lab's watchdog outside, a directory, and what runs inside.
+// node is a fake node: the lab's watchdog, a directory, and the processes that run on it.
 type node struct {
 	t      testing.TB
 	dog    *labWatchdog
@@ -109,7 +109,7 @@ func (n *node) run(path string, env []string, args ...string) *process {
 	return p
 }
 
-// said is what a process has written to its standard error.
+// said returns the process's standard error output.
 func (p *process) said() string {
 	b, _ := os.ReadFile(p.log)
 	return string(b)
@@ -133,7 +133,7 @@ func (n *node) start(path string, env ...string) *process {
 	return n.run(path, env, args...)
 }
 
-// await waits for something that must come. It polls: what it waits for happens in other processes.
+// await waits for a condition that must become true. It polls because the condition depends on other processes.
 func (n *node) await(what string, ok func() bool) {
 	n.t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -163,7 +163,7 @@ func (n *node) connect(mode lease.Mode) *deadman.Client {
 	return c
 }
 
-// leader grants what the agent's deadman asks for, until stop is called. It notes t_req of the newest grant that was taken.
+// leader grants the deadman's requests until stop is called. It records t_req of the latest accepted grant.
 type leader struct {
 	c      *deadman.Client
 	cancel context.CancelFunc
@@ -172,7 +172,7 @@ type leader struct {
 	mu      sync.Mutex
 	granted lease.Instant
 	refused []error
-	taken   chan struct{} // a token per grant taken, dropped if nobody looks
+	taken   chan struct{} // one token per accepted grant, dropped if nobody reads
 }
 
 func newLeader(c *deadman.Client) *leader {
@@ -220,7 +220,7 @@ func (l *leader) last() lease.Instant {
 	return l.granted
 }
 
-// awaitGrants waits until so many more grants were answered.
+// awaitGrants waits until count more grants have been answered.
 func (l *leader) awaitGrants(n *node, count int) {
 	n.t.Helper()
 	for range count {
@@ -232,7 +232,7 @@ func (l *leader) awaitGrants(n *node, count int) {
 	}
 }
 
-// armed brings a node to where it runs something under a lease.
+// armed brings a node to the state in which it runs something under a lease.
 func (n *node) armed(c *deadman.Client) *leader {
 	n.t.Helper()
 	l := newLeader(c)
@@ -246,7 +246,7 @@ func (n *node) armed(c *deadman.Client) *leader {
 	return l
 }
 
-// end waits for the end of the node, by its watchdog or its own reset.
+// end waits until the node is reset, by its watchdog or by itself.
 func (n *node) end() (at lease.Instant, how string) {
 	n.t.Helper()
 	select {
@@ -273,7 +273,7 @@ func (n *node) within(end, granted lease.Instant) error {
 	return nil
 }
 
-// alive checks that the node was not ended by now.
+// alive checks that the node has not been reset.
 func (n *node) alive() {
 	n.t.Helper()
 	select {

@@ -12,11 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 )
 
-// A record is what the deadman leaves to its successor, should it die without a word: a small file beside its socket, so in memory, and of this boot.
-// It says what the deadman would have said of itself, in its own frames. Each write replaces it as a whole: it lies in one page, and a process that is
-// killed ends before or after a page is written.
+// A record is the state that the deadman leaves for its successor in case it dies unexpectedly. It is a small file next
+// to the socket, so it is in memory and belongs to this boot. It holds the deadman's own status, encoded in its frames.
+// Each write replaces it atomically: it fits in one page, and a killed process stops either before or after a page is
+// written.
 //
-// Without it a successor that finds no descriptor could not know whether groups run here under a lease that is about to end.
+// Without it, a successor that finds no descriptor could not know whether groups run here under a lease that is about
+// to expire.
 type record struct {
 	file *os.File
 	have keeper.Left
@@ -29,7 +31,7 @@ const (
 	recordSize   = recordHead + recordFrames*wire.Size
 )
 
-// A former is what a deadman knows of its predecessor.
+// A former holds a deadman's knowledge of its predecessor.
 type former struct {
 	label string
 	left  keeper.Left
@@ -38,7 +40,7 @@ type former struct {
 
 func (o options) record() string { return o.socket + ".left" }
 
-// readRecord reads what a deadman of this boot has left, nil if there was none, or it ended in order.
+// readRecord reads the record left by a deadman of this boot. It returns nil if there was none or it stopped cleanly.
 func readRecord(path, boot string) (*former, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || boot == "" {
@@ -48,7 +50,7 @@ func readRecord(path, boot string) (*former, error) {
 		return nil, fmt.Errorf("read the record of the last deadman in %s: %w", path, err)
 	}
 	if len(b) != recordSize {
-		return nil, nil // not of this program, or of another version of it: nothing is known
+		return nil, nil // written by another program or version: nothing is known
 	}
 	lines := strings.SplitN(string(bytes.TrimRight(b[:recordHead], "\x00")), "\n", 3)
 	if len(lines) != 3 || lines[0] != boot {
@@ -74,7 +76,7 @@ func readRecord(path, boot string) (*former, error) {
 	return f, nil
 }
 
-// newRecord begins the record of this deadman.
+// newRecord creates this deadman's record.
 func newRecord(path, boot, label string) (*record, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -85,7 +87,7 @@ func newRecord(path, boot, label string) (*record, error) {
 	return r, nil
 }
 
-// note stores what has changed. It allocates nothing.
+// note records any changes. It does not allocate.
 func (r *record) note(k *keeper.Keeper) {
 	if r == nil {
 		return
@@ -111,7 +113,7 @@ func (r *record) frame(i int, m *wire.Message) {
 	wire.Encode(m, (*[wire.Size]byte)(r.buf[recordHead+i*wire.Size:]))
 }
 
-// end removes the record: the watching has ended in order.
+// end removes the record after a clean stop.
 func (r *record) end() {
 	if r != nil {
 		_ = os.Remove(r.file.Name())

@@ -13,23 +13,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
 )
 
-// A watchdog whose driver is loaded with nowayout cannot be stopped. A deadman that ends in order leaves it to a small process that pets it, so that
-// neither a shutdown nor the removal of the package ends in a reset. The node holds nothing then, and cannot: there is no deadman to arm. The next deadman
-// ends that process and opens the device.
+// A watchdog whose driver is loaded with nowayout cannot be stopped. On a clean stop, the deadman hands it to a small
+// process that pets it, so that neither a shutdown nor removing the package causes a reset. The node holds nothing at
+// that point, and cannot, because there is no deadman to arm. The next deadman stops that process and opens the device.
 //
-// When the process itself is told to end, at a shutdown, it leaves the device with the longest timeout that it takes.
+// When that process is itself told to stop, at shutdown, it sets the device to the longest timeout it accepts.
 
 const (
-	restTimeout = time.Minute      // of the device, while it is only petted
+	restTimeout = time.Minute      // the device's timeout while it is merely petted
 	restPets    = 10 * time.Second // between two pets
-	restEnds    = 5 * time.Second  // how long the next deadman waits for its end
+	restEnds    = 5 * time.Second  // how long the next deadman waits for it to exit
 	restFD      = 3
 )
 
-// leaving are the timeouts that are tried, the longest first.
+// leaving lists the timeouts to try, longest first.
 var leaving = [...]time.Duration{10 * time.Minute, 5 * time.Minute, 2 * time.Minute, time.Minute}
 
-// leave gives the device the longest timeout that it takes, and returns it.
+// leave sets the longest timeout that the device accepts, and returns it.
 func leave(d watchdog.Device) time.Duration {
 	for _, t := range leaving {
 		if got, err := d.SetTimeout(t); err == nil {
@@ -77,7 +77,7 @@ func startRest(o options, device int) (int, error) {
 	})
 }
 
-// rest is that process.
+// rest runs the process that pets while there is no deadman.
 func rest(args []string) error {
 	f := flag.NewFlagSet("cldeadman rest", flag.ExitOnError)
 	backend, path := f.String("backend", "", "of the deadman"), f.String("device", "", "of the deadman")
@@ -89,7 +89,7 @@ func rest(args []string) error {
 	if err != nil {
 		return err
 	}
-	_, _ = d.SetTimeout(restTimeout) // one that refuses it keeps its own
+	_, _ = d.SetTimeout(restTimeout) // a device that refuses keeps its own timeout
 	pause := restPets
 	if t, err := d.Timeout(); err == nil {
 		pause = min(pause, t/4)
@@ -107,7 +107,7 @@ func rest(args []string) error {
 	}
 }
 
-// endRest ends the process that a deadman has left to pet, so that the device can be opened.
+// endRest stops the process that a deadman left behind to pet, so that the device can be opened.
 func endRest(o options) error {
 	b, err := os.ReadFile(o.rest())
 	if err != nil {

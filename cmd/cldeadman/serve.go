@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	holderRetry    = time.Second           // between two looks for a holder that was lost
-	holderPatience = 20 * time.Millisecond // what such a look may take
+	holderRetry    = time.Second           // interval between attempts to find a lost holder
+	holderPatience = 20 * time.Millisecond // timeout of one such attempt
 	resetRetry     = 100                   // milliseconds
 	framesPerTurn  = 64
 )
@@ -37,17 +37,17 @@ type daemon struct {
 	conn    uint64
 	in      [wire.Size]byte
 	have    int
-	out     [4 * wire.Size]byte // frames that leave together: each write wakes the agent
+	out     [4 * wire.Size]byte // frames are sent together because each write wakes the agent
 	msg     wire.Message
 	nonce   lease.Nonce
 	wakeAt  lease.Instant
-	retryAt lease.Instant   // for a lost holder, 0 if it is not lost
-	later   *watchdog.Later // the device, while it waits for its first pet; nil: it is open
+	retryAt lease.Instant   // when to look for a lost holder; 0 if it is not lost
+	later   *watchdog.Later // the device while it awaits its first pet; nil once open
 	stored  chan error      // systemd's answer about a device that was opened late
 	record  *record
 }
 
-// serve is the deadman's life: get hold of the device, be ready, then the loop.
+// serve runs the deadman: it acquires the device, reports readiness and enters the loop.
 func serve(o options, warnings []wire.Warning) error {
 	lock, err := lockSocket(o.socket)
 	if err != nil {
@@ -96,12 +96,13 @@ func serve(o options, warnings []wire.Warning) error {
 	}
 	announce(facts, d.k.State())
 	if a.systemd != nil {
-		_ = a.systemd.Ready() // the service manager then calls the start failed, and says so
+		_ = a.systemd.Ready() // the service manager then reports the start as failed
 	}
 	return d.loop()
 }
 
-// announce says once, before the loop, what stands behind this deadman. In the loop nothing is written that could block.
+// announce logs once, before the loop starts, which watchdog backs this deadman. The loop itself writes nothing that
+// could block.
 func announce(f watchdog.Facts, s wire.State) {
 	how := "opened"
 	if s.TakenOver {
@@ -115,7 +116,8 @@ func announce(f watchdog.Facts, s wire.State) {
 	}
 }
 
-// firstTimeout sets the timeout of a device that was opened, and only reads it back from one that was taken over: setting pets.
+// firstTimeout sets the timeout of a newly opened device. For a device that was taken over it only reads the timeout,
+// because setting it counts as a pet.
 func (d *daemon) firstTimeout() (time.Duration, error) {
 	var t time.Duration
 	var err error
@@ -153,14 +155,14 @@ func lockSocket(socket string) (int, error) {
 	}
 }
 
-// listen makes the agent's socket, 0600.
+// listen creates the agent's socket with mode 0600.
 func listen(path string) (int, error) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	if err != nil {
 		return -1, fmt.Errorf("create the deadman's socket: %w", err)
 	}
 	unix.CloseOnExec(fd)
-	_ = os.Remove(path) // of a predecessor: the lock says that it is gone
+	_ = os.Remove(path) // left by a predecessor, which the lock proves is gone
 	old := unix.Umask(0o177)
 	err = unix.Bind(fd, &unix.SockaddrUnix{Name: path})
 	unix.Umask(old)
@@ -196,7 +198,7 @@ func (d *daemon) loop() error {
 	}
 }
 
-// settle does all that the keeper wants done now, and sends what it has to say.
+// settle performs all actions that the keeper currently requests, and sends its messages.
 func (d *daemon) settle() {
 	for {
 		a := d.k.Next(now())
@@ -222,8 +224,8 @@ func (d *daemon) settle() {
 	}
 }
 
-// pet is the pet sequence: the timer that kills this process stands before the pet begins, so that a process that is stopped
-// anywhere in it dies before it can pet late.
+// pet runs the pet sequence. The timer that kills this process is armed before the pet starts, so that a process
+// stopped anywhere in the sequence dies before it can pet late.
 func (d *daemon) pet(a keeper.Action) {
 	interrupt("before timer")
 	if a.Kill != 0 {
@@ -251,13 +253,13 @@ func (d *daemon) pet(a keeper.Action) {
 	}
 }
 
-// openedLate looks for a second holder of a device that was opened by its first pet. The agent has been told that there is one: what it commits in
-// between it could not take back before the next arming.
+// openedLate looks for a second holder for a device that was opened by its first pet. The agent has been told that
+// there is one, because it could not revoke anything it commits in the meantime before the next arming.
 func (d *daemon) openedLate() {
 	d.later = nil
 	at := now().Boot
 	switch {
-	case d.a.process != nil: // it was given nothing yet: it is asked again, with less patience than at the start
+	case d.a.process != nil: // it holds nothing yet: ask again, with a shorter timeout than at startup
 		d.a.process.Close()
 		d.a.process, d.retryAt = nil, at
 		d.lookForHolder()
@@ -265,11 +267,11 @@ func (d *daemon) openedLate() {
 	case d.a.canHold():
 		d.stored, d.retryAt = make(chan error, 1), now().Boot.Add(holderRetry)
 		c := holder.Copy{Device: d.dev.Descriptor(), PidFD: d.a.pidfd, Label: d.o.label()}
-		go func() { d.stored <- d.a.systemd.Hold(c) }() // it waits for systemd's answer, which the loop must not
+		go func() { d.stored <- d.a.systemd.Hold(c) }() // waits for systemd's answer, which the loop must not do
 	}
 }
 
-// lookForStore takes systemd's answer, if it is there.
+// lookForStore collects systemd's answer if it has arrived.
 func (d *daemon) lookForStore(at lease.Instant) {
 	select {
 	case err := <-d.stored:
@@ -282,7 +284,8 @@ func (d *daemon) lookForStore(at lease.Instant) {
 	}
 }
 
-// reset resets the node, and never comes back: should every way fail, the device that is petted no more is the backstop.
+// reset resets the node and never returns. If every method fails, the device, which is no longer petted, is the
+// backstop.
 func (d *daemon) reset() {
 	d.kill.disarm()
 	d.flush()
@@ -292,9 +295,9 @@ func (d *daemon) reset() {
 	}
 }
 
-// flush sends what waits for the agent. An agent that has let the socket's buffer fill up is given up.
+// flush sends pending frames to the agent. An agent that has let the socket's buffer fill up is dropped.
 func (d *daemon) flush() {
-	d.record.note(d.k) // before anybody hears of it
+	d.record.note(d.k) // before anyone is notified
 	used := 0
 	for d.k.Out(&d.msg) {
 		wire.Encode(&d.msg, (*[wire.Size]byte)(d.out[used:]))
@@ -324,7 +327,7 @@ func (d *daemon) hangUp() {
 	}
 }
 
-// accept takes the newest agent and drops the one before.
+// accept accepts a new agent and drops the previous one.
 func (d *daemon) accept() {
 	fd, err := acceptPeer(d.listen)
 	if err != nil {
@@ -336,7 +339,7 @@ func (d *daemon) accept() {
 	d.k.Connected(d.conn)
 }
 
-// read takes what the agent sent, frame by frame: between two frames the keeper's wishes are met.
+// read processes the agent's input frame by frame, performing the keeper's actions between frames.
 func (d *daemon) read() {
 	for range framesPerTurn {
 		n, err := unix.Read(d.agent, d.in[d.have:])
@@ -363,7 +366,7 @@ func (d *daemon) read() {
 	}
 }
 
-// nextWake is when the keeper or the search for a holder wants to look again, 0 for never.
+// nextWake returns when the keeper or the search for a holder next needs to run, or 0 for never.
 func (d *daemon) nextWake() lease.Instant {
 	if d.retryAt != 0 && (d.wakeAt == 0 || d.retryAt < d.wakeAt) {
 		return d.retryAt
@@ -378,8 +381,8 @@ func (d *daemon) holderFD() int {
 	return d.a.process.Descriptor()
 }
 
-// holderLost notes the end of the holder process. This process opens nothing and starts nothing for another: whoever supervises
-// starts it.
+// holderLost records that the holder process has exited. This process neither opens nor starts anything to replace it;
+// that is the supervisor's job.
 func (d *daemon) holderLost() {
 	d.a.process.Close()
 	d.a.process, d.a.held = nil, false
@@ -403,7 +406,7 @@ func (d *daemon) lookForHolder() {
 	if err != nil {
 		return
 	}
-	if left != nil { // of another deadman's device: not for us
+	if left != nil { // belongs to another deadman's device: not for us
 		unix.Close(left.Device)
 		unix.Close(left.PidFD)
 		p.Close()
@@ -418,8 +421,8 @@ func (d *daemon) lookForHolder() {
 	d.settle()
 }
 
-// stop is the clean stop: only disarmed, and only after the second holder has given its copy up does closing with the magic
-// character end the watching.
+// stop performs a clean stop, which is allowed only when disarmed. Closing with the magic character stops the watchdog
+// only after the second holder has released its copy.
 func (d *daemon) stop() (stopped bool, err error) {
 	if !d.k.MayStop(now().Boot) {
 		go fmt.Fprintln(os.Stderr, "cldeadman: not stopped because groups are running on this node, or may be. To replace the program: systemctl kill --signal=KILL holdfast-deadman "+

@@ -8,17 +8,19 @@ import (
 	"time"
 )
 
-// These tests play the leader, the agent and the watchdog in this process, in real time: what they say of a healthy node rests on this
-// process being run. A machine that does not run it for longer than a lease has left loses the lease, and the deadman resets the node, as it
-// should. So a test that fails while a witness saw the machine stand still is no verdict, and begins again.
+// These tests simulate the leader, the agent and the watchdog in this process, in real time, so their results for a
+// healthy node depend on this process being scheduled. If the machine stalls it for longer than the rest of the lease,
+// the lease is lost and the deadman correctly resets the node. A failure during which a witness saw the machine stall
+// is therefore inconclusive, and the test is retried.
 
-// stall is how long the machine may leave this process standing before a failure is no verdict: well below what a lease has left (W - renew).
+// stall is how long the machine may stall this process before a failure is inconclusive. It is well below the remainder
+// of a lease (W - renew).
 const stall = 400 * time.Millisecond
 
-// maxAttempts bounds how often a test begins again.
+// maxAttempts bounds how often a test is retried.
 const maxAttempts = 6
 
-// steady runs a test, again where the machine stood still and it failed.
+// steady runs a test, and retries it if it failed while the machine stalled.
 func steady(t *testing.T, test func(testing.TB)) {
 	t.Helper()
 	for k := 1; ; k++ {
@@ -119,7 +121,7 @@ func (a *attempt) Failed() bool {
 	return a.failed
 }
 
-// A failure without a stall stays one, and a stall is seen.
+// A failure without a stall remains a failure, and a stall is detected.
 func TestSteady(t *testing.T) {
 	a := &attempt{TB: t}
 	order := ""

@@ -23,7 +23,7 @@ import (
 
 const (
 	stageVariable = "HOLDFAST_DEADMAN_STAGE" // set for the second execution; carries the first one's warnings
-	priority      = 20                       // of SCHED_RR: above all that is not real-time, below the kernel's own
+	priority      = 20                       // for SCHED_RR: above all non-real-time tasks, below the kernel's own
 	maxLocked     = 4 << 20                  // bytes; more is a warning
 )
 
@@ -35,15 +35,16 @@ func trouble(t wire.Trouble, err error) wire.Warning {
 	return w
 }
 
-// becomeRealtime prepares what only holds for a whole process if it is there before the runtime starts its threads, and executes
-// the program again. In that second execution it returns the warnings of the first.
+// becomeRealtime applies the settings that cover the whole process only if they are made before the runtime starts its
+// threads, and re-executes the program. In the second execution it returns the warnings of the first.
 func becomeRealtime(o options) ([]wire.Warning, error) {
 	if stage, ok := os.LookupEnv(stageVariable); ok {
-		_ = os.Unsetenv(stageVariable) // it only tells children what they do not ask for
+		_ = os.Unsetenv(stageVariable) // child processes have no use for it
 		return parseWarnings(stage), nil
 	}
-	// Early in a boot the kernel's random source makes whoever asks it work for its seed, for seconds, and at a real-time
-	// priority nothing else runs meanwhile: that must be over before a watchdog is open. Once seeded it never blocks again.
+	// Early in a boot, the kernel's random source makes its caller spin for seconds to generate the seed, and at
+	// real-time priority nothing else runs meanwhile. That must be over before a watchdog is opened. Once seeded, it
+	// never blocks again.
 	random(new(lease.Nonce))
 	runtime.LockOSThread()
 	var warnings []wire.Warning
@@ -93,7 +94,7 @@ func parseWarnings(s string) []wire.Warning {
 	return out
 }
 
-// setRealtime gives this thread a real-time priority; all that it executes and starts inherits it.
+// setRealtime gives this thread a real-time priority, which everything it executes or starts inherits.
 func setRealtime() error {
 	param := struct{ priority int32 }{priority}
 	if _, _, e := unix.Syscall(unix.SYS_SCHED_SETSCHEDULER, 0, unix.SCHED_RR, uintptr(unsafe.Pointer(&param))); e != 0 {
@@ -109,7 +110,7 @@ var ignored = []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, sysca
 
 func ignoreSignals() { signal.Ignore(append(ignored, syscall.SIGTERM)...) }
 
-// watchSignals ignores what is to be ignored, and makes a descriptor readable at each SIGTERM.
+// watchSignals ignores the signals in ignored, and returns a descriptor that becomes readable on each SIGTERM.
 func watchSignals() (int, error) {
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {
@@ -127,9 +128,9 @@ func watchSignals() (int, error) {
 	return fd, nil
 }
 
-// leaveCPUGroup moves the process to the root of the hierarchy that shares out processor time, and reports whether it did. A kernel that also shares out
-// real-time (CONFIG_RT_GROUP_SCHED) gives none to other groups by default, so a service with a CPU weight is refused a real-time priority. systemd
-// knows the service by its main process, wherever that is.
+// leaveCPUGroup moves the process to the root of the CPU cgroup hierarchy and reports whether it did. A kernel that
+// also budgets real-time (CONFIG_RT_GROUP_SCHED) gives none to other groups by default, so a service with a CPU weight
+// is refused a real-time priority. systemd tracks the service by its main process, whichever cgroup that is in.
 func leaveCPUGroup(mounts string) bool {
 	b, err := os.ReadFile(mounts)
 	if err != nil {
@@ -189,13 +190,13 @@ func random(n *lease.Nonce) {
 	}
 }
 
-// What the command line may leave out.
+// Defaults for the command line.
 const (
 	defaultSocket  = "/run/holdfast/deadman.sock"
 	defaultBackend = watchdog.Kernel
 )
 
-// bootID names this boot of the machine, "" if the system does not tell.
+// bootID identifies this boot of the machine. It returns "" if the system provides no ID.
 func bootID() string {
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -212,7 +213,7 @@ func ownPidFD() int {
 	return fd
 }
 
-// killTimer is a timer of the kernel on CLOCK_BOOTTIME that ends this process by SIGKILL, which works on a stopped one too.
+// killTimer is a kernel timer on CLOCK_BOOTTIME that kills this process with SIGKILL, even if it is stopped.
 type killTimer struct {
 	id   int32
 	spec unix.ItimerSpec
@@ -246,7 +247,7 @@ func (k *killTimer) set(ns int64) {
 	_, _, _ = unix.Syscall6(unix.SYS_TIMER_SETTIME, uintptr(k.id), unix.TIMER_ABSTIME, uintptr(unsafe.Pointer(&k.spec)), 0, 0, 0)
 }
 
-// events are what a wait ended by.
+// events records what ended a wait.
 type events struct{ listen, agent, holder, stop bool }
 
 // waiter waits for descriptors, for a moment of CLOCK_BOOTTIME (a relative timeout would stand still in a suspend), and for
@@ -347,14 +348,15 @@ func touchProgram() {
 			touched ^= *(*byte)(addressOf(page))
 		}
 	}
-	runtime.KeepAlive(touched) // the reads are not left out
+	runtime.KeepAlive(touched) // keeps the reads from being optimised away
 }
 
 // addressOf turns an address of the program's own image, which the runtime does not manage, into a pointer.
 func addressOf(a uint64) unsafe.Pointer { return *(*unsafe.Pointer)(unsafe.Pointer(&a)) }
 
-// lockedBytes is what the kernel keeps locked for this process: with everything locked, all that is resident. VmLck of
-// /proc/self/status counts address space instead, and Locked of smaps shares pages out among the processes that map them.
+// lockedBytes returns how much memory the kernel keeps locked for this process; with everything locked, that is the
+// resident size. VmLck in /proc/self/status counts address space instead, and Locked in smaps divides pages among the
+// processes that map them.
 func lockedBytes() int {
 	b, err := os.ReadFile("/proc/self/status")
 	if err != nil {

@@ -17,10 +17,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// What AIX has: no kill timer on a clock of boot time, no memory lock with demand paging, no second holder. The deadman is of
-// class process there, and its silence proves nothing; what it can do it does with plain timers. Compiled, never run.
+// AIX has no kill timer on a boot-time clock, no memory lock with demand paging, and no second holder. The deadman
+// there is of class process, and its silence proves nothing; it does what it can with plain timers. This file compiles
+// but has never been run.
 
-// What the command line may leave out.
+// Defaults for the command line.
 const (
 	defaultSocket  = "/var/run/holdfast/deadman.sock"
 	defaultBackend = watchdog.Halt
@@ -57,7 +58,7 @@ func random(n *lease.Nonce) {
 	if randomSource == nil {
 		f, err := os.Open("/dev/urandom")
 		if err != nil {
-			panic("the system's random source cannot be opened: " + err.Error()) // nonces that can be guessed are none
+			panic("the system's random source cannot be opened: " + err.Error()) // a guessable nonce is worthless
 		}
 		randomSource = f
 	}
@@ -114,5 +115,5 @@ func acceptPeer(listen int) (int, error) {
 
 func rehearse() []wire.Warning { return nil }
 
-// bootID is not known here: the record of an earlier boot, on a disk, could not be told from one of this boot.
+// bootID is unknown here, so an on-disk record from an earlier boot could not be distinguished from one of this boot.
 func bootID() string { return "" }

@@ -15,26 +15,26 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// A node that plays AIX runs the product's Linux programs with an emulator of AIX's commands. It is a stand-in for an LPAR, and as
-// unforgiving as one where Linux helps by habit: there is no /run, no /sys and no cgroup, and /proc is empty. What the product needs to know
-// it must ask AIX's commands.
+// A node that emulates AIX runs the product's Linux programs with an emulator of AIX's commands. It stands in for an
+// LPAR and, like one, offers none of Linux's conveniences: there is no /run, no /sys and no cgroup, and /proc is empty.
+// The product must get all its information from AIX's commands.
 
-// linuxProc is where such a node has Linux's /proc all the same: for the emulator, which needs it to play ps and fuser, and for the lab's own
-// programs. Nothing of the product may know it.
+// linuxProc is where such a node still has Linux's /proc: for the emulator, which needs it to emulate ps and fuser, and
+// for the lab's own programs. The product must not know about it.
 const linuxProc = "/.linux/proc"
 
 func onAIX(cfg *lab.Config) bool { return cfg.System == config.SystemAIX }
 
-// aixPlaces are the private directories that the product has elsewhere on AIX.
+// aixPlaces lists the private directories whose location differs on AIX.
 var aixPlaces = map[string]string{"log": "/var/hacmp", "run": runDir}
 
-// ofTheLab reports whether something in the run directory is the lab's own, or the emulator's state of a boot. It goes with the boot. All else stays:
-// nothing on AIX empties /var/run.
+// ofTheLab reports whether an entry of the run directory belongs to the lab or is the emulator's per-boot state. Such
+// entries are removed on reboot. Everything else stays, because nothing on AIX empties /var/run.
 func ofTheLab(name string) bool {
 	return slices.Contains([]string{"boot_id", "watchdog.sock", "power.sock", "aix"}, name) || strings.HasPrefix(name, "hold.")
 }
 
-// place is where the node sees one of its private directories.
+// place returns the path at which the node sees one of its private directories.
 func (c initConfig) place(dir string) string {
 	if at, other := aixPlaces[dir]; other && c.AIX {
 		return at
@@ -42,7 +42,7 @@ func (c initConfig) place(dir string) string {
 	return nodeDirs[dir]
 }
 
-// procDir is where this program finds /proc.
+// procDir returns the path at which this program finds /proc.
 func procDir() string {
 	if _, err := os.Stat(linuxProc); err == nil {
 		return linuxProc
@@ -52,7 +52,7 @@ func procDir() string {
 
 func autogroupFile(pid int) string { return procDir() + "/" + strconv.Itoa(pid) + "/autogroup" }
 
-// aixKernel leaves /proc empty. AIX has one too, with nothing in it that Linux knows.
+// aixKernel leaves /proc empty. AIX has a /proc too, but with none of Linux's files.
 func (b *rootBuilder) aixKernel() {
 	b.directory("/proc")
 	b.directory(linuxProc)
@@ -63,8 +63,8 @@ func (b *rootBuilder) aixKernel() {
 	b.ownDevices()
 }
 
-// ownDevices gives the node a /dev in which the emulator can make its disks: each node has other numbers for them. All else in
-// it leads to what the node saw there before.
+// ownDevices gives the node a /dev in which the emulator can create its disks, which each node numbers differently. All
+// other entries lead to the ones the node saw there before.
 func (b *rootBuilder) ownDevices() {
 	if b.err != nil {
 		return
@@ -75,11 +75,11 @@ func (b *rootBuilder) ownDevices() {
 	b.splitDirectory("/dev")
 }
 
-// onLinux is the word by which this program runs another one that sees Linux's /proc in a node that plays AIX.
+// onLinux is the subcommand that runs another program with Linux's /proc in a node that emulates AIX.
 const onLinux = "on-linux"
 
-// onLinuxMain puts /proc where Linux has it, for this process alone, and becomes the other program. What is mounted and unmounted in the node
-// later happens here too, so no file system stays in use for it.
+// onLinuxMain mounts /proc at its Linux location, for this process only, and executes the other program. Later mounts
+// and unmounts in the node propagate here, so this process keeps no file system busy.
 func onLinuxMain(argv []string) int {
 	runtime.LockOSThread()
 	err := unix.Unshare(unix.CLONE_NEWNS)

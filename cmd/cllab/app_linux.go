@@ -69,7 +69,8 @@ func (a *app) defaults() {
 	set(&a.log, "/run/"+a.name+".log")
 }
 
-// run answers until a signal comes. When descriptor 3 was passed by start, it is closed once the application answers.
+// run serves requests until a signal arrives. If start passed descriptor 3, it is closed once the application is
+// serving.
 func (a *app) run(ctx context.Context) error {
 	if err := a.open(); err != nil {
 		return err
@@ -123,8 +124,8 @@ func (a *app) open() error {
 	return nil
 }
 
-// lock takes the lock. When another copy has it, it is noted down, waited for a second in a way that /proc/locks shows, and
-// then it is an error. The descriptor stays open for the life of the process.
+// lock takes the lock. If another copy holds it, lock records that, waits for a second in a way that shows in
+// /proc/locks, and then fails. The descriptor stays open for the life of the process.
 func (a *app) lock(f *os.File) error {
 	fd := int(f.Fd())
 	err := unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB)
@@ -147,7 +148,7 @@ func (a *app) lock(f *os.File) error {
 	}
 }
 
-// answer counts, keeps the count, and makes the answer's line.
+// answer increments and saves the counter, and returns the reply line.
 func (a *app) answer(request string) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -226,7 +227,7 @@ func (a *app) start(ctx context.Context) error {
 	return nil
 }
 
-// running is the process id of the application, 0 when it does not run. The pid file alone proves nothing.
+// running returns the application's process ID, or 0 if it is not running. The pid file alone proves nothing.
 func (a *app) running() int {
 	b, err := os.ReadFile(a.pidFile)
 	if err != nil {

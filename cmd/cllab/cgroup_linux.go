@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Each node gets a cgroup (version 2) of its own where the kernel and the rights allow it, and sees it as the root of the
-// hierarchy: what the product makes there is the node's alone, and it is removed with the node.
+// Each node gets its own cgroup (version 2) if the kernel and permissions allow it, and sees it as the root of the
+// hierarchy. Cgroups that the product creates there are private to the node and are removed with it.
 
 // findCgroupRoot finds the directory below which a new lab may put its cgroups; empty when there is none.
 func findCgroupRoot(labName string) string {
@@ -53,7 +53,7 @@ func ownCgroup() string {
 	return ""
 }
 
-// makeCgroup makes the node's cgroup and puts its init there. It returns "" when the lab has no cgroups.
+// makeCgroup creates the node's cgroup and moves its init there. It returns "" if the lab has no cgroups.
 func makeCgroup(cfg *lab.Config, name string, pid int) (string, error) {
 	if cfg.CgroupRoot == "" {
 		return "", nil
@@ -90,7 +90,7 @@ func removeCgroup(dir string) error {
 	return err
 }
 
-// removeCgroupOnce removes what it can. Whatever is not there is removed.
+// removeCgroupOnce removes as much as it can. A missing cgroup counts as removed.
 func removeCgroupOnce(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// common is what all commands share: which lab.
+// common holds the option that all commands share: which lab to use.
 type common struct {
 	name string
 }
@@ -182,7 +182,7 @@ signal N ended it, 127 and 126 when it cannot be found or executed, 125 when the
 				return usageError(fmt.Errorf("usage: %s", cmd.UseLine()))
 			}
 			signals := make(chan os.Signal, 4)
-			signal.Reset(os.Interrupt, unix.SIGTERM) // they are the command's now
+			signal.Reset(os.Interrupt, unix.SIGTERM) // the command handles them now
 			signal.Notify(signals, os.Interrupt, unix.SIGTERM, unix.SIGQUIT, unix.SIGHUP)
 			code, err := c.client().Exec(cmd.Context(), node, argv, lab.ExecOptions{
 				Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Env: termEnv(), Signals: signals})

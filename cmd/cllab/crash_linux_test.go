@@ -49,7 +49,7 @@ func TestPauseStopsEverything(t *testing.T) {
 	}
 }
 
-// What was stopped before a pause stays stopped after it.
+// A process that was stopped before a pause stays stopped after it.
 func TestResumeLeavesTheStoppedAlone(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 1})
 	pid := strings.TrimSpace(must(t, l, "node1", "sh", "-c", "sleep 1000 >/dev/null 2>&1 & kill -STOP $!; echo $!"))
@@ -137,7 +137,7 @@ func TestCrashReleasesDisks(t *testing.T) {
 		}
 		check(t, l.Boot(t.Context(), node))
 	}
-	// A device that nobody has mounted goes with the lab, even when the supervisor is killed.
+	// An unmounted device is removed with the lab, even when the supervisor is killed.
 	must(t, l, "node1", "losetup", "-f", "/shared/disk.img")
 	st, err := l.Status(t.Context())
 	check(t, err)
@@ -145,7 +145,7 @@ func TestCrashReleasesDisks(t *testing.T) {
 	eventually(t, "the loop device is free", func() bool { return len(loopsOf(shared)) == 0 })
 }
 
-// Between a node's end and the look at its disks, somebody else may have got the number of its loop device.
+// Another process may get the number of a node's loop device between the node's crash and the check of its disks.
 func TestCrashSparesTheNextUserOfALoopDevice(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root has loop devices")
@@ -165,7 +165,7 @@ func TestCrashSparesTheNextUserOfALoopDevice(t *testing.T) {
 	}
 }
 
-// A lab may run for days: what a boot takes, its end gives back.
+// A lab may run for days, so each boot must release its resources when it ends.
 func TestManyBootsLeakNothing(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 2, Fence: true})
 	st, err := l.Status(t.Context())
@@ -219,7 +219,7 @@ func TestWatchdog(t *testing.T) {
 	}
 	n := boots()
 
-	// Timeouts are told back as they are in force; petting keeps the node; the magic character stops the timer.
+	// The effective timeout is reported back; petting keeps the node alive; the magic character stops the timer.
 	out := watchdog("open", "G", "T900000", "T3000", "G", "second", "pet3500", "V", "close")
 	if out != "G60000\nT600000\nT3000\nG3000\n" {
 		t.Errorf("answers: %q", out)
@@ -228,7 +228,7 @@ func TestWatchdog(t *testing.T) {
 		t.Errorf("closed with the magic character: %+v, boots %d", st, boots())
 	}
 
-	// Closed in any other way it pets once more and runs on.
+	// Any other close pets once more, and the timer keeps running.
 	watchdog("open", "T2000", "V", "P", "close", "exit")
 	if st := nodeStatus(t, l, "node1").Watchdog; !st.Running && st.Fired == 0 {
 		t.Error("the timer stopped at a close without the magic character")
@@ -253,7 +253,7 @@ func TestWatchdog(t *testing.T) {
 		t.Errorf("after the boot: %+v", st)
 	}
 
-	// A new opening of a running timer pets it and takes over.
+	// Reopening a running timer pets it and takes it over.
 	n = boots()
 	watchdog("open", "T20000", "close")
 	watchdog("open", "pet100", "V", "close")
@@ -305,7 +305,7 @@ func TestFencing(t *testing.T) {
 	expect(0, "on", "node2")
 	expect(0, "status", "node2")
 	must(t, l, "node2", "true")
-	// A crashed node has power until it is switched off; a boot that was due is not, then.
+	// A crashed node has power until it is switched off, which also cancels a pending boot.
 	check(t, l.Crash(t.Context(), "node2"))
 	expect(0, "status", "node2")
 	expect(0, "off", "node2")
@@ -369,7 +369,7 @@ func TestDaemonsAreKept(t *testing.T) {
 		})
 	}
 	check(t, l.Resume(t.Context(), "node1", "deadman", "agent"))
-	// A paused node's daemons die too, and are started again when it goes on.
+	// A paused node's daemons die too, and are restarted when it resumes.
 	check(t, l.Pause(t.Context(), "node1"))
 	a, _ = running()
 	check(t, l.Kill(t.Context(), "node1", "agent"))

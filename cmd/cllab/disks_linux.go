@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// A lab's disks know no reservations. This agent keeps the registrations that an array would keep, as files in a directory that all nodes
-// share, with the interface of fence_scsi. It keeps nobody from writing: it shows who would have been kept from it, and when.
+// A lab's disks do not support reservations. This agent keeps the registrations that an array would keep, as files in a
+// directory that all nodes share, and has the interface of fence_scsi. It blocks no writes; it only shows which node
+// would have been blocked, and when.
 
 const registrations = "/shared/registrations"
 

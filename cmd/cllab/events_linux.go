@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// An eventLog keeps what happened to the lab: all of it in a file, the newest in memory, each to whoever listens.
+// An eventLog records the lab's events: all of them in a file and the newest in memory. It also sends each one to the
+// listeners.
 type eventLog struct {
 	mu     sync.Mutex
 	file   *os.File

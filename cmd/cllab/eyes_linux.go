@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// baseMounts is the file in a node's directory that lists the mounts which a boot begins with, by the kernel's mount ids.
+// baseMounts is the file in a node's directory that lists the mounts present at boot, by the kernel's mount IDs.
 const baseMounts = "mounts.base"
 
 // writeBaseMounts notes the mounts of a node that has just booted.
@@ -33,13 +33,14 @@ func writeBaseMounts(pid int, file string) error {
 	return os.WriteFile(file, []byte(b.String()), 0o600)
 }
 
-// nodeEyes look at one boot of a node through the /proc files of its init. They are opened for each look: an open mount table
-// would keep the mounts of a dead node alive. What can no longer be opened, because the node is gone, shows nothing.
+// nodeEyes observes one boot of a node through the /proc files of its init. They are reopened for each sample, because
+// an open mount table would keep the mounts of a dead node alive. A file that can no longer be opened because the node
+// is gone counts as empty.
 type nodeEyes struct {
 	pid   int
 	own   map[string]bool // the node's own addresses
 	base  map[string]bool // ids of the mounts that it booted with
-	proc  *os.File        // /proc/PID, which does not become another process when the number is used again
+	proc  *os.File        // /proc/PID, held open to guard against PID reuse
 	pidNS string          // of the node
 	buf   []byte
 }
@@ -63,7 +64,7 @@ func (e *nodeEyes) close() {
 	}
 }
 
-// alive tells whether the node's init still is a process.
+// alive reports whether the node's init process still exists.
 func (e *nodeEyes) alive() bool {
 	return e != nil && e.proc != nil && unix.Faccessat(int(e.proc.Fd()), "stat", unix.F_OK, 0) == nil
 }
@@ -123,7 +124,7 @@ func (e *nodeEyes) lookAtMounts(held map[lab.Holding]string) {
 	}
 }
 
-// diskName names a disk by what it is: two loop devices on one file are one disk.
+// diskName names a disk by its backing store, so two loop devices on one file are one disk.
 func diskName(device string) string {
 	if b, err := os.ReadFile("/sys/dev/block/" + device + "/loop/backing_file"); err == nil {
 		return strings.TrimSpace(string(b))
@@ -173,13 +174,13 @@ func inet6Addresses(text []byte) []string {
 	return list
 }
 
-// A lockSample is what /proc/locks shows of the files below /shared.
+// A lockSample holds the entries of /proc/locks for files below /shared.
 type lockSample struct {
 	held   map[string]map[lab.Holding]string // by node
 	wanted map[lab.Holding][]string          // held by one node and waited for by another: two copies run
 }
 
-// A lockReader reads /proc/locks and knows files by inode and nodes by process.
+// A lockReader reads /proc/locks, identifying files by inode and nodes by process.
 type lockReader struct {
 	shared string
 	dev    string             // of the shared directory, as the kernel prints it there
@@ -287,7 +288,7 @@ func (r *lockReader) path(l lockLine) string {
 	return r.files[key]
 }
 
-// nodeOf tells to which node a process belongs.
+// nodeOf returns the node to which a process belongs.
 func nodeOf(pid int, nodes []*watched) string {
 	ns, err := os.Readlink("/proc/" + strconv.Itoa(pid) + "/ns/pid")
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// The fence agent speaks the public interface of fence agents: options as "name=value" lines on standard input, the order in
-// "action". It talks to the lab's power switch from inside a node.
+// The fence agent implements the standard fence agent interface: options are "name=value" lines on standard input, and
+// "action" names the operation. It talks to the lab's power switch from inside a node.
 
 const powerSocket = runDir + "/power.sock"
 
@@ -55,7 +55,7 @@ func fenceMain(stdin io.Reader, stdout, stderr io.Writer) int {
 	return fenceFailed
 }
 
-// readFenceOptions reads the options. Names that it does not know are skipped, as callers give every agent some.
+// readFenceOptions reads the options. It skips unknown names, because callers pass some to every agent.
 func readFenceOptions(r io.Reader) (*fenceOptions, error) {
 	o := &fenceOptions{action: "reboot", socket: powerSocket, timeout: 20 * time.Second}
 	sc := bufio.NewScanner(io.LimitReader(r, 64<<10))

@@ -8,14 +8,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A oneWayFilter drops frames in one direction of a port, with nftables rules of the bridge family in the switch's namespace.
-// The whole table is written anew at each change, in one transaction. Frames from a node are dropped before the bridge learns
-// the sender's address from them.
+// A oneWayFilter drops frames in one direction of a port, with nftables rules of the bridge family in the switch's
+// namespace. Each change rewrites the whole table in one transaction. Frames from a node are dropped before the bridge
+// learns the sender's address from them.
 type oneWayFilter struct {
-	in, out map[string]bool // port -> drop what goes to the node, what comes from it
+	in, out map[string]bool // by port: drop frames to the node, drop frames from it
 }
 
-// set says which directions of a port are dropped. Nothing is asked of the kernel as long as nothing ever was to be dropped.
+// set selects which directions of a port are dropped. It does not call the kernel until something first has to be
+// dropped.
 func (f *oneWayFilter) set(port string, in, out bool) error {
 	if f.in[port] == in && f.out[port] == out {
 		return nil

@@ -25,24 +25,24 @@ type daemon struct {
 	Name    string   `json:"name"` // as in `cllab kill NODE agent`
 	Program string   `json:"program"`
 	Args    []string `json:"args"`
-	Linux   bool     `json:"linux,omitempty"` // it sees Linux's kernel also where the node plays AIX
+	Linux   bool     `json:"linux,omitempty"` // sees Linux's kernel even if the node emulates AIX
 }
 
-// daemons lists what each node runs, in the order of starting.
+// daemons lists the daemons that each node runs, in start order.
 func daemons(cfg *lab.Config) []daemon {
 	run := initConfig{AIX: onAIX(cfg)}.place("run")
 	return []daemon{
 		{Name: "deadman", Program: "cldeadman", Args: []string{"--backend", "lab", "--device", run + "/watchdog.sock",
 			"--socket", run + "/deadman.sock", "--holder-socket", run + "/holder.sock"},
-			Linux: true}, // with this backend it is the lab's hardware, not a part of what AIX runs
+			Linux: true}, // with this backend it is the lab's hardware, not part of the AIX system
 		{Name: "agent", Program: "clstrmgrd", Args: []string{"--config", "/etc/holdfast/node.yaml"}},
 	}
 }
 
-// nodeFile is /etc/holdfast/node.yaml of node n (counted from 1).
+// nodeFile returns /etc/holdfast/node.yaml for node n (counted from 1).
 func nodeFile(cfg *lab.Config, n int) string {
 	if onAIX(cfg) {
-		// What is not said here is as the product has it by itself on AIX.
+		// Everything not set here keeps the product's default for AIX.
 		return fmt.Sprintf("# Written by cllab at each boot of the node: where the emulator is, and the reset of the lab.\nsystem: aix\ncommand_dir: %q\n"+
 			"deadman: {backend: lab, device: %s}\n", cfg.CommandDir, runDir+"/watchdog.sock")
 	}
@@ -96,8 +96,8 @@ func awaitAgents(ctx context.Context, c lab.Client, cfg *lab.Config) error {
 	return nil
 }
 
-// answers reports whether somebody listens on a unix socket. A socket's path may be longer than the kernel takes, so it is
-// named through its directory.
+// answers reports whether a process listens on a unix socket. The path may be longer than the kernel accepts, so the
+// socket is addressed through its directory.
 func answers(path string) bool {
 	fd, err := unix.Open(filepath.Dir(path), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -112,9 +112,9 @@ func answers(path string) bool {
 	return true
 }
 
-// form makes a cluster of the lab's nodes with the product's own commands, as an administrator would: found it on node1 from
-// a cluster file, let the others join with their one-time tokens, start the cluster services. It returns when the groups of
-// the file are online.
+// form builds a cluster from the lab's nodes with the product's own commands, as an administrator would: it creates the
+// cluster on node1 from a cluster file, joins the others with their one-time tokens, and starts cluster services. It
+// returns when the file's groups are online.
 func form(ctx context.Context, c lab.Client, cfg *lab.Config, clusterFile string, progress io.Writer) error {
 	text := []byte(clusterText(cfg))
 	if clusterFile != "" {
@@ -171,7 +171,7 @@ func interfacesOf(cfg *lab.Config) []string {
 	return out
 }
 
-// clusterText is the cluster file of a lab that was given none: nodes, networks, the profile, and the lab's power switch.
+// clusterText returns the default cluster file of a lab: nodes, networks, the profile, and the lab's power switch.
 func clusterText(cfg *lab.Config) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Written by cllab up.\nname: %s\nnodes:\n", cfg.Name)
@@ -210,7 +210,7 @@ const (
 	labVolumeSize = 64 << 20
 )
 
-// formatRepository makes the file of the repository volume and has it formatted.
+// formatRepository creates and formats the file for the repository volume.
 func formatRepository(ctx context.Context, c lab.Client, text string, progress io.Writer) error {
 	if !strings.Contains(text, labVolume) {
 		return nil // the user's own
@@ -229,7 +229,7 @@ func formatRepository(ctx context.Context, c lab.Client, text string, progress i
 	return nil
 }
 
-// output runs a command in a node and returns what it wrote to its standard output. A failure carries what it wrote in all.
+// output runs a command in a node and returns its standard output. On failure, the error includes all its output.
 func output(ctx context.Context, c lab.Client, node string, argv []string) (string, error) {
 	files := make([]*os.File, 2)
 	for i := range files {

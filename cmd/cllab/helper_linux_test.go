@@ -127,7 +127,7 @@ func listen(socket string) error {
 	}
 }
 
-// converse asks once and gets an answer, makes the file to tell so, and says what comes next on that connection.
+// converse sends one request, creates the file once it has the answer, and prints what happens next on that connection.
 func converse(address, file string) error {
 	c, err := net.Dial("tcp", address)
 	if err != nil {
@@ -241,7 +241,7 @@ func refused() error {
 	return nil
 }
 
-// forkTree keeps making children that make children.
+// forkTree keeps forking children that fork in turn.
 func forkTree(depth string) error {
 	n, err := strconv.Atoi(depth)
 	if err != nil {
@@ -256,7 +256,7 @@ func forkTree(depth string) error {
 			return err
 		}
 		if n%2 == 0 {
-			_ = cmd.Process.Release() // an orphan or a zombie, as it comes
+			_ = cmd.Process.Release() // it may become an orphan or a zombie
 			var ws syscall.WaitStatus
 			_, _ = syscall.Wait4(-1, &ws, syscall.WNOHANG, nil)
 		} else {
@@ -293,7 +293,7 @@ func startLab(t *testing.T, o lab.Options) *lab.Lab {
 	return l
 }
 
-// must runs a command in a node that is to succeed, and returns its output.
+// must runs a command in a node, requires it to succeed, and returns its output.
 func must(t *testing.T, l *lab.Lab, node string, argv ...string) string {
 	t.Helper()
 	r, err := l.Run(t.Context(), node, argv...)
@@ -303,7 +303,7 @@ func must(t *testing.T, l *lab.Lab, node string, argv ...string) string {
 	return r.Stdout
 }
 
-// helper is the argument list that runs the tool in a node.
+// helper returns the argument list that runs the tool in a node.
 func helper(args ...string) []string {
 	self, err := os.Executable()
 	if err != nil {

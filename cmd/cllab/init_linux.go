@@ -33,12 +33,12 @@ type initConfig struct {
 	BinDir    string   `json:"bin_dir"`
 	LabDir    string   `json:"lab_dir"`
 	Cgroup    bool     `json:"cgroup"` // the init is in a cgroup of its own
-	AIX       bool     `json:"aix"`    // the node has directories as AIX has them, and nothing of Linux's kernel to read
+	AIX       bool     `json:"aix"`    // the node has AIX's directory layout and no Linux kernel files
 	Hosts     string   `json:"hosts"`
 	Daemons   []daemon `json:"daemons"`
 }
 
-// toInit is an order.
+// toInit is a request from the supervisor to the init.
 type toInit struct {
 	Op   string   `json:"op"` // "exec", with connection, stdin, stdout, stderr
 	Argv []string `json:"argv,omitempty"`
@@ -46,7 +46,7 @@ type toInit struct {
 	Dir  string   `json:"dir,omitempty"`
 }
 
-// fromInit is a report.
+// fromInit is a report from the init to the supervisor.
 type fromInit struct {
 	Ready  bool   `json:"ready,omitempty"`
 	Error  string `json:"error,omitempty"`
@@ -137,11 +137,11 @@ type nodeInit struct {
 	commands *thread // forks commands
 	services *thread // forks the product's daemons, at a higher priority
 
-	mu       sync.Mutex // held from a fork to the entry here, so that no child is reaped unknown
+	mu       sync.Mutex // held from fork until the child is recorded, so no unknown child is reaped
 	children map[int]func(syscall.WaitStatus)
 }
 
-// arrange makes the node what it is: name, root, network.
+// arrange sets up the node's host name, root and network.
 func (n *nodeInit) arrange() error {
 	if err := unix.Sethostname([]byte(n.cfg.Hostname)); err != nil {
 		return fmt.Errorf("set the host name: %w", err)
@@ -229,17 +229,17 @@ func (n *nodeInit) environment() []string {
 		"PATH=" + n.cfg.BinDir + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 		"HOME=/root", "LC_ALL=C", "TERM=dumb", "HOLDFAST_LAB_NODE=" + n.cfg.Hostname,
 	}
-	if n.cfg.AIX { // the commands are those of Linux, and look where Linux has the socket
+	if n.cfg.AIX { // the commands are Linux builds and use the socket's Linux path
 		env = append(env, "HOLDFAST_SOCKET="+filepath.Join(n.cfg.place("run"), agentSocket))
 	}
 	return env
 }
 
-// holdFile is the file that keeps a daemon from being started (again) on this node while it is there, as a service that was stopped is
-// not started. It goes with the boot.
+// holdFile returns the file whose presence keeps a daemon from being started or restarted on this node, like a stopped
+// service. A reboot removes it.
 func holdFile(daemon string) string { return runDir + "/hold." + daemon }
 
-// startDaemon starts one of the product's daemons, and again whenever it ends.
+// startDaemon starts one of the product's daemons and restarts it whenever it exits.
 func (n *nodeInit) startDaemon(d daemon, start int) {
 	again := func() { time.AfterFunc(restartDelay, func() { n.startDaemon(d, start+1) }) }
 	if _, err := os.Stat(holdFile(d.Name)); err == nil {
@@ -290,7 +290,7 @@ func describe(ws syscall.WaitStatus) string {
 	return fmt.Sprintf("exit status %d", ws.ExitStatus())
 }
 
-// exec runs a command for a caller, whose connection and descriptors these are, and gives him the exit status.
+// exec runs a command with a caller's connection and descriptors, and sends the caller the exit status.
 func (n *nodeInit) exec(m toInit, files []*os.File) {
 	conn, err := unixConn(files[0])
 	if err != nil {
@@ -328,7 +328,7 @@ func (n *nodeInit) forkCommand(m toInit, stdio []*os.File, ended chan<- syscall.
 	}, func(ws syscall.WaitStatus) { ended <- ws })
 }
 
-// merge puts more over base, by name.
+// merge overrides the variables in base with those in more, by name.
 func merge(base, more []string) []string {
 	var out []string
 	for _, b := range base {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// These tests start real labs. They run as root, and as an ordinary user where the kernel lets him make namespaces.
+// These tests start real labs. They run as root, and as an ordinary user if the kernel allows unprivileged namespaces.
 
 func TestNodeIsAMachineOfItsOwn(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Networks: 2})
@@ -48,7 +48,7 @@ func TestNodeIsAMachineOfItsOwn(t *testing.T) {
 	if _, err := os.Stat(l.NodePath("node1", "lib", "own")); err != nil {
 		t.Error(err)
 	}
-	// What the node sees of processes is its own: its init, and the command.
+	// The node sees only its own processes: its init and the command.
 	pids := strings.Fields(must(t, l, "node1", "sh", "-c", "cd /proc && echo [0-9]*"))
 	if len(pids) > 4 || pids[0] != "1" {
 		t.Errorf("processes of node1: %v", pids)
@@ -108,7 +108,7 @@ func TestExecStatuses(t *testing.T) {
 	}
 }
 
-// The command itself, with its exit statuses and the signals of the terminal.
+// The exec command passes on exit statuses and the terminal's signals.
 func TestExecCommand(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 1})
 	command := func(args ...string) *exec.Cmd {
@@ -133,7 +133,7 @@ func TestExecCommand(t *testing.T) {
 	if err := cmd.Wait(); exitCode(err) != 42 || string(line[:n]) != "terminated\n" {
 		t.Errorf("after a signal: %v, %q", err, line[:n])
 	}
-	// A caller that dies takes its command along.
+	// A command is killed when its caller dies.
 	cmd = command("sh", "-c", "echo ready; exec sleep 1000")
 	out, err = cmd.StdoutPipe()
 	check(t, err)
@@ -164,7 +164,7 @@ func becomesReachable(t *testing.T, l *lab.Lab, address string) bool {
 	return false
 }
 
-// reaches tells whether node1 gets answers from an application at the address, within a quarter of a second.
+// reaches reports whether node1 gets answers from an application at the address within a quarter of a second.
 func reaches(t *testing.T, l *lab.Lab, address string) bool {
 	t.Helper()
 	r, err := l.Run(t.Context(), "node1", "cllab", "probe", address, "--here", "--udp", "--for=250ms", "-o=json")
@@ -216,7 +216,7 @@ func TestCutUnplugHeal(t *testing.T) {
 	expect("plugged", true, true, "1")
 	check(t, l.Cut(t.Context(), "node1", "", lab.Both))
 	expect("other end cut", false, false, "1")
-	// What is wrong with a cable outlives a boot.
+	// A cable fault survives a reboot.
 	check(t, l.Crash(t.Context(), "node1"))
 	check(t, l.Boot(t.Context(), "node1"))
 	expect("other end still cut", false, false, "1")
@@ -256,7 +256,7 @@ func TestOneWayCuts(t *testing.T) {
 			t.Errorf("healed after cut %s: no answers", c.direction)
 		}
 	}
-	// Both directions one after the other are a whole cut.
+	// Cutting both directions in turn amounts to a full cut.
 	check(t, l.Cut(t.Context(), "node2", "", lab.In))
 	check(t, l.Cut(t.Context(), "node2", "", lab.Out))
 	if st := nodeStatus(t, l, "node2").Links[0]; !st.CutIn || !st.CutOut || reaches(t, l, there) {
@@ -296,7 +296,7 @@ func TestProbeReportsOutages(t *testing.T) {
 			t.Fatalf("report: %+v", r)
 		}
 		o := r.Outages[i]
-		// The last answer may be older than the crash by what the client was late; it cannot be much newer.
+		// The last answer may precede the crash by the client's delay; it cannot be much later.
 		if o.Before.Node != "node1" || o.After.Node != "node2" || o.Open || o.Asked == 0 || (o.Length-o.End.Sub(o.Begin)).Abs() > time.Millisecond ||
 			o.End.After(end) || o.Begin.After(begin.Add(o.Length)) || o.After.Count <= o.Before.Count {
 			t.Errorf("outage between %v and %v: %+v", begin, end, o)

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// exitError carries an exit status to main. A nil err was told to the user already.
+// exitError carries an exit status to main. A nil err means that the error was already reported to the user.
 type exitError struct {
 	code int
 	err  error

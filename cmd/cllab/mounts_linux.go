@@ -73,8 +73,8 @@ func readMounts(pid string) ([]mount, error) {
 	return list, sc.Err()
 }
 
-// A disk is a block device. A loop device goes with its last mount, and the kernel gives its number to the next one at
-// once, perhaps in another lab. The serial tells them apart.
+// A disk is a block device. A loop device disappears with its last mount, and the kernel reuses its number at once,
+// perhaps in another lab. The serial tells them apart.
 type disk struct{ number, serial string }
 
 func diskAt(number string) disk {
@@ -84,7 +84,8 @@ func diskAt(number string) disk {
 
 func (d disk) replaced() bool { return diskAt(d.number) != d }
 
-// mountedDisks lists the block devices that the node has mounted and the supervisor has not: those that it brought itself.
+// mountedDisks lists the block devices that the node has mounted and the supervisor has not, that is, those the node
+// added itself.
 func mountedDisks(pid int) []disk {
 	own := map[string]bool{}
 	mine, err := readMounts("self")
@@ -108,8 +109,8 @@ func mountedDisks(pid int) []disk {
 	return disks
 }
 
-// awaitDisks returns when the file systems on the devices are released: the kernel gives a device to an exclusive opener only
-// when no mounted file system has it. It also lets loop devices go that the dead node left behind.
+// awaitDisks waits until the file systems on the devices are released: the kernel allows an exclusive open only when no
+// mounted file system uses the device. It also detaches loop devices that the dead node left behind.
 func awaitDisks(disks []disk, timeout time.Duration) error {
 	deadline := time.Now().Add(timeout)
 	var errs []error
@@ -136,7 +137,7 @@ func awaitDisk(d disk, deadline time.Time) error {
 			}
 			return unix.Close(fd)
 		case err != unix.EBUSY:
-			return nil // no medium behind it, or no right to look: nothing more can be found out
+			return nil // no medium, or no permission: nothing more can be learned
 		case time.Now().After(deadline):
 			return err
 		}
@@ -151,8 +152,8 @@ func detachLoop(fd int, path string) {
 	}
 }
 
-// A goneMarker tells when the root file system of a node is released, which the kernel does when the node's mount namespace
-// ends. It watches an inode of it without holding it.
+// A goneMarker detects when a node's root file system is released, which the kernel does when the node's mount
+// namespace ends. It watches one of its inodes without holding it.
 type goneMarker struct {
 	inotify *os.File
 }
@@ -183,8 +184,8 @@ func (m *goneMarker) wait(timeout time.Duration) error {
 	return nil
 }
 
-// sweep removes what a lab leaves in the kernel when its supervisor was killed: cgroups, and loop devices whose file lies in the
-// lab's shared directory. It is also right after an orderly end, when it finds nothing.
+// sweep removes the kernel objects that a lab leaves behind when its supervisor is killed: cgroups, and loop devices
+// whose file is in the lab's shared directory. It is also safe after a clean stop, when it finds nothing.
 func sweep(cfg *lab.Config, dir string, log *slog.Logger) {
 	if cfg.CgroupRoot != "" {
 		killCgroup(cfg.CgroupRoot)

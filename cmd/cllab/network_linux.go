@@ -25,10 +25,10 @@ type fabric struct {
 
 func bridgeName(network int) string { return fmt.Sprintf("br%d", network) }
 
-// portName is the name of the switch's end of a node's cable. Node 0 is the client.
+// portName returns the name of the switch's end of a node's cable. Node 0 is the client.
 func portName(node, network int) string { return fmt.Sprintf("p%dn%d", node, network) }
 
-// hardwareAddr is the same at each boot of a node, as a real card's is.
+// hardwareAddr returns a MAC address that stays the same across boots of a node, like a real adapter's.
 func hardwareAddr(node, network int) net.HardwareAddr {
 	return net.HardwareAddr{0x02, 0x68, 0x66, 0x00, byte(network), byte(node)}
 }
@@ -129,7 +129,7 @@ func (f *fabric) inClient(forks *thread, fn func()) {
 	})
 }
 
-// interfaceName is the name of the interface at port k inside a node; the first ports are the networks.
+// interfaceName returns the name of the interface at port k inside a node; the first ports are the networks.
 func interfaceName(k int) string { return lab.InterfaceName(k) }
 
 // addCable makes a veth pair: port here, on the bridge, and name with the hardware address in the namespace peer.
@@ -194,14 +194,14 @@ func addDefaultRoute(gateway string) error {
 	return nil
 }
 
-// A cable is what is wrong on purpose with one link of a node. It outlives the node's boots, as a cable does.
+// A cable holds the faults injected into one link of a node. Like a real cable, it outlives the node's boots.
 type cable struct {
 	cutIn, cutOut, unplugged bool
 }
 
 func (c cable) silentBoth() bool { return c.cutIn && c.cutOut }
 
-// connect makes the links of a node whose init has the given process id, each in the state of its cable.
+// connect creates the links of the node whose init has the given process ID, each in the state of its cable.
 func (f *fabric) connect(node, pid int, cables []cable) error {
 	for i, c := range cables {
 		k := i + 1
@@ -215,8 +215,8 @@ func (f *fabric) connect(node, pid int, cables []cable) error {
 	return nil
 }
 
-// silence takes the ports of a node off the bridges: from now on nothing of it reaches anybody, and it is not told. That takes
-// a fraction of a millisecond, where deleting a port takes the kernel tens of them.
+// silence takes a node's ports off the bridges: none of its traffic gets through any more, and the node is not
+// notified. This takes a fraction of a millisecond, whereas deleting a port takes tens of milliseconds.
 func (f *fabric) silence(node int) error {
 	return f.eachPort(node, netlink.LinkSetNoMaster)
 }
@@ -258,7 +258,7 @@ func (f *fabric) apply(node, k int, c cable) error {
 	}
 	switch plugged := l.Attrs().MasterIndex != 0; {
 	case c.silentBoth() && plugged:
-		// The port stays up, so the node keeps its carrier; what arrives goes nowhere.
+		// The port stays up, so the node keeps its carrier, but its frames go nowhere.
 		err = netlink.LinkSetNoMaster(l)
 	case !c.silentBoth() && !plugged:
 		err = plug(port, bridgeName(f.cfg.PortNetwork(k)))

@@ -35,14 +35,14 @@ type node struct {
 	since    time.Time
 	boots    int
 	bootID   string
-	run      *running // nil: nothing runs
+	run      *running // nil while the node is down
 	cables   []cable
 	agent    lab.DaemonStatus
 	deadman  lab.DaemonStatus
 	reboot   *time.Timer // a boot that is due after a reset
 	watchdog *watchdog
 	paused   pausedSet
-	unlinked unlinked     // nil before the first end
+	unlinked unlinked     // nil until the first boot has ended
 	powerWay net.Listener // how the node reaches the power switch
 }
 
@@ -61,7 +61,7 @@ type unlinked chan struct{}
 // nodeTimeout bounds the boot of a node and the end of its processes.
 const nodeTimeout = 30 * time.Second
 
-// The private directories of a node, by their place inside it: where the product has them by itself.
+// The private directories of a node, by their path inside it, which is the product's default.
 var nodeDirs = map[string]string{
 	"etc": "/etc/holdfast", "lib": "/var/lib/holdfast", "log": "/var/log/holdfast", "run": "/run/holdfast",
 }
@@ -97,7 +97,8 @@ func (n *node) status() lab.NodeStatus {
 	return st
 }
 
-// ownAddress is what the interface at a port has, with its prefix length; the first on each network has one.
+// ownAddress returns the address, with prefix length, of the interface at a port. The first interface on each network
+// has one.
 func (n *node) ownAddress(port int) string {
 	if port > n.sup.cfg.Networks {
 		return ""
@@ -190,7 +191,7 @@ func (n *node) awaitUnlinked() {
 	}
 }
 
-// prepareDirectories empties what a boot empties, and writes the boot's id and the node file.
+// prepareDirectories empties the directories that a boot empties, and writes the boot ID and the node file.
 func (n *node) prepareDirectories() (bootID string, err error) {
 	run := filepath.Join(n.dir, "run")
 	if err := emptyDirectory(run, func(name string) bool { return onAIX(n.sup.cfg) && !ofTheLab(name) }); err != nil {
@@ -338,7 +339,7 @@ func hostsFile(cfg *lab.Config) string {
 	return b.String()
 }
 
-// listenToInit takes the reports of one boot's init. The first, or its absence, goes to first.
+// listenToInit receives the reports of one boot's init. It sends the first report, or its absence, to first.
 func (n *node) listenToInit(run *running, first chan<- error) {
 	for {
 		var m fromInit
@@ -384,7 +385,7 @@ func (n *node) noteDaemon(run *running, m fromInit) {
 	}
 }
 
-// await reaps the init of one boot. An end that nobody ordered (reboot(2) inside, a fault) counts as a reset.
+// await reaps the init of one boot. An unrequested exit (reboot(2) inside, or a fault) counts as a reset.
 func (n *node) await(run *running) {
 	err := run.cmd.Wait()
 	close(run.exited)
@@ -404,7 +405,8 @@ func (n *node) await(run *running) {
 	n.scheduleReboot()
 }
 
-// crash ends the node as a loss of power would, and returns when nothing of it is left. A node that is down stays as it is.
+// crash stops the node as a power loss would, and returns when nothing of it is left. It has no effect on a node that
+// is down.
 func (n *node) crash(kind, why string) error {
 	n.orders.Lock()
 	defer n.orders.Unlock()
@@ -428,13 +430,13 @@ func (n *node) crashLocked(kind, why string) error {
 	return nil
 }
 
-// endLocked takes everything of a boot away: first the links, so that nothing that dies can say so, then the processes, and it
-// waits for the file systems. The node is down afterwards, whatever the errors. Its ports are deleted behind its back: nothing
-// uses them any more, and the kernel takes its time.
+// endLocked tears down a boot: first the links, so that dying processes cannot notify anyone, then the processes; then
+// it waits for the file systems. The node is down afterwards, whatever the errors. Its ports are deleted in the
+// background, because nothing uses them any more and the kernel is slow to delete them.
 func (n *node) endLocked(run *running) error {
 	pid := run.cmd.Process.Pid
 	errs := []error{n.sup.fabric.silence(n.index)}
-	disks, tasks := mountedDisks(pid), doomed(pid) // now, for one had better not look at /proc while they die
+	disks, tasks := mountedDisks(pid), doomed(pid) // read now: /proc is best left alone while they die
 	_ = run.cmd.Process.Kill()                     // fails only when it is dead already
 	killCgroup(run.cgroup)
 	hurry(tasks)
@@ -460,7 +462,7 @@ func (n *node) endLocked(run *running) error {
 	return errors.Join(errs...)
 }
 
-// doomed lists the threads of a process and of all below it, whose sessions get the processor before others from now on.
+// doomed lists the threads of a process and its descendants, and gives their sessions CPU priority from now on.
 func doomed(pid int) []int {
 	pids, err := descendants(pid)
 	if err != nil {
@@ -482,12 +484,12 @@ func doomed(pid int) []int {
 	return list
 }
 
-// hurry lets dying threads die before all others: on a busy machine they would wait for their turn. It also takes real-time
-// scheduling from those that have it, which is not good to die under (see setNice).
+// hurry raises the priority of dying threads, which on a busy machine would wait for their turn. It also removes
+// real-time scheduling from those that have it, because exiting under it causes trouble (see setNice).
 func hurry(tasks []int) {
 	attr := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL, Nice: -20}
 	for _, tid := range tasks {
-		_ = unix.SchedSetAttr(tid, attr, 0) // it may be dead, and an ordinary user may not
+		_ = unix.SchedSetAttr(tid, attr, 0) // it may be dead, and an ordinary user lacks permission
 	}
 }
 
@@ -571,7 +573,7 @@ func (n *node) powerOn(why string) error {
 
 func (n *node) poweredOn() bool { return n.getState() != lab.StateOff }
 
-// spoil cuts, unplugs or heals the links of the node: one interface, one network or all.
+// spoil cuts, unplugs or heals the node's links: one interface, one network or all.
 func (n *node) spoil(req lab.Request) error {
 	ports, err := n.ports(req.Network)
 	if err != nil {
@@ -602,7 +604,7 @@ func (n *node) spoil(req lab.Request) error {
 	return nil
 }
 
-// ports lists the links that a network or an interface names; all for no name.
+// ports lists the links of the named network or interface, or all links if name is empty.
 func (n *node) ports(name string) ([]int, error) {
 	var out []int
 	for k := 1; k <= n.sup.cfg.Ports(); k++ {

@@ -154,7 +154,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// What the lab writes for the product must be what the product reads.
+// The product must be able to read the files that the lab writes for it.
 func TestFilesForTheProduct(t *testing.T) {
 	cfg := &lab.Config{Name: "lab", Nodes: 3, Networks: 2, Subnet: "10.9", Profile: "fast", Fence: true}
 	n, err := config.DecodeNode("node.yaml", []byte(nodeFile(cfg, 3)))
@@ -201,7 +201,7 @@ func TestFenceOptions(t *testing.T) {
 	}
 }
 
-// The agent's word is what the switch said: silence and nonsense are failures, never "off".
+// The agent reports only what the switch said: silence and nonsense are failures, never "off".
 func TestFenceBelievesOnlyClearAnswers(t *testing.T) {
 	for answer, want := range map[string]int{"on\n": fenceOK, "off\n": fenceOff, "ok\n": fenceFailed, "": fenceFailed, "of": fenceFailed,
 		"error no such node\n": fenceFailed, "OFF\n": fenceFailed} {
@@ -285,7 +285,7 @@ func TestEventLog(t *testing.T) {
 	cancel()
 	cancel() // twice does no harm
 	n := 0
-	for range slow { // one that does not listen is cut off, with what it has
+	for range slow { // a slow listener is cut off but keeps its buffered events
 		n++
 	}
 	if n == 0 || n >= 3*keptEvents {
@@ -300,12 +300,12 @@ func TestEventLog(t *testing.T) {
 	}
 }
 
-// The watcher's proof of an overlap is a second look at the earlier node.
+// The watcher proves an overlap by checking the earlier node a second time.
 func TestOverlapNeedsProof(t *testing.T) {
 	var out strings.Builder
 	w := &watcher{o: watchOptions{format: "text", ignore: []string{"/mnt/*"}}, out: &out, open: map[string]*lab.Overlap{}}
 	h := lab.Holding{Kind: "address", What: "10.1.1.1"}
-	a := &watched{name: "a", held: map[lab.Holding]string{h: ""}} // no eyes: a second look finds nothing
+	a := &watched{name: "a", held: map[lab.Holding]string{h: ""}} // no eyes, so a second check finds nothing
 	b := &watched{name: "b", held: map[lab.Holding]string{h: ""}}
 	w.nodes = []*watched{a, b}
 	w.checkOverlaps(lockSample{})
@@ -366,7 +366,8 @@ func TestReportOfAProbe(t *testing.T) {
 	}
 }
 
-// A client that was slow to look at its answers has said "silent" of a service that answers. Whoever waits for an answer must hear of the next.
+// A client that was slow to read its answers has reported a working service as "silent". The next answer must be
+// reported, because a caller may be waiting for it.
 func TestSilenceOfTheClientItself(t *testing.T) {
 	var out strings.Builder
 	begin := time.Now()
@@ -390,7 +391,7 @@ func TestSilenceOfTheClientItself(t *testing.T) {
 	}
 }
 
-// The first interfaces of a node are those that it always had; the second ones on each network follow.
+// The first interface on each network comes first, followed by the second interface on each.
 func TestPorts(t *testing.T) {
 	for _, c := range []struct {
 		networks, links int

@@ -16,8 +16,8 @@ import (
 // pausedSet holds the processes that were stopped by a pause, by outer process id.
 type pausedSet map[int]bool
 
-// pause stops every process of the node with SIGSTOP, those that appear meanwhile included, or one daemon only. The kernel
-// underneath goes on: addresses answer pings, and the watchdog counts.
+// pause stops one daemon, or every process of the node including any that appear meanwhile, with SIGSTOP. The kernel
+// keeps running: addresses answer pings, and the watchdog counts down.
 func (n *node) pause(what string) error {
 	n.orders.Lock()
 	defer n.orders.Unlock()
@@ -40,7 +40,7 @@ func (n *node) pause(what string) error {
 	return nil
 }
 
-// resume continues what pause stopped.
+// resume continues the processes that pause stopped.
 func (n *node) resume(what string) error {
 	n.orders.Lock()
 	defer n.orders.Unlock()
@@ -88,8 +88,8 @@ func (n *node) signalDaemon(what string, sig unix.Signal) error {
 	return nil
 }
 
-// outerPID finds the process that has the number inside among the descendants of a node's init. The supervisor signals it
-// itself, since the init may be stopped.
+// outerPID finds the descendant of a node's init whose PID within the node is inside. The supervisor signals it
+// directly, since the init may be stopped.
 func outerPID(init, inside int) (int, error) {
 	pids, err := descendants(init)
 	if err != nil {
@@ -118,12 +118,12 @@ func namespacePIDs(pid int) []string {
 	return nil
 }
 
-// quietRounds is how many rounds in a row must find everything stopped when some of it is inside the kernel: such a process
-// cannot run its own code any more, but what it was doing there may be the making of a child.
+// quietRounds is how many consecutive rounds must find everything stopped when some process is inside the kernel. Such
+// a process cannot run its own code any more, but it may be in the middle of a fork.
 const quietRounds = 10
 
-// stopAll stops the process and all its descendants. A stopped process makes no children, so the rounds come to an end: the
-// last one finds everything stopped and nothing new.
+// stopAll stops the process and all its descendants. A stopped process cannot fork, so the rounds terminate: the last
+// one finds everything stopped and nothing new.
 func stopAll(init int) (pausedSet, error) {
 	set := pausedSet{}
 	quiet := 0
@@ -157,7 +157,7 @@ func stopAll(init int) (pausedSet, error) {
 	return set, errors.New("not all of its processes stop")
 }
 
-// activity is what the busiest thread of a process does.
+// activity is the state of the busiest thread of a process.
 type activity int
 
 const (
@@ -217,7 +217,7 @@ func descendants(pid int) ([]int, error) {
 	return list, nil
 }
 
-// processState is the letter of the state of a process's first thread, 0 when it is gone.
+// processState returns the state letter of a process's first thread, or 0 if it is gone.
 func processState(pid int) byte { return stateIn("/proc/" + strconv.Itoa(pid)) }
 
 func stateIn(dir string) byte {

@@ -71,7 +71,7 @@ func (p *powerSwitch) settings(from string) (time.Duration, bool) {
 	return p.delay, p.unreachable[""] || p.unreachable[from]
 }
 
-// listen makes the way to the switch from a node that is booting.
+// listen creates the socket through which a booting node reaches the switch.
 func (p *powerSwitch) listen(n *node, dir string) error {
 	l, err := listenStream(filepath.Join(dir, "power.sock"), 0o600)
 	if err != nil {
@@ -96,8 +96,8 @@ func (p *powerSwitch) listen(n *node, dir string) error {
 	return nil
 }
 
-// serve answers one order. A switch that cannot be reached takes the connection and stays silent, as a dead device behind a
-// living network does: the caller's timeout must end it.
+// serve answers one request. An unreachable switch accepts the connection and stays silent, like a dead device on a
+// working network, so the caller must time out.
 func (p *powerSwitch) serve(conn net.Conn, from string) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(5 * time.Minute))

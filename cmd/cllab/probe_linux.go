@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// probeOptions is what a probe is told.
+// probeOptions holds the options of a probe.
 type probeOptions struct {
 	target      string
 	interval    time.Duration
@@ -64,7 +64,7 @@ func (o *probeOptions) check() error {
 	return nil
 }
 
-// probeCommand sends itself into the client's namespace, through the supervisor.
+// probeCommand returns the probe command, which reruns itself in the client's namespace through the supervisor.
 func probeCommand(c *common) *cobra.Command {
 	o := &probeOptions{}
 	var here bool
@@ -104,22 +104,22 @@ func inClientNamespace(cmd *cobra.Command, c *common, line []string) error {
 	return nil
 }
 
-// An attempt is one question and what became of it.
+// An attempt is one request and its outcome.
 type attempt struct {
 	end  time.Time
 	from lab.Answerer
 	err  error
 }
 
-// A prober makes a report of attempts. All its fields belong to the goroutine of run.
+// A prober builds a report from attempts. Its fields are accessed only from the goroutine of run.
 type prober struct {
 	o      probeOptions
 	out    io.Writer
 	report lab.ProbeReport
-	last   time.Time     // of the last answer; before the first, of the begin
+	last   time.Time     // time of the last answer, or of the start if there is none yet
 	silent bool          // an outage is going on
 	begun  time.Time     // of the last attempt
-	gap    time.Duration // the longest time without an attempt since the last answer: that silence is the client's own
+	gap    time.Duration // longest time without an attempt since the last answer: the client's own silence
 	asked  int           // attempts begun since the last answer
 }
 
@@ -160,7 +160,7 @@ func (p *prober) run(ctx context.Context) {
 		}
 		p.checkSilence(time.Now())
 	}
-	for done := false; !done; { // what is answered already counts
+	for done := false; !done; { // count the answers that have already arrived
 		select {
 		case r := <-results:
 			p.take(r)
@@ -194,7 +194,7 @@ func (p *prober) take(r attempt) {
 	if r.end.Before(p.last) {
 		return // overtaken by a later one
 	}
-	noOutage := p.silent // it was told that nobody answers, and the client was only slow to look at the answers
+	noOutage := p.silent // silence was reported, but the client was merely slow to read the answers
 	if p.report.Answers == 1 {
 		p.report.First = r.from
 	} else if length := r.end.Sub(p.last); length-p.gap > p.o.threshold {
@@ -214,7 +214,7 @@ func (p *prober) endOutage(o lab.Outage) {
 	p.emit(lab.ProbeEvent{Event: "outage", Time: o.End, Outage: &o})
 }
 
-// checkSilence tells about an outage when it is one, not only when it is over.
+// checkSilence reports an outage while it is in progress, not only when it is over.
 func (p *prober) checkSilence(now time.Time) {
 	if !p.silent && p.report.Answers > 0 && now.Sub(p.last)-p.gap > p.o.threshold {
 		p.silent = true
@@ -231,7 +231,7 @@ func (p *prober) finish() {
 	p.emit(lab.ProbeEvent{Event: "report", Time: p.report.End, Report: &p.report})
 }
 
-// emit tells an event in the wanted form.
+// emit prints an event in the requested format.
 func (p *prober) emit(e lab.ProbeEvent) {
 	switch {
 	case p.o.format == "jsonl":
@@ -291,7 +291,7 @@ func (o *probeOptions) exchange(deadline time.Time) (lab.Answerer, error) {
 	}
 	defer conn.Close()
 	if t, ok := conn.(*net.TCPConn); ok {
-		_ = t.SetLinger(0) // no ports wait after thousands of attempts
+		_ = t.SetLinger(0) // avoids lingering ports after thousands of attempts
 		if o.connectOnly {
 			return lab.Answerer{}, nil
 		}
@@ -307,7 +307,7 @@ func (o *probeOptions) exchange(deadline time.Time) (lab.Answerer, error) {
 	return parseAnswer(line), nil
 }
 
-// parseAnswer reads what the demo application says. Another server's answer tells nothing more than that it came.
+// parseAnswer parses the demo application's reply. A reply from another server shows only that it answered.
 func parseAnswer(line string) lab.Answerer {
 	var a lab.Answerer
 	for word := range strings.FieldsSeq(line) {

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A node's root file system is a small memory file system of its own. The machine's top directories are bound into it; /etc
-// and /var are made of links into the machine's, so that the node can have files of its own between them; /run is empty, as
-// after a boot; /proc and /sys belong to the node's namespaces. It ends with the node.
+// A node's root is a small, private memory file system that ends with the node. The machine's top-level directories are
+// bound into it. /etc and /var consist of links into the machine's, so that the node can add files of its own. /run is
+// empty, as after a boot. /proc and /sys belong to the node's namespaces.
 
 // assemblyPoint is where the new root is put together: a directory of the machine that the node does not see anyway.
 const assemblyPoint = "/run"
@@ -21,11 +21,11 @@ const assemblyPoint = "/run"
 // hostPoint is where a node sees the machine's own /etc and /var.
 const hostPoint = "/.host"
 
-// binPoint is where a node sees the directory of the binaries, wherever that is on the machine: scripts and fence agents must
-// not lie below a directory in which everybody may write.
+// binPoint is where a node sees the directory of the binaries, wherever that is on the machine, because scripts and
+// fence agents must not be below a world-writable directory.
 const binPoint = "/holdfast/bin"
 
-// A rootBuilder makes the new root. The first error stays.
+// A rootBuilder builds the new root. It keeps the first error.
 type rootBuilder struct {
 	root string
 	err  error
@@ -148,7 +148,8 @@ func (b *rootBuilder) bindTopDirectories() {
 			b.link(at, hostPoint+at)
 		case e.IsDir():
 			b.directory(at)
-			// A directory that cannot be shown (an automounter's, say) is left out; what matters is checked by its use.
+			// A directory that cannot be bound (an automounter's, say) is skipped; those that matter are checked when
+			// they are used.
 			_ = unix.Mount(at, b.root+at, "", unix.MS_BIND|unix.MS_REC, "")
 			b.link(at, hostPoint+at) // relative links out of /.host/etc then lead where they should
 		}
@@ -158,7 +159,7 @@ func (b *rootBuilder) bindTopDirectories() {
 	b.directory("/tmp")
 }
 
-// splitDirectory makes a directory of the node in which everything is the machine's except the given names.
+// splitDirectory creates a directory in the node whose entries are the machine's, except for the given names.
 func (b *rootBuilder) splitDirectory(at string, own ...string) {
 	b.directory(at)
 	mine := map[string]bool{}
@@ -192,7 +193,7 @@ func (b *rootBuilder) reach(path string, f *os.File) {
 	b.bindDescriptor(f, "", path)
 }
 
-// kernelFileSystems gives the node its own views of the kernel, and hides what would reach through to the machine.
+// kernelFileSystems gives the node its own views of the kernel, and hides the files that would affect the machine.
 func (b *rootBuilder) kernelFileSystems(cgroup bool) {
 	b.directory("/proc")
 	b.mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
@@ -206,7 +207,7 @@ func (b *rootBuilder) kernelFileSystems(cgroup bool) {
 		b.mount("cgroup2", "/sys/fs/cgroup", "cgroup2", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
 	}
 	b.ownMemory()
-	// Whoever asks the kernel for the boot's id gets that of this node's boot. Where it cannot be had, the file remains.
+	// The kernel's boot ID must be that of this node's boot. If the mount fails, the file remains.
 	_ = unix.Mount(b.root+"/run/holdfast/boot_id", b.root+"/proc/sys/kernel/random/boot_id", "", unix.MS_BIND, "")
 	b.hideResets("/proc")
 }
@@ -217,7 +218,7 @@ func (b *rootBuilder) ownMemory() {
 	}
 }
 
-// hideResets hides what would reset the machine.
+// hideResets hides the files that could reset the machine.
 func (b *rootBuilder) hideResets(proc string) {
 	hide, _ := filepath.Glob(b.root + "/dev/watchdog*")
 	for _, path := range append(hide, b.root+proc+"/sysrq-trigger") {
@@ -227,7 +228,7 @@ func (b *rootBuilder) hideResets(proc string) {
 	}
 }
 
-// enter makes the new root the root, and lets the old one go.
+// enter switches to the new root and releases the old one.
 func enter(root string) error {
 	if err := unix.Chdir(root); err != nil {
 		return fmt.Errorf("enter the node's root: %w", err)

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A thread runs functions on one operating system thread of its own, one after another. What a child process inherits from
-// the thread that forks it (namespaces, nice value, scheduling policy, and whose death kills it) is thus under control.
+// A thread runs functions one after another on a dedicated operating system thread. This controls what a child process
+// inherits from the forking thread: namespaces, nice value, scheduling policy, and whose death kills it.
 type thread struct {
 	jobs chan func()
 }
@@ -39,11 +39,12 @@ func (t *thread) do(f func()) {
 	<-done
 }
 
-// setNice gives the calling thread a nice value. What the kernel does not allow is left as it is; the words tell what holds.
+// setNice sets the nice value of the calling thread. If the kernel refuses, the value is unchanged; the result
+// describes the setting in effect.
 //
-// Nothing of the lab runs under a real-time policy. A real-time thread that reaps a process spins in the kernel for as long as
-// another thread is in the midst of that process's /proc entries, and if that one is waiting for the processor, for ever (seen
-// on Linux 6.18: release_task, d_invalidate, shrink_dcache_parent).
+// Nothing in the lab runs under a real-time policy. A real-time thread that reaps a process spins in the kernel while
+// another thread is using that process's /proc entries, and spins for ever if that thread is waiting for the processor
+// (seen on Linux 6.18: release_task, d_invalidate, shrink_dcache_parent).
 func setNice(nice int) string {
 	if err := unix.Setpriority(unix.PRIO_PROCESS, 0, nice); err != nil {
 		return "nice unchanged (" + err.Error() + ")"

@@ -24,16 +24,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// A lab has two processes of its own. The keeper is started by `cllab up`, detached; it takes the lab's lock, forks the
-// supervisor into fresh namespaces at high priority, waits for its end, however that comes, and removes what the kernel does
-// not remove by itself: cgroups and loop devices. The supervisor does all the rest.
+// A lab has two processes of its own. The keeper is started, detached, by `cllab up`. It takes the lab's lock, forks
+// the supervisor into fresh namespaces at high priority, waits for it to exit for any reason, and removes the leftovers
+// that the kernel does not: cgroups and loop devices. The supervisor does everything else.
 
-// shrugOff takes signals and does nothing. Ignoring them would make all children ignore them too.
+// shrugOff catches signals and discards them. Ignoring them would make all children ignore them too.
 func shrugOff(signals ...os.Signal) {
 	signal.Notify(make(chan os.Signal, 1), signals...)
 }
 
-// ready is what the keeper's descriptor 3 carries back to `cllab up`, once.
+// ready is the single message that the keeper sends to `cllab up` on descriptor 3.
 type ready struct {
 	Error string `json:"error,omitempty"`
 	PID   int    `json:"pid,omitempty"` // of the supervisor
@@ -112,7 +112,7 @@ func startSupervisor(cfg *lab.Config, dir string, up *os.File) (*exec.Cmd, error
 	return cmd, nil
 }
 
-// explainNamespaces says what on this machine forbids the lab's namespaces.
+// explainNamespaces explains why this machine forbids the lab's namespaces.
 func explainNamespaces(err error, rootless bool) error {
 	if !rootless {
 		return fmt.Errorf("make the lab's namespaces (network, mount, IPC): %w", err)
@@ -124,7 +124,7 @@ func explainNamespaces(err error, rootless bool) error {
 	return fmt.Errorf("make a user namespace for the lab: %w (%s)", err, why)
 }
 
-// hint adds to a refusal by the kernel what restricts an ordinary user's namespaces, in a lab of such a user.
+// hint extends a kernel refusal, in a rootless lab, with the settings that restrict an ordinary user's namespaces.
 func hint(err error) error {
 	if why := restrictions(); why != "" && (errors.Is(err, os.ErrPermission) || strings.Contains(err.Error(), "not permitted")) {
 		return fmt.Errorf("%w (%s)", err, why)
@@ -158,7 +158,7 @@ type supervisor struct {
 	scheduling string
 
 	forks  *thread // forks nodes and commands, at normal priority
-	eyes   *thread // forks probes and watchers, which are to see what happens when the machine is busy
+	eyes   *thread // forks probes and watchers, which must keep observing on a busy machine
 	fabric *fabric
 	nodes  []*node
 	power  *powerSwitch
@@ -171,7 +171,7 @@ type supervisor struct {
 
 // supervisorMain is `cllab supervisor DIR`: pid of its own namespaces, descriptor 3 the pipe to `cllab up`.
 func supervisorMain(dir string) int {
-	runtime.LockOSThread() // so that the threads that fork are others, and this one keeps its priority
+	runtime.LockOSThread() // keeps the forking threads distinct from this one, which keeps its priority
 	up := os.NewFile(3, "ready")
 	syscall.CloseOnExec(3)
 	shrugOff(unix.SIGHUP, unix.SIGINT)
@@ -290,7 +290,7 @@ func (s *supervisor) serve(listener net.Listener) {
 	<-s.ctx.Done()
 }
 
-// followProcess takes the lab down when another process ends. A process id alone could be used again; a pidfd cannot.
+// followProcess takes the lab down when another process exits. It uses a pidfd because a process ID can be reused.
 func (s *supervisor) followProcess(pid int) {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
@@ -306,7 +306,7 @@ func (s *supervisor) followProcess(pid int) {
 	}
 }
 
-// takeDown ends every node. Whatever is left afterwards is the keeper's to sweep.
+// takeDown stops every node. The keeper cleans up anything that is left.
 func (s *supervisor) takeDown() {
 	s.stop(errors.New("down"))
 	var wg sync.WaitGroup
@@ -426,7 +426,7 @@ func (s *supervisor) status() *lab.Status {
 	return st
 }
 
-// streamEvents sends what is up now as events, then each event as it comes, until the client goes away.
+// streamEvents sends events for the current state, then each new event, until the client disconnects.
 func (s *supervisor) streamEvents(conn *net.UnixConn) {
 	events, cancel := s.events.subscribe()
 	defer cancel()
@@ -482,7 +482,7 @@ func (s *supervisor) exec(conn *net.UnixConn, req lab.Request, files []*os.File)
 	return n.tell(toInit{Op: "exec", Argv: req.Argv, Env: req.Env, Dir: req.Dir}, append([]*os.File{mine}, files...)...)
 }
 
-// execInClient runs a command in the client's network namespace, and otherwise where the supervisor is.
+// execInClient runs a command in the client's network namespace; its other namespaces are the supervisor's.
 func (s *supervisor) execInClient(conn *net.UnixConn, req lab.Request, files []*os.File) error {
 	cmd := exec.Command(req.Argv[0], req.Argv[1:]...)
 	cmd.Env = merge(os.Environ(), append([]string{"HOLDFAST_LAB_DIR=" + filepath.Dir(s.dir), "CLLAB_SCHEDULING=", "GOMAXPROCS="}, req.Env...))
@@ -507,7 +507,8 @@ func (s *supervisor) execInClient(conn *net.UnixConn, req lab.Request, files []*
 	return send(conn, lab.Reply{Done: true, Exit: &code})
 }
 
-// relaySignals passes what the client sends to a process group, and kills it when the client goes away before it ended.
+// relaySignals forwards the client's signals to a process group, and kills the group if the client disconnects before
+// it has exited.
 func relaySignals(conn *net.UnixConn, pgid int, ended <-chan struct{}) {
 	for {
 		var sig lab.Signal

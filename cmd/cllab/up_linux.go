@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// upOptions is what `cllab up` takes beside the lab's configuration.
+// upOptions holds the options of `cllab up` other than the lab's configuration.
 type upOptions struct {
 	cfg         lab.Config
 	clusterFile string
@@ -65,7 +65,7 @@ are online. The lab stays until "cllab down".`,
 	return cmd
 }
 
-// up starts a lab. Everything that fails is cleared away again, logs excepted.
+// up starts a lab. On failure it cleans up everything except the logs.
 func up(ctx context.Context, o upOptions, progress io.Writer) error {
 	dir := lab.Dir(o.cfg.Name)
 	lock, err := prepare(&o, dir)
@@ -127,7 +127,8 @@ func copyFile(from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// prepare checks what the lab needs and writes its configuration. The lab's lock is the caller's then.
+// prepare checks the lab's prerequisites and writes its configuration. It returns the lab's lock, which the caller then
+// holds.
 func prepare(o *upOptions, dir string) (*os.File, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -157,7 +158,7 @@ func prepare(o *upOptions, dir string) (*os.File, error) {
 	return lock, nil
 }
 
-// missing says everything that is not there and that this lab needs.
+// missing reports every prerequisite of this lab that is absent.
 func missing(o *upOptions) error {
 	var errs []error
 	if o.cfg.Daemons {
@@ -241,7 +242,7 @@ func clearRemains(dir string) error {
 	return nil
 }
 
-// lockIdle takes the lock of a lab that does not run. One whose keeper is still clearing away is waited for.
+// lockIdle takes the lock of a lab that is not running. It waits if the keeper is still cleaning up.
 func lockIdle(dir string) (*os.File, error) {
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		lock, err := takeLock(dir)
@@ -304,7 +305,7 @@ func tail(path string, lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
-// down ends a lab, living or dead, and removes its directory.
+// down stops a lab, running or dead, and removes its directory.
 func down(ctx context.Context, dir string, keep bool) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("%w: there is no directory %s", lab.ErrNotRunning, dir)
@@ -331,7 +332,8 @@ func down(ctx context.Context, dir string, keep bool) error {
 	return nil
 }
 
-// awaitLock waits until the lab's keeper has ended. A keeper whose supervisor was killed, or that lost its socket, is told to.
+// awaitLock waits until the lab's keeper has exited. A keeper whose supervisor was killed, or that lost its socket, is
+// told to exit.
 func awaitLock(ctx context.Context, dir string) (*os.File, error) {
 	for told := false; ; {
 		lock, err := takeLock(dir)

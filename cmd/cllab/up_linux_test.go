@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Whatever ends a lab, nothing of it stays.
+// A lab leaves nothing behind, however it ends.
 func TestNothingIsLeft(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -90,7 +90,7 @@ func parentOf(t *testing.T, pid int) int {
 	return n
 }
 
-// Of two who start a lab of one name at once, one does, and the other hears why not.
+// If two callers start a lab of the same name at once, one succeeds and the other gets the reason.
 func TestTwoStartOneLab(t *testing.T) {
 	base := t.TempDir()
 	results := make(chan error, 2)
@@ -207,7 +207,7 @@ func TestUpSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-// A directory that others may write is refused: whoever writes there owns the lab.
+// A directory that others can write to is refused, because write access gives control of the lab.
 func TestUpRefusesAnUnsafeDirectory(t *testing.T) {
 	base := t.TempDir()
 	check(t, os.Chmod(base, 0o777))
@@ -217,7 +217,7 @@ func TestUpRefusesAnUnsafeDirectory(t *testing.T) {
 	}
 }
 
-// The same as an ordinary user, where the kernel allows it.
+// A lab also works for an ordinary user, where the kernel allows it.
 func TestRootless(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("all tests of this run are rootless")

@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// The watcher looks from outside, many times a second, who holds which address, mount, disk and lock. It knows nothing of the
-// product: it reads what the kernel says about each node's init.
+// The watcher checks from outside, many times a second, which node holds each address, mount, disk and lock. It knows
+// nothing about the product: it reads the kernel's data on each node's init.
 
 type watchOptions struct {
 	interval time.Duration
@@ -69,7 +69,7 @@ type watched struct {
 	held  map[lab.Holding]string // with a detail for the reader
 }
 
-// A watcher makes a report of samples. All its fields belong to the goroutine of run.
+// A watcher builds a report from samples. Its fields are accessed only from the goroutine of run.
 type watcher struct {
 	o      watchOptions
 	out    io.Writer
@@ -121,7 +121,7 @@ func runWatch(ctx context.Context, c lab.Client, o watchOptions, out io.Writer) 
 	return nil
 }
 
-// run looks until the context ends or the events do, which is when the lab goes down.
+// run samples until the context ends or the events channel closes, which happens when the lab goes down.
 func (w *watcher) run(ctx context.Context, events <-chan lab.Event) {
 	now := time.Now()
 	w.report = lab.WatchReport{Begin: now, Overlaps: []lab.Overlap{}, Held: map[string][]lab.Holding{}}
@@ -150,7 +150,8 @@ func (w *watcher) run(ctx context.Context, events <-chan lab.Event) {
 	}()
 }
 
-// note follows the boots of nodes. A node that is down needs no word: what it held is seen to be gone.
+// note tracks the boots of nodes. A node going down needs no handling, because the samples show that its holdings are
+// gone.
 func (w *watcher) note(e lab.Event) {
 	if e.Kind == "up" && e.PID != 0 {
 		for _, n := range w.nodes {
@@ -173,7 +174,7 @@ func (w *watcher) ownAddresses(index int) map[string]bool {
 	return own
 }
 
-// sample looks once at all nodes.
+// sample reads all nodes once.
 func (w *watcher) sample() {
 	now := time.Now()
 	w.report.WorstGap = max(w.report.WorstGap, now.Sub(w.last))
@@ -222,8 +223,9 @@ func sorted(m map[lab.Holding]string) []lab.Holding {
 	return list
 }
 
-// checkOverlaps finds what several nodes held in this sample, and proves it by a second look: the nodes were read one after
-// another, so a thing that moved between two reads shows up twice without ever having been twice.
+// checkOverlaps finds resources that several nodes held in this sample, and confirms each by a second read. Nodes are
+// read one after another, so a resource that moved between two reads shows up twice without ever having been held
+// twice.
 func (w *watcher) checkOverlaps(locks lockSample) {
 	holders := map[lab.Holding][]*watched{}
 	for _, n := range w.nodes {
@@ -252,7 +254,8 @@ func (w *watcher) checkOverlaps(locks lockSample) {
 	}
 }
 
-// confirm reads the earlier nodes again. One that still has the thing had it while the last node was seen to have it.
+// confirm reads the earlier nodes again. A node that still holds the resource also held it when the last node was seen
+// with it.
 func confirm(h lab.Holding, nodes []*watched) []string {
 	var names []string
 	for _, n := range nodes[:len(nodes)-1] {
@@ -270,7 +273,7 @@ func (w *watcher) ignored(h lab.Holding) bool {
 	})
 }
 
-// overlap notes an overlap of this sample, and returns the key under which it goes on.
+// overlap records an overlap of this sample and returns the key under which it is tracked.
 func (w *watcher) overlap(h lab.Holding, names []string) string {
 	sort.Strings(names)
 	key := h.Kind + " " + h.What + " " + strings.Join(names, ",")

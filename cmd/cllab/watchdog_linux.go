@@ -40,14 +40,14 @@ type watchdog struct {
 
 	mu       sync.Mutex
 	listener *net.UnixListener
-	boot     int // counts listen and reset, so that what belongs to an earlier boot has no effect
+	boot     int // incremented by listen and reset, so that an earlier boot has no effect
 	open     *net.UnixConn
 	timeout  time.Duration
 	timer    *time.Timer
 	due      time.Time // when the running timer expires; zero: not running
 	fired    int
-	hit      bool // this timer's expiry ended the last boot, as a card's boot status tells
-	tells    bool // what hit was when this boot began
+	hit      bool // this timer's expiry ended the last boot, like a card's boot status
+	tells    bool // the value of hit at the start of this boot
 }
 
 func newWatchdog(n *node) *watchdog { return &watchdog{node: n, timeout: watchdogDefault} }
@@ -126,7 +126,7 @@ func (w *watchdog) stopLocked() {
 	}
 }
 
-// pingLocked starts the timer anew.
+// pingLocked restarts the timer.
 func (w *watchdog) pingLocked() {
 	w.stopLocked()
 	boot, due := w.boot, time.Now().Add(w.timeout)
@@ -148,7 +148,7 @@ func (w *watchdog) expire(boot int, due time.Time) {
 	w.node.expired("watchdog", fmt.Sprintf("no pet for %v; acted %v late", timeout, time.Since(due).Round(time.Microsecond)))
 }
 
-// serve is one opening of the device, until its last descriptor is closed.
+// serve handles one open of the device, until its last descriptor is closed.
 func (w *watchdog) serve(conn *net.UnixConn, boot int) {
 	defer conn.Close()
 	w.mu.Lock()
@@ -184,7 +184,7 @@ func (w *watchdog) serve(conn *net.UnixConn, boot int) {
 	}
 }
 
-// do carries out one frame. It tells whether the frame was the magic character.
+// do executes one frame and reports whether it was the magic character.
 func (w *watchdog) do(conn *net.UnixConn, boot int, f [8]byte) (magic bool, err error) {
 	if f[1] != 0 || f[2] != 0 || f[3] != 0 {
 		return false, fmt.Errorf("frame % x: bytes 1 to 3 must be zero", f)
@@ -206,7 +206,7 @@ func (w *watchdog) do(conn *net.UnixConn, boot int, f [8]byte) (magic bool, err 
 	case 'G', 'V', 'S':
 	case 'K':
 		w.mu.Unlock()
-		// Elsewhere, since it waits for the node's end, and with it for this connection's.
+		// In another goroutine, because it waits for the node to stop, and so for this connection to close.
 		go w.node.expired("reset", "ordered through the watchdog")
 		return false, nil
 	default:

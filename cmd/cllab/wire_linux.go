@@ -33,12 +33,13 @@ func send(conn *net.UnixConn, v any, files ...*os.File) error {
 	return err
 }
 
-// receive reads one message into v, and the descriptors that came with it. The caller closes them. io.EOF: the peer is gone.
+// receive reads one message into v and returns the descriptors that came with it. The caller closes them. It returns
+// io.EOF if the peer is gone.
 func receive(conn *net.UnixConn, v any) ([]*os.File, error) {
 	buf, oob := make([]byte, lab.MaxMessage), make([]byte, 256)
 	n, oobn, flags, _, err := conn.ReadMsgUnix(buf, oob)
 	if errors.Is(err, io.EOF) || (err == nil && n == 0) {
-		// Once more: the kernel may tell of the peer's end before it gives the peer's last message, when both have just come.
+		// Read again: if the peer's last message and its close arrive together, the kernel may report the close first.
 		n, oobn, flags, _, err = conn.ReadMsgUnix(buf, oob)
 	}
 	if err != nil {

@@ -40,7 +40,7 @@ func run() int {
 	}, os.Args[1:])
 }
 
-// width is that of a terminal; 0: the file is none.
+// width returns the width of a terminal, or 0 if the file is not one.
 func width(f *os.File) int {
 	w, _, err := term.GetSize(int(f.Fd()))
 	if err != nil {

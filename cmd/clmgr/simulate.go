@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// simulate answers `clmgr simulate`: what would happen. A file needs no cluster; --live takes the definition and the state of
-// the running one, which is not touched.
+// simulate implements `clmgr simulate`, which shows what would happen. A file needs no cluster; --live uses the
+// definition and state of the running cluster without changing it.
 func simulate(ctx context.Context, s session.Simulation) int {
 	if len(s.Live) > 0 {
 		return simulateLive(ctx, s)
@@ -95,7 +95,7 @@ func liveState(ctx context.Context, c *client.Client) (*state.State, error) {
 	return st, nil
 }
 
-// drill answers `clmgr test cluster`: what the death of each node would do now.
+// drill implements `clmgr test cluster`, which shows what the death of each node would do now.
 func drill(ctx context.Context, c *client.Client) ([]scenario.Loss, error) {
 	st, err := liveState(ctx, c)
 	if err != nil {

@@ -66,7 +66,7 @@ func TestReadPassword(t *testing.T) {
 	}
 }
 
-// notes collects what is said.
+// notes collects the reported messages.
 type notes []string
 
 func (n *notes) say(format string, args ...any) { *n = append(*n, fmt.Sprintf(format, args...)) }

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	fresh      = time.Second     // how long one answer of the daemon is used
-	patience   = 2 * time.Second // for the daemon; snmpd waits for us for 5 s
+	fresh      = time.Second     // how long an answer from the daemon is cached
+	patience   = 2 * time.Second // timeout for the daemon; snmpd waits 5 s for us
 	firstPause = time.Second
 	longPause  = 30 * time.Second
-	steady     = time.Minute // a connection that lasts so long has worked
+	steady     = time.Minute // a connection that lasts this long counts as working
 )
 
 // A source has the newest tree. It is used by one goroutine.
@@ -22,11 +22,11 @@ type source struct {
 	say func(format string, args ...any)
 
 	tree tree.Tree
-	when time.Time // the end of the last question; zero: none yet
-	said string    // why the daemon does not answer, as last said; empty: it answers
+	when time.Time // when the last request finished; zero before the first
+	said string    // the last reported error from the daemon; empty while it answers
 }
 
-// look is the tree that is true now. It asks the daemon at most once a second. Without an answer the tree is empty.
+// look returns the current tree. It asks the daemon at most once a second. Without an answer the tree is empty.
 func (s *source) look(ctx context.Context) tree.Tree {
 	if !s.when.IsZero() && time.Since(s.when) < fresh {
 		return s.tree
@@ -51,8 +51,8 @@ func (s *source) look(ctx context.Context) tree.Tree {
 	return s.tree
 }
 
-// keep serves again and again until the context ends, with a pause that grows while it does not work. While the reason stays
-// the same, it is reported once.
+// keep calls serve repeatedly until the context ends, backing off while it fails. A repeated error is reported only
+// once.
 func keep(ctx context.Context, serve func(attached func()) error, say func(format string, args ...any)) {
 	pause, said := firstPause, ""
 	for ctx.Err() == nil {

@@ -1,7 +1,7 @@
-// Command clsnmp lets the SNMP agent of this machine answer questions about the cluster with the object numbers of PowerHA.
+// Command clsnmp lets this machine's SNMP agent answer queries about the cluster, using PowerHA's object identifiers.
 //
-// It is a small process of its own, under a user without rights. It reads the status from the daemon on this machine when
-// somebody asks, and changes nothing.
+// It is a small, separate process that runs as an unprivileged user. It reads the status from the local daemon on
+// demand, and changes nothing.
 package main
 
 import (
@@ -31,7 +31,7 @@ clsnmp --smux ADDRESS:PORT --password-file FILE [--socket PATH]
   --password-file  a file with the password for SMUX, which other users cannot read
   --socket         the socket of the Holdfast daemon (default: $HOLDFAST_SOCKET, or the usual path)`
 
-// options are what the command line says.
+// options holds the command-line options.
 type options struct {
 	agentx, smux, passwordFile, socket string
 }
@@ -90,7 +90,7 @@ func parse(args []string, system string) (options, error) {
 	case o.smux != "" && o.passwordFile == "":
 		return o, errors.New("--smux needs --password-file")
 	}
-	if o.smux != "" { // the password would cross the network as it is
+	if o.smux != "" { // the password would cross the network in clear text
 		if a, err := netip.ParseAddrPort(o.smux); err != nil || !a.Addr().IsLoopback() {
 			return o, fmt.Errorf("--smux %s: use an address of this machine itself, for example 127.0.0.1:199", o.smux)
 		}

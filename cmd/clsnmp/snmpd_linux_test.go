@@ -119,7 +119,7 @@ func (a *agent) ask(command string, names ...string) string {
 	return strings.ReplaceAll(strings.TrimSpace(string(out)), tree.Root.String(), "")
 }
 
-// until asks again until the answer has a text in it.
+// until repeats a query until the answer contains want.
 func (a *agent) until(want, command string, names ...string) {
 	a.t.Helper()
 	again := time.NewTicker(50 * time.Millisecond)
@@ -133,7 +133,7 @@ func (a *agent) until(want, command string, names ...string) {
 	a.t.Fatalf("%s %v answers %s, want %s", command, names, got, want)
 }
 
-// serve runs clsnmp until the returned function is called. It returns when snmpd has taken it.
+// serve runs clsnmp until the returned function is called. It returns once snmpd has accepted it.
 func (a *agent) serve(o options) (stop func()) {
 	a.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -192,7 +192,7 @@ func daemon(t *testing.T, socket string, backend *servertest.Backend) (stop func
 	return stop
 }
 
-// The questions of public scripts for PowerHA, asked of Debian's snmpd.
+// Debian's snmpd answers the queries that public scripts for PowerHA make.
 func TestSnmpdAnswersAsPowerHA(t *testing.T) {
 	a := newAgent(t)
 	a.start()
@@ -235,7 +235,7 @@ func TestSnmpdAnswersAsPowerHA(t *testing.T) {
 		t.Errorf("snmpbulkwalk shows\n%s", got)
 	}
 
-	// Nobody can write, and a try does no harm.
+	// Writes are refused, and the attempt does no harm.
 	set := func(refusal string) {
 		t.Helper()
 		if got := a.ask("snmpset -v 2c -c private -t 5 -r 0", root+".1.4.0", "i", "4"); !strings.Contains(got, refusal) {

@@ -165,8 +165,8 @@ func TestOnce(t *testing.T) {
 	}
 }
 
-// A terminal is a simulated one of a size, with the loop running on it. After each drawing it keeps what stands on it: the
-// simulation's own cells may be read only by whoever draws.
+// A terminal is a simulated terminal of a given size, with the loop running on it. It copies its contents after each
+// draw, because only the drawing goroutine may read the simulation's cells.
 type terminal struct {
 	tcell.SimulationScreen
 	t      *testing.T
@@ -211,7 +211,7 @@ func open(t *testing.T, r *rig, o options, cols, rows int) *terminal {
 	return x
 }
 
-// Show draws, and keeps the picture line by line.
+// Show draws the screen and saves its lines.
 func (x *terminal) Show() {
 	x.SimulationScreen.Show()
 	cells, cols, rows := x.GetContents()
@@ -232,14 +232,14 @@ func (x *terminal) Show() {
 	}
 }
 
-// rows is the last picture.
+// rows returns the last screen drawn.
 func (x *terminal) rows() []string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.drawn
 }
 
-// until looks at each picture until one has a text.
+// until waits for a screen that contains want.
 func (x *terminal) until(want string) {
 	x.t.Helper()
 	for !strings.Contains(strings.Join(x.rows(), "\n"), want) {
@@ -303,7 +303,7 @@ func TestLiveRefreshAsksAtOnce(t *testing.T) {
 	x := open(t, r, options{}, 80, 24)
 	<-waits
 	x.press('r')
-	<-waits // the long poll was broken off and begun anew
+	<-waits // the long poll was cancelled and restarted
 	x.press('Q')
 	<-x.done
 }
@@ -323,7 +323,7 @@ func TestLiveEndsForAnotherCluster(t *testing.T) {
 	}
 }
 
-// TestAnySize draws on terminals of sizes that nobody has, and on one that shrinks.
+// Drawing works on terminals of unusual sizes, and on one that shrinks.
 func TestAnySize(t *testing.T) {
 	st := c1()
 	for _, size := range [][2]int{{1, 1}, {2, 1}, {1, 50}, {80, 2}, {80, 3}, {20, 5}, {300, 100}} {
@@ -357,7 +357,7 @@ func TestLongLinesAreCutVisibly(t *testing.T) {
 	}
 }
 
-// TestNoColour: nothing depends on a colour. -a uses no attribute at all, and NO_COLOR no colours.
+// Nothing depends on colour: -a uses no attributes at all, and NO_COLOR disables colours.
 func TestNoColour(t *testing.T) {
 	st := c1()
 	for _, tc := range []struct{ ascii, noColour bool }{{false, false}, {true, false}, {false, true}} {
@@ -388,7 +388,7 @@ func TestNoColour(t *testing.T) {
 	}
 }
 
-// TestWide: the judgement is on the first line, no text is cut, and a wide terminal has the newest events at the right.
+// The verdict is on the first line, no text is cut, and a wide terminal shows the newest events on the right.
 func TestWide(t *testing.T) {
 	st := c1()
 	st.Nodes[1].Reason = "the lease of node node2 ran out at 11:40:12, and the fence device ipmi1 says since then that the machine is off"

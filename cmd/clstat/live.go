@@ -29,8 +29,8 @@ func showLive(ctx context.Context, c *client.Client, o options) error {
 	return follow(ctx, s, c, o, time.Now)
 }
 
-// newScreen takes the terminal that it was given as input and output; where the input is none, the controlling one. The
-// library's own choice, the controlling terminal, is missing where a command was started in a session of its own.
+// newScreen uses the terminal on standard input and output, or the controlling terminal if the input is not a terminal.
+// The library's default, the controlling terminal, does not exist for a command started in its own session.
 func newScreen() (tcell.Screen, error) {
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
 		return tcell.NewScreen()
@@ -42,14 +42,14 @@ func newScreen() (tcell.Screen, error) {
 	return tcell.NewTerminfoScreenFromTty(tty)
 }
 
-// A news is an answer of the daemon, or its absence; or the newest events alone.
+// A news holds the daemon's answer, its failure to answer, or just the newest events.
 type news struct {
 	status *api.Status
 	events []api.Event
 	err    error
 }
 
-// follow is the loop of the live picture: answers, keys, sizes and the clock come in, one picture goes out.
+// follow is the loop of the live display: it redraws on answers, keys, resizes and clock ticks.
 func follow(ctx context.Context, s tcell.Screen, c *client.Client, o options, now func() time.Time) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -91,7 +91,7 @@ func follow(ctx context.Context, s tcell.Screen, c *client.Client, o options, no
 	}
 }
 
-// listen asks for the next state again and again; refresh breaks a wait off.
+// listen polls for the next state in a loop; refresh interrupts a wait.
 func listen(ctx context.Context, c *client.Client, o options, out chan<- news, refresh <-chan struct{}) {
 	var last *api.Status
 	for ctx.Err() == nil {
@@ -112,7 +112,7 @@ func listen(ctx context.Context, c *client.Client, o options, out chan<- news, r
 			short, cancel := context.WithTimeout(ctx, eventsWait)
 			list, err := c.Events(short, 0, keptEvents)
 			cancel()
-			if err == nil && len(list.Events) > 0 && !tell(ctx, out, news{events: list.Events}) { // the picture is as good without them
+			if err == nil && len(list.Events) > 0 && !tell(ctx, out, news{events: list.Events}) { // the display is still useful without them
 				return
 			}
 		}
@@ -126,7 +126,7 @@ func listen(ctx context.Context, c *client.Client, o options, out chan<- news, r
 	}
 }
 
-// eventsWait bounds how long the events may keep the next state from being asked for.
+// eventsWait bounds how long fetching events may delay the next status request.
 const eventsWait = 2 * time.Second
 
 func tell(ctx context.Context, out chan<- news, n news) bool {
@@ -159,7 +159,7 @@ func ask(ctx context.Context, c *client.Client, last *api.Status, wait time.Dura
 	}
 }
 
-// A display is the terminal and where the user is in the picture.
+// A display holds the terminal and the user's scroll position.
 type display struct {
 	screen  tcell.Screen
 	ascii   bool
@@ -168,7 +168,7 @@ type display struct {
 	top     int // the first line shown
 }
 
-// handle takes a key or a new size; true ends the program.
+// handle processes a key or a resize, and reports whether the program should exit.
 func (d *display) handle(e tcell.Event, refresh chan<- struct{}) bool {
 	switch e := e.(type) {
 	case *tcell.EventResize:
@@ -195,7 +195,7 @@ func (d *display) handle(e tcell.Event, refresh chan<- struct{}) bool {
 			d.screen.Sync()
 			select {
 			case refresh <- struct{}{}:
-			default: // one is on its way
+			default: // a refresh is already pending
 			}
 		}
 	}
@@ -235,7 +235,7 @@ func (d *display) draw() {
 	d.screen.Show()
 }
 
-// put writes a line from a column on, in a width; what does not fit ends in '>'.
+// put writes a line at a column, within a width. A truncated line ends in '>'.
 func (d *display) put(left, y, width int, l line) {
 	style := tcell.StyleDefault
 	if l.marked && !d.ascii {

@@ -1,7 +1,7 @@
 // Command clstat shows the cluster's state: once (-o), or live on the terminal.
 //
-// It is thin: of Holdfast it links the wire types and the client only. It shows what the daemon on this machine knows, says
-// when that is old, and shows what is not known as unknown. It changes nothing.
+// It is thin: it links only Holdfast's wire types and client. It shows the local daemon's view, says when that is
+// stale, and marks missing information as unknown. It changes nothing.
 package main
 
 import (
@@ -32,7 +32,7 @@ clstat -o json
   -r        how often to ask again when nothing changes, in seconds (default 10); a change is shown at once
 keys: f forward, b back, r refresh, q quit`
 
-// options are what the command line says.
+// options holds the command-line options.
 type options struct {
 	once, json, ascii, help bool
 	id, name                string
@@ -127,7 +127,7 @@ func parse(args []string) (options, error) {
 	return o, nil
 }
 
-// right reports whether the status is of the cluster that was asked for.
+// right checks that the status belongs to the requested cluster.
 func (o options) right(st *api.Status) error {
 	switch {
 	case o.name != "" && o.name != st.Cluster.Name:

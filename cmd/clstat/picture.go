@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// The live picture has the judgement of the cluster on its first line, and below PowerHA's picture what is wrong and what to do. Where the
-// terminal is wide, the newest events stand at the right.
+// The live display has the cluster's verdict on its first line, then PowerHA's layout, then the problems and what to do
+// about them. A wide terminal also shows the newest events on the right.
 
 const (
 	eventsFrom  = 130 // columns that a terminal needs for the events
@@ -22,7 +22,7 @@ const (
 	keptEvents  = 200
 )
 
-// live is the picture for a width.
+// live returns the lines of the live display for a width.
 func (v view) live(width int) []line {
 	p := &page{}
 	var rest []verdict.Line
@@ -54,7 +54,7 @@ func (v view) live(width int) []line {
 	return p.lines
 }
 
-// fold breaks a line that is too long; what follows stands below its last column.
+// fold wraps a long line, aligning the continuation with its last column.
 func (l line) fold(width int) []line {
 	left := len(l.text) - len(strings.TrimLeft(l.text, " ")) + 2
 	indent := strings.LastIndex(l.text, "State:") + 2
@@ -77,7 +77,7 @@ func (l line) fold(width int) []line {
 	return append(out, line{string(text), l.marked, l.severity})
 }
 
-// news are the newest events, the newest first.
+// history returns the lines for the latest events, newest first.
 func (v view) history(width, rows int) []line {
 	out := []line{{text: "Events, the newest first"}}
 	for i := len(v.events) - 1; i >= 0 && len(out) < rows; i-- {
@@ -97,7 +97,7 @@ func (v view) history(width, rows int) []line {
 	return out[:min(len(out), max(rows, 0))]
 }
 
-// foldAt breaks a line between words, with an indent for what follows.
+// foldAt wraps a line between words and indents the continuation.
 func (l line) foldAt(width, indent int) []line {
 	var out []line
 	text := ""
@@ -114,7 +114,7 @@ func (l line) foldAt(width, indent int) []line {
 	return append(out, line{text, l.marked, l.severity})
 }
 
-// A palette gives words their colours. The words say it, too, for those who see no colours.
+// A palette colours words. The words carry the same information for users who see no colours.
 type palette struct{ plain bool }
 
 func newPalette(ascii bool) palette { return palette{ascii || os.Getenv("NO_COLOR") != ""} }
@@ -132,7 +132,7 @@ func (p palette) of(severity api.Severity, style tcell.Style) tcell.Style {
 	return style
 }
 
-// severityOf is that of a word in capitals.
+// severityOf returns the severity of an upper-case word.
 func severityOf(word string) api.Severity {
 	switch strings.Trim(word, ":;,.()") {
 	case "ERROR", "DOWN", "FAILED", "DEAD":

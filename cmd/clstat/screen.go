@@ -8,26 +8,26 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A view is what there is to show at one moment.
+// A view is the data to display at one moment.
 type view struct {
-	status *api.Status // the last one seen; nil: none yet
+	status *api.Status // the last one seen; nil before the first
 	seen   time.Time   // when it was seen, by this machine's clock; zero: just now
 	err    error       // why there is no newer one
 	now    time.Time
 	events []api.Event // the newest, oldest first
 }
 
-// A line is one row of the screen. Marked lines are those that a glance must not miss; the words say it too, for no terminal's
-// colours or attributes are relied upon.
+// A line is one row of the screen. Marked lines must stand out at a glance; their words carry the meaning too, because
+// no terminal colours or attributes are relied upon.
 type line struct {
 	text     string
 	marked   bool
-	severity api.Severity // gives the whole line a colour; empty: single words have theirs
+	severity api.Severity // colours the whole line; if empty, words are coloured individually
 }
 
 const title = "clstat - Holdfast Cluster Status Monitor"
 
-// lines is the whole picture, as PowerHA's clstat lays it out, with the warnings.
+// lines returns the whole display in the layout of PowerHA's clstat, with the warnings.
 func (v view) lines() []line {
 	p := &page{lines: v.picture()}
 	if v.status != nil {
@@ -67,7 +67,7 @@ func (v view) trouble() string {
 	return v.err.Error()
 }
 
-// age says how old what is shown is; "": it is current.
+// age describes how old the displayed status is. It returns "" if it is current.
 func (v view) age() string {
 	silent := time.Duration(0)
 	if !v.seen.IsZero() && v.err != nil {
@@ -175,7 +175,7 @@ func nodeState(n *api.Node) string {
 	return api.Unknown
 }
 
-// detail says what the two words UP and DOWN leave out.
+// detail returns the information that UP and DOWN alone leave out.
 func detail(n *api.Node) string {
 	switch n.State {
 	case api.NodeNormal, api.NodeJoining, api.NodeLeaving:

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// TestMain lets the test's program be the daemon.
+// TestMain lets the test binary act as the daemon.
 func TestMain(m *testing.M) {
 	if os.Getenv("HOLDFAST_TEST_MAIN") != "" {
 		main()
@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A bareMachine is a directory with a node file, and nothing else on it that a daemon needs.
+// A bareMachine is a directory with a node file and none of the daemon's other prerequisites.
 type bareMachine struct {
 	t    *testing.T
 	dir  string
@@ -56,8 +56,8 @@ func freePorts(t *testing.T) int {
 	return 0
 }
 
-// endLeftovers ends the process that keeps the applications' output, which outlives the daemon. It is known by its
-// arguments, because it may not have written its pid yet.
+// endLeftovers kills the process that keeps the applications' output, which outlives the daemon. It is identified by
+// its arguments, because it may not have written its pid yet.
 func (m *bareMachine) endLeftovers() {
 	look := time.NewTicker(10 * time.Millisecond)
 	defer look.Stop()
@@ -121,7 +121,7 @@ func (m *bareMachine) run(args ...string) (status int, out string) {
 	if err := cmd.Start(); err != nil {
 		m.t.Fatal(err)
 	}
-	limit := time.AfterFunc(2*time.Minute, func() { _ = cmd.Process.Kill() }) // a daemon that comes up does not end by itself
+	limit := time.AfterFunc(2*time.Minute, func() { _ = cmd.Process.Kill() }) // a daemon that starts does not exit by itself
 	defer limit.Stop()
 	if err := cmd.Wait(); err != nil {
 		e, ok := errors.AsType[*exec.ExitError](err)
@@ -157,7 +157,7 @@ func (m *bareMachine) start(file string) {
 	m.t.Fatalf("the daemon does not answer: %s", out())
 }
 
-// playAIX makes the commands of AIX that the daemon needs to come up.
+// playAIX creates the AIX commands that the daemon needs to start.
 func (m *bareMachine) playAIX() (lines []string) {
 	m.t.Helper()
 	dir := m.dir + "/commands"
@@ -179,7 +179,7 @@ func (m *bareMachine) script(name, text string) {
 	}
 }
 
-// The daemon comes up on AIX with a node file that says nothing about boots and access, and the check that was made before says so.
+// The daemon starts on AIX with a node file that has no boot or access settings, as the preceding check predicts.
 func TestTheDaemonComesUpOnAIX(t *testing.T) {
 	m := newMachine(t)
 	file := m.file(m.playAIX()...)
@@ -212,7 +212,7 @@ func TestTheCheckAsksForAClockThatIsNotSetBack(t *testing.T) {
 	}
 }
 
-// What is missing is one sentence, and a daemon that does not come up says the same.
+// The check reports a missing prerequisite in one sentence, and a daemon that fails to start prints the same one.
 func TestTheCheckAndTheDaemonSayTheSame(t *testing.T) {
 	m := newMachine(t)
 	aix := m.playAIX()
@@ -252,7 +252,7 @@ func TestTheCheckAndTheDaemonSayTheSame(t *testing.T) {
 	}
 }
 
-// Whoever takes the port for metrics does not keep the node from its work.
+// A process that occupies the metrics port does not keep the node from working.
 func TestTheDaemonComesUpWithoutItsMetricsPort(t *testing.T) {
 	m := newMachine(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -267,7 +267,7 @@ func TestTheDaemonComesUpWithoutItsMetricsPort(t *testing.T) {
 	m.start(file)
 }
 
-// What the daemon needs only when it is a member is tried, too.
+// The check also covers resources that the daemon needs only as a cluster member.
 func TestTheCheckTriesPortsAndWatchdog(t *testing.T) {
 	m := newMachine(t)
 	taken, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", m.port+1))

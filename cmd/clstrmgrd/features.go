@@ -8,5 +8,5 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 )
 
-// features are what the daemon does beside managing the cluster. A feature comes after those that it uses.
+// features lists the daemon's functions other than managing the cluster. A feature comes after those that it uses.
 var features = []feature.Feature{notices.Feature{}, backup.Feature{}, update.Feature{}, rebuild.Feature{}}

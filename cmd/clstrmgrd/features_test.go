@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// A daemon whose server lacks the answer to a call does not start.
+// A daemon does not start if its server lacks a handler for a call.
 func TestEveryCallIsAnswered(t *testing.T) {
 	node := &config.Node{Name: "n1", StateDir: t.TempDir(), RunDir: t.TempDir(), LogDir: t.TempDir()}
 	a, err := agent.New(agent.Options{Node: node, BootID: "boot", Features: features})

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// runGlass is `clstrmgrd break-glass start|stop`, which clmgr runs: the executors are in this program, and in clmgr they are not.
+// runGlass implements `clstrmgrd break-glass start|stop`. clmgr runs it because the executors are in this program, not
+// in clmgr.
 func runGlass(args []string, stderr io.Writer) int {
 	fs := flag.NewFlagSet("clstrmgrd break-glass", flag.ContinueOnError)
 	fs.SetOutput(stderr)
@@ -74,7 +75,7 @@ func runGlass(args []string, stderr io.Writer) int {
 	return exitOK
 }
 
-// operator is who asked, for the record.
+// operator returns the name of the calling user, for the record.
 func operator() string {
 	name := fmt.Sprintf("uid %d", os.Getuid())
 	if u, err := user.Current(); err == nil {

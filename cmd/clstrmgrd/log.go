@@ -17,14 +17,14 @@ const (
 	logKeep = 7
 )
 
-// How long the end of the process waits for a stalled log disk, or for a journal that does not read.
+// How long the exiting process waits for a stalled log disk, or for a journal that is not reading.
 const (
 	flushLimit = 500 * time.Millisecond
-	exitLimit  = 50 * time.Millisecond // when it must end at once
+	exitLimit  = 50 * time.Millisecond // when it must exit at once
 )
 
-// logs are the structured log and the standard error of a process that holds or confirms leases. Nobody who writes to
-// them waits.
+// logs holds the structured log and standard error of a process that holds or confirms leases. Writes to them never
+// block.
 type logs struct {
 	*slog.Logger
 	file          *logfile.File
@@ -48,7 +48,7 @@ func openLog(node *config.Node, name string, stderr io.Writer) (*logs, error) {
 	return l, nil
 }
 
-// flush brings what is queued to the disk, as far as that is possible within limit.
+// flush writes queued entries to disk, waiting at most limit.
 func (l *logs) flush(limit time.Duration) {
 	end := time.Now().Add(limit)
 	done := make(chan struct{})

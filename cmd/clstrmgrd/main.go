@@ -99,7 +99,7 @@ func run(args []string, stderr io.Writer) int {
 
 func serve(file string, node *config.Node, log *logs) int {
 	stderr := log.stderr
-	// The live heap is a few MiB: fewer collections cost less than what they would save.
+	// The live heap is only a few MiB, so more frequent collections would cost more than they save.
 	debug.SetGCPercent(200)
 	stayResident(log.Logger)
 	stall.Watch(stall.New(stall.NodeLimit, func() { stall.TouchNode(node.StateDir, node.LogDir) }))
@@ -135,7 +135,7 @@ func serve(file string, node *config.Node, log *logs) int {
 	return exitOK
 }
 
-// stayResident locks the process in memory where it may.
+// stayResident locks the process in memory if it is permitted to.
 func stayResident(log *slog.Logger) {
 	if err := host.StayResident(); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		log.Warn("the process is not locked in memory, so a stall of the disk with the program or the swap space can cost this node its lease",

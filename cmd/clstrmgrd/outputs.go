@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// runOutputs is `clstrmgrd outputs DIR...`: the process that bounds what applications print. The daemon starts it, and it outlives the daemon
-// for as long as an application does.
+// runOutputs implements `clstrmgrd outputs DIR...`, the process that bounds the applications' output. The daemon starts
+// it, and it outlives the daemon for as long as an application does.
 func runOutputs(dirs []string, stderr io.Writer) int {
-	debug.SetGCPercent(50) // it is small, and is to stay so
+	debug.SetGCPercent(50) // keep this process small
 	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP)
 	err := executor.KeepOutputs(context.Background(), dirs, func(err error) { fmt.Fprintf(stderr, "clstrmgrd outputs: %v\n", err) })
 	if err != nil {

@@ -37,7 +37,7 @@ func TestUpdateRefusesNewerOrder(t *testing.T) {
 	}
 }
 
-// Daemons from before clworker write their orders like this.
+// Daemons that predate clworker write orders without a version.
 func TestOrderWithoutVersionIsCarriedOut(t *testing.T) {
 	dir := t.TempDir()
 	order := fmt.Sprintf(`{"do":"list","report":%q,"store":%q,"owner":"c"}`, dir+"/report", dir)

@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// An AccountOp is what is done with a user, or a group of users, on the nodes.
+// An AccountOp is an operation on a user, or a group of users, on the nodes.
 type AccountOp string
 
 // The operations.
@@ -18,21 +18,21 @@ const (
 	AccountQuery  AccountOp = "query" // changes nothing
 )
 
-// An AccountChange is one operation on a user or on a group of users, the same on all nodes. What is not said is as the
-// nodes that have the user have it, and otherwise the system's default.
+// An AccountChange is one operation on a user or on a group of users, the same on all nodes. Omitted attributes take
+// their values from the nodes that already have the user, or else the system's default.
 type AccountChange struct {
 	Op AccountOp `json:"op"`
-	// Group says that it is about a group of users, which has a name and a number only.
+	// Group means that the change applies to a group of users, which has only a name and a number.
 	Group bool   `json:"group,omitempty"`
-	Name  string `json:"name,omitempty"` // empty: a query of all that are no part of the system
-	// Number is the uid or gid; 0: the one that the nodes have, or one that is free on all of them.
+	Name  string `json:"name,omitempty"` // empty in a query for all non-system accounts
+	// Number is the uid or gid. 0 selects the one that the nodes already use, or one that is free on all of them.
 	Number  int      `json:"number,omitempty"`
 	Primary string   `json:"primary,omitempty"` // the primary group
-	Groups  []string `json:"groups,omitzero"`   // the other groups: all of them; empty: none; not there: as they are
+	Groups  []string `json:"groups,omitzero"`   // all other groups; empty for none, absent to leave them unchanged
 	Home    string   `json:"home,omitempty"`
 	Shell   string   `json:"shell,omitempty"`
 	Info    *string  `json:"info,omitempty"`   // the comment
-	Locked  *bool    `json:"locked,omitempty"` // nobody gets in as this user, by whatever proof
+	Locked  *bool    `json:"locked,omitempty"` // no login as this user, by any method
 	// Password is the new password as a hash for Linux (SHA-512 crypt), and PasswordAIX for AIX (ssha512). The password
 	// itself is never sent.
 	Password    string `json:"password,omitempty"`
@@ -54,7 +54,7 @@ type Account struct {
 	Locked  bool     `json:"locked,omitempty"`
 	// Password is set, none, or other: set, and not the one of the first node that has the user.
 	Password string   `json:"password,omitempty"`
-	Users    []string `json:"users,omitempty"` // of a group: who is in its list
+	Users    []string `json:"users,omitempty"` // the members of a group
 }
 
 // The states of an account.
@@ -67,7 +67,7 @@ const (
 	AccountDeleted = "deleted"
 )
 
-// What a password may be for a node.
+// The states of a password on a node.
 const (
 	PasswordSet   = "set"
 	PasswordNone  = "none"
@@ -84,8 +84,8 @@ var (
 	aixHash     = regexp.MustCompile(`^\{ssha512\}[0-9]{2}\$[./0-9A-Za-z]{1,24}\$[./0-9A-Za-z]{86}$`)
 )
 
-// check finds what no system could take. Each value goes into a file whose fields end with a colon, and is a word of a
-// command.
+// check rejects values that no system could accept. Each value is written to a colon-separated file and passed as a
+// command argument.
 func (c *AccountChange) check() error {
 	switch c.Op {
 	case AccountAdd, AccountModify, AccountDelete, AccountQuery:
@@ -120,12 +120,12 @@ func (c *AccountChange) check() error {
 	return c.fits()
 }
 
-// plainField: the value does not end its field or its line.
+// plainField reports whether the value cannot terminate its field or its line.
 func plainField(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r == ':' || unicode.IsControl(r) || r == unicode.ReplacementChar })
 }
 
-// fits refuses what does not go with the operation.
+// fits rejects fields that do not apply to the operation.
 func (c *AccountChange) fits() error {
 	more := c.Primary != "" || c.Groups != nil || c.Home != "" || c.Shell != "" || c.Info != nil || c.Locked != nil || c.Password != "" || c.PasswordAIX != ""
 	switch {
@@ -139,7 +139,7 @@ func (c *AccountChange) fits() error {
 	return nil
 }
 
-// String is the operation in the words of clmgr, without any password.
+// String returns the operation in clmgr syntax, without any password.
 func (c *AccountChange) String() string {
 	var b strings.Builder
 	class := "user"

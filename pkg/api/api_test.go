@@ -91,7 +91,7 @@ func TestStale(t *testing.T) {
 	}{
 		{Cluster{AgeSeconds: &now, StaleSeconds: 3}, false},
 		{Cluster{AgeSeconds: &old, StaleSeconds: 3}, true},
-		{Cluster{StaleSeconds: 3}, true}, // it never knew
+		{Cluster{StaleSeconds: 3}, true}, // it has never heard from a leader
 		{Cluster{State: ClusterNotConfigured}, false},
 	} {
 		if tc.c.Stale() != tc.want {
@@ -111,7 +111,7 @@ func TestTextOfInstances(t *testing.T) {
 	}
 }
 
-// TestUnknownIsNotZero: what is not known must differ on the wire from zero.
+// An unknown value must differ from zero on the wire.
 func TestUnknownIsNotZero(t *testing.T) {
 	zero := 0.0
 	a, _ := json.Marshal(Cluster{})
@@ -125,8 +125,7 @@ func TestUnknownIsNotZero(t *testing.T) {
 	}
 }
 
-// What comes from elsewhere can neither drive a terminal nor turn the direction of writing, by which a line shows
-// something else than it says.
+// Foreign text can neither control a terminal nor reverse the writing direction, which would make a line misleading.
 func TestPrintable(t *testing.T) {
 	for in, want := range map[string]string{
 		"a\x1b[2Jb\r\nc\td":         "a?[2Jb??c?d",

@@ -16,7 +16,7 @@ type AuditRecord struct {
 	What        string `json:"what"`   // the request in words, without secrets
 	Result      string `json:"result"` // done, refused, or the error code
 	Detail      string `json:"detail,omitempty"`
-	// Index is the log index of the change; 0: nothing was changed in the log.
+	// Index is the log index of the change, or 0 if nothing was changed in the log.
 	Index uint64 `json:"index,omitempty"`
 	// LeftOut is how many refused calls of the same caller this record stands for, because they have no records of
 	// their own.

@@ -24,11 +24,12 @@ type BackupSubject struct {
 	Size  int64      `json:"size,omitempty"`  // of that image, in bytes
 	Kept  int        `json:"kept"`            // good images in the store
 	Next  *time.Time `json:"next,omitempty"`
-	State string     `json:"state"` // that of the newest run: see BackupPart. Empty: there was none
+	State string     `json:"state"` // of the newest run (see BackupPart); empty if there was none
 	// Overdue means that there should be a newer good image.
 	Overdue  bool   `json:"overdue,omitempty"`
 	Sentence string `json:"sentence,omitempty"`
-	// NextLocal is the time of day of Next in the job's time zone, with the zone's name; empty: the job has none.
+	// NextLocal is the time of day of Next in the job's time zone, with the zone's name. It is empty if the job has no
+	// zone.
 	NextLocal string `json:"next_local,omitempty"`
 }
 
@@ -56,7 +57,7 @@ type BackupPart struct {
 	Changed  int64      `json:"changed,omitempty"` // files that changed while they were read
 	Size     int64      `json:"size,omitempty"`    // of the image
 	Image    uint64     `json:"image,omitempty"`
-	Sentence string     `json:"sentence,omitempty"` // why it has failed
+	Sentence string     `json:"sentence,omitempty"` // why it failed
 }
 
 // An ImagesQuery asks for the images of backups.
@@ -95,17 +96,17 @@ type BackupImage struct {
 	Signer    string `json:"signer,omitempty"`    // the fingerprint of the CA that has signed it
 	Encrypted bool   `json:"encrypted,omitempty"`
 	Doubt     string `json:"doubt,omitempty"`     // why it is Sudden
-	Collapsed bool   `json:"collapsed,omitempty"` // it is empty, or far smaller than earlier ones, and nobody has accepted that
+	Collapsed bool   `json:"collapsed,omitempty"` // it is empty or far smaller than earlier ones, and was not accepted
 }
 
-// What is known of an image's origin. With the last three, a restore is refused.
+// The states of an image's signature. With the last three, a restore is refused.
 const (
 	SignatureVerified = "verified" // by this cluster, or a signer that it trusts
 	SignatureUnsigned = "unsigned" // from before images were signed
 	SignatureForeign  = "foreign"  // by another cluster, whose fingerprint nobody has named
-	SignatureMissing  = "missing"  // it must have one
+	SignatureMissing  = "missing"  // a required signature is absent
 	SignatureUnknown  = "unknown"  // by a signer that is not trusted
-	SignatureInvalid  = "invalid"  // it does not fit the image
+	SignatureInvalid  = "invalid"  // it does not match the image
 )
 
 // A RestoreImage asks a node to restore files of an image.
@@ -115,20 +116,21 @@ type RestoreImage struct {
 	To        string   `json:"to"`              // a directory
 	Node      string   `json:"node,omitempty"`  // empty: the node that answers
 	Overwrite bool     `json:"overwrite,omitempty"`
-	// Test restores into a new directory below To, compares all files, and removes them again. The image is proven then.
+	// Test restores into a new directory below To, compares all files, and removes them again. The image then counts as
+	// proven.
 	Test bool `json:"test,omitempty"`
-	// List restores nothing. The answer tells what is in the image.
+	// List restores nothing. The answer lists the contents of the image.
 	List bool `json:"list,omitempty"`
 	// Verify restores nothing. It checks the signature and all digests, which needs no private key.
 	Verify bool `json:"verify,omitempty"`
 
-	Store    string   `json:"store,omitempty"`    // its name; empty: that of the image's job, or else any
+	Store    string   `json:"store,omitempty"`    // its name; if empty, the store of the image's job, or else any
 	Identity string   `json:"identity,omitempty"` // a file on the node, with the private key of an encrypted image
-	Signers  []string `json:"signers,omitempty"`  // fingerprints, one of which must have signed; none: those that the cluster trusts
+	Signers  []string `json:"signers,omitempty"`  // fingerprints, one of which must have signed; default: the cluster's trusted signers
 	Unsigned bool     `json:"unsigned,omitempty"` // accept an image whose signature is missing, or of an unknown signer
 }
 
-// Record is the request for the audit log.
+// Record describes the request for the audit log.
 func (r *RestoreImage) Record() string {
 	what := "restore image " + r.Image + " to " + r.To + " " + r.Node
 	switch {
@@ -149,18 +151,18 @@ func (r *RestoreImage) Record() string {
 	return what
 }
 
-// An ImageRestored tells what was restored.
+// An ImageRestored describes the result of a restore.
 type ImageRestored struct {
 	Node  string `json:"node"`
 	Files int64  `json:"files"` // and directories
 	Size  int64  `json:"size"`
-	// Content is what is in the image, and More how many entries it lacks, if only a list was asked for.
+	// Content lists the image's entries and More counts those left out, if only a list was requested.
 	Content []ImageFile `json:"content,omitempty"`
 	More    int64       `json:"more,omitempty"`
 
-	Signature string `json:"signature,omitempty"` // as in BackupImage; empty: the node has an older version, and checks none
+	Signature string `json:"signature,omitempty"` // as in BackupImage; empty from an older node, which checks none
 	Signer    string `json:"signer,omitempty"`
-	// Warnings say what is not known of the image, and what files have lost, such as their ACLs.
+	// Warnings report anything unknown about the image, and attributes that files have lost, such as ACLs.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -176,7 +178,7 @@ type ImageFile struct {
 	Link     string    `json:"link,omitempty"` // the target of a link
 }
 
-// Check refuses a request that says too little.
+// Check rejects an incomplete request.
 func (r *RestoreImage) Check() error {
 	if r.Image == "" || r.To == "" && !r.List && !r.Verify {
 		return Errorf(CodeMissing, "a restore needs an image and a directory")
@@ -187,16 +189,16 @@ func (r *RestoreImage) Check() error {
 	return nil
 }
 
-// What can be done with an image.
+// Operations on an image.
 const (
 	ImageKeep   = "keep"   // never delete it automatically
 	ImageUnkeep = "unkeep" // treat it like the others again
-	ImageAccept = "accept" // its sudden changes are right, so that older images may be deleted again
+	ImageAccept = "accept" // its sudden changes are legitimate, so older images may be deleted again
 	ImageDelete = "delete"
 	StoreAdopt  = "adopt" // take over all images in the store of a lost cluster, and write there
 )
 
-// A ChangeImage changes what is known of an image, or deletes it.
+// A ChangeImage changes an image's metadata, or deletes the image.
 type ChangeImage struct {
 	Image string `json:"image"` // JOB/OF/NUMBER
 	Do    string `json:"do"`    // keep, unkeep, accept, delete or adopt
@@ -205,7 +207,7 @@ type ChangeImage struct {
 	Signers string `json:"signers,omitempty"` // for adopt: fingerprints to trust from now on, separated by commas
 }
 
-// Record is the request for the audit log.
+// Record describes the request for the audit log.
 func (c *ChangeImage) Record() string {
 	if c.Do == StoreAdopt {
 		return bounded("manage store "+c.Store+" SIGNER="+c.Signers, 500)

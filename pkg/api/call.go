@@ -13,41 +13,42 @@ import (
 	"time"
 )
 
-// A Call is one call of the API, as everybody sees it who takes part: the client that makes it, the server that checks
-// and bounds it, the backend that answers it, and the description of the API. The table of all calls is in calls.go.
+// A Call describes one call of the API for all its users: the client that makes it, the server that checks and bounds
+// it, the backend that answers it, and the API description. The table of all calls is in calls.go.
 type Call struct {
 	Method, Path string
-	Role         Role  // that the caller needs at least; see also Permitted
+	Role         Role  // the minimum role; see also Permitted
 	MaxBody      int64 // bytes; 0: there is no body
-	// Limit bounds the backend's time; 0: the server's limit for a write. NoLimit leaves it to the caller.
+	// Limit is the backend's timeout; 0 selects the server's timeout for a write. NoLimit leaves it to the caller.
 	Limit time.Duration
-	// Audited calls leave a record of each attempt. Record is how it begins to say what was asked; the question's own
-	// Record follows.
+	// Audited calls leave a record of each attempt. The record's description starts with Record, followed by the
+	// question's own Record.
 	Audited bool
 	Record  string
-	// Local calls are about the asked node itself, and so not for a client elsewhere, who asks whichever node answers.
+	// Local calls concern the answering node itself, so they are not for remote clients, which talk to any available
+	// node.
 	Local bool
-	// Heavy calls decode a definition or ask all nodes. Only a few of them run at once for all but administrators
+	// Heavy calls decode a definition or ask all nodes. Except for administrators, only a few may run at once
 	// (CodeBusy).
 	Heavy bool
 	// Confirmable reads may be asked with confirmed=yes.
 	Confirmable bool
 
 	Summary, Notes string
-	Stream         string // what is answered where the caller asks for a stream
-	Text           string // what the answer is, if it is plain text and not JSON
+	Stream         string // describes the answer if the caller asks for a stream
+	Text           string // describes the answer if it is plain text, not JSON
 
 	question reflect.Type
 	answers  []reflect.Type
 }
 
-// NoLimit is the Limit of a call that ends by itself, or with its caller.
+// NoLimit is the Limit of a call that ends by itself or when its caller cancels it.
 const NoLimit time.Duration = -1
 
-// String is the method with the path.
+// String returns the method and path.
 func (c *Call) String() string { return c.Method + " " + c.Path }
 
-// Question is the type of the question; nil: there is none.
+// Question returns the type of the question, or nil if there is none.
 func (c *Call) Question() reflect.Type {
 	if c.question == reflect.TypeFor[Nothing]() {
 		return nil
@@ -55,13 +56,13 @@ func (c *Call) Question() reflect.Type {
 	return c.question
 }
 
-// NewQuestion is a pointer to an empty question.
+// NewQuestion returns a pointer to an empty question.
 func (c *Call) NewQuestion() any { return reflect.New(c.question).Interface() }
 
-// InURL reports whether the question's fields stand in the URL, and not in a body.
+// InURL reports whether the question's fields are sent in the URL rather than in a body.
 func (c *Call) InURL() bool { return c.Method == http.MethodGet || c.Method == http.MethodDelete }
 
-// Answers are the types of the answer: one, or several where the question decides.
+// Answers returns the types of the answer: one, or several if it depends on the question.
 func (c *Call) Answers() []reflect.Type { return c.answers }
 
 // Nothing is the question of a call that needs none.
@@ -81,14 +82,14 @@ func (c TypedCall[Q, A]) By(f func(ctx context.Context, who Caller, question Q) 
 	return Answer{c.Call, func(ctx context.Context, who Caller, question any) (any, error) { return f(ctx, who, *question.(*Q)) }}
 }
 
-// Of is By for a function to which it is all the same who asks.
+// Of is like By, for a function that does not depend on the caller.
 func (c TypedCall[Q, A]) Of(f func(ctx context.Context, question Q) (A, error)) Answer {
 	return c.By(func(ctx context.Context, _ Caller, question Q) (A, error) { return f(ctx, question) })
 }
 
 var table []*Call
 
-// Calls are all calls.
+// Calls returns all calls.
 func Calls() []*Call { return slices.Clone(table) }
 
 func declare[Q, A any](c Call) TypedCall[Q, A] {
@@ -100,14 +101,14 @@ func declare[Q, A any](c Call) TypedCall[Q, A] {
 	return TypedCall[Q, A]{&c}
 }
 
-// A Param is a field of a question that stands in the URL.
+// A Param is a field of a question that is sent in the URL.
 type Param struct {
 	Name     string
-	Field    reflect.StructField // time.Duration (in seconds), uint64, string, or bool (true: it is there, with any value)
+	Field    reflect.StructField // time.Duration (in seconds), uint64, string, or bool (true if present, with any value)
 	Required bool
 }
 
-// Params lists the fields of a question that stands in the URL.
+// Params lists the fields of a question that is sent in the URL.
 func (c *Call) Params() []Param {
 	if !c.InURL() {
 		return nil
@@ -142,7 +143,7 @@ func (c *Call) Query(question any) (values url.Values, wait time.Duration) {
 	return values, wait
 }
 
-// ReadQuery reads a question from a URL; question is a pointer to it. Fields that are not known are left out.
+// ReadQuery reads a question from a URL; question is a pointer to it. Unknown fields are ignored.
 func (c *Call) ReadQuery(values url.Values, question any) error {
 	v := reflect.ValueOf(question).Elem()
 	for _, p := range c.Params() {

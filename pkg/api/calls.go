@@ -64,7 +64,7 @@ var (
 	CallDeleteSnapshot = declare[OldSnapshot, SnapshotReply](Call{Method: http.MethodDelete, Path: PathSnapshots, Role: RoleAdmin, Audited: true,
 		Summary: "Delete a snapshot from all nodes that answer"})
 	CallVerify = declare[VerifyRequest, VerifyReport](Call{Method: http.MethodPost, Path: PathVerify, Heavy: true, Role: RoleOperate, MaxBody: MaxDefinition, Audited: true,
-		// Methods and fence devices have limits of their own, and this is above them.
+		// Methods and fence devices have their own, shorter timeouts.
 		Limit: 10 * time.Minute, Summary: "Verify the cluster on all nodes", Notes: "fix and yaml need the role admin."})
 )
 
@@ -126,8 +126,8 @@ var (
 		Notes: "Only for clients with the role console."})
 )
 
-// Locks. Their calls leave no record, but an administrator's release of somebody's lock does, as a Request. A session
-// ends with its client, of which only the daemon on the client's own node knows.
+// Locks. These calls are not audited, but an administrator's release of another user's lock is, as a Request. A session
+// ends with its client, which only the daemon on the client's node can detect.
 var (
 	CallLocks    = declare[LocksQuery, LockList](Call{Method: http.MethodGet, Path: PathLocks, Role: RoleView, Limit: NoLimit, Summary: "The cluster's locks"})
 	CallLockOpen = declare[LockOpen, LockSession](Call{Method: http.MethodPost, Path: PathLockOpen, Role: RoleOperate, MaxBody: MaxBody, Local: true,
@@ -165,7 +165,7 @@ var (
 		Summary: "Let a dead node boot its rescue system over the network", Notes: "The node is answered until its rebuild is admitted, for 30 minutes at most, and only as long as you wait for the answer."})
 )
 
-// CallUpdate is about rolling updates. They are started and stopped with a Request.
+// CallUpdate reads the state of the rolling update. Updates are started and stopped with a Request.
 var CallUpdate = declare[Nothing, Update](Call{Method: http.MethodGet, Path: PathUpdate, Heavy: true, Role: RoleView,
 	Summary: "The newest rolling update of the cluster", Notes: "The leader knows it. If it cannot be asked, the answer is this node's copy."})
 
@@ -212,7 +212,7 @@ type SnapshotsQuery struct {
 	Name string `query:"name"` // the snapshot
 }
 
-// An OldSnapshot is one that is to be deleted.
+// An OldSnapshot names a snapshot to delete.
 type OldSnapshot struct {
 	Name string `query:"name,required"` // the snapshot
 }

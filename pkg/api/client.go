@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// How long a client's certificate holds.
+// Validity periods of a client's certificate.
 const (
 	DefaultClientTTL = 365 * 24 * time.Hour
 	MaxClientTTL     = 10 * 365 * 24 * time.Hour
@@ -25,7 +25,7 @@ type NewClient struct {
 	URL string `json:"url,omitempty"`
 }
 
-// ClientAccess is what a client needs in addition to its key. None of it is secret.
+// ClientAccess holds everything a client needs besides its key. None of it is secret.
 type ClientAccess struct {
 	Reply
 	Name        string       `json:"name"`
@@ -46,16 +46,16 @@ type ClientNode struct {
 	Certificate uint64 `json:"certificate,omitempty"`
 }
 
-// AccessHeader is in each answer over the network: the version of the AccessNews that the cluster has.
+// AccessHeader is set on each answer over the network. It carries the version of the cluster's AccessNews.
 const AccessHeader = "Holdfast-Access"
 
-// AccessNews is what an access file has of the cluster, and what can change.
+// AccessNews holds the cluster data in an access file that can change.
 type AccessNews struct {
 	CA    string       `json:"ca"` // PEM, one or more
 	Nodes []ClientNode `json:"nodes"`
 }
 
-// Version tells different news apart.
+// Version returns a string that changes when the content does.
 func (n *AccessNews) Version() string {
 	text, _ := json.Marshal(n) // strings and numbers always encode
 	sum := sha256.Sum256(text)
@@ -81,7 +81,7 @@ type Client struct {
 	Login string `json:"login,omitempty"`
 }
 
-// A ClientList is all of them, by name.
+// A ClientList holds all clients, sorted by name.
 type ClientList struct {
 	Clients []Client          `json:"clients"`
 	Silent  map[string]string `json:"silent,omitempty"` // nodes that could not be asked for the last uses

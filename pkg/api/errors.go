@@ -45,7 +45,7 @@ type Fault struct {
 	Message string `json:"message"`       // what is wrong, and what is allowed
 }
 
-// String is the fault as editors find it: file:line:column: key: message.
+// String formats the fault for editors: file:line:column: key: message.
 func (f Fault) String() string {
 	var b strings.Builder
 	if f.File != "" {
@@ -67,7 +67,7 @@ func (f Fault) String() string {
 	return b.String()
 }
 
-// Error is the message with all faults, one per line.
+// Error returns the message with all faults, one per line.
 func (e *Error) Error() string {
 	if len(e.Faults) == 0 {
 		return e.Message
@@ -82,7 +82,7 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Errorf makes an Error.
+// Errorf creates an Error.
 func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
@@ -98,7 +98,7 @@ func CodeOf(err error) Code {
 	return CodeInternal
 }
 
-// HTTPStatus is the status under which an error of the code travels.
+// HTTPStatus returns the HTTP status for an error with this code.
 func (c Code) HTTPStatus() int {
 	switch c {
 	case CodeNotFound:

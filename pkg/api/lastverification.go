@@ -18,7 +18,7 @@ type LastVerification struct {
 	// Errors and Warnings count the findings that are not waived.
 	Errors   int `json:"errors"`
 	Warnings int `json:"warnings"`
-	// Findings are those errors and warnings, and NotChecked is what was left out. The role view gets neither.
+	// Findings are those errors and warnings, and NotChecked lists the skipped checks. The role view gets neither.
 	Findings   []Finding `json:"findings,omitempty"`
 	NotChecked []string  `json:"not_checked,omitempty"`
 }

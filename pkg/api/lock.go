@@ -2,13 +2,13 @@ package api
 
 import "time"
 
-// Locks. A client opens a session at the daemon of its own node, keeps it with calls of PathLockKeep that follow one
-// another, takes and releases locks in it, and closes it. One call of PathLockKeep hangs at any time: its end without
-// an answer is the client's end.
+// Locks. A client opens a session with the daemon of its own node, keeps it alive with consecutive calls of
+// PathLockKeep, takes and releases locks in it, and closes it. One call of PathLockKeep is pending at all times; if it
+// ends without an answer, the client is considered gone.
 //
-// The session's client holds its locks for certain only until TTLSeconds have passed since it began its last answered
-// call of PathLockKeep; then, or when the answer says that the session is lost, it must have stopped what it does under
-// a lock. A daemon that does not answer may be restarting: until then the client opens the session again, with Again.
+// The client is certain to hold its locks only until TTLSeconds after it started its last answered call of
+// PathLockKeep. By then, or when the answer says that the session is lost, it must have stopped all work under a lock.
+// A daemon that does not answer may be restarting, so until that deadline the client reopens the session, with Again.
 
 // LockOpen opens a session. With Again it finds the open one that Session names, after the daemon was restarted.
 type LockOpen struct {
@@ -17,7 +17,7 @@ type LockOpen struct {
 	Again      bool    `json:"again,omitempty"`
 }
 
-// DefaultLockTTL is a session's TTL where none is asked for.
+// DefaultLockTTL is a session's TTL if none is requested.
 const DefaultLockTTL = 15 * time.Second
 
 // A LockSession is an open session.
@@ -34,17 +34,16 @@ type LockKeep struct {
 	WaitSeconds float64 `json:"wait_seconds,omitempty"`
 }
 
-// LockKept is the answer. If Lost has a sentence, the client must treat the session as ended. Gone lists locks that an
-// operator has taken away while the session goes on.
+// LockKept is the answer to LockKeep. If Lost is not empty, the client must treat the session as ended. Gone lists
+// locks that an operator has taken away while the session continues.
 type LockKept struct {
 	Lost string   `json:"lost,omitempty"`
 	Gone []string `json:"gone,omitempty"`
 }
 
-// LockTake asks for a lock. Seq grows with each LockTake and LockGive of a session; the same again is the same request,
-// with the same result. With Wait the request joins the queue, and the answer comes when the lock is held or
-// WaitSeconds have passed; 0 means no limit. A request leaves the queue when its caller disconnects or its time is
-// over.
+// LockTake asks for a lock. Seq increases with each LockTake and LockGive of a session; repeating a Seq repeats the
+// same request, with the same result. With Wait the request joins the queue, and the answer comes when the lock is held
+// or WaitSeconds have passed; 0 means no limit. A request leaves the queue when its caller disconnects or it times out.
 type LockTake struct {
 	Session     string  `json:"session"`
 	Seq         uint64  `json:"seq"`
@@ -77,13 +76,13 @@ type LockClose struct {
 	Session string `json:"session"`
 }
 
-// A LockList is what this node knows of the cluster's locks.
+// A LockList is this node's view of the cluster's locks.
 type LockList struct {
 	Version uint64 `json:"version"` // of the locks: grows with each change. Ask with since=VERSION and wait=SECONDS for the next
 	Locks   []Lock `json:"locks"`   // by name; only locks that someone holds or waits for
 }
 
-// A Lock is one of them.
+// A Lock is one lock with its holders and waiters.
 type Lock struct {
 	Name    string      `json:"name"`
 	Mode    string      `json:"mode"` // exclusive or shared: of the holders

@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// How long a login holds. Browsers keep no cookie for much longer than a year.
+// Validity periods of a login. Browsers keep no cookie for much longer than a year.
 const (
 	DefaultLoginTTL = 12 * time.Hour
 	MaxLoginTTL     = 365 * 24 * time.Hour
 )
 
 const (
-	// LoginHeader has the secret of the person for whom a shared console calls.
+	// LoginHeader carries the secret of the person on whose behalf a shared console calls.
 	LoginHeader = "Holdfast-Login"
-	// LoginPage stands in a link between the console's URL and the secret.
+	// LoginPage is the part of a link between the console's URL and the secret.
 	LoginPage = "/login/"
 )
 
-// LoginDigest is what the cluster stores of a login's secret.
+// LoginDigest returns the digest of a login's secret, which the cluster stores.
 func LoginDigest(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
@@ -42,14 +42,14 @@ func (n *NewLogin) Record() string {
 	return fmt.Sprintf("add login %s role=%s", bounded(n.Name, 64), bounded(string(n.Role), 20))
 }
 
-// Check refuses a login without what it needs.
+// Check rejects an incomplete login.
 func (n *NewLogin) Check() error {
 	switch {
 	case n.Name == "" || !IsLoginDigest(n.Digest):
 		return Errorf(CodeMissing, "a login needs a name and the SHA-256 digest of a secret")
 	case !n.Role.Allows(RoleView):
 		return Errorf(CodeInvalid, "ROLE must be view, operate or admin, not %q", bounded(string(n.Role), 40))
-	case !(n.TTL >= 0 && n.TTL <= MaxLoginTTL.Seconds()): // neither NaN
+	case !(n.TTL >= 0 && n.TTL <= MaxLoginTTL.Seconds()): // also rejects NaN
 		return Errorf(CodeInvalid, "TTL: a login is valid for at most %d days", int(MaxLoginTTL.Hours()/24))
 	}
 	return nil
@@ -69,7 +69,7 @@ type OpenLogin struct {
 	Digest string `json:"digest"` // SHA-256 of the browser's new secret, in lower-case hexadecimal
 }
 
-// Check refuses a question without what it needs.
+// Check rejects an incomplete request.
 func (o *OpenLogin) Check() error {
 	if o.Link == "" || !IsLoginDigest(o.Digest) {
 		return Errorf(CodeMissing, "logging in needs the link's secret and the SHA-256 digest of a new secret")
@@ -77,7 +77,7 @@ func (o *OpenLogin) Check() error {
 	return nil
 }
 
-// Permitted keeps links to shared consoles.
+// Permitted allows only shared consoles to use links.
 func (o *OpenLogin) Permitted(who Caller) error {
 	if who.Role != RoleConsole {
 		return Errorf(CodeForbidden, "%s is not a shared console; open the link in a browser", who)
@@ -95,12 +95,12 @@ func consoleURL(s string) bool {
 	return err == nil && len(s) <= 255 && u.Hostname() != "" && s == "https://"+u.Host && s == Printable(s)
 }
 
-// CloseLogin ends a login, because its person logs out. Sending it again has no further effect.
+// CloseLogin ends a login when its user logs out. Sending it again has no further effect.
 type CloseLogin struct {
 	Secret string `json:"secret"` // of the browser
 }
 
-// Check refuses a question without what it needs.
+// Check rejects an incomplete request.
 func (c *CloseLogin) Check() error {
 	if c.Secret == "" {
 		return Errorf(CodeMissing, "logging out needs the browser's secret")
@@ -108,7 +108,7 @@ func (c *CloseLogin) Check() error {
 	return nil
 }
 
-// Permitted keeps this to shared consoles.
+// Permitted allows only shared consoles to make this call.
 func (c *CloseLogin) Permitted(who Caller) error {
 	if who.Role != RoleConsole {
 		return Errorf(CodeForbidden, "%s is not a shared console; end a login with clmgr delete client", who)

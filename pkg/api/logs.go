@@ -1,11 +1,11 @@
 package api
 
-// LogsRequest asks for a part of what one node has to show of itself: logs, state, facts of the system, without
-// secrets. With Offset 0 the node puts all of it into an archive (tar, gzip) and keeps that for the parts that follow
-// under the same ID, for some minutes.
+// LogsRequest asks for a part of one node's diagnostics: logs, state and system facts, without secrets. With Offset 0
+// the node puts all of them into an archive (tar, gzip), which it keeps for a few minutes for later parts with the same
+// ID.
 type LogsRequest struct {
 	ID     string `json:"id"`             // as Request.ID
-	Node   string `json:"node,omitempty"` // empty: the asked one
+	Node   string `json:"node,omitempty"` // empty for the answering node
 	Offset int64  `json:"offset"`
 }
 
@@ -20,26 +20,26 @@ type LogsPart struct {
 // Bounds of a node's archive.
 const (
 	LogsChunk   = 256 << 10
-	MaxLogsFile = 4 << 20  // bytes that are taken of one file: its end
+	MaxLogsFile = 4 << 20  // bytes taken from the end of one file
 	MaxLogs     = 48 << 20 // bytes of all files of one node, before they are compressed
 )
 
-// A LogsIndex is the last file of a node's archive: what is in it, and what is not.
+// A LogsIndex is the last file of a node's archive. It lists what was included and what was not.
 type LogsIndex struct {
 	Node    string      `json:"node"`
 	Made    string      `json:"made"` // RFC 3339, by the node's clock
 	Version string      `json:"version"`
 	System  string      `json:"system"`
 	Entries []LogsEntry `json:"entries"`
-	// LeftOut are sentences about what is never taken.
+	// LeftOut describes the data that is never collected.
 	LeftOut []string `json:"left_out"`
 	Masked  int      `json:"masked"` // places in which a secret was replaced by ***
 }
 
-// A LogsEntry is a file of the archive, or why there is none.
+// A LogsEntry describes a file of the archive, or why it is missing.
 type LogsEntry struct {
 	Name  string `json:"name"`
 	Bytes int64  `json:"bytes"`           // in the archive
-	Of    int64  `json:"of,omitempty"`    // bytes of the file, where only its end was taken
+	Of    int64  `json:"of,omitempty"`    // size of the whole file, if only its end was taken
 	Error string `json:"error,omitempty"` // why it is not there: its content is UNKNOWN
 }

@@ -1,18 +1,18 @@
 package api
 
-// A NodeTest is what a node does to itself in a test of the cluster, or tells of itself for one. Nothing else can be
-// asked of it this way, and everything that it breaks ends by itself.
+// A NodeTest is an action that a node performs on itself, or a report that it gives, in a cluster test. Nothing else
+// can be requested this way, and every injected fault ends by itself.
 type NodeTest struct {
 	Action TestAction `json:"action"`
 	// Object is the application of TestKillApplication, or the network of TestNetworkDown and TestNetworkUp.
 	Object string `json:"object,omitempty"`
-	// Seconds is after which time TestNetworkDown ends by itself, or the requests of TestGuard are made; 0 calls the
-	// latter off.
+	// Seconds is the delay after which TestNetworkDown ends by itself, or the requests of TestGuard are made; 0 cancels
+	// the latter.
 	Seconds int `json:"seconds,omitempty"`
-	// WithGroups lets TestReset end a node that has groups.
+	// WithGroups lets TestReset reset a node that has groups.
 	WithGroups bool `json:"with_groups,omitempty"`
-	// Guard names a guard, and Undo is what the node asks of the cluster for the caller when it is not called off in
-	// time: to start services, and to bring groups online.
+	// Guard names a guard. Undo holds the requests that the node makes on the caller's behalf unless the guard is
+	// cancelled in time: to start services and to bring groups online.
 	Guard string    `json:"guard,omitempty"`
 	Undo  []Request `json:"undo,omitempty"`
 }
@@ -22,13 +22,13 @@ type TestAction string
 
 // The actions. All but TestLook need the role admin.
 const (
-	TestLook            TestAction = "look"             // tell of the deadman; the output is a DeadmanReport
-	TestKillDaemon      TestAction = "kill_daemon"      // the daemon ends itself with signal 9, a moment later
+	TestLook            TestAction = "look"             // report on the deadman; the output is a DeadmanReport
+	TestKillDaemon      TestAction = "kill_daemon"      // the daemon kills itself with signal 9 a moment later
 	TestKillApplication TestAction = "kill_application" // all processes of an application get signal 9
-	TestNetworkDown     TestAction = "network_down"     // the node says that it has lost a network; nothing is cut
-	TestNetworkUp       TestAction = "network_up"       // the end of it
+	TestNetworkDown     TestAction = "network_down"     // the node reports a network as lost; nothing is cut
+	TestNetworkUp       TestAction = "network_up"       // ends TestNetworkDown
 	TestReset           TestAction = "reset"            // the deadman resets the node
-	TestGuard           TestAction = "guard"            // undo what a test has done if nobody says otherwise in time
+	TestGuard           TestAction = "guard"            // undo a test's changes unless cancelled in time
 )
 
 // MaxTestSeconds bounds NodeTest.Seconds.
@@ -57,10 +57,10 @@ func (t *NodeTest) check() error {
 	return nil
 }
 
-// A DeadmanReport is what a node says of its deadman. Times are in seconds.
+// A DeadmanReport is a node's report on its deadman. Times are in seconds.
 type DeadmanReport struct {
 	Node string `json:"node"`
-	// Daemon names the run of the daemon: another one after it was restarted.
+	// Daemon identifies the run of the daemon. It changes when the daemon restarts.
 	Daemon    string `json:"daemon"`
 	Connected bool   `json:"connected"`
 	Backend   string `json:"backend"`
@@ -68,21 +68,21 @@ type DeadmanReport struct {
 	Class     string `json:"class,omitempty"` // independent, process
 	Mode      string `json:"mode,omitempty"`  // a: it resets the node; e: it raises an event
 	Armed     bool   `json:"armed"`
-	// Watchdog is the timeout in force at the device. Counted is what others count with: twice that where nobody else
-	// holds the device.
+	// Watchdog is the device's current timeout. Counted is the timeout that other nodes assume: twice that if the
+	// device has no second holder.
 	Watchdog float64 `json:"watchdog_seconds,omitempty"`
 	Counted  float64 `json:"counted_seconds,omitempty"`
-	// Bound is after which time without a grant the node is certainly gone.
+	// Bound is the time without a grant after which the node is certainly down.
 	Bound float64 `json:"bound_seconds,omitempty"`
-	// Margin is how long before its latest moment the newest pet under a grant ended, Worst the smallest of this run;
-	// 0: none yet.
+	// Margin is how long before its deadline the latest pet under a grant finished, and Worst is the smallest margin of
+	// this run. Both are 0 before the first pet.
 	Margin  float64 `json:"margin_seconds,omitempty"`
 	Worst   float64 `json:"worst_margin_seconds,omitempty"`
 	Pets    uint64  `json:"pets"`
 	Late    uint64  `json:"late_grants"`
 	Refused uint64  `json:"refused_grants"`
-	// CanReset says that nothing is known that would keep it from a reset. Only a reset proves it.
+	// CanReset means that no obstacle to a reset is known. Only a reset proves it.
 	CanReset bool `json:"can_reset"`
-	// Against are sentences about what speaks against it, or weakens it.
+	// Against lists known reasons why a reset could fail or be less reliable.
 	Against []string `json:"against,omitempty"`
 }

@@ -38,7 +38,7 @@ const (
 type Notification struct {
 	Method  string     `json:"method"`
 	Contact string     `json:"contact,omitempty"` // of mail
-	ID      string     `json:"id"`                // the event's number in the history; of a test the request's id
+	ID      string     `json:"id"`                // the event's number in the history; for a test, the request's ID
 	Event   string     `json:"event"`
 	Node    string     `json:"node,omitempty"`
 	Group   string     `json:"group,omitempty"`

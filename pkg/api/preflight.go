@@ -13,7 +13,7 @@ func (r *PreflightRequest) Record() string {
 	return "check the nodes for group " + bounded(r.Group, 64)
 }
 
-// A Preflight is what the nodes of a new group have found.
+// A Preflight holds the findings of a new group's nodes.
 type Preflight struct {
 	// Steps are in the order in which to do them on each node.
 	Steps []PreflightStep `json:"steps,omitempty"`

@@ -14,15 +14,15 @@ type PreviewRequest struct {
 	Manage string   `json:"manage,omitempty"`
 }
 
-// Request is the operation itself.
+// Request returns the operation to be previewed.
 func (q PreviewRequest) Request() Request {
 	return Request{Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage}
 }
 
-// Previewed are the operations whose effects can be foreseen.
+// Previewed lists the operations that can be previewed.
 var Previewed = []Op{OpStart, OpStop, OpOnline, OpOffline, OpMove, OpClear, OpConfirmDown, OpRestart, OpSuspend, OpResume}
 
-// Check refuses what cannot be foreseen.
+// Check rejects an operation that cannot be previewed.
 func (q *PreviewRequest) Check() error {
 	if !slices.Contains(Previewed, q.Op) {
 		return Errorf(CodeInvalid, "there is no preview of the operation %q", bounded(string(q.Op), 40))
@@ -91,7 +91,7 @@ func Online(places []PreviewPlace) []string {
 	return out
 }
 
-// Ends reports whether a group serves now, and would not afterwards.
+// Ends reports whether a group is in service now and would not be afterwards.
 func (g *PreviewGroup) Ends() bool { return len(Online(g.Before)) > 0 && len(Online(g.After)) == 0 }
 
 // String says where the group is afterwards: "app_rg runs on node2".

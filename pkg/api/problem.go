@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// The severities of a status as a whole, beside SeverityWarning (services run, and something must be repaired or
-// finished) and SeverityError (a service is lost or at stake, and somebody has to do something).
+// The severities of a status as a whole, in addition to SeverityWarning (services run, but something must be repaired
+// or finished) and SeverityError (a service is lost or at risk, and an operator must act).
 const (
 	SeverityOK      Severity = "OK"      // nothing is wrong
 	SeverityUnknown Severity = "UNKNOWN" // this node does not know
@@ -27,11 +27,11 @@ type Problem struct {
 	// Risky means that the command can destroy data if the condition in Advice is not true. Never show it without the
 	// advice.
 	Risky bool `json:"risky,omitempty"`
-	// Since is when it began; nil: not known.
+	// Since is when it began, or nil if unknown.
 	Since *time.Time `json:"since,omitempty"`
 }
 
-// Warning is what the status says of a device that does not answer; "" for any other.
+// Warning returns the status warning for a device that does not answer, or "" for any other.
 func (f *FenceDevice) Warning() string {
 	if f.State != FenceDown {
 		return ""
@@ -39,7 +39,7 @@ func (f *FenceDevice) Warning() string {
 	return fmt.Sprintf("fence device %s has not answered since %s: %s", f.Name, f.Since.UTC().Format("2006-01-02 15:04"), f.Sentence)
 }
 
-// Warning is what the status says of a backup that cannot be used; "" for any other.
+// Warning returns the status warning for a backup that cannot be used, or "" for any other.
 func (b *Backup) Warning() string {
 	if b.State != BackupUnusable {
 		return ""
@@ -47,8 +47,8 @@ func (b *Backup) Warning() string {
 	return fmt.Sprintf("spare repository volume %s (%s) cannot be used: %s", b.Name, b.Device, b.Sentence)
 }
 
-// Warning is what the status says where the next failure would stop the cluster; "" where it would not, or where there
-// is but one node.
+// Warning returns the status warning if the next failure would stop the cluster. It returns "" otherwise, or if there
+// is only one node.
 func (q *Quorum) Warning() string {
 	switch {
 	case q.Risk != "":

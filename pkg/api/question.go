@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// A question may have methods beside its fields, which the server calls before the backend hears of it, once it has
-// checked the ID: Check refuses what no cluster could do, Permitted refuses callers whose role is enough for the call
-// and not for this question, and Record is what is asked, for the record of attempted writes, without secrets.
+// A question may have methods, which the server calls after checking the ID and before passing it to the backend. Check
+// rejects requests that no cluster could carry out. Permitted rejects callers whose role suffices for the call but not
+// for this question. Record describes the request for the audit log, without secrets.
 
 // Need refuses a caller whose role does not include the needed one.
 func (c Caller) Need(need Role) error {
@@ -31,7 +31,7 @@ func GoodID(id string) bool {
 	return ok
 }
 
-// Check refuses a question for no group.
+// Check rejects a query without a group.
 func (q *ExplainQuery) Check() error {
 	if q.Group == "" {
 		return Errorf(CodeMissing, "explain needs a resource group")
@@ -57,7 +57,7 @@ func (r *VerifyRequest) Record() string {
 	return s
 }
 
-// Permitted refuses all but administrators what is more than a look at the cluster's own definition.
+// Permitted requires an administrator for anything beyond checking the cluster's own definition.
 func (r *VerifyRequest) Permitted(who Caller) error {
 	if r.Fix || r.YAML != "" {
 		return who.Need(RoleAdmin)
@@ -65,7 +65,7 @@ func (r *VerifyRequest) Permitted(who Caller) error {
 	return nil
 }
 
-// Check refuses to repair a text.
+// Check rejects a request to repair a definition given as text.
 func (r *VerifyRequest) Check() error {
 	if r.Fix && r.YAML != "" {
 		return Errorf(CodeInvalid, "FIX cannot be used with a file; it repairs only what belongs to the cluster's own definition")
@@ -118,7 +118,7 @@ func (r *Recover) Check() error {
 // Record names the node.
 func (t *NewToken) Record() string { return "token for node " + bounded(t.Node, 64) }
 
-// Check refuses a token for nobody.
+// Check rejects a token request without a node.
 func (t *NewToken) Check() error {
 	if t.Node == "" {
 		return Errorf(CodeMissing, "the name of the node is missing; each token is for one node")
@@ -131,7 +131,7 @@ func (n *NewClient) Record() string {
 	return fmt.Sprintf("add client %s role=%s", bounded(n.Name, 64), bounded(string(n.Role), 20))
 }
 
-// Check refuses a client without what it needs.
+// Check rejects an incomplete client request.
 func (n *NewClient) Check() error {
 	switch {
 	case n.Name == "" || len(n.CSR) == 0:
@@ -142,7 +142,7 @@ func (n *NewClient) Check() error {
 		return Errorf(CodeInvalid, "ROLE=console needs the console's address without a path: URL=https://HOST:PORT")
 	case !slices.Contains([]Role{RoleView, RoleOperate, RoleAdmin, RoleConsole}, n.Role):
 		return Errorf(CodeInvalid, "ROLE must be %s, %s or %s, not %q", RoleView, RoleOperate, RoleAdmin, bounded(string(n.Role), 40))
-	case !(n.TTL >= 0 && n.TTL <= MaxClientTTL.Seconds()): // neither NaN
+	case !(n.TTL >= 0 && n.TTL <= MaxClientTTL.Seconds()): // also rejects NaN
 		return Errorf(CodeInvalid, "TTL: a client's certificate is valid for at most %d days", int(MaxClientTTL.Hours()/24))
 	}
 	return nil
@@ -151,10 +151,11 @@ func (n *NewClient) Check() error {
 // Record names the node.
 func (r *LogsRequest) Record() string { return "collect the logs of node " + bounded(r.Node, 64) }
 
-// Continues reports whether it goes on with what a record was written of: there is none for it, if it ends well.
+// Continues reports whether the request continues one that was already audited. If it succeeds, it gets no record of
+// its own.
 func (r *LogsRequest) Continues() bool { return r.Offset > 0 }
 
-// Check refuses what is no place in an archive.
+// Check rejects an invalid offset into the archive.
 func (r *LogsRequest) Check() error {
 	if r.Offset < 0 {
 		return Errorf(CodeInvalid, "offset must not be negative (got %d)", r.Offset)
@@ -170,10 +171,10 @@ func (j *Join) Check() error {
 	return nil
 }
 
-// Record names the newcomer.
+// Record names the joining node.
 func (a *Admit) Record() string { return fmt.Sprintf("admit node %q", bounded(a.Node, 64)) }
 
-// Check refuses a newcomer without what it needs.
+// Check rejects an incomplete request from a joining node.
 func (a *Admit) Check() error {
 	if a.Token == "" || a.Node == "" || len(a.CSR) == 0 {
 		return Errorf(CodeMissing, "a node needs a token, a name and a certificate request to join")
@@ -184,7 +185,7 @@ func (a *Admit) Check() error {
 // Permitted refuses a caller whose role does not include what the operation needs.
 func (r *Request) Permitted(who Caller) error { return who.Need(r.Op.Role()) }
 
-// Check refuses what no cluster could do, before it costs a log entry.
+// Check rejects a request that no cluster could carry out, before it costs a log entry.
 func (r *Request) Check() error {
 	need := func(ok bool, what string) error {
 		if ok {
@@ -240,7 +241,7 @@ func oneOf(what, got string, allowed ...string) error {
 	return Errorf(CodeInvalid, "%s cannot be %q", what, bounded(got, 40))
 }
 
-// Record is the operation with what it is about.
+// Record describes the operation and its targets.
 func (r *Request) Record() string {
 	s := string(r.Op)
 	for _, g := range r.Groups {
@@ -276,8 +277,8 @@ func (r *Request) Record() string {
 	return bounded(s, 500)
 }
 
-// Permitted checks the right to ask: a free command needs a right of its own, which no role includes; a file collection
-// writes files as root and users are who may enter, which is an administrator's. An operator may compare.
+// Permitted checks the caller's rights. A free command needs a separate right that no role includes. File collections
+// write files as root and user accounts control who may log in, so both need an administrator. An operator may compare.
 func (r *RemoteRequest) Permitted(who Caller) error {
 	switch {
 	case r.Command != nil && who.Command:
@@ -291,7 +292,7 @@ func (r *RemoteRequest) Permitted(who Caller) error {
 	return who.Need(RoleAdmin)
 }
 
-// Record has the words of a command: whoever runs one does not put secrets there, as with any command line.
+// Record includes a command's arguments, so, as with any command line, they must not contain secrets.
 func (r *RemoteRequest) Record() string {
 	s := "nothing"
 	switch {

@@ -8,11 +8,12 @@ type RebuildNode struct {
 	Code  string `json:"code"`            // that the rescue system shows
 	Image string `json:"image,omitempty"` // JOB/NODE/NUMBER; empty: the newest good one
 	Disk  string `json:"disk,omitempty"`  // the serial number or WWN of a new disk; empty: the disk where the system was
-	// Unsigned allows an image of a version that did not sign. Whoever can write to the store could have made it.
+	// Unsigned allows an image from a version that did not sign images. Anyone who can write to the store could have
+	// created it.
 	Unsigned bool `json:"unsigned,omitempty"`
 }
 
-// Record is the request for the audit log.
+// Record describes the request for the audit log.
 func (r *RebuildNode) Record() string {
 	what := "rebuild node " + r.Node
 	if r.Unsigned {
@@ -21,7 +22,7 @@ func (r *RebuildNode) Record() string {
 	return bounded(what+" "+r.Image+" "+r.Disk, 500)
 }
 
-// Check refuses a request that says too little.
+// Check rejects an incomplete request.
 func (r *RebuildNode) Check() error {
 	if r.Node == "" {
 		return Errorf(CodeMissing, "a rebuild needs a node")
@@ -34,28 +35,28 @@ type RebuildList struct {
 	Rebuilds []NodeRebuild `json:"rebuilds"`
 }
 
-// A NodeRebuild is how far the rebuild of a node is.
+// A NodeRebuild is the progress of a node's rebuild.
 type NodeRebuild struct {
 	Node     string    `json:"node"`
 	Step     string    `json:"step"` // admitted, restoring, restored, joined or failed
 	Image    string    `json:"image"`
 	Disk     string    `json:"disk,omitempty"`
-	Sentence string    `json:"sentence,omitempty"` // why it has failed
+	Sentence string    `json:"sentence,omitempty"` // why it failed
 	By       string    `json:"by,omitempty"`
 	Begun    time.Time `json:"begun"`
 	Changed  time.Time `json:"changed"`
 }
 
-// A NewRescueISO asks a node to make its rescue ISO.
+// A NewRescueISO asks a node to create its rescue ISO.
 type NewRescueISO struct {
 	Node  string `json:"node"`
-	Store string `json:"store,omitempty"` // empty: that of the node's images
+	Store string `json:"store,omitempty"` // if empty, the store of the node's images
 }
 
-// Record is the request for the audit log.
+// Record describes the request for the audit log.
 func (n *NewRescueISO) Record() string { return bounded("rescue ISO of "+n.Node+" "+n.Store, 300) }
 
-// Check refuses a request that says too little.
+// Check rejects an incomplete request.
 func (n *NewRescueISO) Check() error {
 	if n.Node == "" {
 		return Errorf(CodeMissing, "a rescue ISO needs a node")
@@ -66,13 +67,13 @@ func (n *NewRescueISO) Check() error {
 // A NetworkBoot lets a dead node boot its rescue system over the network.
 type NetworkBoot struct {
 	Node  string `json:"node"`
-	Store string `json:"store,omitempty"` // with its rescue ISO; empty: that of the node's images
+	Store string `json:"store,omitempty"` // holds its rescue ISO; if empty, the store of the node's images
 }
 
-// Record is the request for the audit log.
+// Record describes the request for the audit log.
 func (n *NetworkBoot) Record() string { return bounded("network boot of "+n.Node, 300) }
 
-// Check refuses a request that says too little.
+// Check rejects an incomplete request.
 func (n *NetworkBoot) Check() error {
 	if n.Node == "" {
 		return Errorf(CodeMissing, "a network boot needs a node")
@@ -80,7 +81,7 @@ func (n *NetworkBoot) Check() error {
 	return nil
 }
 
-// A RescueISO was made.
+// A RescueISO describes a newly created rescue ISO.
 type RescueISO struct {
 	Node    string  `json:"node"`
 	Path    string  `json:"path"`

@@ -11,7 +11,7 @@ import (
 // already runs. Exactly one of Command, Collection, Account, Storage, Make, Destroy, Test and Disks is set.
 type RemoteRequest struct {
 	ID         string          `json:"id"`
-	Nodes      []string        `json:"nodes,omitempty"` // none: all nodes that it concerns
+	Nodes      []string        `json:"nodes,omitempty"` // if empty, all nodes concerned
 	Command    *FreeCommand    `json:"command,omitempty"`
 	Collection *CollectionSync `json:"collection,omitempty"`
 	Account    *AccountChange  `json:"account,omitempty"`
@@ -50,7 +50,7 @@ const (
 // A RemoteState is the state of an operation on one node.
 type RemoteState string
 
-// The states. The last five are ends.
+// The states. The last five are final.
 const (
 	RemoteWaiting     RemoteState = "waiting"     // not started there yet
 	RemoteRunning     RemoteState = "running"     //
@@ -61,7 +61,7 @@ const (
 	RemoteUnknown     RemoteState = "unknown"     // all or part of it may have been done
 )
 
-// Ended reports whether nothing more will come.
+// Ended reports whether the state is final.
 func (s RemoteState) Ended() bool { return s != RemoteWaiting && s != RemoteRunning }
 
 // A RemoteResult is one node's part of an operation.
@@ -70,17 +70,17 @@ type RemoteResult struct {
 	State RemoteState `json:"state"`
 	// Exit is the command's exit status; -1 when there is none.
 	Exit int `json:"exit"`
-	// Output is what the command wrote, bounded by MaxRemoteOutput; it comes with the end of the operation.
+	// Output is the command's output, bounded by MaxRemoteOutput. It is set when the operation ends.
 	Output []byte `json:"output,omitempty"`
 	// Detail is the reason why it was not done.
 	Detail  string       `json:"detail,omitempty"`
 	Seconds float64      `json:"seconds"`
 	Files   []FileResult `json:"files,omitempty"`
-	// Accounts are the users or groups of users that were asked for, as they are there.
+	// Accounts are the requested users or groups of users, as they exist on the node.
 	Accounts []Account `json:"accounts,omitempty"`
 	// Storage is the size of a file system that was extended.
 	Storage *StorageSize `json:"storage,omitempty"`
-	// Device is that of a file system that was made.
+	// Device is the device of a newly created file system.
 	Device string `json:"device,omitempty"`
 	// Disks are those that the node sees, when it was asked for them.
 	Disks []Disk `json:"disks,omitempty"`
@@ -126,7 +126,7 @@ func (o *RemoteOperation) Failed() []string {
 	return out
 }
 
-// Check finds what no node could do with the request.
+// Check rejects a request that no node could carry out.
 func (r *RemoteRequest) Check() error {
 	kinds := 0
 	for _, there := range []bool{r.Command != nil, r.Collection != nil, r.Account != nil, r.Storage != nil, r.Make != nil, r.Destroy != nil, r.Test != nil, r.Disks != nil} {
@@ -192,8 +192,8 @@ func (c *FreeCommand) check() error {
 	return nil
 }
 
-// String is the command as it can be read and typed: words with anything unusual are quoted as in the shell, control
-// characters are shown as '?', and the whole is bounded.
+// String returns the command in a form that can be read and typed: words with unusual characters are quoted as in the
+// shell, control characters are shown as '?', and the length is bounded.
 func (c *FreeCommand) String() string {
 	var b strings.Builder
 	for i, a := range c.Argv {
@@ -222,10 +222,10 @@ func quoteWord(a string) string {
 	return "'" + strings.ReplaceAll(Printable(a), "'", `'\''`) + "'"
 }
 
-// Printable is a text on one line, without what drives a terminal or turns the direction of writing.
+// Printable returns s on one line, without characters that control a terminal or change the writing direction.
 func Printable(s string) string { return strings.Map(printable, s) }
 
-// PrintableText is Printable for a text of several lines: it keeps their ends, and tabs.
+// PrintableText is like Printable, but keeps newlines and tabs.
 func PrintableText(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' || r == '\t' {

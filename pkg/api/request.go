@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// An Op is what an operator asks for.
+// An Op is an operation that an operator requests.
 type Op string
 
 // The operations.
@@ -30,16 +30,16 @@ const (
 	OpDeleteClient  Op = "delete-client"      // revokes the certificates of Clients
 	OpStartBackup   Op = "start-backup"       // starts the backup job Backup now
 	OpStopBackup    Op = "stop-backup"        // stops the run of Backup
-	OpUpdate        Op = "update-cluster"     // begins a rolling update, as Update says
-	OpStopUpdate    Op = "stop-update"        // ends it when its present node is done
-	OpStartUpdate   Op = "start-update"       // lets an update go on that was stopped or has failed
+	OpUpdate        Op = "update-cluster"     // starts the rolling update described by Update
+	OpStopUpdate    Op = "stop-update"        // stops it after its current node
+	OpStartUpdate   Op = "start-update"       // resumes an update that was stopped or has failed
 	OpFormat        Op = "format-repository"  // formats the repository volume Repository, which destroys all data on its device
 
 	OpStartMigration Op = "start-migration" // announces a live migration of Node, and waits until its long lease is in force
 	OpStopMigration  Op = "stop-migration"  // gives Node its usual timings again
 )
 
-// Role is what the operation needs.
+// Role returns the role that the operation needs.
 func (o Op) Role() Role {
 	switch o {
 	case OpConfirmDown, OpFormat, OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA, OpDeleteClient, OpUpdate, OpStartUpdate:
@@ -83,8 +83,8 @@ type Request struct {
 	// whether a device that holds something else is formatted too.
 	Repository string `json:"repository,omitempty"`
 	Overwrite  bool   `json:"overwrite,omitempty"`
-	// Create is for OpFormat: the size in bytes of the file that is made where the volume's path does not exist. 0:
-	// none is made.
+	// Create is for OpFormat: the size in bytes of the file to create if the volume's path does not exist. If 0, none
+	// is created.
 	Create  int64    `json:"create_bytes,omitempty"`
 	Clients []string `json:"clients,omitempty"` // with OpDeleteClient
 	// Lock and Session are for OpReleaseLock.
@@ -133,8 +133,8 @@ type State struct {
 type Definition struct {
 	YAML    string `json:"yaml"`
 	Version uint64 `json:"version"`
-	// Staged means that YAML is the staged definition, not the active one; StagedBy and StagedSince are of its first
-	// change. StagedVersion is what a writer of staged changes names, also when nothing is staged.
+	// Staged means that YAML is the staged definition, not the active one; StagedBy and StagedSince refer to its first
+	// change. A writer of staged changes must pass StagedVersion, even when nothing is staged.
 	Staged        bool       `json:"staged,omitempty"`
 	StagedVersion uint64     `json:"staged_version,omitempty"`
 	StagedBy      string     `json:"staged_by,omitempty"`
@@ -169,12 +169,12 @@ type StagedRequest struct {
 	Version uint64 `json:"version"`
 }
 
-// A Diff is what a definition would change.
+// A Diff lists the changes that a definition would make.
 type Diff struct {
 	Same    bool     `json:"same"`
 	Version uint64   `json:"version"` // of the definition compared with
 	Changes []Change `json:"changes,omitempty"`
-	// Effects are sentences about what would happen to running groups. Disruptive has those that would interrupt a
+	// Effects describes what would happen to running groups. Disruptive lists the effects that would interrupt a
 	// service.
 	Effects    []string `json:"effects,omitempty"`
 	Disruptive []string `json:"disruptive,omitempty"`
@@ -193,9 +193,9 @@ type Change struct {
 // A CheckReport is a verification's result.
 type CheckReport struct {
 	Faults     []Fault  `json:"faults,omitempty"`      // the definition cannot be used
-	Warnings   []string `json:"warnings,omitempty"`    // it can, but
-	NotChecked []string `json:"not_checked,omitempty"` // what this verification does not look at
-	Checked    []string `json:"checked,omitempty"`     // what it did look at
+	Warnings   []string `json:"warnings,omitempty"`    // it can be used, with these caveats
+	NotChecked []string `json:"not_checked,omitempty"` // not covered by this verification
+	Checked    []string `json:"checked,omitempty"`     // covered by this verification
 }
 
 // Recover lets this node continue alone after the majority of the cluster is lost for good. The operator confirms that
@@ -254,7 +254,7 @@ type Join struct {
 	Node      string   `json:"node,omitempty"`      // this node's name; empty: the token's
 }
 
-// Admit is what a joining node sends to a member.
+// Admit is the request that a joining node sends to a member.
 type Admit struct {
 	Token   string `json:"token"`
 	Node    string `json:"node"`
@@ -262,7 +262,7 @@ type Admit struct {
 	Version string `json:"version,omitempty"`
 }
 
-// AdmitReply is what the new member needs in addition to its private key.
+// AdmitReply holds everything the new member needs besides its private key.
 type AdmitReply struct {
 	Cluster    string   `json:"cluster"`
 	UUID       string   `json:"uuid"`

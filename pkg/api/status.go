@@ -60,7 +60,7 @@ const (
 	DueNodeForced    = "NODE FORCED DOWN"
 )
 
-// States of anything that is there or not: networks, addresses, interfaces.
+// States of anything that is up or down: networks, addresses, interfaces.
 const (
 	Up   = "UP"
 	Down = "DOWN"
@@ -78,8 +78,8 @@ const (
 
 // A Status is the whole cluster at one moment, as one node knows it.
 type Status struct {
-	// Version grows whenever anything here changes but ages and Time. It is comparable only between answers with the
-	// same Instance, which names one run of the daemon.
+	// Version increases whenever anything here changes, except ages and Time. It is comparable only between answers
+	// with the same Instance, which names one run of the daemon.
 	Version  uint64        `json:"version"`
 	Instance string        `json:"instance"`
 	Time     time.Time     `json:"time"` // the answering node's clock
@@ -88,9 +88,9 @@ type Status struct {
 	Groups   []Group       `json:"groups"` // in the definition's order
 	Networks []Network     `json:"networks,omitempty"`
 	Fences   []FenceDevice `json:"fence_devices,omitempty"` // in the definition's order
-	Pending  []PendingStep `json:"pending,omitempty"`       // what is being done now
+	Pending  []PendingStep `json:"pending,omitempty"`       // steps in progress
 	// Severity is the state of the cluster as a whole: SeverityOK, SeverityWarning, SeverityError or SeverityUnknown.
-	// Empty: an older daemon.
+	// Older daemons leave it empty.
 	Severity Severity `json:"severity,omitempty"`
 	// Problems are the reasons, the worst first, then information (SeverityInfo).
 	Problems []Problem `json:"problems,omitempty"`
@@ -99,7 +99,7 @@ type Status struct {
 	Concerns []Problem `json:"concerns,omitempty"`
 }
 
-// Node finds a node by name, nil if there is none.
+// Node returns the named node, or nil if there is none.
 func (s *Status) Node(name string) *Node {
 	for i := range s.Nodes {
 		if s.Nodes[i].Name == name {
@@ -109,7 +109,7 @@ func (s *Status) Node(name string) *Node {
 	return nil
 }
 
-// Group finds a group by name, nil if there is none.
+// Group returns the named group, or nil if there is none.
 func (s *Status) Group(name string) *Group {
 	for i := range s.Groups {
 		if s.Groups[i].Name == name {
@@ -136,15 +136,16 @@ type Cluster struct {
 	// Backups are the formatted repository volumes that are not in use: those that may take its place, the first choice
 	// first, then those that were lost.
 	Backups []Backup `json:"repository_backups,omitempty"`
-	// AgeSeconds is how long ago this node last had the newest data (it heard the leader, or is the leader). 0: now.
-	// Nil: it has not heard a leader since it started. Tools call data older than StaleSeconds stale.
+	// AgeSeconds is how long ago this node last had the newest data (it heard from the leader, or is the leader); 0
+	// means now. It is nil if the node has not heard from a leader since it started. Tools treat data older than
+	// StaleSeconds as stale.
 	AgeSeconds        *float64 `json:"age_seconds"`
 	StaleSeconds      float64  `json:"stale_seconds"`
 	Profile           string   `json:"profile,omitempty"`
 	DeadmanMode       string   `json:"deadman_mode,omitempty"`
 	DefinitionVersion uint64   `json:"definition_version"`
-	// GossipKeys are the numbers of the gossip keys in force, the one that is sent with first; two while one is being
-	// rotated.
+	// GossipKeys are the numbers of the gossip keys in force, with the sending key first. There are two during a
+	// rotation.
 	GossipKeys []uint64 `json:"gossip_keys,omitempty"`
 	// CA is the cluster's CA.
 	CA Authority `json:"ca,omitzero"`
@@ -167,7 +168,7 @@ type Cluster struct {
 	Patience *Patience `json:"patience,omitempty"`
 }
 
-// An Authority is the cluster's CA, and how far its rotation is.
+// An Authority is the cluster's CA and the progress of its rotation.
 type Authority struct {
 	Name string `json:"name"` // SHA-256 of its certificate, in hexadecimal
 	// Step is empty unless the CA is being replaced: AuthorityTrust, AuthorityUse.
@@ -180,8 +181,8 @@ type Authority struct {
 
 // The values of Authority.Step.
 const (
-	AuthorityTrust = "trust" // every node is being made to trust the new one beside the old one
-	AuthorityUse   = "use"   // every node is being given a certificate of the new one
+	AuthorityTrust = "trust" // every node is being made to trust the new CA as well as the old
+	AuthorityUse   = "use"   // every node is being given a certificate from the new CA
 )
 
 // Stale reports whether the knowledge behind a status is too old to be trusted.
@@ -203,7 +204,8 @@ type Repository struct {
 	Sentence string `json:"sentence"`
 	// Leaving are the ids of the volumes that this one replaces and that still vote.
 	Leaving []string `json:"leaving,omitempty"`
-	// Replacement says, of a volume that does not answer and has backups, when one takes its place or why none does.
+	// Replacement is set for a volume that does not answer and has backups. It says when a backup will replace it, or
+	// why none will.
 	Replacement string `json:"replacement,omitempty"`
 }
 
@@ -236,11 +238,11 @@ type Backup struct {
 const (
 	BackupUsable   = "usable"
 	BackupUnusable = "unusable"
-	BackupUnknown  = "unknown" // nobody has looked yet
+	BackupUnknown  = "unknown" // not checked yet
 	BackupLost     = "lost"    // it was in use, and another has taken its place
 )
 
-// A Quorum is whether the cluster has a majority, and how many failures it can survive.
+// A Quorum says whether the cluster has a majority, and how many failures it can survive.
 type Quorum struct {
 	Have     bool   `json:"have"`
 	Voters   int    `json:"voters"`
@@ -258,7 +260,7 @@ type Quorum struct {
 	RefusedBy []string `json:"refused_by,omitempty"`
 }
 
-// Spare is how many more votes may fail before nothing can be decided; -1: nothing can be decided now.
+// Spare returns how many more votes may fail before quorum is lost, or -1 if it is lost already.
 func (q *Quorum) Spare() int {
 	if !q.Have {
 		return -1
@@ -283,13 +285,13 @@ type Node struct {
 	Lease       *Lease        `json:"lease,omitempty"`  // nil: not known here
 	Reason      string        `json:"reason,omitempty"` // the last sentence about the node
 	Since       *time.Time    `json:"since,omitempty"`  // of the state
-	Was         string        `json:"was,omitempty"`    // with UNKNOWN for lack of news: the state that was known last
+	Was         string        `json:"was,omitempty"`    // the last known state, if UNKNOWN for lack of updates
 	Resets      int           `json:"resets,omitempty"` // of its own deadman or watchdog, as counted for the quarantine
 	// Certificate is the lowest certificate number of the node that is still valid. RenewsTo is the number of the one
 	// that it is making.
 	Certificate uint64 `json:"certificate,omitempty"`
 	RenewsTo    uint64 `json:"renews_to,omitempty"`
-	// Values are what dynamic node priority saw last: mem (MiB free), cpu (% idle), disk (% busy), script.
+	// Values are the latest readings for dynamic node priority: mem (MiB free), cpu (% idle), disk (% busy), script.
 	Values map[string]float64 `json:"values,omitempty"`
 }
 
@@ -299,8 +301,8 @@ type Lease struct {
 	Class   string `json:"class,omitempty"`   // independent, process
 	Backend string `json:"backend,omitempty"` // as "/dev/watchdog"
 	Mode    string `json:"mode,omitempty"`    // a, e
-	// AgeSeconds counts from the request behind the newest grant, MarginSeconds is what is left until the soft limit.
-	// Nil: not known.
+	// AgeSeconds counts from the request behind the newest grant, and MarginSeconds is the time left until the soft
+	// limit. Each is nil if unknown.
 	AgeSeconds    *float64 `json:"age_seconds,omitempty"`
 	MarginSeconds *float64 `json:"margin_seconds,omitempty"`
 }
@@ -312,7 +314,7 @@ const (
 	AddressPersistent = "persistent"
 )
 
-// An Address is one that is or should be on a node.
+// An Address is an IP address that is, or should be, on a node.
 type Address struct {
 	Label     string `json:"label"`
 	Address   string `json:"address"` // without prefix length
@@ -357,7 +359,7 @@ type Group struct {
 	Suspended    bool          `json:"suspended,omitempty"`
 	Sentence     string        `json:"sentence,omitempty"` // of the last decision about it
 	// Wanted is GroupOnline, or GroupOffline if an operator took the group offline or stopped cluster services on all
-	// its nodes. Empty: an older daemon.
+	// its nodes. Older daemons leave it empty.
 	Wanted string `json:"wanted,omitempty"`
 	// Why is the reason why a group that should be online does not run on any node.
 	Why string `json:"why,omitempty"`
@@ -385,13 +387,13 @@ type Recovery struct {
 type NoTakeover struct {
 	Node string `json:"node"` // whose crash the group would not survive
 	Why  string `json:"why"`
-	// ByDesign means that the definition wants it so, for example with a list of one node. There is nothing to repair.
+	// ByDesign means that the definition intends this, for example with a list of one node. There is nothing to repair.
 	ByDesign bool   `json:"by_design,omitempty"`
 	Advice   string `json:"advice,omitempty"`
 	Command  string `json:"command,omitempty"` // empty: clmgr explain shows more
 }
 
-// On is the group's state on a node; nil if the node is not in its list.
+// On returns the group's state on a node, or nil if the node is not in its list.
 func (g *Group) On(node string) *Instance {
 	for i := range g.Instances {
 		if g.Instances[i].Node == node {
@@ -420,7 +422,7 @@ type Instance struct {
 	Reason string     `json:"reason,omitempty"`
 	Since  *time.Time `json:"since,omitempty"`
 	Tried  bool       `json:"tried,omitempty"` // a start failed here, or a failure marked it
-	Was    string     `json:"was,omitempty"`   // with UNKNOWN for lack of news: the state that was known last
+	Was    string     `json:"was,omitempty"`   // the last known state, if UNKNOWN for lack of updates
 	// Failure is why the last start or the application failed on this node, while that still counts against the node.
 	Failure string `json:"failure,omitempty"`
 	// Changes are resources that a new definition added to or removed from the running group, and that its node has not
@@ -433,13 +435,13 @@ type InstanceChange struct {
 	Resource string `json:"resource"` // "file_system data"
 	Release  bool   `json:"release,omitempty"`
 	Version  uint64 `json:"version"`          // of the definition
-	Failed   string `json:"failed,omitempty"` // why the node could not do it; empty: not done yet
+	Failed   string `json:"failed,omitempty"` // why the node could not apply it; empty while pending
 	Sentence string `json:"sentence"`
-	// Since is when the answering node first showed the change; nil: not known.
+	// Since is when the answering node first showed the change, or nil if unknown.
 	Since *time.Time `json:"since,omitempty"`
 }
 
-// Text is the state in the words of clRGinfo.
+// Text returns the state as clRGinfo prints it.
 func (i *Instance) Text() string {
 	switch {
 	case i.State == GroupOffline && i.Due != "":
@@ -479,7 +481,7 @@ type Application struct {
 	State    string     `json:"state"`
 	Restarts int        `json:"restarts,omitempty"` // counted in the current restart interval
 	Reason   string     `json:"reason,omitempty"`
-	Since    *time.Time `json:"since,omitempty"` // since when it does not run as it should
+	Since    *time.Time `json:"since,omitempty"` // when it stopped running normally
 	// Restarting means that the application failed and its node is starting it again.
 	Restarting bool      `json:"restarting,omitempty"`
 	Monitors   []Monitor `json:"monitors,omitempty"`
@@ -529,13 +531,13 @@ type Event struct {
 // An EventList is a piece of the history, oldest first.
 type EventList struct {
 	Events []Event `json:"events"`
-	// Next is the value of since that asks for what follows.
+	// Next is the value of since that requests the following events.
 	Next uint64 `json:"next"`
 	// Lost means that some events after since are no longer available.
 	Lost bool `json:"lost,omitempty"`
 }
 
-// An Explanation is why a group runs where it runs, or why it does not run on a node.
+// An Explanation says why a group runs where it does, or why it does not run on a node.
 type Explanation struct {
 	Group     string   `json:"group"`
 	Node      string   `json:"node,omitempty"`
@@ -544,7 +546,7 @@ type Explanation struct {
 	Nodes []NodeVerdict `json:"nodes,omitempty"`
 }
 
-// A NodeVerdict is whether a node could run a group now, and the reason.
+// A NodeVerdict says whether a node could run a group now, and why.
 type NodeVerdict struct {
 	Node   string `json:"node"`
 	State  string `json:"state"`
@@ -552,12 +554,12 @@ type NodeVerdict struct {
 	Reason string `json:"reason"`
 }
 
-// Health is the daemon's own.
+// Health is the health of the daemon itself.
 type Health struct {
 	OK       bool     `json:"ok"`
 	Instance string   `json:"instance"`
 	Version  string   `json:"version,omitempty"`
 	Problems []string `json:"problems,omitempty"`
-	// Role is what the caller may do.
+	// Role is the caller's role.
 	Role Role `json:"role,omitempty"`
 }

@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// A StorageChange makes a file system of a resource group larger while it is used, on the node that has it; or, with
-// Disks, a volume group.
+// A StorageChange extends a resource group's file system online, on the node that has it. With Disks it extends a
+// volume group instead.
 type StorageChange struct {
 	FileSystem string `json:"file_system,omitempty"` // by its name in the definition
-	// Bytes is how large it is to be, or with More how much larger; 0: as large as the device that it lies on has
-	// become.
+	// Bytes is the new size, or with More the amount to add. 0 grows the file system to the current size of its device.
 	Bytes int64 `json:"bytes,omitempty"`
 	More  bool  `json:"more,omitempty"`
 
@@ -23,7 +22,8 @@ type StorageChange struct {
 // MaxNewDisks bounds the disks that a volume group gets at once.
 const MaxNewDisks = 64
 
-// checkDisks wants names that mean the same disk on every node, because every node is asked whether it uses it.
+// checkDisks requires names that mean the same disk on every node, because every node is asked whether it uses the
+// disk.
 func checkDisks(disks []string) error {
 	seen := map[string]bool{}
 	for _, d := range disks {
@@ -43,13 +43,13 @@ func checkDisks(disks []string) error {
 	return nil
 }
 
-// A StorageSize is how large a file system was, and is, in bytes.
+// A StorageSize holds the old and new size of a file system, in bytes.
 type StorageSize struct {
 	Before int64 `json:"before"`
 	After  int64 `json:"after"`
 }
 
-// MaxStorageBytes bounds what can be asked for: 8 EiB less a little is the end of every file system.
+// MaxStorageBytes bounds the requested size: no file system can exceed just under 8 EiB.
 const MaxStorageBytes = 1 << 62
 
 func (c *StorageChange) check() error {
@@ -68,7 +68,7 @@ func (c *StorageChange) check() error {
 	return nil
 }
 
-// String is the operation for records.
+// String describes the operation for records.
 func (c *StorageChange) String() string {
 	if c.VolumeGroup != "" {
 		return "extend volume_group " + quoteWord(c.VolumeGroup) + " PHYSICAL_VOLUMES=" + quoteWord(strings.Join(c.Disks, ","))
@@ -84,16 +84,16 @@ func (c *StorageChange) String() string {
 	return s
 }
 
-// A NewFileSystem is made in a volume group of a resource group, while it is used, on the node that has it: a logical
-// volume, and a file system on it. The definition is not changed by that.
+// A NewFileSystem creates a logical volume with a file system in a resource group's volume group, online, on the node
+// that has it. It does not change the definition.
 type NewFileSystem struct {
 	Name        string `json:"name"` // the logical volume's
 	VolumeGroup string `json:"volume_group"`
 	Bytes       int64  `json:"bytes"`
 	Type        string `json:"type,omitempty"` // as mount -t takes it; none: ext4, on AIX jfs2
-	MountPoint  string `json:"mount_point"`    // what AIX keeps beside the logical volume
-	// With Disks the volume group is made, too, of these, on the node that has the resource group Group; they are named
-	// as in StorageChange.
+	MountPoint  string `json:"mount_point"`    // AIX stores it with the logical volume
+	// With Disks, the volume group is created from them too, on the node that has the resource group Group. Disks are
+	// named as in StorageChange.
 	Group string   `json:"resource_group,omitempty"`
 	Disks []string `json:"disks,omitempty"`
 }
@@ -121,7 +121,7 @@ func (n *NewFileSystem) check() error {
 	return checkDisks(n.Disks)
 }
 
-// String is the operation for records.
+// String describes the operation for records.
 func (n *NewFileSystem) String() string {
 	s := fmt.Sprintf("add file_system %s VOLUME_GROUP=%s SIZE=%d bytes MOUNT_POINT=%s", quoteWord(n.Name), quoteWord(n.VolumeGroup), n.Bytes, quoteWord(n.MountPoint))
 	if n.Type != "" {
@@ -133,13 +133,13 @@ func (n *NewFileSystem) String() string {
 	return s
 }
 
-// An OldFileSystem is removed for good, with its logical volume, on the node that has the volume group. It must be in
-// no definition any more.
+// An OldFileSystem permanently removes a file system and its logical volume, on the node that has the volume group. No
+// definition may still contain it.
 type OldFileSystem struct {
 	Name        string `json:"name"` // the logical volume's
 	VolumeGroup string `json:"volume_group"`
-	MountPoint  string `json:"mount_point"` // where it was; AIX knows it by that
-	// Look only says what would be in the way, while the definition has it still.
+	MountPoint  string `json:"mount_point"` // where it was mounted; AIX identifies it by this
+	// Look only reports obstacles, while the file system is still in the definition.
 	Look bool `json:"look,omitempty"`
 }
 
@@ -147,7 +147,7 @@ func (o *OldFileSystem) check() error {
 	return (&NewFileSystem{Name: o.Name, VolumeGroup: o.VolumeGroup, MountPoint: o.MountPoint, Bytes: 1}).check()
 }
 
-// String is the operation for records.
+// String describes the operation for records.
 func (o *OldFileSystem) String() string {
 	verb := "destroy"
 	if o.Look {

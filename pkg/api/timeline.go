@@ -21,7 +21,7 @@ type Timeline struct {
 	Groups map[string][]Span `json:"groups"`
 }
 
-// A Span is a time in which a group was in one state.
+// A Span is a period during which a group was in one state.
 type Span struct {
 	From  time.Time `json:"from"`
 	To    time.Time `json:"to"`
@@ -39,7 +39,8 @@ const (
 	SpanOutage  SpanState = "outage"  // it should have served, and did not
 	SpanPlanned SpanState = "planned" // it was moved or restarted without a failure
 	SpanStopped SpanState = "stopped" // an operator had stopped it
-	// SpanSilent is not known, because the group's node did not answer. It becomes an outage if the group was lost.
+	// SpanSilent means that the state is unknown because the group's node did not answer. It becomes an outage if the
+	// group was lost.
 	SpanSilent    SpanState = "silent"
 	SpanUnmanaged SpanState = "unmanaged" // not known, because the cluster did not watch the group
 )

@@ -8,24 +8,24 @@ import (
 	"unicode"
 )
 
-// A NewUpdate is a rolling update that is to begin.
+// A NewUpdate describes a rolling update to start.
 type NewUpdate struct {
 	Command string  `json:"command"`           // a program that is on all nodes, with its path
 	Soak    float64 `json:"soak_seconds"`      // how long the cluster must stay quiet after each node
-	DryRun  bool    `json:"dry_run,omitempty"` // only check, and tell the order of the nodes
+	DryRun  bool    `json:"dry_run,omitempty"` // only check, and report the order of the nodes
 	// LPPSource is an lpp_source of NIM, or a directory on all nodes, with updates of AIX. Command is empty then.
 	LPPSource string `json:"lpp_source,omitempty"`
 }
 
 var lppSource = regexp.MustCompile(`^([A-Za-z0-9][\w-]{0,38}|(/\w[\w.+-]*)+/?)$`)
 
-// Check refuses what cannot be the path of a program, or an lpp_source.
+// Check rejects an invalid program path or lpp_source.
 func (u *NewUpdate) Check() error {
 	odd := func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("/._-+,:@%=~", c)
 	}
 	switch {
-	case !(u.Soak >= 0 && u.Soak <= MaxSoak.Seconds()): // neither NaN
+	case !(u.Soak >= 0 && u.Soak <= MaxSoak.Seconds()): // also rejects NaN
 		return Errorf(CodeInvalid, "SOAK must be between 0 seconds and %d days", int(MaxSoak.Hours()/24))
 	case u.LPPSource != "" && u.Command != "":
 		return Errorf(CodeInvalid, "COMMAND and LPP_SOURCE cannot be used together")
@@ -50,7 +50,7 @@ const MaxSoak = 30 * 24 * time.Hour
 
 // An Update is the newest rolling update. Without an ID there was none.
 type Update struct {
-	// Node knows it. Copy means that the leader could not be asked, so it may be out of date.
+	// Node is the node that reported this. Copy means that the leader could not be asked, so it may be out of date.
 	Node    string       `json:"node"`
 	Copy    bool         `json:"copy,omitempty"`
 	ID      string       `json:"id,omitempty"`
@@ -60,20 +60,20 @@ type Update struct {
 	Begun   *time.Time   `json:"begun,omitempty"`
 	Soak    float64      `json:"soak_seconds,omitempty"`
 	Waits   string       `json:"waits,omitempty"`  // what it waits for
-	Advice  string       `json:"advice,omitempty"` // how to go on, and how to go back
+	Advice  string       `json:"advice,omitempty"` // how to continue, and how to roll back
 	Nodes   []UpdateNode `json:"nodes"`            // in the order of the definition
 	// LPPSource is set in place of Command.
 	LPPSource string `json:"lpp_source,omitempty"`
 }
 
-// An UpdateNode is how far the update of one node is.
+// An UpdateNode is the progress of the update on one node.
 type UpdateNode struct {
 	Node    string     `json:"node"`
 	State   string     `json:"state"`           // waiting, leaving, running, rebooting, joining, verifying, soaking, done or failed
 	Since   *time.Time `json:"since,omitempty"` // of the state
 	Begun   *time.Time `json:"begun,omitempty"`
 	Ended   *time.Time `json:"ended,omitempty"`
-	Reason  string     `json:"reason,omitempty"` // why it has failed
+	Reason  string     `json:"reason,omitempty"` // why it failed
 	Warning string     `json:"warning,omitempty"`
 	// OldSystem is the disk that has a copy of rootvg from before the update.
 	OldSystem string `json:"old_system,omitempty"`

@@ -12,10 +12,10 @@ const (
 	SeverityInfo    Severity = "INFO"
 )
 
-// A VerifyRequest asks for a verification on all nodes. Verifying changes nothing unless Fix is set; it runs the
-// administrator's own methods and asks the fence devices for the nodes' power, so it needs the role operate. A text of
-// the caller's own, and Fix, need the role admin: the one makes every node look at paths of the caller's choice, the
-// other writes.
+// A VerifyRequest asks for a verification on all nodes. Verifying changes nothing unless Fix is set, but it runs the
+// administrator's own methods and asks the fence devices for the nodes' power state, so it needs the role operate. A
+// definition supplied by the caller needs the role admin because it makes every node inspect paths of the caller's
+// choice; so does Fix, because it writes.
 type VerifyRequest struct {
 	// YAML is a definition to verify instead of the cluster's; File is its name for the messages.
 	YAML string `json:"yaml,omitempty"`
@@ -62,17 +62,18 @@ type Finding struct {
 	Fix      string   `json:"fix"`              // what to do
 	// Fixable means that FIX=yes can repair it.
 	Fixable bool `json:"fixable,omitempty"`
-	// Waived is the reason of the waiver that covers it; WaivedUntil its last day, empty: without end.
+	// Waived is the reason given in the waiver that covers it. WaivedUntil is the waiver's last day, or empty if it
+	// never expires.
 	Waived      string `json:"waived,omitempty"`
 	WaivedUntil string `json:"waived_until,omitempty"`
 }
 
-// Key names what a finding is about, whatever its words: two reports are compared by it.
+// Key identifies the subject of a finding, whatever its wording. Reports are compared by it.
 func (f *Finding) Key() string {
 	return f.Check + "|" + string(f.Severity) + "|" + f.Node + "|" + f.Object
 }
 
-// Count is how many findings of the severity are not waived.
+// Count returns the number of findings of the severity that are not waived.
 func (r *VerifyReport) Count(s Severity) int {
 	n := 0
 	for i := range r.Findings {

@@ -5,10 +5,10 @@ type WhatIf struct {
 	Losses []Loss `json:"losses"`
 }
 
-// A Loss is what would become of a running group if a node failed now.
+// A Loss describes what would happen to a running group if a node failed now.
 type Loss struct {
 	Node  string   `json:"node"`
 	Group string   `json:"group"`
-	To    []string `json:"to,omitempty"` // where the group would run; none: nowhere
+	To    []string `json:"to,omitempty"` // where the group would run; empty for nowhere
 	Why   string   `json:"why,omitempty"`
 }

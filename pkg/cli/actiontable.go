@@ -75,7 +75,7 @@ func actions() []grammar.Action {
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
 		{Name: "compare", Doc: "compare a snapshot with the definition or with another snapshot"},
 
-		// Look.
+		// Inspect.
 		check.Action(),
 		{Name: "describe", Since: grammar.Release3, Doc: "show an agent with its parameters"},
 		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE]", Names: grammar.NamesUpToTwo, Run: explain,

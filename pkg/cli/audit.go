@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// queryAudit shows the record of attempted writes, of all nodes.
+// queryAudit shows the audit records of all nodes.
 func queryAudit(ctx context.Context, s *session.Session, _ *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()

@@ -35,7 +35,7 @@ func backupCommands() commands {
 	}
 }
 
-// patient gives the command the time that the caller has set, or else all that it needs.
+// patient applies the caller's timeout to the command, or no timeout if none was set.
 func patient(ctx context.Context, s *session.Session) (context.Context, context.CancelFunc) {
 	if s.Timeout == nil {
 		return context.WithCancel(ctx)
@@ -50,7 +50,7 @@ func said(what string) string {
 
 const backupPace = 500 * time.Millisecond
 
-// backupUnseen is how many looks in a row may not find a run before it counts as lost.
+// backupUnseen is how many consecutive polls may miss a run before it counts as lost.
 const backupUnseen = 20
 
 // knownBackup refuses a job that is not defined.
@@ -89,7 +89,7 @@ func startBackup(ctx context.Context, s *session.Session, t *grammar.Target) err
 		list, err := s.Client.Backups(ctx)
 		i := slices.IndexFunc(list.Runs, func(r api.BackupRun) bool { return r.ID == reply.Run })
 		switch {
-		case err != nil || list.Copy: // another node begins to lead
+		case err != nil || list.Copy: // another node is becoming leader
 		case i < 0:
 			unseen++
 		case list.Runs[i].State != "running":
@@ -172,7 +172,7 @@ func backupLine(p *api.BackupPart) string {
 	return text
 }
 
-// byteSize is a size for people, in units of 1024.
+// byteSize formats a size in human-readable units of 1024.
 func byteSize(n int64) string {
 	size, unit := float64(n), "B"
 	for _, u := range []string{"KiB", "MiB", "GiB", "TiB"} {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// large is the status of a cluster of 32 nodes and 256 groups.
+// large returns the status of a cluster of 32 nodes and 256 groups.
 func large() api.Status {
 	st := api.Status{Cluster: api.Cluster{Name: "large", State: api.ClusterStable, Leader: "node1", LocalNode: "node2", StaleSeconds: 3}}
 	zero := 0.0
@@ -42,7 +42,8 @@ func large() api.Status {
 	return st
 }
 
-// BenchmarkLargeCluster is a whole command against a daemon's door: all but the start of the process, and the making of the status.
+// BenchmarkLargeCluster measures a whole command against a daemon's API, excluding process startup and building the
+// status.
 func BenchmarkLargeCluster(b *testing.B) {
 	l := newLab(b)
 	l.backend.Change(func(st *api.Status) {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/check"
 )
 
-// TestCheck: one line and the exit status of a plugin, for each way to ask, also a wrong one.
+// Every form of check, valid or not, prints one line and exits with a plugin status.
 func TestCheck(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(func(st *api.Status) {
@@ -87,7 +87,7 @@ func TestCheckForPrograms(t *testing.T) {
 	if r.status != 0 || r.out != want {
 		t.Errorf("status %d, got\n%swant\n%s", r.status, r.out, want)
 	}
-	// Without an answer there is a line, too, and the status with which Checkmk reads it.
+	// Without an answer it still prints a line, and exits with the status that makes Checkmk read it.
 	for _, line := range []string{"check FORMAT=checkmk --socket /nowhere/s", "check FORMAT=checkmk node1"} {
 		if r := l.run(strings.Fields(line)...); r.status != 0 || !strings.HasPrefix(r.out, `3 "Holdfast" - `) || strings.Count(r.out, "\n") != 1 {
 			t.Errorf("%s: %+v", line, r)

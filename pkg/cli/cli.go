@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Main runs a command line (without the command's own name) and returns its exit status. The context ends the waiting, not
-// what was already committed.
+// Main runs a command line (without the command's own name) and returns its exit status. Cancelling the context stops
+// the waiting, but does not undo anything already committed.
 func Main(ctx context.Context, env session.Env, args []string) int {
 	env = env.Filled()
 	if tool, ok := compat.Tools[session.ToolName(env.Name)]; ok {
@@ -74,7 +74,7 @@ func runMany(ctx context.Context, env session.Env, c *session.Command) int {
 
 // runOne runs one operation of -M.
 func runOne(ctx context.Context, env session.Env, all, one *session.Command) int {
-	if one.YAML && !all.YAML { // all of them are YAML else, and end together
+	if one.YAML && !all.YAML { // otherwise all of them are YAML, and end together
 		var end func()
 		env, end = env.YAML()
 		defer end()
@@ -85,7 +85,7 @@ func runOne(ctx context.Context, env session.Env, all, one *session.Command) int
 	return s.Report(grammar.Run(ctx, s))
 }
 
-// inherit takes over the options that stand before -M.
+// inherit copies the options given before -M.
 func inherit(c *session.Command, from *session.Command) {
 	if c.Form == session.FormText {
 		c.Form, c.YAML, c.Delim, c.NoHeader = from.Form, from.YAML, from.Delim, from.NoHeader

@@ -53,7 +53,7 @@ resource_groups:
   - {name: rg2, nodes: [node2, node3], startup: OFAN}
 `
 
-// c1 is a small cluster with rg1 on node1, and rg2 nowhere.
+// c1 returns a small cluster with rg1 on node1 and rg2 offline.
 func c1() api.Status {
 	age, margin := 0.2, 3.1
 	at := time.Date(2017, 6, 26, 13, 31, 27, 0, time.UTC)

@@ -22,11 +22,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Clients: machines that are no nodes, and may use clmgr, clRGinfo and clstat over the network.
+// Clients are machines outside the cluster that may use clmgr, clRGinfo and clstat over the network.
 
 var clientWords = []string{"clients", "workstation"}
 
-// addClient makes a key here, has a certificate made for it, and writes both, with all that is needed to reach the cluster, to one file.
+// addClient generates a key locally, requests a certificate for it, and writes both to one file, with everything needed
+// to reach the cluster.
 func addClient(ctx context.Context, s *session.Session, t *grammar.Target) (err error) {
 	name := t.Name()
 	n := api.NewClient{ID: client.NewID(), Name: name}
@@ -55,7 +56,7 @@ func addClient(ctx context.Context, s *session.Session, t *grammar.Target) (err 
 			return exit.Fail(exit.Incorrect, "add client: %q is not a valid name for a client", name)
 		}
 	}
-	// The file before the certificate: one that cannot be written leaves nothing in the cluster.
+	// Create the file before the certificate, so that an unwritable file leaves nothing in the cluster.
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|session.NoFollow, 0o600)
 	if err != nil {
 		return exit.Fail(exit.Failed, "add client %s: could not create the access file; nothing was done: %w", name, err)
@@ -205,7 +206,7 @@ func deleteClients(ctx context.Context, s *session.Session, t *grammar.Target) e
 	})
 }
 
-// onNode refuses what is about a node's own machine when a cluster is asked over the network.
+// onNode rejects a node-local operation if the cluster is accessed over the network.
 func onNode(s *session.Session, what string) error {
 	if s.Client.OverNetwork() {
 		return exit.Fail(exit.Failed, "%s works only on the node itself. Log in to the node, and run clmgr there", what)

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// What cannot be done leaves no file, and asks the cluster for nothing.
+// An invalid command leaves no file and sends no request to the cluster.
 func TestAddClient(t *testing.T) {
 	l := newLab(t)
 	dir := t.TempDir()

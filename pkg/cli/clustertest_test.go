@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// comply makes the backend a cluster that does at once what it is asked. What first answers stands for it.
+// comply makes the backend carry out each request at once. If first answers a request, its answer is used instead.
 func (l *lab) comply(first func(api.Request) (api.Reply, bool)) {
 	l.backend.OnDo = func(_ api.Caller, r api.Request) (reply api.Reply, _ error) {
 		if first != nil {
@@ -86,7 +86,7 @@ func TestPlanStopsOnlyWhatIsThere(t *testing.T) {
 	}
 }
 
-// A group that was on two nodes for a moment has failed the test, though all is well at its end.
+// A group that was briefly on two nodes fails the test, even if all is well at the end.
 func TestPlanSeesAGroupOnTwoNodes(t *testing.T) {
 	l := newLab(t)
 	var twice atomic.Bool
@@ -109,7 +109,7 @@ func TestPlanSeesAGroupOnTwoNodes(t *testing.T) {
 	}
 }
 
-// What a failed test has left away is still wanted by those after it.
+// Later tests still expect the groups that a failed test left offline.
 func TestPlanGoesOnWantingWhatWasThere(t *testing.T) {
 	l := newLab(t)
 	l.comply(func(r api.Request) (api.Reply, bool) {
@@ -147,7 +147,7 @@ func TestPlanInterruptedWhileANodeStops(t *testing.T) {
 	}
 }
 
-// A node that stays away keeps neither the others nor groups from being put back, by clmgr or by the nodes.
+// A node that stays down does not keep clmgr or the nodes from restoring the other nodes and the groups.
 func TestPlanWithANodeThatStaysAway(t *testing.T) {
 	l := newLab(t)
 	l.comply(func(r api.Request) (api.Reply, bool) {
@@ -168,7 +168,7 @@ func TestPlanWithANodeThatStaysAway(t *testing.T) {
 	}
 }
 
-// What would be done is no error: only that nobody could be asked is.
+// Listing what would be done is not an error; being unable to ask for confirmation is.
 func TestPlanNeedsAWord(t *testing.T) {
 	l := newLab(t)
 	l.comply(nil)

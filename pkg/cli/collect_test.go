@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// packed is a node's archive.
+// packed returns a node's archive.
 func packed(t *testing.T, files ...[2]string) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -63,14 +63,14 @@ func unpack(t *testing.T, path string) map[string]string {
 	}
 }
 
-// One archive of those that answer; those that do not are named in it, in the message and by the exit status, and nothing is taken
-// from a node that gives what does not belong there.
+// The nodes that answer go into one archive. The others are reported in the archive, the message and the exit status.
+// Nothing is taken from a node that sends invalid entries.
 func TestCollectLogs(t *testing.T) {
 	index := [2]string{"INDEX.json", `{"node":"x","masked":3}`}
 	archives := map[string][]byte{"node1": packed(t, [2]string{"logs/a.log", strings.Repeat("x", 3*api.LogsChunk)}, index), "node2": packed(t, [2]string{"logs/b.log", "b"}, index)}
 	for _, tc := range []struct {
 		name, args string
-		node3      []byte // nil: it does not answer
+		node3      []byte // nil if it does not answer
 		status     int
 		want       string
 	}{

@@ -118,7 +118,8 @@ func recordColonOutput(t *testing.T, l *lab, file string) {
 	}
 }
 
-// movedField is the number of the first field of was that is not in its place in now, or 0. More may follow.
+// movedField returns the number of the first field of was that has moved in now, or 0. now may have extra fields at the
+// end.
 func movedField(was, now string) int {
 	fields := strings.Split(now, ":")
 	for i, field := range strings.Split(was, ":") {

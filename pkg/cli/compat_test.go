@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// TestCompatibilityTools holds the forms of the tools that AIX and PowerHA have.
+// The output formats match those of the AIX and PowerHA tools.
 func TestCompatibilityTools(t *testing.T) {
 	for file, call := range map[string][]string{
 		"lscluster-m.txt":        {"lscluster", "-m"},
@@ -41,12 +41,12 @@ func TestCompatibilityTools(t *testing.T) {
 	}
 }
 
-// TestRGMove: what it asks of the cluster is what clmgr asks, and what it cannot do it refuses before it asks anything.
+// clRGmove sends the same requests as clmgr, and rejects unsupported ones before sending anything.
 func TestRGMove(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
 		status int
-		op     api.Op // of the request; empty: none is made
+		op     api.Op // of the request; empty if none is sent
 		node   string
 		want   string // in what it prints
 	}{
@@ -85,7 +85,7 @@ func TestRGMove(t *testing.T) {
 	}
 }
 
-// obey makes the cluster do what is asked, at once.
+// obey makes the cluster carry out requests at once.
 func (l *lab) obey() {
 	l.backend.OnDo = func(_ api.Caller, r api.Request) (api.Reply, error) {
 		l.backend.Change(func(st *api.Status) {
@@ -139,7 +139,7 @@ func TestSnapshotTool(t *testing.T) {
 	}
 }
 
-// Commands on other nodes are not there, and no form of a call makes it look as if one had run.
+// Commands on other nodes are unavailable, and no form of the call suggests that one has run.
 func TestNoFreeCommands(t *testing.T) {
 	l := newLab(t)
 	for _, name := range []string{"clcmd", "cl_nodecmd"} {
@@ -155,7 +155,7 @@ func TestNoFreeCommands(t *testing.T) {
 	}
 }
 
-// monitors are lines as they stand in the scripts that watch clusters: awk, cut, grep and read on the widely parsed fields.
+// monitors are lines from cluster monitoring scripts: awk, cut, grep and read on the commonly parsed fields.
 var monitors = []struct{ script, want string }{
 	// state and node of each group, from the colon form's first three fields
 	{`clRGinfo -s | awk -F: '{print $1, $2, $3}'`, "rg1 ONLINE node1\nrg1 OFFLINE node2\nrg2 OFFLINE DUE TO PARENT OFFLINE node2\nrg2 OFFLINE node3\n"},
@@ -187,7 +187,7 @@ var monitors = []struct{ script, want string }{
 	{`clshowres | awk '/^Resource Group Name/ {print $4}'`, "rg1\nrg2\n"},
 	{`cllsif | awk '$2 == "service" {print $1, $3, $7}' | sort -u`, "svc1 net1 10.1.1.10\n"},
 	{`cllsif -cS | awk -F: '$2 == "boot" {print $6, $7, $9, $11}'`, "node1 10.1.1.1 eth0 255.255.255.0\nnode2 10.1.1.2 eth0 255.255.255.0\nnode3 10.1.1.3 eth0 255.255.255.0\n"},
-	// lists of one kind, of which scripts know the columns
+	// lists of one kind, whose columns scripts rely on
 	{`cllsnode | grep -i '^Node ' | awk '{print $2}' | sed 's/://g'`, "node1\nnode2\nnode3\n"},
 	{`cllsclstr -c | grep -v '^#' | cut -d: -f1,2,5`, "1120652512:c1:\n"},
 	{`cllsserv -cS | cut -d: -f1-4`, "app1:/ha/start:/ha/stop:foreground\n"},
@@ -204,7 +204,7 @@ var monitors = []struct{ script, want string }{
 	{`cltopinfo | awk -F': *' '/^Cluster Name/ {print $2}'`, "c1\n"},
 }
 
-// TestMonitoringScripts runs them with the real program, called by each of its names.
+// TestMonitoringScripts runs the lines in monitors against the real program, under each of its names.
 func TestMonitoringScripts(t *testing.T) {
 	for _, need := range []string{"sh", "awk"} {
 		if _, err := exec.LookPath(need); err != nil {

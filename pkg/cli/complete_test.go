@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// TestCompletion asks as the shells' scripts do: the words before, and the one that is being typed.
+// TestCompletion makes requests as the shell scripts do: the preceding words and the word being typed.
 func TestCompletion(t *testing.T) {
 	for _, tc := range []struct {
 		words []string
@@ -73,7 +73,7 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-// Without a daemon there are no names of objects, at once, and everything else is completed.
+// Without a daemon, completion returns at once and offers everything except object names.
 func TestCompletionWithoutDaemon(t *testing.T) {
 	l := newLab(t)
 	l.socket = filepath.Join(t.TempDir(), "nobody")
@@ -123,7 +123,7 @@ set -- ${LINE#clmgr}
 clmgr_words "$@"`},
 }
 
-// TestShells really runs the shells that are installed.
+// TestShells runs the completion scripts in the installed shells.
 func TestShells(t *testing.T) {
 	clmgr := buildClmgr(t)
 	ran := 0
@@ -170,7 +170,7 @@ func TestShells(t *testing.T) {
 	}
 }
 
-// FuzzCompletion: no line makes a completion panic, or offer what does not begin with what is typed.
+// FuzzCompletion checks that completion never panics and offers only words that start with the typed prefix.
 func FuzzCompletion(f *testing.F) {
 	for _, s := range []string{"query cl", "-cSa NAME q rg ", "add rg x NODES=a,", "set failover -g x -m ", "-", "--", "-f", "apply -f ", "@clRGmove -g ", "help add rg ", "-o", "= =", "A=B c="} {
 		f.Add(s)

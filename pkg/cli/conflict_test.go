@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// between has somebody else change the definition when the first change is on its way.
+// between makes another user change the definition while the first change is in flight.
 func (l *lab) between(change func(*cluster.Definition), answer func() (api.Reply, error)) {
 	var once sync.Once
 	l.backend.OnDefinition = func(api.Caller, api.DefinitionChange) (r api.Reply, err error) {
@@ -34,7 +34,7 @@ func refusedLate() (api.Reply, error) {
 	return api.Reply{Refused: "the definition was changed in the meantime"}, nil
 }
 
-// Two administrators change at once: the one who comes second is told what the first has changed.
+// When two administrators make changes at once, the second is told what the first changed.
 func TestTheSecondIsToldWhatTheFirstHasChanged(t *testing.T) {
 	set := func(group string, priority int) func(*cluster.Definition) {
 		return func(d *cluster.Definition) { d.Group(group).Priority = priority }
@@ -75,7 +75,7 @@ func TestTheSecondIsToldWhatTheFirstHasChanged(t *testing.T) {
 	}
 }
 
-// A file says all of the definition: what was changed after its plan was shown is not undone by it without a word.
+// A file replaces the whole definition, but must not silently undo a change made after its plan was shown.
 func TestApplyDoesNotUndoWhatItsPlanDidNotShow(t *testing.T) {
 	l := newLab(t)
 	d := l.def()
@@ -95,7 +95,7 @@ func TestApplyDoesNotUndoWhatItsPlanDidNotShow(t *testing.T) {
 	}
 }
 
-// A conflict after an answer that was lost may be with the change itself: it is not made again.
+// A conflict after a lost answer may be with the change itself, so the change is not retried.
 func TestAConflictAfterALostAnswerIsUnknown(t *testing.T) {
 	l := newLab(t)
 	calls := 0
@@ -111,7 +111,7 @@ func TestAConflictAfterALostAnswerIsUnknown(t *testing.T) {
 	}
 }
 
-// What is to be confirmed is, or there is no answer; and only what looks can be.
+// A confirmed query is either confirmed or fails, and only read-only commands can be confirmed.
 func TestConfirmedQueries(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("--confirmed", "query", "cluster"); got.status != 0 || l.backend.Confirmed == 0 {

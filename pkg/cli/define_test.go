@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// def is the definition that the backend now has.
+// def returns the backend's current definition.
 func (l *lab) def() *cluster.Definition {
 	l.t.Helper()
 	text, _ := l.backend.YAML()
@@ -65,7 +65,7 @@ func TestDefinitionByCommands(t *testing.T) {
 	}
 }
 
-// TestBadInputOfDefinitions: a clear message, the documented status, nothing changed.
+// Bad input gives a clear message and the documented status, and changes nothing.
 func TestBadInputOfDefinitions(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
@@ -277,7 +277,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// A file is judged without looking at nodes where there is no cluster yet.
+// Without a cluster, a file is verified without checking any nodes.
 func TestVerifyOfAFileWithoutACluster(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnVerify = func(api.Caller, api.VerifyRequest) (api.VerifyReport, error) {
@@ -313,7 +313,7 @@ func TestHelpOfChecks(t *testing.T) {
 	}
 }
 
-// The look at what runs on a machine may take longer than anything else that a settled cluster is waited for.
+// Probing what runs on a machine may take longer than any other wait on a settled cluster.
 func TestFoundingWaitsForASlowNode(t *testing.T) {
 	l := newLab(t)
 	known := func(incarnation uint64) {
@@ -321,7 +321,7 @@ func TestFoundingWaitsForASlowNode(t *testing.T) {
 	}
 	known(0)
 	l.backend.OnCreate = func(api.CreateCluster) (api.CreateClusterReply, error) {
-		time.AfterFunc(400*time.Millisecond, func() { known(1) }) // a lab loses hope after 100 ms
+		time.AfterFunc(400*time.Millisecond, func() { known(1) }) // a lab gives up after 100 ms
 		return api.CreateClusterReply{UUID: "u", Tokens: []api.JoinToken{{Node: "b", Token: "T-b", Expires: 3600}}}, nil
 	}
 	got := l.run("add", "cluster", "demo", "NODES=a,b,c", "ADDRESSES=a:10.0.0.1/24,b:10.0.0.2/24,c:10.0.0.3/24")

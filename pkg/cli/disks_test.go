@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// Two nodes of AIX, which call the same disks otherwise.
+// diskLab has two AIX nodes with different names for the same disks.
 func diskLab(t *testing.T) (*lab, *api.RemoteRequest) {
 	l := newLab(t)
 	l.backend.SetYAML(threeNodes + `raw_disks: [{name: redo, device: 00c0000000000a05}]
@@ -61,7 +61,8 @@ hdisk0          00c0000000000a02   rootvg          active         50GiB  node2
 	}
 }
 
-// A disk that is named as one hand types it is handed on by what names it everywhere; where that is not one disk, nothing is done.
+// A disk given by its local name is passed on by its cluster-wide identifier. Nothing is done unless the name
+// identifies exactly one disk.
 func TestDisksByTheirShortNames(t *testing.T) {
 	l, asked := diskLab(t)
 	const begin = "add file_system one MOUNT_POINT=/one VOLUME_GROUP=newvg SIZE=1G RESOURCE_GROUP=rg1 PHYSICAL_VOLUMES="

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Every key that a cluster file has for an object is taken on the command line, too.
+// Every key that a cluster file has for an object is accepted on the command line too.
 func TestFileKeysAreAttributes(t *testing.T) {
 	classes := map[string]string{"settings": "cluster", "events": "event_command"} // by the file's word, where it is not the plural
 	for _, c := range attribute.Classes() {

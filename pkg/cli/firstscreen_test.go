@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What the first screen, the help of a class and clmgr.md show can be typed as it stands.
+// The examples on the first screen, in the help for a class and in clmgr.md work as shown.
 func TestExamplesWork(t *testing.T) {
 	d := &cluster.Definition{Name: "c1", Nodes: []cluster.Node{
 		{Name: "node1", Addresses: map[string]string{"lan": "10.1.1.1/24"}}, {Name: "node2", Addresses: map[string]string{"lan": "10.1.1.2/24"}}}}

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// TestFollowEvents: what comes is shown as it comes, until the command is interrupted, and that is no failure.
+// Events are shown as they arrive until the command is interrupted, which is not a failure.
 func TestFollowEvents(t *testing.T) {
 	for _, tc := range []struct{ args, want string }{
 		{"query event FOLLOW=yes TAIL=1 NODE=node1", "2 "},

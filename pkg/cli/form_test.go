@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// TestMasked: a secret is hidden to its end, whatever is in it, and the next parameter can be read.
+// A secret is masked completely, whatever it contains, and the next parameter stays readable.
 func TestMasked(t *testing.T) {
 	for _, tc := range []struct{ operation, value, want string }{
 		{"add fence_device", "login:admin,password:a:b,port:1", "login:admin,password:***,port:1"},
@@ -36,7 +36,7 @@ func TestMasked(t *testing.T) {
 	}
 }
 
-// TestMenusAskTheSameDaemon: what the options of clmgr smit say is true of what the menus run, here and in a shell.
+// The options of clmgr smit apply to the commands that the menus run, in-process and in a shell.
 func TestMenusAskTheSameDaemon(t *testing.T) {
 	for _, tc := range []struct {
 		args []string

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// Without a name the volume that is due is formatted, and its file is made where there is none.
+// Without a name, the next unformatted volume is formatted, and its file is created if necessary.
 func TestFormatTheVolumeThatIsDue(t *testing.T) {
 	l := newLab(t)
 	yaml, _ := l.backend.YAML()

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// Two nodes and their volume come into being in one command, as a PowerHA hand types it.
+// One command in PowerHA's syntax creates two nodes and their volume.
 func TestTwoNodesWithTheirVolume(t *testing.T) {
 	l := newLab(t)
 	var asked api.CreateCluster
@@ -59,7 +59,7 @@ func TestAddressesOfANewCluster(t *testing.T) {
 	}
 	for _, c := range []struct{ self, other, own, want string }{
 		{"10.1.1.1", "10.1.1.2", "10.1.1.1/24", "10.1.1.1/24 10.1.1.2"},
-		{"", "10.1.1.2", "192.168.122.1/24 10.1.1.1/24", "10.1.1.1/24 10.1.1.2"}, // its own name leads to 127.0.1.1, as Debian installs it
+		{"", "10.1.1.2", "192.168.122.1/24 10.1.1.1/24", "10.1.1.1/24 10.1.1.2"}, // its own name resolves to 127.0.1.1, as on a default Debian
 		{"", "10.1.1.2", "192.168.122.1/24", ""},
 		{"fd00::1 10.1.1.1", "10.1.1.2 fd00::2", "10.1.1.1/24 fd00::1/64", "10.1.1.1/24 10.1.1.2"},
 		{"fd00::1 10.1.1.1", "fd00::2", "10.1.1.1/24 fd00::1/64", "fd00::1/64 fd00::2"},
@@ -78,7 +78,7 @@ func TestAddressesOfANewCluster(t *testing.T) {
 	}
 }
 
-// A token that cannot work is not made: the command says what is missing before anything is changed.
+// A token that cannot work is not created: the command reports what is missing before changing anything.
 func TestNoTokenWithoutAnAddress(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("add", "node", "node9"); got.status != exit.Missing || !strings.Contains(got.errors, "ADDRESS=net1:") || l.def().Node("node9") != nil {
@@ -102,7 +102,8 @@ func TestNoTokenWithoutAnAddress(t *testing.T) {
 	}
 }
 
-// On a terminal the token stands on a line of its own, and whole, however narrow the terminal is. A script finds the line of the first release.
+// On a terminal the token is printed unbroken on its own line, however narrow the terminal. A script gets the first
+// release's line.
 func TestTheTokenHasALineOfItsOwn(t *testing.T) {
 	l := newLab(t)
 	long := strings.Repeat("a-b.c_D", 60)
@@ -116,7 +117,7 @@ func TestTheTokenHasALineOfItsOwn(t *testing.T) {
 	}
 }
 
-// Joining takes the token from standard input, and the whole line that was printed too.
+// Joining reads the token from standard input, and also accepts the whole printed line.
 func TestTheTokenIsRead(t *testing.T) {
 	l := newLab(t)
 	var joined api.Join
@@ -148,7 +149,7 @@ func TestTypedProblems(t *testing.T) {
 	}
 }
 
-// A newcomer hears from the leader before it has the log. The command that follows a join needs the definition.
+// A new member hears from the leader before it has the log, but the command that follows a join needs the definition.
 func TestJoinWaitsForTheDefinition(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnJoin = func(api.Join) (api.Reply, error) { return api.Reply{}, nil }

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// breakGlass does what --break-glass asks for; done is false when it was not given.
+// breakGlass handles --break-glass; done is false if the option was not given.
 func breakGlass(ctx context.Context, s *session.Session, t *grammar.Target, action string) (done bool, err error) {
 	confirm, confirmed := s.Take("CONFIRM")
 	file, fromFile := s.Options["f"]

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// What --break-glass hands to the daemon's program, and what is refused before it is run. No daemon is asked: there is none.
+// --break-glass passes the right arguments to the daemon's program, and rejects bad ones before running it. No daemon
+// is contacted, because none runs.
 func TestBreakGlass(t *testing.T) {
 	file, err := filepath.Abs("c.yaml")
 	if err != nil {
@@ -18,7 +19,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 	for _, c := range []struct {
 		line   []string
-		status int // of the program; -9: it must not be run
+		status int // of the program; -9 if it must not be run
 		args   string
 		exit   int
 		says   string

@@ -128,7 +128,7 @@ func TestShortMoves(t *testing.T) {
 	}
 }
 
-// TestTableIsSound looks at the table itself: no word means two things, everything has help, and help can be printed.
+// No word in the table has two meanings, everything has help, and the help can be printed.
 func TestTableIsSound(t *testing.T) {
 	words := map[string]string{}
 	for i := range grammar.Actions {
@@ -181,7 +181,7 @@ func TestTableIsSound(t *testing.T) {
 	}
 }
 
-// TestHelpOfEverything asks for help on each action, class and attribute.
+// Help can be requested for each action, class and attribute.
 func TestHelpOfEverything(t *testing.T) {
 	l := newLab(t)
 	ask := func(args ...string) string {
@@ -268,7 +268,8 @@ func TestQuotedValuesAreSafeToEvaluate(t *testing.T) {
 	}
 }
 
-// FuzzGrammar: no command line makes the parser or the dispatch panic, and what is not understood never exits with 0.
+// FuzzGrammar checks that no command line makes the parser or dispatcher panic, and that an invalid one never exits
+// with 0.
 func FuzzGrammar(f *testing.F) {
 	for _, s := range []string{"query cluster", "-cSa NAME q rg", "add rg x NODES=a,b", "set failover -g x -m next", "start cluster -o home",
 		"diff -f x", "-M a\\nb", "--timeout=3 mv rg x NODE=y", "-d", "--", "-", "help add rg nodes", "explain", "view log x TAIL=3", "-ffff -a=,, q"} {

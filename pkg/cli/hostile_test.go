@@ -66,7 +66,8 @@ resource_groups:
   - {name: rg2, nodes: [node2, node3]}
 `
 
-// hostile are values that no attribute should choke on. Each is refused with the attribute's name, or kept and given back as it was.
+// hostile lists values that no attribute should choke on. Each is either rejected with the attribute's name, or stored
+// and returned unchanged.
 var hostile = []string{
 	"", " ", "no such thing", "-1", "1e400", "NaN", "0x10", "99999999999999999999", "-rf", "--help", "-o remount",
 	strings.Repeat("x", 5000), "/" + strings.Repeat("x/", 40000), strings.Repeat("a,", 40000),
@@ -123,7 +124,7 @@ func TestHostileValues(t *testing.T) {
 	}
 }
 
-// checkRefusal: a refusal names the attribute, is printable and bounded, and changes nothing.
+// checkRefusal checks that a refusal names the attribute, is printable and bounded, and changes nothing.
 func checkRefusal(t *testing.T, c *attribute.Class, attr, v string, err error, d, base *cluster.Definition) {
 	t.Helper()
 	text := err.Error()
@@ -150,7 +151,8 @@ func checkProblems(t *testing.T, c *attribute.Class, attr, v string, list []clus
 	}
 }
 
-// checkKept: what is kept goes through the file and back, and every form of output gives it back whole.
+// checkKept checks that a stored value survives a round trip through the file, and that every output format returns it
+// intact.
 func checkKept(t *testing.T, c *attribute.Class, name string, a attribute.Attribute, v string, d *cluster.Definition) {
 	t.Helper()
 	text, err := session.Encode(d)
@@ -171,14 +173,14 @@ func checkKept(t *testing.T, c *attribute.Class, name string, a attribute.Attrib
 	if a.Kind == attribute.KindText && a.Refers == "" && strings.TrimSpace(v) != "" && want != strings.TrimSpace(v) && !strings.HasPrefix(a.Name, "PREFIX") {
 		t.Errorf("%s %s=%q: kept as %q", c.Name, a.Name, v, want)
 	}
-	// Whatever is given back can be given again.
+	// Every returned value is valid input.
 	again := d.Clone()
 	if err := c.Modify(again, name, []attribute.Assignment{{Attribute: a.Name, Value: want}}); !a.ReadOnly && err != nil {
 		t.Errorf("%s %s: its own value %q is refused: %v", c.Name, a.Name, want, err)
 	}
 }
 
-// TestHostileDependencies and names: what makes objects of what is typed.
+// TestHostileNames tries hostile values as names and dependencies, which create objects from the input.
 func TestHostileNames(t *testing.T) {
 	base, _ := session.Decode("test", []byte(wholeCluster))
 	for _, c := range attribute.Classes() {
@@ -211,7 +213,8 @@ func TestHostileNames(t *testing.T) {
 	}
 }
 
-// TestHostileCommandLines runs the whole way: command line, daemon, file, query in each form, and a shell that evaluates the lines.
+// TestHostileCommandLines tests the whole path: command line, daemon, file, query in each format, and a shell that
+// evaluates the lines.
 func TestHostileCommandLines(t *testing.T) {
 	l := newLab(t)
 	for _, v := range hostile {
@@ -247,7 +250,8 @@ func TestHostileCommandLines(t *testing.T) {
 	}
 }
 
-// evaluated is the value of a variable after a shell has evaluated a query's lines, as scripts do. Nothing of a value may be run.
+// evaluated returns the value of a variable after a shell has evaluated a query's lines, as scripts do. No part of a
+// value may be executed.
 func evaluated(t *testing.T, lines, name string) string {
 	t.Helper()
 	c := exec.Command("sh", "-c", `set -f; eval "$1"; eval "printf %s \"\${$2}\""`, "sh", lines, name)
@@ -263,7 +267,7 @@ func evaluated(t *testing.T, lines, name string) string {
 	return string(out)
 }
 
-// TestHostileArguments: the attributes of single commands, those of the tables and not of the classes.
+// TestHostileArguments covers the arguments of individual commands, which come from the tables rather than the classes.
 func TestHostileArguments(t *testing.T) {
 	l := newLab(t)
 	tried := 0
@@ -273,13 +277,13 @@ func TestHostileArguments(t *testing.T) {
 			for _, x := range o.Attrs {
 				for _, v := range hostile {
 					if slices.Contains([]string{"FILE", "LOGFILE", "TOKEN_FILE"}, x.Name) && strings.HasPrefix(v, "/") {
-						continue // a file that is there may be read
+						continue // an existing file may be read
 					}
 					if v == "" || x.Name == "LOGFILE" {
 						continue
 					}
 					if _, err := cluster.ParseBool(v); x.Name == "FOLLOW" && err == nil {
-						continue // what was asked for, which has no end
+						continue // valid, and would never return
 					}
 					tried++
 					args := []string{a.Name, o.Class}
@@ -288,18 +292,18 @@ func TestHostileArguments(t *testing.T) {
 					}
 					got := l.run(append(args, x.Name+"="+v, "--no-wait")...)
 					if a.Name == "update" && x.Name == "COMMAND" && v == "/proc/self/root/bin/sh" {
-						continue // a path like others; the nodes look at the program
+						continue // an ordinary path; the nodes check the program
 					}
 					if o.Class == "cluster" && x.Name == "LPP_SOURCE" && slices.Contains(strings.Fields(
 						"1e400 NaN 0x10 99999999999999999999 start "+
 							"null yes 1_000 2017-06-26 /proc/self/root/bin/sh"), v) {
-						continue // a name or path like others; the nodes look for it
+						continue // an ordinary name or path; the nodes look for it
 					}
 					if (a.Name == "rotate" || o.Class == "update" || o.Class == "migration") && v == "1_000" {
 						continue // a good TIMEOUT, and there is no name that could be wrong
 					}
 					if a.Name == "query" && x.Name == "STORE" && !strings.Contains(v, "/") {
-						continue // a name like others; the daemon looks for it
+						continue // an ordinary name; the daemon looks for it
 					}
 					if got.status == exit.OK && a.Name != "view" && a.Name != "verify" && a.Name != "sync" && a.Name != "add" && a.Name != "join" {
 						t.Errorf("%s %s %s=%q is done", a.Name, o.Class, x.Name, v)

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What the commands that read images share.
+// Shared by the commands that read images.
 var (
 	storeAttrs = []grammar.Argument{
 		{"STORE", "name|directory|url", "only this store. With a directory or URL, clmgr reads it itself, and needs no cluster"},
@@ -78,7 +78,7 @@ func imageCommands() commands {
 	}
 }
 
-// goodImages refuses what cannot be the name of an image.
+// goodImages rejects invalid image names.
 func goodImages(t *grammar.Target) error {
 	for _, name := range t.Names {
 		parts := strings.Split(name, "/")
@@ -89,10 +89,10 @@ func goodImages(t *grammar.Target) error {
 	return nil
 }
 
-// takeStore reads the attributes that choose a store. here is nil unless clmgr reads that itself.
+// takeStore reads the attributes that choose a store. here is nil unless clmgr reads the store directly.
 func takeStore(s *session.Session, q *api.RestoreImage) (here *direct.Store, err error) {
 	if v, given := s.Take("SIGNER"); given {
-		if q.Signers = cluster.SplitList(v); len(q.Signers) == 0 { // a script's variable that is empty must not end the check
+		if q.Signers = cluster.SplitList(v); len(q.Signers) == 0 { // an empty variable in a script must not disable the check
 			return nil, exit.Fail(exit.Incorrect, "SIGNER= is empty; name a fingerprint, or leave it out")
 		}
 	}
@@ -106,7 +106,7 @@ func takeStore(s *session.Session, q *api.RestoreImage) (here *direct.Store, err
 	return nil, nil
 }
 
-// readImage completes a request from the command line, and has it done.
+// readImage completes a request from the command line and runs it.
 func readImage(ctx context.Context, s *session.Session, t *grammar.Target, q api.RestoreImage) (out api.ImageRestored, err error) {
 	if err := goodImages(t); err != nil {
 		return out, err
@@ -198,7 +198,7 @@ func listImages(ctx context.Context, s *session.Session, job string) (list api.I
 	return list, err
 }
 
-// signatureWords say what is wrong with a signature, or not known of it.
+// signatureWords describes invalid or unverified signatures.
 var signatureWords = map[string]string{
 	api.SignatureUnsigned: "unsigned",
 	api.SignatureForeign:  "signed by another cluster",
@@ -208,7 +208,7 @@ var signatureWords = map[string]string{
 }
 
 func queryImages(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	ctx, cancel := patient(ctx, s) // a store that is silent ends the list
+	ctx, cancel := patient(ctx, s) // a store that does not answer ends the list
 	defer cancel()
 	job, _, narrowed := strings.Cut(t.Name(), "/")
 	list, err := listImages(ctx, s, job)
@@ -323,7 +323,7 @@ func deleteImages(ctx context.Context, s *session.Session, t *grammar.Target) er
 	return nil
 }
 
-// scratch is where images are restored for a test, if nobody names a directory.
+// scratch is the default directory for test restores.
 const scratch = "/var/tmp"
 
 func testImage(ctx context.Context, s *session.Session, t *grammar.Target) error {

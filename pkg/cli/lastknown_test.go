@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// stoppedNode makes a node whose daemon does not run, and a call of a tool there.
+// stoppedNode creates a node whose daemon is not running, and a tool call on it.
 func stoppedNode(t *testing.T, name string, flags map[rune]string) (*compat.ToolCall, *syncBuffer, *syncBuffer, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -47,7 +47,7 @@ func know(t *testing.T, nodeFile string) {
 	}
 	b, err := json.Marshal(struct {
 		compat.LastKnown
-		Node string `json:"node"` // what only the daemon reads
+		Node string `json:"node"` // read only by the daemon
 	}{compat.LastKnown{Format: 1, Written: time.Now().Add(-75 * time.Minute), Version: 7, Definition: d}, "node1"})
 	if err != nil {
 		t.Fatal(err)
@@ -57,8 +57,7 @@ func know(t *testing.T, nodeFile string) {
 	}
 }
 
-// TestToolsWithoutDaemon: what is defined is shown although no daemon runs, with its age, because start scripts for
-// emergencies need it.
+// The tools show the definition and its age without a daemon, because emergency start scripts need it.
 func TestToolsWithoutDaemon(t *testing.T) {
 	for name, want := range map[string]string{
 		"cltopinfo": "                svc1            10.1.1.10", "cllsif": "svc1                service    net1", "clshowres": "Volume Groups",
@@ -137,7 +136,7 @@ func TestNothingIsKnownWithoutDaemon(t *testing.T) {
 		t.Errorf("by a link: %v", err)
 	}
 	call.Def = nil
-	// Another daemon than this node's was asked: its cluster may be another one.
+	// A daemon other than this node's was asked, and it may belong to another cluster.
 	if err := os.WriteFile(nodeFile, []byte("state_dir: "+filepath.Dir(nodeFile)+"\nrun_dir: /run/other\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

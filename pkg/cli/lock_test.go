@@ -79,7 +79,7 @@ func TestLockRun(t *testing.T) {
 	}
 }
 
-// A command whose lock is lost is ended, within its grace, and says so by its status.
+// A command whose lock is lost is stopped within its grace period, and the exit status shows it.
 func TestLockLost(t *testing.T) {
 	for lost, want := range map[string]int{"term": lock.ExitLockLost, "kill": lock.ExitLockLost, "ignore": 4} {
 		var errs syncBuffer

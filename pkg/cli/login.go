@@ -19,7 +19,7 @@ import (
 
 const addConsole = "clmgr add client NAME ROLE=console URL=https://HOST:8443"
 
-// loginAddition is clmgr add login.
+// loginAddition returns the clmgr add login operation.
 func loginAddition() grammar.Operation {
 	return grammar.Operation{Class: "login", Since: grammar.Release2, Usage: "NAME ROLE=view|operate|admin [TTL=12h] [CONSOLE=name]",
 		Names: grammar.NamesOne, Run: addLogin,
@@ -31,7 +31,7 @@ func loginAddition() grammar.Operation {
 			{"CONSOLE", "name", "the console to which the link leads, if there are several"}}}
 }
 
-// addLogin makes the secret here, so that the cluster gets only its digest.
+// addLogin generates the secret locally, so that the cluster gets only its digest.
 func addLogin(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	role, ok := s.Take("ROLE")
 	if !ok {

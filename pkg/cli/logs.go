@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// maxLogLines bounds a log in JSON: the last lines, where neither HEAD nor TAIL says how many.
+// maxLogLines is how many trailing lines of a log JSON output has if neither HEAD nor TAIL is given.
 const maxLogLines = 10000
 
 // viewLog shows a log of this node.

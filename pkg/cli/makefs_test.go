@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// A new file system is made on the node that has its volume group, and then defined with the device that it got there.
+// A new file system is created on the node that has its volume group, then defined with the device that it got there.
 func TestAddNewFileSystem(t *testing.T) {
 	l := newLab(t)
 	l.backend.SetYAML(threeNodes + `volume_groups: [{name: datavg}, {name: allvg}, {name: loosevg}]
@@ -56,7 +56,7 @@ resource_groups:
 	}
 	refused(begin+"VOLUME_GROUP=datavg SIZE=10G", exit.Failed, "new")
 
-	result.Device = "/dev/oralv" // as PowerHA's hands type it
+	result.Device = "/dev/oralv" // in PowerHA's syntax
 	if got := l.run(strings.Fields("add fs /ora/data VOLUME_GROUP=datavg TYPE=enhanced UNITS=3 SIZE_PER_UNIT=gigabytes")...); got.status != exit.OK {
 		t.Errorf("%+v", got)
 	}
@@ -110,7 +110,7 @@ func TestAddNewVolumeGroup(t *testing.T) {
 	}
 }
 
-// What is in a file system is lost only when that is said and confirmed, and only after nobody uses it any more.
+// A file system's data is destroyed only if that is requested and confirmed, and only once it is no longer in use.
 func TestDestroyFileSystem(t *testing.T) {
 	l := newLab(t)
 	l.backend.SetYAML(threeNodes + `volume_groups: [{name: vg}]

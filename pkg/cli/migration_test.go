@@ -14,7 +14,7 @@ import (
 
 var ticked = regexp.MustCompile("`([^`]+)`")
 
-// TestMigrationPage: each command that the page shows exists with its words, and ends as the page says.
+// Each command on the page is valid and has the result that the page describes.
 func TestMigrationPage(t *testing.T) {
 	page, err := os.ReadFile("../../docs/migration.md")
 	if err != nil {
@@ -100,7 +100,7 @@ nodes:
 networks: [net_ether_01]
 `
 
-// TestPowerHASession types a session of PowerHA as it stands, on a cluster that has its nodes.
+// TestPowerHASession replays a PowerHA session verbatim on a cluster that already has its nodes.
 func TestPowerHASession(t *testing.T) {
 	l := newLab(t)
 	l.backend.SetYAML(threeNodes)

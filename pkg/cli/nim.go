@@ -24,8 +24,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 )
 
-// Unlike all others, these commands work on the machine on which clmgr runs, or through an outpost: a NIM master is
-// seldom a member of the cluster. They ask the cluster only whether a client holds groups.
+// Unlike all others, these commands act on the machine on which clmgr runs, or through an outpost, because a NIM master
+// is seldom a cluster member. They ask the cluster only whether a client holds groups.
 
 var (
 	endAttr    = grammar.Argument{"TIMEOUT", "SECONDS", "how long to wait for the end (default: as long as it takes)"}
@@ -104,7 +104,7 @@ func nimCommands() commands {
 // nimOptions are changed by tests, which have an emulated master.
 var nimOptions nim.Options
 
-// withNIM gives f this machine's NIM master. master says that a client will not do.
+// withNIM calls f with this machine's NIM master. If master is set, a NIM client is not enough.
 func withNIM(ctx context.Context, s *session.Session, t *grammar.Target, master bool,
 	f func(ctx context.Context, m nim.Master) error) error {
 	return withNIMOptions(ctx, s, t, func(ctx context.Context, o nim.Options) error {
@@ -167,7 +167,7 @@ func verifyNIM(ctx context.Context, s *session.Session, t *grammar.Target) error
 			return err
 		}
 		r.TookSeconds = time.Since(began).Seconds()
-		return s.Verdict(r, session.Shown{All: true}) // with what could not be seen
+		return s.Verdict(r, session.Shown{All: true}) // include what could not be checked
 	})
 }
 
@@ -217,7 +217,7 @@ func queryNIM(ctx context.Context, s *session.Session, t *grammar.Target) error 
 	})
 }
 
-// nimRecords have the same attributes each, so that they fit into one table.
+// nimRecords returns records that all have the same attributes, so that they fit into one table.
 func nimRecords(list []nim.Object) []session.Record {
 	var attrs []string
 	for _, o := range list {
@@ -539,7 +539,7 @@ func holdsNothing(ctx context.Context, s *session.Session, t *grammar.Target, m 
 	return n, nil
 }
 
-// nodeOfClient finds the node that a NIM client is, by its address or its names. Nil: it is none of them.
+// nodeOfClient finds the node that matches a NIM client's address or names. It returns nil if there is none.
 func nodeOfClient(st *api.Status, c *nim.Object, address string) *api.Node {
 	want, _ := netip.ParseAddr(address)
 	host, _, _ := strings.Cut(c.Host(), ".")

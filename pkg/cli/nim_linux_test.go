@@ -30,7 +30,7 @@ func nimLab(t *testing.T, change func(*fake.State)) (l *lab, calls func() []stri
 	if change != nil {
 		change(s)
 	}
-	if err := fake.Install(dir, "/bin/sh", s); err != nil { // never run: the runner plays them
+	if err := fake.Install(dir, "/bin/sh", s); err != nil { // never run: the runner emulates them
 		t.Fatal(err)
 	}
 	saved := nimOptions
@@ -46,7 +46,7 @@ func nimLab(t *testing.T, change func(*fake.State)) (l *lab, calls func() []stri
 	}
 }
 
-// A machine that holds groups, or may get some, is not touched. Nor is one of which nobody can tell.
+// A machine that holds groups, may get some, or whose state is unknown is left alone.
 func TestNIMLeavesNodesWithGroupsAlone(t *testing.T) {
 	l, calls := nimLab(t, nil)
 	work := [][]string{{"install", "nim_client", "NAME", "IMAGE=aix01_sysb", "BOSINST_DATA=bid"}, {"install", "nim_client", "NAME", "IMAGE=aix01_sysb", "DISK=hdisk1"},
@@ -107,7 +107,7 @@ func TestNIMLeavesNodesWithGroupsAlone(t *testing.T) {
 	}
 }
 
-// A machine that is not recognised may be a node with another name in NIM: somebody has to say what it is.
+// An unrecognised machine may be a node with another name in NIM, so the user must identify it.
 func TestNIMDoesNotGuessWhoAMachineIs(t *testing.T) {
 	l, calls := nimLab(t, func(s *fake.State) { s.Hosts["aix02"] = "10.9.9.9" })
 	for _, c := range []struct {

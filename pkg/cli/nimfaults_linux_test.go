@@ -10,7 +10,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
-// nimContent is all that the emulated master in dir has.
+// nimContent returns the full contents of the emulated master in dir.
 func nimContent(t *testing.T, dir string) (text string) {
 	if err := fake.Change(dir, func(s *fake.State) {
 		for _, o := range s.Objects {

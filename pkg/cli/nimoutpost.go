@@ -42,7 +42,8 @@ func nimOutpostCommands() commands {
 
 func outpostDir() outpost.Dir { return outpost.Dir(filepath.Join(nimOptions.Root, outpost.DefaultDir)) }
 
-// findMaster is this machine if it is a master, and else its outpost. Without one, a NIM client can only look.
+// findMaster returns this machine if it is a master, and otherwise its outpost. Without one, a NIM client has read-only
+// access.
 func findMaster(o nim.Options, changes bool) (nim.Master, error) {
 	m := nim.New(o)
 	if m.IsMaster() {

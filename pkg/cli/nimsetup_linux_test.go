@@ -11,7 +11,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
-// nimSays runs a command line, and wants this status and these words.
+// nimSays runs a command line and checks its status and output.
 func nimSays(t *testing.T, l *lab, line string, status int, words ...string) string {
 	t.Helper()
 	got := l.run(strings.Fields(line)...)

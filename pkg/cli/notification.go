@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// queryNotifications shows what is told of events.
+// queryNotifications shows the notifications about events.
 func queryNotifications(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -127,13 +127,14 @@ func shortTime(s *session.Session, t *time.Time) string {
 	return t.In(s.Env.Location).Format("2006-01-02 15:04:05")
 }
 
-// testPace is how often the outcome of a test is looked for, and testUnseen after how many looks that do not find it none will.
+// testPace is how often the outcome of a test is polled, and testUnseen is how many polls may miss it before it counts
+// as lost.
 const (
 	testPace   = 200 * time.Millisecond
 	testUnseen = 15
 )
 
-// testMethod asks for a test, and waits for what became of it: each contact is told, or has failed once.
+// testMethod requests a test message and waits until each contact has been notified or has failed once.
 func testMethod(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -212,7 +213,7 @@ func testVerdict(s *session.Session, of []api.Notification) error {
 	return nil
 }
 
-// triggerEvent lets an event of the administrator's own happen.
+// triggerEvent triggers a user-defined event.
 func triggerEvent(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()

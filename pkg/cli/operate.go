@@ -34,7 +34,7 @@ func oneOf(attr, v string, allowed ...string) (string, error) {
 	return "", exit.Fail(exit.Incorrect, "%s=%s: use one of %s%s", attr, v, strings.Join(allowed, ", "), cluster.DidYouMean(strings.ToLower(v), allowed))
 }
 
-// serviceNodes are the nodes that a start or stop of services names; none: all.
+// serviceNodes returns the nodes named in a start or stop of services. An empty list means all.
 func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target) ([]string, *api.Status, error) {
 	var nodes []string
 	if t.Class.Name == "node" {
@@ -84,12 +84,13 @@ func startServices(ctx context.Context, s *session.Session, t *grammar.Target) e
 	return s.WithConcerns(ctx, nil)
 }
 
-// warnUnformatted says in a script what a terminal shows in any case: that two nodes which serve now would not survive the loss of one.
+// warnUnformatted gives a script the warning that a terminal shows anyway: two running nodes would not survive the loss
+// of one.
 func warnUnformatted(ctx context.Context, s *session.Session) {
 	if s.Env.Columns > 0 && s.Form == session.FormText || s.NoWait {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second) // it is an extra
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second) // this is optional
 	defer cancel()
 	if st, err := s.Client.Status(ctx); err == nil && len(st.Nodes) == 2 && st.Cluster.Repository == nil && st.Cluster.Quorum.Risk != "" {
 		s.Warn("%s", st.Cluster.Quorum.Risk)
@@ -261,8 +262,8 @@ func confirmNodeDown(ctx context.Context, s *session.Session, t *grammar.Target)
 	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpConfirmDown, Node: node}, goal.ConfirmGoal(node))
 }
 
-// replaceRepository puts another formatted volume to use, waits until it votes where a vote is due, and then takes the one before out of
-// the definition.
+// replaceRepository switches to another formatted volume, waits until it votes if a vote is expected, and then removes
+// the old one from the definition.
 func replaceRepository(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	r := api.Request{ID: client.NewID(), Op: api.OpReplace, Repository: t.Name(), Force: s.Force}
 	st, err := s.Look(ctx, nil, nil)
@@ -306,10 +307,10 @@ func replaceRepository(ctx context.Context, s *session.Session, t *grammar.Targe
 	return s.Finish(ctx, what, reply, goal.Goal{Missing: func(*api.Status) []string { return nil }, Done: func(*api.Status) string { return done }})
 }
 
-// dropRepository takes a volume that is not in use any more out of the definition. left says so.
+// dropRepository removes a volume that is no longer in use from the definition. left is the message that reports this.
 func dropRepository(ctx context.Context, s *session.Session, what, name string) (left string, err error) {
 	was := s.Live
-	s.Live = true // also where changes are staged: it is the end of what has just been done
+	s.Live = true // never staged: it completes the replacement
 	defer func() { s.Live = was }()
 	_, err = s.Edit(ctx, what, func(d *cluster.Definition) error {
 		d.Repositories = slices.DeleteFunc(d.Repositories, func(r cluster.Repository) bool { return r.Name == name })
@@ -361,7 +362,7 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 			can = "can take it"
 		}
 		state := v.State
-		if i := goal.Instance(st, group, v.Node); i != nil { // what this node cannot know is UNKNOWN there
+		if i := goal.Instance(st, group, v.Node); i != nil { // shows UNKNOWN if this node cannot know
 			state = i.State
 		}
 		fmt.Fprintf(s.Out, "  %-15s %-10s %s%s\n", v.Node, state, can, goal.InBrackets(console.Printable(v.Reason)))

@@ -39,7 +39,7 @@ func movedTo2(st *api.Status) {
 	setInstance(st, "rg1", "node2", api.GroupOnline, "")
 }
 
-// TestTheFourLines are typed as they are promised, letter by letter.
+// The four promised command lines work exactly as written.
 func TestTheFourLines(t *testing.T) {
 	stopAll := func(st *api.Status) {
 		for i := range st.Nodes {
@@ -160,7 +160,7 @@ func (l *lab) runOutOfTime(args ...string) (got outcome) {
 
 func TestMoveIsNotDoneBeforeThisNodeHasAppliedIt(t *testing.T) {
 	l := newLab(t)
-	l.backend.Change(movedTo2) // it looks as wanted, but from before the command
+	l.backend.Change(movedTo2) // the wanted state, but from before the command
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) { return api.Reply{Index: 11}, nil }
 	got := l.runOutOfTime("move", "rg", "rg1", "NODE=node2", "TIMEOUT=%d")
 	if got.status != exit.Failed || !strings.Contains(got.errors, "index 10 of 11") {
@@ -295,7 +295,7 @@ func TestTheClustersOwnConditions(t *testing.T) {
 	}
 }
 
-// The waiting line and the list of what is missing say each thing once, whoever has named it and however often.
+// The waiting line and the list of unmet conditions mention each condition once, however many sources name it.
 func TestWhatIsMissingIsSaidOnce(t *testing.T) {
 	l := newLab(t)
 	placed := "the operator has placed it on node2"
@@ -310,7 +310,7 @@ func TestWhatIsMissingIsSaidOnce(t *testing.T) {
 	got := l.runOutOfTime("move", "rg", "rg1", "NODE=node2", "TIMEOUT=%d")
 	line := "moving rg1 to node2: stopping it on node1 (stopping app1)"
 	unfolded := strings.ReplaceAll(got.errors, "\n    ", " ")
-	if got.status != exit.Failed || strings.Count(unfolded, line) != 2 || // on the way, and at the end
+	if got.status != exit.Failed || strings.Count(unfolded, line) != 2 || // once while waiting, once at the end
 		!strings.Contains(unfolded, "NODE=node2: "+line+"\n") || !strings.HasSuffix(unfolded, "Still waiting:\nERROR:   "+line+"\n") {
 		t.Errorf("status %d, %q", got.status, got.errors)
 	}
@@ -328,7 +328,7 @@ func TestWhatIsMissingIsSaidOnce(t *testing.T) {
 	}
 }
 
-// TestGoals puts each operation before a cluster where it is not done, and where it is.
+// TestGoals checks each operation against a cluster that has not reached its goal, and one that has.
 func TestGoals(t *testing.T) {
 	offline := func(st *api.Status) { setInstance(st, "rg1", "node1", api.GroupOffline, "") }
 	node := func(name, state string) func(*api.Status) {
@@ -393,7 +393,7 @@ func TestStartAtHomeFailsWhenAGroupIsElsewhere(t *testing.T) {
 	if got.status != exit.Failed || !strings.Contains(got.errors, "rg2 is ONLINE on node3, but not on its home node node2") {
 		t.Errorf("status %d, %q, %q", got.status, got.out, got.errors)
 	}
-	// A group that ran before the start, away from its home, is not what the start is about.
+	// A group that already ran away from its home node does not concern the start.
 	l = newLab(t)
 	l.backend.Change(func(st *api.Status) { movedTo2(st); setInstance(st, "rg2", "node2", api.GroupOnline, "") })
 	l.accept(nil)
@@ -402,7 +402,7 @@ func TestStartAtHomeFailsWhenAGroupIsElsewhere(t *testing.T) {
 	}
 }
 
-// TestSettledForAMomentIsNotSettled: the status looks settled between a command's entry and the first decision that follows.
+// The status briefly looks settled between a command's log entry and the first resulting decision. That must not count.
 func TestSettledForAMomentIsNotSettled(t *testing.T) {
 	l := newLab(t)
 	polls := make(chan struct{}, 100)
@@ -445,7 +445,7 @@ func TestConfirmAsks(t *testing.T) {
 	}
 }
 
-// Whoever thinks for longer than the command may take has not lost its time.
+// Time spent at a prompt does not count against the command's timeout.
 func TestTheTimeOfAQuestionDoesNotCount(t *testing.T) {
 	for _, line := range []string{"confirm node_down node3", "modify rg rg1 PRIORITY=5"} {
 		var got outcome

@@ -14,8 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// TestEveryActionWritesDocuments: with -o json, whatever the answer is, there are only JSON documents on the output, and an error is
-// one too. With -o yaml it is the same in YAML.
+// With -o json, the output consists only of JSON documents, even for an error. The same holds for -o yaml.
 func TestEveryActionWritesDocuments(t *testing.T) {
 	for _, line := range []string{
 		"query cluster", "query rg", "-v query node", "-a NAME query rg rg1", "query status", "query event", "query audit", "query snapshot", "view log",
@@ -62,7 +61,7 @@ func onlyDocuments(t *testing.T, line, text string) {
 	}
 }
 
-// TestFormsAreNamed: a form that is not written any more, or not yet, is refused and not answered in another.
+// An output form that is no longer or not yet supported is refused, not replaced by another.
 func TestFormsAreNamed(t *testing.T) {
 	l := newLab(t)
 	for _, bad := range []string{"json/2", "yaml/0", "JSON/x"} {
@@ -75,7 +74,7 @@ func TestFormsAreNamed(t *testing.T) {
 	}
 }
 
-// TestManyOperationsInYAML: before -M it is for all, within for one.
+// The option applies to all operations before -M, and to a single one within it.
 func TestManyOperationsInYAML(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("-o", "yaml", "-M", "-a NAME query rg rg1\n-a NAME query rg rg2"); got.out != "- NAME: rg1\n---\n- NAME: rg2\n" {
@@ -86,7 +85,8 @@ func TestManyOperationsInYAML(t *testing.T) {
 	}
 }
 
-// YAML says what JSON says, hostile texts included: each scalar is read here by YAML's own rules, without the package that has written it.
+// YAML output matches JSON output, even for hostile text. Each scalar is parsed here by YAML's own rules, independently
+// of the package that wrote it.
 func TestYAMLSaysWhatJSONSays(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(func(st *api.Status) {
@@ -118,7 +118,8 @@ func TestYAMLSaysWhatJSONSays(t *testing.T) {
 	}
 }
 
-// TestOutputFormIsKept holds form 1: these keys of what programs read most have been promised. Add lines, take none away.
+// TestOutputFormIsStable pins form 1: these keys of the most widely parsed output are guaranteed. Add lines, but never
+// remove any.
 func TestOutputFormIsKept(t *testing.T) {
 	promised := map[string][]string{
 		"Status":       {"version", "instance", "time", "cluster", "nodes", "groups", "networks ?", "pending ?"},

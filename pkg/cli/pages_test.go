@@ -19,7 +19,7 @@ var (
 	redirect     = regexp.MustCompile(`\s+[<>]\s*\S+$`)
 )
 
-// Each command that README.md and the guides show exists with its words.
+// Each command in README.md and the guides is valid.
 func TestPagesShowCommandsThatExist(t *testing.T) {
 	root, looked := os.DirFS("../.."), 0
 	look := func(path string) {
@@ -31,7 +31,7 @@ func TestPagesShowCommandsThatExist(t *testing.T) {
 		for _, m := range append(typedLine.FindAllStringSubmatch(text, -1), typedCode.FindAllStringSubmatch(text, -1)...) {
 			line, _, _ := strings.Cut(remark.ReplaceAllString(strings.ReplaceAll(m[1], "\n", " "), ""), ";")
 			line = substitution.ReplaceAllString(redirect.ReplaceAllString(line, ""), "x")
-			// Forms, what the pages say does not exist, and what has a parser of its own.
+			// Skip syntax summaries, commands documented as nonexistent, and commands with their own parser.
 			if strings.ContainsAny(line, "[{|") || strings.Contains(line, "...") || line == "clmgr lpm" || strings.HasPrefix(line, "clmgr lock run") {
 				continue
 			}
@@ -48,7 +48,7 @@ func TestPagesShowCommandsThatExist(t *testing.T) {
 	}
 	for _, path := range pages {
 		switch path {
-		case "docs/clmgr.md", "docs/output.md", "docs/migration.md": // made from the tables, and TestMigrationPage
+		case "docs/clmgr.md", "docs/output.md", "docs/migration.md": // generated, or covered by TestMigrationPage
 		default:
 			look(path)
 		}

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// PowerHA's words for split, merge and quarantine: what says how it is here is taken with a notice, everything else is refused with the
-// value's own reason, and neither changes anything. The action plan is a setting.
+// PowerHA's split, merge and quarantine values that match Holdfast's behaviour are accepted with a notice, and all
+// others are refused with a specific reason. Neither changes anything. The action plan is a real setting.
 func TestSplitAndMergePolicies(t *testing.T) {
 	for _, tc := range []struct {
 		set    string

@@ -10,11 +10,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// previewPatience is how long an operation waits for its preview, which it does not need.
+// previewPatience is how long an operation waits for its optional preview.
 const previewPatience = 2 * time.Second
 
-// foretell shows a person at a terminal what an operation will do. It asks nothing, and is silent where there is no answer: the
-// operation itself says what is wrong.
+// foretell shows a user at a terminal what an operation will do. It never prompts, and prints nothing if the preview
+// fails, because the operation itself reports errors.
 func foretell(ctx context.Context, s *session.Session, r api.Request) {
 	if s.Form != session.FormText || s.Env.Columns == 0 {
 		return

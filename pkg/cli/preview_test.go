@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// A person sees what will happen, and is not asked. A script sees what it has always seen.
+// A user at a terminal sees a preview without a prompt. The output for scripts is unchanged.
 func TestAPersonSeesWhatWillHappen(t *testing.T) {
 	for _, tc := range []struct {
 		name string

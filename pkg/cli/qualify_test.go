@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// qualifies makes the nodes answer what an acceptance test asks of them.
+// qualifies makes the nodes answer the requests of an acceptance test.
 func (l *lab) qualifies(change func(*api.NodeMeasures)) {
 	l.comply(nil)
 	l.backend.OnRemote = func(_ api.Caller, r api.RemoteRequest) (api.RemoteOperation, error) {
@@ -100,7 +100,7 @@ func TestQualifyFull(t *testing.T) {
 	}
 }
 
-// Nothing happens before somebody has agreed to what is said.
+// Nothing happens until the user has confirmed the plan.
 func TestQualifyAsks(t *testing.T) {
 	l := newLab(t)
 	l.qualifies(nil)

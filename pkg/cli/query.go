@@ -109,7 +109,7 @@ type catalogue struct {
 	st     *api.Status
 	class  *attribute.Class
 	place  map[string]int         // in the class's names
-	groups map[string][]api.Group // that are the object, or have it as a resource
+	groups map[string][]api.Group // the groups that are the object or contain it
 }
 
 func newCatalogue(d *cluster.Definition, st *api.Status, class *attribute.Class, names []string) *catalogue {
@@ -131,7 +131,7 @@ func newCatalogue(d *cluster.Definition, st *api.Status, class *attribute.Class,
 	return c
 }
 
-// record is an object with all its attributes, live ones after the name.
+// record returns an object with all its attributes; the live ones follow the name.
 func (c *catalogue) record(name string) session.Record {
 	st := *c.st
 	if groups, ok := c.groups[name]; ok { // the live attributes search the groups
@@ -156,7 +156,8 @@ func canonical(c *attribute.Class, name string) string {
 	return strings.ToUpper(name)
 }
 
-// chosenAttributes resolves -a, which takes NAME for the object's own name in every class; with nothing chosen, all.
+// chosenAttributes resolves -a, where NAME means the object's own name in every class. Without -a it returns all
+// attributes.
 func chosenAttributes(c *attribute.Class, names []string) ([]string, error) {
 	all := grammar.AttributeNames(c)
 	if len(names) == 0 {
@@ -252,8 +253,8 @@ func queryEvents(ctx context.Context, s *session.Session, _ *grammar.Target) err
 	return printEvents(s, out)
 }
 
-// followEvents shows events as they come, until it is interrupted. TAIL counts before the conditions: what is still to come cannot be
-// counted.
+// followEvents shows events as they arrive, until interrupted. TAIL is applied before the conditions, because future
+// events cannot be counted.
 func followEvents(ctx context.Context, s *session.Session, since uint64, tail int, keep map[string]string) error {
 	if s.YAML || s.Form == session.FormXML {
 		return exit.Fail(exit.Incorrect, "query event: FOLLOW=yes does not work with %s. Use -o json, -c or text",
@@ -270,7 +271,7 @@ func followEvents(ctx context.Context, s *session.Session, since uint64, tail in
 		return printEvents(s, []api.Event{e})
 	}, func(sentence string) { s.Warn("%s", sentence) })
 	if ctx.Err() != nil {
-		return nil // interrupted, which is how this ends
+		return nil // an interrupt is the normal way to stop
 	}
 	return err
 }

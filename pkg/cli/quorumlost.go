@@ -67,8 +67,8 @@ func confirmQuorumLost(ctx context.Context, s *session.Session, t *grammar.Targe
 	})
 }
 
-// lookAlone is look for a node that may have been started without a majority: it does not know what of its log is committed, and shows no
-// definition. The daemon finds the names there.
+// lookAlone is like Look, for a node that may have started without a majority. Such a node does not know how much of
+// its log is committed, and shows no definition, so the daemon resolves the names.
 func lookAlone(ctx context.Context, s *session.Session) (*api.Status, error) {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()

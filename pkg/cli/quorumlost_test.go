@@ -21,7 +21,7 @@ func TestRecoverTypesTheNames(t *testing.T) {
 	l.backend.Change(func(st *api.Status) { st.Cluster.Leader = st.Cluster.LocalNode })
 	for _, c := range []struct {
 		line   string
-		typed  string // on a terminal; "": there is none
+		typed  string // typed on a terminal; "" for no terminal
 		status int
 		words  string
 	}{

@@ -150,7 +150,7 @@ func rebuildNode(ctx context.Context, s *session.Session, t *grammar.Target) err
 		}
 		list, err := s.Client.Rebuilds(ctx)
 		if err != nil {
-			continue // another node begins to lead, or this daemon starts again
+			continue // another node is becoming leader, or this daemon is restarting
 		}
 		i := slices.IndexFunc(list.Rebuilds, func(r api.NodeRebuild) bool { return r.Node == now.Node })
 		if i < 0 || list.Rebuilds[i].Begun.Before(now.Begun) {

@@ -38,7 +38,7 @@ func upToDate(t *testing.T, path, want string) {
 	}
 }
 
-// TestGenerated: what is made from the tables is as they are now, and nothing else lies beside it.
+// The generated files match the current tables, and there are no stray files next to them.
 func TestGenerated(t *testing.T) {
 	upToDate(t, "../../docs/clmgr.md", manual.Reference())
 	upToDate(t, "../../docs/output.md", manual.OutputReference())
@@ -91,7 +91,7 @@ func TestReferenceHasEverything(t *testing.T) {
 // overstruck is how a terminal's bold letter begins.
 var overstruck = regexp.MustCompile(".\x08")
 
-// TestManualsAreSound asks mandoc, where it is installed, and man.
+// TestManualsPassLint checks the manual pages with mandoc, if it is installed, and with man.
 func TestManualsAreSound(t *testing.T) {
 	mandoc, err := exec.LookPath("mandoc")
 	if err != nil {
@@ -102,9 +102,9 @@ func TestManualsAreSound(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		lint, _ := exec.Command(mandoc, "-Tlint", "-Wwarning", path).CombinedOutput() // its status says that there is something to say
+		lint, _ := exec.Command(mandoc, "-Tlint", "-Wwarning", path).CombinedOutput() // its status only signals that there are messages
 		for line := range strings.SplitSeq(strings.TrimSpace(string(lint)), "\n") {
-			if line != "" && !strings.Contains(line, "missing date") { // a date would be of the day on which it was made
+			if line != "" && !strings.Contains(line, "missing date") { // a date would depend on the day of generation
 				t.Error(line)
 			}
 		}
@@ -117,7 +117,7 @@ func TestManualsAreSound(t *testing.T) {
 	}
 }
 
-// TestForeignTableIsSound: no line of it contradicts the definition's own classes, is there twice, or names a class that does not exist.
+// No row of the table contradicts the definition's own classes, is duplicated, or names a class that does not exist.
 func TestForeignTableIsSound(t *testing.T) {
 	var actions []string
 	for i := range grammar.Actions {
@@ -170,7 +170,7 @@ func TestForeignTableIsSound(t *testing.T) {
 	}
 }
 
-// TestPowerHAsWords: what PowerHA's scripts say is taken with a notice, or refused with what to do, and never passed over.
+// Words from PowerHA scripts are accepted with a notice or refused with advice, never silently ignored.
 func TestPowerHAsWords(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
@@ -203,12 +203,12 @@ func TestPowerHAsWords(t *testing.T) {
 	}
 }
 
-// TestOptionsAreNotPassedOver: PowerHA's options work, or it is said that they do nothing.
+// PowerHA's options either work or are reported as having no effect.
 func TestOptionsAreNotPassedOver(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
 		status int
-		want   string // in the errors; empty: nothing is there
+		want   string // in the error output; empty if there is none
 	}{
 		{"-c explain rg1", exit.OK, "-c (or -d) has no effect"},
 		{"-x export", exit.OK, "-x has no effect"},
@@ -243,7 +243,7 @@ func TestOptionsAreNotPassedOver(t *testing.T) {
 	}
 }
 
-// A class's own TIMEOUT is not the time for waiting.
+// A class's own TIMEOUT attribute does not set the wait.
 func TestTimeoutOfAClassIsItsOwn(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("add", "method", "m1", "FILE=/ha/m", "TIMEOUT=7"); got.status != 0 {

@@ -15,10 +15,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
 )
 
-// Scripts that were written for the first release go on to work. testdata/released.txt has what they may use: words and their beginnings,
-// attributes with their values, options, exit statuses, and the keys of -o json/1. Lines are only ever added to it.
+// Scripts written for the first release keep working. testdata/released.txt lists what they may use: words and their
+// abbreviations, attributes with their values, options, exit statuses, and the keys of -o json/1. Lines are only ever
+// added to it.
 
-// offers lists what clmgr understands and writes today, one thing a line.
+// offers lists clmgr's current input and output vocabulary, one item per line.
 func offers() []string {
 	var out []string
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
@@ -100,7 +101,7 @@ func TestReleasedScriptsGoOnToWork(t *testing.T) {
 	now := map[string]bool{}
 	for _, o := range offers() {
 		now[o] = true
-		// A key that is always there serves whoever expected that it may be left out.
+		// A key that is always present also satisfies a reader that expects it to be optional.
 		if key, optional := strings.CutPrefix(o, "json/1 "); optional {
 			if words := strings.Fields(key); len(words) > 2 && words[2] != "?" {
 				words = slices.Insert(words, 2, "?")

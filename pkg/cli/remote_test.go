@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// clcmd prints each node's output under its name, in the order that it was given, names what was not done, and its status says so.
+// clcmd prints each node's output under its name, in the given order, and reports failures in its output and exit
+// status.
 func TestNodeCommand(t *testing.T) {
 	l := newLab(t)
 	var asked api.RemoteRequest

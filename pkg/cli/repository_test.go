@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// A volume that is in use and does not answer is not only called active.
+// A volume that is in use but does not answer is not reported as merely active.
 func TestRepositoryCondition(t *testing.T) {
 	l := newLab(t)
 	for _, name := range []string{"r1", "r2", "r3"} {
@@ -30,7 +30,7 @@ func TestRepositoryCondition(t *testing.T) {
 // Volumes are added by a name and a device, or several at once by their paths or AIX disks: all of them or none.
 func TestAddRepositories(t *testing.T) {
 	for _, tc := range []struct {
-		line, want string // what is in the definition then, or what the refusal says
+		line, want string // want is the resulting definition, or the refusal
 		status     int
 	}{
 		{"add repository r1 DEVICE=/dev/x", "r1=/dev/x", 0},

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// restartAction is clmgr restart.
+// restartAction returns the clmgr restart action.
 func restartAction() grammar.Action {
 	return grammar.Action{Name: "restart", Since: grammar.Release2, Doc: "restart applications where they run", Operations: []grammar.Operation{
 		{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: restartGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},

@@ -129,19 +129,19 @@ func rotateCA(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		if err := s.Sure(console.Join(without)+" will be refused by all other nodes when the old CA is removed, and must join the cluster again.", t.WhatOf("")); err != nil {
 			return err
 		}
-	} else if before.Cluster.CA.Step != "" { // it goes on by itself
+	} else if before.Cluster.CA.Step != "" { // the rotation continues by itself
 		return s.Finish(ctx, t.WhatOf(""), api.Reply{Index: before.Cluster.AppliedIndex}, reached)
 	}
 	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRotateCA, Nodes: without}, reached)
 }
 
-// caMissing says how far a rotation of the CA is.
+// caMissing describes the progress of a CA rotation.
 func caMissing(st *api.Status, old string) []string {
 	ca := &st.Cluster.CA
 	var out []string
 	for _, name := range ca.Waits {
 		switch n := st.Node(name); {
-		case slices.Contains(ca.Left, name): // of the rotation before
+		case slices.Contains(ca.Left, name): // left out of the previous rotation
 			out = append(out, fmt.Sprintf("node %s was left out of the last replacement and has not joined again. Let it join (clmgr add token "+
 				"%s), or continue without it (clmgr -f rotate ca WITHOUT=%s)", name, name, name))
 		case n != nil && goal.Away(n):

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Starting a node does not help where only joining anew does.
+// The advice must not be to start a node that needs to join again.
 func TestRotateCASaysWhatANodeNeeds(t *testing.T) {
 	st := &api.Status{Nodes: []api.Node{{Name: "n2", State: api.NodeDead}, {Name: "n3", State: api.NodeDead}}}
 	st.Cluster.CA = api.Authority{Step: api.AuthorityTrust, Waits: []string{"n2", "n3"}, Left: []string{"n3"}}

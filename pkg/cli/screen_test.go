@@ -35,7 +35,7 @@ func TestLinesBreakBetweenWords(t *testing.T) {
 	}
 }
 
-// Whatever is asked and whatever goes wrong: no line is longer than the terminal, no word is cut, and a pipe gets what it got before.
+// For any command or error, no line is longer than the terminal, no word is cut, and the output to a pipe is unchanged.
 func TestOutputFitsTheTerminal(t *testing.T) {
 	call := func(env session.Env, args ...string) (string, string) {
 		var out, errs bytes.Buffer
@@ -52,7 +52,7 @@ func TestOutputFitsTheTerminal(t *testing.T) {
 		for _, columns := range []int{60, 80, 160} {
 			out, errs := call(session.Env{Name: "clmgr", Terminal: true, Width: columns, Columns: columns}, args...)
 			for _, pair := range [][2]string{{out, pipeOut}, {errs, pipeErr}} {
-				text, _, _ := strings.Cut(pair[0], "To find the cause, run: ") // people are told more
+				text, _, _ := strings.Cut(pair[0], "To find the cause, run: ") // a terminal gets extra advice
 				if a, b := strings.Fields(text), strings.Fields(pair[1]); fmt.Sprint(a) != fmt.Sprint(b) {
 					t.Errorf("clmgr %s at %d columns has other words than in a pipe:\n%s\n%s", line, columns, pair[0], pair[1])
 				}
@@ -118,7 +118,7 @@ func TestColoursOnTerminalsOnly(t *testing.T) {
 	}
 }
 
-// A table is written in pieces, a question has no end of line, and a line that is drawn over itself is not touched.
+// A table is written in pieces, a prompt has no newline, and a line that is updated in place is left alone.
 func TestScreenPieces(t *testing.T) {
 	var to bytes.Buffer
 	out := console.NewScreen(&to, 40, false)

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// One command makes the address, the application, its monitor and the group, in one change, and tells their names.
+// One command creates the address, the application, its monitor and the group in one change, and prints their names.
 func TestShortFormCreatesAService(t *testing.T) {
 	l := newLab(t)
 	_, before := l.backend.YAML()
@@ -70,7 +70,7 @@ func TestStartScriptThatCallsAServiceManagerWarns(t *testing.T) {
 	}
 }
 
-// What is missing or wrong is said in the words that were typed, and nothing is made.
+// Missing or wrong input is reported in the terms of the command line, and nothing is created.
 func TestIncompleteShortFormIsRefused(t *testing.T) {
 	l := newLab(t)
 	_, before := l.backend.YAML()
@@ -99,7 +99,7 @@ func TestIncompleteShortFormIsRefused(t *testing.T) {
 	}
 }
 
-// A change that stops something asks on a terminal; in a script it goes on, and its plan is on the standard error.
+// A change that stops something prompts on a terminal. In a script it proceeds, and prints its plan on standard error.
 func TestChangesThatStopSomethingAsk(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnDiff = func(api.DefinitionText) (api.Diff, error) {

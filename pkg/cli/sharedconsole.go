@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/webconsole"
 )
 
-// runSharedConsole is clmgr console with LISTEN.
+// runSharedConsole implements clmgr console with LISTEN.
 func runSharedConsole(ctx context.Context, s *session.Session, t *grammar.Target, listen, cert, key string) error {
 	if _, ok := s.Take("PORT"); ok {
 		return exit.Fail(exit.Incorrect, "console: a shared console takes no PORT; use LISTEN=:PORT")

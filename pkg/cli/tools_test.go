@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// TestStatusTools holds the forms that scripts read, character by character.
+// TestStatusTools pins the formats that scripts read, character for character.
 func TestStatusTools(t *testing.T) {
 	for file, call := range map[string][]string{
 		"clRGinfo.txt":       {"clRGinfo"},
@@ -49,7 +49,7 @@ func TestStatusTools(t *testing.T) {
 	}
 }
 
-// TestRGInfoLiteral is the picture in PowerHA's documentation, typed here and not generated.
+// TestRGInfoLiteral compares with the example in PowerHA's documentation, typed here rather than generated.
 func TestRGInfoLiteral(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(func(st *api.Status) { st.Groups = st.Groups[:1] })

@@ -85,7 +85,7 @@ func resumeUpdate(ctx context.Context, s *session.Session, t *grammar.Target) er
 	return followUpdate(ctx, s, t, api.Request{Op: api.OpStartUpdate})
 }
 
-// followUpdate sends the request, and shows how the update goes until it ends.
+// followUpdate sends the request and shows the update's progress until it ends.
 func followUpdate(ctx context.Context, s *session.Session, t *grammar.Target, r api.Request) error {
 	ctx, cancel := patient(ctx, s)
 	defer cancel()
@@ -98,10 +98,10 @@ func followUpdate(ctx context.Context, s *session.Session, t *grammar.Target, r 
 	tick := time.NewTicker(backupPace)
 	defer tick.Stop()
 	told := map[string]bool{}
-	goesOn := r.Op == api.OpStartUpdate // what was done before is no news
+	goesOn := r.Op == api.OpStartUpdate // do not report earlier steps again
 	for {
 		u, err := s.Client.Update(ctx)
-		if err == nil && !u.Copy { // else another node begins to lead
+		if err == nil && !u.Copy { // otherwise another node is becoming leader
 			if u.ID != reply.Run {
 				return exit.Fail(exit.Failed, "%s: another update has begun meanwhile; see clmgr query update", said(t.What()))
 			}

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// A password reaches the daemon as a hash, from a file that only its owner can read, and is refused where others see it.
+// A password is read from a file that only its owner can read, reaches the daemon as a hash, and is refused if others
+// could see it.
 func TestUserCommands(t *testing.T) {
 	l := newLab(t)
 	var asked *api.AccountChange
@@ -59,7 +60,7 @@ func TestUserCommands(t *testing.T) {
 	}
 }
 
-// A query shows a user once, and where it is another one.
+// A query shows a user once, with the nodes on which it differs.
 func TestUserQuery(t *testing.T) {
 	l := newLab(t)
 	one := api.Account{Name: "bob", State: api.AccountThere, Number: 1001, Home: "/home/bob", Password: api.PasswordSet}

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/webconsole"
 )
 
-// consoleAction is clmgr console.
+// consoleAction returns the clmgr console action.
 func consoleAction() grammar.Action {
 	return grammar.Action{Name: "console", Since: grammar.Release2, Doc: "show the cluster in a browser", Bare: &grammar.Operation{
 		Usage: "[ACCESS_FILE ...] [PORT=port] [LISTEN=:port CERTIFICATE=path KEY=path]",
@@ -75,7 +75,7 @@ func runConsole(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	return nil
 }
 
-// tracker judges operations for the pages as clmgr judges its own.
+// tracker evaluates the pages' operations with the same goals that clmgr uses.
 func tracker(s *session.Session) func(api.Request, *api.Status, api.Reply) func(*api.Status) webconsole.Progress {
 	return func(r api.Request, before *api.Status, reply api.Reply) func(*api.Status) webconsole.Progress {
 		w := &goal.Waiting{Goal: goal.Of(r, before), Reply: reply, Hopeless: s.Env.Hopeless, Calmness: s.Env.Calmness}
@@ -90,7 +90,7 @@ func tracker(s *session.Session) func(api.Request, *api.Status, api.Reply) func(
 	}
 }
 
-// openAccess ignores the environment, because that is about one cluster and the file may be about another.
+// openAccess ignores the environment, because that may refer to a different cluster than the file.
 func openAccess(s *session.Session, file, login string) *client.Client {
 	return client.Open(client.Where{Access: file, Login: login, Getenv: func(string) string { return "" },
 		Tell: func(text string) { s.Warn("%s", text) }})

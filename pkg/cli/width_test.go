@@ -13,10 +13,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// On a terminal of 80 columns no line is longer, and no word is broken: without its line ends, the text is that of a very wide terminal.
+// On an 80-column terminal no line is too long and no word is broken: apart from line breaks, the text matches that of
+// a very wide terminal.
 func TestNoWordIsBrokenAt80Columns(t *testing.T) {
 	l := newLab(t)
-	// Help of everything, queries, and what people get wrong.
+	// All help, queries, and common mistakes.
 	lines := []string{"", "help", "help actions", "help classes", "help options", "help status", "help checks", "help checks V1102", "query cluster", "query rg rg1", "explain rg1",
 		"view report", "view log", "check", "check -v", "query clusterr", "mvoe rg rg1", "move rg rg1", "move rg rg9 NODE=node1", "move rg rg1 node1 node2", "offline node node1 MANAGE=stop",
 		"start cluster -o never", "add cluster", "add node x", "add rg web ADDRESS=10.1.1.9 START=/ha/s", "modify rg rg1 FALLBACCK=NFB", "discover cluster", "query site", "lpm start node node1",

@@ -28,10 +28,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Access to a cluster from a machine that is no node of it: over TLS 1.3, with a certificate that the cluster has made
-// for this client. All that is needed stands in one file, made by `clmgr add client`. Whoever answers must prove to be
-// a node that stands in the file, by a certificate of the cluster's CA, and at a node's own addresses that node; names
-// and addresses prove nothing.
+// A machine outside the cluster connects over TLS 1.3, with a certificate that the cluster issued for this client.
+// Everything it needs is in one file, created by `clmgr add client`. The server must prove, with a certificate from the
+// cluster's CA, that it is a node listed in the file, and at a node's own addresses that it is that node. Names and
+// addresses prove nothing.
 
 const (
 	// AccessEnv names the file, ConnectEnv the nodes or addresses to ask (as --access and --connect of clmgr).
@@ -44,10 +44,10 @@ const (
 	maxAccessFile = 1 << 20
 	connectWait   = 3 * time.Second        // for one address
 	handshakeWait = 5 * time.Second        // for TLS, once connected
-	headStart     = 250 * time.Millisecond // of an address over the next
+	headStart     = 250 * time.Millisecond // lead of one address over the next
 )
 
-// An Access is the content of an access file. It has a private key.
+// An Access is the content of an access file. It includes a private key.
 type Access struct {
 	Format      int              `json:"format"`
 	Cluster     string           `json:"cluster"`
@@ -66,7 +66,7 @@ type Access struct {
 // A Key is a client's private key, before there is a certificate for it.
 type Key struct{ key *ecdsa.PrivateKey }
 
-// NewKey makes a key, and the request for a certificate for it (DER).
+// NewKey generates a key and a certificate request (DER) for it.
 func NewKey() (*Key, []byte, error) {
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -79,7 +79,7 @@ func NewKey() (*Key, []byte, error) {
 	return &Key{k}, csr, nil
 }
 
-// Access puts the key and the cluster's answer together, and gives the text of the file.
+// Access combines the key with the cluster's answer and returns the contents of the access file.
 func (k *Key) Access(a *api.ClientAccess) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(k.key)
 	if err != nil {
@@ -110,7 +110,7 @@ func (k *Key) PEM(a *api.ClientAccess) ([]byte, error) {
 	return []byte(out.Key + out.Certificate + out.CA), nil
 }
 
-// ReadAccess reads an access file, which nobody else may have read.
+// ReadAccess reads an access file, which must not be readable by others.
 func ReadAccess(path string) (*Access, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -156,7 +156,7 @@ func decodeAccess(b []byte) (*Access, error) {
 	return &a, nil
 }
 
-// secrets are an access, parsed.
+// secrets is the parsed form of an Access.
 type secrets struct {
 	cas []*x509.Certificate
 	own tls.Certificate
@@ -182,14 +182,14 @@ func (a *Access) parse() (*secrets, error) {
 	return out, nil
 }
 
-// place is an address to try, and who must be there.
+// place is an address to try, and the node expected there.
 type place struct {
 	address string
-	node    string // empty: any node of the file
+	node    string // empty for any node of the file
 }
 
-// places are the addresses of what connect names: nodes of the file by their names, other hosts by their addresses;
-// nothing: all nodes.
+// places resolves connect to addresses: nodes of the file by name, other hosts by address. If connect is empty, it
+// returns all nodes.
 func (a *Access) places(connect string) ([]place, error) {
 	var out []place
 	node := func(n api.ClientNode) {
@@ -223,11 +223,12 @@ func (a *Access) places(connect string) ([]place, error) {
 	return out, nil
 }
 
-// Remote makes a client that reaches the cluster from outside, at what connect names (see Where); it connects with the
-// first call, to whichever address answers first, the earlier ones having a head start.
+// Remote returns a client that reaches the cluster from outside, at the hosts that connect names (see Where). It
+// connects on the first call, to whichever address answers first; earlier addresses get a head start.
 func (a *Access) Remote(connect string) (*Client, error) { return a.remote(connect, "", nil) }
 
-// remote is Remote. The file of that path, if one is named, is kept up to date; tell hears why it cannot be.
+// remote implements Remote. If path is set, that file is kept up to date, and tell is called with the reason if it
+// cannot be.
 func (a *Access) remote(connect, path string, tell func(string)) (*Client, error) {
 	sec, err := a.parse()
 	if err != nil {
@@ -268,10 +269,10 @@ type dialer struct {
 	places  []place
 
 	mu  sync.Mutex
-	cas []*x509.Certificate // found good since, beside those of the file
+	cas []*x509.Certificate // verified since, in addition to those of the file
 }
 
-// trusted are the CAs that are known to be the cluster's.
+// trusted returns the CAs that are known to belong to the cluster.
 func (d *dialer) trusted() []*x509.Certificate {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -311,7 +312,7 @@ func (d *dialer) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		case r := <-results:
 			ended++
 			if r.err == nil {
-				go func(left int) { // the losers
+				go func(left int) { // close the connections that lost the race
 					for range left {
 						if r := <-results; r.conn != nil {
 							_ = r.conn.Close()
@@ -349,9 +350,9 @@ func (d *dialer) config(p place) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		NextProtos: []string{"http/1.1"},
-		// By its own certificate, whatever CAs the other side names.
+		// Always present our own certificate, whichever CAs the server names.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &d.secrets.own, nil },
-		InsecureSkipVerify:   true, // replaced by the check of who it is; a host name says nothing
+		InsecureSkipVerify:   true, // replaced by our own identity check; a host name proves nothing
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if err := d.verify(cs, p); err != nil {
 				return fmt.Errorf("the other side is not trusted: %w", err)
@@ -361,7 +362,7 @@ func (d *dialer) config(p place) *tls.Config {
 	}
 }
 
-// verify makes sure that a node of the cluster answers, and at a node's address that node.
+// verify checks that the peer is a node of the cluster and, at a node's address, that it is that node.
 func (d *dialer) verify(cs tls.ConnectionState, p place) error {
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("it has no certificate")
@@ -394,7 +395,7 @@ func (d *dialer) verify(cs tls.ConnectionState, p place) error {
 	return nil
 }
 
-// nodeName reads whom a node's certificate names: holdfast://<cluster uuid>/<node>.
+// nodeName extracts the node's name from its certificate: holdfast://<cluster uuid>/<node>.
 func nodeName(cert *x509.Certificate, uuid string) (string, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != "holdfast" {
 		return "", errors.New("its certificate does not belong to a node")
@@ -406,19 +407,19 @@ func nodeName(cert *x509.Certificate, uuid string) (string, error) {
 	return strings.TrimPrefix(u.Path, "/"), nil
 }
 
-// Where says how to reach the daemon. What is empty is looked for in the environment, and then in the usual places.
+// Where says how to reach the daemon. Empty fields are looked up in the environment, then in the default locations.
 type Where struct {
 	Socket  string // of a daemon on this machine
 	Access  string // an access file
-	Connect string // nodes of it, or hosts
+	Connect string // nodes from that file, or hosts
 	Getenv  func(string) string
-	Tell    func(string) // hears what the user should know; nil: nobody
+	Tell    func(string) // receives notices for the user; may be nil
 	Login   string       // with the access file of a shared console: the secret of the person for whom it calls
 }
 
-// Open makes a client: over the network if an access file or hosts are named, by the options before the environment;
-// otherwise over the socket. Where no socket is named and the usual one is not there, the user's access file is used if
-// there is one. What is wrong is the error of the first call.
+// Open returns a client. It uses the network if an access file or hosts are named, with options taking precedence over
+// the environment, and otherwise the socket. If no socket is named and the default one is missing, it uses the user's
+// access file, if any. The first call returns any setup error.
 func Open(w Where) *Client {
 	if w.Getenv == nil {
 		w.Getenv = os.Getenv
@@ -457,7 +458,7 @@ func Open(w Where) *Client {
 	return c
 }
 
-// AccessFile is where the user's access file is looked for; empty without a home directory.
+// AccessFile returns the default path of the user's access file, or "" without a home directory.
 func AccessFile(getenv func(string) string) string {
 	if home := getenv("HOME"); home != "" {
 		return filepath.Join(home, ".holdfast", "access.json")
@@ -470,18 +471,18 @@ func missing(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// broken is a client whose every call fails in the same way.
+// broken returns a client whose every call fails with err.
 func broken(err error) *Client {
 	return &Client{broken: &accessError{err}, remote: true, http: &http.Client{}, silence: silence}
 }
 
-// An accessError is an access that cannot be used: asking again does not help.
+// An accessError means that the access cannot be used, so retrying does not help.
 type accessError struct{ err error }
 
 func (e *accessError) Error() string { return e.err.Error() }
 func (e *accessError) Unwrap() error { return e.err }
 
-// OverNetwork reports whether the daemon is asked as one of a cluster to which this machine need not belong.
+// OverNetwork reports whether the client uses the network, in which case this machine need not belong to the cluster.
 func (c *Client) OverNetwork() bool { return c.remote }
 
 // Clients lists the certificates of clients.
@@ -489,7 +490,7 @@ func (c *Client) Clients(ctx context.Context) (api.ClientList, error) {
 	return ask(ctx, c, api.CallClients, api.Nothing{})
 }
 
-// AddClient asks for a certificate for a client; an empty id is filled.
+// AddClient requests a certificate for a client. It generates an ID if none is set.
 func (c *Client) AddClient(ctx context.Context, n api.NewClient) (api.ClientAccess, error) {
 	if n.ID == "" {
 		n.ID = NewID()
@@ -497,7 +498,7 @@ func (c *Client) AddClient(ctx context.Context, n api.NewClient) (api.ClientAcce
 	return ask(ctx, c, api.CallAddClient, n)
 }
 
-// refusedCertificate reports whether the other side has refused our certificate. It has then served nothing.
+// refusedCertificate reports whether the server refused our certificate, in which case it processed nothing.
 func refusedCertificate(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "remote error" && strings.Contains(err.Error(), "certificate")

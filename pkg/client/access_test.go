@@ -67,7 +67,7 @@ func (c *ca) issue(uri string, number uint64, until time.Time, use x509.ExtKeyUs
 	return der
 }
 
-// serve is a node of a cluster: it shows the certificate and answers every call.
+// serve acts as a cluster node: it presents the certificate and answers every call.
 func (c *ca) serve(uri string, number uint64, use x509.ExtKeyUsage, clients tls.ClientAuthType) string {
 	c.t.Helper()
 	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -117,8 +117,8 @@ func open(t *testing.T, text []byte, connect string) *Client {
 	return c
 }
 
-// Who answers must be a node of the file, by the cluster's CA and not by an older certificate, and at a node's address
-// that node.
+// The server must be a node listed in the file, with a certificate from the cluster's CA that is not outdated. At a
+// node's address it must be that node.
 func TestWhoIsTrusted(t *testing.T) {
 	good, later := newCA(t), time.Now().Add(time.Hour)
 	node := func(n string) string { return "holdfast://" + testUUID + "/" + n }
@@ -155,7 +155,7 @@ func TestWhoIsTrusted(t *testing.T) {
 	}
 }
 
-// A first address that takes connections and says nothing does not hold up the next.
+// A first address that accepts connections but stays silent does not hold up the next.
 func TestASilentNodeIsPassed(t *testing.T) {
 	good := newCA(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
@@ -171,7 +171,7 @@ func TestASilentNodeIsPassed(t *testing.T) {
 	}
 }
 
-// Waiting ends at once with an access that no waiting makes good.
+// Waiting fails at once if the access is permanently unusable.
 func TestWaitingWithABadAccess(t *testing.T) {
 	good := newCA(t)
 	n1 := good.serve("holdfast://"+testUUID+"/n1", 5, x509.ExtKeyUsageServerAuth, tls.RequireAndVerifyClientCert)
@@ -248,8 +248,8 @@ func keyOf(t *testing.T, c *ca) string {
 	return a.Key
 }
 
-// Options come before the environment, a socket and the network exclude each other, and a node's own daemon before a
-// file at home.
+// Options override the environment, a socket and the network exclude each other, and a node's own daemon takes
+// precedence over a file in the home directory.
 func TestWhere(t *testing.T) {
 	good := newCA(t)
 	home := t.TempDir()

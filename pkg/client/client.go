@@ -1,9 +1,9 @@
-// Package client talks to the daemon on this machine, over its unix socket, or from elsewhere to those of a cluster's
+// Package client talks to the daemon on this machine over its unix socket, or remotely to the daemons of a cluster's
 // nodes (Access).
 //
 // It is thin: it imports package api and the standard library, keeps no connection state that matters, and decides
-// nothing. It never says that a command is done: a Reply says that it is committed, and WaitFor shows what is seen
-// afterwards. A call that failed with api.CodeUncertain, or whose connection broke, may be sent again with the same id.
+// nothing. It never reports a command as done: a Reply means that it is committed, and WaitFor shows the state that
+// follows. A call that failed with api.CodeUncertain, or whose connection broke, may be sent again with the same ID.
 package client
 
 import (
@@ -28,19 +28,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A Client calls one daemon. It may be used by many goroutines.
+// A Client calls one daemon. It is safe for concurrent use.
 type Client struct {
 	socket    string // or the addresses
 	base      string // of the URLs
 	remote    bool
-	broken    error // of every call; nil: none
+	broken    error // if set, every call fails with it
 	http      *http.Client
 	silence   time.Duration
 	confirmed bool
-	access    *Access // over the network, where no nodes were chosen: all of them may be asked; else nil
+	access    *Access // set over the network if no nodes were chosen, so any may be asked
 }
 
-// Socket is the path of the daemon's socket: $HOLDFAST_SOCKET, or the usual one.
+// Socket returns the path of the daemon's socket: $HOLDFAST_SOCKET, or the default.
 func Socket() string {
 	if s := os.Getenv(api.SocketEnv); s != "" {
 		return s
@@ -48,7 +48,7 @@ func Socket() string {
 	return usualSocket(runtime.GOOS)
 }
 
-// usualSocket is where a daemon listens that was not told otherwise: in its run directory, which is another one on AIX
+// usualSocket returns the daemon's default socket. It is in the run directory, which differs on AIX
 // (config.Node.RunDir).
 func usualSocket(system string) string {
 	if system == "aix" {
@@ -57,7 +57,7 @@ func usualSocket(system string) string {
 	return api.DefaultSocket
 }
 
-// New makes a client of the daemon behind the socket; it connects with the first call.
+// New returns a client for the daemon at socket. It connects on the first call.
 func New(socket string) *Client {
 	tr := &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -70,9 +70,9 @@ func New(socket string) *Client {
 	return &Client{socket: socket, base: "http://holdfast", http: &http.Client{Transport: tr}, silence: silence}
 }
 
-// Confirmed is a client whose Status, Definition, Staged, Events, Explain and State have all in them that was
-// acknowledged to anybody, on any node, before the call, or fail with api.CodeUnavailable; it has no other reads. It
-// shares the connections of c.
+// Confirmed returns a client whose Status, Definition, Staged, Events, Explain and State either reflect everything
+// acknowledged to anyone, on any node, before the call, or fail with api.CodeUnavailable. It supports no other reads.
+// It shares the connections of c.
 func (c *Client) Confirmed() *Client {
 	d := *c
 	d.confirmed = true
@@ -82,26 +82,26 @@ func (c *Client) Confirmed() *Client {
 // Close drops the idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// NewID makes an id for a write.
+// NewID generates an ID for a write.
 func NewID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails (crypto/rand)
 	return hex.EncodeToString(b[:])
 }
 
-// Status is the daemon's knowledge now.
+// Status returns the daemon's current view of the cluster.
 func (c *Client) Status(ctx context.Context) (api.Status, error) {
 	return ask(ctx, c, api.CallStatus, api.StatusQuery{})
 }
 
-// Next is the status when it differs from the one last seen, or after at most wait (and api.MaxWait) as it then is.
+// Next returns the status once it differs from last, or the current status after at most wait (and api.MaxWait).
 func (c *Client) Next(ctx context.Context, last *api.Status, wait time.Duration) (api.Status, error) {
 	return ask(ctx, c, api.CallStatus, api.StatusQuery{Since: last.Version, Instance: last.Instance, Wait: atMost(wait)})
 }
 
-// WaitFor follows the status until cond says that it is reached, cond returns an error, or the context ends. It returns
-// the last status seen; with the context's end also the context's error. A daemon that does not answer is asked again:
-// it may be restarting. onRetry, if not nil, hears of each such failure.
+// WaitFor follows the status until cond returns true or an error, or the context ends. It returns the last status seen,
+// with the context's error if that ended. It retries a daemon that does not answer, because it may be restarting.
+// onRetry, if not nil, is called for each such failure.
 func (c *Client) WaitFor(ctx context.Context, cond func(*api.Status) (bool, error), onRetry func(error)) (api.Status, error) {
 	var last api.Status
 	st, err := c.Status(ctx)
@@ -133,7 +133,7 @@ func (c *Client) WaitFor(ctx context.Context, cond func(*api.Status) (bool, erro
 
 const retryPause = 200 * time.Millisecond
 
-// passing reports whether asking again may help: the daemon is away for a moment.
+// passing reports whether err is transient, so that a retry may help.
 func passing(ctx context.Context, err error) bool {
 	if ctx.Err() != nil {
 		return false
@@ -152,45 +152,45 @@ func (c *Client) Events(ctx context.Context, since uint64, limit int) (api.Event
 	return ask(ctx, c, api.CallEvents, api.EventsQuery{Since: since, Limit: uint64(max(0, limit))})
 }
 
-// Definition is the active definition.
+// Definition returns the active definition.
 func (c *Client) Definition(ctx context.Context) (api.Definition, error) {
 	return ask(ctx, c, api.CallDefinition, api.DefinitionQuery{})
 }
 
-// Staged reads what waits for a sync; if nothing does, the active definition.
+// Staged returns the staged definition, or the active one if nothing is staged.
 func (c *Client) Staged(ctx context.Context) (api.Definition, error) {
 	return ask(ctx, c, api.CallDefinition, api.DefinitionQuery{Staged: "yes"})
 }
 
-// Sync makes what is staged active; an empty id is filled.
+// Sync activates the staged definition. It generates an ID if none is set.
 func (c *Client) Sync(ctx context.Context, r api.StagedRequest) (api.Reply, error) {
 	r.ID = orNew(r.ID)
 	return ask(ctx, c, api.CallSync, r)
 }
 
-// Undo drops what is staged; an empty id is filled.
+// Undo discards the staged definition. It generates an ID if none is set.
 func (c *Client) Undo(ctx context.Context, r api.StagedRequest) (api.Reply, error) {
 	r.ID = orNew(r.ID)
 	return ask(ctx, c, api.CallUndo, r)
 }
 
-// SetDefinition replaces it; an empty id is filled.
+// SetDefinition replaces the definition. It generates an ID if none is set.
 func (c *Client) SetDefinition(ctx context.Context, d api.DefinitionChange) (api.Reply, error) {
 	d.ID = orNew(d.ID)
 	return ask(ctx, c, api.CallSetDefinition, d)
 }
 
-// Diff says what a text would change.
+// Diff returns the changes that a definition would make.
 func (c *Client) Diff(ctx context.Context, t api.DefinitionText) (api.Diff, error) {
 	return ask(ctx, c, api.CallDiff, t)
 }
 
-// Check verifies a text.
+// Check verifies a definition given as text.
 func (c *Client) Check(ctx context.Context, t api.DefinitionText) (api.CheckReport, error) {
 	return ask(ctx, c, api.CallCheck, t)
 }
 
-// Notifications reads what is to be told of events, and what was.
+// Notifications returns the pending and recent notifications.
 func (c *Client) Notifications(ctx context.Context) (api.NotificationList, error) {
 	return ask(ctx, c, api.CallNotifications, api.Nothing{})
 }
@@ -200,12 +200,12 @@ func (c *Client) Backups(ctx context.Context) (api.BackupList, error) {
 	return ask(ctx, c, api.CallBackups, api.Nothing{})
 }
 
-// Update reads how far the newest rolling update is.
+// Update returns the progress of the newest rolling update.
 func (c *Client) Update(ctx context.Context) (api.Update, error) {
 	return ask(ctx, c, api.CallUpdate, api.Nothing{})
 }
 
-// Images lists the images of backups, of one job or ("") of all.
+// Images lists the backup images of one job, or of all if job is empty.
 func (c *Client) Images(ctx context.Context, job string) (api.ImageList, error) {
 	return ask(ctx, c, api.CallImages, api.ImagesQuery{Job: job})
 }
@@ -220,7 +220,7 @@ func (c *Client) RestoreImage(ctx context.Context, r api.RestoreImage) (api.Imag
 	return ask(ctx, c, api.CallRestore, r)
 }
 
-// Rebuilds reads how far the rebuilds of nodes are.
+// Rebuilds returns the progress of node rebuilds.
 func (c *Client) Rebuilds(ctx context.Context) (api.RebuildList, error) {
 	return ask(ctx, c, api.CallRebuilds, api.Nothing{})
 }
@@ -235,7 +235,7 @@ func (c *Client) NetworkBoot(ctx context.Context, q api.NetworkBoot) (api.Reply,
 	return ask(ctx, c, api.CallNetworkBoot, q)
 }
 
-// RescueISO makes the rescue ISO of a node, and returns when that is done.
+// RescueISO creates the rescue ISO of a node, and returns when it is complete.
 func (c *Client) RescueISO(ctx context.Context, q api.NewRescueISO) (api.RescueISO, error) {
 	return ask(ctx, c, api.CallRescueISO, q)
 }
@@ -245,27 +245,27 @@ func (c *Client) Audit(ctx context.Context, limit int) (api.AuditList, error) {
 	return ask(ctx, c, api.CallAudit, api.AuditQuery{Limit: uint64(max(0, limit))})
 }
 
-// Snapshots lists the kept definitions.
+// Snapshots lists the saved definitions.
 func (c *Client) Snapshots(ctx context.Context) (api.SnapshotList, error) {
 	return askFor[api.SnapshotList](ctx, c, api.CallSnapshots.Call, api.SnapshotsQuery{})
 }
 
-// Snapshot reads one.
+// Snapshot reads one snapshot.
 func (c *Client) Snapshot(ctx context.Context, name string) (api.SnapshotText, error) {
 	return askFor[api.SnapshotText](ctx, c, api.CallSnapshots.Call, api.SnapshotsQuery{Name: name})
 }
 
-// AddSnapshot keeps the active definition.
+// AddSnapshot saves the active definition.
 func (c *Client) AddSnapshot(ctx context.Context, s api.NewSnapshot) (api.SnapshotReply, error) {
 	return ask(ctx, c, api.CallAddSnapshot, s)
 }
 
-// DeleteSnapshot removes one from all nodes that answer.
+// DeleteSnapshot removes a snapshot from all nodes that answer.
 func (c *Client) DeleteSnapshot(ctx context.Context, name string) (api.SnapshotReply, error) {
 	return ask(ctx, c, api.CallDeleteSnapshot, api.OldSnapshot{Name: name})
 }
 
-// Verify looks at all nodes; it may take as long as the context allows.
+// Verify checks all nodes. It may take as long as the context allows.
 func (c *Client) Verify(ctx context.Context, r api.VerifyRequest) (api.VerifyReport, error) {
 	return ask(ctx, c, api.CallVerify, r)
 }
@@ -280,7 +280,7 @@ func (c *Client) WhatIf(ctx context.Context) (api.WhatIf, error) {
 	return ask(ctx, c, api.CallWhatIf, api.Nothing{})
 }
 
-// Health is the daemon's own.
+// Health returns the health of the daemon itself.
 func (c *Client) Health(ctx context.Context) (api.Health, error) {
 	return ask(ctx, c, api.CallHealth, api.Nothing{})
 }
@@ -299,7 +299,7 @@ func (c *Client) StateUpTo(ctx context.Context, format uint64) (api.State, error
 	return s, err
 }
 
-// Do sends an operator's command; an empty id is filled.
+// Do sends an operator's command. It generates an ID if none is set.
 func (c *Client) Do(ctx context.Context, r api.Request) (api.Reply, error) {
 	r.ID = orNew(r.ID)
 	return ask(ctx, c, api.CallRequest, r)
@@ -315,22 +315,22 @@ func (c *Client) Locks(ctx context.Context, name string) (api.LockList, error) {
 	return ask(ctx, c, api.CallLocks, api.LocksQuery{Name: name})
 }
 
-// NextLocks is the list when it differs from version since, or after at most wait.
+// NextLocks returns the list once it differs from version since, or after at most wait.
 func (c *Client) NextLocks(ctx context.Context, name string, since uint64, wait time.Duration) (api.LockList, error) {
 	return ask(ctx, c, api.CallLocks, api.LocksQuery{Name: name, Since: since, Wait: atMost(wait)})
 }
 
-// OpenLocks opens a session for locks, or with Again finds it. It must be kept: see api.LockOpen.
+// OpenLocks opens a session for locks, or with Again resumes one. The session must be kept alive; see api.LockOpen.
 func (c *Client) OpenLocks(ctx context.Context, r api.LockOpen) (api.LockSession, error) {
 	return ask(ctx, c, api.CallLockOpen, r)
 }
 
-// KeepLocks hangs until the session is lost, or for a while.
+// KeepLocks blocks until the session is lost or the wait is over.
 func (c *Client) KeepLocks(ctx context.Context, r api.LockKeep) (api.LockKept, error) {
 	return ask(ctx, c, api.CallLockKeep, r)
 }
 
-// TakeLock asks for a lock, and waits for it if that is asked for.
+// TakeLock requests a lock, and optionally waits for it.
 func (c *Client) TakeLock(ctx context.Context, r api.LockTake) (api.LockTaken, error) {
 	return ask(ctx, c, api.CallLockTake, r)
 }
@@ -345,13 +345,13 @@ func (c *Client) CloseLocks(ctx context.Context, r api.LockClose) (api.Reply, er
 	return ask(ctx, c, api.CallLockClose, r)
 }
 
-// BeginRemote begins an operation on several nodes; an empty id is filled.
+// BeginRemote starts an operation on several nodes. It generates an ID if none is set.
 func (c *Client) BeginRemote(ctx context.Context, r api.RemoteRequest) (api.RemoteOperation, error) {
 	r.ID = orNew(r.ID)
 	return ask(ctx, c, api.CallRemote, r)
 }
 
-// Remote follows an operation on several nodes: it is read when it differs from version since, or after at most wait.
+// Remote returns the state of an operation on several nodes once it differs from version since, or after at most wait.
 func (c *Client) Remote(ctx context.Context, id string, since uint64, wait time.Duration) (api.RemoteOperation, error) {
 	return ask(ctx, c, api.CallRemoteState, api.RemoteQuery{ID: id, Since: since, Wait: atMost(wait)})
 }
@@ -361,7 +361,7 @@ func (c *Client) CollectLogs(ctx context.Context, r api.LogsRequest) (api.LogsPa
 	return ask(ctx, c, api.CallLogs, r)
 }
 
-// CreateCluster founds a cluster on this node.
+// CreateCluster creates a cluster on this node.
 func (c *Client) CreateCluster(ctx context.Context, cc api.CreateCluster) (api.CreateClusterReply, error) {
 	return ask(ctx, c, api.CallCreateCluster, cc)
 }
@@ -376,7 +376,7 @@ func (c *Client) Leave(ctx context.Context) (api.Reply, error) {
 	return ask(ctx, c, api.CallLeave, api.Nothing{})
 }
 
-// NewToken makes a one-time token for a node.
+// NewToken creates a one-time token for a node.
 func (c *Client) NewToken(ctx context.Context, t api.NewToken) (api.JoinToken, error) {
 	return ask(ctx, c, api.CallNewToken, t)
 }
@@ -403,11 +403,11 @@ func ask[Q, A any](ctx context.Context, c *Client, call api.TypedCall[Q, A], que
 	return askFor[A](ctx, c, call.Call, question)
 }
 
-// busyPatience is how long a call that a busy daemon does not take is offered again.
+// busyPatience is how long a call is retried while the daemon is busy.
 const busyPatience = 10 * time.Second
 
-// askFor makes a call whose answer depends on the question. Where the daemon is busy nothing was done, so it is asked
-// again for a while.
+// askFor makes a call whose answer type depends on the question. A busy daemon has done nothing, so the call is retried
+// for a while.
 func askFor[A any](ctx context.Context, c *Client, call *api.Call, question any) (A, error) {
 	began, wait := time.Now(), 100*time.Millisecond
 	for {
@@ -439,7 +439,7 @@ func askOnce[A any](ctx context.Context, c *Client, call *api.Call, question any
 	if call.Method != http.MethodGet {
 		return roundTrip[A](ctx, c, call.Method, path, nil)
 	}
-	// A daemon that is stopped or hangs takes connections and says nothing: that is an error like its absence.
+	// A stopped or hung daemon accepts connections but never answers. Treat that like an absent one.
 	limit := wait + c.silence
 	own, cancel := context.WithTimeoutCause(ctx, limit, errSilent)
 	defer cancel()
@@ -494,7 +494,7 @@ func failure(res *http.Response, text []byte) error {
 	return &e
 }
 
-// explain turns what the network package says into what the operator can do.
+// explain turns a network error into advice for the operator.
 func (c *Client) explain(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -515,7 +515,7 @@ func (c *Client) explain(ctx context.Context, err error) error {
 	return &UnreachableError{Socket: c.socket, Hint: hint, Err: err}
 }
 
-// An UnreachableError is a daemon that could not be asked, or whose answer did not come.
+// An UnreachableError means that the daemon could not be reached or did not answer.
 type UnreachableError struct {
 	Socket string
 	Hint   string

@@ -146,7 +146,7 @@ func TestSocketIsNamedByTheEnvironment(t *testing.T) {
 	}
 }
 
-// A daemon that is busy is asked again for a while: nothing was done.
+// A call to a busy daemon is retried for a while, because nothing was done.
 func TestABusyDaemonIsAskedAgain(t *testing.T) {
 	var asked atomic.Int32
 	c := daemon(t, func(conn net.Conn) {

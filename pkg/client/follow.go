@@ -18,16 +18,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// streamSilence is how long a stream may say nothing at all: a few of the daemon's signs of life.
+// streamSilence is how long a stream may be completely silent: a few of the daemon's keep-alive intervals.
 const streamSilence = 50 * time.Second
 
 // maxStreamLine bounds a line of the stream.
 const maxStreamLine = 1 << 20
 
-// Follow hears the cluster's events as they come, those after the event since; with since 0 it begins with the newest
-// last ones. It returns when the context ends (with its cause), when heard returns an error (with that), or when the
-// daemon refuses. A stream that breaks is taken up again where it was, also after a restart of the daemon: told, if not
-// nil, hears of that, and of events that were missed because they are no longer kept.
+// Follow calls heard for each cluster event after the event since; if since is 0, it starts with the newest last
+// events. It returns when the context ends (with its cause), when heard returns an error (with that error), or when the
+// daemon refuses. A broken stream resumes where it stopped, even after a daemon restart. told, if not nil, is notified
+// of that, and of events that were missed because they are no longer kept.
 func (c *Client) Follow(ctx context.Context, since uint64, last int, heard func(api.Event) error, told func(sentence string)) error {
 	at := ""
 	if since > 0 {
@@ -45,7 +45,7 @@ func (c *Client) Follow(ctx context.Context, since uint64, last int, heard func(
 			return context.Cause(ctx)
 		case errors.As(err, &own):
 			return own.error
-		case !opened || !passing(ctx, err): // at first somebody must be there
+		case !opened || !passing(ctx, err): // the first connection must succeed
 			return err
 		}
 		told(fmt.Sprintf("%v; trying again", err))
@@ -55,7 +55,7 @@ func (c *Client) Follow(ctx context.Context, since uint64, last int, heard func(
 	}
 }
 
-// heardError marks an error of the hearer's own.
+// heardError marks an error returned by the caller's callback.
 type heardError struct{ error }
 
 var errStreamEnd = errors.New("the stream of events was interrupted")
@@ -105,14 +105,14 @@ func (c *Client) followOnce(ctx context.Context, at *string, last int, opened fu
 	}
 }
 
-// A message is one of a stream of server-sent events.
+// A message is one server-sent event.
 type message struct {
 	name, data string
 	id         string
 	hasID      bool
 }
 
-// give hands a message on. One that this client does not know is left out: another version of the daemon may send it.
+// give delivers a message. It skips unknown kinds, which another version of the daemon may send.
 func (m *message) give(at *string, heard func(api.Event) error, told func(string)) error {
 	switch {
 	case m.data == "":
@@ -171,7 +171,7 @@ func (s *streamReader) next(alive func()) (message, error) {
 	}
 }
 
-// line reads one without its end.
+// line reads one line without its terminator.
 func (s *streamReader) line() (string, error) {
 	var long []byte
 	for {

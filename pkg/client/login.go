@@ -7,23 +7,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// AddLogin allows a link for a shared console; an empty id is filled.
+// AddLogin registers a link for a shared console. It generates an ID if none is set.
 func (c *Client) AddLogin(ctx context.Context, n api.NewLogin) (api.Reply, error) {
 	n.ID = orNew(n.ID)
 	return ask(ctx, c, api.CallAddLogin, n)
 }
 
-// OpenLogin uses a link. Only a shared console can.
+// OpenLogin redeems a link. Only a shared console may call it.
 func (c *Client) OpenLogin(ctx context.Context, q api.OpenLogin) (api.Reply, error) {
 	return ask(ctx, c, api.CallOpenLogin, q)
 }
 
-// CloseLogin ends a login. Only a shared console can.
+// CloseLogin ends a login. Only a shared console may call it.
 func CloseLogin(ctx context.Context, c *Client, q api.CloseLogin) (api.Reply, error) {
 	return ask(ctx, c, api.CallCloseLogin, q)
 }
 
-// withLogin makes each call for the person who has the secret.
+// withLogin makes each call on behalf of the secret's owner.
 type withLogin struct {
 	next   http.RoundTripper
 	secret string

@@ -7,12 +7,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// askOther bounds how long each further node is asked by Newest.
+// askOther is the timeout for each further node that Newest asks.
 const askOther = 3 * time.Second
 
-// Newest is Status as a node sees it that knows the newest. Over the network, where the node that answered has lost
-// touch with the cluster, the others are asked one after another. If none knows more, the first answer is returned;
-// api.Cluster.Stale tells.
+// Newest is like Status, but prefers a node that is up to date. Over the network, if the answering node has lost touch
+// with the cluster, it asks the others in turn. If none knows more, it returns the first answer; check
+// api.Cluster.Stale.
 func (c *Client) Newest(ctx context.Context) (api.Status, error) {
 	first, err := c.Status(ctx)
 	if err != nil || c.access == nil || !first.Cluster.Stale() {
@@ -29,7 +29,7 @@ func (c *Client) Newest(ctx context.Context) (api.Status, error) {
 	return first, nil
 }
 
-// ask reports what one node knows, if that is the newest.
+// ask returns one node's status, and whether it is up to date.
 func (a *Access) ask(ctx context.Context, node string) (api.Status, bool) {
 	ctx, cancel := context.WithTimeout(ctx, askOther)
 	defer cancel()

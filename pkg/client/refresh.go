@@ -19,20 +19,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// An access file learns what has changed in the cluster: nodes, their addresses, the CA. Each answer over the network
-// has a header that names what the cluster would write into the file now; if that is not what the file has, it is asked
-// for and written.
+// An access file follows changes to the cluster's nodes, their addresses and the CA. Each answer over the network has a
+// header that identifies what the cluster would write into the file now; if the file differs, the new content is
+// fetched and written.
 //
-// What comes is believed because a node has proven itself. That is enough for the list of nodes, and not for the CA: a
-// node's certificate that was stolen must not be able to put another CA into the file. So a CA comes in only if one
-// that the file has has signed it (successors).
+// The content is trusted because a node has authenticated itself. That is enough for the list of nodes, but not for the
+// CA: a stolen node certificate must not be able to put another CA into the file. A CA is therefore added only if one
+// already in the file has signed it (successors).
 
-// refreshWait bounds what a call takes longer because of it.
+// refreshWait bounds the delay that a refresh adds to a call.
 const refreshWait = 2 * time.Second
 
-// successors adds to the CAs that are known those that one of them has signed, and so on: by these the cluster's nodes
-// show, beside their own certificates, which CA has taken the place of another. A node's certificate is no CA's and
-// adds nothing.
+// successors extends the known CAs, transitively, with those that one of them has signed. Nodes present these
+// cross-signed certificates with their own to show which CA has replaced another. A node's certificate is not a CA's
+// and adds nothing.
 func successors(known, shown []*x509.Certificate) []*x509.Certificate {
 	for range shown {
 		before := len(known)
@@ -64,13 +64,13 @@ func certificatesOf(text string) []*x509.Certificate {
 	}
 }
 
-// keeper keeps the access file up to date while calls go by.
+// keeper keeps the access file up to date as calls pass through.
 type keeper struct {
 	next   http.RoundTripper
 	dialer *dialer
 	path   string
-	tell   func(string) // nil: nobody
-	asked  chan string  // has one place: the version that was last asked for, or the file's
+	tell   func(string) // may be nil
+	asked  chan string  // capacity one: the version last requested, or the file's
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -86,10 +86,10 @@ func (k *keeper) RoundTrip(r *http.Request) (*http.Response, error) {
 			if err := k.refresh(r.Context()); err != nil && k.tell != nil {
 				k.tell(fmt.Sprintf("the cluster's nodes or its CA have changed, but the access file %s could not be updated: %v", k.path, err))
 			}
-			known = version // once, whatever became of it
+			known = version // try only once, whatever the outcome
 		}
 		k.asked <- known
-	default: // another call is at it
+	default: // another call is refreshing it
 	}
 	return res, nil
 }
@@ -139,15 +139,15 @@ func (k *keeper) refresh(ctx context.Context) error {
 	return now.replace(own)
 }
 
-// news are what the file has of the cluster.
+// news returns the file's cluster data.
 func (a *Access) news() *api.AccessNews { return &api.AccessNews{CA: a.CA, Nodes: a.Nodes} }
 
-// with is the access with the news in it.
+// with returns the access updated with news.
 func (a *Access) with(news *api.AccessNews, trusted []*x509.Certificate) (*Access, error) {
 	b := *a
 	b.CA = ""
 	for _, c := range certificatesOf(news.CA) {
-		// By its key: what a CA has signed of its successor is another certificate than the successor's own.
+		// Compare keys, because a successor's cross-signed certificate differs from its own.
 		if slices.ContainsFunc(trusted, func(t *x509.Certificate) bool {
 			return string(t.RawSubjectPublicKeyInfo) == string(c.RawSubjectPublicKeyInfo)
 		}) {
@@ -167,8 +167,8 @@ func (a *Access) with(news *api.AccessNews, trusted []*x509.Certificate) (*Acces
 	return &b, nil
 }
 
-// writable is the file itself, behind links, if its owner calls and may write it: nobody else's file is replaced, and
-// none that is read-only.
+// writable resolves links and returns the file if the caller owns it and may write it. Another user's file, or a
+// read-only one, is never replaced.
 func writable(path string) (string, error) {
 	own, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -184,7 +184,7 @@ func writable(path string) (string, error) {
 	return own, nil
 }
 
-// replace writes the file in one step, for its owner alone.
+// replace writes the file atomically, accessible only to its owner.
 func (a *Access) replace(path string) error {
 	text, err := json.MarshalIndent(a, "", "  ")
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// heir is the certificate of another CA, as this one has signed it.
+// heir returns another CA's certificate, cross-signed by this one.
 func (c *ca) heir(of *ca) *x509.Certificate {
 	c.t.Helper()
 	tmpl := *of.cert
@@ -29,7 +29,7 @@ func (c *ca) heir(of *ca) *x509.Certificate {
 	return out
 }
 
-// newsNode is a node that has news for access files, and shows what else it has beside its certificate.
+// newsNode starts a node that serves updates for access files, and presents extra certificates with its own.
 func (c *ca) newsNode(name string, shown []*x509.Certificate, news func() *api.AccessNews) string {
 	c.t.Helper()
 	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -57,8 +57,8 @@ func (c *ca) newsNode(name string, shown []*x509.Certificate, news func() *api.A
 	return l.Addr().String()
 }
 
-// An access file learns of nodes and of the CA's successor from whoever has proven to be a node, and of no CA that the
-// one before has not signed. A file that is read-only stays as it is, and the user is told.
+// An access file learns of nodes and of the CA's successor from any authenticated node, but accepts no CA that the
+// previous one has not signed. A read-only file is left unchanged, and the user is notified.
 func TestAccessFileLearns(t *testing.T) {
 	old, next, evil := newCA(t), newCA(t), newCA(t)
 	news := &api.AccessNews{}
@@ -103,7 +103,7 @@ func TestAccessFileLearns(t *testing.T) {
 	if err := call(""); err != nil || len(told) != 1 {
 		t.Fatalf("%v, told %q", err, told)
 	}
-	a, err := ReadAccess(path) // which refuses other modes than 600
+	a, err := ReadAccess(path) // which refuses any mode but 600
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,8 +17,8 @@ import (
 
 var releasedFrom = flag.String("released-from", "", "write testdata/released.txt from the packages in this folder, which holds the first release's pkg/")
 
-// Programs that were written against the first release go on to compile: everything that packages api and client
-// exported is there, with the same types. New names, fields and methods are allowed.
+// Programs written against the first release still compile: everything that packages api and client exported is still
+// there, with the same types. New names, fields and methods are allowed.
 func TestReleasedNamesStay(t *testing.T) {
 	file := filepath.Join("testdata", "released.txt")
 	if *releasedFrom != "" {
@@ -77,10 +77,10 @@ func (e *exports) add(format string, args ...any) {
 	e.list = append(e.list, e.name+": "+fmt.Sprintf(format, args...))
 }
 
-// text is the source on one line.
+// text returns the source on one line.
 func (e *exports) text(n any) string {
 	var b bytes.Buffer
-	_ = printer.Fprint(&b, e.fset, n) // a buffer takes everything
+	_ = printer.Fprint(&b, e.fset, n) // writing to a buffer cannot fail
 	return strings.Join(strings.Fields(b.String()), " ")
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// full uses every key that a cluster file has, and the ways in which people write YAML.
+// full uses every key of a cluster file, in the various styles in which people write YAML.
 const full = `# the payment cluster
 name: prod
 nodes:
@@ -235,7 +235,7 @@ func TestClusterFileFaults(t *testing.T) {
 	}
 }
 
-// found looks for a line that begins with the first part of want and has the others after it.
+// found reports whether a line starts with the first part of want and contains the other parts after it.
 func found(text, want string) bool {
 	parts := strings.Split(want, "...")
 	for line := range strings.SplitSeq(text, "\n") {

@@ -157,7 +157,7 @@ func (r *report) fillStruct(n *node, v reflect.Value, path string) {
 		target := v.Field(i)
 		if f.value.kind == nullNode {
 			f.value.at = f.at
-			// A list or mapping whose entries are all commented out is empty, not wrong.
+			// A list or mapping whose entries are all commented out counts as empty and is not an error.
 			if k := target.Kind(); k == reflect.Slice || k == reflect.Map {
 				continue
 			}

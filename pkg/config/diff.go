@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A Change is one difference between two definitions, in clmgr's words.
+// A Change is one difference between two definitions, expressed in clmgr's terms.
 type Change struct {
 	Op        string // add, delete or modify; for a list whose order changed, reorder
 	Class     string
@@ -17,7 +17,7 @@ type Change struct {
 	Old, New  string // secrets are shown as ***
 }
 
-// String is one line: "resource_group app_rg: FALLBACK: NFB -> FBHPN".
+// String formats the change as one line: "resource_group app_rg: FALLBACK: NFB -> FBHPN".
 func (c Change) String() string {
 	s := c.Class + " " + c.Name
 	switch {
@@ -151,7 +151,7 @@ func paramsOf(d *cluster.Definition, class, name string) map[string]string {
 	return nil
 }
 
-// added lists the attributes of a new object that are not the default.
+// added lists the attributes of a new object that differ from their defaults.
 func added(c *attribute.Class, d *cluster.Definition, name string) []Change {
 	out := []Change{{Op: "add", Class: c.Name, Name: name}}
 	for _, at := range c.Attributes {

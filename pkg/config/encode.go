@@ -29,7 +29,7 @@ type encoder struct{ strings.Builder }
 
 const widest = 110 // maximum columns of a one-line value
 
-// fields writes a struct's keys at an indentation.
+// fields writes a struct's keys at the given indentation.
 func (e *encoder) fields(v reflect.Value, indent int) {
 	for i := range v.NumField() {
 		key, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
@@ -67,7 +67,7 @@ func skip(v reflect.Value, tag string) bool {
 	return v.IsZero()
 }
 
-// entry writes "key: value", the value on the same line where it fits.
+// entry writes "key: value", with the value on the same line if it fits.
 func (e *encoder) entry(key string, v reflect.Value, indent int) {
 	pad := strings.Repeat("  ", indent)
 	if s, ok := flow(v); ok && len(pad)+len(key)+2+len(s) <= widest {

@@ -66,7 +66,7 @@ func newReport(file string) *report {
 	return &report{file: file, places: map[string]place{}, spoiled: map[string]bool{}}
 }
 
-// add notes a fault. It returns quickly once the report is full.
+// add records a fault. It returns early once the report is full.
 func (r *report) add(at place, key, format string, args ...any) {
 	if len(r.faults) >= maxFaults {
 		r.full = true
@@ -83,7 +83,7 @@ func (r *report) spoil(at place, key, format string, args ...any) {
 	r.add(at, key, format, args...)
 }
 
-// clip keeps a hostile value from filling the screen.
+// clip truncates a value so that hostile input cannot fill the screen.
 func clip(s string) string {
 	return shorten.Middle(s, 600)
 }
@@ -114,8 +114,8 @@ func (r *report) problems(prefix string, list []cluster.Problem) {
 	}
 }
 
-// follows reports whether the problem only repeats a fault: at the same value, around it or inside it, or because an object
-// to which it refers could not be read.
+// follows reports whether the problem is only a consequence of a known fault: one in the same value, in an enclosing or
+// nested value, or in a referenced object that could not be read.
 func (r *report) follows(prefix, key string, p cluster.Problem) bool {
 	for s := range r.spoiled {
 		if s == key || strings.HasPrefix(key, s+".") || strings.HasPrefix(key, s+"[") || strings.HasPrefix(s, key+".") || strings.HasPrefix(s, key+"[") {
@@ -128,13 +128,14 @@ func (r *report) follows(prefix, key string, p cluster.Problem) bool {
 	return false
 }
 
-// names reports whether the value at path would have given an object of a list its name: nodes, nodes[3], nodes[3].name.
+// names reports whether the value at path would have supplied the name of an object in the list, as nodes, nodes[3] and
+// nodes[3].name do.
 func names(path, list string) bool {
 	rest, ok := strings.CutPrefix(path, list)
 	return ok && (!strings.Contains(rest, ".") || strings.HasSuffix(rest, "].name"))
 }
 
-// err returns the faults as an error, nil if there are none.
+// err returns the faults as an error, or nil if there are none.
 func (r *report) err() error {
 	if len(r.faults) == 0 {
 		return nil

@@ -22,7 +22,8 @@ func oddSpace(r rune) bool {
 // differs in having a name after its star.
 var unquoted = regexp.MustCompile("(?:: +|^ *- +|[\\[,] *)((?:[@`%]|\\*(?:[^\\w]|$))[^#]*)")
 
-// mistyped looks for the cause of a syntax error in its line and the one before, since the library may notice it late.
+// mistyped looks for the cause of a syntax error in the reported line and the previous one, because the library may
+// notice the error late.
 func mistyped(text string, line int) *syntaxFault {
 	lines := strings.Split(text, "\n")
 	for n := min(line, len(lines)); n >= max(line-1, 1); n-- {
@@ -55,7 +56,7 @@ func withoutQuotes(line string) string {
 	})
 }
 
-// These keys take one of a few words, in any case, as their attributes do in clmgr.
+// These keys accept one of a few case-insensitive keywords, like the corresponding attributes in clmgr.
 var (
 	inCapitals     = strings.Fields("distribution fallback fallover startup")
 	inSmallLetters = strings.Fields("action_plan changes check compress deadman_mode failure_action guard mode " +

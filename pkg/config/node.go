@@ -32,10 +32,10 @@ type Node struct {
 	RunDir   string `json:"run_dir"`   // default /run/holdfast (/var/run/holdfast on AIX)
 	LogDir   string `json:"log_dir"`   // default /var/log/holdfast (/var/hacmp on AIX)
 	Port     int    `json:"port"`      // TCP, between agents; default 6191
-	// GossipPort is used over TCP and UDP; default 6192.
+	// GossipPort is used for both TCP and UDP. The default is 6192.
 	GossipPort int `json:"gossip_port"`
-	// VoterPort is the TCP port of the repository voter, on whichever node it runs; default 6194, the same on all nodes. While a
-	// repository volume is being replaced the new one's voter may use the port after it.
+	// VoterPort is the TCP port of the repository voter, on whichever node it runs. It defaults to 6194 and is the same
+	// on all nodes. While a repository volume is being replaced, the voter of the new volume may use the next port.
 	VoterPort int `json:"voter_port"`
 	// Metrics is the address of the metrics listener; default 127.0.0.1:6193. It is empty if the file disables the
 	// listener with "off".
@@ -110,7 +110,7 @@ func (n *Node) OnAIX() bool {
 	return n.System == SystemAIX || n.System == "" && runtime.GOOS == SystemAIX
 }
 
-// places are the defaults that differ between the systems.
+// places holds the defaults that differ between operating systems.
 type places struct{ run, log, backend string }
 
 func placesOf(aix bool) places {
@@ -256,7 +256,8 @@ func (n *Node) validate() []cluster.Problem {
 			bad(fmt.Sprintf("programs[%d]", i), "as /opt/holdfast/scripts", "%q is not an absolute path in its shortest form", d)
 		}
 	}
-	// A unix socket's address has 108 bytes on Linux, 1023 on AIX; one limit keeps a node file portable.
+	// A unix socket address is limited to 108 bytes on Linux and 1023 on AIX. Using one limit for both keeps node files
+	// portable.
 	if len(n.Deadman.Socket) > 100 {
 		bad("deadman.socket", "at most 100 characters", "the path has %d characters", len(n.Deadman.Socket))
 	}

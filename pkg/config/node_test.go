@@ -111,7 +111,7 @@ func TestAccessSettingsFaults(t *testing.T) {
 	}
 }
 
-// The node file says who is an administrator, so nobody else may change it.
+// The node file defines who is an administrator, so other users must not be able to change it.
 func TestNodeFileWritableByOthersIsRefused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node.yaml")
 	for mode, want := range map[os.FileMode]string{0o644: "", 0o600: "", 0o646: "chmod go-w " + path, 0o666: "chmod go-w " + path} {

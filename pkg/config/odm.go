@@ -18,7 +18,7 @@ import (
 // 7. They were not checked against a snapshot of a real system, so unrecognised names are reported as not imported
 // rather than guessed at.
 
-// IsODM reports whether a file looks like PowerHA's snapshot.
+// IsODM reports whether a file looks like a PowerHA snapshot.
 func IsODM(b []byte) bool {
 	s := string(b)
 	return strings.HasPrefix(strings.TrimSpace(s), "<VER") || strings.Contains(s, "\nHACMPcluster:") || strings.HasPrefix(s, "HACMPcluster:")

@@ -24,7 +24,7 @@ type Snapshot struct {
 	Definition  *cluster.Definition
 }
 
-// MaxDescription is how long a snapshot's description may be, as in PowerHA.
+// MaxDescription is the maximum length of a snapshot's description, the same as in PowerHA.
 const MaxDescription = 255
 
 const snapshotMark = "# Holdfast snapshot"

@@ -14,8 +14,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits of a file. The YAML library's cost grows with the square of some of them (keys of one mapping, documents), and its
-// recursion with the nesting, so they are checked before it is called.
+// Limits on a file. They are checked before the YAML library is called, because its cost is quadratic in some of them
+// (keys in one mapping, documents) and its recursion depth grows with the nesting.
 const (
 	MaxFile    = 1 << 20 // bytes
 	maxTokens  = 100_000 // words and marks; a thousand resource groups need a fifth of this
@@ -121,7 +121,7 @@ func screen(r *report, data []byte) (string, bool) {
 		case content && !strings.HasPrefix(l, "%"):
 			begun = true
 		}
-		// A ruler in a comment is one mark.
+		// A separator line in a comment counts as a single mark.
 		if strings.HasPrefix(strings.TrimSpace(l), "#") {
 			marks -= strings.Count(l, "-") + strings.Count(l, "#") - 1
 		}

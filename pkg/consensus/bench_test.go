@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Benchmarks run three servers in one process, on loopback and the disk below the temporary directory.
+// The benchmarks run three servers in one process, over loopback and with stores under the temporary directory.
 
 // benchCluster forms a cluster over TCP without TLS.
 func benchCluster(b *testing.B) (*Lead, []*server) {
@@ -80,8 +80,8 @@ func BenchmarkPropose(b *testing.B) {
 	b.ReportMetric(float64(percentile(took, 99).Microseconds()), "p99-µs")
 }
 
-// BenchmarkFollowerApplies measures from Propose's call to the entry's Apply on the slower of two followers, with nothing
-// else under way.
+// BenchmarkFollowerApplies measures the time from the Propose call until the slower of two followers applies the entry,
+// in an otherwise idle cluster.
 func BenchmarkFollowerApplies(b *testing.B) {
 	lead, servers := benchCluster(b)
 	var all, behind []time.Duration
@@ -114,7 +114,7 @@ func BenchmarkFollowerApplies(b *testing.B) {
 	b.ReportMetric(float64(percentile(behind, 99).Microseconds()), "behind-leader-p99-µs")
 }
 
-// BenchmarkConfirm measures a round whose messages take no time: what the rounds themselves cost.
+// BenchmarkConfirm measures the overhead of a round itself, with messages that take no time.
 func BenchmarkConfirm(b *testing.B) {
 	lead, _ := benchCluster(b)
 	for b.Loop() {

@@ -10,11 +10,11 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltStore keeps the log, the term and the vote in one bbolt file, for AIX, where raft-boltdb does not build. The layout is that library's, and
-// the tests compare the two on Linux.
+// boltStore keeps the log, the term and the vote in one bbolt file. It is used on AIX, where raft-boltdb does not
+// build. It has the same layout as that library, and the tests compare the two on Linux.
 //
-// Each method that writes returns after the transaction is on the disk (bbolt flushes the file before it commits), and either
-// all of a call is there after a crash or nothing of it.
+// Every method that writes returns only once the transaction is on disk (bbolt flushes the file before it commits).
+// Each call is atomic: a crash leaves all of its changes or none.
 type boltStore struct{ db *bbolt.DB }
 
 var (
@@ -48,10 +48,10 @@ func newBoltStore(path string, options *bbolt.Options) (*boltStore, error) {
 
 func (s *boltStore) Close() error { return s.db.Close() }
 
-// FirstIndex is 0 for an empty log.
+// FirstIndex returns 0 for an empty log.
 func (s *boltStore) FirstIndex() (uint64, error) { return s.end((*bbolt.Cursor).First) }
 
-// LastIndex is 0 for an empty log.
+// LastIndex returns 0 for an empty log.
 func (s *boltStore) LastIndex() (uint64, error) { return s.end((*bbolt.Cursor).Last) }
 
 func (s *boltStore) end(seek func(*bbolt.Cursor) (k, v []byte)) (index uint64, err error) {
@@ -92,7 +92,7 @@ func (s *boltStore) StoreLogs(logs []*raft.Log) error {
 	})
 }
 
-// DeleteRange deletes the entries from the first to the last index, both included.
+// DeleteRange deletes the entries from first to last, inclusive.
 func (s *boltStore) DeleteRange(first, last uint64) error {
 	return s.db.Update(func(tx *bbolt.Tx) error {
 		c := tx.Bucket(logsBucket).Cursor()

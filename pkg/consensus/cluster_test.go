@@ -71,7 +71,7 @@ type timeClock struct{}
 
 func (timeClock) Now() lease.Instant { return lease.Instant(time.Now().UnixNano()) }
 
-// cluster is several servers on a LAN in memory, with stores on the disk.
+// cluster is a set of servers on an in-memory LAN, with stores on disk.
 type cluster struct {
 	t       testing.TB
 	lan     *fake.LAN
@@ -173,7 +173,7 @@ func (c *cluster) all() []*server {
 	return out
 }
 
-// start opens a server, with the directory that it had before, if any.
+// start opens a server, reusing its previous directory if it had one.
 func (c *cluster) start(id string) *server {
 	c.t.Helper()
 	s := &server{id: id, fsm: &journal{}, exits: make(chan string, 1)}
@@ -202,7 +202,7 @@ func (c *cluster) stop(id string) {
 	}
 }
 
-// close stops all servers and lets their goroutines end.
+// close stops all servers and lets their goroutines exit.
 func (c *cluster) close() {
 	c.lan.Heal()
 	for _, s := range c.all() {
@@ -246,7 +246,7 @@ func (c *cluster) timeout(d time.Duration) context.Context {
 	return ctx
 }
 
-// nextLead waits for a Lead of the server.
+// nextLead waits for the server to deliver a Lead.
 func (c *cluster) nextLead(id string, limit time.Duration) *Lead {
 	c.t.Helper()
 	select {
@@ -258,7 +258,7 @@ func (c *cluster) nextLead(id string, limit time.Duration) *Lead {
 	}
 }
 
-// anyLead waits for a Lead of one of the servers.
+// anyLead waits for any of the servers to deliver a Lead.
 func (c *cluster) anyLead(limit time.Duration, ids ...string) (*server, *Lead) {
 	c.t.Helper()
 	deadline := time.Now().Add(limit)
@@ -602,8 +602,8 @@ func TestHeartbeatsAreRegular(t *testing.T) {
 	})
 }
 
-// A voter that was cut off must not depose the leader when it comes back: pre-votes are on. (A transport that hides the
-// method for them turns them off with no more than a line in the log; attack A13.)
+// Pre-voting is enabled, so a voter that was cut off does not depose the leader when it returns. (If a transport hides
+// the pre-vote method, raft disables pre-voting and only logs a line; attack A13.)
 func TestA13PreVoteStaysOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -22,14 +22,14 @@ type FSM interface {
 	Apply(index, term uint64, data []byte) any
 	// Snapshot encodes the whole state.
 	Snapshot() ([]byte, error)
-	// Restore replaces the whole state by one that Snapshot encoded.
+	// Restore replaces the whole state with one that Snapshot encoded.
 	Restore(data []byte) error
 }
 
 // Config configures a Node. Fields without a default must be set.
 type Config struct {
 	ID        string // server id; also the constant logical address under which the votes are counted
-	ClusterID string // the cluster's UUID; a confirmation that names another is not counted
+	ClusterID string // the cluster's UUID; confirmations for another cluster are ignored
 	Dir       string // directory of the stores; created if missing, unless Existing
 	MachineID string // the machine's own id, kept in the directory's identity record (see Identity)
 	// Existing means that this server has taken part before, so its store must exist. An empty store under the same
@@ -62,7 +62,7 @@ type Config struct {
 	// which another host can replace, and defaults to 1 s there. A node has no timeout by default; package stall deals
 	// with its stalls.
 	StoreTimeout time.Duration
-	// BeforeStoreCall is for tests: it runs in each call of the store, and can hold it up as a stalled disk does.
+	// BeforeStoreCall is a test hook. It runs in every store call and can block the call to simulate a stalled disk.
 	BeforeStoreCall func()
 	// CommitTimeout is how long (up to twice this value) a follower that missed a commit notification waits for the
 	// next. The default is 1 s, which the entries written for Progress compensate for. A small value costs CPU
@@ -70,8 +70,8 @@ type Config struct {
 	CommitTimeout time.Duration
 	// Progress is the longest time that the leader goes without a commit before it writes an empty entry. Default 1 s.
 	Progress time.Duration
-	// SnapshotThreshold is the number of entries after which a snapshot is taken, and TrailingLogs how many entries are
-	// kept behind it. Defaults 2048 and 2048.
+	// SnapshotThreshold is the number of entries after which a snapshot is taken. TrailingLogs is the number of older
+	// entries kept after a snapshot. Both default to 2048.
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
 	// SnapshotInterval is how often the threshold is checked; default 60 s.
@@ -105,7 +105,7 @@ var (
 	ErrUnknown = errors.New("the outcome is unknown")
 	// ErrClosed means that the node was closed.
 	ErrClosed = errors.New("the consensus node is closed")
-	// ErrLost is the cause of a Lead's context that ended because leadership was lost.
+	// ErrLost is the cause with which a Lead's context is cancelled when leadership is lost.
 	ErrLost = errors.New("leadership was lost")
 	// ErrNoMajority means that no majority of the voters confirmed the term in a round.
 	ErrNoMajority = errors.New("no majority of the voters confirmed the term")

@@ -15,14 +15,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Confirmed is the outcome of a round: at some moment after the request arrived, a majority of the voters of the latest
-// configuration had seen no newer term than the lead's, and afterwards this server still led in it.
+// Confirmed is the outcome of a round. It shows that, at some moment after the request arrived, a majority of the
+// voters in the latest configuration had seen no term newer than the lead's, and that this server was still the leader
+// of that term afterwards.
 type Confirmed struct {
 	Round uint64
 	At    lease.Instant // read after the last step of the round
-	// Voters are those of the latest configuration, by which the ages are to be counted.
+	// Voters are the voters of the latest configuration. The ages must be evaluated against this set.
 	Voters []string
-	// Answers are the votes that counted, this server's own among them.
+	// Answers are the votes that counted, including this server's own.
 	Answers []Answer
 }
 
@@ -34,7 +35,7 @@ type Answer struct {
 	Age     time.Duration
 }
 
-// rounds runs the rounds of one lead, and gathers the requests that each serves.
+// rounds runs the confirmation rounds of one lead and batches the requests that each round serves.
 type rounds struct {
 	lead *Lead
 	last atomic.Uint64
@@ -56,13 +57,15 @@ const (
 	// not hold up later requests.
 	roundOverlap = 50 * time.Millisecond
 	maxRounds    = 8
-	// costlyPause is how long a round goes on without the voters whose answers are costly, while the others are enough.
+	// costlyPause is how long a round holds off asking the voters whose answers are expensive, as long as the other
+	// voters suffice.
 	costlyPause = 20 * time.Millisecond
 )
 
-// Confirm runs a round of term confirmation, or joins the next one to begin: a round never serves a request that came after
-// its first message left (attack A11). It fails with ErrNotLeader if the lead is lost, ErrNoMajority if the voters did not
-// confirm it within Params.MaxAge (after that the answer is of no use to anyone), and with the context's error.
+// Confirm runs a round of term confirmation, or joins the next round to start. A round never serves a request that
+// arrived after its first message was sent (attack A11). Confirm returns ErrNotLeader if the lead is lost,
+// ErrNoMajority if the voters did not confirm it within Params.MaxAge (a later answer is useless), or the context's
+// error.
 func (l *Lead) Confirm(ctx context.Context) (Confirmed, error) {
 	end := make(chan roundEnd, 1)
 	l.rounds.add(end)
@@ -128,7 +131,7 @@ func (r *rounds) run(batch []chan<- roundEnd) {
 	r.beginIfDue()
 }
 
-// round asks the voters and ends when a majority has confirmed the term.
+// round asks the voters and returns once a majority has confirmed the term.
 func (l *Lead) round(number uint64) (Confirmed, error) {
 	n := l.node
 	asked := voters(n.Configuration())
@@ -144,7 +147,7 @@ func (l *Lead) round(number uint64) (Confirmed, error) {
 			return Confirmed{}, fmt.Errorf("confirm term %d: %w: the voters changed during the round", l.Term, ErrNoMajority)
 		}
 	}
-	// Last: does this server still lead, and in this term?
+	// Finally, check that this server is still the leader, and in the same term.
 	if n.raft.Load().State() != raft.Leader || n.terms.highest() != l.Term || l.Ctx.Err() != nil {
 		return Confirmed{}, fmt.Errorf("confirm term %d: %w", l.Term, ErrNotLeader)
 	}
@@ -162,8 +165,8 @@ func majority(voters []string) int { return len(voters)/2 + 1 }
 func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 	n := l.node
 	req := ConfirmRequest{ClusterID: n.cfg.ClusterID, Term: l.Term, Leader: n.cfg.ID, Round: number}
-	// The context outlives a round that ended early: a slow voter's answer may still be on its way over a link that a
-	// cancelled request would break.
+	// The context outlives a round that finishes early. A slow voter's answer may still be in flight, and cancelling
+	// the request would break its link.
 	ctx, cancel := context.WithTimeout(l.Ctx, n.cfg.Params.MaxAge)
 	type heard struct {
 		answer Answer
@@ -244,7 +247,7 @@ func await(wanted <-chan struct{}, d time.Duration, done <-chan struct{}) bool {
 	return true
 }
 
-// ask gets one voter's answer and checks that it counts. This server's own vote goes the same way.
+// ask gets one voter's answer and checks that it counts. This server's own vote takes the same path.
 func (l *Lead) ask(ctx context.Context, voter string, req ConfirmRequest) (Answer, error) {
 	n := l.node
 	var reply ConfirmReply

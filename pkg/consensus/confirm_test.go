@@ -122,7 +122,7 @@ func TestConfirmSparesTheCostlyVoter(t *testing.T) {
 	})
 }
 
-// A leader that does not know yet that it is deposed gets no confirmation, though every voter answers it.
+// A leader that does not yet know that it was deposed gets no confirmation, even though every voter answers it.
 func TestA11DeposedLeaderIsNotConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -237,7 +237,7 @@ func TestA11RunningRoundDoesNotServeLateRequest(t *testing.T) {
 	})
 }
 
-// A voter that holds a round up does not hold up the requests that come later.
+// A voter that delays one round does not delay later requests.
 func TestConfirmOverlapsDelayedRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -401,7 +401,8 @@ func TestTermCountsOnlyOncePersisted(t *testing.T) {
 	})
 }
 
-// A stalled voter confirms a newer term without bringing a proof forward, remembers that, and confirms no older one.
+// A stalled voter confirms a newer term without making any proof come earlier. It remembers the confirmation and does
+// not confirm older terms.
 func TestStalledVoterConfirmsNewerTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		terms := newTerms("b", "test", timeClock{})
@@ -440,7 +441,8 @@ func (h *hungStable) Set(k, v []byte) error {
 	return h.StableStore.Set(k, v)
 }
 
-// Raft's heartbeat handler may write an older term after the main loop wrote a newer one. It must not.
+// Raft's heartbeat handler may try to write an older term after the main loop has written a newer one. The stored term
+// must not go back.
 func TestA11TermNeverDecreases(t *testing.T) {
 	exits := make(chan string, 1)
 	g := newGuard(Config{StoreTimeout: time.Minute, Exit: func(r string) { exits <- r }})

@@ -25,7 +25,8 @@ const (
 const howToReplace = "this node's copy of the log cannot be trusted. Keep a copy of the directory for the support, remove the directory, " +
 	"and join the node to the cluster again: the other nodes have the data"
 
-// A logFile keeps the log, the term and the vote: raft-boltdb's, and on AIX one of the same layout.
+// A logFile stores the log, the term and the vote. It is implemented by raft-boltdb or, on AIX, by a store with the
+// same layout.
 type logFile interface {
 	raft.LogStore
 	raft.StableStore
@@ -50,7 +51,7 @@ func (d *disk) close() error {
 	return d.bolt.Close()
 }
 
-// openDisk opens the stores, after it has checked them.
+// openDisk checks the stores and then opens them.
 func openDisk(cfg Config, g *guard, t *terms) (*disk, error) {
 	if cfg.Existing {
 		// Check before creating anything, so that a store that is being removed is not recreated.
@@ -79,7 +80,7 @@ func openDisk(cfg Config, g *guard, t *terms) (*disk, error) {
 	return d, nil
 }
 
-// findIdentity reads and checks the record of a store that is in use; nil means a new store.
+// findIdentity reads and checks the identity record of an existing store. It returns nil for a new store.
 func findIdentity(cfg Config, path string, entries bool) (*Identity, error) {
 	id, err := LoadIdentity(cfg.Dir)
 	switch {
@@ -167,7 +168,7 @@ func newestSnapshot(s raft.SnapshotStore) uint64 {
 		return 0
 	}
 	for _, m := range list {
-		if _, r, err := s.Open(m.ID); err == nil { // reads it through and checks its checksum
+		if _, r, err := s.Open(m.ID); err == nil { // reads the whole snapshot and verifies its checksum
 			_ = r.Close()
 			return m.Index
 		}

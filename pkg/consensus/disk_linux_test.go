@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// smallDisk mounts a file system of its own.
+// smallDisk mounts a dedicated file system.
 func smallDisk(t *testing.T, options string) string {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -192,7 +192,7 @@ func TestSnapshotIsRetriedAfterFullDisk(t *testing.T) {
 	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(half), "*.tmp")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
-	for range 1000 { // files that raft has forgotten to close keep the disk busy until they are collected
+	for range 1000 { // files that raft failed to close keep the disk busy until they are garbage collected
 		if runtime.GC(); !anyOpen(dir) {
 			return
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus/boltcheck"
 )
 
-// A Forcing is a change of a closed store that no majority has agreed to.
+// A Forcing is a change to a closed store that is made without the agreement of a majority.
 type Forcing struct {
 	ID, ClusterID, Dir, MachineID string // as in Config
 	// Commands are appended to the log in order, before the new configuration. There must be at least one, to notify
@@ -57,7 +57,7 @@ func Force(f Forcing) error {
 	return nil
 }
 
-// force appends the entries of the term, after its own vote in it.
+// force records this server's vote for itself in the term and then appends the term's entries.
 func (d *disk) force(id string, commands [][]byte, term uint64) error {
 	index, lastTerm, err := d.end()
 	if err != nil {

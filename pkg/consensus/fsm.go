@@ -19,8 +19,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// command wraps data for the log. The checksum travels with the entry, through every store, to every Apply: a bit that rots
-// on one disk must stop that server, not let its state drift away from the others'.
+// command wraps data for the log. The checksum travels with the entry through every store to every Apply, so that bit
+// rot on one disk stops that server instead of letting its state diverge from the others.
 func command(kind byte, data []byte) raft.Log {
 	b := make([]byte, 0, 1+len(data))
 	b = append(append(b, kind), data...)
@@ -55,7 +55,7 @@ type machine struct {
 	// onApply is called on raft's goroutine after each command is applied.
 	onApply func(index, term uint64)
 
-	index atomic.Uint64 // of the last command applied: the same number on every server at the same place of the log
+	index atomic.Uint64 // index of the last applied command; identical on all servers at the same log position
 	term  uint64        // of that command; only raft's goroutine reads and writes it
 }
 
@@ -72,7 +72,7 @@ func (m *machine) Apply(l *raft.Log) any {
 		out.value = m.fsm.Apply(l.Index, l.Term, l.Data[1:])
 	case kindOpening:
 	default:
-		// Written by a newer version: guessing what it means would let the states diverge.
+		// A newer version wrote this entry. Guessing its meaning would let the states diverge.
 		m.fail(fmt.Sprintf("log entry %d is of kind %d, which this version does not know: install the cluster's version", l.Index, kind))
 		return out
 	}

@@ -21,13 +21,13 @@ type VoterStore interface {
 	// Records returns the records of the live area in append order, both those inherited by the claim and those
 	// appended since.
 	Records() ([][]byte, error)
-	// Append writes the records durably, in order and all in one, and then reads all slots again. It returns nil only if no
-	// slot holds a higher ballot than this claim's. Any error is final: the caller exits.
+	// Append writes the records durably, in order and atomically, and then re-reads all slots. It returns nil only if
+	// no slot holds a higher ballot than this claim's. Any error is final: the caller exits.
 	Append(records ...[]byte) error
 	// Check returns nil only if a read of all slots that began after the call found no higher ballot than this claim's.
 	// One read serves all callers that were waiting when it began. Any error is final.
 	Check() error
-	// Compact takes a new ballot and makes the other area hold just these records. Any error is final.
+	// Compact takes a new ballot and writes only these records to the other area. Any error is final.
 	Compact(records [][]byte) error
 	// Close gives the claim up.
 	Close() error

@@ -29,8 +29,8 @@ type Identity struct {
 	ClusterID string `json:"cluster_id"`
 	ServerID  string `json:"server_id"`
 	Place     Place  `json:"place"`
-	// Last is the newest boot known to be in the log. Proposed are later ones, which may be in the log: both are kept, so
-	// that a crash between the log's write and this file's is no mismatch.
+	// Last is the newest boot known to be in the log. Proposed lists later boots that may be in the log. Both are kept
+	// so that a crash between writing the log and writing this file does not cause a mismatch.
 	Last     Boot   `json:"last"`
 	Proposed []Boot `json:"proposed,omitempty"`
 
@@ -44,11 +44,11 @@ type Identity struct {
 type Place struct {
 	MachineID  string `json:"machine_id"`
 	Device     uint64 `json:"device"`
-	FileSystem string `json:"file_system,omitempty"` // its id as statfs(2) gives it, where the system has one
+	FileSystem string `json:"file_system,omitempty"` // file system ID from statfs(2), if the system provides one
 	// UUID comes from the superblock of a file system on a block device. Older versions neither write nor read it.
 	UUID  string `json:"uuid,omitempty"`
 	Inode uint64 `json:"inode"`
-	Born  int64  `json:"born,omitempty"` // the directory's creation time in nanoseconds, where the system has one
+	Born  int64  `json:"born,omitempty"` // the directory's creation time in nanoseconds, if the system provides one
 }
 
 // sameFileSystem compares the file systems of two places whose machine, inode and time of birth agree. One thing that agrees is enough:
@@ -71,13 +71,13 @@ func (p *Place) sameFileSystem(now *Place) bool {
 	return (p.idIsDevice() || now.idIsDevice()) && p.Born != 0 && p.Born == now.Born
 }
 
-// idIsDevice reports whether the id of the file system is the device's number in another form.
+// idIsDevice reports whether the file system ID is just the device number in another form.
 func (p *Place) idIsDevice() bool { return p.FileSystem != "" && p.FileSystem == fsID(p.Device) }
 
 // fsID formats a number as statfs(2) returns it, with the lower half first.
 func fsID(n uint64) string { return fmt.Sprintf("%08x%08x", uint32(n), uint32(n>>32)) }
 
-// A Boot is one start of a server: a number that only grows and a random value.
+// A Boot identifies one start of a server by an increasing number and a random value.
 type Boot struct {
 	Number uint64 `json:"number"`
 	Random string `json:"random"`
@@ -97,7 +97,7 @@ const (
 	maxProposed    = 64
 )
 
-// createIdentity writes the record of a new store.
+// createIdentity writes the identity record of a new store.
 func createIdentity(dir, clusterID, serverID, machineID string) (*Identity, error) {
 	path := filepath.Join(dir, identityName)
 	place, err := placeOf(dir, machineID)

@@ -128,12 +128,12 @@ func TestA10BootRecordsRevealRestoredStore(t *testing.T) {
 	first, err := id.Propose()
 	must(t, err)
 	must(t, id.Accept(first))
-	image, err := os.ReadFile(filepath.Join(dir, identityName)) // a backup is made now
+	image, err := os.ReadFile(filepath.Join(dir, identityName)) // take a backup at this point
 	must(t, err)
 	second, err := id.Propose()
 	must(t, err)
 
-	// A crash between the log's write and the record's: the log may know the second or not.
+	// Simulate a crash between writing the log and writing the record: the log may or may not contain the second boot.
 	id, err = LoadIdentity(dir)
 	must(t, err)
 	for _, b := range []Boot{first, second, {}} {

@@ -18,8 +18,8 @@ type Lead struct {
 	// Ctx is cancelled when leadership is lost, with the cause ErrLost or ErrClosed. A live context does not prove
 	// leadership; see Confirm.
 	Ctx context.Context
-	// FirstCommit is when the first entry of the term was seen committed and applied here: every lease that an older leader
-	// granted was asked for before it.
+	// FirstCommit is when this server saw the first entry of the term committed and applied. Every lease granted by an
+	// older leader was requested before this time.
 	FirstCommit lease.Instant
 
 	node       *Node
@@ -29,8 +29,8 @@ type Lead struct {
 	notices    notices
 }
 
-// Leads delivers each Lead, after the first commit of its term, in order. One whose leadership is lost before it is taken is
-// not delivered. The channel is never closed.
+// Leads delivers each Lead in order, after the first commit of its term. A Lead is dropped if leadership is lost before
+// it is received. The channel is never closed.
 func (n *Node) Leads() <-chan *Lead { return n.leads }
 
 // LastCommit returns when an entry of this term was last seen committed and applied here. While the cluster works it is
@@ -104,7 +104,7 @@ func (n *Node) lead(ctx context.Context, cancel context.CancelCauseFunc) {
 
 const openingPause = 50 * time.Millisecond
 
-// applied is called after each command was applied here.
+// applied is called after each command has been applied on this server.
 func (n *Node) applied(index, term uint64) {
 	if l := n.current.Load(); l != nil && l.Term == term && l.Ctx.Err() == nil {
 		l.lastCommit.Store(int64(n.now()))
@@ -112,7 +112,7 @@ func (n *Node) applied(index, term uint64) {
 	}
 }
 
-// keepCommitting writes an empty entry whenever nothing else was committed for Config.Progress.
+// keepCommitting writes an empty entry whenever nothing else has been committed for Config.Progress.
 func (l *Lead) keepCommitting() {
 	for {
 		idle := l.node.now().Sub(l.LastCommit())
@@ -128,14 +128,14 @@ func (l *Lead) keepCommitting() {
 	}
 }
 
-// commitNothing commits an empty entry (raft's barrier: no FSM sees it).
+// commitNothing commits an empty entry (a raft barrier, which the FSM never sees).
 func (l *Lead) commitNothing() error {
 	n := l.node
 	_, err := n.await(l.Ctx, func() raft.Future { return n.raft.Load().Barrier(n.cfg.Progress) })
 	if err != nil {
 		return err
 	}
-	// Terms only grow, so the entry was of this term if the term still is.
+	// Terms only increase, so if the term is unchanged, the entry belongs to this term.
 	if n.terms.highest() == l.Term {
 		l.lastCommit.Store(int64(n.now()))
 	}

@@ -32,7 +32,7 @@ func TestRaftLoggerMapsLevels(t *testing.T) {
 	}
 }
 
-// A peer that is away for hours must not fill the log.
+// A peer that is unreachable for hours must not flood the log.
 func TestRaftLoggerThrottlesRepeatedWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

@@ -25,14 +25,14 @@ func (n *Node) AddVoter(ctx context.Context, id string) error {
 	})
 }
 
-// Demote takes a server's vote away; it goes on receiving the log. A leader that demotes itself steps down.
+// Demote removes a server's vote. The server keeps receiving the log. A leader that demotes itself steps down.
 func (n *Node) Demote(ctx context.Context, id string) error {
 	return n.change(ctx, "take the vote of server "+id, func(r *raft.Raft) raft.IndexFuture {
 		return r.DemoteVoter(raft.ServerID(id), 0, enqueueTimeout)
 	})
 }
 
-// Remove takes a server out of the configuration.
+// Remove removes a server from the configuration.
 func (n *Node) Remove(ctx context.Context, id string) error {
 	return n.change(ctx, "remove the server "+id, func(r *raft.Raft) raft.IndexFuture {
 		return r.RemoveServer(raft.ServerID(id), 0, enqueueTimeout)

@@ -29,7 +29,7 @@ type Node struct {
 	trans  *transport
 	stalls *stall.Watch
 	beside atomic.Pointer[contact]   // see answerForRaft
-	raft   atomic.Pointer[raft.Raft] // nil until Open is done: the transport asks for it earlier
+	raft   atomic.Pointer[raft.Raft] // nil until Open finishes; the transport may read it before then
 
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
@@ -104,8 +104,8 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	return n, nil
 }
 
-// Bootstrap founds a cluster with this server as its only voter. It fails with ErrHasState unless the directory is empty of
-// state: a wiped server must never found a second cluster.
+// Bootstrap creates a cluster with this server as its only voter. It fails with ErrHasState if the directory holds any
+// state: a wiped server must never create a second cluster.
 func (n *Node) Bootstrap() error {
 	err := n.raft.Load().BootstrapCluster(raft.Configuration{Servers: []raft.Server{{
 		Suffrage: raft.Voter, ID: raft.ServerID(n.cfg.ID), Address: raft.ServerAddress(n.cfg.ID),
@@ -119,8 +119,8 @@ func (n *Node) Bootstrap() error {
 	return nil
 }
 
-// Close stops the server. A leader should hand its leadership over first (TransferLeadership). Proposals that wait end with
-// ErrUnknown.
+// Close stops the server. A leader should transfer its leadership first (TransferLeadership). Pending proposals fail
+// with ErrUnknown.
 func (n *Node) Close() error {
 	n.mu.Lock()
 	if n.closed {
@@ -158,7 +158,7 @@ func (n *Node) settle(limit time.Duration) {
 	}
 }
 
-// begin counts a goroutine that will wait for raft; false means that the node is closed.
+// begin registers a goroutine that will wait for raft. It returns false if the node is closed.
 func (n *Node) begin() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -249,9 +249,9 @@ func (n *Node) Followers() map[string]Follower {
 	return n.trans.followers()
 }
 
-// Hurry makes this voter stand for election at once, without waiting for the leader's silence to last and without a
-// pre-vote. For a caller that has other evidence that the leader is gone (attack C5); safe at any time, but it deposes a
-// leader that lives.
+// Hurry makes this voter start an election immediately, without waiting for the leader to time out and without a
+// pre-vote. It is for callers with other evidence that the leader is gone (attack C5). It is safe at any time, but it
+// deposes a live leader.
 func (n *Node) Hurry() error {
 	r := n.raft.Load()
 	switch {

@@ -69,12 +69,12 @@ const (
 	noticePause    = 2 * time.Millisecond // doubles
 )
 
-// tell sends the newest index, again if the follower does not have that entry yet.
+// tell sends the newest index, and resends it if the follower does not have that entry yet.
 func (x *notices) tell(ctx context.Context, peer string) {
 	n := x.lead.node
 	wait := noticePause
 	for range noticeAttempts {
-		// A peer that is away would hold the sender for a dial's timeout each time.
+		// An unreachable peer would block the sender for a dial timeout each time.
 		seen := n.trans.follower(peer).Contact
 		if seen == 0 || n.now().Sub(seen) > n.cfg.Params.RaftHeartbeat {
 			return
@@ -147,7 +147,7 @@ func voters(servers []Server) []string {
 	return out
 }
 
-// Voter reports whether this server votes in the latest configuration that it knows.
+// Voter reports whether this server is a voter in the latest configuration known to it.
 func (n *Node) Voter() bool {
 	r := n.raft.Load()
 	return r != nil && votesIn(r.GetConfiguration().Configuration(), n.cfg.ID)

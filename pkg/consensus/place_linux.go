@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// placeOf reads where the directory is.
+// placeOf determines where the directory is stored.
 func placeOf(dir, machineID string) (Place, error) {
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {
@@ -45,7 +45,7 @@ func uuidOf(dir string) string {
 		return ""
 	}
 	defer f.Close()
-	var every struct { // struct fsuuid2 of linux/fs.h: FS_IOC_GETFSUUID, for all file systems, from Linux 6.9 on
+	var every struct { // struct fsuuid2 of linux/fs.h: FS_IOC_GETFSUUID, for all file systems, since Linux 6.9
 		size uint8
 		uuid [16]byte
 	}

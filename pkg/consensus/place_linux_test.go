@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// run1 runs a program and returns what it printed.
+// run1 runs a program and returns its output.
 func run1(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	out, err := exec.Command(name, args...).CombinedOutput()
@@ -21,7 +21,8 @@ func run1(t *testing.T, name string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// A movingDisk is an image with a file system that can be mounted from one loop device after another, as a disk gets another number at a boot.
+// A movingDisk is a file system image that can be mounted from a different loop device each time, like a disk that is
+// renumbered at boot.
 type movingDisk struct{ fsType, image, dir, device string }
 
 func newDisk(t *testing.T, fsType string) *movingDisk {
@@ -38,7 +39,7 @@ func newDisk(t *testing.T, fsType string) *movingDisk {
 	return d
 }
 
-// boot mounts the disk under a device number that it did not have before.
+// boot mounts the disk under a new device number.
 func (d *movingDisk) boot(t *testing.T) {
 	t.Helper()
 	before := d.device
@@ -69,7 +70,8 @@ func withoutUUID(t *testing.T, dir string) {
 	must(t, id.save())
 }
 
-// A disk gets another number at a boot, when a disk was added or disks are found in another order. The store on it is the same; a copy of it is not.
+// A disk can be renumbered at boot, when a disk was added or disks are discovered in a different order. The store on it
+// still counts as the same store, but a copy of it does not.
 func TestA10StoreSurvivesDeviceRenumbering(t *testing.T) {
 	for _, fsType := range []string{"xfs", "ext4"} {
 		t.Run(fsType, func(t *testing.T) {
@@ -101,7 +103,8 @@ func TestA10StoreSurvivesDeviceRenumbering(t *testing.T) {
 			}
 			disk.halt(t)
 
-			// The disk itself was copied, and the copy has got a UUID of its own, as it must to be mounted beside the first.
+			// The whole disk was cloned, and the clone was given its own UUID, which it needs to be mounted alongside
+			// the original.
 			clone := &movingDisk{fsType: fsType, image: filepath.Join(t.TempDir(), "image"), dir: t.TempDir()}
 			run1(t, "cp", "--sparse=always", disk.image, clone.image)
 			if fsType == "xfs" {
@@ -118,7 +121,7 @@ func TestA10StoreSurvivesDeviceRenumbering(t *testing.T) {
 	}
 }
 
-// The kernel has two calls for the UUID; the one for all file systems is not on every kernel.
+// The kernel has two calls that return the UUID. Not every kernel has the one that works for all file systems.
 func TestUUIDMatchesSuperblock(t *testing.T) {
 	disk := newDisk(t, "xfs")
 	disk.boot(t)

@@ -15,7 +15,8 @@ type Member struct {
 	CaughtUp bool // has the log up to the leader's commit, or nearly
 	Leader   bool // never demoted
 	Rank     int  // lower ranks vote first; ties by id
-	// Repository marks the repository voter, of which there is at most one. It is alive if it answers, and never dead.
+	// Repository marks the repository voter; there is at most one. It counts as alive if it answers, and never counts
+	// as dead.
 	Repository bool
 }
 
@@ -177,7 +178,7 @@ func (p *votePlan) idlest() *Member {
 	return nil
 }
 
-// grow gives votes until the number is right, from one odd number to the next.
+// grow adds voters until the target number is reached, going from one odd number to the next.
 func (p *votePlan) grow() {
 	want := target(p.nodes)
 	for {
@@ -193,7 +194,7 @@ func (p *votePlan) grow() {
 	}
 }
 
-// repository gives the repository voter its vote, or takes it, by how many living nodes vote.
+// repository promotes or demotes the repository voter, depending on how many live nodes vote.
 func (p *votePlan) repository() {
 	r := p.repo
 	living := p.count(func(m *Member) bool { return m.Voter && !m.Dead })

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// parseMembers reads a line such as "a:VL b:V! c:- d:?": V votes, L leads, ! proven dead, ? silent, ~ alive but not caught up;
-// anything else is alive and caught up. The rank is the place in the line.
+// parseMembers parses a line such as "a:VL b:V! c:- d:?". V means voter, L leader, ! proven dead, ? silent, and ~ alive
+// but not caught up; anything else is alive and caught up. A member's rank is its position in the line.
 func parseMembers(line string) []Member {
 	var out []Member
 	for rank, word := range strings.Fields(line) {
@@ -110,9 +110,9 @@ func TestPlanVoters(t *testing.T) {
 	}
 }
 
-// Properties, on random members: a plan is deterministic; it settles (the members it leads to need no further change); its
-// steps keep the leader's vote, never lower the votes below three once there were three, never demote a living member
-// while the votes are at most the target, and promote only members that live and have caught up.
+// For random members, a plan is deterministic and converges (the resulting members need no further change). Its steps
+// keep the leader's vote, never reduce the votes below three once there were three, never demote a live member while
+// the votes are at or below the target, and promote only members that are alive and caught up.
 func TestPlanVotersProperties(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 20000 {

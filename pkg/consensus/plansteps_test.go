@@ -8,15 +8,15 @@ import (
 	"testing"
 )
 
-// A votingWorld is a cluster over time: nodes and the volume come, go, fall silent, are proven dead, join again under new servers,
-// and the leader plans in between, one step at a time, interrupted at will.
+// A votingWorld simulates a cluster over time. Nodes and the volume come and go, fall silent, are proven dead and
+// rejoin as new servers. In between, the leader plans one step at a time and can be interrupted at any point.
 type votingWorld struct {
 	rng     *rand.Rand
 	nodes   []*votingNode // of the definition
 	repo    *Member       // nil: the cluster has no volume
 	story   []string
 	servers int
-	// rejoining is the node whose old server is gone and whose new one is not there yet.
+	// rejoining is the node whose old server has been removed and whose new server has not been added yet.
 	rejoining *votingNode
 }
 
@@ -113,7 +113,7 @@ func (w *votingWorld) promised() int {
 	return 0
 }
 
-// leader is a voter that is up and has caught up; there is one when there is a majority.
+// leader returns a voter that is up and caught up. There is a leader whenever there is a majority.
 func (w *votingWorld) leader() *votingNode {
 	if w.spare() < 0 {
 		return nil
@@ -144,7 +144,7 @@ func (w *votingWorld) members(leader *votingNode) []Member {
 	return out
 }
 
-// step makes the first change of the plan. It returns false when there is nothing to do, or nobody who can.
+// step applies the first change of the plan. It returns false if there is nothing to do or no leader to do it.
 func (w *votingWorld) step(t *testing.T) bool {
 	leader := w.leader()
 	if leader == nil {
@@ -211,7 +211,7 @@ func (w *votingWorld) happen() {
 		if n.up {
 			n.caught = true
 		}
-	case 7: // its disk was lost: it joins again. Its old server goes first, and its new one comes in a second change.
+	case 7: // the node lost its disk and rejoins: one change removes its old server, a second adds the new one
 		if !n.up && w.rejoining == nil && w.spare() >= 0 && n.server != "" {
 			n.server, n.voter, n.dead = "", false, false
 			w.rejoining = n

@@ -55,8 +55,8 @@ func (n *Node) apply(ctx context.Context, entry raft.Log) (applied, error) {
 // store needs only a fraction of this time.
 const enqueueTimeout = 5 * time.Second
 
-// await calls raft and waits for its answer or the context's end. Raft's futures know no context, so each waits in a
-// goroutine of its own.
+// await calls raft and waits until it answers or the context is done. Raft's futures take no context, so each is
+// awaited in its own goroutine.
 func (n *Node) await(ctx context.Context, call func() raft.Future) (raft.Future, error) {
 	if !n.begin() {
 		return nil, fmt.Errorf("%w: %w", ErrNotLeader, ErrClosed)
@@ -81,7 +81,7 @@ func (n *Node) await(ctx context.Context, call func() raft.Future) (raft.Future,
 	}
 }
 
-// outcome maps raft's errors to what they say about the entry.
+// outcome translates a raft error into what it implies about the entry.
 func outcome(err error) error {
 	switch {
 	case err == nil:

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A smallArea is a voter's store of a few KiB: two areas, of which one is live, as on a volume.
+// A smallArea is a voter store of a few KiB. Like a volume, it has two areas, one of which is live.
 type smallArea struct {
 	size    int64
 	live    [][]byte

@@ -15,19 +15,19 @@ import (
 // Raft's main loop writes to the store itself, so it blocks when the disk does. This file holds the code that keeps
 // running meanwhile.
 
-// Stalls is what a server knows, without the log, of stores that stall and of a leader that cannot commit.
+// Stalls holds a server's knowledge, gained outside the log, of stalled stores and of a leader that cannot commit.
 type Stalls = stall.Report
 
 // A StalledStore is an entry of Stalls.
 type StalledStore = stall.Store
 
-// Stalled reports whether this server's store stalls, and for how long its oldest call has been under way.
+// Stalled reports whether this server's store is stalled, and how long its oldest call has been running.
 func (n *Node) Stalled() (d time.Duration, ok bool) {
 	d = n.guard.open.Stalled()
 	return d, d > 0
 }
 
-// Stalls is what this server knows of all servers. It does not wait.
+// Stalls returns what this server knows about stalls on all servers. It does not block.
 func (n *Node) Stalls() Stalls {
 	leader, _ := n.Leader()
 	return n.stalls.Report(leader, n.uncommitted())
@@ -50,7 +50,7 @@ func (n *Node) newWatch() *stall.Watch {
 	})
 }
 
-// probe sends a probe as a confirmation of no term, which older daemons answer too.
+// probe sends a probe as a confirmation request without a term, which older daemons also answer.
 func (n *Node) probe(ctx context.Context, server string, p stall.Probe) (*stall.Result, error) {
 	reply, err := n.cfg.Ask(ctx, server, ConfirmRequest{ClusterID: n.cfg.ClusterID, Leader: n.cfg.ID, Probe: &p})
 	if err == nil && (reply.ServerID != server || reply.Term == 0) {
@@ -93,7 +93,7 @@ func (n *Node) answerForRaft(rpc raft.RPC) bool {
 			return false
 		}
 		if rpc.Reader != nil {
-			_, _ = io.Copy(io.Discard, rpc.Reader) // or the rest of a snapshot would be read as the next message
+			_, _ = io.Copy(io.Discard, rpc.Reader) // otherwise the rest of a snapshot would be read as the next message
 		}
 		rpc.Respond(nil, errStalled)
 		return true

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus/stall"
 )
 
-// disks can stall the stores of a cluster of the servers a, b and c.
+// disks can stall the stores of servers a, b and c in a cluster.
 type disks struct {
 	*cluster
 	gates sync.Map // server -> chan struct{}
@@ -64,7 +64,8 @@ func (d *disks) confirms(lead *Lead, long time.Duration) {
 	}
 }
 
-// No majority can write, so nobody is asked to stand: the lead lasts, and commits at once when the disks are back.
+// When no majority can write, no server is asked to stand for election. The leader stays, and commits as soon as the
+// disks recover.
 func TestNoHandOverWhileMajorityStalls(t *testing.T) {
 	for _, stalled := range []string{"a b c", "b c", "a b", "a c"} {
 		t.Run(stalled, func(t *testing.T) {
@@ -94,7 +95,8 @@ func TestNoHandOverWhileMajorityStalls(t *testing.T) {
 	}
 }
 
-// A leader whose store stalls hands over, learns who leads, and confirms that one's term, even as its only follower.
+// A leader whose store stalls hands over, learns who the new leader is and confirms the new term, even if it is the
+// only follower.
 func TestStalledLeaderFollowsSuccessor(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, old *Lead) {
 		d.stall("a")

@@ -47,7 +47,7 @@ func (l *Lead) standDown() {
 		to := l.successor(n.stalls.Writers(l.Ctx, idle))
 		wait = stall.Interval - time.Since(began)
 		if to == "" {
-			// Disks that have stalled together come back together, and then this lead needs a moment to commit.
+			// Disks that stalled together recover together, and this leader then needs a moment to commit.
 			notBefore = time.Now().Add(n.commitLimit())
 		}
 		if time.Now().Before(notBefore) || n.uncommitted() == 0 {
@@ -77,7 +77,7 @@ func (t *transport) crossSigned(id string) bool {
 }
 
 func (t *transport) sendStand(id raft.ServerID, to raft.ServerAddress, header raft.RPCHeader) {
-	_ = t.TimeoutNow(id, to, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{}) // standDown repeats it
+	_ = t.TimeoutNow(id, to, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{}) // standDown retries
 }
 
 // successor returns the voter with the newest log among the writers that answer heartbeats, or "" if they cannot elect

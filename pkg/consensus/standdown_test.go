@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Heartbeats pass and large entries do not: another server leads before the leases have run out, and commits.
+// When heartbeats get through but large entries do not, another server becomes leader before the leases expire, and
+// commits.
 func TestLeaderThatCannotCommitStandsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -55,7 +56,8 @@ func TestNoSuccessorWithoutAMajority(t *testing.T) {
 	})
 }
 
-// A lead that is lost again at once must leave a follower's timeouts behind, in whatever order its goroutines run.
+// A server that loses leadership right after gaining it must end up with a follower's timeouts, in whatever order its
+// goroutines run.
 func TestBriefLeadRestoresFollowerTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -61,7 +61,7 @@ func (g *guard) stop(reason string) {
 	}
 }
 
-// do runs one call. benign says which errors are answers and not failures.
+// do runs one store call. benign reports which errors are normal results rather than failures.
 func (g *guard) do(call string, benign func(error) bool, f func() error) (err error) {
 	err = g.try(call, f)
 	if g.dir != "" && durable.IsFull(err) && !benign(err) {
@@ -106,7 +106,7 @@ func (g *guard) observe(d time.Duration) {
 	}
 }
 
-// unpanicked turns a panic of f, and a fault in a mapped file that was cut short, into an error.
+// unpanicked runs f and turns a panic, or a memory fault in a truncated mapped file, into an error.
 func unpanicked(f func() error) (err error) {
 	old := debug.SetPanicOnFault(true)
 	defer debug.SetPanicOnFault(old)
@@ -170,11 +170,11 @@ const (
 	keyTest         = "Test" // written to test the store, and never read
 )
 
-// stableStore is the guarded store of term and vote. It keeps both in memory, notes every term once it is written, refuses
-// to write a lower term than it ever saw, and gives each record a checksum.
+// stableStore is the guarded store for the term and the vote. It keeps both in memory, reports every term once it is
+// written, refuses to write a term lower than any it has seen, and adds a checksum to each record.
 //
-// Raft writes a vote as two records, term and candidate, one after the other; the disk gets them as one, when the second
-// comes. A crash in between leaves the vote unwritten and unanswered.
+// Raft writes a vote as two consecutive records, term and candidate. stableStore writes them to disk as one record when
+// the second arrives. A crash in between leaves the vote unwritten and unanswered.
 type stableStore struct {
 	raft.StableStore
 	guard *guard
@@ -188,7 +188,8 @@ type stableStore struct {
 	candidate []byte
 }
 
-// A mutex may be held across I/O: fake time passes while a goroutine waits for a channel, but not for a sync.Mutex.
+// A mutex is a lock that may be held across I/O. It is a channel because fake time advances while a goroutine waits for
+// a channel, but not while it waits for a sync.Mutex.
 type mutex chan struct{}
 
 func (m mutex) Lock()   { m <- struct{}{} }
@@ -214,13 +215,13 @@ func openStable(inner raft.StableStore, g *guard, note func(uint64)) (*stableSto
 	note(max(s.term, s.voteTerm))
 	s.begun.Store(max(s.term, s.voteTerm))
 	if s.voteTerm > s.term {
-		// A vote is in a term that this server has reached, whatever was written last.
+		// A vote implies that this server reached the vote's term, whichever record was written last.
 		return s, s.SetUint64([]byte(keyCurrentTerm), s.voteTerm)
 	}
 	return s, nil
 }
 
-// read returns a record's value, nil if there is none.
+// read returns a record's value, or nil if there is none.
 func (s *stableStore) read(key string) (value []byte, err error) {
 	var b []byte
 	err = s.guard.do("read the record "+key, isNotFound, func() (err error) { b, err = s.StableStore.Get([]byte(key)); return err })
@@ -246,7 +247,7 @@ func (s *stableStore) write(key string, value []byte) error {
 	return err
 }
 
-// testWrite writes a record that means nothing, as durably as a term.
+// testWrite writes a dummy record as durably as a term.
 func (s *stableStore) testWrite() error {
 	return s.guard.do("make a test write", never, func() error { return s.StableStore.Set([]byte(keyTest), seal(keyTest, nil)) })
 }

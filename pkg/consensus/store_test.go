@@ -42,7 +42,7 @@ func (b *badLogs) StoreLogs(logs []*raft.Log) error {
 
 func (b *badLogs) StoreLog(l *raft.Log) error { return b.StoreLogs([]*raft.Log{l}) }
 
-// withBadLogs makes a cluster whose servers' disks can be spoilt.
+// withBadLogs lets the test inject faults into the disks of the cluster's servers.
 func withBadLogs(c *cluster) map[string]*badLogs {
 	bad := map[string]*badLogs{}
 	c.tune = func(cfg *Config) {
@@ -53,7 +53,7 @@ func withBadLogs(c *cluster) map[string]*badLogs {
 	return bad
 }
 
-// A store that hangs beyond the limit ends the process of the leader, and of a follower; the others go on.
+// A store that hangs beyond the limit terminates the process, on a leader as on a follower. The other servers carry on.
 func TestB6HungStoreTerminatesProcess(t *testing.T) {
 	for _, victim := range []string{"a", "b"} {
 		t.Run(victim, func(t *testing.T) {
@@ -108,7 +108,8 @@ func TestSlowStoreDoesNotCostLeadership(t *testing.T) {
 	})
 }
 
-// A store that fails ends the process, of a leader and of a follower, and raft does not lead again on it.
+// A failed store terminates the process, on a leader as on a follower, and raft does not become leader again with that
+// store.
 func TestFailedStoreTerminatesProcess(t *testing.T) {
 	for _, victim := range []string{"a", "b"} {
 		t.Run(victim, func(t *testing.T) {
@@ -138,7 +139,7 @@ func TestFailedStoreTerminatesProcess(t *testing.T) {
 	}
 }
 
-// store makes a directory with some history: terms, votes, entries behind a snapshot.
+// store creates a directory with some history: terms, votes, and entries after a snapshot.
 func store(t *testing.T) (dir string, want []string) {
 	t.Helper()
 	base := t.TempDir() // the bubble's own directory ends with it
@@ -153,7 +154,7 @@ func store(t *testing.T) (dir string, want []string) {
 		lead := c.form("a")
 		for i := range 40 {
 			if i == 39 {
-				time.Sleep(time.Second) // the snapshot that is due is taken: the last entry is in none
+				time.Sleep(time.Second) // let the pending snapshot be taken, so that the last entry is not in any snapshot
 			}
 			c.propose(lead, fmt.Sprint("entry ", i, strings.Repeat(".", 100)))
 			time.Sleep(20 * time.Millisecond)
@@ -256,7 +257,7 @@ func TestDamagedStoreIsRefused(t *testing.T) {
 	}
 }
 
-// A bit that rots inside an entry's data is found too, before it is applied.
+// Bit rot inside an entry's data is also detected, before the entry is applied.
 func TestCorruptEntryIsRefused(t *testing.T) {
 	dir, _ := store(t)
 	got, err := reopen(t, dir, func(to string) {

@@ -15,23 +15,24 @@ type ConfirmRequest struct {
 	ClusterID string `json:"cluster_id"`
 	Term      uint64 `json:"term"`
 	Leader    string `json:"leader"` // server id
-	Round     uint64 `json:"round"`  // the answer carries it back: an answer to an earlier round must not count in a later one
-	// Probe comes with Term 0, which confirms nothing. Leader is then the sender, whether it leads or not.
+	Round     uint64 `json:"round"`  // echoed in the answer, so that an answer to an earlier round does not count in a later one
+	// Probe is sent with Term 0, which confirms nothing. Leader then names the sender, whether or not it is the leader.
 	Probe *stall.Probe `json:"probe,omitempty"`
 }
 
-// ConfirmReply encodes a voter's answer. It counts if cluster, server and round are the asked ones and Term is the leader's.
+// ConfirmReply is a voter's answer. It counts if its cluster, server and round match the request and Term is the
+// leader's term.
 type ConfirmReply struct {
 	ServerID  string `json:"server_id"`
 	ClusterID string `json:"cluster_id"`
 	Round     uint64 `json:"round"`
-	// Term is the highest of the voter's current term and the term of its last vote. 0: the voter does not take part.
-	// A voter whose store stalls names the asker's term if that is newer.
+	// Term is the higher of the voter's current term and the term of its last vote, or 0 if the voter does not take
+	// part. A voter whose store is stalled returns the requester's term if that is newer.
 	Term uint64 `json:"term"`
-	// Age is how long ago, at most, the voter last confirmed a term older than the asker's; conservative for a reader with
-	// another clock (lease.Confirmations).
+	// Age is an upper bound on how long ago the voter last confirmed a term older than the requester's. It is
+	// conservative for a reader with a different clock (lease.Confirmations).
 	Age time.Duration `json:"age"`
-	// Probe answers a probe. An older daemon leaves it out.
+	// Probe is the answer to a probe. Older daemons omit it.
 	Probe *stall.Result `json:"probe,omitempty"`
 }
 
@@ -59,7 +60,7 @@ func newTerms(server, cluster string, clock lease.Clock) *terms {
 	return &terms{server: server, cluster: cluster, clock: clock, confirmed: lease.NewConfirmations(clock.Now())}
 }
 
-// note takes a term that has been written, and ends a lead of an older one.
+// note records a term that has been written, and ends any lead from an older term.
 func (t *terms) note(term uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -67,7 +68,7 @@ func (t *terms) note(term uint64) {
 	t.endLeadBefore(t.top)
 }
 
-// outlived ends a lead that is older than the term, in which another server leads. The term is not noted.
+// outlived ends a lead from before the given term, in which another server is leader. It does not record the term.
 func (t *terms) outlived(term uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,7 +140,7 @@ func (t *terms) confirm(req ConfirmRequest, stalled bool) ConfirmReply {
 		reply.Term = req.Term
 		return reply
 	}
-	if req.Term == t.top { // any other term is not confirmed by this answer, and must not make the record younger
+	if req.Term == t.top { // this answer confirms no other term, so other terms must not refresh the record
 		t.confirmed.Confirm(req.Term, now)
 	}
 	reply.Term = t.top

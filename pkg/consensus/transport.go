@@ -53,7 +53,7 @@ func (s *streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.C
 	return s.track(c)
 }
 
-// track remembers the stream: raft's transport leaves its streams open when it is closed.
+// track remembers the stream, because raft's transport does not close its streams when it is closed.
 func (s *streams) track(c net.Conn) (net.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +85,7 @@ type stream struct {
 	of *streams
 }
 
-// A silentListener accepts nothing until it is closed.
+// A silentListener accepts no connections. It blocks until it is closed.
 type silentListener struct {
 	net.Listener
 	once   sync.Once
@@ -124,11 +124,12 @@ type transport struct {
 	close1                 sync.Once
 	wg                     sync.WaitGroup
 	clock                  lease.Clock
-	// steady reports whether this server follows in that term, so that a heartbeat of it changes nothing.
+	// steady reports whether this server is already a follower in that term, so that a heartbeat of that term changes
+	// nothing.
 	steady func(term uint64) bool
 	voter  func() bool
 	gate   *gate // of the repository voter; nil for a node
-	// leads reports whether this server leads in that term; nil until the server is open.
+	// leads reports whether this server is the leader in that term. It is nil until the server is open.
 	leads func(term uint64) bool
 	// broken is called when a pipeline ends. It is nil until the server is open.
 	broken func()
@@ -140,7 +141,7 @@ type transport struct {
 	peers map[string]Follower
 	away  map[string]chan struct{} // closed when the follower is heard of again
 	pipes map[*pipeline]struct{}
-	stand string // the follower that is to be asked to stand for election; see standDown
+	stand string // the follower to ask to stand for election; see standDown
 	over  bool   // the server is being closed: no more pipelines
 }
 
@@ -169,7 +170,8 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 // Consumer returns the channel from which raft reads its messages.
 func (t *transport) Consumer() <-chan raft.RPC { return t.rpcs }
 
-// forward hands the network's messages on. A server that does not vote must not be told to stand: raft does not check.
+// forward passes incoming messages on to raft. A non-voter must not be told to stand for election, and raft does not
+// check this.
 func (t *transport) forward() {
 	for {
 		select {
@@ -188,7 +190,7 @@ func (t *transport) forward() {
 	}
 }
 
-// offerTime is well below the time after which a leader without answers steps down.
+// offerTime is well below the time after which a leader that gets no answers steps down.
 const offerTime = 50 * time.Millisecond
 
 // offer gets a network message answered, by raft or on its behalf. It returns false if the transport is closed.
@@ -206,7 +208,7 @@ func (t *transport) offer(rpc raft.RPC) bool {
 	return true
 }
 
-// put gives raft's main loop a message, unless the transport or the caller ends first.
+// put delivers a message to raft's main loop, unless the transport closes or the caller gives up first.
 func (t *transport) put(rpc raft.RPC, giveUp <-chan time.Time) bool {
 	select {
 	case t.rpcs <- rpc:
@@ -235,7 +237,7 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	})
 }
 
-// AppendEntries sends a heartbeat or entries, and notes what the answer says about the follower.
+// AppendEntries sends a heartbeat or entries, and records what the answer reveals about the follower.
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
 	for {
@@ -244,7 +246,8 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *
 			return err
 		}
 		t.awaitContact(string(id), req.Term)
-		// Raft would count each refusal of a stalled follower, and leave it without the log for 10 s after the stall.
+		// Raft would count each refusal by a stalled follower as a failure, and send it no entries for 10 s after the
+		// stall.
 		if err.Error() != errStalled.Error() || t.leads == nil || !t.leads(req.Term) {
 			return err
 		}
@@ -275,14 +278,14 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, req *raft.Appe
 	return nil
 }
 
-// heartbeat reports whether the message is one of raft's heartbeats, which carry nothing.
+// heartbeat reports whether the message is a raft heartbeat, which carries no data.
 func heartbeat(req *raft.AppendEntriesRequest) bool {
 	return len(req.Entries) == 0 && req.PrevLogEntry == 0 && req.LeaderCommitIndex == 0
 }
 
-// awaitContact holds the replication to a follower that cannot be reached until a heartbeat gets through again, or the term is
-// over. Raft itself waits twice as long after each failed attempt, up to many seconds: a node that came back would get the log
-// that late. Heartbeats have a retry of their own, at most half a heartbeat timeout.
+// awaitContact pauses replication to an unreachable follower until a heartbeat gets through again or the term ends.
+// Raft itself doubles its backoff after each failed attempt, up to many seconds, so a returning node would get the log
+// that much later. Heartbeats are retried separately, after at most half a heartbeat timeout.
 func (t *transport) awaitContact(id string, term uint64) {
 	if t.leads == nil {
 		return
@@ -392,7 +395,7 @@ func (t *transport) Close() error {
 // A Follower is the state of a follower according to its last answer.
 type Follower struct {
 	Contact   lease.Instant // when the answer came; 0: never
-	LastIndex uint64        // the last entry of its log; entries of an older term that differ from ours are counted too
+	LastIndex uint64        // the last entry in its log, including entries of an older term that differ from ours
 }
 
 func (t *transport) followers() map[string]Follower {

@@ -50,7 +50,7 @@ type records struct {
 	// space.
 	tight chan struct{}
 
-	write chan struct{} // full while an append or a compaction is under way; no mutex, because it is held across I/O
+	write chan struct{} // full during an append or a compaction; a channel, not a mutex, because it is held across I/O
 
 	mu       sync.Mutex
 	identity []byte
@@ -75,7 +75,7 @@ var (
 	_ raft.SnapshotStore = (*records)(nil)
 )
 
-// openVolume reads the records of the claimed volume, after the checks that openDisk makes of a directory.
+// openVolume reads the records of the claimed volume, after the same checks that openDisk runs on a directory.
 func openVolume(cfg Config, store VoterStore, g *guard, t *terms) (*disk, error) {
 	all, err := store.Records()
 	if err != nil {
@@ -140,7 +140,7 @@ func (r *records) checkIdentity(cfg Config) error {
 	return nil
 }
 
-// checkWhole makes sure that no entry behind the snapshot is missing or damaged.
+// checkWhole verifies that no entry after the snapshot is missing or damaged.
 func (r *records) checkWhole() error {
 	var behind uint64
 	if r.snap != nil {
@@ -242,7 +242,7 @@ func (r *records) room() (free, size int64) {
 // footprint returns how many bytes of an area the records take, with the length before each.
 func footprint(recs [][]byte) int64 { return int64(size(recs) + 4*len(recs)) }
 
-// fits reports whether an empty area can take the records, and then the others, and go on for a while.
+// fits reports whether an empty area can hold recs followed by then, with some room to spare.
 func (r *records) fits(recs, then [][]byte) bool {
 	_, area := r.room()
 	return footprint(recs)+footprint(then)+roomReserve <= area
@@ -453,7 +453,7 @@ func (r *records) replaySnapshot(kind byte, body []byte) error {
 	return nil
 }
 
-// readSnapshot reads the records of one whole snapshot.
+// readSnapshot reads the records of one complete snapshot.
 func readSnapshot(recs [][]byte) (*volumeSnapshot, error) {
 	r := newRecords(nil)
 	if err := r.replayAll(recs); err != nil {
@@ -468,7 +468,7 @@ func readSnapshot(recs [][]byte) (*volumeSnapshot, error) {
 func (s *volumeSnapshot) records() [][]byte {
 	head, err := json.Marshal(s.meta)
 	if err != nil {
-		panic(fmt.Sprintf("consensus: encode the head of a snapshot: %v", err)) // plain data
+		panic(fmt.Sprintf("consensus: encode the head of a snapshot: %v", err)) // plain data always encodes
 	}
 	out := [][]byte{append([]byte{recSnapHead}, head...)}
 	for chunk := range slices.Chunk(s.data, snapshotChunk) {
@@ -481,7 +481,7 @@ func valueRecord(key string, value []byte) []byte {
 	return append(append([]byte{recValue, byte(len(key))}, key...), value...)
 }
 
-// An entry is index, term, type, time of its first append, length of the extensions, extensions, data.
+// An entry consists of the index, term, type, time of its first append, length of the extensions, extensions and data.
 const entryHead = 8 + 8 + 1 + 8 + 4
 
 func entryRecord(l *raft.Log) []byte {
@@ -559,7 +559,7 @@ func (r *records) StoreLogs(logs []*raft.Log) error {
 	return r.append(recs...)
 }
 
-// DeleteRange appends the deletion.
+// DeleteRange appends a deletion record.
 func (r *records) DeleteRange(from, to uint64) error {
 	b := binary.BigEndian.AppendUint64([]byte{recDelete}, from)
 	return r.append(binary.BigEndian.AppendUint64(b, to))
@@ -588,7 +588,7 @@ func (r *records) Get(key []byte) ([]byte, error) {
 	return bytes.Clone(v), nil
 }
 
-// SetUint64 and GetUint64 are not used: numbers are sealed by the store above.
+// SetUint64 and GetUint64 are unused, because the wrapping store adds checksums to numbers.
 func (r *records) SetUint64(key []byte, _ uint64) error {
 	return fmt.Errorf("write the record %s: it would have no checksum", key)
 }
@@ -598,9 +598,9 @@ func (r *records) GetUint64(key []byte) (uint64, error) {
 	return 0, fmt.Errorf("read the record %s: it would have no checksum", key)
 }
 
-// The snapshots: the newest is kept.
+// The snapshot store. Only the newest snapshot is kept.
 
-// Create begins a snapshot, which exists once its sink is closed.
+// Create starts a snapshot, which exists once its sink is closed.
 func (r *records) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, cIndex uint64,
 	_ raft.Transport) (raft.SnapshotSink, error) {
 	if version != raft.SnapshotVersionMax {

@@ -23,11 +23,11 @@ import (
 type Voter struct{ n *Node }
 
 const (
-	// handOverLimit is how long the voter may lead: a leader whose volume hangs would lead for ever.
+	// handOverLimit is how long the voter may be leader. Without it, a leader whose volume hangs would lead for ever.
 	handOverLimit = 2 * time.Second
 	// handOverPause is the delay between two attempts.
 	handOverPause = 20 * time.Millisecond
-	// watchInterval is how often a voter that nobody asks looks for a higher ballot.
+	// watchInterval is how often an idle voter checks for a higher ballot.
 	watchInterval = time.Second
 
 	// roomPause is the delay between two snapshots taken to free space.
@@ -59,25 +59,25 @@ func OpenVoter(cfg Config, store VoterStore) (*Voter, error) {
 	return &Voter{n}, nil
 }
 
-// Confirm is the voter's side of a round of term confirmation, gated as every answer.
+// Confirm is the voter's side of a round of term confirmation. Like every answer, it passes through the gate.
 func (v *Voter) Confirm(req ConfirmRequest) ConfirmReply { return v.n.Confirm(req) }
 
-// Unapplied is Node.Unapplied.
+// Unapplied calls Node.Unapplied.
 func (v *Voter) Unapplied(f func(data []byte)) error { return v.n.Unapplied(f) }
 
-// LastEntry is Node.LastEntry.
+// LastEntry calls Node.LastEntry.
 func (v *Voter) LastEntry() (index, term uint64, err error) { return v.n.LastEntry() }
 
-// Leader is Node.Leader.
+// Leader calls Node.Leader.
 func (v *Voter) Leader() (id string, term uint64) { return v.n.Leader() }
 
-// Configuration is Node.Configuration.
+// Configuration calls Node.Configuration.
 func (v *Voter) Configuration() []Server { return v.n.Configuration() }
 
 // Stats is Node.Stats.
 func (v *Voter) Stats() Stats { return v.n.Stats() }
 
-// Close stops the voter and gives the claim up.
+// Close stops the voter and releases the claim.
 func (v *Voter) Close() error { return v.n.Close() }
 
 // watchClaim detects a takeover of the claim while the voter is idle.

@@ -67,7 +67,8 @@ func (d *duo) hostFor(from string) string {
 	return d.at
 }
 
-// carryConfirm asks over a connection of its own; the voter where the asker sees it.
+// carryConfirm sends the request over a separate connection. It dials the voter on the host where the sender believes
+// it runs.
 func (d *duo) carryConfirm(from, to string, req ConfirmRequest, ask func() (ConfirmReply, error)) (ConfirmReply, error) {
 	host, port := to, raftPort
 	if to == repo {
@@ -97,7 +98,7 @@ func (d *duo) hosts() []*hosted {
 	return slices.Clone(d.all)
 }
 
-// host claims the volume for the host and runs the voter there; everybody dials it there from now on.
+// host claims the volume for the named host and runs the voter there. From then on all servers dial it there.
 func (d *duo) host(name string) *hosted {
 	d.t.Helper()
 	store, err := d.volume.Claim(name)
@@ -129,7 +130,7 @@ func (d *duo) run(name string, store *fake.VolumeStore) *hosted {
 	return h
 }
 
-// end closes the voter as a process that ends does.
+// end closes the voter as an exiting process would.
 func (d *duo) end(h *hosted) {
 	d.t.Helper()
 	d.mu.Lock()
@@ -146,7 +147,7 @@ func (d *duo) close() {
 	d.cluster.close()
 }
 
-// form2 founds a cluster of a and b and the voter, hosted by a.
+// form2 creates a cluster of a, b and the voter, which a hosts.
 func (d *duo) form2() (*Lead, *hosted) {
 	d.t.Helper()
 	lead := d.form("a", "b")
@@ -336,7 +337,8 @@ func TestA13EveryAnswerPassesTheGate(t *testing.T) {
 					s := h.voter.Stats()
 					var claimed atomic.Bool
 					d.volume.SetHook(func(host, phase string) {
-						// The latest moment that can do harm: after the write, after the content was read, right before the re-read.
+						// The last moment that can do harm is after the write and after the content was read, right
+						// before the re-read.
 						late := phase == "written" || phase == "read"
 						if trust {
 							late = phase == "written"
@@ -365,7 +367,7 @@ func TestA13EveryAnswerPassesTheGate(t *testing.T) {
 	}
 }
 
-// peerConfig is that of a stranger who plays a node.
+// peerConfig returns the configuration of an outsider that acts as a node.
 func (d *duo) peerConfig(id string) Config {
 	cfg := d.config(id)
 	cfg.Dial = func(ctx context.Context, to string) (net.Conn, error) {
@@ -379,7 +381,8 @@ func (d *duo) peerConfig(id string) Config {
 func TestA13SelfVoteAndSelfMatch(t *testing.T) {
 	for _, trust := range []bool{false, true} {
 		t.Run(map[bool]string{false: "gated", true: "without the gate"}[trust], func(t *testing.T) {
-			// Without the gate it leads as a rule: now and then its election does not come to an end, and it stands again elsewhere.
+			// Without the gate the voter usually becomes leader. Occasionally its election does not complete, and it
+			// stands again elsewhere.
 			tries := map[bool]int{false: 1, true: 6}[trust]
 			for try, done := 1, false; !done && try <= tries; try++ {
 				synctest.Test(t, func(t *testing.T) {
@@ -426,18 +429,18 @@ func TestA13SelfVoteAndSelfMatch(t *testing.T) {
 	}
 }
 
-// An entry that the voter, as leader, has stored counts only after the re-read.
+// An entry that the voter stores while it is leader counts only after the re-read.
 func TestA13SelfMatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDuo(t)
-		d.clock = &hastyClock{} // no hand-over: raft would leave its caller waiting when it is shut down
+		d.clock = &hastyClock{} // avoid a hand-over: raft would leave its caller waiting at shutdown
 		defer d.close()
 		_, h := d.form2()
 		time.Sleep(time.Second)
 		var claimed atomic.Bool
 		var writes atomic.Int32
 		d.volume.SetHook(func(host, phase string) {
-			// Term, vote, then the first entry of the term.
+			// The writes are the term, the vote and then the first entry of the term.
 			if host == "a" && phase == "written" && writes.Add(1) == 3 && claimed.CompareAndSwap(false, true) {
 				if _, err := d.volume.Claim("b"); err != nil {
 					t.Errorf("claim: %v", err)
@@ -456,7 +459,7 @@ func TestA13SelfMatch(t *testing.T) {
 	})
 }
 
-// The voter has the newest log and must be elected so that nothing is lost; then it hands over at once.
+// A voter that has the newest log must be elected so that nothing is lost. It then hands over immediately.
 func TestVoterHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDuo(t)
@@ -493,7 +496,7 @@ func TestVoterThatCannotHandOverExits(t *testing.T) {
 	})
 }
 
-// The claim moves from host to host; the log stays whole, also over snapshots and compactions.
+// The log stays intact when the claim moves from host to host, including across snapshots and compactions.
 func TestVoterMovesBetweenHosts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDuo(t)

@@ -17,7 +17,7 @@ type guest[K comparable] struct {
 	key     K
 }
 
-// Enter gives key a place. If another key has lost its place for that, Enter returns it.
+// Enter gives key a place. If that evicts another key, Enter returns the evicted key.
 func (r *Room[K]) Enter(address string, key K) (displaced K, full bool) {
 	r.guests = append(r.guests, guest[K]{address, key})
 	held, most := map[string]int{}, 0

@@ -1,9 +1,10 @@
-// Package deadman is the agent's side of its deadman: the connection over which the agent carries the deadman's lease requests
-// to the leader and the leader's grants back, and tells it when it is armed.
+// Package deadman is the agent's connection to its deadman. Over it, the agent relays the deadman's lease requests to
+// the leader and the leader's grants back, and tells the deadman when it is armed.
 //
-// The deadman itself is a process of its own (cmd/cldeadman); its rules are in the package keeper, what it pets in watchdog.
-// Nothing here keeps a node safe: an agent that dies, hangs or lies by delay leaves a deadman that resets the node in time. What
-// the agent must get right is the order of its own steps, which Arm, HoldsSomething and Disarm state.
+// The deadman itself is a separate process (cmd/cldeadman). Its rules are in package keeper, and the devices it pets
+// are in package watchdog. Safety does not depend on this package: if the agent dies, hangs or misleads by delaying
+// messages, the deadman still resets the node in time. The agent must only get the order of its own steps right, as
+// documented on Arm, HoldsSomething and Disarm.
 package deadman
 
 import (
@@ -27,24 +28,24 @@ type Settings = lease.Settings
 // Info describes a deadman's watchdog and current state.
 type Info struct {
 	Class    lease.Class
-	Watchdog time.Duration // in force at the device; doubled where nobody else holds the device's descriptor, and where the device may fire late
+	Watchdog time.Duration // the device's timeout; doubled if no other process holds its descriptor, and if the device may fire late
 	Mode     lease.Mode
 	Armed    bool
 	Pid      int
 	Warnings []string // problems reported by its process, one sentence each
 	Started  lease.Instant
 
-	ArmedAt   lease.Instant // when the present arming began; 0 if disarmed. Only a grant asked for after it allows a first start
+	ArmedAt   lease.Instant // when the current arming started; 0 if disarmed. Only a grant requested after it allows a first start
 	Device    time.Duration // the timeout in force at the device, never doubled
 	Held      bool          // somebody else holds the device's descriptor too
-	TakenOver bool          // the device came from a deadman that died: armed until Disarm, whatever runs here
+	TakenOver bool          // the device was inherited from a dead deadman: armed until Disarm, whatever runs here
 	NoWayOut  bool          // the device cannot be stopped
 	Fired     bool          // the device reports that it caused the last reset
-	// ResetsAfterPause is true of an older deadman, which resets the node as soon as its clocks have lost time.
+	// ResetsAfterPause is true for an older deadman, which resets the node as soon as its clocks have lost time.
 	ResetsAfterPause bool
 }
 
-// A Request is to be carried to the leader at once. At is t_req, on this machine's boot-time clock.
+// A Request must be relayed to the leader immediately. At is t_req, on this machine's boot-time clock.
 type Request struct {
 	Nonce lease.Nonce
 	At    lease.Instant
@@ -62,7 +63,7 @@ type Event struct {
 type Status struct {
 	Granted   lease.Instant // t_req of the newest grant taken, 0 before the first
 	PettedAt  lease.Instant // when the newest pet ended
-	Margin    time.Duration // how long before its kill timer the newest pet under a grant ended
+	Margin    time.Duration // time left on the kill timer when the latest pet under a grant finished
 	MinMargin time.Duration // the smallest Margin, 0 before the first
 	Pets      uint64
 	Asked     uint64 // requests
@@ -71,7 +72,7 @@ type Status struct {
 	Refused   uint64 // grants refused for another reason
 }
 
-// Errors of a Client's methods; an answer of the deadman is an *AnswerError.
+// Errors returned by Client methods. A refusal by the deadman is an *AnswerError.
 var (
 	ErrClosed   = errors.New("the connection to the deadman has ended")
 	ErrNoAnswer = errors.New("the deadman did not answer in time")
@@ -103,8 +104,9 @@ type Client struct {
 	figures wire.Figures
 }
 
-// Connect connects to the deadman that serves the socket and gives it the settings, which must fit its watchdog. An armed
-// deadman whose watchdog needs another timeout for them sets it with its next pet, so after Connect.
+// Connect connects to the deadman on the socket and sends it the settings, which must fit its watchdog. If the deadman
+// is armed and the settings need a different watchdog timeout, it sets that timeout with its next pet, after Connect
+// has returned.
 func Connect(ctx context.Context, socket string, s Settings) (*Client, error) {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "unix", socket)
@@ -114,7 +116,7 @@ func Connect(ctx context.Context, socket string, s Settings) (*Client, error) {
 	return Attach(ctx, conn, s)
 }
 
-// Attach is Connect over a connection that exists. It closes it on an error.
+// Attach is like Connect but uses an existing connection, which it closes on error.
 func Attach(ctx context.Context, conn net.Conn, s Settings) (*Client, error) {
 	c := &Client{
 		conn: conn, requests: make(chan Request, 16), events: make(chan Event, 64), done: make(chan struct{}),
@@ -167,13 +169,13 @@ func (c *Client) settings(ctx context.Context, s Settings, final bool) error {
 	return err
 }
 
-// DeviceRefused reports whether settings were refused because the watchdog does not take their timeout.
+// DeviceRefused reports whether settings were refused because the watchdog does not accept their timeout.
 func DeviceRefused(err error) bool {
 	answer, ok := errors.AsType[*AnswerError](err)
 	return ok && (answer.Code == wire.DeviceFailed || answer.Code == wire.ShortWatchdog)
 }
 
-// Info describes the deadman as it last described itself.
+// Info returns the deadman's latest description of itself.
 func (c *Client) Info() Info {
 	c.mu.Lock()
 	s := c.state
@@ -188,7 +190,7 @@ func (c *Client) Info() Info {
 	}
 	if s.Independent {
 		i.Class = lease.Independent
-		if !s.Held { // the death of the deadman closes the device, and closing pets it once more
+		if !s.Held { // the deadman's death closes the device, and closing pets it once more
 			i.Watchdog *= 2
 		}
 		if s.Has(wire.CountsTwice) {
@@ -225,11 +227,11 @@ func (c *Client) Requests() <-chan Request { return c.requests }
 // Events delivers the deadman's events. If they are not consumed, the oldest is dropped.
 func (c *Client) Events() <-chan Event { return c.events }
 
-// Paused reports whether the event says that the machine's clocks stood still, and that the node goes on.
+// Paused reports whether the event says that the machine's clocks were paused and that the node keeps running.
 func (e Event) Paused() bool { return e.Reason == wire.ClockLost && !e.Reset }
 
-// Renew asks the deadman for a request out of turn. It comes within 20 ms of the last one at the earliest.
-func (c *Client) Renew() { _ = c.send(wire.Message{Kind: wire.Renew}) } // a dead connection shows in Done
+// Renew asks the deadman for an extra request. The request comes no sooner than 20 ms after the previous one.
+func (c *Client) Renew() { _ = c.send(wire.Message{Kind: wire.Renew}) } // Done reports a dead connection
 
 // Grant passes the leader's answer to a request to the deadman. It returns nil only if the deadman accepted it and has
 // petted; only then does the grant allow anything. If next is positive, the deadman asks again after that time, so that
@@ -242,19 +244,20 @@ func (c *Client) Grant(nonce lease.Nonce, leaderBoot string, leaderTime lease.In
 	return c.call(context.Background(), "send a grant to the deadman", m)
 }
 
-// Arm makes the deadman pet only under grants that it asks for from now on. Arming an armed deadman changes nothing, and in
-// particular does not lengthen its lease.
+// Arm makes the deadman pet only under grants that it requests from now on. Arming an armed deadman changes nothing; in
+// particular, it does not extend the lease.
 func (c *Client) Arm(ctx context.Context) error {
 	return c.call(ctx, "arm the deadman", wire.Message{Kind: wire.Arm})
 }
 
-// Disarm makes the deadman pet freely. The caller must have seen everything on this node stopped.
+// Disarm makes the deadman pet unconditionally. The caller must have verified that everything on this node has stopped.
 func (c *Client) Disarm(ctx context.Context) error {
 	return c.call(ctx, "disarm the deadman", wire.Message{Kind: wire.Disarm})
 }
 
-// HoldsSomething tells an armed deadman whether this node has started anything in this arming. A node that has not is disarmed
-// instead of reset when no grant comes, so it must be told, and have answered with nil, before the first step of a start.
+// HoldsSomething tells an armed deadman whether this node has started anything during this arming. If it has not and no
+// grant arrives, the deadman disarms instead of resetting the node. HoldsSomething must therefore be called, and return
+// nil, before the first step of a start.
 func (c *Client) HoldsSomething(started bool) error {
 	return c.call(context.Background(), "report to the deadman whether groups were started", wire.Message{Kind: wire.Holds, Started: started})
 }
@@ -270,7 +273,7 @@ func (c *Client) Reset() error {
 	return err
 }
 
-// Status returns the figures as of the last grant.
+// Status returns the statistics as of the last grant.
 func (c *Client) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -289,10 +292,11 @@ func (c *Client) Err() error {
 	return c.err
 }
 
-// Close ends the connection. An armed deadman goes on counting.
+// Close closes the connection. An armed deadman keeps counting down.
 func (c *Client) Close() error { return c.conn.Close() }
 
-// TestWatchdog would measure how long this machine lives after its last pet, by letting it be reset.
+// TestWatchdog would measure how long this machine survives after its last pet, by letting the watchdog reset it. It
+// always fails, because that test must be run from another node.
 func (c *Client) TestWatchdog(context.Context) error {
 	return fmt.Errorf("measure the watchdog: %w: run the test from another node, because it resets this one", errors.ErrUnsupported)
 }
@@ -302,7 +306,7 @@ func (c *Client) call(ctx context.Context, doing string, m wire.Message) error {
 	return c.ask(ctx, doing, m, true)
 }
 
-// ask sends a frame and waits for its answer: the final one, or any.
+// ask sends a frame and waits for an answer: the final one if final is set, otherwise any.
 func (c *Client) ask(ctx context.Context, doing string, m wire.Message, final bool) error {
 	answer := make(chan wire.Code, 2)
 	if ctx.Err() != nil { // otherwise a fast answer would hide the cancellation
@@ -363,7 +367,7 @@ func (c *Client) send(m wire.Message) error {
 	return nil
 }
 
-// read takes what the deadman sends until the connection dies.
+// read receives the deadman's frames until the connection dies.
 func (c *Client) read() {
 	err := c.readFrames()
 	c.conn.Close()

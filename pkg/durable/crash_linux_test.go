@@ -38,7 +38,7 @@ func TestPowerCutLeavesOldOrNewFile(t *testing.T) {
 		run("mount", "-o", "loop", image, point)
 	}
 	mount()
-	t.Cleanup(func() { _ = exec.Command("umount", "-l", point).Run() }) // the test's own context has ended
+	t.Cleanup(func() { _ = exec.Command("umount", "-l", point).Run() }) // the test's own context is already cancelled
 	kept, lost := filepath.Join(point, "kept"), filepath.Join(point, "lost")
 	for _, path := range []string{kept, lost} {
 		if err := durable.Write(path, []byte("old"), 0o600); err != nil {

@@ -38,8 +38,9 @@ func write(path string, data []byte, mode fs.FileMode) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// SyncDir makes the names in a directory survive a crash: files that were created, renamed or removed in it. AIX flushes regular files
-// only (EINVAL in its manual page of fsync, EBADF in practice) and keeps names in the log of its file system; that is all there is.
+// SyncDir makes the creation, renaming and removal of files in a directory survive a crash. AIX flushes only regular
+// files (its fsync manual page says EINVAL; in practice it returns EBADF) and keeps names in the file system's log, so
+// nothing more can be done there.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -52,7 +53,8 @@ func SyncDir(dir string) error {
 	return nil
 }
 
-// Unflushable reports whether the flushing of a directory failed because the system flushes none. Any other error means that names may be lost.
+// Unflushable reports whether flushing a directory failed because the system does not flush directories. Any other
+// error means that names may be lost.
 func Unflushable(err error) bool {
 	return errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EBADF)
 }
@@ -70,10 +72,11 @@ func flushDir(d *os.File) error {
 	return d.Sync()
 }
 
-// ErrNewer is the cause when a record was written in a later format than this version knows.
+// ErrNewer indicates that a record was written in a newer format than this version knows.
 var ErrNewer = errors.New("a newer version of Holdfast wrote it")
 
-// ErrEmpty is the cause when a record has no content: a version that did not flush it wrote it just before the machine crashed.
+// ErrEmpty indicates that a record has no content. This happens if a version that did not flush wrote it just before
+// the machine crashed.
 var ErrEmpty = errors.New("it is empty")
 
 // Save stores a struct as a JSON object with a format number. Versions that know the format ignore unknown keys, so a
@@ -90,7 +93,7 @@ func Save(path string, format int, record any) error {
 	return Write(path, append(text, '\n'), 0o600)
 }
 
-// withFormat puts the format in front of the keys of an object.
+// withFormat inserts the format as the first key of an object.
 func withFormat(format int, object []byte) ([]byte, error) {
 	if len(object) < 2 || object[0] != '{' {
 		return nil, errors.New("only an object can say its format")
@@ -102,8 +105,8 @@ func withFormat(format int, object []byte) ([]byte, error) {
 	return append(head, object[1:]...), nil
 }
 
-// Load reads what Save has stored, in this format or an older one, and returns the format. A record without a format has format 1. A
-// file that does not exist is fs.ErrNotExist.
+// Load reads a record that Save stored, in this format or an older one, and returns the format. A record without a
+// format has format 1. If the file does not exist, the error is fs.ErrNotExist.
 func Load(path string, newest int, record any) (format int, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

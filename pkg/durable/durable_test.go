@@ -107,7 +107,8 @@ func TestRecordsFromOtherVersions(t *testing.T) {
 	}
 }
 
-// AIX flushes regular files only. The names in a directory are in the log of its file system, and a write is none the worse for it.
+// A write succeeds even if its directory cannot be flushed. AIX flushes only regular files, and keeps directory entries
+// in the file system's log.
 func TestWriteSucceedsWithoutDirectorySync(t *testing.T) {
 	durable.PlayAIX(true)
 	t.Cleanup(func() { durable.PlayAIX(false) })

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// TestMain lets the test binary be a daemon that makes promises until it is killed.
+// TestMain lets the test binary act as a daemon that writes promises until it is killed.
 func TestMain(m *testing.M) {
 	if path := os.Getenv("HOLDFAST_TEST_PROMISES"); path != "" {
 		promise(path)
@@ -30,8 +30,8 @@ func promise(path string) {
 	}
 }
 
-// The disk is filled while promises are written, and the writer is killed at any moment: the file is whole each time, and has the newest
-// promise that was reported as written, or the one after.
+// The disk fills up while promises are being written, and the writer is killed at a random moment. The file is always
+// intact, and holds either the newest promise reported as written or the next one.
 func TestAcknowledgedWritesSurviveKillOnFullDisk(t *testing.T) {
 	dir := disk(t, "ext4", 32)
 	path := filepath.Join(dir, "promise")

@@ -25,13 +25,13 @@ const (
 	reserveDepth = 4         // directories above a file in which its reserve is looked for
 )
 
-// IsFull reports whether an error says that the disk has no room, or the writer no quota.
+// IsFull reports whether an error means that the disk is full or the writer's quota is exhausted.
 func IsFull(err error) bool {
 	return err != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
-		strings.Contains(err.Error(), syscall.ENOSPC.Error())) // some libraries pass on the text alone
+		strings.Contains(err.Error(), syscall.ENOSPC.Error())) // some libraries pass on only the error text
 }
 
-// Retry calls f, and again as long as it fails for want of room and the reserve above path has something to give up.
+// Retry calls f, and retries as long as f fails for lack of space and the reserve above path has space to release.
 func Retry(path string, f func() error) error {
 	err := f()
 	for IsFull(err) && giveUp(path) {
@@ -54,8 +54,8 @@ func giveUp(path string) bool {
 	return false
 }
 
-// drop removes a slice so that its room is free when it returns: XFS frees the blocks of a removed file later, and ext4 with the next commit
-// of its journal.
+// drop removes a slice and makes sure that its space is free on return. Otherwise XFS would free the blocks of a
+// removed file later, and ext4 at its next journal commit.
 func drop(slice string) error {
 	f, err := os.OpenFile(slice, os.O_RDWR|syscall.O_NOFOLLOW, 0)
 	if err != nil {
@@ -80,8 +80,8 @@ func ReserveChanged(dir string) time.Time {
 	return info.ModTime()
 }
 
-// Reserve sets size bytes aside in the directory, or makes the reserve there complete again. What is there already stays when there is no
-// room for the rest.
+// Reserve sets aside size bytes in the directory, or tops up the existing reserve. If there is no space for all of it,
+// the existing part is kept.
 func Reserve(dir string, size int64) error {
 	place := filepath.Join(dir, reserveName)
 	if err := os.Mkdir(place, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// disk is a file system of its own, on a loop device.
+// disk creates a dedicated file system on a loop device.
 func disk(t *testing.T, kind string, mib int) string {
 	t.Helper()
 	image, dir := filepath.Join(t.TempDir(), "image"), t.TempDir()
@@ -95,7 +95,7 @@ func TestReserveAllowsSmallWritesOnFullDisk(t *testing.T) {
 	}
 }
 
-// A disk without an inode left, full of small files, is full as well.
+// A disk that has run out of inodes because of many small files also counts as full.
 func TestReserveIncludesInodes(t *testing.T) {
 	dir := disk(t, "ext4", 16)
 	if err := durable.Reserve(dir, 4<<20); err != nil {
@@ -113,7 +113,7 @@ func TestReserveIncludesInodes(t *testing.T) {
 	}
 }
 
-// Without a reserve, and when it is used up, a full disk is an error, and the old content stays.
+// If there is no reserve or it is used up, writing to a full disk fails and the old content is kept.
 func TestFullDiskKeepsOldContent(t *testing.T) {
 	dir := disk(t, "ext4", 16)
 	path := filepath.Join(dir, "promise")

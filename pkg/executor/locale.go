@@ -12,8 +12,8 @@ var localeFiles = []string{"/etc/locale.conf", "/etc/default/locale", "/etc/envi
 // lastLocale saves monitors, of which hundreds run each second, from reading the files.
 var lastLocale atomic.Pointer[[]string]
 
-// locale is the part of a command's environment that sets its locale. The site's own programs get the site's locale.
-// Programs whose output Holdfast parses get C: the system's tools, fence agents, and agents that describe themselves.
+// locale returns the locale variables for a command. The site's own programs get the site's locale. Programs whose
+// output Holdfast parses get C: the system's tools, fence agents, and agents that describe themselves.
 func (c Command) locale() []string {
 	if c.Trusted || c.Scope.Kind == "fence" || c.Op == "meta-data" {
 		return []string{"LC_ALL=C"}

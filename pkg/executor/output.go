@@ -6,13 +6,13 @@ import (
 	"sync"
 )
 
-// A headTail keeps the first quarter and the last three quarters of limit bytes of what is written to it. The cause of a
-// failure stands at the end, what was tried at the start. Safe for concurrent use.
+// A headTail keeps up to limit bytes of its input: a quarter from the start, which shows what was attempted, and three
+// quarters from the end, which shows the cause of a failure. It is safe for concurrent use.
 type headTail struct {
 	mu    sync.Mutex
 	limit int
 	head  []byte
-	tail  []byte // a ring once it is full
+	tail  []byte // a ring buffer once it is full
 	next  int    // where the ring is written next
 	total int64
 }
@@ -59,13 +59,13 @@ func (b *headTail) String() string {
 	return fmt.Sprintf("%s\n[... %d bytes left out ...]\n%s", b.head, cut, tail)
 }
 
-// readBounded reads the same extract of what stands in f from offset on.
+// readBounded reads the same kind of excerpt from f, starting at offset.
 func readBounded(f *os.File, offset int64, limit int) string {
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Sprintf("[the output cannot be read: %v]", err)
 	}
-	if info.Size() < offset { // it was cut in the meantime
+	if info.Size() < offset { // it was truncated in the meantime
 		offset = 0
 	}
 	b := newHeadTail(limit)

@@ -17,37 +17,38 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// What applications print goes into files, one for each application, which the application itself has open: nothing that this program does,
-// or fails to do, can block or end it. A pipe to a reader could do both.
+// Application output goes to one file per application, which the application itself has open. So nothing that this
+// program does, or fails to do, can block or kill it. A pipe to a reader could do both.
 //
-// A file has no limit that its writer would survive. So a process of its own, which outlives the daemon as the applications do, looks at the
-// files as soon as something is written, and cuts those that have grown too large (KeepOutputs). What an application prints while it looks
-// away is all that can lie there above the limits.
+// There is no file size limit that a writer would survive. So a separate process, which outlives the daemon as the
+// applications do, checks the files as soon as they are written to, and truncates those that have grown too large
+// (KeepOutputs). The limits can be exceeded only by the output written between two checks.
 
-// Limits of what is kept of the applications' output, in bytes on the disk.
+// Limits on stored application output, in bytes on disk.
 const (
-	OutputFileLimit = 4 << 20   // of one application, before its file is cut
-	OutputsLimit    = 256 << 20 // of all together; where there are many applications each has less
-	outputTail      = 4         // a quarter of the limit is kept of what is cut, in a file of its own
+	OutputFileLimit = 4 << 20   // per application, before its file is truncated
+	OutputsLimit    = 256 << 20 // in total; with many applications, each gets less
+	outputTail      = 4         // on truncation, a quarter of the limit is saved in a separate file
 )
 
-// outputName ends the names of the files that are written, and oldOutput those of what was last cut from them.
+// outputName is the suffix of the current output files, and oldOutput the suffix of the tails saved at their last
+// truncation.
 const (
 	outputName = ".log"
 	oldOutput  = ".old"
 )
 
 const (
-	outputPause = 20 * time.Millisecond // between two looks while something is written: a fast writer fills some 20 MB in it
-	outputRest  = 30 * time.Second      // between two looks while nothing is
-	tailEvery   = time.Second           // how often at most the tail of one file is kept
+	outputPause = 20 * time.Millisecond // between checks during writes; a fast writer adds some 20 MB meanwhile
+	outputRest  = 30 * time.Second      // between checks while idle
+	tailEvery   = time.Second           // minimum interval between saves of one file's tail
 )
 
-// openOutput opens the file for what an application prints from now on. An application is started though there is no room for its output,
-// or no directory: it prints to nowhere then.
+// openOutput opens the file for an application's output. If there is no room or no directory, the application is still
+// started and its output is discarded.
 func (r *Runner) openOutput(a *action) error {
 	path := filepath.Join(r.o.OutputDir, escape(a.Group)+"."+escape(string(a.Kind))+"."+escape(a.Resource)+outputName)
-	_, _ = CutOutputs(r.o.OutputDir) // the file of another application need not keep this one from being started
+	_, _ = CutOutputs(r.o.OutputDir) // trouble with another application's file must not block this start
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	var info os.FileInfo
 	if err == nil {
@@ -64,20 +65,20 @@ func (r *Runner) openOutput(a *action) error {
 	return nil
 }
 
-// OutputDir is where the applications' output is.
+// OutputDir returns the directory of the applications' output.
 func (r *Runner) OutputDir() string { return r.o.OutputDir }
 
-// CutOutputs looks once at the outputs in the directories, cuts those that are too large, and says how many there are. A directory that does
-// not exist has none.
+// CutOutputs checks the outputs in the directories once, truncates those that are too large, and returns the number of
+// output files. A missing directory counts as empty.
 func CutOutputs(dirs ...string) (files int, err error) {
 	c := outputCutter{dirs: dirs}
 	return c.look(time.Now())
 }
 
-// An outputCutter cuts the files in some directories.
+// An outputCutter truncates the files in some directories.
 type outputCutter struct {
 	dirs  []string
-	tails map[string]time.Time // when the tail of a file was last kept
+	tails map[string]time.Time // when each file's tail was last saved
 }
 
 func (c *outputCutter) look(now time.Time) (int, error) {
@@ -104,8 +105,8 @@ func escapeGlob(dir string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(dir)
 }
 
-// cut empties a file that takes more than limit, and keeps its end in another. Its writers append, so they go on at its new end; one that
-// does not append goes on behind a hole, which takes no room.
+// cut truncates a file that occupies more than limit, and saves its tail in another file. Writers that append continue
+// at the new end. A writer that does not append continues after a hole, which takes no space.
 func (c *outputCutter) cut(path string, limit int64, now time.Time) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || occupied(info) <= limit) {
@@ -123,7 +124,7 @@ func (c *outputCutter) cut(path string, limit int64, now time.Time) error {
 			c.tails = map[string]time.Time{}
 		}
 		c.tails[path] = now
-		_ = keepTail(f, path+oldOutput, limit/outputTail) // that there is no room for it is one more reason to cut
+		_ = keepTail(f, path+oldOutput, limit/outputTail) // lack of space for the tail is one more reason to truncate
 	}
 	return errors.Join(f.Truncate(0), f.Close())
 }
@@ -142,7 +143,8 @@ func keepTail(f *os.File, path string, n int64) error {
 	return errors.Join(err, old.Close())
 }
 
-// occupied is what a file takes on the disk, as far as its content does: a file system may set room aside behind its end.
+// occupied returns the disk space used by a file's content, ignoring space that the file system has preallocated beyond
+// its end.
 func occupied(info os.FileInfo) int64 {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return min(info.Size(), int64(st.Blocks)*512)
@@ -150,14 +152,14 @@ func occupied(info os.FileInfo) int64 {
 	return info.Size()
 }
 
-// keeperName is the file that names the process which cuts: the newest does it.
+// keeperName is the file that names the process responsible for truncating. The newest process takes over.
 const keeperName = ".keeper"
 
-// DaemonVariable tells KeepOutputs the number of the daemon that started it.
+// DaemonVariable passes KeepOutputs the PID of the daemon that started it.
 const DaemonVariable = "HOLDFAST_DAEMON"
 
-// KeepOutputs cuts the outputs in the directories until the context ends, a newer process does it, or the daemon that started this one is
-// gone and nobody has an output open any more. complain is told of each trouble once.
+// KeepOutputs truncates the outputs in the directories until the context is done, a newer process takes over, or the
+// daemon that started it is gone and no output is open any more. complain is called once for each problem.
 func KeepOutputs(ctx context.Context, dirs []string, complain func(error)) error {
 	if len(dirs) == 0 {
 		return errors.New("keep the output of applications: no directory was given")
@@ -166,9 +168,9 @@ func KeepOutputs(ctx context.Context, dirs []string, complain func(error)) error
 	if err := os.MkdirAll(dirs[0], 0o700); err != nil {
 		return fmt.Errorf("create the directory of outputs: %w", err)
 	}
-	_ = os.Remove(keeper) // a link of somebody else's
+	_ = os.Remove(keeper) // it may be somebody else's link
 	if err := os.WriteFile(keeper, []byte(own), 0o600); err != nil {
-		complain(fmt.Errorf("write the process id of the output keeper: %w", err)) // an older one may go on, and does no harm
+		complain(fmt.Errorf("write the process id of the output keeper: %w", err)) // an older keeper may keep running, which is harmless
 	}
 	w, err := on().watchWrites(ctx, dirs)
 	if err != nil {
@@ -177,7 +179,7 @@ func KeepOutputs(ctx context.Context, dirs []string, complain func(error)) error
 	defer w.close()
 	c, parent, told := outputCutter{dirs: dirs}, os.Getppid(), ""
 	if daemon, err := strconv.Atoi(os.Getenv(DaemonVariable)); err == nil {
-		parent = daemon // it may have ended before this process could ask
+		parent = daemon // it may have exited before this process could ask
 	}
 	for asked := time.Now(); ctx.Err() == nil; {
 		if _, err := c.look(time.Now()); err != nil && err.Error() != told {
@@ -206,7 +208,7 @@ func outputsInUse(dir string) bool {
 	return err != nil || slices.ContainsFunc(files, on().inUse)
 }
 
-// RetireOutputs cuts the outputs in a directory that is not used any more, and removes those that nobody writes.
+// RetireOutputs truncates the outputs in a directory that is no longer used, and removes those without a writer.
 func RetireOutputs(dir string) error {
 	_, err := CutOutputs(dir)
 	files, globErr := filepath.Glob(filepath.Join(escapeGlob(dir), "*"+outputName))
@@ -219,8 +221,8 @@ func RetireOutputs(dir string) error {
 	return errors.Join(err, globErr)
 }
 
-// StartBeside starts a process of the product's own that outlives the daemon, as applications do, and is none: with normal scheduling, and
-// outside the cgroup of the daemon's service.
+// StartBeside starts one of the product's own processes so that it outlives the daemon, like an application: with
+// normal scheduling, and outside the cgroup of the daemon's service.
 func (r *Runner) StartBeside(cmd *exec.Cmd) error {
 	var g *cgroup
 	if r.groups != nil {
@@ -228,10 +230,10 @@ func (r *Runner) StartBeside(cmd *exec.Cmd) error {
 		if err != nil {
 			return err
 		}
-		g, _ = r.groups.create(besidePlace, id) // without one it runs in the daemon's
+		g, _ = r.groups.create(besidePlace, id) // on failure it runs in the daemon's cgroup
 	}
 	return on().start(context.Background(), cmd, g)
 }
 
-// besidePlace is no group's: the names of groups cannot begin so.
+// besidePlace cannot clash with a group, because group names cannot start with a dot.
 const besidePlace = ".beside"

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inUse reports whether another process may have the file open. The kernel gives a write lease only for a file that nobody else has open
-// (fcntl(2), F_SETLEASE); where it gives none for another reason, the file counts as in use.
+// inUse reports whether another process may have the file open. The kernel grants a write lease only on a file that
+// nobody else has open (fcntl(2), F_SETLEASE). If it refuses for another reason, the file counts as in use.
 func inUse(path string) bool {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -20,14 +20,14 @@ func inUse(path string) bool {
 	if _, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
 		return true
 	}
-	_, _ = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_UNLCK) // closing ends it as well
+	_, _ = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_UNLCK) // closing releases it too
 	return false
 }
 
 // writeWatch waits until something is written in some directories (inotify(7)). It keeps no file open, so that the file system can be
 // unmounted.
 type writeWatch struct {
-	fd, end int // end becomes readable when the context is over
+	fd, end int // end becomes readable when the context is done
 	forget  func() bool
 }
 
@@ -40,7 +40,7 @@ func watchWrites(ctx context.Context, dirs []string) (*writeWatch, error) {
 	var errs []error
 	for _, dir := range dirs {
 		_, err := unix.InotifyAddWatch(fd, dir, unix.IN_MODIFY|unix.IN_CREATE|unix.IN_MOVED_TO|unix.IN_ONLYDIR)
-		if !errors.Is(err, unix.ENOENT) { // a directory of before, which is not there any more
+		if !errors.Is(err, unix.ENOENT) { // an old directory may no longer exist
 			errs = append(errs, err)
 		}
 	}
@@ -54,7 +54,8 @@ func watchWrites(ctx context.Context, dirs []string) (*writeWatch, error) {
 	return w, nil
 }
 
-// wait returns true when something was written since the last call, and false after a time without that, or at the context's end.
+// wait returns true if something was written since the last call. It returns false on timeout, or when the context is
+// done.
 func (w *writeWatch) wait(limit time.Duration) bool {
 	if w.fd < 0 {
 		time.Sleep(time.Second)
@@ -65,7 +66,7 @@ func (w *writeWatch) wait(limit time.Duration) bool {
 		return false
 	}
 	var buf [64 << 10]byte
-	_, _ = unix.Read(w.fd, buf[:]) // what has happened does not matter: all is looked at
+	_, _ = unix.Read(w.fd, buf[:]) // the event does not matter, because all files are checked
 	return true
 }
 

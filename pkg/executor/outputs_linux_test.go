@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// smallDisk is a real file system of some MiB.
+// smallDisk mounts a real file system of a few MiB.
 func smallDisk(t *testing.T, mib int) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -33,7 +33,7 @@ func smallDisk(t *testing.T, mib int) string {
 	return dir
 }
 
-// keep runs the process that bounds outputs, as one that outlives the daemon.
+// keep starts the output keeper as a process that outlives the daemon.
 func keep(t *testing.T, dirs ...string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], dirs...)
@@ -47,7 +47,7 @@ func keep(t *testing.T, dirs ...string) *exec.Cmd {
 		who, err := os.ReadFile(filepath.Join(dirs[0], ".keeper"))
 		return err == nil && strings.TrimSpace(string(who)) == fmt.Sprint(cmd.Process.Pid)
 	})
-	// It writes its number before it watches the directory, and would not notice at once what is written in between.
+	// It writes its PID before it watches the directory, and would not promptly notice writes in between.
 	eventually(t, "the keeper watches", func() bool {
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fdinfo/*", cmd.Process.Pid))
 		return slices.ContainsFunc(files, func(file string) bool {
@@ -71,9 +71,10 @@ func eventually(t *testing.T, what string, f func() bool) {
 	}
 }
 
-// An application that prints without end, as fast as it can, neither fills the disk nor learns that there is a limit. No daemon lives.
+// An application that prints endlessly at full speed neither fills the disk nor notices the limit, even with no daemon
+// running.
 func TestOutputHasALimitThatItsWriterDoesNotFeel(t *testing.T) {
-	disk := smallDisk(t, 2048) // room for what is written while a busy machine holds the keeper up
+	disk := smallDisk(t, 2048) // room for writes while a busy machine delays the keeper
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), OutputDir: disk, Node: "n1"})
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +82,7 @@ func TestOutputHasALimitThatItsWriterDoesNotFeel(t *testing.T) {
 	t.Cleanup(r.Close)
 	keep(t, disk)
 	dir := executortest.ScriptDir(t)
-	// dd ends with an error as soon as one write fails. 4 GB are twice what fits.
+	// dd exits with an error as soon as one write fails. 4 GB is twice the disk's size.
 	script := executortest.Script(t, dir, "s", `(dd if=/dev/zero bs=64k count=65536 2>/dev/null; echo $? >`+dir+`/status.new; mv `+dir+`/status.new `+dir+`/status
 		until [ -e `+dir+`/cut ]; do sleep 0.05; done; echo the end) &`)
 	if out := r.Run(t.Context(), executor.Command{Scope: app, Op: "start", Keep: true, Path: script}); out.Err != nil {
@@ -106,7 +107,7 @@ func TestOutputHasALimitThatItsWriterDoesNotFeel(t *testing.T) {
 		fi, err := os.Stat(file)
 		return err == nil && fi.Size() <= executor.OutputFileLimit
 	})
-	if err := os.WriteFile(dir+"/cut", nil, 0o600); err != nil { // what is printed in the moment of a cut may be lost
+	if err := os.WriteFile(dir+"/cut", nil, 0o600); err != nil { // output written during a truncation may be lost
 		t.Fatal(err)
 	}
 	eventually(t, "what is printed then is there", func() bool {
@@ -118,7 +119,7 @@ func TestOutputHasALimitThatItsWriterDoesNotFeel(t *testing.T) {
 	}
 }
 
-// An application is started though its output cannot be kept.
+// An application starts even if its output cannot be stored.
 func TestAFullDiskOfOutputsKeepsNoApplicationFromStarting(t *testing.T) {
 	disk := smallDisk(t, 1)
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), OutputDir: disk + "/output", Node: "n1"})
@@ -131,7 +132,7 @@ func TestAFullDiskOfOutputsKeepsNoApplicationFromStarting(t *testing.T) {
 	if err := os.Remove(disk + "/output"); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(disk+"/output", nil, 0o600); err != nil { // no directory, and none can be made
+	if err := os.WriteFile(disk+"/output", nil, 0o600); err != nil { // there is no directory, and none can be created
 		t.Fatal(err)
 	}
 	if out := r.Run(t.Context(), executor.Command{Scope: app, Op: "start", Keep: true, Path: script}); out.Err != nil {
@@ -139,7 +140,7 @@ func TestAFullDiskOfOutputsKeepsNoApplicationFromStarting(t *testing.T) {
 	}
 }
 
-// The newest process cuts, the one before ends; and a process whose daemon is gone ends when nobody writes.
+// The newest keeper takes over and the previous one exits. A keeper whose daemon is gone exits when no writer is left.
 func TestOneProcessKeepsTheOutputs(t *testing.T) {
 	dir := t.TempDir()
 	first := keep(t, dir)
@@ -156,7 +157,8 @@ func TestOneProcessKeepsTheOutputs(t *testing.T) {
 	}
 }
 
-// What daemons of before have left in the state directory is cut at the start, and goes when its writer has ended.
+// Outputs that earlier daemons left in the state directory are truncated at startup, and removed once their writer has
+// exited.
 func TestRetireOutputs(t *testing.T) {
 	dir := t.TempDir()
 	used, err := os.OpenFile(dir+"/used.log", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
@@ -183,7 +185,7 @@ func TestRetireOutputs(t *testing.T) {
 	}
 }
 
-// Applications get the umask and the core limit of the system's services, and not those that are for the daemon alone.
+// Applications get the system's default umask and core limit for services, not the daemon's own.
 func TestChildrenInheritNothingOfTheDaemonsService(t *testing.T) {
 	dir := executortest.ScriptDir(t)
 	script := executortest.Script(t, dir, "look", "umask >"+dir+"/seen; ulimit -c >>"+dir+"/seen; grep -h Umask /proc/$PPID/task/*/status >"+dir+"/daemon")

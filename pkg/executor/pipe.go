@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// soon is within what time most commands have ended. What they print until then waits in the pipe, and nobody is needed who reads it.
+// soon is the time within which most commands exit. Until then their output waits in the pipe, so no reader is needed.
 const soon = 20 * time.Millisecond
 
-// An outputPipe brings what a command prints.
+// An outputPipe carries a command's output.
 type outputPipe struct {
 	to     *headTail
 	fd     int           // our end, which does not block
-	file   *os.File      // the same for the goroutine that reads; nil: there is none yet
-	copied chan struct{} // closed when that has read all
+	file   *os.File      // the same end for the reader goroutine; nil until it starts
+	copied chan struct{} // closed when the reader has read everything
 }
 
-// newOutputPipe makes a pipe and returns the command's end of it as well.
+// newOutputPipe creates a pipe, and also returns the command's end of it.
 func newOutputPipe(to *headTail) (*outputPipe, *os.File, error) {
 	fds, err := on().pipe()
 	if err != nil {
 		return nil, nil, err
 	}
-	theirs := os.NewFile(uintptr(fds[1]), "output") // while it blocks: programs are not prepared for anything else
+	theirs := os.NewFile(uintptr(fds[1]), "output") // while still blocking, as programs expect
 	if err := syscall.SetNonblock(fds[0], true); err != nil {
 		_ = syscall.Close(fds[0])
 		return nil, nil, errors.Join(err, theirs.Close())
@@ -32,7 +32,7 @@ func newOutputPipe(to *headTail) (*outputPipe, *os.File, error) {
 	return &outputPipe{to: to, fd: fds[0]}, theirs, nil
 }
 
-// read begins to read in the background, so that a command that prints much can go on.
+// read starts reading in the background, so that a command with a lot of output does not block.
 func (p *outputPipe) read() {
 	if p.file != nil {
 		return
@@ -51,7 +51,8 @@ func (p *outputPipe) read() {
 	}()
 }
 
-// finish reads the rest and closes the pipe. Where somebody who could not be found holds the other end, it gives up after a time.
+// finish reads the remaining output and closes the pipe. If an untraceable process holds the other end, it gives up
+// after a timeout.
 func (p *outputPipe) finish(wait time.Duration) {
 	if p.file == nil && p.rest() {
 		_ = syscall.Close(p.fd)
@@ -65,7 +66,7 @@ func (p *outputPipe) finish(wait time.Duration) {
 	}
 }
 
-// rest reads what is there, and reports whether that was all: nobody holds the other end any more.
+// rest reads the available output, and reports whether it is complete because the other end is closed.
 func (p *outputPipe) rest() bool {
 	var buf [1024]byte
 	for {
@@ -82,7 +83,7 @@ func (p *outputPipe) rest() bool {
 	}
 }
 
-// close gives up what is printed from now on.
+// close discards any further output.
 func (p *outputPipe) close() {
 	if p.file != nil {
 		_ = p.file.Close()

@@ -6,26 +6,26 @@ import (
 	"strings"
 )
 
-// A Preflighter is an Executor of applications that the system can also run by itself. Preflight says what must be done
+// A Preflighter is an Executor of applications that the system can also run by itself. Preflight lists the steps needed
 // before the cluster takes one over. It changes nothing.
 type Preflighter interface {
 	Preflight(ctx context.Context, r Resource) Preflight
 }
 
-// A Preflight is what one node knows of an application that the cluster does not run yet.
+// A Preflight is one node's report on an application that the cluster does not run yet.
 type Preflight struct {
 	// Missing says that the node does not have the application.
 	Missing bool
-	// Instead are agents that may be meant, and Why says what is wrong with the one that was given.
+	// Instead lists agents that may have been meant, and Why explains the problem with the given one.
 	Instead []string
 	Why     string
 	// Umbrella says that the application only starts those in Instead, so that their failure would go unnoticed.
 	Umbrella bool
-	// Steps leave the application to the cluster. If Instead has exactly one agent, they are for that one.
+	// Steps hand the application over to the cluster. If Instead has exactly one agent, they apply to that one.
 	Steps []Step
 	// User is the account that the application runs as, if that is known.
 	User string
-	// Files are those that its installation has brought, the one that defines it first.
+	// Files lists the application's installed files, starting with the one that defines it.
 	Files []string
 }
 

@@ -13,11 +13,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// A daemon that runs at a high priority, is spared by the out-of-memory killer and lets its timers be late gives none of this to
-// its children.
+// Children do not inherit the daemon's high priority, its protection from the out-of-memory killer, or its timer slack.
 func TestChildrenRunNormally(t *testing.T) {
 	dir := executortest.ScriptDir(t)
-	// Of /proc/PID/stat, the nice value and the scheduling policy; the OOM score and the timer slack; and the same of a grandchild.
+	// Print the nice value and scheduling policy from /proc/PID/stat, the OOM score and the timer slack, and the same
+	// for a grandchild.
 	const one = `cut -d" " -f19,41 /proc/$$/stat; cat /proc/$$/oom_score_adj /proc/$$/timerslack_ns`
 	look := one + "; sh -c '" + one + "'"
 	script := executortest.Script(t, dir, "look", "("+look+") >"+dir+"/seen; "+`cat /proc/$PPID/task/*/stat | cut -d" " -f19,41 | sort -u >`+dir+`/daemon`)

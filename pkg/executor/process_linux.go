@@ -31,16 +31,16 @@ func startNormally(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
 		defer unix.Close(fd)
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, fd
 	}
-	// A child inherits policy and nice value of the thread that forks. Nearly always that thread has what a child is to have.
+	// A child inherits the policy and nice value of the forking thread, which nearly always has the right ones already.
 	runtime.LockOSThread()
 	if normal() {
 		defer runtime.UnlockOSThread()
 		return fork(ctx, cmd, g)
 	}
 	runtime.UnlockOSThread()
-	// Else a thread is set back first; raising it again would need a privilege and could fail, so it ends with its goroutine, which stays
-	// locked to it (the main thread, if it is that one, is parked for ever instead). The runtime makes new threads from one that is never
-	// changed.
+	// Otherwise a thread is reset first. Raising it again would need a privilege and could fail, so the goroutine stays
+	// locked to it and the thread exits with the goroutine (the main thread is parked for ever instead). The runtime
+	// creates new threads from one that is never changed.
 	started := make(chan error)
 	go func() {
 		runtime.LockOSThread()
@@ -57,19 +57,19 @@ func startNormally(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
 	return <-started
 }
 
-// fork starts the program from the calling thread, whose policy and umask are those that a child is to have.
+// fork starts the program from the calling thread, which must have the policy and umask intended for the child.
 func fork(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
-	// The daemon lets timers of some of its threads be late; a child inherits the forking thread's slack. This comes after
-	// the policy, because a real-time thread has no slack that could be set.
-	// An application's start has one of its own, by which its descendants are known: see trace.go.
+	// Some of the daemon's threads have a larger timer slack, and a child inherits the forking thread's. Set it after
+	// the policy, because a real-time thread has no settable slack. An application's start gets its own slack, which
+	// identifies its descendants; see trace.go.
 	slack := slackFor(cmd.Env)
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, slack, 0, 0, 0)
-	if slack != usualTimerSlack { // the next child of this thread belongs to somebody else
+	if slack != usualTimerSlack { // this thread's next child belongs to another command
 		defer unix.Prctl(unix.PR_SET_TIMERSLACK, usualTimerSlack, 0, 0, 0) //nolint:errcheck // no thread refuses it
 	}
 	defer raiseCoreLimit()()
 	err := host.Start(ctx, cmd)
-	// A kernel before 5.7, or one that does not let us into that cgroup: the marker has to do.
+	// The kernel predates 5.7, or denies access to that cgroup, so rely on the marker.
 	if g != nil && (errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) || errors.Is(err, unix.E2BIG)) {
 		cmd.SysProcAttr.UseCgroupFD = false
 		err = host.Start(ctx, cmd)
@@ -83,7 +83,7 @@ func normal() bool {
 	return err == nil && attr.Policy == unix.SCHED_NORMAL && attr.Nice >= 0 && ownUmask() == usualUmask
 }
 
-// usualTimerSlack is the kernel's own, in nanoseconds.
+// usualTimerSlack is the kernel's default, in nanoseconds.
 const usualTimerSlack = 50000
 
 // resetScheduling gives the calling thread the normal policy and nice value, and reports whether that changed anything.
@@ -102,8 +102,8 @@ func resetScheduling() (bool, error) {
 	return true, nil
 }
 
-// resetOOMScore takes the daemon's protection from the out-of-memory killer off the child. What the child has forked in the
-// meantime is treated too.
+// resetOOMScore removes the daemon's protection from the out-of-memory killer from the child, and from anything that
+// the child has already forked.
 func resetOOMScore(pid int, g *cgroup) {
 	own := ownOOMScore()
 	var buf [16]byte
@@ -133,7 +133,7 @@ var ownOOMScore = sync.OnceValue(func() *os.File {
 	return f
 })
 
-// unprotectProcess does without package os, which looks at each file more closely than this one is worth.
+// unprotectProcess avoids package os, whose per-file overhead is not worth it here.
 func unprotectProcess(pid int) {
 	if fd, err := unix.Open("/proc/"+strconv.Itoa(pid)+"/oom_score_adj", unix.O_WRONLY|unix.O_CLOEXEC, 0); err == nil {
 		_, _ = unix.Write(fd, []byte("0"))
@@ -141,7 +141,7 @@ func unprotectProcess(pid int) {
 	}
 }
 
-// Processes lists the numbers of the processes that this one can see, as the names that they have below /proc.
+// Processes lists the PIDs of the visible processes, as named in /proc.
 func Processes() ([]string, error) {
 	dir, err := os.Open("/proc")
 	if err != nil {
@@ -155,8 +155,8 @@ func Processes() ([]string, error) {
 	return slices.DeleteFunc(names, func(n string) bool { _, err := strconv.Atoi(n); return err != nil }), nil
 }
 
-// marked lists the processes whose environment names an action with that prefix, and with that part in the rest. A process that is just
-// ending has no environment any more and is not listed.
+// marked lists the processes whose environment names an action that starts with prefix and contains part after it. An
+// exiting process no longer has an environment and is not listed.
 func marked(prefix, part string) ([]int, error) {
 	names, err := Processes()
 	if err != nil {
@@ -176,9 +176,10 @@ func marked(prefix, part string) ([]int, error) {
 	return out, nil
 }
 
-// environment is what a process was executed with; empty when it is gone, or was given none. While the kernel executes a program the
-// process shows no environment, for the time of a few instructions, or of some tens of milliseconds on a busy machine: it would be taken
-// for nobody's, and what an application left running for stopped. So it is looked at again, for up to half a second.
+// environment returns a process's initial environment, which is empty if the process is gone or was given none. During
+// an exec the process shows no environment, for a few instructions or, on a busy machine, tens of milliseconds. It
+// would then seem unowned, and a running application would seem stopped. So the read is retried for up to half a
+// second.
 func environment(pid int) []byte {
 	none := 0
 	for try := range 12 {
@@ -187,7 +188,7 @@ func environment(pid int) []byte {
 			return env
 		}
 		may, empty := executes(pid)
-		if empty { // so it looks in the middle of an execution too, for a moment
+		if empty { // it also briefly looks like this during an exec
 			none++
 		}
 		if !may || none > 4 {
@@ -200,9 +201,10 @@ func environment(pid int) []byte {
 	return nil
 }
 
-// executes reports whether a process may have an environment that it did not show, because the kernel executes a program there just now,
-// or has done so since; empty, that what it has now is none. The fields are those of proc(5), less 3: 9 flags, 27 where
-// the code ends, 50 and 51 where the environment begins and ends. The kernel sets 27 only after it has set 51.
+// executes reports in may whether a process could have an environment that it did not show, because an exec is in
+// progress or has happened since. empty reports whether its current environment is empty. The field numbers are those
+// of proc(5), minus 3: 9 is the flags, 27 the end of the code, 50 and 51 the start and end of the environment. The
+// kernel sets 27 only after it has set 51.
 func executes(pid int) (may, empty bool) {
 	const kernelThread = 0x00200000 // PF_KTHREAD of the kernel's include/linux/sched.h
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -219,7 +221,7 @@ func executes(pid int) (may, empty bool) {
 	return true, f[47] == f[48] && f[48] != "0" && f[24] != "0"
 }
 
-// hasVariable reports whether one of the environment's variables begins with want and has part in its rest.
+// hasVariable reports whether one of the environment's variables starts with want and contains part after it.
 func hasVariable(env, want, part []byte) bool {
 	for len(env) > 0 {
 		var v []byte
@@ -231,26 +233,26 @@ func hasVariable(env, want, part []byte) bool {
 	return false
 }
 
-// startTime is when the process started, in ticks since boot, or 0 when it is gone.
+// startTime returns the process's start time in ticks since boot, or 0 if it is gone.
 func startTime(pid int) uint64 {
 	_, t := stat(pid)
 	return t
 }
 
-// lives reports whether the process that started then still holds anything: neither gone nor waiting for its parent's look. One that
-// is ending lives, it may have files open.
+// lives reports whether the process with that start time still holds any resources, that is, it is neither gone nor a
+// zombie. An exiting process counts as alive, because it may have files open.
 func lives(pid int, started uint64) bool {
 	state, t := stat(pid)
 	return t != 0 && t == started && state != "Z" && state != "X"
 }
 
-// stat is a process's state and when it started; both are empty when it is gone.
+// stat returns a process's state and start time, or zero values if it is gone.
 func stat(pid int) (state string, started uint64) {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return "", 0
 	}
-	// The command name may hold blanks and parentheses; what follows its last parenthesis does not.
+	// The command name may contain spaces and parentheses, but the text after its last parenthesis is safe to split.
 	f := strings.Fields(string(data[bytes.LastIndexByte(data, ')')+1:]))
 	if len(f) < 20 {
 		return "", 0
@@ -264,7 +266,8 @@ func pidNamespace() string {
 	return ns
 }
 
-// bootID is the kernel's, with the PID namespace: a container's restart is a boot of its own.
+// bootID returns the kernel's boot ID combined with the PID namespace, so that a container restart counts as a new
+// boot.
 func bootID() (string, error) {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

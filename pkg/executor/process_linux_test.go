@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A process that executes one program after another is seen at any moment, also while the kernel is just executing one; else an
-// application that has this moment begun would be said to be stopped.
+// A process that executes one program after another is always visible, even during an exec. Otherwise a newly started
+// application could be reported as stopped.
 func TestMarkedSeesAProcessThatExecutes(t *testing.T) {
 	script := filepath.Join(t.TempDir(), "again")
 	if err := os.WriteFile(script, []byte("#!/bin/sh\nexec \"$0\"\n"), 0o755); err != nil {
@@ -47,7 +47,7 @@ func TestMarkedSeesAProcessThatExecutes(t *testing.T) {
 	}
 }
 
-// What has ended, what runs with no environment at all, and the kernel's own threads are nobody's, and cost no long wait.
+// Exited processes, processes without an environment and kernel threads have no owner, and cause no long wait.
 func TestEnvironmentOfThoseWithoutOne(t *testing.T) {
 	cmd := exec.Command("/usr/bin/env", "-i", "/bin/sleep", "100")
 	if err := cmd.Start(); err != nil {

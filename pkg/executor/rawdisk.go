@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// DiskRights are the owner, the group and the mode of a raw disk's device, as this node knows them. Users and groups that are not in the node's own
-// files (of a directory service) are given by number.
+// DiskRights resolves the owner, group and mode of a raw disk's device on this node. Users and groups from a directory
+// service, which are not in the node's own files, are given by number.
 func DiskRights(d *cluster.RawDisk) (uid, gid int, mode fs.FileMode, err error) {
 	number := func(name string, find func() (string, error)) int {
 		if n, bad := strconv.Atoi(cmp.Or(name, "0")); bad == nil {

@@ -7,7 +7,7 @@ import (
 
 // A MissingError from Validate says that an agent, a unit or the program of a unit is not on this node.
 type MissingError struct {
-	// Path is the file that is missing, if that is known. It may lie on a file system that another node has mounted.
+	// Path is the missing file, if known. It may be on a file system that another node has mounted.
 	Path string
 	Err  error
 }
@@ -15,8 +15,8 @@ type MissingError struct {
 func (e *MissingError) Error() string { return e.Err.Error() }
 func (e *MissingError) Unwrap() error { return e.Err }
 
-// A RejectedError from Validate says that an agent's own validation has failed. The agent may only be missing what its
-// group brings along, and its output is the only hint.
+// A RejectedError from Validate means that an agent's own validation has failed. The agent may only lack something that
+// its group provides, and its output is the only hint.
 type RejectedError struct {
 	Output string
 	// MayStart says that the agent only objects to its arguments. Some do so for settings that a start does not use:
@@ -34,12 +34,13 @@ type Surveyor interface {
 	Survey(ctx context.Context, list []Resource) []Report
 }
 
-// A Report is what a survey found out about one application.
+// A Report is a survey's result for one application.
 type Report struct {
 	Err    error // what Validate would return
 	Status Status
 	Detail string
-	// Names are all agents that mean this application. StopsToo are those whose applications stop when it is stopped.
+	// Names lists all agents that refer to this application. StopsToo lists the agents whose applications stop along
+	// with it.
 	Names, StopsToo []string
 	Warnings        []Warning
 }
@@ -50,7 +51,7 @@ type Warning struct {
 	Why, Advice, Command string
 }
 
-// A WarningKind says what a Warning is about.
+// A WarningKind classifies a Warning.
 type WarningKind int
 
 const (
@@ -66,8 +67,8 @@ func WithMonitorInterval(ctx context.Context, interval time.Duration) context.Co
 	return context.WithValue(ctx, intervalKey{}, interval)
 }
 
-// MonitorTimeout is how long an agent may take to check its application: what the definition says, or else the agent's
-// own timeout or the interval of the monitor that asks, whichever is longer.
+// MonitorTimeout returns how long an agent may take to check its application: the definition's timeout, or else the
+// longer of the agent's own timeout and the calling monitor's interval.
 func MonitorTimeout(ctx context.Context, r Resource, own time.Duration) time.Duration {
 	if r.App != nil && r.App.MonitorTimeout > 0 {
 		return r.App.MonitorTimeout

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// RealPath is the path behind all symbolic links, as a system's mount table shows it; what does not exist yet keeps its name. No file system
-// is asked for its own root, because that of a server that is gone does not answer: what mounted knows for a mount point is no link.
+// RealPath resolves all symbolic links in a path, as a system's mount table shows it. Components that do not exist yet
+// keep their names. A path that mounted reports as a mount point is not a link and is not queried, because the root of
+// a dead server's file system does not answer.
 func RealPath(path string, mounted func(string) bool) string {
 	at, rest := "/", strings.Split(filepath.Clean(path), "/")
 	for links := 0; len(rest) > 0; {
@@ -26,7 +27,7 @@ func RealPath(path string, mounted func(string) bool) string {
 			continue
 		}
 		target, err := os.Readlink(next)
-		if err != nil || links >= maxLinks { // no link, or nothing
+		if err != nil || links >= maxLinks { // not a link, or missing
 			at = next
 			continue
 		}

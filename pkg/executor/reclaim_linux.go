@@ -11,13 +11,14 @@ import (
 	"time"
 )
 
-// maxPrograms bounds what is noted of one start: an application with more processes has many of each kind.
+// maxPrograms caps the programs recorded for one start. An application with more processes has many of each kind.
 const maxPrograms = 16
 
-// programs: only the first processes count. What a script of the application runs meanwhile (sleep 5) says nothing.
+// programs fingerprints only the application's first processes. Commands that one of its scripts happens to be running
+// (sleep 5) are irrelevant.
 //
-// What a script starts in the background is the script's own shell for a moment, until it becomes its program; that is awaited, but not for long,
-// because it may be meant to stay a shell.
+// A process that a script starts in the background is briefly still the script's shell, until it executes its program.
+// programs waits for that, but not for long, because it may be meant to stay a shell.
 func (r *Runner) programs(s Scope, script string) []string {
 	pids, _ := r.Processes(s)
 	for end := time.Now().Add(becomesProgram); time.Now().Before(end) && slices.ContainsFunc(pids, func(pid int) bool { return runs(pid, script) }); {
@@ -36,10 +37,10 @@ func (r *Runner) programs(s Scope, script string) []string {
 	return out
 }
 
-// becomesProgram is how long a start waits at most for the processes that it leaves behind to become what they are to run.
+// becomesProgram is the longest that a start waits for its background processes to execute their programs.
 const becomesProgram = 50 * time.Millisecond
 
-// runs reports whether the process is a shell with the script.
+// runs reports whether the process is a shell running the script.
 func runs(pid int, script string) bool {
 	args, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	return err == nil && slices.Contains(strings.Split(string(args), "\x00"), script)
@@ -60,8 +61,8 @@ func fingerprint(pid int) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
-// reclaim finds daemons, which nobody waits for and nobody else has a claim to, and that run one of the programs in the same way. It gives them, and
-// what they have started, the mark of the scope.
+// reclaim finds orphaned, unclaimed daemons that run one of the programs in the same way. It gives them and their
+// descendants the scope's mark.
 func (r *Runner) reclaim(s Scope, programs []string, since uint64) int {
 	if len(programs) == 0 || len(r.Trace(s)) == 0 {
 		return 0
@@ -98,7 +99,7 @@ func (r *Runner) reclaim(s Scope, programs []string, since uint64) int {
 	return n
 }
 
-// abandoned reports whether the parent is one that takes what others have left: the first process, or a user's own systemd.
+// abandoned reports whether the parent is a process that adopts orphans: the first process, or a user's own systemd.
 func abandoned(parent int) bool {
 	if parent <= 1 {
 		return true

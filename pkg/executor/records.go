@@ -12,18 +12,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// An AppRecord is what an executor of applications has last done with one. The zero value is that of an application
-// that is stopped, or was never started in this boot.
+// An AppRecord records an executor's last action on an application. The zero value means that the application is
+// stopped, or was never started in this boot.
 type AppRecord struct {
 	State     AppState `json:"state"`
-	Processes bool     `json:"processes,omitempty"` // the start left processes behind; only scripts are judged by it
-	Began     uint64   `json:"began,omitempty"`     // Ticks before the start: what is older was not started by it; 0: nobody knows
-	Programs  []string `json:"programs,omitempty"`  // fingerprints of what the start left running
-	Instance  string   `json:"instance,omitempty"`  // of an agent's application: what it would have in common with another that is the same thing
+	Processes bool     `json:"processes,omitempty"` // the start left processes behind; used only for scripts
+	Began     uint64   `json:"began,omitempty"`     // Ticks before the start, which cannot own older processes; 0 if unknown
+	Programs  []string `json:"programs,omitempty"`  // fingerprints of the processes that the start left running
+	Instance  string   `json:"instance,omitempty"`  // for an agent's application: a key that identical instances share
 	Boot      string   `json:"boot"`                // set by Save
 }
 
-// AppState is how far an application got; empty: it is stopped.
+// AppState is how far an application got. It is empty if the application is stopped.
 type AppState string
 
 // The states of an AppRecord.
@@ -33,9 +33,9 @@ const (
 	AppFailed   AppState = "failed"
 )
 
-// AppRecords remember, for one boot, what became of applications: with its processes, a record says whether an application is this node's.
-// It is replaced at once but not flushed to disk: after a crash of the machine it is void. One application must not be used by two callers at
-// once.
+// AppRecords stores the state of applications for one boot. Together with the processes, a record shows whether an
+// application belongs to this node. It is replaced atomically but not flushed to disk, because it is void after a
+// machine crash. Two callers must not use the same application at once.
 type AppRecords struct {
 	run         *Runner
 	dir, prefix string
@@ -49,8 +49,8 @@ func (x AppRecords) path(r Resource) string {
 	return filepath.Join(x.run.Dir(), x.dir, x.prefix+name+".json")
 }
 
-// Load reads the application's record. A file without a whole record is what a power cut leaves when the file was renamed and its content
-// never reached the disk. Within one boot there is none such, so it says nothing.
+// Load reads the application's record. A power cut can leave an incomplete file, if the file was renamed but its
+// content never reached the disk. That cannot happen within one boot, so such a file is ignored.
 func (x AppRecords) Load(r Resource) (AppRecord, error) {
 	var rec AppRecord
 	f, err := os.Open(x.path(r))
@@ -74,7 +74,7 @@ func (x AppRecords) Load(r Resource) (AppRecord, error) {
 	return rec, nil
 }
 
-// Same names another application with a record of that instance, or "".
+// Same returns the name of another application whose record has that instance, or "".
 func (x AppRecords) Same(r Resource, instance string) string {
 	files, _ := filepath.Glob(filepath.Join(x.run.Dir(), x.dir, x.prefix+"*.json"))
 	for _, f := range files {
@@ -101,7 +101,7 @@ func (x AppRecords) Save(r Resource, rec AppRecord) error {
 	}
 	rec.Boot = x.run.BootID()
 	data, err := json.Marshal(rec)
-	if err == nil { // on a full disk, too: a group must be able to leave it
+	if err == nil { // works on a full disk too, so that a group can leave it
 		err = durable.Retry(path, func() error {
 			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 				return err

@@ -21,22 +21,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// markerVariable stands in the environment of every process that the runner starts, and is inherited by its descendants. It
-// is how they are found again where there is no cgroup of their own.
+// markerVariable is set in the environment of every process that the runner starts, and is inherited by its
+// descendants. It identifies them if they have no cgroup of their own.
 const markerVariable = "HOLDFAST_ACTION"
 
 // RunnerOptions configure a runner. Only Dir is required.
 type RunnerOptions struct {
 	// Dir is this node's state directory for actions: records below Dir/actions.
 	Dir string
-	// OutputDir is where applications' output goes; empty: Dir/output. It should not lie beside the cluster's log.
+	// OutputDir is where applications' output goes, Dir/output by default. It should not be next to the cluster's log.
 	OutputDir string
 	// Node is this node's name, for HOLDFAST_NODE and to tell several agents on one machine apart.
 	Node string
-	// BootID identifies this boot of the machine; empty: the kernel's, with the PID namespace.
+	// BootID identifies this boot of the machine. It defaults to the kernel's boot ID combined with the PID namespace.
 	BootID string
-	// CgroupRoot is the cgroup v2 directory below which actions get cgroups of their own. Empty: "holdfast" at the root of
-	// the hierarchy that is mounted, if it can be written. "none": no cgroups, process groups and markers only.
+	// CgroupRoot is the cgroup v2 directory under which actions get their own cgroups. It defaults to "holdfast" at the
+	// root of the mounted hierarchy, if that is writable. "none" disables cgroups, leaving only process groups and
+	// markers.
 	CgroupRoot string
 	// OutputLimit, WarnAfter, WarnEvery and KillWait default to the constants of the same name.
 	OutputLimit          int
@@ -47,30 +48,30 @@ type RunnerOptions struct {
 	Logger  *slog.Logger
 }
 
-// A Runner runs all commands of a daemon: by argument vector, in a session and (where there is a writable cgroup v2
-// hierarchy) a cgroup of their own, with normal scheduling, a clean environment, bounded output, and an end. It records
-// actions before it executes them, and finds and ends what an earlier daemon left behind.
+// A Runner runs all of a daemon's commands: by argument vector, in their own session and (given a writable cgroup v2
+// hierarchy) their own cgroup, with normal scheduling, a clean environment, bounded output and a guaranteed end. It
+// records actions before it executes them, and finds and kills processes that an earlier daemon left behind.
 //
-// It does not promise to find a process that has left its cgroup and cleared its environment. All methods may be called by
-// any goroutine.
+// It does not promise to find a process that has left its cgroup and cleared its environment. It is safe for concurrent
+// use.
 type Runner struct {
 	o        RunnerOptions
 	instance string
-	groups   *cgroups // nil: no cgroups
+	groups   *cgroups // nil without cgroups
 	actions  *ActionLog
 	log      *slog.Logger
 
-	warnAfter atomic.Int64 // a time.Duration; 0: the option's
+	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies
 
 	mu      sync.Mutex
-	blocked map[Scope]error // orphans that Recover could not end
+	blocked map[Scope]error // orphans that Recover could not kill
 }
 
-// SetWarnAfter changes after how long a command that has no time of its own raises config_too_long; it counts for commands that begin
-// later. 0: the option's.
+// SetWarnAfter sets the delay before config_too_long is raised for commands without their own delay. It applies to
+// commands that start later. 0 restores the option's value.
 func (r *Runner) SetWarnAfter(d time.Duration) { r.warnAfter.Store(int64(d)) }
 
-// NewRunner makes a runner. It does not look at what an earlier daemon left: call Recover before the first action.
+// NewRunner creates a runner. It ignores an earlier daemon's leftovers, so call Recover before the first action.
 func NewRunner(o RunnerOptions) (*Runner, error) {
 	if !filepath.IsAbs(o.Dir) {
 		return nil, fmt.Errorf("the runner's directory %q must be an absolute path", o.Dir)
@@ -110,7 +111,7 @@ func NewRunner(o RunnerOptions) (*Runner, error) {
 	return r, nil
 }
 
-// Cgroup is the directory below which this runner's actions have their cgroups, or "" when there are none.
+// Cgroup returns the parent directory of this runner's action cgroups, or "" if there are none.
 func (r *Runner) Cgroup() string {
 	if r.groups == nil {
 		return ""
@@ -118,13 +119,13 @@ func (r *Runner) Cgroup() string {
 	return r.groups.dir
 }
 
-// Node is the node's name as it was configured.
+// Node returns the node's configured name.
 func (r *Runner) Node() string { return r.o.Node }
 
 // BootID identifies this boot.
 func (r *Runner) BootID() string { return r.o.BootID }
 
-// Dir is the runner's state directory.
+// Dir returns the runner's state directory.
 func (r *Runner) Dir() string { return r.o.Dir }
 
 func (c Command) place() string {
@@ -134,18 +135,18 @@ func (c Command) place() string {
 	return transientPlace
 }
 
-// An action is one command on its way.
+// An action is one command in progress.
 type action struct {
 	Record
 	c      Command
-	cgroup *cgroup // nil: none
+	cgroup *cgroup // nil if there is none
 	out    *headTail
 	file   *os.File // the application's output, for Keep
 	offset int64    // where this action's output begins in it
 }
 
-// Run runs the command and returns when it, and without Keep everything that it left behind, has ended, or when that cannot
-// be brought about (ErrStuck). When the context ends the command is killed.
+// Run runs the command and returns once it has exited, along with all its descendants unless Keep is set, or once they
+// prove unkillable (ErrStuck). The command is killed when the context is done.
 func (r *Runner) Run(ctx context.Context, c Command) Outcome {
 	began := time.Now()
 	out := r.run(ctx, c)
@@ -166,8 +167,8 @@ func (r *Runner) run(ctx context.Context, c Command) Outcome {
 		return Outcome{Exit: -1, Err: err}
 	}
 	if c.Background {
-		ctx = context.WithoutCancel(ctx) // nobody would kill it, so it must have been executed
-	} else if c.Timeout > 0 { // the loading of the program counts, too
+		ctx = context.WithoutCancel(ctx) // nothing would kill it, so wait until it has been executed
+	} else if c.Timeout > 0 { // loading the program counts too
 		var cancel context.CancelFunc
 		ctx, cancel = stall.WithTimeoutCause(ctx, c.Timeout, ErrTimeout)
 		defer cancel()
@@ -187,7 +188,7 @@ func (r *Runner) run(ctx context.Context, c Command) Outcome {
 	return out
 }
 
-// admit refuses what must not run at all.
+// admit rejects commands that must not run at all.
 func (r *Runner) admit(ctx context.Context, c Command) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("%s was not started: %w", c.Path, context.Cause(ctx))
@@ -204,7 +205,8 @@ func (r *Runner) admit(ctx context.Context, c Command) error {
 	return CheckScript(c.Path)
 }
 
-// begin prepares cgroup, output and the durable record, in this order: what the record names exists then.
+// begin prepares the cgroup, the output and the durable record, in this order, so that everything the record refers to
+// exists.
 func (r *Runner) begin(ctx context.Context, c Command) (*action, error) {
 	id, err := newID(c.Op)
 	if err != nil {
@@ -265,7 +267,7 @@ func (a *action) close() {
 	}
 }
 
-// A process is a started program with its output on the way.
+// A process is a started program and its output.
 type process struct {
 	cmd  *exec.Cmd
 	pipe *outputPipe // nil for Keep
@@ -309,7 +311,8 @@ func (r *Runner) start(ctx context.Context, a *action) (*process, error) {
 	return p, nil
 }
 
-// environment is clean: a variable of the daemon's service manager must not reach an application.
+// environment builds a clean environment, because variables from the daemon's service manager must not reach an
+// application.
 func (r *Runner) environment(a *action) []string {
 	env := []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", "SHELL=/bin/sh"}
 	for _, name := range []string{"TZ", "ODMDIR"} {
@@ -320,7 +323,7 @@ func (r *Runner) environment(a *action) []string {
 	return slices.Concat(env, a.c.Env, a.c.locale(), []string{markerVariable + "=" + a.Marker})
 }
 
-// await waits for the end of the program and brings it about when the time is over.
+// await waits for the program to exit, and kills it on timeout.
 func (r *Runner) await(ctx context.Context, a *action, p *process) Outcome {
 	stopWarnings := r.warn(a)
 	defer stopWarnings()
@@ -354,12 +357,13 @@ func (r *Runner) await(ctx context.Context, a *action, p *process) Outcome {
 	return r.finish(a, p, cause)
 }
 
-// finish reaps a program that has ended and ends what it left behind, unless that is an application to be kept.
+// finish reaps an exited program and kills its leftover processes, unless they are an application to be kept.
 func (r *Runner) finish(a *action, p *process, cause error) Outcome {
-	// Nearly always a program that ended by itself has left nobody behind, and the kernel says so at once: it does not let go of a cgroup
-	// in which a process lives. Then there is nobody to look for. Monitors run by the hundred every second.
+	// A program that exits on its own nearly always leaves nothing behind. The kernel confirms that at once, because it
+	// refuses to release a cgroup with a live process, and then no search is needed. This matters because hundreds of
+	// monitors run every second.
 	alone := a.cgroup != nil && !a.c.Keep && cause == nil
-	switch { // before the program is reaped: its process group's number is still ours
+	switch { // before the program is reaped, while its process group ID is still ours
 	case alone:
 		_ = signalGroup(p.cmd.Process.Pid, syscall.SIGKILL)
 	case !a.c.Keep || cause != nil:
@@ -418,7 +422,7 @@ func quoteLast(o Outcome) string {
 	return ""
 }
 
-// describeEnd makes "was cancelled" of the bare words of package context.
+// describeEnd turns package context's bare error into "was cancelled".
 func describeEnd(cause error) error {
 	switch {
 	case errors.Is(cause, ErrTimeout):
@@ -433,26 +437,26 @@ func describeEnd(cause error) error {
 
 // kill kills the program's process group and its cgroup, without waiting.
 func (r *Runner) kill(a *action, p *process) {
-	_ = p.cmd.Process.Kill() // one that has only just been forked has no group of its own yet
+	_ = p.cmd.Process.Kill() // a newly forked process has no group of its own yet
 	_ = signalGroup(p.cmd.Process.Pid, syscall.SIGKILL)
 	if a.cgroup != nil {
 		_ = a.cgroup.kill()
 	}
 }
 
-// endAction ends all processes of one action and waits for them.
+// endAction kills all processes of one action and waits for them.
 func (r *Runner) endAction(a *action) error {
 	if a.cgroup == nil {
 		return r.endMembers(context.Background(), a.Scope(), a.Marker, nil, r.o.KillWait)
 	}
 	marker := a.Marker
-	if !a.c.Keep { // only an application has reason to move out of its cgroup; looking at all processes takes time
+	if !a.c.Keep { // only an application would leave its cgroup, and scanning all processes is slow
 		marker = ""
 	}
 	return r.endMembers(context.Background(), a.Scope(), marker, []string{a.cgroup.dir}, r.o.KillWait)
 }
 
-// awaitStuck waits, for as long as it takes, for a program that could not be killed, and removes its record then.
+// awaitStuck waits indefinitely for a program that could not be killed, and then removes its record.
 func (r *Runner) awaitStuck(a *action, p *process, exited exit) {
 	exited.within(context.Background(), 0)
 	exited.close()
@@ -486,7 +490,7 @@ func endText(err error) string {
 	return err.Error()
 }
 
-// warn raises config_too_long after a time and again, until the returned function is called.
+// warn raises config_too_long after a delay, and repeats it until the returned function is called.
 func (r *Runner) warn(a *action) (stop func()) {
 	hook := a.c.Warn
 	if hook == nil {
@@ -577,7 +581,7 @@ func waitFor(c <-chan struct{}, d time.Duration) bool {
 	}
 }
 
-// stdinFile returns a pipe from which data can be read, so that no secret comes near a disk.
+// stdinFile returns a pipe from which data can be read, so that no secret touches a disk.
 func stdinFile(data []byte) (*os.File, error) {
 	if len(data) == 0 {
 		return nil, nil
@@ -586,10 +590,10 @@ func stdinFile(data []byte) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(data) > 4<<10 { // more than every pipe holds
+	if len(data) > 4<<10 { // more than a pipe is guaranteed to hold
 		go func() {
 			defer wr.Close()
-			_, _ = wr.Write(data) // fails when the program ends without reading it all
+			_, _ = wr.Write(data) // fails if the program exits without reading it all
 		}()
 		return rd, nil
 	}

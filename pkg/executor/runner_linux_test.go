@@ -26,7 +26,7 @@ import (
 
 var app = executor.Scope{Group: "app_rg", Kind: executor.KindApplication, Name: "app"}
 
-// modes are the ways in which descendants are found; that of AIX with the ps of this machine.
+// modes runs f for each way of finding descendants. The AIX mode uses this machine's ps.
 func modes(t *testing.T, f func(t *testing.T, cgroups string)) {
 	for name, root := range map[string]string{"cgroup": "", "marker": "none"} {
 		t.Run(name, func(t *testing.T) { f(t, root) })
@@ -66,7 +66,7 @@ func TestRunKillsDescendantsOnTimeout(t *testing.T) {
 		script := executortest.Script(t, dir, "s", `trap "" TERM; setsid sleep 1000 & echo $! >`+dir+`/pid
 			echo >`+dir+`/fifo; sleep 1000`)
 		must(t, syscall.Mkfifo(dir+"/fifo", 0o600))
-		// The limit stands still until the grandchild exists, because a busy machine may need longer for that.
+		// The timeout is paused until the grandchild exists, because that may take longer on a busy machine.
 		ctx := stall.With(t.Context(), stall.New(time.Minute, sync.OnceFunc(func() { _, _ = os.ReadFile(dir + "/fifo") })))
 		out := r.Run(ctx, executor.Command{Scope: app, Op: "stop", Path: script, Timeout: 300 * time.Millisecond})
 		if !errors.Is(out.Err, executor.ErrTimeout) {
@@ -86,7 +86,7 @@ func TestRunEndsWhenItsCallerCancels(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() {
-		_, _ = os.ReadFile(fifo) // the script has begun
+		_, _ = os.ReadFile(fifo) // the script has started
 		cancel()
 	}()
 	out := r.Run(ctx, executor.Command{Scope: app, Op: "start", Keep: true, Path: executortest.Script(t, dir, "s",
@@ -127,8 +127,8 @@ func TestStopLeavesNothingBehindAndStartKeepsItsProcesses(t *testing.T) {
 	})
 }
 
-// A monitor that ends well and leaves somebody behind, out of its session, has left nobody when it is over; and of one that leaves nobody
-// no cgroup stays.
+// A process that a successful monitor leaves behind outside its session is gone when the run returns. A monitor that
+// leaves nothing behind leaves no cgroup either.
 func TestAMonitorLeavesNobodyBehind(t *testing.T) {
 	r := executortest.Runner(t, "")
 	dir := executortest.ScriptDir(t)
@@ -165,7 +165,7 @@ func TestConfigTooLongIsRaisedAndRepeated(t *testing.T) {
 	}
 }
 
-// The time after which it is raised can change under way, for what has none of its own.
+// The delay before config_too_long can be changed at run time, for commands without their own.
 func TestConfigTooLongFollowsTheRunner(t *testing.T) {
 	r := executortest.Runner(t, "")
 	dir := executortest.ScriptDir(t)
@@ -179,7 +179,7 @@ func TestConfigTooLongFollowsTheRunner(t *testing.T) {
 		Warn: func(executor.Command, time.Duration) {
 			once.Do(func() { go func() { _ = os.WriteFile(fifo, []byte("go\n"), 0) }() })
 		}})
-	if out.Err != nil { // nobody has written: it was not raised
+	if out.Err != nil { // nothing was written, so it was not raised
 		t.Error(out.Err)
 	}
 }
@@ -197,7 +197,7 @@ func TestOutputIsBounded(t *testing.T) {
 	}
 }
 
-// What a private command writes, as an operator's single command, is in no log, not even at the level debug.
+// The output of a private command, such as an operator's one-off command, is never logged, not even at debug level.
 func TestPrivateOutputIsNotLogged(t *testing.T) {
 	var log bytes.Buffer
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), Node: "n1", Logger: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))})
@@ -212,7 +212,7 @@ func TestPrivateOutputIsNotLogged(t *testing.T) {
 	}
 }
 
-// The last line of a script that fails becomes part of a message that everybody reads and that is sent by mail: without the passwords in it.
+// A failing script's last line becomes part of a public message that is also emailed, so passwords are removed from it.
 func TestAFailingScriptPublishesNoPassword(t *testing.T) {
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), Node: "n1"})
 	must(t, err)
@@ -224,7 +224,7 @@ func TestAFailingScriptPublishesNoPassword(t *testing.T) {
 	}
 }
 
-// TestMain lets the test binary be a daemon that is killed while an action runs.
+// TestMain lets the test binary act as a daemon that is killed while an action runs.
 func TestMain(m *testing.M) {
 	switch os.Getenv("HOLDFAST_TEST_DAEMON") {
 	case "":
@@ -315,7 +315,7 @@ func TestAnApplicationSurvivesItsDaemon(t *testing.T) {
 		state, dir := t.TempDir(), executortest.ScriptDir(t)
 		script := executortest.Script(t, dir, "start", `sleep 1000 & echo $! >`+dir+`/pid; (echo; sleep 0.2) >`+dir+`/fifo`)
 		cmd := startDaemon(t, state, root, script)
-		_ = cmd.Wait() // the action has ended with success, and the daemon with it
+		_ = cmd.Wait() // the action succeeded, and the daemon then exited
 		pid := readPID(t, dir+"/pid")
 		r, err := executor.NewRunner(executor.RunnerOptions{Dir: state, Node: "n1", CgroupRoot: root})
 		if err != nil {
@@ -335,7 +335,7 @@ func TestAnApplicationSurvivesItsDaemon(t *testing.T) {
 	})
 }
 
-// With programs: in the node's file the cluster runs nothing else on this node, whatever the definition names.
+// If the node's file sets programs:, the cluster runs nothing else on this node, whatever the definition names.
 func TestOnlyAllowedProgramsRun(t *testing.T) {
 	dir := executortest.ScriptDir(t)
 	must(t, os.Mkdir(dir+"/ok", 0o755), os.Mkdir(dir+"/okay", 0o755))
@@ -408,8 +408,8 @@ func readPID(t *testing.T, path string) int {
 	return pid
 }
 
-// gone fails unless the process has ended. It may be a zombie that init has not reaped yet, or be on its last steps in the kernel: its files are
-// closed by then, and it carries no marker any more.
+// gone fails unless the process has exited. It may be a zombie that init has not reaped yet, or still be finishing in
+// the kernel; by then its files are closed and it has no marker.
 func gone(t *testing.T, pid int) {
 	t.Helper()
 	const exiting = 0x4 // PF_EXITING of the kernel's include/linux/sched.h

@@ -13,11 +13,12 @@ import (
 // maxLinks bounds the symbolic links that CheckScript follows.
 const maxLinks = 40
 
-// allowed are the only directories and files whose programs the cluster may run on this node; nil: any.
+// allowed lists the only directories and files whose programs the cluster may run on this node. If it is nil, any
+// program may run.
 var allowed atomic.Pointer[[]string]
 
-// AllowPrograms limits what CheckScript lets pass to programs at or below these paths, as the node's own file says; none: any. Tools of the operating
-// system that the daemon chooses itself are not checked.
+// AllowPrograms restricts CheckScript to programs at or below these paths, which come from the node's own file. An
+// empty list allows any program. Operating system tools that the daemon chooses itself are not checked.
 func AllowPrograms(paths []string) { allowed.Store(&paths) }
 
 func checkAllowed(program string) error {
@@ -37,10 +38,10 @@ func checkAllowed(program string) error {
 		strings.Join(*paths, ", "), program)
 }
 
-// CheckScript says whether a program may be run with the daemon's rights: it is a regular, executable file, and it and every
-// directory on the way to it belong to root (or to the user the daemon runs as) and can be written by nobody else. A
-// world-writable directory with the sticky bit, such as /tmp, is refused as well. The error is ErrUnsafe, names the component
-// of the path, and says what to do.
+// CheckScript checks that a program may be run with the daemon's rights. It must be a regular executable file, and it
+// and every parent directory must belong to root (or to the daemon's user) and be writable by nobody else. A
+// world-writable directory with the sticky bit, such as /tmp, is refused as well. The error wraps ErrUnsafe, names the
+// path component, and says what to do.
 func CheckScript(path string) error {
 	if !filepath.IsAbs(path) {
 		return fmt.Errorf("%w: %q is not an absolute path", ErrUnsafe, path)
@@ -86,7 +87,7 @@ func checkPath(path string) (string, error) {
 			at = next
 			continue
 		}
-		// Who may change the link is decided by its directory, which has been checked, and by its owner.
+		// The link's directory, already checked, and its owner determine who may change it.
 		if err := checkUID(next, info); err != nil {
 			return "", err
 		}
@@ -105,7 +106,7 @@ func checkPath(path string) (string, error) {
 	return at, nil
 }
 
-// splitPath keeps "..": behind a symbolic link it is not what a cleaned path makes of it.
+// splitPath keeps "..", because after a symbolic link it does not mean what it would in a cleaned path.
 func splitPath(path string) []string {
 	return strings.FieldsFunc(path, func(r rune) bool { return r == '/' })
 }
@@ -169,8 +170,9 @@ func describeMode(m os.FileMode) string {
 	return "of mode " + m.String()
 }
 
-// CheckDirectory says whether only root (or the user the daemon runs as) can change what lies in a directory: it and every
-// directory on the way to it, those behind symbolic links too, obey the rules of CheckScript. It returns the path without links.
+// CheckDirectory checks that only root (or the daemon's user) can change a directory's contents: it and every parent
+// directory, including those behind symbolic links, must obey the rules of CheckScript. It returns the path with links
+// resolved.
 func CheckDirectory(path string) (string, error) {
 	if !filepath.IsAbs(path) {
 		return "", fmt.Errorf("%w: %q is not an absolute path", ErrUnsafe, path)

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// ownerOutside reports whether the user id is what a user namespace shows for everybody outside it. In such a namespace (a lab
-// of an ordinary user) root's own directories look like that; nobody inside can be told from another there.
+// ownerOutside reports whether uid is the ID that a user namespace shows for all users outside it. In such a namespace
+// (an ordinary user's lab), root's own directories have that owner, and outside users cannot be told apart.
 func ownerOutside(uid int) bool {
 	overflow, inside := userNamespace()
 	return inside && uid == overflow

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// escape makes a name safe for a path component and for a marker. Two names never become one.
+// escape makes a name safe for a path component and for a marker. Distinct names stay distinct.
 func escape(name string) string {
 	var b strings.Builder
 	for i := range len(name) {
@@ -42,13 +42,13 @@ func escape(name string) string {
 	return s
 }
 
-// scopePath is the scope's place below the runner's cgroup, and part of its markers.
+// scopePath returns the scope's path below the runner's cgroup, which is also part of its markers.
 func scopePath(s Scope) string {
 	return filepath.Join(escape(s.Group), escape(string(s.Kind))+"."+escape(s.Name))
 }
 
-// What is kept (an application) and what ends with its command (a stop script, a monitor) are told apart by place, so that a
-// monitor at work is not taken for its application.
+// Kept processes (an application) and processes that end with their command (a stop script, a monitor) get different
+// paths, so that a running monitor is not mistaken for its application.
 const (
 	keptPlace      = "app"
 	transientPlace = "run"
@@ -58,8 +58,8 @@ func (r *Runner) markerPrefix(s Scope, place string) string {
 	return r.instance + "/" + scopePath(s) + "/" + place + "/"
 }
 
-// instanceName tells agents apart that share one process table or one cgroup hierarchy: it is the same for a restarted agent
-// and another one for another node, state directory or PID namespace.
+// instanceName distinguishes agents that share a process table or a cgroup hierarchy. It is the same for a restarted
+// agent, and different for another node, state directory or PID namespace.
 func instanceName(dir, node string) (string, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -79,7 +79,7 @@ func (r *Runner) Processes(s Scope) ([]int, error) {
 	return r.members(r.markerPrefix(s, keptPlace), r.scopeCgroups(s))
 }
 
-// Alive reports whether a process of the scope lives. It is cheaper than Processes.
+// Alive reports whether the scope has a live process. It is cheaper than Processes.
 func (r *Runner) Alive(s Scope) (bool, error) {
 	if slices.ContainsFunc(r.scopeCgroups(s), populated) {
 		return true, nil
@@ -92,8 +92,8 @@ func (r *Runner) Alive(s Scope) (bool, error) {
 	return len(pids) > 0, err
 }
 
-// EndScope ends all living processes of the scope: signal first, if it is not 0, and SIGKILL after grace. It returns nil when
-// none lives any more, else an error that is ErrStuck and names the processes.
+// EndScope kills all live processes of the scope. It sends signal first, if it is not 0, and SIGKILL after grace. It
+// returns nil if none is left, and otherwise an ErrStuck error that names the processes.
 func (r *Runner) EndScope(ctx context.Context, s Scope, signal syscall.Signal, grace time.Duration) error {
 	dirs := r.scopeCgroups(s)
 	if signal != 0 && grace > 0 {
@@ -104,7 +104,7 @@ func (r *Runner) EndScope(ctx context.Context, s Scope, signal syscall.Signal, g
 	return r.endMembers(ctx, s, r.markerPrefix(s, keptPlace), dirs, r.o.KillWait)
 }
 
-// EndCommands kills the commands that run for the scope now, and waits for their end. Whoever has called Run gets the outcome.
+// EndCommands kills the scope's running commands and waits for them to exit. The callers of Run get the outcomes.
 func (r *Runner) EndCommands(ctx context.Context, s Scope) error {
 	return r.endMembers(ctx, s, r.markerPrefix(s, transientPlace), r.cgroupsIn(s, transientPlace), r.o.KillWait)
 }
@@ -133,9 +133,9 @@ func (r *Runner) endMembers(ctx context.Context, s Scope, marker string, dirs []
 }
 
 func (r *Runner) endMembersOf(ctx context.Context, s Scope, marker, part string, dirs []string, wait time.Duration) error {
-	ctx, cancel := stall.WithTimeout(ctx, wait) // a killed process cannot end while it waits for a disk
+	ctx, cancel := stall.WithTimeout(ctx, wait) // a killed process cannot exit while it waits for a disk
 	defer cancel()
-	killed := map[int]uint64{} // process -> its start; by its marker a process is not found once it is ending
+	killed := map[int]uint64{} // PID -> start time; an exiting process cannot be found by its marker
 	for delay := time.Millisecond; ; delay = min(2*delay, 50*time.Millisecond) {
 		for _, dir := range dirs {
 			_ = killCgroup(dir)
@@ -166,7 +166,8 @@ func (r *Runner) endMembersOf(ctx context.Context, s Scope, marker, part string,
 	}
 }
 
-// signalAll signals each process. Number 0, a process of another PID namespace, would mean our own process group.
+// signalAll signals each process. It skips PID 0, a process in another PID namespace, because that would signal our own
+// process group.
 func signalAll(pids []int, signal syscall.Signal) {
 	for _, pid := range pids {
 		if pid > 1 {
@@ -175,12 +176,13 @@ func signalAll(pids []int, signal syscall.Signal) {
 	}
 }
 
-// members lists who is in the cgroups or carries a marker with that prefix; an empty prefix is nobody's.
+// members lists the processes that are in the cgroups or have a marker with that prefix. An empty prefix matches
+// nothing.
 func (r *Runner) members(marker string, dirs []string) ([]int, error) {
 	return r.membersOf(marker, "", dirs)
 }
 
-// membersOf is members with a part that the markers must contain.
+// membersOf is like members, but the markers must also contain part.
 func (r *Runner) membersOf(marker, part string, dirs []string) ([]int, error) {
 	set := map[int]bool{}
 	if marker != "" {
@@ -208,7 +210,7 @@ func (r *Runner) membersOf(marker, part string, dirs []string) ([]int, error) {
 	delete(set, os.Getpid())
 	out := make([]int, 0, len(set))
 	for pid := range set {
-		if pid > 1 || pid == 0 { // 0 is a process of another PID namespace: it lives, but cannot be named here
+		if pid > 1 || pid == 0 { // 0 is a live process in another PID namespace, which cannot be named here
 			out = append(out, pid)
 		}
 	}
@@ -236,9 +238,9 @@ func onlyDirs(paths []string) []string {
 	return out
 }
 
-// Recover ends what an earlier daemon left running: every recorded action with all its descendants, and every unrecorded
-// command. Applications that were started completely live on. It returns the records of the actions that it ended; the error
-// joins what could not be ended, and Blocked answers for each scope from then on.
+// Recover kills the processes that an earlier daemon left running: every recorded action with all its descendants, and
+// every unrecorded command. Fully started applications keep running. It returns the records of the actions that it
+// killed. The error joins the failures, and from then on Blocked reports them for each scope.
 //
 // A new daemon calls it before its first command, and before it probes or reports any group.
 func (r *Runner) Recover(ctx context.Context) ([]Record, error) {
@@ -274,7 +276,8 @@ func (r *Runner) endOrphan(ctx context.Context, rec Record) error {
 	if err := r.endMembers(ctx, rec.Scope(), rec.Marker, dirs, r.o.KillWait); err != nil {
 		return fmt.Errorf("end action %s of an earlier daemon: %w", rec.Op, err)
 	}
-	// Between fork and exec a process has neither its own environment nor, without a cgroup, any other sign. Look again.
+	// Between fork and exec a process has no environment of its own and, without a cgroup, nothing else identifies it.
+	// So scan again.
 	if len(dirs) == 0 {
 		_ = sleep.For(ctx, 50*time.Millisecond)
 		return r.endMembers(ctx, rec.Scope(), rec.Marker, dirs, r.o.KillWait)
@@ -282,7 +285,7 @@ func (r *Runner) endOrphan(ctx context.Context, rec Record) error {
 	return nil
 }
 
-// endUnrecorded ends monitors and probes of an earlier daemon. They change nothing, but they may hold a mount.
+// endUnrecorded kills an earlier daemon's monitors and probes. They change nothing, but they may hold a mount.
 func (r *Runner) endUnrecorded(ctx context.Context) error {
 	var dirs []string
 	if r.groups != nil {
@@ -292,8 +295,8 @@ func (r *Runner) endUnrecorded(ctx context.Context) error {
 	return r.endMembersOf(ctx, what, r.instance+"/", "/"+transientPlace+"/", onlyDirs(dirs), r.o.KillWait)
 }
 
-// Blocked says why nothing may be done with, or reported of, the scope: an action of an earlier daemon still runs there. It
-// looks again, so that it answers nil once the orphan has ended.
+// Blocked returns an error if an earlier daemon's action still runs in the scope, in which case nothing may be done
+// with the scope or reported about it. It checks each time, so it returns nil once the orphan has exited.
 func (r *Runner) Blocked(s Scope) error {
 	r.mu.Lock()
 	err := r.blocked[s]
@@ -320,7 +323,7 @@ func (r *Runner) Blocked(s Scope) error {
 	return nil
 }
 
-// Unfinished lists actions of this process in the scope that have begun and not ended, stuck ones among them.
+// Unfinished lists this process's unfinished actions in the scope, including stuck ones.
 func (r *Runner) Unfinished(s Scope) []Record { return r.actions.running(s) }
 
 // Close removes the empty cgroups of this runner. Applications live on in theirs.

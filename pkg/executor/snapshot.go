@@ -4,8 +4,9 @@ import (
 	"context"
 )
 
-// A Snapshotter is an Executor of volume groups that can keep the file systems of one as they are at a moment, for a backup. The group goes on
-// meanwhile, and leaves the node without waiting: a Stop ends the processes of ReaderOf, and a Start removes what was left.
+// A Snapshotter is an Executor of volume groups that can take point-in-time snapshots of their file systems for a
+// backup. The group keeps running meanwhile, and leaves the node without waiting: Stop kills the processes of ReaderOf,
+// and Start removes any leftovers.
 type Snapshotter interface {
 	// Snapshot finds the mounted file systems of a volume group that is active here, and makes a snapshot of each.
 	Snapshot(ctx context.Context, r Resource) (Snapshot, error)
@@ -13,20 +14,20 @@ type Snapshotter interface {
 	EndSnapshot(ctx context.Context, r Resource) error
 }
 
-// A Snapshot is what a backup reads of a volume group.
+// A Snapshot is the view of a volume group that a backup reads.
 type Snapshot struct {
-	FileSystems []Frozen `json:"file_systems"`      // the outer before the inner
-	Live        string   `json:"live,omitempty"`    // why there is no snapshot; empty: there is one. Otherwise the mounted files are read
-	Without     []string `json:"without,omitempty"` // logical volumes without a mounted file system, which are no part of it
-	Apart       string   `json:"apart,omitempty"`   // why the file systems' snapshots are of different moments; empty: they are of one
+	FileSystems []Frozen `json:"file_systems"`      // outermost first
+	Live        string   `json:"live,omitempty"`    // if set, why the mounted files are read instead of a snapshot
+	Without     []string `json:"without,omitempty"` // logical volumes excluded because they have no mounted file system
+	Apart       string   `json:"apart,omitempty"`   // if set, why the snapshots were taken at different times
 }
 
 // A Frozen is one file system of a snapshot.
 type Frozen struct {
 	MountPoint string `json:"mount_point"`      // where the file system itself is mounted
 	Type       string `json:"type"`             // of the file system
-	Device     string `json:"device,omitempty"` // of its snapshot, which nothing has mounted; empty: there is none
+	Device     string `json:"device,omitempty"` // the unmounted snapshot device; empty if there is none
 }
 
-// ReaderOf is the scope of processes that read a volume group for a backup.
+// ReaderOf returns the scope of the processes that read a volume group for a backup.
 func ReaderOf(volumeGroup string) Scope { return Scope{Kind: "backup_reader", Name: volumeGroup} }

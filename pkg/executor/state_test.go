@@ -109,7 +109,7 @@ func TestActionRecords(t *testing.T) {
 	if o, err := rebooted.Orphans(); len(o) != 0 || err != nil {
 		t.Errorf("%+v, %v", o, err)
 	}
-	// An empty one is what a power cut leaves of a record whose content was not on the disk yet.
+	// A power cut leaves an empty record if the content had not reached the disk.
 	if err := os.WriteFile(filepath.Join(dir, "empty.json"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

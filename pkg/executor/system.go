@@ -12,34 +12,36 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// A system is what the runner needs of the operating system to start processes and to find them again. It is chosen when the program runs.
+// A system is the operating system interface that the runner uses to start processes and find them again. It is chosen
+// at run time.
 type system interface {
-	// start starts the program as the system starts a service, whatever the daemon itself was given; in the cgroup, if there are any.
+	// start starts the program as the system would start a service, regardless of the daemon's own settings, and in the
+	// cgroup if there is one.
 	start(ctx context.Context, cmd *exec.Cmd, g *cgroup) error
-	// pipe makes a pipe that no child inherits by accident: the end to read from, and the end to write to.
+	// pipe creates a pipe that no child inherits by accident, and returns its read and write ends.
 	pipe() ([2]int, error)
-	// exit waits for the end of a child.
+	// exit returns a waiter for a child's exit.
 	exit(pid int) exit
-	// unprotect takes the daemon's protection from the out-of-memory killer off the child.
+	// unprotect ensures that the child does not keep the daemon's protection from the out-of-memory killer.
 	unprotect(pid int, g *cgroup)
 	// cgroups finds a place for the cgroups of actions.
 	cgroups(root, instance string) (*cgroups, error)
-	// marked lists the processes whose environment names an action with that prefix, and with that part in the rest.
+	// marked lists the processes whose environment names an action that starts with prefix and contains part after it.
 	marked(prefix, part string) ([]int, error)
-	// markOf is the marker in the environment of a process, or "".
+	// markOf returns the marker in the environment of a process, or "".
 	markOf(pid int) string
-	// startTime is when the process started, or 0: it is gone, or the system does not tell.
+	// startTime returns the process's start time, or 0 if it is gone or the system does not report it.
 	startTime(pid int) uint64
-	// lives reports whether the process that started then still holds anything.
+	// lives reports whether the process with that start time still holds any resources.
 	lives(pid int, started uint64) bool
-	// space tells process tables apart that one machine has; "": it has one.
+	// space distinguishes a machine's process tables. It returns "" if there is only one.
 	space() string
-	// boot is an id of this boot for a runner that was given none.
+	// boot returns an ID for this boot, for a runner that was given none.
 	boot() (string, error)
-	// rest is how long to wait at least between two looks at all processes.
+	// rest returns the minimum pause between two scans of all processes.
 	rest(d time.Duration) time.Duration
 
-	// Traces of processes that have left cgroup and environment: see trace.go.
+	// Tracing of processes that have left their cgroup and environment; see trace.go.
 	freeSlack(taken map[uint64]bool) (uint64, error)
 	withSlack(slack uint64) ([]int, error)
 	slackOf(pid int) uint64
@@ -51,18 +53,19 @@ type system interface {
 	// inUse reports whether another process may have the file open.
 	inUse(path string) bool
 	watchWrites(ctx context.Context, dirs []string) (writes, error)
-	// ownerOutside reports whether nobody inside this container can tell who the user is.
+	// ownerOutside reports whether the user cannot be identified from inside this container.
 	ownerOutside(uid int) bool
 }
 
 // writes waits until something is written in some directories.
 type writes interface {
-	// wait returns true when something was written since the last call, and false after a time without that, or when nobody can tell.
+	// wait returns true if something was written since the last call. It returns false on timeout, or if that cannot be
+	// determined.
 	wait(limit time.Duration) bool
 	close()
 }
 
-// on is the system that is asked.
+// on returns the system implementation in use.
 func on() system {
 	if host.OnAIX() {
 		return aixSystem{}
@@ -72,15 +75,15 @@ func on() system {
 
 func signalGroup(pid int, sig syscall.Signal) error { return syscall.Kill(-pid, sig) }
 
-// Ticks is the present in hundredths of a second, as package monitor counts the starts of processes.
+// Ticks returns the current time in hundredths of a second, on the clock that package monitor uses for process starts.
 func Ticks() uint64 { return on().ticks() }
 
-// Programs are fingerprints of what the processes of the scope run, as whom and with which arguments, to know the application again when
-// somebody has started it anew by hand. They are no text, because an argument may be a password.
+// Programs returns fingerprints of the program, user and arguments of the scope's processes, to recognise the
+// application after a manual restart. They are not plain text, because an argument may be a password.
 func (r *Runner) Programs(s Scope, script string) []string { return on().programs(r, s, script) }
 
-// Reclaim finds the application again that somebody has stopped and started by hand since then (in Ticks), and makes its processes the scope's
-// own from then on. It returns how many there were.
+// Reclaim finds an application that was stopped and restarted by hand after since (in Ticks), and adopts its processes
+// into the scope. It returns their number.
 func (r *Runner) Reclaim(s Scope, programs []string, since uint64) int {
 	return on().reclaim(r, s, programs, since)
 }
@@ -98,7 +101,7 @@ func (aixSystem) exit(pid int) exit      { return awaitInThread(pid) }
 
 func (aixSystem) pipe() ([2]int, error) {
 	var fds [2]int
-	syscall.ForkLock.RLock() // nobody forks until they are marked
+	syscall.ForkLock.RLock() // block forks until the descriptors are close-on-exec
 	defer syscall.ForkLock.RUnlock()
 	if err := syscall.Pipe(fds[:]); err != nil {
 		return fds, err
@@ -132,13 +135,14 @@ func (aixSystem) startTime(int) uint64   { return 0 }
 func (aixSystem) lives(int, uint64) bool { return false }
 func (aixSystem) space() string          { return "" }
 
-// boot is to the minute. That is enough for a record of an action: after a second boot in one minute its processes are looked for, and there are none.
+// boot is accurate to the minute, which is enough for an action record: after a second boot in the same minute, a
+// search for its processes finds none.
 func (aixSystem) boot() (string, error) {
 	b, err := host.Here().Boot(context.Background())
 	return b.Mark, err
 }
 
-// rest: each look at all processes starts `ps`.
+// rest enforces a longer pause, because each scan of all processes starts `ps`.
 func (aixSystem) rest(d time.Duration) time.Duration { return max(d, 250*time.Millisecond) }
 
 func (aixSystem) freeSlack(map[uint64]bool) (uint64, error) { return 0, ErrNotSupported }
@@ -146,7 +150,8 @@ func (aixSystem) withSlack(uint64) ([]int, error)           { return nil, nil }
 func (aixSystem) slackOf(int) uint64                        { return 0 }
 func (aixSystem) cgroupOf(int) string                       { return "" }
 
-// ticks: `ps` tells the seconds since a start, which package monitor takes off the wall clock.
+// ticks uses the wall clock, because `ps` reports the seconds since a start, which package monitor subtracts from that
+// clock.
 func (aixSystem) ticks() uint64 { return uint64(time.Now().Unix()) * 100 } //nolint:gosec // after 1970
 
 func (aixSystem) programs(*Runner, Scope, string) []string     { return nil }
@@ -158,7 +163,7 @@ func (aixSystem) watchWrites(context.Context, []string) (writes, error) { return
 
 func (aixSystem) ownerOutside(int) bool { return false }
 
-// clockOnly looks every second.
+// clockOnly polls every second.
 type clockOnly struct{}
 
 func (clockOnly) wait(time.Duration) bool {

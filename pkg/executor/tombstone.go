@@ -17,16 +17,16 @@ import (
 // maxStateFile bounds every file that this package reads back.
 const maxStateFile = 1 << 20
 
-// Tombstones are this node's promises: a group whose tombstone stands at a generation is never again started here at that
+// Tombstones are this node's promises: a group with a tombstone at a generation is never started here again at that
 // generation or a lower one. They are written before a release is reported on any path, and survive crashes.
 //
-// All methods may be called by any goroutine.
+// They are safe for concurrent use.
 type Tombstones struct {
 	path    string
-	writing sync.Mutex // held while the disk is waited for; readers never take it
+	writing sync.Mutex // held during disk writes; readers never take it
 
 	mu   sync.Mutex
-	gens map[string]uint64 // those on the disk
+	gens map[string]uint64 // as stored on disk
 }
 
 type tombstoneFile struct {
@@ -35,8 +35,8 @@ type tombstoneFile struct {
 	CRC         uint32            `json:"crc"` // of the generations, as they are encoded
 }
 
-// OpenTombstones reads the file, or begins with none when it does not exist. A damaged file is an error: promises that cannot
-// be read must not be taken for promises that were never made.
+// OpenTombstones reads the file, or starts empty if it does not exist. A damaged file is an error, because unreadable
+// promises must not be mistaken for promises that were never made.
 func OpenTombstones(path string) (*Tombstones, error) {
 	t := &Tombstones{path: path, gens: map[string]uint64{}}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -65,8 +65,8 @@ func OpenTombstones(path string) (*Tombstones, error) {
 	return t, nil
 }
 
-// Write promises that the group is not started here again at the generation or a lower one. When it returns nil the promise
-// is on the disk. A promise for a lower generation than the one that stands is kept already.
+// Write promises that the group will not be started here again at this generation or a lower one. If it returns nil,
+// the promise is on disk. An existing tombstone already covers lower generations.
 func (t *Tombstones) Write(group string, generation uint64) error {
 	t.writing.Lock()
 	defer t.writing.Unlock()
@@ -92,7 +92,7 @@ func (t *Tombstones) Write(group string, generation uint64) error {
 	return nil
 }
 
-// Has reports whether the group may not be started here at the generation: a tombstone stands at it or at a higher one.
+// Has reports whether a tombstone at this or a higher generation forbids starting the group here.
 func (t *Tombstones) Has(group string, generation uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -100,7 +100,7 @@ func (t *Tombstones) Has(group string, generation uint64) bool {
 	return ok && gen >= generation
 }
 
-// Highest is the highest generation that was released here, per group.
+// Highest returns, per group, the highest generation that was released here.
 func (t *Tombstones) Highest() map[string]uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -10,25 +10,26 @@ import (
 	"sync"
 )
 
-// Processes leave.
+// Tracing processes that escape.
 //
-// `su - USER -c`, with which every second start script begins, opens a login session: on a machine with logind pam_systemd moves its
-// processes out of our cgroup into one of the session's, and su clears the environment with our marker in it. What a process cannot
-// lose on that way is its timer slack: "the timer slack values are inherited by a child created by fork(2)" and "preserved across
-// execve(2)" (PR_SET_TIMERSLACK(2const)), and nobody sets it but the process itself. So each application has a slack of its own, a few
-// microseconds below the usual 50, and whatever carries it was started by that application's start script, or by its descendants.
+// Many start scripts begin with `su - USER -c`, which opens a login session. On a machine with logind, pam_systemd
+// moves the processes from our cgroup into the session's, and su clears the environment, including our marker. The
+// timer slack survives all this: "the timer slack values are inherited by a child created by fork(2)" and "preserved
+// across execve(2)" (PR_SET_TIMERSLACK(2const)), and only the process itself sets it. So each application gets its own
+// slack, a few microseconds below the usual 50, and any process with that slack descends from the application's start
+// script.
 //
-// Which slack is whose stands in a file, for a later daemon. Where the kernel does not show the slack of others (before Linux 4.6, and
-// on other systems) what has left is seen by monitors only.
+// The assigned slacks are stored in a file, for a later daemon. Where the kernel does not show other processes' slack
+// (before Linux 4.6, and on other systems), only monitors can see escaped processes.
 
-// traceVariable tells the slack to startNormally, and to whoever looks at the environment of a start script.
+// traceVariable passes the slack to startNormally, and shows it to anyone who inspects a start script's environment.
 const traceVariable = "HOLDFAST_TIMER_SLACK"
 
 // traceMu is held while a slack is chosen, so that two applications that start at once do not choose the same.
 var traceMu sync.Mutex
 
-// Trace makes the processes that a start in the scope leaves behind known wherever they go. What it returns belongs into the
-// environment of the start's command.
+// Trace makes the processes that a start in the scope leaves behind identifiable wherever they go. Add its result to
+// the environment of the start command.
 func (r *Runner) Trace(s Scope) []string {
 	traceMu.Lock()
 	defer traceMu.Unlock()
@@ -68,10 +69,10 @@ func (r *Runner) saveTrace(key string, slack uint64) error {
 	return os.Rename(path+".new", path)
 }
 
-// traceOf is the slack of a scope in this boot, or 0.
+// traceOf returns the slack of a scope in this boot, or 0.
 func (r *Runner) traceOf(key string) uint64 { return r.readTrace(r.traceFile(key)) }
 
-// readTrace reads one file; one of another boot, or one that a crash has emptied, says nothing.
+// readTrace reads one file. It ignores a file from another boot, or one that a crash has emptied.
 func (r *Runner) readTrace(path string) uint64 {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -85,7 +86,7 @@ func (r *Runner) readTrace(path string) uint64 {
 	return slack
 }
 
-// traces are the slacks of all scopes, by file.
+// traces returns the slacks of all scopes, by file.
 func (r *Runner) traces() map[string]uint64 {
 	files, _ := filepath.Glob(filepath.Join(r.o.Dir, "traces", "*"))
 	out := map[string]uint64{}
@@ -97,7 +98,8 @@ func (r *Runner) traces() map[string]uint64 {
 	return out
 }
 
-// followed lists the processes that are known by the trace of the scope that a marker names; none, if it names no kept one.
+// followed lists the processes that have the trace of the marker's scope. It returns none unless the marker names a
+// kept scope.
 func (r *Runner) followed(marker string) ([]int, error) {
 	key, ok := strings.CutPrefix(marker, r.instance+"/")
 	key, _, kept := strings.Cut(key, "/"+keptPlace+"/")
@@ -111,23 +113,24 @@ func (r *Runner) followed(marker string) ([]int, error) {
 	return on().withSlack(slack)
 }
 
-// An Owner is to whom a process belongs, by the marks that this product's daemons give to what they start.
+// An Owner classifies a process by the marks that this product's daemons give to the processes they start.
 type Owner int
 
 // The owners.
 const (
-	Nobody Owner = iota // of no application that is known here
+	Nobody Owner = iota // belongs to no application known here
 	Own
-	Other // another application's, or a command that is at work
-	// Older is nobody's, and ran before the application was started; but the start left no process, so the script may have found it at work.
+	Other // belongs to another application, or to a running command
+	// Older has no owner and predates the application's start. But the start left no process, so the script may have
+	// found it already running.
 	Older
 )
 
-// An Attributor is an Executor of applications that can say whose a process is which started at that time, in Ticks. Nobody: somebody may
-// have started it for the application.
+// An Attributor is an Executor of applications that can determine the owner of a process, given its start time in
+// Ticks. Nobody means that it may have been started for the application.
 type Attributor interface {
 	Attribute(ctx context.Context, r Resource, pid int, started uint64) Owner
-	// Living lists the processes that the application has of its own.
+	// Living lists the application's own processes.
 	Living(r Resource) []int
 }
 

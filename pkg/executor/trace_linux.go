@@ -10,13 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The slacks that are given to applications, in nanoseconds. A round number may be that of a unit with TimerSlackNSec= and is left out.
+// The range of slacks for applications, in nanoseconds. Round numbers are skipped, because a unit with TimerSlackNSec=
+// may use them.
 const (
 	lowestSlack  = 30_000
 	highestSlack = 49_999
 )
 
-// freeSlack finds a slack that no process has and nobody was given.
+// freeSlack finds a slack that is neither in use nor assigned.
 func freeSlack(taken map[uint64]bool) (uint64, error) {
 	if slackOf(os.Getpid()) == 0 {
 		return 0, fmt.Errorf("the kernel does not show the timer slack of processes: %w", ErrNotSupported)
@@ -58,7 +59,7 @@ func withSlack(slack uint64) ([]int, error) {
 	return out, nil
 }
 
-// slackOf is the timer slack of a process, or 0.
+// slackOf returns the timer slack of a process, or 0.
 func slackOf(pid int) uint64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/timerslack_ns", pid))
 	if err != nil {
@@ -68,7 +69,7 @@ func slackOf(pid int) uint64 {
 	return slack
 }
 
-// slackFor is the timer slack that a command is to have: its application's, or the usual one.
+// slackFor returns the timer slack for a command: its application's, or the usual one.
 func slackFor(env []string) uintptr {
 	for _, v := range env {
 		if text, ok := strings.CutPrefix(v, traceVariable+"="); ok {
@@ -80,7 +81,7 @@ func slackFor(env []string) uintptr {
 	return usualTimerSlack
 }
 
-// markOf is the marker in the environment of a process, or "".
+// markOf returns the marker in the environment of a process, or "".
 func markOf(pid int) string {
 	for v := range strings.SplitSeq(string(environment(pid)), "\x00") {
 		if marker, ok := strings.CutPrefix(v, markerVariable+"="); ok {
@@ -90,7 +91,7 @@ func markOf(pid int) string {
 	return ""
 }
 
-// cgroupOf is the path of a process's cgroup in the v2 hierarchy, or "".
+// cgroupOf returns the path of a process's cgroup in the v2 hierarchy, or "".
 func cgroupOf(pid int) string {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
 	for line := range strings.Lines(string(text)) {
@@ -101,7 +102,8 @@ func cgroupOf(pid int) string {
 	return ""
 }
 
-// ticksSinceBoot is the present in the unit and by the clock of /proc/PID/stat, field starttime: a process that is made later has no smaller one.
+// ticksSinceBoot returns the current time in the unit and on the clock of the starttime field of /proc/PID/stat. No
+// process created later has a smaller start time.
 func ticksSinceBoot() uint64 {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// childEnv makes the test binary a node of a ring: "index nodes probe-ms gossip-ms seconds".
+// childEnv makes the test binary run as a node of a ring. Its value is "index nodes probe-ms gossip-ms seconds".
 const childEnv = "GOSSIP_BENCH_NODE"
 
 func TestMain(m *testing.M) {
@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child runs one node for a while and prints the processor time that it took once the ring had formed.
+// child runs one node for a while and prints the CPU time that it used after the ring had formed.
 func child(spec string) {
 	var index, nodes, probe, news, seconds int
 	if _, err := fmt.Sscan(spec, &index, &nodes, &probe, &news, &seconds); err != nil {
@@ -66,8 +66,8 @@ func cpu() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkIdle is the processor time that a ring of three processes on loopback takes per node at rest, in per cent of a core,
-// against that of a process that merely ticks.
+// BenchmarkIdle measures the CPU time per node, in per cent of a core, of an idle ring of three processes on loopback.
+// It compares this with a process that only ticks.
 func BenchmarkIdle(b *testing.B) {
 	const nodes, seconds = 3, 8
 	for _, c := range []struct{ probe, news int }{{0, 200}, {1000, 1000}, {500, 500}, {200, 200}} {

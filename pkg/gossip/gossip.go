@@ -15,13 +15,13 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// DefaultPort is for gossip, UDP and TCP, on each cluster network.
+// DefaultPort is the gossip port, for UDP and TCP, on each cluster network.
 const DefaultPort = "6192"
 
 // A Ring is this node's endpoint on one cluster network.
 type Ring struct {
 	Network string
-	// Address is this node's address on the network, ip:port or ip (DefaultPort).
+	// Address is this node's address on the network, as ip:port or as ip alone for DefaultPort.
 	Address string
 }
 
@@ -38,17 +38,17 @@ type Config struct {
 	// called often, concurrently and under locks, so it must not block. The map is only read.
 	Members func(network string) map[string]string
 
-	// Logger is slog.Default() if nil. memberlist's own lines go to its debug level.
+	// Logger defaults to slog.Default(). memberlist's own output is logged at debug level.
 	Logger *slog.Logger
-	// OnHeard, if set, is called when a member answered a probe. It must not block.
+	// OnHeard, if set, is called when a member answers a probe. It must not block.
 	OnHeard func(network, node string)
-	// The three functions replace UDP and TCP.
+	// These three functions, if set, replace the real UDP and TCP.
 	ListenPacket func(address string) (net.PacketConn, error)
 	Listen       func(address string) (net.Listener, error)
 	Dial         func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// An Event says that a member has become reachable over a network, or is so no longer.
+// An Event reports that a member has become reachable or unreachable over a network.
 type Event struct {
 	Network string
 	Node    string
@@ -69,7 +69,7 @@ type Gossip struct {
 	rings map[string]*ring
 }
 
-// New starts the rings. It does not wait for the network: an address that cannot be listened on is tried again every second.
+// New starts the rings. It does not wait for the network: if it cannot listen on an address, it retries every second.
 func New(cfg Config) (*Gossip, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, fmt.Errorf("start gossip: %w", err)
@@ -224,7 +224,7 @@ type Counters struct {
 	Refused   uint64 // announcements from non-members, or from the wrong address
 	Conflicts uint64 // two nodes use one name
 	Rejoins   uint64 // attempts to reach an absent member
-	UDPLost   uint64 // a member answers by TCP while its packets get lost: a matter of MTU or of a filter
+	UDPLost   uint64 // a member answers over TCP while its packets are lost, which points to the MTU or a filter
 	Health    int    // memberlist's doubt in this node's own health; 0 is best
 }
 
@@ -252,8 +252,8 @@ func (g *Gossip) Leave(timeout time.Duration) {
 	wg.Wait()
 }
 
-// Close ends all rings and waits for everything that was started here. Some of memberlist's own goroutines end up to a minute
-// later.
+// Close stops all rings and waits for everything that this package started. Some of memberlist's own goroutines exit up
+// to a minute later.
 func (g *Gossip) Close() error {
 	g.mu.Lock()
 	g.cancel()
@@ -282,7 +282,7 @@ func (e *events) init() {
 	e.wake, e.out = make(chan struct{}, 1), make(chan Event)
 }
 
-// set never blocks. It reports whether the state is new.
+// set records a member's state and reports whether it is new. It never blocks.
 func (e *events) set(network, node string, up bool) bool {
 	k := key{network, node}
 	e.mu.Lock()
@@ -309,7 +309,7 @@ func (e *events) enqueue(k key) {
 	e.queue = append(e.queue, k)
 }
 
-// next takes the first change that the reader does not know.
+// next returns the first change that the reader has not seen yet.
 func (e *events) next() (Event, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

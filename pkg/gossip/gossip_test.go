@@ -25,7 +25,7 @@ const (
 
 var ringKey = bytes.Repeat([]byte{7}, 32)
 
-// A cluster is some nodes on a fake LAN, all of one membership that the test may change.
+// A cluster is a set of nodes on a fake LAN. They share one membership, which the test may change.
 type cluster struct {
 	t     testing.TB
 	lan   *fake.LAN
@@ -111,7 +111,7 @@ func (c *cluster) close() {
 		g.Close()
 	}
 	c.wg.Wait()
-	time.Sleep(2 * time.Minute) // of fake time: the last of memberlist's goroutines end
+	time.Sleep(2 * time.Minute) // fake time; lets the last of memberlist's goroutines exit
 }
 
 // all reports whether every node sees every other up (or down) on all networks.
@@ -266,7 +266,7 @@ func TestDetectionTime(t *testing.T) {
 
 var nil1 = []string{"net1"}
 
-// memberlist alone never heals a partition of two nodes.
+// The ring heals after a partition of two nodes, which memberlist alone never does.
 func TestHealsAfterPartition(t *testing.T) {
 	for _, names := range [][]string{three[:2], three} {
 		for _, outage := range []time.Duration{0, time.Minute, 20 * time.Minute} {
@@ -275,7 +275,7 @@ func TestHealsAfterPartition(t *testing.T) {
 				for _, n := range names {
 					c.lan.Isolate(n)
 				}
-				// The time that each takes depends on whom it probes first.
+				// How long each node takes depends on which member it probes first.
 				c.await("each alone", 20*time.Second, func() bool { return c.all(false) })
 				time.Sleep(outage)
 				if !c.all(false) {
@@ -292,7 +292,7 @@ func TestHealsAfterPartition(t *testing.T) {
 	}
 }
 
-// A node that dies and comes back as a new process, with all its counters at zero.
+// A node that dies rejoins the ring as a new process, with all its counters at zero.
 func TestRestartedNodeComesBack(t *testing.T) {
 	onLAN(t, "default", nil1, three, func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })
@@ -304,7 +304,7 @@ func TestRestartedNodeComesBack(t *testing.T) {
 	})
 }
 
-// A daemon that is restarted within the detection time is not noticed, one that leaves is down at once.
+// A daemon restart within the detection time goes unnoticed. A daemon that leaves is reported down immediately.
 func TestCloseAndLeave(t *testing.T) {
 	onLAN(t, "default", nil1, three, func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })
@@ -325,7 +325,8 @@ func TestCloseAndLeave(t *testing.T) {
 	})
 }
 
-// A second cluster on the same wire, by label and by key, has no part in the ring, and is counted.
+// A second cluster on the same network, with a different label or key, is kept out of the ring, and its traffic is
+// counted.
 func TestStrangersAreIgnored(t *testing.T) {
 	for name, change := range map[string]func(*Config){
 		"label": func(c *Config) { c.ClusterUUID = "0b0b0b0b-0000-4000-8000-000000000002" },
@@ -441,7 +442,7 @@ func TestPacketLossMarksNoNodeDown(t *testing.T) {
 	}
 }
 
-// Traffic of a ring at rest, per node; it does not grow with the number of nodes.
+// The per-node traffic of an idle ring does not grow with the number of nodes.
 func TestTrafficAtRest(t *testing.T) {
 	for _, n := range []int{3, 16} {
 		var names []string
@@ -463,7 +464,7 @@ func TestTrafficAtRest(t *testing.T) {
 	}
 }
 
-// An interface that is down at the start does not keep the node from starting, and is taken when it comes.
+// An interface that is down at startup does not prevent the node from starting, and is used once it comes up.
 func TestListensOnceInterfaceComesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, "default", nil1, "n1")
@@ -521,7 +522,7 @@ func TestSetRings(t *testing.T) {
 	})
 }
 
-// A reader that does not read blocks nobody, and then learns the newest state, each member once.
+// A reader that stops reading blocks nothing. When it resumes, it gets the newest state of each member once.
 func TestSlowReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var e events
@@ -542,7 +543,7 @@ func TestSlowReader(t *testing.T) {
 			case <-time.After(time.Second):
 			}
 		}
-		// The first event may be old: it was on its way already.
+		// The first event may be stale, because it was already in flight.
 		last := map[string]bool{}
 		for _, ev := range got {
 			last[ev.Node] = ev.Up
@@ -612,8 +613,8 @@ func TestLoopback(t *testing.T) {
 	await(false, 1)
 }
 
-// The key is changed in three steps, at each of which nodes are a step apart for a while: nobody is taken for down. A node that missed
-// all of it is deaf until it learns the key, and is then back without a restart.
+// The key is rotated in three steps. During each, nodes are one step apart for a while, but none is reported down. A
+// node that missed the whole rotation is cut off until it learns the key, and then returns without a restart.
 func TestKeyRotation(t *testing.T) {
 	onLAN(t, "default", nil1, three, func(t *testing.T, c *cluster) {
 		c.await("all up", 5*time.Second, func() bool { return c.all(true) })

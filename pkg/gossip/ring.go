@@ -19,7 +19,7 @@ import (
 const (
 	// retryListen is the pause between two attempts to listen.
 	retryListen = time.Second
-	// checkMembers is how often a ring looks after its members when none is absent and nothing happens.
+	// checkMembers is how often a ring checks its members when none is absent and nothing happens.
 	checkMembers = 30 * time.Second
 	// maxJoins is how many absent members are asked at once.
 	maxJoins = 8
@@ -62,7 +62,7 @@ func (r *ring) start(ctx context.Context) {
 	})
 }
 
-// stop ends the ring and waits for it; its members are down.
+// stop stops the ring and waits for it to finish. Its members then count as down.
 func (r *ring) stop() {
 	r.cancel()
 	<-r.done
@@ -103,7 +103,7 @@ func (r *ring) run(ctx context.Context) {
 	}
 }
 
-// listen tries until the network is there.
+// listen retries until the network is available.
 func (r *ring) listen(ctx context.Context) *memberlist.Memberlist {
 	for first := true; ; first = false {
 		list, err := r.create(ctx)
@@ -170,7 +170,7 @@ func (r *ring) rejoin(ctx context.Context, list *memberlist.Memberlist) int {
 		}
 		wg.Go(func() {
 			r.count.rejoins.Add(1)
-			_, _ = list.Join([]string{address}) // the outcome shows in the events; errors are in memberlist's log
+			_, _ = list.Join([]string{address}) // events report the outcome, and memberlist logs any errors
 			<-slots
 		})
 	}

@@ -9,11 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Timing is how a ring is tuned. Detection takes up to one probe interval until somebody probes the dead node, one more for the
-// probe itself, and then SuspicionMult probe intervals in which it may object.
+// Timing holds a ring's tuning parameters. Detection takes up to one probe interval until a member probes the dead
+// node, one more for the probe itself, and then SuspicionMult probe intervals in which the node may refute the
+// suspicion.
 type Timing struct {
 	ProbeInterval time.Duration
-	ProbeTimeout  time.Duration // for the direct probe; indirect ones and a ping by TCP have the rest of the interval
+	ProbeTimeout  time.Duration // for the direct probe; indirect probes and a TCP ping get the rest of the interval
 	SuspicionMult int
 	// GossipInterval applies only to state changes, which probes carry too.
 	GossipInterval time.Duration
@@ -58,7 +59,7 @@ func (t Timing) apply(c *memberlist.Config) {
 	c.PushPullInterval = time.Minute
 	c.QueueCheckInterval = 10 * time.Minute
 	c.GossipToTheDeadTime = 10 * time.Second
-	// A dead name at a new address is refused for so long; addresses change by configuration only.
+	// For this long, a dead member's name is refused at a new address. Addresses change only through configuration.
 	c.DeadNodeReclaimTime = 10 * time.Second
-	c.EnableCompression = false // messages are small, compressing them costs more than sending
+	c.EnableCompression = false // messages are small, so compressing them costs more than sending them
 }

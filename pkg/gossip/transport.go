@@ -15,7 +15,7 @@ import (
 const (
 	// maxPacket is the largest packet that is read.
 	maxPacket = 65536
-	// maxStream bounds what is read from one incoming stream; the state of a hundred members has some 10 KiB.
+	// maxStream limits the bytes read from one incoming stream. The state of a hundred members takes about 10 KiB.
 	maxStream = 256 << 10
 	// maxStreams bounds the incoming streams that are open at once.
 	maxStreams = 64
@@ -61,7 +61,7 @@ func (t *transport) readPackets() {
 		}
 		at := time.Now()
 		t.count.received.Add(1)
-		// memberlist checks the label too, and writes a line for each stranger's packet.
+		// memberlist also checks the label, but logs a line for every foreign packet.
 		if _, label, err := memberlist.RemoveLabelHeaderFromPacket(buf[:n]); err != nil || label != t.label {
 			t.count.foreign.Add(1)
 			continue
@@ -97,8 +97,8 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// A bounded stream ends when more was read than any member sends: memberlist would take 20 MiB from a stranger before it finds
-// out that the key is wrong.
+// A bounded stream fails once more has been read from it than any member would send. memberlist itself would read 20
+// MiB from an unknown peer before noticing that the key is wrong.
 type bounded struct {
 	net.Conn
 	open *atomic.Int32
@@ -120,7 +120,8 @@ func (b *bounded) Close() error {
 	return b.Conn.Close()
 }
 
-// pause waits a moment after an error (no descriptors, network down); it reports false at the end.
+// pause waits briefly after an error (out of descriptors, network down). It returns false if the transport has shut
+// down.
 func (t *transport) pause(error) bool {
 	timer := time.NewTimer(50 * time.Millisecond)
 	defer timer.Stop()
@@ -148,7 +149,7 @@ func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 	return time.Now(), err
 }
 
-// resolve parses an address, which is always numeric, once.
+// resolve parses an address, which is always numeric, and caches the result.
 func (t *transport) resolve(address string) (net.Addr, error) {
 	if a, ok := t.peers.Load(address); ok {
 		return a.(*net.UDPAddr), nil
@@ -172,12 +173,12 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 	return t.dial(ctx, address)
 }
 
-// WriteToAddress is WriteTo.
+// WriteToAddress calls WriteTo.
 func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
 	return t.WriteTo(b, a.Addr)
 }
 
-// DialAddressTimeout is DialTimeout.
+// DialAddressTimeout calls DialTimeout.
 func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	return t.DialTimeout(a.Addr, timeout)
 }

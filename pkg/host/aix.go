@@ -41,7 +41,7 @@ func ask(ctx context.Context, name string, args ...string) ([]byte, error) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, Command(name), args...)
 	cmd.Env = []string{"PATH=/usr/bin:/etc:/usr/sbin:/usr/ucb:/sbin:/bin", "LC_ALL=C", "LANG=C", "TZ=UTC0"}
-	cmd.WaitDelay = 2 * time.Second // a helper that the command has left may hold the pipe
+	cmd.WaitDelay = 2 * time.Second // a helper that the command left behind may hold the pipe open
 	out, err := cmd.Output()
 	if err == nil {
 		return out, nil
@@ -62,7 +62,8 @@ func (*aixSystem) Boot(ctx context.Context) (Boot, error) {
 	return parseBoot(string(out))
 }
 
-// parseBoot reads `who -b`: "   .        system boot Nov 14 09:01". The words before the time are of the C locale.
+// parseBoot parses the output of `who -b`: " . system boot Nov 14 09:01". The words before the time are in the C
+// locale.
 func parseBoot(text string) (Boot, error) {
 	for line := range strings.Lines(text) {
 		if _, at, ok := strings.Cut(line, "system boot"); ok && len(strings.Fields(at)) > 0 {
@@ -128,7 +129,7 @@ const firstPause, lastPause = 20 * time.Millisecond, 500 * time.Millisecond
 
 func pause(d time.Duration) { time.Sleep(d) }
 
-// awaitExitByPS looks until the child is a zombie, or is gone.
+// awaitExitByPS polls until the child is a zombie or is gone.
 func awaitExitByPS(ctx context.Context, pid int, pause func(time.Duration)) {
 	for wait := firstPause; ; wait = min(wait*3/2, lastPause) {
 		list, err := Processes(ctx, pid)
@@ -149,7 +150,8 @@ type Process struct {
 	Args    []string
 }
 
-// psColumns ask for one column each: by POSIX everything behind the first = of one -o is a single heading, and only Linux's ps splits it.
+// psColumns uses one -o per column. POSIX treats everything after the first = of an -o as a single heading, and only
+// Linux's ps splits it.
 var psColumns = []string{"-o", "pid=", "-o", "uid=", "-o", "stat=", "-o", "etime=", "-o", "comm=", "-o", "args="}
 
 // Processes lists the process with this pid, or all processes if pid is 0. A missing process is omitted and is not an
@@ -195,7 +197,7 @@ func parseProcesses(text []byte) []Process {
 	return list
 }
 
-// elapsed reads etime, [[days-]hours:]minutes:seconds.
+// elapsed parses an etime value, [[days-]hours:]minutes:seconds.
 func elapsed(text string) time.Duration {
 	var days, sum int64
 	if d, rest, ok := strings.Cut(text, "-"); ok {
@@ -236,7 +238,8 @@ func Environments(ctx context.Context, variable string) (map[int]string, error) 
 // SlewCommand makes AIX's time service slow the clock instead of setting it back.
 const SlewCommand = "chssys -s xntpd -a -x; stopsrc -s xntpd; startsrc -s xntpd"
 
-// TimeService reports whether a time service runs on AIX, and whether it was told never to set the clock back at once (-x of xntpd, and of ntpd4).
+// TimeService reports whether a time service runs on AIX, and whether it is configured never to step the clock back
+// (the -x option of xntpd and ntpd4).
 func TimeService(ctx context.Context) (running, slews bool, err error) {
 	all, err := Processes(ctx, 0)
 	for _, p := range all {

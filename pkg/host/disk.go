@@ -17,7 +17,8 @@ type Disk struct {
 	VolumeGroup string // empty if unknown to this node
 }
 
-// ByPVID begins the path that names one AIX disk on all nodes. There is no such directory: each node asks lspv.
+// ByPVID is the prefix of a path that names the same AIX disk on all nodes. The directory does not exist; each node
+// resolves the path with lspv.
 const ByPVID = "/dev/pvid/"
 
 var (
@@ -25,7 +26,7 @@ var (
 	pvid     = regexp.MustCompile(`^(?:` + ByPVID + `)?([0-9a-f]{16})$`)
 )
 
-// DiskName is hdisk2 for hdisk2, /dev/hdisk2 and /dev/rhdisk2, and empty for anything else.
+// DiskName returns hdisk2 for hdisk2, /dev/hdisk2 and /dev/rhdisk2, and "" for anything that is not a disk name.
 func DiskName(device string) string { return submatch(diskName, device) }
 
 // PVID returns the identifier in device, either bare or after ByPVID, or "" if there is none.
@@ -47,7 +48,7 @@ func (d missingDisk) Error() string {
 
 func (missingDisk) Is(target error) bool { return target == fs.ErrNotExist }
 
-// FindDisk looks a disk up by its name on this node, or by its PVID.
+// FindDisk looks up a disk by its name on this node or by its PVID.
 func FindDisk(ctx context.Context, device string) (Disk, error) {
 	out, err := ask(ctx, "lspv")
 	if err != nil {
@@ -66,7 +67,7 @@ func FindDisk(ctx context.Context, device string) (Disk, error) {
 	case 1:
 		return found[0], nil
 	}
-	// A copy made by the storage has the PVID of its original. Two nodes must never choose differently.
+	// A copy made by the storage system has the same PVID as its original. Two nodes must never choose different disks.
 	return Disk{}, fmt.Errorf("%s and %s have the same PVID %s, so one may be a copy of the other. Give the copy a new one: "+
 		"chdev -l NAME -a pv=clear; chdev -l NAME -a pv=yes", found[0].Name, found[1].Name, id)
 }
@@ -88,7 +89,7 @@ func ParseDisks(text string) []Disk {
 	return out
 }
 
-// Size asks the driver for the size in bytes. A seek to the end of a disk does not tell it on AIX.
+// Size asks the driver for the size in bytes. On AIX, seeking to the end of a disk does not reveal it.
 func (d Disk) Size(ctx context.Context) (int64, error) {
 	out, err := ask(ctx, "getconf", "DISK_SIZE", "/dev/"+d.Name)
 	if err != nil {
@@ -108,7 +109,7 @@ func (d Disk) Unreserved(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	harmless := map[string]string{"reserve_policy": "no_reserve", "reserve_lock": "no"} // the second is of older drivers
+	harmless := map[string]string{"reserve_policy": "no_reserve", "reserve_lock": "no"} // older drivers use the second attribute
 	for line := range strings.Lines(string(out)) {
 		if f := strings.Fields(line); len(f) > 1 && harmless[f[0]] != "" && f[1] != harmless[f[0]] {
 			return fmt.Errorf("%s has %s=%s, so the first node that opens it would lock the others out. Run on each node, with the disk's "+

@@ -30,7 +30,7 @@ func Gateways() map[string][]netip.Addr {
 	return found
 }
 
-// A routeParser takes the fields of one line of a routing table. The gateway is valid only for a default route.
+// A routeParser parses the fields of one line of a routing table. The gateway is valid only for a default route.
 type routeParser func(fields []string) (device string, gateway netip.Addr)
 
 func readGateways(table io.Reader, parse routeParser, found map[string][]netip.Addr) {
@@ -42,8 +42,8 @@ func readGateways(table io.Reader, parse routeParser, found map[string][]netip.A
 	}
 }
 
-// defaultRoute4 reads: interface, destination, gateway, flags, two counters, metric, mask. The kernel prints the bytes
-// of an address as a number of this machine.
+// defaultRoute4 parses these fields: interface, destination, gateway, flags, two counters, metric, mask. The kernel
+// prints an address as a number in native byte order.
 func defaultRoute4(f []string) (string, netip.Addr) {
 	if len(f) < 8 || f[1] != "00000000" || f[7] != "00000000" {
 		return "", netip.Addr{}
@@ -57,7 +57,8 @@ func defaultRoute4(f []string) (string, netip.Addr) {
 	return f[0], netip.AddrFrom4(b)
 }
 
-// defaultRoute6 reads: destination and its length, source and its length, gateway, metric, two counters, flags, interface.
+// defaultRoute6 parses these fields: destination and its length, source and its length, gateway, metric, two counters,
+// flags, interface.
 func defaultRoute6(f []string) (string, netip.Addr) {
 	if len(f) < 10 || f[1] != "00" {
 		return "", netip.Addr{}

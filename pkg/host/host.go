@@ -71,7 +71,7 @@ func Use(name, commandDir string) {
 // OnAIX reports whether the program runs on AIX or emulates it.
 func OnAIX() bool { return Here().Name() == AIX }
 
-// aixDirs are where AIX has its commands.
+// aixDirs are the directories that hold AIX's commands.
 var aixDirs = []string{"/usr/bin", "/usr/sbin", "/etc", "/sbin", "/usr/lib/ras"}
 
 // Command returns the path of an AIX command. For a missing command it returns the expected path.
@@ -112,7 +112,7 @@ func UserID(ctx context.Context, name string) (int, error) {
 	return strconv.Atoi(strings.TrimSpace(string(out)))
 }
 
-// started is how this program was called, made absolute before anybody changes the directory.
+// started is the path by which this program was invoked, made absolute before the working directory can change.
 var started, _ = filepath.Abs(os.Args[0])
 
 // Program returns the path of this program, for starting it again in another role. Linux provides it in /proc, but AIX

@@ -36,7 +36,8 @@ func TestNodeFileSelectsSystem(t *testing.T) {
 	}
 }
 
-// `who -b` of AIX names month, day and minute. It prints in the caller's time zone, and another one must not look like another boot.
+// On AIX, `who -b` prints the month, day and minute in the caller's time zone. A different time zone must not look like
+// a different boot.
 func TestAIXBootIDIgnoresTimeZone(t *testing.T) {
 	playAIX(t, map[string]string{"who": `[ "$1" = -b ] && [ "$TZ" = UTC0 ] && [ "$LC_ALL" = C ] && echo "   .        system boot Nov 14 09:01"`})
 	if b, err := Here().Boot(t.Context()); err != nil || b != (Boot{Mark: "Nov 14 09:01"}) {
@@ -48,7 +49,7 @@ func TestAIXBootIDIgnoresTimeZone(t *testing.T) {
 	}
 }
 
-// The lines have the shape that AIX 7.3 prints: zombies without names, a script under the name of its shell.
+// These lines are formatted as on AIX 7.3: zombies have no name, and a script appears under the name of its shell.
 const psLines = `       1     root A 197-03:22:24 init            /etc/init
  5898584   oracle A    01:02:03 ora_pmon_DB     ora_pmon_DB
   700000   daemon Z       00:01
@@ -57,7 +58,7 @@ const psLines = `       1     root A 197-03:22:24 init            /etc/init
 `
 
 func TestAIXProcessList(t *testing.T) {
-	// As POSIX has it: everything behind the first = of an option is the heading of a single column.
+	// As POSIX specifies, everything after the first = of an option is the heading of a single column.
 	playAIX(t, map[string]string{"ps": `for a; do case $a in *=*[a-z]*) echo "one column"; exit 0;; esac; done
 cat <<'END'
 ` + psLines + `END`})
@@ -73,7 +74,7 @@ cat <<'END'
 		t.Errorf("%+v", list)
 	}
 	playAIX(t, map[string]string{"ps": "echo no such process >&2; exit 1"})
-	if list, err := Processes(t.Context(), 1<<30); err != nil || len(list) != 0 { // no system has such a number
+	if list, err := Processes(t.Context(), 1<<30); err != nil || len(list) != 0 { // no system has such a PID
 		t.Errorf("a process that does not exist: %v, %v", list, err)
 	}
 	if _, err := Processes(t.Context(), 0); err == nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// These tests run on AIX itself, from the archive of `make aix-selftest`.
+// These tests run on AIX itself, from the archive that `make aix-selftest` builds.
 
 func TestAIXReportsBootAndDisks(t *testing.T) {
 	if boot, err := Here().Boot(t.Context()); err != nil || boot.Mark == "" {

@@ -8,14 +8,15 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// The test's own program is the emulator of AIX's commands, when it is called by the name of one.
+// The test binary acts as the emulator of AIX's commands when it is invoked under the name of one of them.
 func init() {
 	if fake.Called(os.Args[0]) {
 		os.Exit(fake.Main(os.Args))
 	}
 }
 
-// ps cuts a name at eight characters, and a monitor would then not find the processes of its owner.
+// ps truncates user names to eight characters, so a monitor that relied on the name would not find the owner's
+// processes.
 func TestProcessOwnerIsNumeric(t *testing.T) {
 	self, err := os.Executable()
 	dir := t.TempDir()

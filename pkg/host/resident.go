@@ -4,14 +4,14 @@ import "sync/atomic"
 
 var resident atomic.Bool
 
-// StayResident reads this program into memory and locks it there, with all memory that the process uses now or later.
-// A goroutine that faults on a page of a stalled disk stops all others at the next garbage collection. Children do not
-// inherit the lock. The error is errors.ErrUnsupported on a system where nothing is locked.
+// StayResident loads this program into memory and locks it there, along with all memory that the process uses now or
+// later. Otherwise a goroutine that faults on a page of a stalled disk would stop all others at the next garbage
+// collection. Children do not inherit the lock. It returns errors.ErrUnsupported on systems where it locks nothing.
 func StayResident() error {
 	err := lockMemory()
 	resident.Store(err == nil)
 	return err
 }
 
-// Resident reports whether StayResident has succeeded. Whoever maps a file must then lock it as well.
+// Resident reports whether StayResident has succeeded. If so, code that maps a file must lock the mapping too.
 func Resident() bool { return resident.Load() }

@@ -10,11 +10,11 @@ import (
 )
 
 func lockMemory() error {
-	// Under a limit, MCL_FUTURE would turn the growth of the heap into a crash.
+	// With a limit on locked memory, MCL_FUTURE would turn heap growth into a crash.
 	if !mayLockAll() {
 		return errors.New("the process has a limit on locked memory and lacks the capability CAP_IPC_LOCK")
 	}
-	// Without MCL_ONFAULT the kernel would fill all that the runtime has reserved.
+	// Without MCL_ONFAULT the kernel would populate all the address space that the runtime has reserved.
 	if err := unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT); err != nil {
 		return fmt.Errorf("mlockall: %w", err)
 	}

@@ -4,5 +4,6 @@ package host
 
 import "errors"
 
-// lockMemory does nothing on AIX, which can lock only all of an address space, also what Go has merely reserved.
+// lockMemory does nothing on AIX, which can only lock a whole address space, including the parts that Go has merely
+// reserved.
 func lockMemory() error { return errors.ErrUnsupported }

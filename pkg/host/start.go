@@ -9,14 +9,16 @@ import (
 	"time"
 )
 
-// Start is cmd.Start for a process that must go on while a disk stalls. The daemon starts every program with it.
+// Start is like cmd.Start, for a process that must keep running while a disk stalls. The daemon starts every program
+// with it.
 //
-// The command's standard streams are files or nil. Of its SysProcAttr only Setsid, Setpgid and the cgroup may be set.
-// The context of exec.CommandContext is not watched. When ctx ends while the program is still being loaded, Start
-// returns without an error: the process exists, and the caller ends it as it would end the program.
+// The command's standard streams must be files or nil. In its SysProcAttr, only Setsid, Setpgid and the cgroup may be
+// set. The context of exec.CommandContext is ignored. If ctx is done while the program is still loading, Start returns
+// nil: the process exists, and the caller must kill it as it would kill the program.
 func Start(ctx context.Context, cmd *exec.Cmd) error { return start(ctx, cmd) }
 
-// StartPiped is Start with pipes to the program's standard input and from its standard output. cmd.Wait closes them.
+// StartPiped is like Start, but also returns pipes to the program's standard input and from its standard output.
+// cmd.Wait closes them.
 func StartPiped(ctx context.Context, cmd *exec.Cmd) (io.WriteCloser, io.ReadCloser, error) {
 	in, err := cmd.StdinPipe()
 	if err != nil {
@@ -35,7 +37,7 @@ func StartPiped(ctx context.Context, cmd *exec.Cmd) (io.WriteCloser, io.ReadClos
 	return in, out, nil
 }
 
-// CombinedOutput is cmd.CombinedOutput with Start. The program is killed when ctx ends.
+// CombinedOutput is like cmd.CombinedOutput, but uses Start. The program is killed when ctx is done.
 func CombinedOutput(ctx context.Context, cmd *exec.Cmd) ([]byte, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -55,6 +57,6 @@ func CombinedOutput(ctx context.Context, cmd *exec.Cmd) ([]byte, error) {
 		output <- text
 	}()
 	err = cmd.Wait()
-	_ = r.SetReadDeadline(time.Now().Add(time.Second)) // a process that it has left behind may hold the pipe
+	_ = r.SetReadDeadline(time.Now().Add(time.Second)) // a process that it left behind may hold the pipe open
 	return <-output, err
 }

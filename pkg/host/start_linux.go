@@ -21,29 +21,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// On Linux, os/exec uses vfork. The calling thread then sleeps until the kernel has read the program from its disk, and
-// the Go runtime takes that thread for running. The next garbage collection waits for it, with all other goroutines
-// stopped. So one monitor that starts during a stall would freeze the daemon, and the node would lose its lease.
+// On Linux, os/exec uses vfork. The calling thread then sleeps until the kernel has read the program from disk, while
+// the Go runtime considers that thread to be running. The next garbage collection waits for it, with all other
+// goroutines stopped. A single monitor that starts during a stall would therefore freeze the daemon, and the node would
+// lose its lease.
 //
-// start uses a plain fork, as os/exec does on AIX and for user namespaces. The parent goes on at once, and learns of the
-// exec through a pipe. The child is the daemon's own, in the same cgroup and with the same attributes as with os/exec.
+// start uses a plain fork, as os/exec does on AIX and for user namespaces. The parent continues immediately and learns
+// of the exec through a pipe. The new process is a direct child of the daemon, in the same cgroup and with the same
+// attributes as with os/exec.
 
-// A launch is all that the child needs, prepared before the fork: the child can neither allocate nor grow its stack.
+// A launch holds everything that the child needs. It is prepared before the fork, because the child can neither
+// allocate nor grow its stack.
 type launch struct {
 	path, dir       *byte
 	argv, env       []*byte
 	files           [4]uintptr // become 0, 1, 2 and errorPipe
-	lastFile        uintptr    // where the kernel has no close_range: the highest descriptor that may be open
+	lastFile        uintptr    // the highest descriptor that may be open, for kernels without close_range
 	setsid, setpgid bool
 	clone           cloneArgs
 	openFiles       *unix.Rlimit // nil: as in this process
 
 	mask, allSignals uint64
-	action, standard [4]uint64 // struct sigaction of the kernel; the handler comes first
+	action, standard [4]uint64 // the kernel's struct sigaction; the handler comes first
 	errno            uint64
 }
 
-// errorPipe is the child's descriptor on which it reports why it cannot execute the program.
+// errorPipe is the descriptor on which the child reports why it cannot execute the program.
 const errorPipe = 3
 
 // cloneArgs is struct clone_args of clone(2).
@@ -92,7 +95,7 @@ func forkAndWait(ctx context.Context, cmd *exec.Cmd) (int, error) {
 	return int(pid), nil
 }
 
-// awaitExec returns the error that the child reports, or nil when the exec has closed the pipe or ctx has ended.
+// awaitExec returns the error that the child reports, or nil once the exec has closed the pipe or ctx is done.
 func awaitExec(ctx context.Context, pipe int) error {
 	const pace = 50 // ms
 	for {
@@ -135,7 +138,7 @@ func prepare(cmd *exec.Cmd) (*launch, error) {
 	l.files[1], errs[5] = descriptor(cmd.Stdout)
 	l.files[2], errs[6] = descriptor(cmd.Stderr)
 	if slices.ContainsFunc(cmd.Env, func(v string) bool { return strings.ContainsRune(v, 0) }) {
-		return nil, errors.New("an environment variable contains NUL") // Environ would leave it out
+		return nil, errors.New("an environment variable contains NUL") // Environ would drop it
 	}
 	return l, cmp.Or(errs[:]...)
 }
@@ -174,7 +177,7 @@ var childFileLimit = sync.OnceValue(func() *unix.Rlimit {
 
 var hasCloseRange = sync.OnceValue(func() bool { return unix.CloseRange(1<<31, 1<<31, 0) == nil })
 
-// lastFile is 0 if the kernel has close_range (Linux 5.9).
+// lastFile returns 0 if the kernel has close_range (Linux 5.9).
 func lastFile() uintptr {
 	if hasCloseRange() {
 		return 0

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A write lease on a file makes every exec of it wait, as a stalled disk does. With os/exec the collection below never
-// ends, and the kernel breaks the lease after 45 s.
+// A write lease on a file blocks every exec of it, as a stalled disk does. With os/exec the garbage collection below
+// never finishes, and the kernel breaks the lease after 45 s.
 func TestBlockedExecDoesNotStallGarbageCollection(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "monitor")
 	if err := os.WriteFile(path, []byte("#!/bin/sh\nexit 7\n"), 0o700); err != nil {
@@ -45,7 +45,7 @@ func TestBlockedExecDoesNotStallGarbageCollection(t *testing.T) {
 	<-waits
 	runtime.GC()
 	w.Close()
-	if _, err := r.Read(make([]byte, 1)); err != io.EOF { // the child has not kept its copy
+	if _, err := r.Read(make([]byte, 1)); err != io.EOF { // the child must have closed its copy
 		t.Errorf("read a closed pipe: %v", err)
 	}
 

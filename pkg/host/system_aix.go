@@ -5,7 +5,8 @@ import (
 	"unsafe"
 )
 
-// The calls that neither package syscall nor golang.org/x/sys has for AIX. This has been compiled, not run there.
+// This file has the AIX calls that are missing from both package syscall and golang.org/x/sys. It has been compiled but
+// not run on AIX.
 
 func native() System { return &aixSystem{} }
 
@@ -26,7 +27,7 @@ const (
 	wNoWait = 0x10
 )
 
-// awaitExit waits without reaping. POSIX has waitid, and AIX is certified for it.
+// awaitExit waits for the process without reaping it. waitid is part of POSIX, for which AIX is certified.
 func awaitExit(pid int) error {
 	var info [256]byte // a siginfo_t is smaller
 	for {
@@ -40,7 +41,7 @@ func awaitExit(pid int) error {
 	}
 }
 
-// peerIDs asks for the effective user and group that the other end had when it connected.
+// peerIDs returns the effective user and group that the peer had when it connected.
 func peerIDs(fd int) (uid, gid int, err error) {
 	var u, g uint32
 	r, _, errno := syscall6(uintptr(unsafe.Pointer(&libc_getpeereid)), 3, uintptr(fd), uintptr(unsafe.Pointer(&u)), uintptr(unsafe.Pointer(&g)), 0, 0, 0)

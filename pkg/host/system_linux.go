@@ -60,7 +60,7 @@ func peerIDs(fd int) (uid, gid int, err error) {
 	return int(u.Uid), int(u.Gid), nil
 }
 
-// peerGroups reads SO_PEERGROUPS (Linux 4.13). x/sys has no call for an option of variable length.
+// peerGroups reads SO_PEERGROUPS (Linux 4.13). x/sys has no wrapper for a variable-length option.
 func peerGroups(fd int) ([]int, error) {
 	buf := make([]uint32, 64)
 	for {

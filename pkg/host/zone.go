@@ -7,11 +7,12 @@ import (
 	"time"
 )
 
-// posixZone matches the start of a TZ that is a rule and not a name: NFT-1DFT,M3.5.0,M10.5.0 or <+03>-3.
+// posixZone matches the start of a TZ value that is a rule rather than a name, such as NFT-1DFT,M3.5.0,M10.5.0 or
+// <+03>-3.
 var posixZone = regexp.MustCompile(`^([A-Za-z]{3,}|<[-+A-Za-z0-9]{3,}>)[-+]?[0-9]`)
 
-// UseTimeZone makes local times follow a TZ in POSIX form, which is usual on AIX. Go knows only names, and would show UTC.
-// A program calls it first, before it starts a goroutine.
+// UseTimeZone makes local time follow a TZ value in POSIX form, which is common on AIX. Go understands only zone names
+// and would show UTC. Call it first, before starting any goroutine.
 func UseTimeZone() {
 	if zone := zoneOfRule(os.Getenv("TZ")); zone != nil {
 		time.Local = zone
@@ -28,7 +29,7 @@ func zoneOfRule(tz string) *time.Location {
 		return nil
 	}
 	part := append([]byte("TZif2"), make([]byte, 15)...)
-	for _, count := range []uint32{0, 0, 0, 0, 1, 4} { // no transitions, one type of time, four bytes of names
+	for _, count := range []uint32{0, 0, 0, 0, 1, 4} { // no transitions, one local time type, four bytes of names
 		part = binary.BigEndian.AppendUint32(part, count)
 	}
 	part = append(part, "\x00\x00\x00\x00\x00\x00UTC\x00"...)

@@ -99,7 +99,7 @@ func (t *trusted) find(name string) (authority, bool) {
 	return authority{}, false
 }
 
-// HoldsCA reports whether this node has the key of the CA of that name, and trusts it.
+// HoldsCA reports whether this node has the key of the named CA and trusts that CA.
 func (id *Identity) HoldsCA(name string) bool {
 	_, ok := id.trusts().find(name)
 	return ok && name != ""
@@ -126,12 +126,13 @@ func (id *Identity) MemberCertDigest() string { return nameOfCA(id.cert.Raw) }
 // TrustTurn returns a counter that changes with the set of trusted CAs.
 func (id *Identity) TrustTurn() uint64 { return id.trusts().turn }
 
-// Trusts reports whether the certificate of a node was signed by a CA that is trusted now.
+// Trusts reports whether a node certificate was signed by a currently trusted CA.
 func (id *Identity) Trusts(c *x509.Certificate) bool {
 	return slices.ContainsFunc(id.trusts().list, func(a authority) bool { return c.CheckSignatureFrom(a.ca) == nil })
 }
 
-// A NewCA is a CA on its way to the members. It holds a private key, and travels over the links between members only.
+// A NewCA is a CA that is being distributed to the members. It contains a private key, so it is sent only over the
+// links between members.
 type NewCA struct {
 	CA  []byte `json:"ca"`  // DER
 	Key []byte `json:"key"` // PKCS #8
@@ -177,8 +178,8 @@ func (id *Identity) GiveCA(name string) (*NewCA, error) {
 // TrustedAt returns the log index that established this node's current trust, or 0 if there is none.
 func (id *Identity) TrustedAt() uint64 { return id.trusts().terms.At }
 
-// TakeCA stores a CA's key and trusts the CA from now on, beside those that are trusted. The caller has checked that the log, read
-// up to the entry at, names it.
+// TakeCA stores a CA's key and adds the CA to the trusted ones. The caller must have checked that the log, read up to
+// entry at, names this CA.
 func (id *Identity) TakeCA(n *NewCA, at uint64) error {
 	id.renew.Lock()
 	defer id.renew.Unlock()
@@ -223,8 +224,8 @@ func (id *Identity) Follows(t Terms) bool {
 	return err == nil && next == nil
 }
 
-// Follow makes this node sign with the CA that the terms name, and forget those that are not trusted any more, keys included. Without the
-// key of the one that signs it changes nothing and returns ErrNoAuthority.
+// Follow makes this node sign with the CA that the terms name, and forget the CAs that are no longer trusted, including
+// their keys. If the node lacks the signing CA's key, Follow changes nothing and returns ErrNoAuthority.
 func (id *Identity) Follow(t Terms) error {
 	id.renew.Lock()
 	defer id.renew.Unlock()
@@ -247,7 +248,8 @@ func (id *Identity) following(t Terms) (*trusted, error) {
 	}
 	list := []authority{signs}
 	for _, a := range now.list {
-		// The CA of the certificate that is shown stays until there is another certificate: a node's files must fit together.
+		// Keep the CA of the certificate that this node presents until the certificate is replaced, so that the node's
+		// files stay consistent.
 		if a.name != signs.name && (slices.Contains(t.Trusted, a.name) || id.shown().cert.CheckSignatureFrom(a.ca) == nil) {
 			list = append(list, a)
 		}

@@ -68,7 +68,8 @@ func TestCAIsReplaced(t *testing.T) {
 		}
 		know(step)
 	}
-	// The certificate that was shown when the old CA was to be forgotten was signed by it in none of the cases above; one step more.
+	// In none of the cases above was the presented certificate signed by the old CA when that CA was due to be
+	// forgotten. Go one step further.
 	for _, id := range []*Identity{n1, n2} {
 		if err := id.Follow(terms[2]); err != nil || id.HoldsCA(former) || !id.Follows(terms[2]) {
 			t.Errorf("%s: %v, holds the old CA: %v", id.Node, err, id.HoldsCA(former))

@@ -17,8 +17,8 @@ import (
 // scheme is the URI scheme in a node's certificate.
 const scheme = "holdfast"
 
-// webName is in the certificate of every node. Programs like Prometheus check a host name and nothing else: with the cluster's CA, this one
-// says that a node of this cluster answers.
+// webName appears in every node's certificate. Programs such as Prometheus check only a host name. Together with the
+// cluster's CA, this name proves that a node of this cluster is answering.
 const webName = "holdfast"
 
 // Certificates are valid at any time that a clock may show, even a clock without a battery, so that no cluster stops
@@ -76,7 +76,7 @@ func (id *Identity) sign(pub *ecdsa.PublicKey, node string, number uint64) (*x50
 	return id.signSince(pub, node, number, int64(min(number, outsideLog)))
 }
 
-// signSince is sign, with another number under which this node vouches for the key.
+// signSince is like sign, but this node vouches for the key under a separate number, since.
 func (id *Identity) signSince(pub *ecdsa.PublicKey, node string, number uint64, since int64) (*x509.Certificate, error) {
 	vouchers, err := id.shown().vouch(id.ClusterUUID, id.Node, node, since, pub)
 	if err != nil {
@@ -167,7 +167,7 @@ func requestKey(r *x509.CertificateRequest) (*ecdsa.PublicKey, error) {
 	return pub, nil
 }
 
-// verify checks that a certificate was signed by this cluster's CA for the use, and returns the node that it names.
+// verify checks that this cluster's CA signed a certificate for the given use, and returns the node that it names.
 func (id *Identity) verify(c *x509.Certificate, use x509.ExtKeyUsage) (node string, err error) {
 	if err := verifyChain(c, id.trusts().roots, use); err != nil {
 		if uuid, _, bad := nameOf(c); errors.Is(err, errOtherCluster) && bad == nil && uuid == id.ClusterUUID {
@@ -185,7 +185,7 @@ func (id *Identity) verify(c *x509.Certificate, use x509.ExtKeyUsage) (node stri
 	return node, nil
 }
 
-// errOtherCluster says that a certificate was signed by a CA that is not trusted here.
+// errOtherCluster indicates that a certificate was signed by a CA that this node does not trust.
 var errOtherCluster = errors.New("it was signed by another CA: the peer belongs to another cluster")
 
 func verifyChain(c *x509.Certificate, roots *x509.CertPool, use x509.ExtKeyUsage) error {
@@ -207,7 +207,7 @@ func verifyChainAt(c *x509.Certificate, roots *x509.CertPool, use x509.ExtKeyUsa
 	return err
 }
 
-// nameOf reads the cluster and the node from a certificate's URI. It proves nothing by itself.
+// nameOf extracts the cluster and the node from a certificate's URI. It does not verify the certificate.
 func nameOf(c *x509.Certificate) (uuid, node string, err error) {
 	if len(c.URIs) == 1 && c.URIs[0].Scheme == clientScheme {
 		return "", "", ErrOtherKind
@@ -218,7 +218,7 @@ func nameOf(c *x509.Certificate) (uuid, node string, err error) {
 	return uriOf(c, scheme)
 }
 
-// uriOf reads the cluster and the name from the URI of the scheme.
+// uriOf extracts the cluster and the name from the certificate's URI with the given scheme.
 func uriOf(c *x509.Certificate, scheme string) (uuid, name string, err error) {
 	if len(c.URIs) != 1 || c.URIs[0].Scheme != scheme {
 		return "", "", fmt.Errorf("it has no name of the form %s://<cluster uuid>/<name>", scheme)

@@ -18,7 +18,7 @@ type file struct {
 	data []byte
 }
 
-// vacant reports an error unless dir does not exist or is empty.
+// vacant returns an error unless dir is missing or empty.
 func vacant(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
@@ -32,8 +32,8 @@ func vacant(dir string) error {
 	return nil
 }
 
-// writeDir puts the files into dir in one step: they are written and synced in a new directory beside it, which is then
-// renamed. The parent directories are made if they are missing.
+// writeDir creates dir with the files atomically: it writes and syncs them in a new sibling directory and then renames
+// that. It creates missing parent directories.
 func writeDir(dir string, files []file) (err error) {
 	defer func() {
 		if err != nil && !errors.Is(err, ErrExists) {
@@ -61,7 +61,7 @@ func writeDir(dir string, files []file) (err error) {
 	if err := vacant(dir); err != nil {
 		return err
 	}
-	// An empty directory may stand there, made by a package. Remove fails if somebody filled it meanwhile.
+	// A package may have created an empty directory there. Remove fails if it has been filled in the meantime.
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -94,7 +94,7 @@ func writeFile(path string, data []byte) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// readDir reads the named files, after a check that nobody else can have read or changed them.
+// readDir reads the named files after checking that no other user can have read or changed them.
 func readDir(dir string, names ...string) (map[string][]byte, error) {
 	fi, err := os.Lstat(dir)
 	switch {
@@ -146,7 +146,8 @@ func readPrivate(path string) ([]byte, error) {
 	return b, nil
 }
 
-// private reports an error if a user other than ours (or root) owns the file, or others than its owner may use it.
+// private returns an error if the file is owned by a user other than ours or root, or is accessible to anyone but its
+// owner.
 func private(path string, fi fs.FileInfo, want fs.FileMode) error {
 	if got := fi.Mode().Perm(); got&0o077 != 0 {
 		return fmt.Errorf("%s has mode %04o, so other users may use it. It holds keys, so run chmod %04o %s. "+

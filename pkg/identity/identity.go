@@ -25,8 +25,8 @@ type Identity struct {
 	ClusterName string
 	ClusterUUID string
 	Node        string
-	// RaftID is the node's server id in the replicated log. It is constant for as long as the node keeps its log; a node
-	// that lost its log joins again and gets a new one.
+	// RaftID is the node's server ID in the replicated log. It stays the same as long as the node keeps its log. A node
+	// that has lost its log rejoins and gets a new ID.
 	RaftID string
 
 	gossipKey []byte
@@ -80,7 +80,7 @@ func (id *Identity) Certificates() (node, ca *x509.Certificate) {
 	return id.shown().cert, id.signer().ca
 }
 
-// GossipKey returns a copy of the cluster's gossip key, GossipKeySize bytes.
+// GossipKey returns a copy of the cluster's gossip key, which is GossipKeySize bytes long.
 func (id *Identity) GossipKey() []byte { return bytes.Clone(id.gossipKey) }
 
 // NewCluster creates a cluster of its own with a new CA, and this node as its first member, in the directory dir, which
@@ -134,7 +134,8 @@ var (
 	uuidForm = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 )
 
-// CheckName reports whether a name can stand in a certificate; what is "node" or "cluster" and begins the error's text.
+// CheckName returns an error if a name cannot be used in a certificate. The error's text starts with what, which is
+// "node" or "cluster".
 func CheckName(what, name string) error {
 	if nameForm.MatchString(name) {
 		return nil
@@ -155,7 +156,7 @@ func (id *Identity) finish() {
 	id.roots.AddCert(id.ca)
 }
 
-// check makes sure that the parts belong together. Its errors name the part.
+// check verifies that the parts of the identity match. Its errors name the offending part.
 func (id *Identity) check() error {
 	if err := CheckName("cluster", id.ClusterName); err != nil {
 		return err
@@ -199,7 +200,7 @@ const (
 	fileCert    = "node.pem"
 	fileKey     = "node-key.pem"
 	fileGossip  = "gossip.key"
-	fileShown   = "shown.pem"        // the renewed certificate and its key, in one file so that it is replaced in one step
+	fileShown   = "shown.pem"        // the renewed certificate and its key, in one file so that they are replaced atomically
 	fileTrust   = "trusted.pem"      // the CAs since one was replaced, with their keys
 	fileKeys    = "member-keys.json" // the digests of the members' keys
 	maxFileSize = 64 << 10
@@ -239,8 +240,8 @@ func (id *Identity) store(dir string) error {
 	})
 }
 
-// Load reads the identity in dir. It returns ErrNone when there is none, and refuses a directory that others may enter, keys
-// that others may read, links, and parts that do not belong together; the error names the file and what is wrong with it.
+// Load reads the identity in dir. It returns ErrNone if there is none. It rejects a directory that others can enter,
+// keys that others can read, links, and parts that do not match. The error names the file and what is wrong with it.
 func Load(dir string) (*Identity, error) {
 	files, err := readDir(dir, fileMeta, fileCA, fileCAKey, fileCert, fileKey, fileGossip)
 	if err != nil {
@@ -273,7 +274,7 @@ func Load(dir string) (*Identity, error) {
 		return nil, in(fileKey, err)
 	}
 	if id.gossipKey, err = hex.DecodeString(string(bytes.TrimSpace(files[fileGossip]))); err != nil {
-		// The library's error quotes a byte of the key.
+		// The library's error is dropped because it quotes a byte of the key.
 		return nil, in(fileGossip, errors.New("it is not hexadecimal"))
 	}
 	id.finish()

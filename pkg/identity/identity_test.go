@@ -36,13 +36,13 @@ func join(t testing.TB, member *Identity, node string) (*Identity, error) {
 	return joinAt(t, member, node, 0)
 }
 
-// joinAt is join, with the number of the newcomer's certificate.
+// joinAt is like join, but takes the number of the new node's certificate.
 func joinAt(t testing.TB, member *Identity, node string, number uint64) (*Identity, error) {
 	t.Helper()
 	return joinListedAt(t, member, node, number, number)
 }
 
-// joinListedAt is joinAt, with the entry by which the log lists the newcomer's key.
+// joinListedAt is like joinAt, but also takes the log entry that lists the new node's key.
 func joinListedAt(t testing.TB, member *Identity, node string, number, listed uint64) (*Identity, error) {
 	t.Helper()
 	text, hash := NewToken(member.ClusterName, member.ClusterUUID, member.CAFingerprint(), []string{"192.0.2.1:6191"}, node)
@@ -106,7 +106,8 @@ func TestNewClusterThenLoad(t *testing.T) {
 	}
 }
 
-// A killed attempt leaves a directory beside the real one; the next success removes it, and an empty target is no obstacle.
+// A killed attempt leaves a directory next to the real one, and the next successful attempt removes it. An empty target
+// directory is accepted.
 func TestStoreIsAtomic(t *testing.T) {
 	parent := t.TempDir()
 	dir := filepath.Join(parent, "identity")
@@ -368,7 +369,7 @@ func allow(names ...string) func(string) bool {
 	}
 }
 
-// handshake runs both sides over a pipe, with one byte each way so that the server's verdict on the client shows.
+// handshake runs both sides over a pipe. It sends one byte each way, to reveal whether the server accepted the client.
 func handshake(server, client *tls.Config) error {
 	a, b := net.Pipe()
 	s, c := tls.Server(a, server), tls.Client(b, client)
@@ -393,7 +394,7 @@ func TestTLS(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")
 	foreign := newCluster(t, "prod", "n2")
-	// The same CA but another uuid: only by a forged certificate, which the uuid check must still refuse.
+	// The same CA with a different UUID requires a forged certificate. The UUID check must still reject it.
 	twin := n2.clone()
 	twin.ClusterUUID = newUUID()
 	twin.cert, _ = twin.sign(&twin.key.PublicKey, "n2", 0)
@@ -428,7 +429,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// insecure switches the client's own check off, to see the server's.
+// insecure disables the client's own check, so that the server's check can be tested.
 func insecure(c *tls.Config) *tls.Config {
 	c.VerifyConnection = nil
 	return c
@@ -460,7 +461,7 @@ func TestJoinTLSPinsTheCA(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "not the one that the token names") {
 		t.Errorf("an impostor: %v", err)
 	}
-	// An impostor that shows the right CA's certificate beside its own.
+	// An impostor presents the right CA's certificate along with its own.
 	borrowed := evil.clone()
 	borrowed.ca = good.ca
 	err = handshake(borrowed.JoinServerTLS(), VerifyServerByFingerprint(tok))
@@ -469,7 +470,7 @@ func TestJoinTLSPinsTheCA(t *testing.T) {
 	}
 }
 
-// A clock at its epoch or far in the future stops no cluster.
+// A clock set to the epoch or far into the future does not stop the cluster.
 func TestCertificatesAreValidWithWrongClock(t *testing.T) {
 	id := newCluster(t, "prod", "n1")
 	for _, now := range []time.Time{time.Unix(0, 0), time.Unix(1e9, 0), time.Date(2999, 1, 1, 0, 0, 0, 0, time.UTC)} {

@@ -14,15 +14,16 @@ import (
 	"strings"
 )
 
-// Errors of joining, for the admitting side to answer with and for callers to branch on. The text is what the operator of the
-// joining node reads.
+// Join errors, which the admitting side returns and callers can test for. The operator of the joining node sees their
+// text.
 var (
 	ErrBadToken     = errors.New("the join token is damaged or incomplete: copy the whole line")
 	ErrTokenUnknown = errors.New("the cluster does not know this join token. It was used already, was replaced by a newer one, or belongs to another node")
 	ErrTokenExpired = errors.New("the join token has expired: make a new one on a member")
 )
 
-// A Token invites one node into a cluster, once. Its text holds the secret; the cluster keeps only the secret's hash.
+// A Token is a single-use invitation for one node to join a cluster. Its text contains the secret; the cluster keeps
+// only the secret's hash.
 type Token struct {
 	ClusterName   string
 	ClusterUUID   string
@@ -46,8 +47,8 @@ type tokenBody struct {
 	Secret    []byte   `json:"s"`
 }
 
-// NewToken draws a secret and returns the token's text, one line of letters, digits, '.', '-' and '_', and the hash of the
-// secret, which is what the cluster stores.
+// NewToken generates a secret. It returns the token's text, which is one line of letters, digits, '.', '-' and '_', and
+// the hash of the secret for the cluster to store.
 func NewToken(clusterName, uuid string, caFingerprint Fingerprint, addresses []string, node string) (text string, hash [32]byte) {
 	t := Token{ClusterName: clusterName, ClusterUUID: uuid, CAFingerprint: caFingerprint, Addresses: addresses, Node: node}
 	rand.Read(t.Secret[:])
@@ -56,7 +57,7 @@ func NewToken(clusterName, uuid string, caFingerprint Fingerprint, addresses []s
 
 // Text returns the token as one line.
 func (t *Token) Text() string {
-	// Strings and bytes always encode.
+	// Encoding strings and bytes cannot fail.
 	body, _ := json.Marshal(tokenBody{t.ClusterName, t.ClusterUUID, t.CAFingerprint[:], t.Addresses, t.Node, t.Secret[:]})
 	// The checksum distinguishes a miscopied token from a refused one.
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(crcTable.append(body))
@@ -65,8 +66,8 @@ func (t *Token) Text() string {
 // HashSecret returns the hash under which a token is stored.
 func HashSecret(secret []byte) [32]byte { return sha256.Sum256(secret) }
 
-// ParseToken reads a token's text. Blanks and line breaks, as terminals add them, are ignored. Its errors never quote the
-// text, which is a secret.
+// ParseToken parses a token's text, ignoring any spaces and line breaks that a terminal has added. Its errors never
+// quote the text, which is secret.
 func ParseToken(text string) (*Token, error) {
 	if len(text) > maxToken {
 		return nil, fmt.Errorf("%w (it is longer than any token)", ErrBadToken)
@@ -116,8 +117,8 @@ func (c checksum) strip(b []byte) ([]byte, bool) {
 	return b[:n:n], bytes.Equal(c.append(b[:n:n]), b)
 }
 
-// A JoinRequest asks a member to admit a node. It holds the token's secret and travels only under
-// VerifyServerByFingerprint.
+// A JoinRequest asks a member to admit a node. It contains the token's secret, so it is sent only over a connection
+// checked by VerifyServerByFingerprint.
 type JoinRequest struct {
 	Secret []byte `json:"secret"`
 	Node   string `json:"node"`
@@ -130,7 +131,7 @@ func (r *JoinRequest) Key() (string, error) { return ReadClientRequest(r.CSR) }
 // Hash returns the hash of the request's secret, to be looked up in the cluster's open tokens.
 func (r *JoinRequest) Hash() [32]byte { return HashSecret(r.Secret) }
 
-// A JoinReply makes the asker a member. It holds the CA's key, so that the new member can admit others.
+// A JoinReply makes the requesting node a member. It contains the CA's key, so that the new member can admit others.
 type JoinReply struct {
 	ClusterName string              `json:"cluster_name"`
 	ClusterUUID string              `json:"cluster_uuid"`
@@ -141,7 +142,7 @@ type JoinReply struct {
 	RaftID      string              `json:"raft_id"`
 	Members     map[string][]string `json:"members"`              // node -> addresses, host:port, in order of preference
 	Timings     json.RawMessage     `json:"timings,omitempty"`    // for opening the newcomer's log; opaque to this package
-	Epoch       uint64              `json:"epoch,omitempty"`      // of the cluster, which the newcomer's links must speak; 0 is the first
+	Epoch       uint64              `json:"epoch,omitempty"`      // the cluster's epoch, which the new node's links must use; 0 means the first
 	TrustedAt   uint64              `json:"trusted_at,omitempty"` // the entry that admitted it; earlier CA entries are obsolete
 	Keys        *Keyring            `json:"keys,omitempty"`       // the members' keys, until the newcomer has the log
 }
@@ -174,7 +175,8 @@ func (id *Identity) Admit(r *JoinRequest, raftID string, number, listed uint64, 
 		GossipKey: id.GossipKey(), RaftID: raftID, Members: members}, nil
 }
 
-// A Joining is a node's side of joining, between the token and the reply. Nothing is on disk until Finish.
+// A Joining is the state of a joining node between reading the token and getting the reply. Nothing is written to disk
+// until Finish.
 type Joining struct {
 	dir   string
 	token *Token

@@ -17,8 +17,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// subject names the node, and the certificate's number, unless that is 0: in the attribute "serial number" of the name, which
-// readers of older versions pass over. (The serial number of the certificate itself is random, as it should be.)
+// subject returns a name that holds the node and, unless it is 0, the certificate's number. The number goes in the
+// name's "serial number" attribute, which older versions ignore. (The serial number of the certificate itself is
+// random, as it should be.)
 func subject(node string, number uint64) pkix.Name {
 	s := pkix.Name{CommonName: node}
 	if number != 0 {
@@ -70,7 +71,7 @@ func (id *Identity) Renew(number uint64) error {
 	return nil
 }
 
-// loadShown takes the renewed certificate, if there is one.
+// loadShown loads the renewed certificate, if there is one.
 func (id *Identity) loadShown() error {
 	path := filepath.Join(id.dir, fileShown)
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {

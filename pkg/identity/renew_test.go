@@ -14,7 +14,7 @@ func TestRenew(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2 := mustJoin(t, n1, "n2")
 	memberCert, before := n2.MemberCert(), n2.shown()
-	server := n2.ServerTLS(func(string) bool { return true }) // made before, as a listener's is
+	server := n2.ServerTLS(func(string) bool { return true }) // created before the renewal, like a listener's configuration
 	sealed, err := n1.Seal(memberCert, []byte("secret"))
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,8 @@ func TestRenew(t *testing.T) {
 	}
 }
 
-// A renewed certificate that is damaged, or is not this node's, is refused with the file's name, and a half-written one harms nothing.
+// A renewed certificate that is damaged or belongs to another node is rejected with an error that names the file. A
+// half-written one does no harm.
 func TestRenewedFileIsChecked(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2, other := mustJoin(t, n1, "n2"), newCluster(t, "prod", "n2")
@@ -94,7 +95,7 @@ func TestRenewedFileIsChecked(t *testing.T) {
 		t.Errorf("a key that others may read: %v", err)
 	}
 	mode(0o600)
-	if err := os.WriteFile(path+".new", good[:10], 0o600); err != nil { // a crash while the next one was written
+	if err := os.WriteFile(path+".new", good[:10], 0o600); err != nil { // simulate a crash while the next one is being written
 		t.Fatal(err)
 	}
 	id, err := Load(n2.dir)
@@ -106,7 +107,7 @@ func TestRenewedFileIsChecked(t *testing.T) {
 	}
 }
 
-// All members make the same gossip key of a number, and nobody else does.
+// All members derive the same gossip key from a number, and other clusters derive a different one.
 func TestGossipKeyNumbers(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	n2, other := mustJoin(t, n1, "n2"), newCluster(t, "prod", "n1")

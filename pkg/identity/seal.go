@@ -41,7 +41,7 @@ func (id *Identity) Verify(node string, memberCert, message, signature []byte) e
 	return nil
 }
 
-// readCard checks a certificate against the cluster's CA.
+// readCard checks a member certificate against the cluster's CA.
 func (id *Identity) readMemberCert(memberCert []byte) (*ecdsa.PublicKey, string, error) {
 	cert, err := x509.ParseCertificate(memberCert)
 	if err != nil {
@@ -49,7 +49,7 @@ func (id *Identity) readMemberCert(memberCert []byte) (*ecdsa.PublicKey, string,
 	}
 	node, err := id.verify(cert, x509.ExtKeyUsageServerAuth)
 	if errors.Is(err, ErrOtherCA) && slices.Contains(id.trusts().terms.MemberCerts, nameOfCA(memberCert)) {
-		_, node, err = nameOf(cert) // the log lists it by its digest, so it does not matter whose signature is on it
+		_, node, err = nameOf(cert) // the log lists it by its digest, so it does not matter who signed it
 	}
 	if err != nil {
 		return nil, "", err
@@ -61,13 +61,14 @@ func (id *Identity) readMemberCert(memberCert []byte) (*ecdsa.PublicKey, string,
 	return key, node, nil
 }
 
-// sealWords separates the keys made here from any others of the same node keys.
+// sealWords separates the keys derived here from any others derived from the same node keys.
 const sealWords = "holdfast sealed secret"
 
 // pointSize is the size of an uncompressed P-256 point.
 const pointSize = 65
 
-// sealer makes the cipher from what the two sides share. The key is used once, so its nonce is all zeros.
+// sealer derives the cipher from the secret that the two sides share. The key is used only once, so the nonce is all
+// zeros.
 func sealer(shared, ephemeral, recipient []byte) (cipher.AEAD, error) {
 	key, err := hkdf.Key(sha256.New, shared, slices.Concat(ephemeral, recipient), sealWords, 32)
 	if err != nil {

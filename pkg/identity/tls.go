@@ -21,7 +21,7 @@ var ErrRevoked = errors.New("its certificate is void, because the node has a new
 // caller sets NextProtos.
 func (id *Identity) ServerTLS(members func(node string) bool) *tls.Config {
 	c := id.base()
-	c.ClientAuth = tls.RequireAnyClientCert // verified below, against the cluster and not against a host name
+	c.ClientAuth = tls.RequireAnyClientCert // verified below, against the cluster rather than a host name
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
 		node, err := id.verifyPeer(cs, x509.ExtKeyUsageClientAuth)
 		if err != nil {
@@ -47,7 +47,7 @@ func (id *Identity) JoinServerTLS() *tls.Config {
 // must prove to be that node. The caller sets NextProtos.
 func (id *Identity) ClientTLS(node string) *tls.Config {
 	c := id.base()
-	// Verification by host name is replaced by that of the cluster and node name.
+	// The cluster and the node name are verified instead of the host name.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
 		got, err := id.verifyPeer(cs, x509.ExtKeyUsageServerAuth)
@@ -63,10 +63,10 @@ func (id *Identity) ClientTLS(node string) *tls.Config {
 }
 
 func (id *Identity) base() *tls.Config {
-	// Asked at each handshake, so that a renewed certificate is shown from the next one on.
+	// This is called at each handshake, so a renewed certificate is presented from the next handshake on.
 	show := func() (*tls.Certificate, error) {
 		p := id.shown()
-		// The CA's certificate goes along: a joining node, which has only its fingerprint, needs it.
+		// Include the CA's certificate, because a joining node has only its fingerprint.
 		return &tls.Certificate{Certificate: [][]byte{p.cert.Raw, id.signer().ca.Raw}, PrivateKey: p.key, Leaf: p.cert}, nil
 	}
 	return &tls.Config{
@@ -74,9 +74,9 @@ func (id *Identity) base() *tls.Config {
 		MaxVersion:           tls.VersionTLS13,
 		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return show() },
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return show() },
-		// Without resumption each connection is checked against the membership of its moment.
+		// Without session resumption, each connection is checked against the current membership.
 		SessionTicketsDisabled: true,
-		// Messages are small and latency counts: no slow start of record sizes.
+		// Messages are small and latency matters, so record sizes need no slow start.
 		DynamicRecordSizingDisabled: true,
 	}
 }

@@ -44,7 +44,7 @@ type Keyring struct {
 	Open []string          `json:"open,omitempty"` // members that have not announced keys yet; the CA's signature suffices for them
 }
 
-// knows reports whether the key is one of the node's.
+// knows reports whether the key belongs to the node.
 func (k *Keyring) knows(node, digest string) bool {
 	return k.Keys[node] == digest || slices.Contains(k.Open, node)
 }
@@ -65,13 +65,14 @@ const (
 	// maxVouchers limits the size of a certificate. A node that was away while all others renewed their keys more often
 	// than this recognises nobody, and must join again.
 	maxVouchers = 32
-	// vouchWords separates these signatures from any others of the same keys.
+	// vouchWords separates these signatures from any others made with the same keys.
 	vouchWords = "holdfast key of a node"
-	// outsideLog is the number under which a node vouches for the repository voter, which no log lists: newer than any.
+	// outsideLog is the number under which a node vouches for the repository voter, which the log never lists. It is
+	// newer than any other number.
 	outsideLog = math.MaxInt64
 )
 
-// vouchersID marks the extension of a certificate. The arc 2.25 is for everybody's own numbers; this one reads HOLD.
+// vouchersID identifies the certificate extension. Anyone may assign numbers under the arc 2.25; this one spells HOLD.
 var vouchersID = asn1.ObjectIdentifier{2, 25, 0x484f4c44}
 
 // vouched returns the signed message: the key, its owner, the cluster and the number from which it applies.
@@ -80,7 +81,8 @@ func vouched(uuid, node string, number int64, key []byte) []byte {
 	return sum[:]
 }
 
-// vouch makes the extension by which the owner of the pair vouches that a key is the named node's. The founder's first key has nobody before it.
+// vouch creates the extension with which the pair's owner vouches that a key belongs to the named node. The founding
+// node's first key has no earlier key to vouch for it.
 func (by *pair) vouch(uuid, owner, node string, number int64, pub *ecdsa.PublicKey) ([]pkix.Extension, error) {
 	if by.cert == nil {
 		return nil, nil
@@ -105,7 +107,7 @@ func (by *pair) vouch(uuid, owner, node string, number int64, pub *ecdsa.PublicK
 	return []pkix.Extension{{Id: vouchersID, Value: value}}, nil
 }
 
-// vouchersOf reads a certificate's vouchers, the newest first. They prove nothing by themselves.
+// vouchersOf returns a certificate's vouchers, newest first. It does not verify them.
 func vouchersOf(c *x509.Certificate) []voucher {
 	for _, e := range c.Extensions {
 		if !e.Id.Equal(vouchersID) {
@@ -120,7 +122,7 @@ func vouchersOf(c *x509.Certificate) []voucher {
 	return nil
 }
 
-// vouchesFor reports whether the newest voucher of a certificate is of this key.
+// vouchesFor reports whether a certificate's newest voucher was made with this key.
 func (by *pair) vouchesFor(c *x509.Certificate) bool {
 	own, err := by.key.PublicKey.Bytes()
 	list := vouchersOf(c)
@@ -161,7 +163,7 @@ func (id *Identity) CheckKey(node string, c *x509.Certificate) error {
 
 // KeyDigest returns the digest of the key that this node shows, as the log lists it.
 func (id *Identity) KeyDigest() string {
-	digest, _ := keyDigest(id.shown().cert.PublicKey) // a certificate's own key can be encoded
+	digest, _ := keyDigest(id.shown().cert.PublicKey) // encoding a certificate's own key cannot fail
 	return digest
 }
 

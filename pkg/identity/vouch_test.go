@@ -87,7 +87,7 @@ func TestCopiedDiskGrantsNoAccess(t *testing.T) {
 			}
 		}
 	}
-	// The copy of a living member is good until that has renewed its key, and not after it.
+	// A stolen copy of a live member's identity is valid only until that member renews its key.
 	stolen := copyOf(t, n1)
 	if err := n1.Renew(20); err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func TestStaleKeyListStillAdmitsHonestNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	anew := mustJoinAt(t, n1, "n3", 30)     // with an empty disk, let in by a leader that the other knows under an old key
+	anew := mustJoinAt(t, n1, "n3", 30)     // rejoins with an empty disk, admitted by a leader that the absent node knows under an old key
 	fourth := mustJoinAt(t, anew, "n4", 40) // let in by that one
 	voter, err := fourth.As("volume-1", "volume-1")
 	if err != nil {
@@ -153,12 +153,12 @@ func TestStaleKeyListStillAdmitsHonestNodes(t *testing.T) {
 			t.Errorf("%s is refused by a node that was away: %v", id.Node, err)
 		}
 	}
-	// Its own key is as good as before.
+	// The absent node's own key is still valid.
 	follow(t, ringOf(50, n1, away, anew, fourth), n1, anew, fourth)
 	if err := anew.CheckKey("n2", away.shown().cert); err != nil {
 		t.Errorf("who was away is refused: %v", err)
 	}
-	// The voter follows when its host renews its key, before the old one is void.
+	// When its host renews its key, the voter follows before the old key becomes void.
 	if err := fourth.Renew(60); err != nil {
 		t.Fatal(err)
 	}
@@ -178,12 +178,13 @@ func TestStaleKeyListStillAdmitsHonestNodes(t *testing.T) {
 	}
 }
 
-// Of two nodes that join at once, the later one is known to a member that has read the log only up to the entry that lists the earlier one.
+// When two nodes join at once, a member accepts the later one even if it has read the log only up to the entry that
+// lists the earlier one.
 func TestConcurrentJoins(t *testing.T) {
 	n1 := newCluster(t, "prod", "n1")
 	member := mustJoinAt(t, n1, "n2", 3)
 	early := mustJoinAt(t, n1, "n3", 10)
-	late, err := joinListedAt(t, n1, "n4", 11, 15) // its token was taken before the log listed n3
+	late, err := joinListedAt(t, n1, "n4", 11, 15) // its token was redeemed before the log listed n3
 	if err != nil {
 		t.Fatal(err)
 	}

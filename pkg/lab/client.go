@@ -30,7 +30,8 @@ type Client struct {
 	Dir string
 }
 
-// dial connects to the control socket. Socket addresses hold 107 bytes only, so the directory goes by descriptor.
+// dial connects to the control socket. Socket addresses hold only 107 bytes, so the directory is referenced by
+// descriptor.
 func (c Client) dial(ctx context.Context) (*net.UnixConn, error) {
 	dir, err := os.Open(c.Dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -69,7 +70,7 @@ func (c Client) start(ctx context.Context, req Request, files ...*os.File) (*net
 	return conn, nil
 }
 
-// Call sends one request and waits for its last reply. The error is the supervisor's word, if it refused.
+// Call sends one request and waits for its last reply. If the supervisor refuses, the error carries its message.
 func (c Client) Call(ctx context.Context, req Request) (*Reply, error) {
 	conn, err := c.start(ctx, req)
 	if err != nil {
@@ -96,7 +97,7 @@ func (c Client) Call(ctx context.Context, req Request) (*Reply, error) {
 	}
 }
 
-// Status asks for a picture of the lab.
+// Status returns the state of the lab.
 func (c Client) Status(ctx context.Context) (*Status, error) {
 	r, err := c.Call(ctx, Request{Op: OpStatus})
 	if err != nil {
@@ -135,7 +136,7 @@ func (c Client) Events(ctx context.Context, f func(Event) bool) error {
 	}
 }
 
-// ExecOptions is what a command in a node gets beside its arguments.
+// ExecOptions holds the settings for a command in a node, other than its arguments.
 type ExecOptions struct {
 	Stdin, Stdout, Stderr *os.File // nil: /dev/null
 	Env                   []string // added to the node's own environment
@@ -222,8 +223,8 @@ func writeMessage(conn *net.UnixConn, v any, files ...*os.File) error {
 	return err
 }
 
-// readReply reads one message. At an end of file it reads once more: the kernel may tell a reader that does not block of the
-// peer's end before it gives him the peer's last message, when both come between its two looks at the socket.
+// readReply reads one message. At end of file it reads once more: the kernel may report the peer's close to a
+// non-blocking reader before the peer's last message, if both arrive between its two checks of the socket.
 func readReply(conn *net.UnixConn) (*Reply, error) {
 	buf := make([]byte, MaxMessage)
 	n, err := conn.Read(buf)

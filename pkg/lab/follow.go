@@ -13,21 +13,21 @@ import (
 	"time"
 )
 
-// ProbeOptions says how a probe asks. Zero values mean the command's defaults.
+// ProbeOptions configures a probe. Zero values mean the command's defaults.
 type ProbeOptions struct {
 	Interval  time.Duration
 	Timeout   time.Duration
-	Threshold time.Duration // shortest time without answers that counts
+	Threshold time.Duration // shortest gap that counts as an outage
 	UDP       bool
-	Connect   bool // take an accepted connection for an answer
+	Connect   bool // count an accepted connection as an answer
 }
 
-// A Probe is a client that asks a service until it is stopped.
+// A Probe is a client that polls a service until it is stopped.
 type Probe struct {
 	*follower[ProbeEvent]
 }
 
-// StartProbe begins to ask the service at ADDRESS:PORT from the client's namespace.
+// StartProbe starts polling the service at ADDRESS:PORT from the client's namespace.
 func (l *Lab) StartProbe(target string, o ProbeOptions) (*Probe, error) {
 	argv := []string{"probe", target}
 	argv = addDuration(argv, "interval", o.Interval)
@@ -85,18 +85,18 @@ func (p *Probe) Stop() (*ProbeReport, error) {
 	return nil, fmt.Errorf("the probe printed no report: %w", p.cause())
 }
 
-// WatchOptions says how a watcher looks. Zero values mean the command's defaults.
+// WatchOptions configures a watcher. Zero values mean the command's defaults.
 type WatchOptions struct {
 	Interval time.Duration
 	Ignore   []string // names that several nodes may hold
 }
 
-// A Watch looks who holds what until it is stopped.
+// A Watch tracks which node holds each resource until it is stopped.
 type Watch struct {
 	*follower[WatchEvent]
 }
 
-// StartWatch begins to look, and returns once it does.
+// StartWatch starts a watcher and returns once it is sampling.
 func (l *Lab) StartWatch(ctx context.Context, o WatchOptions) (*Watch, error) {
 	argv := addDuration([]string{"watch"}, "interval", o.Interval)
 	for _, name := range o.Ignore {
@@ -114,7 +114,7 @@ func (l *Lab) StartWatch(ctx context.Context, o WatchOptions) (*Watch, error) {
 	return w, nil
 }
 
-// Stop ends the watch and returns its report. Overlaps are no error here: they are in the report.
+// Stop ends the watch and returns its report. Overlaps are not an error; they are listed in the report.
 func (w *Watch) Stop() (*WatchReport, error) {
 	for _, e := range w.stop() {
 		if e.Report != nil {
@@ -199,14 +199,14 @@ func (f *follower[E]) readMessages(r *os.File) {
 	f.stderr.Write(b)
 }
 
-// Events returns what was told so far. The slice is the caller's.
+// Events returns the events so far. The caller owns the slice.
 func (f *follower[E]) Events() []E {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return append([]E(nil), f.events...)
 }
 
-// Await waits until the events told so far satisfy enough.
+// Await waits until the events so far satisfy enough.
 func (f *follower[E]) Await(ctx context.Context, enough func([]E) bool) error {
 	for {
 		f.mu.Lock()

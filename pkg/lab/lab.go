@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Options says what lab Up starts. Zero values mean the command's defaults.
+// Options describes the lab that Up starts. Zero values mean the command's defaults.
 type Options struct {
 	Binary      string // path of cllab; the product's daemons are beside it
 	BaseDir     string // directory of the labs; empty: BaseDir()
@@ -36,7 +36,7 @@ type Options struct {
 	System      string    // of the executors: linux or aix; empty: linux
 	CommandDir  string    // of the commands of AIX, as the nodes see it
 	Detached    bool      // the lab outlives this process; otherwise it goes down when this process ends, however that ends
-	Progress    io.Writer // what `cllab up` says meanwhile; nil: nowhere
+	Progress    io.Writer // receives the output of `cllab up`; may be nil
 }
 
 // A Lab is a running lab.
@@ -47,7 +47,7 @@ type Lab struct {
 // Open returns the lab in a directory, without asking whether it runs.
 func Open(dir string) *Lab { return &Lab{Client{Dir: dir}} }
 
-// Up starts a lab by the command and returns when it is as `cllab up` leaves it.
+// Up starts a lab by running `cllab up`, and returns when that has finished.
 func Up(ctx context.Context, o Options) (*Lab, error) {
 	if o.Binary == "" {
 		return nil, errors.New("the path of cllab is not given")
@@ -125,11 +125,11 @@ func (l *Lab) Down(ctx context.Context, keep bool) error {
 	return nil
 }
 
-// SharedPath is the path outside of a file that the nodes see below /shared.
+// SharedPath returns the host path of a file that the nodes see below /shared.
 func (l *Lab) SharedPath(name string) string { return filepath.Join(l.Dir, SharedDir, name) }
 
-// NodePath is the path outside of a file in one of the node's private directories: "etc", "lib", "log" or "run", which the node
-// sees as /etc/holdfast, /var/lib/holdfast, /var/log/holdfast and /run/holdfast.
+// NodePath returns the host path of a file in one of the node's private directories: "etc", "lib", "log" or "run",
+// which the node sees as /etc/holdfast, /var/lib/holdfast, /var/log/holdfast and /run/holdfast.
 func (l *Lab) NodePath(node, dir, name string) string {
 	return filepath.Join(l.Dir, NodesDir, node, dir, name)
 }
@@ -144,7 +144,7 @@ func (l *Lab) Crash(ctx context.Context, node string) error {
 	return l.order(ctx, Request{Op: OpCrash, Node: node})
 }
 
-// Boot boots a node that is down and returns when its init has arranged it; its daemons are starting then.
+// Boot boots a node that is down. It returns once the init has set the node up, while the daemons are still starting.
 func (l *Lab) Boot(ctx context.Context, node string) error {
 	return l.order(ctx, Request{Op: OpBoot, Node: node})
 }
@@ -154,7 +154,7 @@ func (l *Lab) Pause(ctx context.Context, node string, daemons ...string) error {
 	return l.each(ctx, OpPause, node, daemons)
 }
 
-// Resume continues what Pause stopped.
+// Resume continues the processes that Pause stopped.
 func (l *Lab) Resume(ctx context.Context, node string, daemons ...string) error {
 	return l.each(ctx, OpResume, node, daemons)
 }
@@ -183,7 +183,7 @@ const (
 	Out  = "out" // nothing leaves the node
 )
 
-// Cut cuts a node off a network in silence, or one of its interfaces (eth0) only; an empty network means all.
+// Cut silently cuts a node off a network, or cuts only one of its interfaces (eth0). An empty network means all.
 func (l *Lab) Cut(ctx context.Context, node, network, direction string) error {
 	return l.order(ctx, Request{Op: OpCut, Node: node, Network: network, Direction: direction})
 }
@@ -219,12 +219,12 @@ func (l *Lab) PowerReach(ctx context.Context, node string, reachable bool) error
 	return l.order(ctx, Request{Op: OpSwitch, Node: node, Unreachable: &unreachable})
 }
 
-// PowerDelay sets how long the power switch takes for each order.
+// PowerDelay sets how long the power switch takes for each request.
 func (l *Lab) PowerDelay(ctx context.Context, d time.Duration) error {
 	return l.order(ctx, Request{Op: OpSwitch, Delay: &d})
 }
 
-// A Result is what a command in a node left.
+// A Result is the outcome of a command in a node.
 type Result struct {
 	Code           int
 	Stdout, Stderr string // at most 16 MiB each

@@ -139,7 +139,7 @@ func TestCallTellsTheSupervisorsWord(t *testing.T) {
 	if err := l.Crash(t.Context(), "gone"); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("gone in the middle: %v", err)
 	}
-	if err := l.Down(t.Context(), true); err != nil { // going away is what down is
+	if err := l.Down(t.Context(), true); err != nil { // a supervisor that disconnects counts as down
 		t.Errorf("down: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// locked tells whether the lab's keeper still lives.
+// locked reports whether the lab's keeper is still running.
 func (l *Lab) locked() bool {
 	f, err := os.OpenFile(filepath.Join(l.Dir, LockFile), os.O_RDWR, 0)
 	if err != nil {

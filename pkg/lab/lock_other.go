@@ -2,5 +2,5 @@
 
 package lab
 
-// locked tells whether the lab's keeper still lives; labs exist on Linux only.
+// locked reports whether the lab's keeper is still running. Labs exist only on Linux.
 func (l *Lab) locked() bool { return false }

@@ -2,14 +2,15 @@ package lab
 
 import "time"
 
-// A ProbeReport is what a probing client saw.
+// A ProbeReport holds the observations of a probing client.
 type ProbeReport struct {
 	Target   string        `json:"target"`
 	Protocol string        `json:"protocol"` // tcp or udp
 	Begin    time.Time     `json:"begin"`
 	End      time.Time     `json:"end"`
 	Interval time.Duration `json:"interval"` // between attempts: the resolution of all times here
-	// WorstGap is the longest time in which the client itself began no attempt. Outages are known no better than that.
+	// WorstGap is the longest time in which the client itself started no attempt. It limits the precision of the
+	// outages.
 	WorstGap time.Duration `json:"worst_gap"`
 	// Threshold is how long a time without answers must be to count as an outage, apart from the client's longest own pause in it.
 	Threshold time.Duration `json:"threshold"`
@@ -18,12 +19,12 @@ type ProbeReport struct {
 	Failed    int           `json:"failed"`  // attempts that were refused, reset or not answered in time
 	Pending   int           `json:"pending"` // attempts not decided when the probe ended
 	Outages   []Outage      `json:"outages"`
-	// First and Last are who answered first and last; empty when nobody did.
+	// First and Last identify the first and last server to answer. They are empty if none did.
 	First Answerer `json:"first"`
 	Last  Answerer `json:"last"`
 }
 
-// An Answerer is who answered, as far as the answer tells (that of `cllab app` does).
+// An Answerer identifies the server that answered, if the answer says so (that of `cllab app` does).
 type Answerer struct {
 	Node  string `json:"node,omitempty"`
 	PID   int    `json:"pid,omitempty"`
@@ -35,7 +36,7 @@ type Outage struct {
 	Begin  time.Time     `json:"begin"` // the last answer before
 	End    time.Time     `json:"end"`   // the first answer after; the probe's end when there was none
 	Length time.Duration `json:"length"`
-	Open   bool          `json:"open,omitempty"` // it lasted when the probe ended
+	Open   bool          `json:"open,omitempty"` // still in progress when the probe ended
 	Before Answerer      `json:"before"`
 	After  Answerer      `json:"after"`
 	Asked  int           `json:"asked"` // attempts that began within it
@@ -43,7 +44,7 @@ type Outage struct {
 	ClientGap time.Duration `json:"client_gap"`
 }
 
-// Longest is the length of the longest outage, 0 when there was none.
+// Longest returns the length of the longest outage, or 0 if there was none.
 func (r *ProbeReport) Longest() time.Duration {
 	var d time.Duration
 	for _, o := range r.Outages {
@@ -67,8 +68,8 @@ type Holding struct {
 	What string `json:"what"`
 }
 
-// An Overlap is a time in which several nodes had one thing. It is proven: one of the nodes was seen to have it both before
-// and after the other was.
+// An Overlap is a period in which several nodes held one resource. It is proven: one node was seen holding it both
+// before and after the other was.
 type Overlap struct {
 	Holding
 	Nodes []string      `json:"nodes"`
@@ -89,7 +90,7 @@ type WatchEvent struct {
 	Report  *WatchReport `json:"report,omitempty"`
 }
 
-// A WatchReport is what a watcher saw in all.
+// A WatchReport summarises a watcher's observations.
 type WatchReport struct {
 	Begin    time.Time            `json:"begin"`
 	End      time.Time            `json:"end"`

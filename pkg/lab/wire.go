@@ -25,7 +25,7 @@ const (
 	NodesDir      = "nodes"
 )
 
-// ClientNode is the name under which Exec runs a command beside the nodes, in the namespace from which probes ask.
+// ClientNode is the name under which Exec runs a command outside the nodes, in the namespace of the probes.
 const ClientNode = "client"
 
 // MaxNodes is the largest lab: the last addresses of each network belong to the client and to service addresses.
@@ -59,7 +59,7 @@ var (
 	subnet  = regexp.MustCompile(`^(\d{1,3})\.(\d{1,3})$`)
 )
 
-// Validate reports the first thing in c that cannot work.
+// Validate returns the first error in c.
 func (c *Config) Validate() error {
 	switch m := subnet.FindStringSubmatch(c.Subnet); {
 	case !labName.MatchString(c.Name):
@@ -100,7 +100,8 @@ func NodeName(n int) string { return "node" + strconv.Itoa(n) }
 // NetworkName is the name of the k-th network, counted from 1.
 func NetworkName(k int) string { return "net" + strconv.Itoa(k) }
 
-// Ports is how many interfaces each node has: one on each network, eth0, eth1, ..., then the second one on each, and so on.
+// Ports returns how many interfaces each node has: one on each network (eth0, eth1, ...), then the second one on each,
+// and so on.
 func (c *Config) Ports() int { return c.Networks * max(c.Links, 1) }
 
 // PortNetwork is the network (counted from 1) of a port (counted from 1).
@@ -177,7 +178,7 @@ type Request struct {
 	Delay       *time.Duration `json:"delay,omitempty"`
 }
 
-// A Reply is what comes back; Done marks the last one.
+// A Reply is one response to a Request; Done marks the last one.
 type Reply struct {
 	Done   bool    `json:"done,omitempty"`
 	Error  string  `json:"error,omitempty"`
@@ -186,7 +187,7 @@ type Reply struct {
 	Exit   *int    `json:"exit,omitempty"` // OpExec: the command's exit status, 128+N when a signal ended it
 }
 
-// A Signal is what a client of OpExec may send while the command runs.
+// A Signal is a message that a client of OpExec may send while the command runs.
 type Signal struct {
 	Signal int `json:"signal"`
 }
@@ -200,7 +201,7 @@ const (
 	StatePaused  = "paused"
 )
 
-// Status is a picture of a lab.
+// Status is a snapshot of a lab's state.
 type Status struct {
 	Lab        string       `json:"lab"`
 	Dir        string       `json:"dir"`
@@ -214,7 +215,7 @@ type Status struct {
 	Events     []Event      `json:"events"`     // the newest, oldest first
 }
 
-// NodeStatus is a picture of one node.
+// NodeStatus is the state of one node.
 type NodeStatus struct {
 	Name     string       `json:"name"`
 	State    string       `json:"state"`
@@ -228,7 +229,7 @@ type NodeStatus struct {
 	Watchdog WatchStatus  `json:"watchdog"`
 }
 
-// LinkStatus is a picture of a node's link to one network.
+// LinkStatus is the state of a node's link to one network.
 type LinkStatus struct {
 	Network   string `json:"network"`
 	Interface string `json:"interface"`
@@ -238,14 +239,14 @@ type LinkStatus struct {
 	Unplugged bool   `json:"unplugged"`
 }
 
-// DaemonStatus is a picture of one of the product's daemons on a node.
+// DaemonStatus is the state of one of the product's daemons on a node.
 type DaemonStatus struct {
 	PID    int    `json:"pid,omitempty"` // inside the node; 0: not running
 	Starts int    `json:"starts"`        // in this boot
 	Last   string `json:"last,omitempty"`
 }
 
-// WatchStatus is a picture of a node's watchdog.
+// WatchStatus is the state of a node's watchdog.
 type WatchStatus struct {
 	Open    bool          `json:"open"`
 	Running bool          `json:"running"`
@@ -259,6 +260,6 @@ type Event struct {
 	Node   string        `json:"node,omitempty"`
 	Kind   string        `json:"kind"` // boot, up, crash, watchdog, reset, power_off, ...
 	Detail string        `json:"detail,omitempty"`
-	Took   time.Duration `json:"took,omitempty"` // crash: from the link's end to the last file system's
+	Took   time.Duration `json:"took,omitempty"` // crash: from cutting the links to releasing the last file system
 	PID    int           `json:"pid,omitempty"`  // boot, up: of the node's init, as seen outside
 }

@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// A File is a log of bounded size: when it is full it becomes NAME.1, NAME.1 becomes NAME.2, and so on. Writes may come from
-// any goroutine. A log that cannot be written never stops the daemon: the line is lost.
+// A File is a log of bounded size. When it is full it is renamed to NAME.1, NAME.1 to NAME.2, and so on. It is safe for
+// concurrent writes. A failed write never stops the daemon; the line is just lost.
 type File struct {
 	path  string
 	limit int64
@@ -23,7 +23,8 @@ type File struct {
 	size int64
 }
 
-// Open opens or creates the log; its directory is made if it is missing. limit is in bytes, keep the number of old files.
+// Open opens or creates the log, and creates its directory if necessary. limit is the size in bytes, and keep is the
+// number of old files to keep.
 func Open(path string, limit int64, keep int) (*File, error) {
 	l := &File{path: path, limit: limit, keep: keep}
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {

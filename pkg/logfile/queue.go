@@ -20,8 +20,8 @@ type Queue struct {
 	Gap func(lines int) []byte
 	// Failed, if set, is called with errors from To. It must not write to this queue.
 	Failed func(error)
-	// Patience is how long Write waits for its line to be written. After one Write has waited in vain, none waits until
-	// the queue is empty. With 0, Write never waits.
+	// Patience is how long Write waits for its line to be written. Once a Write has timed out, later ones do not wait
+	// until the queue has drained. If it is 0, Write never waits.
 	Patience time.Duration
 
 	mu      sync.Mutex
@@ -31,7 +31,7 @@ type Queue struct {
 	empty   chan struct{} // closed when all is written; nil while nothing waits
 }
 
-// An entry is the text of one Write, and how many lines were dropped after it.
+// An entry holds the text of one Write and the number of lines dropped after it.
 type entry struct {
 	text    []byte
 	dropped int
@@ -84,7 +84,7 @@ func (q *Queue) write(b []byte) {
 	}
 }
 
-// Flush waits until the queue is empty, for at most limit, and reports whether it is.
+// Flush waits up to limit for the queue to drain, and reports whether it did.
 func (q *Queue) Flush(limit time.Duration) bool {
 	q.mu.Lock()
 	empty := q.empty

@@ -11,8 +11,9 @@ import (
 	"testing"
 )
 
-// A series that nothing feeds looks like one that has nothing to report. This test reads the daemon's sources, so it
-// also covers backups, notifications and the like; TestAClusterFeedsItsSeries in test/cluster looks at the values.
+// A series that is never updated looks the same as one with nothing to report. This test reads the daemon's source
+// code, so it also covers backups, notifications and the like. TestAClusterFeedsItsSeries in test/cluster checks the
+// values.
 func TestDaemonUsesEveryInstrument(t *testing.T) {
 	used := usesIn(t, filepath.Join("..", "agent"))
 	for m := range reflect.TypeFor[*Metrics]().Methods() {
@@ -39,8 +40,9 @@ func TestDaemonUsesEveryInstrument(t *testing.T) {
 	fields(reflect.TypeFor[Backup]())
 }
 
-// usesIn lists, as Type.Name, the methods of Metrics that the programs below dir name, and the fields that they set in
-// this package's types: in a literal, or by assignment in a function that has such a literal.
+// usesIn lists, as Type.Name, the methods of Metrics that the programs under dir refer to, and the fields of this
+// package's types that they set. A field counts if it is set in a literal, or assigned in a function that contains such
+// a literal.
 func usesIn(t *testing.T, dir string) map[string]bool {
 	used := map[string]bool{}
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {

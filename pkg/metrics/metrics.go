@@ -11,12 +11,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// The phases of a transition, in their order. A failover has detect, prove, elect (if the leader died), commit and
-// acquire; a planned move has commit, release and acquire.
+// The phases of a transition, in order. A failover has detect, prove, elect (if the leader died), commit and acquire; a
+// planned move has commit, release and acquire.
 const (
-	PhaseDetect  = "detect"  // from the last sign of life until the node is taken for lost
+	PhaseDetect  = "detect"  // from the last sign of life until the node is considered lost
 	PhaseProve   = "prove"   // until its death is proven
-	PhaseElect   = "elect"   // from the old leader's last sign until the new one can decide
+	PhaseElect   = "elect"   // from the old leader's last sign of life until the new one can decide
 	PhaseCommit  = "commit"  // from the decision until it is committed
 	PhaseAcquire = "acquire" // from the committed decision until the group is online
 	PhaseRelease = "release" // from the committed decision until the group is offline
@@ -108,7 +108,7 @@ func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 2, Timeout: 5 * time.Second})
 }
 
-// SetSource says where samples come from. The source is called for each scrape, and must return soon.
+// SetSource sets the function that supplies samples. It is called for each scrape and must return quickly.
 func (m *Metrics) SetSource(source func() Sample) {
 	if m != nil {
 		m.source.Store(&source)
@@ -131,14 +131,14 @@ func (m *Metrics) Leading(yes bool) {
 	}
 }
 
-// Silence notes for how long another node was silent.
+// Silence records how long another node was silent.
 func (m *Metrics) Silence(d time.Duration) {
 	if m != nil {
 		m.silences.Observe(d.Seconds())
 	}
 }
 
-// LeaseGranted notes a grant that arrived, and how long after its request.
+// LeaseGranted records a grant and how long after its request it arrived.
 func (m *Metrics) LeaseGranted(took time.Duration) {
 	if m == nil {
 		return
@@ -147,63 +147,63 @@ func (m *Metrics) LeaseGranted(took time.Duration) {
 	m.leaseRoundTrip.Observe(took.Seconds())
 }
 
-// LeaseRefused notes a request that brought no grant: refused, too old when it came, or not answered.
+// LeaseRefused records a request that got no grant because it was refused, answered too late or not answered at all.
 func (m *Metrics) LeaseRefused() {
 	if m != nil {
 		m.leaseRefusals.Inc()
 	}
 }
 
-// Phase notes how long a phase of a transition took.
+// Phase records how long a phase of a transition took.
 func (m *Metrics) Phase(phase string, took time.Duration) {
 	if m != nil {
 		m.phases.WithLabelValues(phase).Observe(took.Seconds())
 	}
 }
 
-// ExecutorRun notes a start or stop of a resource of a kind.
+// ExecutorRun records a start or stop of a resource of the given kind.
 func (m *Metrics) ExecutorRun(kind string) {
 	if m != nil {
 		m.executorRuns.WithLabelValues(kind).Inc()
 	}
 }
 
-// ExecutorFailed notes that a start or stop failed. ExecutorRun counts it too.
+// ExecutorFailed records a failed start or stop. ExecutorRun counts it too.
 func (m *Metrics) ExecutorFailed(kind string) {
 	if m != nil {
 		m.executorFailures.WithLabelValues(kind).Inc()
 	}
 }
 
-// ExecutorTook notes how long a start or stop took; operation is "start" or "stop".
+// ExecutorTook records how long a start or stop took. operation is "start" or "stop".
 func (m *Metrics) ExecutorTook(kind, operation string, took time.Duration) {
 	if m != nil {
 		m.executorTime.WithLabelValues(kind, operation).Observe(took.Seconds())
 	}
 }
 
-// StateRoom notes how many bytes are free where the state directory is.
+// StateRoom records the free bytes on the file system of the state directory.
 func (m *Metrics) StateRoom(free int64) {
 	if m != nil {
 		m.stateRoom.Set(float64(free))
 	}
 }
 
-// ConnectionsReset notes that this many connections of clients were reset.
+// ConnectionsReset records that n client connections were reset.
 func (m *Metrics) ConnectionsReset(n int) {
 	if m != nil {
 		m.connectionsReset.Add(float64(n))
 	}
 }
 
-// ConnectionsKnown notes how many connections of clients to other nodes this node could reset.
+// ConnectionsKnown records how many client connections to other nodes this node could reset.
 func (m *Metrics) ConnectionsKnown(n int) {
 	if m != nil {
 		m.connectionsKnown.Set(float64(n))
 	}
 }
 
-// Event notes a cluster event: node_down, rg_move, ... The name must come from a fixed set, not from input.
+// Event records a cluster event such as node_down or rg_move. The name must come from a fixed set, not from input.
 func (m *Metrics) Event(name string) {
 	if m != nil {
 		m.events.WithLabelValues(name).Inc()
@@ -225,7 +225,7 @@ type Backup struct {
 	Overdue bool
 }
 
-// Backups notes all backups of the cluster. A node that does not lead has none.
+// Backups records all backups of the cluster. Only the leader has any.
 func (m *Metrics) Backups(all []Backup) {
 	if m == nil {
 		return

@@ -14,7 +14,7 @@ var (
 	label  = regexp.MustCompile(`(\w+)="`)
 )
 
-// shown lists the series of a scrape, with the names of their labels.
+// shown lists the series in a scrape, with their label names.
 func shown(text string) []string {
 	var out []string
 	for _, m := range series.FindAllStringSubmatch(text, -1) {

@@ -30,16 +30,16 @@ type Cluster struct {
 // A Problem is one thing that is wrong, or worth knowing.
 type Problem struct{ Severity, Code, Class, Object, Command string }
 
-// Wanted says of a resource group whether the operator wants it online.
+// Wanted says whether the operator wants a resource group online.
 type Wanted struct {
 	Group  string
 	Online bool
 }
 
-// Severities are those of problems.
+// Severities lists the severities that a problem can have.
 var Severities = []string{"UNKNOWN", "ERROR", "WARNING", "INFO"}
 
-// FenceDevice is a fence device that was asked whether it answers.
+// FenceDevice is the result of checking whether a fence device responds.
 type FenceDevice struct {
 	Name    string
 	Answers bool
@@ -51,11 +51,11 @@ type Waiting struct {
 	Messages int
 }
 
-// Refused counts connections to the cluster's port that were refused at their handshake, since the agent started.
+// Refused counts the connections to the cluster's port that were refused during the handshake since the agent started.
 type Refused struct {
 	Void     uint64 // a certificate that has become void: removed, or renewed since
 	Stranger uint64 // a certificate of this cluster whose node is no member
-	Client   uint64 // a client's certificate that is void, or a certificate of this cluster in the place of another kind
+	Client   uint64 // a void client certificate, or a certificate of this cluster that is of the wrong kind
 	Unknown  uint64 // none, another CA's, or no TLS
 }
 
@@ -63,7 +63,7 @@ type Refused struct {
 type Node struct {
 	Name string
 	Up   bool // a member, not lost, its cluster services started
-	// Silence is how long ago it gave the last sign of life on any path; below 0 is not known.
+	// Silence is the time since its last sign of life on any path. It is negative if unknown.
 	Silence time.Duration
 }
 
@@ -82,7 +82,7 @@ type Lease struct {
 	Margin time.Duration // until the node releases its groups (L_soft) without a new grant; negative once it does
 }
 
-// A Volume is the repository volume in use, and those that are not; nil without one.
+// A Volume describes the repository volume in use and those not in use. It is nil if there is no volume.
 type Volume struct {
 	Answers               bool
 	Backups, Usable, Lost int
@@ -92,7 +92,7 @@ type Volume struct {
 type Deadman struct {
 	Connected bool
 	Armed     bool
-	Margin    time.Duration // while armed: until it resets the node (L_hard) if no other grant comes
+	Margin    time.Duration // while armed, the time until it resets the node (L_hard) unless another grant arrives
 }
 
 // Raft is the replicated log as this node has it.

@@ -40,7 +40,7 @@ const (
 	Died       Kind = "died"       // a process ended
 	Hung       Kind = "hung"       // a monitor method timed out
 	Unhealthy  Kind = "unhealthy"  // a monitor method reported a failure
-	Restarting Kind = "restarting" // the application is cleaned up and started again here
+	Restarting Kind = "restarting" // the application is being cleaned up and restarted on this node
 	Recovered  Kind = "recovered"  // the monitor found it healthy after a restart
 	Failed     Kind = "failed"     // restarts are used up; Action says what the monitor wants
 )
@@ -60,7 +60,7 @@ type Method struct {
 	Path    string
 	Args    []string
 	Timeout time.Duration
-	Signal  int // sent to the method's process group when its time is over, before it is killed
+	Signal  int // sent to the method's process group on timeout, before it is killed
 }
 
 // An Outcome says how a method ended.
@@ -87,7 +87,7 @@ type Config struct {
 	App      cluster.ApplicationController
 	Monitors []cluster.ApplicationMonitor
 
-	// Run runs a method. It returns soon after the context ended.
+	// Run runs a method. It returns soon after the context is done.
 	Run func(ctx context.Context, m Method) Outcome
 	// Whose returns the application's claim to a process with the given start time (in system ticks). Only claimed
 	// processes are watched, the application's own first. If Whose is nil, all processes count as its own.
@@ -97,7 +97,7 @@ type Config struct {
 	// MainProcess queries the application's service manager, as executor.Supervisor describes. It is nil if there is
 	// none.
 	MainProcess func(ctx context.Context) (pid int, failed bool)
-	// Look asks the application's agent once, at a depth; for monitors of type agent.
+	// Look probes the application's agent once, at the given depth. It is used by monitors of type agent.
 	Look func(ctx context.Context, depth int) (State, string)
 	// Cleanup stops the remains of the application, using the method or, if that is empty, the stop script. Restart
 	// starts it again, using the method or the start script.
@@ -105,7 +105,8 @@ type Config struct {
 	Restart func(ctx context.Context, method string) error
 	// Report is called for each event, in order. It must not block.
 	Report func(Event)
-	// Running says that the application is known to run already (it was adopted): it gets only what is left of its stabilization.
+	// Running means that the application is known to be running already (it was adopted). It then gets only the
+	// remainder of its stabilization time.
 	Running bool
 	// Suspect means that the application is known to be unhealthy, so an event is reported when a monitor finds it
 	// healthy.
@@ -113,7 +114,8 @@ type Config struct {
 	// Memory carries state from earlier watches of the application, and is updated by this one. It is nil if nothing is
 	// known.
 	Memory *Memory
-	// Data are the disks of the application's group. The time limits of monitors stand still while they stall. It may be nil.
+	// Data are the disks of the application's group. Monitor timeouts are paused while these disks stall. It may be
+	// nil.
 	Data   *stall.Disks
 	Logger *slog.Logger
 }

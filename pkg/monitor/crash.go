@@ -7,15 +7,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A service manager needs a moment to clean up after a process, so it is asked again after growing pauses.
+// A service manager needs a moment to clean up after a process, so it is polled with increasing pauses.
 const (
 	firstCrashPause = 25 * time.Millisecond
 	lastCrashPause  = time.Minute
 )
 
-// watchCrashes signals each time that the application's main process has ended and its service manager calls that a
-// failure, so that the agent is asked at once. The end of the process alone is not enough: it also ends when an
-// administrator or a package restarts the application, and the cluster must not get in their way.
+// watchCrashes signals whenever the application's main process has exited and its service manager reports a failure, so
+// that the agent is probed immediately. An exit alone is not enough: the process also exits when an administrator or a
+// package restarts the application, and the cluster must not interfere with that.
 func watchCrashes(ctx context.Context, c Config) <-chan struct{} {
 	if c.MainProcess == nil {
 		return nil
@@ -43,7 +43,7 @@ func watchCrashes(ctx context.Context, c Config) <-chan struct{} {
 	return crashed
 }
 
-// awaitEnd waits for the end of a process, and reports whether it has seen it.
+// awaitEnd waits for a process to exit, and reports whether it saw the exit.
 func awaitEnd(ctx context.Context, pid int) bool {
 	p, ok := processOf(pid)
 	if !ok {

@@ -20,7 +20,7 @@ import (
 // continues.
 const deserted Kind = "deserted"
 
-// forgivenGap is how long an application may be without any process while it replaces itself.
+// forgivenGap is how long an application may have no process at all while it replaces itself.
 const forgivenGap = 200 * time.Millisecond
 
 // lastDeath returns a channel that is closed when the last of the application's own processes exits. If it has none
@@ -71,7 +71,7 @@ func oldestOf(pids []int) (process, bool) {
 	return slices.MinFunc(all, func(a, b process) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) }), true
 }
 
-// healthWatch is what watchHealth knows of the application's processes.
+// healthWatch holds watchHealth's state about the application's processes.
 type healthWatch struct {
 	c       Config
 	gone    <-chan struct{}

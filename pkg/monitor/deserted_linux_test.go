@@ -23,7 +23,7 @@ func TestLastProcessExitIsSeenDespitePassingMonitor(t *testing.T) {
 			defer app.mu.Unlock()
 			var pids []int
 			for _, cmd := range app.cmds {
-				pids = append(pids, cmd.Process.Pid) // those that have ended are left out by the watch
+				pids = append(pids, cmd.Process.Pid) // the watcher skips processes that have exited
 			}
 			return pids
 		},

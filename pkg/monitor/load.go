@@ -4,9 +4,9 @@ import "errors"
 
 // A Load is a node's spare capacity at one moment, for dynamic node priority.
 type Load struct {
-	IdleCPU    float64 // percent of all processors over the time since the reading before
+	IdleCPU    float64 // percentage of all processors' time since the previous reading
 	FreeMemory float64 // MiB that new processes could have
-	BusyDisk   float64 // percent of the time that the busiest disk was busy since the reading before
+	BusyDisk   float64 // percentage of time that the busiest disk was busy since the previous reading
 }
 
 // ErrNoLoad means that the system does not report its load, or that this is the first reading and has nothing to

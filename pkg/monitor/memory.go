@@ -35,7 +35,7 @@ func (m *Memory) Expect(monitors []cluster.ApplicationMonitor, thoughtWell bool)
 	m.monitors, m.expected, m.untried = monitors, true, untried
 }
 
-// noteStart forgets what was true of the application's last run.
+// noteStart clears the state of the application's previous run.
 func (m *Memory) noteStart() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -40,7 +40,7 @@ func newPatient() *patient {
 	return p
 }
 
-// after waits, and expects all events so far.
+// after waits for d and then checks the complete list of events so far.
 func (p *patient) after(t *testing.T, d time.Duration, want ...Kind) {
 	t.Helper()
 	time.Sleep(d)

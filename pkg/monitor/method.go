@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// watchHealth runs the custom monitor's method again and again. Until the first success, and at most until patience is over,
-// a failure does not count.
+// watchHealth runs the custom monitor's method repeatedly. Failures are ignored until the first success or until
+// patience has passed, whichever comes first.
 func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor, patience time.Time, tell func(Kind, string)) {
 	well, excused := false, false
 	starting, up := stall.WithTimeout(ctx, time.Until(patience))
@@ -28,7 +28,7 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 		began := time.Now()
 		kind, detail := ask(ctx, w.c, m, interval(m))
 		failed := kind != seenWell && (well || over(starting) && time.Now().After(patience))
-		// A method with a time limit of its own fails in a stall. It is asked once more when the disks are back.
+		// A method with its own timeout fails during a stall, so it is run once more when the disks recover.
 		excused = failed && !excused && stall.Await(ctx)
 		if ctx.Err() != nil {
 			return
@@ -58,7 +58,7 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 	}
 }
 
-// over reports whether the time limit of a context has run out.
+// over reports whether the context's deadline has passed.
 func over(ctx context.Context) bool { return errors.Is(ctx.Err(), context.DeadlineExceeded) }
 
 // beat is the interval on which method starts are aligned. With hundreds per second, several start together, because a
@@ -68,7 +68,7 @@ const beat = 20 * time.Millisecond
 // onBeat returns the last beat before a time.
 func onBeat(t time.Time) time.Time { return t.Add(-time.Duration(t.UnixNano() % int64(beat))) }
 
-// ask runs the method once, or asks the agent.
+// ask runs the method once, or probes the agent.
 func ask(ctx context.Context, c Config, m *cluster.ApplicationMonitor, timeout time.Duration) (Kind, string) {
 	if m.Type == TypeAgent {
 		state, detail := lookAtAgent(ctx, c, m)
@@ -103,8 +103,8 @@ func startupPause(m *cluster.ApplicationMonitor) time.Duration {
 	return min(interval(m), max(Stabilization(m)/20, 100*time.Millisecond))
 }
 
-// AwaitStartup waits, after a start, until each startup monitor says that the application is up. One that does not say so
-// within its stabilization fails the start.
+// AwaitStartup waits after a start until every startup monitor reports that the application is up. The start fails if a
+// monitor does not do so within its stabilization time.
 func AwaitStartup(ctx context.Context, c Config) error {
 	var errs []error
 	limits := map[int]context.Context{} // all begin now

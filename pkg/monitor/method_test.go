@@ -240,7 +240,7 @@ func TestLookCombinesMonitorResults(t *testing.T) {
 	}
 }
 
-// Methods that are due within a moment begin together, and none loses time in the long run.
+// Methods that are due at almost the same time start together, and none drifts in the long run.
 func TestMethodsDueTogetherStartTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())

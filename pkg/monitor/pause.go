@@ -25,7 +25,7 @@ func restartPause(m *cluster.ApplicationMonitor, used int) time.Duration {
 	return min(time.Duration(used-1)*5*time.Second, 30*time.Second)
 }
 
-// pace is when the last restart began. Its zero value is that of an application that was not restarted.
+// pace records when the last restart started. The zero value means that the application has not been restarted.
 type pace struct{ last time.Time }
 
 // wait blocks until the next restart may start. It returns false if the context ends first.

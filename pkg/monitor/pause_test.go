@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A start that fails at once must not use up all restarts within a moment.
+// A start that fails immediately must not use up all restarts in an instant.
 func TestRestartsThatFailAtOnceArePaced(t *testing.T) {
 	for _, c := range []struct {
 		action   string

@@ -15,7 +15,7 @@ const (
 	GiveUp  Verdict = "give up"
 )
 
-// A RestartPolicy counts restarts. It is pure: the caller says what time it is. The zero value allows no restart.
+// A RestartPolicy counts restarts. It is pure: the caller supplies the time. The zero value allows no restarts.
 type RestartPolicy struct {
 	Count    int           // restarts allowed in a row
 	Interval time.Duration // the count resets after this long healthy; 0 means never
@@ -45,7 +45,7 @@ func PolicyOf(m *cluster.ApplicationMonitor) RestartPolicy {
 // slowly and then dies would be restarted for ever.
 func (p *RestartPolicy) Well(since time.Time) { p.well = since }
 
-// Failed notes a failure and says what is to be done about it.
+// Failed records a failure and returns the action to take.
 func (p *RestartPolicy) Failed(now time.Time) Verdict {
 	if p.Interval > 0 && !p.well.IsZero() && now.Sub(p.well) >= p.Interval {
 		p.used = 0

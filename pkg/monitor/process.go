@@ -33,10 +33,11 @@ type process struct {
 	claim   Claim  // set on processes found by match
 }
 
-// watchProcesses waits for the death of a process that the monitor needs, as an event. Until all have been seen once, and at
-// most until patience is over, their absence does not count.
+// watchProcesses waits, event-driven, for the death of a process that the monitor requires. Missing processes are
+// ignored until all have been seen once or until patience has passed, whichever comes first.
 //
-// A process does not stand in for one that died and had a better claim: it may be somebody else's, of the same name.
+// A process cannot replace a dead one that had a stronger claim, because it may be an unrelated process with the same
+// name.
 func watchProcesses(ctx context.Context, c Config, m *cluster.ApplicationMonitor, patience time.Time, tell func(Kind, string)) {
 	if m.WatchesStart() {
 		watchOwn(ctx, c, m, patience, tell)
@@ -96,8 +97,8 @@ func lookAtProcesses(ctx context.Context, c Config, m *cluster.ApplicationMonito
 
 const unreadable = "the process table cannot be read"
 
-// match finds the processes that the monitor needs, no more of them than it needs, or says what is missing. Those with less than the least
-// claim are not the application's.
+// match finds just as many processes as the monitor requires, or describes what is missing. Processes with a claim
+// weaker than least do not belong to the application.
 func match(ctx context.Context, c Config, m *cluster.ApplicationMonitor, least Claim) (needed []process, missing string) {
 	uid, err := ownerOf(m)
 	if err != nil {
@@ -119,7 +120,8 @@ func match(ctx context.Context, c Config, m *cluster.ApplicationMonitor, least C
 	return matchNames(m, uid, all, whose, least)
 }
 
-// matchNames is match over a given table: the application's own come first, and then the oldest.
+// matchNames is like match, but searches the given table. It prefers the application's own processes, and then the
+// oldest.
 func matchNames(m *cluster.ApplicationMonitor, uid int, all []process, whose func(process) Claim, least Claim) (needed []process, missing string) {
 	want := max(m.InstanceCount, 1)
 	if len(m.Processes) > 1 {
@@ -156,8 +158,9 @@ func matchNames(m *cluster.ApplicationMonitor, uid int, all []process, whose fun
 	return needed, ""
 }
 
-// matchFile finds the process that the file names. If the monitor names processes too, it must be one of them. A file may be an old one:
-// left by a crash, or come here with the group's file system from another node, where the number was the application's.
+// matchFile finds the process named in the PID file. If the monitor also names processes, it must be one of them. The
+// file may be stale: left over from a crash, or brought along with the group's file system from another node, where the
+// PID belonged to the application.
 func matchFile(m *cluster.ApplicationMonitor, uid int, whose func(process) Claim) (needed []process, missing string) {
 	pid, err := readPIDFile(m.PIDFile)
 	if err != nil {
@@ -200,8 +203,8 @@ func readPIDFile(path string) (int, error) {
 	return pid, nil
 }
 
-// is reports whether the process has the name, as `ps -e -o comm` shows it or as its argv[0] says. A script has the name of its file,
-// although its argv[0] is the interpreter's.
+// is reports whether the process has the name, according to `ps -e -o comm` or its argv[0]. A script goes by its file
+// name, although its argv[0] names the interpreter.
 func (p process) is(name string) bool {
 	path, base := strings.Contains(name, "/"), filepath.Base(name)
 	if p.argv0 == name || !path && p.argv0 != "" && filepath.Base(p.argv0) == base {
@@ -213,8 +216,8 @@ func (p process) is(name string) bool {
 	return !path && (p.comm == name || len(p.comm) == on().commLength() && strings.HasPrefix(name, p.comm) && p.argv0 == "")
 }
 
-// interpreters run scripts: what follows the first of their arguments that is no option belongs to the script. A version may follow the
-// name (python3.11).
+// interpreters are the programs that run scripts. Everything after their first non-option argument belongs to the
+// script. The name may have a version suffix (python3.11).
 var interpreters = []string{"sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "csh", "tcsh", "perl", "python", "ruby", "php", "node", "lua", "tclsh", "expect"}
 
 // script returns the file that an interpreter runs, or "".

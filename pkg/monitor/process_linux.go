@@ -18,7 +18,7 @@ import (
 
 var native system = linuxSystem{}
 
-// linuxSystem reads /proc, and holds processes by pidfds.
+// linuxSystem reads /proc and tracks processes with pidfds.
 type linuxSystem struct{}
 
 func (linuxSystem) commLength() int { return 15 }
@@ -81,7 +81,7 @@ func (linuxSystem) ofThisBoot(path string) bool {
 	return unix.Statfs(path, &st) == nil && (st.Type == unix.TMPFS_MAGIC || st.Type == unix.RAMFS_MAGIC)
 }
 
-// awaitDeath returns within a millisecond or so: each process is held by a pidfd.
+// awaitDeath notices a death within about a millisecond, because each process is tracked with a pidfd.
 func (linuxSystem) awaitDeath(ctx context.Context, list []process) (process, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	dead := make(chan process, len(list))
@@ -122,7 +122,7 @@ func (linuxSystem) awaitDeath(ctx context.Context, list []process) (process, err
 	}
 }
 
-// openPIDFD holds the process, and not another one that got its number meanwhile.
+// openPIDFD opens a pidfd for the process, making sure that its PID has not been reused in the meantime.
 func openPIDFD(p process) (*os.File, error) {
 	fd, err := unix.PidfdOpen(p.pid, unix.PIDFD_NONBLOCK)
 	if errors.Is(err, unix.EINVAL) { // before Linux 5.10
@@ -141,7 +141,8 @@ func openPIDFD(p process) (*os.File, error) {
 	return f, nil
 }
 
-// readable waits, in the runtime's poller, until the pidfd says that its process ended; false: it was closed.
+// readable waits in the runtime's poller until the pidfd reports that its process has exited. It returns false if the
+// pidfd was closed.
 func readable(f *os.File) bool {
 	conn, err := f.SyscallConn()
 	if err != nil {
@@ -157,7 +158,7 @@ func readable(f *os.File) bool {
 	return err == nil && ended
 }
 
-// pollDeath is for kernels without pidfds.
+// pollDeath is the fallback for kernels without pidfds.
 func pollDeath(ctx context.Context, list []process) (process, error) {
 	for sleep.For(ctx, 100*time.Millisecond) == nil {
 		for _, p := range list {

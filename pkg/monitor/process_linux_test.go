@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// program copies a program that only waits under a name of its own, so that no foreign process matches.
+// program copies a program that only sleeps to a unique name, so that no unrelated process matches.
 func program(t *testing.T, name string) string {
 	t.Helper()
 	from, err := exec.LookPath("sleep")
@@ -47,7 +47,7 @@ func program(t *testing.T, name string) string {
 	return path
 }
 
-// An application whose processes are children of the test; they are reaped at once.
+// An application has processes that are children of the test. They are reaped immediately.
 type application struct {
 	t    *testing.T
 	path string
@@ -86,7 +86,7 @@ func processMonitor(names ...string) cluster.ApplicationMonitor {
 	return cluster.ApplicationMonitor{Name: "p", Type: TypeProcess, Processes: names, Stabilization: time.Hour}
 }
 
-// watching begins a watch whose events come over a channel.
+// watching starts a watcher and returns a channel with its events.
 func watching(t *testing.T, c Config) (*Watcher, <-chan Event) {
 	t.Helper()
 	events := make(chan Event, 100)
@@ -144,7 +144,8 @@ func TestProcessExitEventRestartsApplication(t *testing.T) {
 	}
 }
 
-// settled waits until the process is being watched: this process has a second pidfd of it, beside that of package os.
+// settled waits until the process is being watched, which shows as a second pidfd for it in addition to the one held by
+// package os.
 func settled(t *testing.T, pid int) {
 	t.Helper()
 	deadline := time.Now().Add(10 * time.Second)
@@ -255,7 +256,7 @@ func TestSlowApplicationStartIsTolerated(t *testing.T) {
 	if len(events) != 0 {
 		t.Errorf("an event while it came up: %+v", <-events)
 	}
-	// Within the stabilization, but seen once: its death counts at once.
+	// The process has been seen once, so its death counts immediately, even during stabilization.
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}

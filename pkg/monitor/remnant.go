@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// A process monitor that names neither processes nor a pid file watches what the start script has left running. The application has failed
-// when the last of these processes has ended. So a monitor can be made for an application of which nothing is known but its two scripts.
+// A process monitor that names neither processes nor a PID file watches the processes that the start script left
+// running. The application has failed when the last of them has exited. This makes it possible to monitor an
+// application for which only the two scripts are known.
 
 // lookPause is how often such a monitor checks for the first process.
 const lookPause = 100 * time.Millisecond

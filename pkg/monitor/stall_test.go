@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// stalledBetween are disks that do not answer between two times from now.
+// stalledBetween returns disks that do not respond between two times, both measured from now.
 func stalledBetween(t *testing.T, from, to time.Duration) *stall.Disks {
 	began := time.Now()
 	return stall.New(stall.DataLimit, func() {

@@ -10,19 +10,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A system shows processes that are no children of the daemon. It is chosen when the program runs.
+// A system inspects processes that are not children of the daemon. The implementation is chosen at run time.
 type system interface {
 	// table lists all processes that are not zombies.
 	table() ([]process, error)
 	// one reads a single process, and returns false if it is not alive.
 	one(pid int) (process, bool)
-	// awaitDeath returns the first of the processes that ends.
+	// awaitDeath returns the first of the processes to exit.
 	awaitDeath(ctx context.Context, list []process) (process, error)
 	// ofThisBoot reports whether a file was certainly written on this machine since it booted.
 	ofThisBoot(path string) bool
 	// commLength is where the kernel cuts the names of commands.
 	commLength() int
-	// scanPause is how often the table may be read while an application is coming up.
+	// scanPause returns the minimum interval between reads of the process table while an application is starting.
 	scanPause() time.Duration
 }
 
@@ -46,7 +46,7 @@ type aixSystem struct{}
 
 const (
 	signPause  = 100 * time.Millisecond // between two signs of life that cost nothing
-	tableEvery = 5 * time.Second        // `ps` tells zombies, and another process with the same number
+	tableEvery = 5 * time.Second        // `ps` detects zombies and reused PIDs
 )
 
 func (aixSystem) commLength() int          { return 32 }
@@ -89,7 +89,7 @@ func psTable(ctx context.Context, pid int) ([]process, error) {
 	return list, nil
 }
 
-// awaitDeath sends signal 0, which starts nothing, and now and then asks `ps`.
+// awaitDeath polls with signal 0, which starts no process, and occasionally runs `ps`.
 func (aixSystem) awaitDeath(ctx context.Context, list []process) (process, error) {
 	asked := time.Now()
 	for sleep.For(ctx, signPause) == nil {
@@ -104,7 +104,7 @@ func (aixSystem) awaitDeath(ctx context.Context, list []process) (process, error
 		asked = time.Now()
 		for _, p := range list {
 			now, err := psTable(ctx, p.pid)
-			if err == nil && (len(now) == 0 || now[0].started > p.started+200) { // its age is in seconds
+			if err == nil && (len(now) == 0 || now[0].started > p.started+200) { // its age is only accurate to a second
 				return p, nil
 			}
 		}

@@ -15,7 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// countedPS makes the test's process play AIX, with this machine's ps. By POSIX, and on AIX, one -o with several names and a = is a single column.
+// countedPS makes the test process emulate AIX, using this machine's ps. In POSIX, and on AIX, one -o with several
+// names and an = is a single column.
 func countedPS(t *testing.T) (runs func() int) {
 	t.Helper()
 	dir := t.TempDir()
@@ -32,7 +33,7 @@ func countedPS(t *testing.T) (runs func() int) {
 	}
 }
 
-// On AIX a process is found by ps, with its owner.
+// On AIX, ps is used to find a process and its owner.
 func TestProcessExitIsDetectedOnAIX(t *testing.T) {
 	runs := countedPS(t)
 	app := newApplication(t, "hfmon-aix")

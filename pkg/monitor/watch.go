@@ -38,9 +38,9 @@ type finding struct {
 // seenWell is the finding that an application is healthy. It is not reported as an event.
 const seenWell Kind = "well"
 
-// Watch begins to watch the application, which has just been started (or, with Config.Running, runs). It watches until the
-// context ends or the application has failed for good. An application without long-running monitors is not watched, and Done
-// is closed at once.
+// Watch starts watching an application that has just been started or, with Config.Running, is already running. It
+// watches until the context is done or the application has failed permanently. An application without long-running
+// monitors is not watched, and Done is closed immediately.
 func Watch(ctx context.Context, c Config) *Watcher {
 	ctx, cancel := context.WithCancel(ctx)
 	if c.Logger == nil {
@@ -75,19 +75,19 @@ func Watch(ctx context.Context, c Config) *Watcher {
 	return w
 }
 
-// Done is closed when nothing is watched any more.
+// Done is closed when watching has stopped.
 func (w *Watcher) Done() <-chan struct{} { return w.done }
 
-// Stop ends the watch and waits until nothing of it runs any more.
+// Stop stops watching and waits until all of the watcher's work has finished.
 func (w *Watcher) Stop() {
 	w.cancel()
 	<-w.done
 }
 
-// Suspend stops monitoring until Resume. A restart that is at work is ended first.
+// Suspend stops monitoring until Resume. Any restart in progress is ended first.
 func (w *Watcher) Suspend() { w.set(true) }
 
-// Resume begins to monitor again, with the stabilization of a fresh start.
+// Resume restarts monitoring, with the same stabilization time as after a fresh start.
 func (w *Watcher) Resume() { w.set(false) }
 
 // Suspended reports whether monitoring is suspended.
@@ -132,7 +132,7 @@ func (w *Watcher) loop(ctx context.Context) {
 	}
 }
 
-// round arms all monitors and returns with the first failure. No monitor runs any more when it returns.
+// round starts all monitors and returns the first failure. All monitors have stopped by the time it returns.
 func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool) (f finding, suspend, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	findings := make(chan finding)
@@ -236,7 +236,7 @@ func usedUp(restarts int) string {
 	return fmt.Sprintf("its %d restarts are used up", restarts)
 }
 
-// handle deals with a failure. It returns false when the application has failed for good, or the context has ended.
+// handle deals with a failure. It returns false if the application has failed permanently or the context is done.
 func (w *Watcher) handle(ctx context.Context, f finding) bool {
 	m := &w.c.Monitors[f.monitor]
 	for {

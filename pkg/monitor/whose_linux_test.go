@@ -34,7 +34,7 @@ func (c *claims) whose(_ context.Context, pid int, _ uint64) Claim {
 	return c.of[pid]
 }
 
-// Two applications with one program, as two databases are: each is watched by its own processes.
+// When two applications run the same program, as two databases do, each is monitored by its own processes.
 func TestUnrelatedProcessWithSameNameIsIgnored(t *testing.T) {
 	app := newApplication(t, "hfmon-twins")
 	foreign := app.start()
@@ -57,10 +57,10 @@ func TestUnrelatedProcessWithSameNameIsIgnored(t *testing.T) {
 	if err := own.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	next(t, events, Died) // although the other one lives, and may have been the application's at first sight
+	next(t, events, Died) // even though the other process is alive and may at first have looked like the application's
 }
 
-// A pid file on the group's own disk, written on another node, names whatever process has that number here.
+// A PID file that another node wrote to the group's own disk names whichever process happens to have that PID here.
 func TestStalePIDFileNamesUnrelatedProcess(t *testing.T) {
 	app := newApplication(t, "hfmon-stranger")
 	stranger := app.start()
@@ -98,7 +98,8 @@ func TestStalePIDFileNamesUnrelatedProcess(t *testing.T) {
 	}
 }
 
-// The kernel keeps 15 letters of a name, and of a script started by another program than its interpreter not even those.
+// The kernel keeps only 15 characters of a name, and not even those for a script started by a program other than its
+// interpreter.
 func TestScriptsAreFoundByTheirNames(t *testing.T) {
 	dir := t.TempDir()
 	long := filepath.Join(dir, "hfmon-my-long-application-server")

@@ -17,9 +17,9 @@ const (
 	gatherLimit = time.Second            // how long a new leader waits for the queues of the others
 )
 
-// A View is what the dispatcher sees of the cluster.
+// A View is the dispatcher's view of the cluster.
 type View struct {
-	Definition *cluster.Definition // nil: not known yet
+	Definition *cluster.Definition // nil if not known yet
 	Events     []Event             // those after the given id, oldest first
 	Last       uint64              // the id of the newest event
 	// Ready is true if this node leads and has applied all entries of earlier terms.
@@ -66,7 +66,7 @@ type Dispatcher struct {
 	saved     time.Time
 	sending   map[string]bool      // methods with an attempt under way
 	failing   map[string]int       // consecutive failures of each method
-	paused    map[string]time.Time // methods whose receiver is left alone until then
+	paused    map[string]time.Time // methods that are not retried until the given time
 }
 
 // lead is one term in which this node sends.
@@ -76,7 +76,7 @@ type lead struct {
 	gathered bool
 }
 
-// New makes a dispatcher with an empty queue.
+// New creates a dispatcher with an empty queue.
 func New(host Host, clusterID string) *Dispatcher {
 	return &Dispatcher{host: host, clusterID: clusterID, wake: make(chan struct{}, 1), queue: &Queue{Cluster: clusterID},
 		sending: map[string]bool{}, failing: map[string]int{}, paused: map[string]time.Time{}}
@@ -127,7 +127,7 @@ func (d *Dispatcher) Run(ctx context.Context, ledger Ledger) {
 	}
 }
 
-// Lead begins a term of this node's leadership, which ends with its context.
+// Lead starts a term of this node's leadership, which ends with its context.
 func (d *Dispatcher) Lead(ctx context.Context, term uint64) {
 	l := &lead{ctx: ctx, term: term}
 	d.mu.Lock()
@@ -179,7 +179,7 @@ func (d *Dispatcher) Test(def *cluster.Definition, method, id, who string) error
 		return errors.New("this node is not the leader")
 	}
 	if d.queue.has(method, id) {
-		return nil // asked again
+		return nil // a repeated request
 	}
 	delete(d.paused, method)
 	d.queue.enter(m, Item{ID: id, Event: TestEvent, At: d.host.Wall(), Node: d.host.Name(), Severity: cluster.SeverityInfo,
@@ -216,7 +216,7 @@ func (d *Dispatcher) pass(ctx context.Context) time.Duration {
 	if l := d.lead; l != nil && l.ctx.Err() == nil && !l.gathered && view.Ready {
 		d.gather(ctx, l)
 	}
-	if d.leads() && view.Ready && view.Last < d.queue.Mark { // a forced configuration has cut the history
+	if d.leads() && view.Ready && view.Last < d.queue.Mark { // a forced configuration has truncated the history
 		d.queue.Mark = view.Last
 		d.changed()
 		d.Wake()
@@ -366,7 +366,8 @@ func (d *Dispatcher) gaveUp(r Record) {
 	d.host.Count(r.Method, "given_up")
 }
 
-// save stores and shares the queue in the background, or returns how long it is too early for that. The caller holds mu.
+// save stores and shares the queue in the background or, if it is too early, returns the remaining wait. The caller
+// holds mu.
 func (d *Dispatcher) save(now time.Time) time.Duration {
 	if !d.dirty || d.saving {
 		return 0

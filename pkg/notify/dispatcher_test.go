@@ -25,14 +25,14 @@ type world struct {
 	end         map[string]func()
 	leads       string
 	term        uint64
-	stop        context.CancelFunc // of the leadership
+	stop        context.CancelFunc // ends the leadership
 
 	fail  func(contact string, msg *Message) error
-	got   []string // contact and id, in the order in which they were told
+	got   []string // contact and ID, in delivery order
 	tries int
 	told  map[string]int
 
-	failures []Failure // as the leader has reported them last
+	failures []Failure // as last reported by the leader
 }
 
 func newWorld(t *testing.T, methods ...cluster.Method) *world {
@@ -167,7 +167,7 @@ func (w *world) others(name string) map[string]*Dispatcher {
 	return out
 }
 
-// crash ends a node without its final save.
+// crash stops a node without its final save.
 func (w *world) crash(name string) {
 	w.mu.Lock()
 	kept, end := w.kept[name], w.end[name]
@@ -261,7 +261,7 @@ func TestOnlyLeaderSendsEachMessageOnce(t *testing.T) {
 	})
 }
 
-// The receiver is down, and the leader dies meanwhile: the next one sends what is left, and nothing twice.
+// If the leader dies while the receiver is down, the next leader sends the remaining messages, and none twice.
 func TestNewLeaderSendsRemainingMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
@@ -288,7 +288,7 @@ func TestNewLeaderSendsRemainingMessages(t *testing.T) {
 		if len(b.Items) != 0 || len(b.Records) != 3 || b.Counts["ops"].Delivered != 3 || b.Counts["ops"].Failed == 0 {
 			t.Errorf("%+v", b)
 		}
-		// The old leader comes back with its old queue and leads: it asks the others before it sends.
+		// The old leader returns with its old queue and leads again. It asks the others before it sends.
 		w.start("a")
 		w.lead("a")
 		time.Sleep(time.Minute)
@@ -296,7 +296,7 @@ func TestNewLeaderSendsRemainingMessages(t *testing.T) {
 	})
 }
 
-// A leader that dies at once after an event, before anybody has its queue: the others have entered it themselves.
+// If a leader dies right after an event, before sharing its queue, the others have already queued the event themselves.
 func TestEventSurvivesLeaderThatNeverSharedIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := trio(t, ops)
@@ -464,7 +464,7 @@ func TestQueueOfLaterTermIsContinued(t *testing.T) {
 		w.lead("a")
 		time.Sleep(time.Second)
 		w.has("ops  c1.2")
-		w.happens("rg_error", "", "g") // the history was cut: its numbers begin again below the mark
+		w.happens("rg_error", "", "g") // the history was truncated, so its IDs restart below the mark
 		time.Sleep(time.Minute)
 		w.has("ops  c1.2", "ops  c1.1")
 		w.happens("rg_error", "", "g")

@@ -10,7 +10,7 @@ import (
 // A Failure says that the messages of a method do not reach one of its contacts.
 type Failure struct {
 	Method  string
-	Contact string // of mail; empty otherwise
+	Contact string // for mail; empty otherwise
 	Why     string
 	Retried bool // a message still waits, so the failure ends by itself when the receiver works again
 }

@@ -27,12 +27,12 @@ type Message struct {
 	Cluster   string           `json:"cluster"`
 	ClusterID string           `json:"cluster_id"`
 	Event     string           `json:"event"`
-	EventID   uint64           `json:"event_id,omitempty"` // in the history; 0: it is a test
+	EventID   uint64           `json:"event_id,omitempty"` // in the history; 0 for a test
 	At        time.Time        `json:"at"`
 	Severity  cluster.Severity `json:"severity"`
 	Node      string           `json:"node,omitempty"`
 	Group     string           `json:"group,omitempty"`
-	Reason    string           `json:"reason"`           // as the history says it
+	Reason    string           `json:"reason"`           // as worded in the history
 	Advice    string           `json:"advice,omitempty"` // what to do
 	Note      string           `json:"note,omitempty"`   // TEXT of the method
 	Method    string           `json:"method"`
@@ -41,7 +41,7 @@ type Message struct {
 
 const maxSubject = 160
 
-// Subject is the message on one line.
+// Subject returns the message on one line.
 func (m *Message) Subject() string {
 	where := strings.Join(strings.Fields(m.Node+" "+m.Group), " ")
 	if where != "" {
@@ -50,7 +50,7 @@ func (m *Message) Subject() string {
 	return cut(fmt.Sprintf("[%s] %s %s%s: %s", m.Cluster, strings.ToUpper(string(m.Severity)), m.Event, where, line(m.Reason)), maxSubject)
 }
 
-// Text is the message for a person.
+// Text returns the message in human-readable form.
 func (m *Message) Text() string {
 	var b strings.Builder
 	row := func(what, text string) {
@@ -74,7 +74,7 @@ func (m *Message) Text() string {
 	return b.String()
 }
 
-// line makes one line of a text, without control characters.
+// line joins a text into one line, without control characters.
 func line(s string) string {
 	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
@@ -84,7 +84,7 @@ func line(s string) string {
 	}, s)), " ")
 }
 
-// cut bounds a text to n bytes, between characters.
+// cut truncates a text to n bytes, at a character boundary.
 func cut(s string, n int) string {
 	return shorten.Middle(s, n)
 }

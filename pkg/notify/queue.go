@@ -17,14 +17,14 @@ const (
 	maxRecords   = 128
 	maxDetail    = 240
 	maxReason    = 512
-	maxQueueSize = 900 << 10 // bytes: it travels in one message between nodes
+	maxQueueSize = 900 << 10 // bytes; it must fit in one message between nodes
 )
 
 // The pause after a failed attempt doubles each time.
 const (
 	firstPause = 2 * time.Second
 	longPause  = 5 * time.Minute
-	testAge    = 10 * time.Minute // after which a test is given up
+	testAge    = 10 * time.Minute // age at which a test message is given up
 )
 
 // The final states of a message.
@@ -42,7 +42,7 @@ const (
 // An Item is one message that waits for one contact of a method.
 type Item struct {
 	Method   string           `json:"method"`
-	Contact  string           `json:"contact,omitempty"` // of mail
+	Contact  string           `json:"contact,omitempty"` // for mail
 	ID       string           `json:"id"`                // the event's number, or a test's
 	Event    string           `json:"event"`
 	EventID  uint64           `json:"event_id,omitempty"`
@@ -77,9 +77,9 @@ type Record struct {
 // A Count sums up the results of a method, including those whose records were dropped.
 type Count struct {
 	Delivered uint64    `json:"delivered,omitempty"`
-	Failed    uint64    `json:"failed,omitempty"` // tries
+	Failed    uint64    `json:"failed,omitempty"` // failed attempts
 	GivenUp   uint64    `json:"given_up,omitempty"`
-	Last      time.Time `json:"last,omitzero"` // delivery
+	Last      time.Time `json:"last,omitzero"` // last delivery
 	Error     string    `json:"error,omitempty"`
 	ErrorAt   time.Time `json:"error_at,omitzero"`
 }
@@ -87,12 +87,12 @@ type Count struct {
 // A Queue holds the waiting messages and the latest results. Term and Sequence order the queues of all members: the
 // leader's term, and its count of changes.
 type Queue struct {
-	Cluster  string            `json:"cluster"` // its id: another cluster's queue is not read
+	Cluster  string            `json:"cluster"` // cluster ID; other clusters' queues are ignored
 	Term     uint64            `json:"term"`
 	Sequence uint64            `json:"sequence"`
-	Mark     uint64            `json:"mark"` // the newest event that was looked at
+	Mark     uint64            `json:"mark"` // the newest event that was processed
 	Begun    bool              `json:"begun"`
-	Missed   uint64            `json:"missed,omitempty"` // events that the history had lost before they were looked at
+	Missed   uint64            `json:"missed,omitempty"` // events that left the history before they were processed
 	Items    []Item            `json:"items,omitempty"`
 	Records  []Record          `json:"records,omitempty"` // oldest first
 	Counts   map[string]*Count `json:"counts,omitempty"`
@@ -153,7 +153,7 @@ func contactsOf(m *cluster.Method) []string {
 	return []string{""}
 }
 
-// enter makes an item for each contact of the method.
+// enter queues an item for each contact of the method.
 func (q *Queue) enter(m *cluster.Method, item Item, by string, now time.Time) {
 	item.Method = m.Name
 	for _, c := range contactsOf(m) {
@@ -161,7 +161,7 @@ func (q *Queue) enter(m *cluster.Method, item Item, by string, now time.Time) {
 		q.Items = append(q.Items, item)
 	}
 	for len(q.Items) > maxItems {
-		// The oldest of the least severe makes room.
+		// Evict the oldest of the least severe items.
 		worst := 0
 		for i := range q.Items {
 			if !q.Items[i].Severity.AtLeast(q.Items[worst].Severity) {
@@ -209,7 +209,7 @@ func (q *Queue) expire(def *cluster.Definition, by string, now time.Time) []Reco
 	return ended
 }
 
-// hopeless says why an item must be given up; empty if it need not.
+// hopeless returns the reason why an item must be given up, or "" if there is none.
 func (q *Queue) hopeless(def *cluster.Definition, i *Item, now time.Time) string {
 	m := def.Method(i.Method)
 	last := ""
@@ -252,7 +252,7 @@ func (q *Queue) due(method string, now time.Time) (at int, next time.Time) {
 	return at, next
 }
 
-// hurry ends the pauses of a contact's messages.
+// hurry cancels the retry delays of a contact's messages.
 func (q *Queue) hurry(method, contact string) {
 	for i := range q.Items {
 		if x := &q.Items[i]; x.Method == method && x.Contact == contact {

@@ -43,7 +43,7 @@ type refusal string
 func (r refusal) Error() string      { return string(r) }
 func (refusal) Is(target error) bool { return target == ErrRefused }
 
-// networkVariables are what Go's clients for HTTP and TLS read from the environment.
+// networkVariables are the environment variables that Go's HTTP and TLS clients read.
 var networkVariables = strings.Fields("HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy " +
 	"SSL_CERT_FILE SSL_CERT_DIR GODEBUG")
 
@@ -63,7 +63,7 @@ type Sender struct {
 	workers chan struct{}
 }
 
-// NewSender makes a Sender. run starts clworker, and program runs a method's program with these variables.
+// NewSender creates a Sender. run starts clworker, and program runs a method's program with the given variables.
 func NewSender(run worker.Runner, program func(ctx context.Context, method, path string, env []string) error) *Sender {
 	return &Sender{run: run, program: program, workers: make(chan struct{}, maxWorkers)}
 }
@@ -91,7 +91,7 @@ func (s *Sender) deliver(ctx context.Context, o Order) error {
 			o.Env[name] = value
 		}
 	}
-	// Unrecorded, so that the alarm about a full state directory is still sent. clworker ends by itself in time.
+	// Unrecorded, so that the alarm about a full state directory is still sent. clworker enforces its own timeout.
 	c := executor.Command{Scope: executor.Scope{Kind: "notify", Name: o.Method.Name}, Op: "send", Args: []string{"notify"},
 		Timeout: Timeout(&o.Method) + startLimit, Unrecorded: true}
 	var result Result
@@ -112,7 +112,7 @@ func (s *Sender) deliver(ctx context.Context, o Order) error {
 	return nil
 }
 
-// Timeout is how long one attempt of a method may take.
+// Timeout returns how long one attempt of a method may take.
 func Timeout(m *cluster.Method) time.Duration {
 	if m.Timeout <= 0 {
 		return cluster.DefaultMethodTimeout
@@ -120,7 +120,7 @@ func Timeout(m *cluster.Method) time.Duration {
 	return m.Timeout
 }
 
-// Within calls send with the method's time limit. If that is exceeded, the error says so.
+// Within calls send with the method's timeout. If that is exceeded, the error says so.
 func Within(ctx context.Context, m *cluster.Method, send func(context.Context) error) error {
 	limit := Timeout(m)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not finished within %v", limit))
@@ -132,7 +132,7 @@ func Within(ctx context.Context, m *cluster.Method, send func(context.Context) e
 	return err
 }
 
-// environment has the variables for a program. Their names are documented (docs/notifications.md).
+// environment returns the variables for a program. Their names are documented (docs/notifications.md).
 func environment(msg *Message) []string {
 	return []string{"HOLDFAST_CLUSTER=" + msg.Cluster, "HOLDFAST_EVENT=" + msg.Event, "HOLDFAST_EVENT_ID=" + strconv.FormatUint(msg.EventID, 10),
 		"HOLDFAST_EVENT_NODE=" + msg.Node, "HOLDFAST_GROUP=" + msg.Group, "HOLDFAST_SEVERITY=" + string(msg.Severity), "HOLDFAST_SENTENCE=" + line(msg.Reason),
@@ -143,10 +143,10 @@ func environment(msg *Message) []string {
 // The headers of a webhook.
 const (
 	HeaderID        = "X-Holdfast-Id"
-	HeaderSignature = "X-Holdfast-Signature" // t=SECONDS,v1=HEX: HMAC-SHA256 over SECONDS, a point and the body
+	HeaderSignature = "X-Holdfast-Signature" // t=SECONDS,v1=HEX: HMAC-SHA256 over SECONDS, a dot and the body
 )
 
-// Sign is the value of HeaderSignature.
+// Sign returns the value of HeaderSignature.
 func Sign(key string, at time.Time, body []byte) string {
 	t := strconv.FormatInt(at.Unix(), 10)
 	h := hmac.New(sha256.New, []byte(key))
@@ -157,7 +157,7 @@ func Sign(key string, at time.Time, body []byte) string {
 
 const maxSecret = 4 << 10
 
-// CheckSecret says why a file must not be used for a secret; nil: it may.
+// CheckSecret returns an error if a file must not be used for a secret.
 func CheckSecret(path string) error {
 	_, err := ReadSecret(path)
 	return err

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// handshakeTimeout bounds what a stranger can hold open.
+	// handshakeTimeout limits how long an unauthenticated peer can hold a connection open.
 	handshakeTimeout = 3 * time.Second
 	// Limits on concurrent handshakes, per host and in total. Higher limits let an honest handshake keep its place
 	// longer during a connection flood: at 2,000 connections a second, 16 places lost every second honest handshake,
@@ -34,7 +34,7 @@ func (p *Peer) serverTLS() *tls.Config {
 	members := p.cfg.Identity.ServerTLS(p.member)
 	p.refuseVoid(members)
 	members.NextProtos = []string{p.named(ProtoPeer), p.named(ProtoRaft), p.named(protoRelay), p.named(ProtoBulk)}
-	// No grant, vote or entry of the log goes by the API, and its protocols are not ours to name.
+	// The API carries no grants, votes or log entries, and we cannot choose the names of its protocols.
 	clients := p.cfg.Identity.ClientDoorTLS(p.goodClient)
 	clients.NextProtos = []string{ProtoHTTP2, ProtoHTTP1}
 	join := p.cfg.Identity.JoinServerTLS()
@@ -86,7 +86,7 @@ func (p *Peer) accept(l net.Listener) {
 			if p.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
 			}
-			// Out of descriptors, most likely. Connections that wait are served when there are some again.
+			// Most likely the process is out of descriptors. Pending connections are served once some are free again.
 			p.log.Error("cannot accept a connection", "address", l.Addr().String(), "error", err)
 			if sleep.For(p.ctx, 100*time.Millisecond) != nil {
 				return
@@ -185,7 +185,7 @@ func (p *Peer) admitClient(c *tls.Conn, t *tracked, state tls.ConnectionState) {
 	}
 	c.SetDeadline(time.Time{})
 	p.conns.met(t, shown{proto: ProtoHTTP2, client: &client})
-	if p.goodClient(client) != nil { // deleted during the handshake, after which CheckClients finds the connection
+	if p.goodClient(client) != nil { // the client was deleted during the handshake; from here on CheckClients finds the connection
 		t.Close()
 		return
 	}
@@ -247,7 +247,7 @@ func (g *gate) enter(t *tracked, host string) (ends *tracked) {
 	return ends
 }
 
-// giveUp removes one of those for which among is true. There is at least one.
+// giveUp removes one of the waiting connections for which among returns true. There must be at least one.
 func (g *gate) giveUp(among func(waiting) bool) *tracked {
 	i := slices.IndexFunc(g.waiting, func(w waiting) bool { return among(w) && !w.conn.spoke.Load() })
 	if i < 0 {
@@ -270,12 +270,12 @@ type method struct {
 	inline bool
 }
 
-// Handle registers the handler of a method. Handlers run on goroutines of their own and may block. A second registration
+// Handle registers the handler for a method. Handlers run in their own goroutines and may block. A second registration
 // replaces the first.
 func (p *Peer) Handle(name string, h Handler) { p.register(name, method{serve: h}) }
 
-// HandleInline registers a handler that never blocks. It runs on the connection's reading goroutine, which makes it cheap and
-// holds up everything else on the connection while it runs. Its context ends only with the connection.
+// HandleInline registers a handler that never blocks. It runs in the connection's reader goroutine, which is cheap but
+// delays everything else on the connection. Its context is cancelled only when the connection closes.
 func (p *Peer) HandleInline(name string, h Handler) { p.register(name, method{serve: h, inline: true}) }
 
 func (p *Peer) register(name string, m method) {
@@ -291,7 +291,8 @@ func (p *Peer) register(name string, m method) {
 	p.handlers.Store(&next)
 }
 
-// Workers are goroutines that serve requests one after another, so that a steady stream of them makes no new goroutines.
+// workers is a pool of goroutines that serve requests one after another, so that a steady stream of requests starts no
+// new goroutines.
 type workers struct {
 	jobs chan job
 	quit <-chan struct{}

@@ -51,8 +51,8 @@ func BenchmarkCallParallel(b *testing.B) {
 	b.ReportMetric(float64(cpu()-before)/float64(b.N), "cpu-ns/op")
 }
 
-// BenchmarkSparseCalls calls 20 times a second, as leases do: with pauses a call costs more than in a row, because the
-// goroutines and the processor have gone to sleep.
+// BenchmarkSparseCalls makes 20 calls a second, as leases do. Spaced-out calls cost more than back-to-back ones,
+// because the goroutines and the processor go to sleep in between.
 func BenchmarkSparseCalls(b *testing.B) {
 	c := newCluster(b, nil, "n1", "n2")
 	defer c.close()

@@ -5,12 +5,12 @@ import (
 	"net"
 )
 
-// ProtoBulk carries the images of backups between members. Each stream has a connection of its own, so that it holds up
-// no call and no lease. It takes no way through another member: those are for the log and for leases.
+// ProtoBulk carries backup images between members. Each stream has its own connection, so that it delays neither calls
+// nor leases. It is never relayed through another member, because relays are reserved for the log and for leases.
 const ProtoBulk = "holdfast-bulk/1"
 
-// allowPauses is for a connection whose reader waits for a disk. Linux counts the time in which the reader's window is
-// closed as time without an acknowledgement (tcp(7), TCP_USER_TIMEOUT), and would end the connection after userTimeout.
+// allowPauses prepares a connection whose reader may wait for a disk. Linux counts the time during which the reader's
+// window is closed as unacknowledged time (tcp(7), TCP_USER_TIMEOUT), and would drop the connection after userTimeout.
 func allowPauses(c net.Conn) {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A reader that waits for its disk keeps its connection, in both directions. Only real TCP can show that.
+// A reader that waits for its disk keeps its connection, in both directions. Testing this needs real TCP.
 func TestStreamSurvivesPausedReader(t *testing.T) {
 	c := newCluster(t, nil, "n1", "n2")
 	defer c.peers["n1"].Close()
@@ -24,7 +24,7 @@ func TestStreamSurvivesPausedReader(t *testing.T) {
 		t.Fatal(far, err)
 	}
 	var writers sync.WaitGroup
-	for _, c := range []net.Conn{near, far} { // nobody reads, and the kernel's buffers take less
+	for _, c := range []net.Conn{near, far} { // nothing reads, and the data exceeds the kernel's buffers
 		writers.Go(func() {
 			c.SetWriteDeadline(time.Now().Add(3 * userTimeout))
 			if n, err := c.Write(make([]byte, 128<<20)); !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
 
-// clientOf makes a client's certificate as the cluster of the identity would.
+// clientOf creates a client certificate as the identity's cluster would.
 func clientOf(t testing.TB, id *identity.Identity, name string, number uint64, expires time.Time) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -49,7 +49,7 @@ func shows(cert *tls.Certificate, protos ...string) *tls.Config {
 		}}
 }
 
-// door serves the API of a node and says who came.
+// door serves a node's API and responds with the caller's identity.
 func door(t *testing.T, p *Peer) {
 	t.Helper()
 	srv := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -148,7 +148,7 @@ func TestClientConnections(t *testing.T) {
 		t.Errorf("counted as %+v, before as %+v", now, before)
 	}
 
-	// Deleted: its connection ends, and there is no other.
+	// Once the client is deleted, its connection is closed and it cannot open another.
 	conn, err := tls.Dial("tcp", addr, shows(&good, ProtoHTTP1))
 	if err != nil {
 		t.Fatal(err)
@@ -184,7 +184,7 @@ func isTimeout(err error) bool {
 	return errors.As(err, &n) && n.Timeout()
 }
 
-// refusedBy is nil if the other side ends the connection.
+// refusedBy returns nil if the other side closes the connection.
 func refusedBy(addr string, cfg *tls.Config) error {
 	conn, err := (&tls.Dialer{Config: cfg}).DialContext(context.Background(), "tcp", addr)
 	if err != nil {

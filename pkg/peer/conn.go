@@ -70,7 +70,7 @@ type connSet struct {
 	closed bool
 }
 
-// add takes a raw connection in. It returns nil, with the connection closed, once the set is closed.
+// add adds a raw connection to the set. If the set is closed, it closes the connection and returns nil.
 func (s *connSet) add(c net.Conn) *tracked {
 	t := &tracked{Conn: c, set: s}
 	s.mu.Lock()
@@ -105,7 +105,8 @@ func (s *connSet) met(t *tracked, v shown) {
 	s.mu.Unlock()
 }
 
-// where lists the connections past their handshake for which f, which is called under the lock, is true; by node.
+// where lists, by node, the connections that have completed their handshake and for which f returns true. f is called
+// with the lock held.
 func (s *connSet) where(f func(t *tracked) bool) []*tracked {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,7 +133,8 @@ func (s *connSet) name(t *tracked, node string) {
 	s.mu.Unlock()
 }
 
-// closeWhere closes the connections of the nodes for which gone is true; nameless ones are still in their handshake.
+// closeWhere closes the connections of the nodes for which gone returns true. Connections without a name are still in
+// their handshake.
 func (s *connSet) closeWhere(gone func(node string) bool) {
 	s.mu.Lock()
 	byNode := map[string][]*tracked{}
@@ -166,7 +168,7 @@ func (s *connSet) close() {
 	}
 }
 
-// A queue is the net.Listener by which connections of one protocol are handed out.
+// A queue is the net.Listener that hands out the connections of one protocol.
 type queue struct {
 	addr   net.Addr
 	conns  chan net.Conn
@@ -181,7 +183,7 @@ func newQueue(addr net.Addr) *queue {
 	return &queue{addr: addr, conns: make(chan net.Conn, queueLen), closed: make(chan struct{})}
 }
 
-// put hands a connection out, or closes it when nobody takes it.
+// put hands out a connection, or closes it if nothing accepts it.
 func (q *queue) put(c net.Conn) {
 	select {
 	case <-q.closed:
@@ -210,7 +212,7 @@ func (q *queue) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends Accept. Connections that nobody accepted are closed with the Peer, if not here.
+// Close unblocks Accept. Connections that were never accepted are closed either here or when the Peer is closed.
 func (q *queue) Close() error {
 	q.once.Do(func() { close(q.closed) })
 	for {

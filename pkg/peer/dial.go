@@ -12,17 +12,19 @@ import (
 )
 
 const (
-	// connectTimeout is for one address. A lost SYN is repeated by the kernel only after a second; a new attempt is sooner.
+	// connectTimeout applies to a single address. The kernel retransmits a lost SYN only after a second, so a new
+	// attempt is faster.
 	connectTimeout = 300 * time.Millisecond
 	// stagger is the head start of an address over the next.
 	stagger = 150 * time.Millisecond
-	// clientHandshakeTimeout is for TLS, once connected. A busy machine may need long for it.
+	// clientHandshakeTimeout applies to the TLS handshake after connecting, which can take a long time on a busy
+	// machine.
 	clientHandshakeTimeout = 1500 * time.Millisecond
 )
 
-// Dial connects to a node by one of the protocols. It tries all addresses of the node once, that which worked last first, each
-// 150 ms after the one before or when that has failed, and then ways through other members (relay.go). The connection is a *tls.Conn to the
-// verified node.
+// Dial connects to a node with one of the protocols. It tries each of the node's addresses once, starting with the one
+// that last worked. Each attempt starts 150 ms after the previous one, or as soon as that one fails. Dial then tries
+// relaying through other members (relay.go). The connection is a *tls.Conn to the verified node.
 func (p *Peer) Dial(ctx context.Context, node, proto string) (net.Conn, error) {
 	c, _, err := p.dial(ctx, node, proto)
 	if err == nil && proto == ProtoBulk {
@@ -77,7 +79,7 @@ func (p *Peer) dialOthers(ctx context.Context, node, proto, not string) (net.Con
 	return c, address, nil
 }
 
-// direct completes the addresses and puts that which worked last first.
+// direct completes the addresses and moves the one that last worked to the front.
 func (p *Peer) direct(node string, addresses []string) []string {
 	p.mu.Lock()
 	good := p.good[node]
@@ -143,7 +145,7 @@ func race(ctx context.Context, addresses []string, dial func(context.Context, st
 	return nil, "", errors.Join(errs...)
 }
 
-// dialAddress connects by the protocol of this node's epoch.
+// dialAddress connects with the protocol for this node's epoch.
 func (p *Peer) dialAddress(ctx context.Context, node, proto, address string) (net.Conn, error) {
 	c, err := p.connect(ctx, node, p.named(proto), address)
 	if noProtocol(err) && ctx.Err() == nil {
@@ -154,7 +156,7 @@ func (p *Peer) dialAddress(ctx context.Context, node, proto, address string) (ne
 	return c, err
 }
 
-// connect connects by the protocol as it is named.
+// connect connects with exactly the given protocol name.
 func (p *Peer) connect(ctx context.Context, node, proto, address string) (net.Conn, error) {
 	dctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	raw, err := p.cfg.Dial(dctx, address)

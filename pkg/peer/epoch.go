@@ -43,7 +43,7 @@ func (e *EpochError) Error() string {
 // Is makes errors.Is(err, ErrOtherEpoch) hold.
 func (e *EpochError) Is(target error) bool { return target == ErrOtherEpoch }
 
-// epoch is this node's; a cluster that was never forced is in its first.
+// epoch returns this node's epoch. A cluster that was never forced is in its first epoch.
 func (p *Peer) epoch() uint64 { return max(p.cfg.Epoch, 1) }
 
 // named returns the protocol as the handshake names it in this node's epoch. Daemons of versions without epochs are in
@@ -68,8 +68,8 @@ func (p *Peer) tellEpoch(c net.Conn) {
 	_, _ = fmt.Fprintf(c, "%d\n", p.epoch())
 }
 
-// noProtocol reports whether the handshake failed because the other side has no such protocol, which it says at once. The alert has no
-// type that could be asked for; a test holds the text.
+// noProtocol reports whether the handshake failed because the other side does not support the protocol, which it
+// signals immediately. The alert has no error type to check for, so a test pins its text.
 func noProtocol(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "tls: no application protocol")
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// MaxFrame is the largest frame in bytes, header excluded.
+// MaxFrame is the maximum frame size in bytes, excluding the header.
 const MaxFrame = 1 << 20
 
 // maxMethod is the longest name of a method in bytes.

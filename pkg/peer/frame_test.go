@@ -47,8 +47,8 @@ func TestReadFrameBounds(t *testing.T) {
 	}
 }
 
-// Whatever arrives, the reader neither panics nor takes more than the limit, and what it takes means the same when it is
-// written again.
+// For any input, the reader neither panics nor accepts more than the limit, and an accepted frame keeps its meaning
+// when it is encoded again.
 func FuzzReadFrame(f *testing.F) {
 	f.Add(appendFrame(nil, kindRequest, 1, time.Second, "lease", "body"))
 	f.Add(appendFrame(nil, kindReply, 1, 0, "", "body"))

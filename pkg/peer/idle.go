@@ -7,21 +7,23 @@ import (
 )
 
 // A machine that crashes does not close its connections. If it is back before keepAlive has noticed, a connection to it
-// still looks good, and its new kernel answers the next request with a reset. Nobody can tell then whether the request
-// was served, so it must not be sent again. A ping may be sent again, so on an idle connection a ping goes first.
+// still looks healthy, and its new kernel answers the next request with a reset. The caller then cannot tell whether
+// the request was served, so it must not be resent. A ping is safe to resend, so a ping is sent first on an idle
+// connection.
 
-// trustFor is how long a connection needs no ping after the other side was heard on it. No machine boots so fast.
+// trustFor is how long a connection needs no ping after receiving something from the other side. No machine reboots
+// that fast.
 const trustFor = 100 * time.Millisecond
 
-// errStalled ends a connection on which nothing has come back for the stall timeout.
+// errStalled is the reason for closing a connection on which nothing has been received for the stall timeout.
 var errStalled = errors.New("no answer")
 
-// liveConn is conn for a request: it returns a connection on which the other side has just been heard. For a node that
-// is silent, the call fails as it would without the ping.
+// liveConn is like conn, but for requests: it returns a connection on which the other side has just been heard from. If
+// the node is silent, the call fails as it would without the ping.
 func (l *link) liveConn(ctx context.Context) (*clientConn, error) {
 	for {
 		c, err := l.conn(ctx)
-		if err != nil || l.quick || !c.idle() { // quick calls are repeated anyway, and must not wait
+		if err != nil || l.quick || !c.idle() { // quick calls are retried anyway, and must not wait
 			return c, err
 		}
 		switch _, err := c.call(ctx, kindPing, "", nil); {
@@ -35,7 +37,7 @@ func (l *link) liveConn(ctx context.Context) (*clientConn, error) {
 	}
 }
 
-// idle reports whether the other side has not been heard for trustFor.
+// idle reports whether nothing has been received from the other side for trustFor.
 func (c *clientConn) idle() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// pass lets fake time pass, and everything finish that is due by then.
+// pass advances fake time and lets everything that is due by then finish.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// count gives a node the method "count", and returns how often it was served.
+// count registers the method "count" on a node and returns a counter of its calls.
 func count(p *Peer) *int {
 	served := new(int)
 	p.Handle("count", func(context.Context, string, []byte) ([]byte, error) { *served++; return nil, nil })

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
 
-// ProtoImage brings the image of a node to the node's rescue system, which has no certificate. One request, and then the stream until the end of the
-// connection. Whoever serves it checks the secret in the request.
+// ProtoImage delivers a node's image to that node's rescue system, which has no certificate. After a single request,
+// the image is streamed until the connection closes. The server checks the secret in the request.
 const ProtoImage = "holdfast-image/1"
 
 const (
@@ -46,12 +46,12 @@ func (p *Peer) serveImage(c *tls.Conn) {
 		p.log.Warn("an image was refused", "remote", remote, "error", err)
 		c.SetWriteDeadline(time.Now().Add(imageStall))
 		_, _ = c.Write(appendFrame(nil, kindFailure, 0, 0, "", err.Error()))
-	case err != nil: // without the end of the TLS stream the other side knows that something is missing
+	case err != nil: // the missing TLS close tells the other side that the image is incomplete
 		p.log.Warn("an image was sent only in part", "remote", remote, "error", err)
 		return
 	}
 	c.CloseWrite()
-	c.SetReadDeadline(time.Now().Add(imageStall)) // until the other side has read all and closes: a reset would overtake the rest
+	c.SetReadDeadline(time.Now().Add(imageStall)) // wait until the other side has read everything and closes; a reset would overtake the remaining data
 	_, _ = io.Copy(io.Discard, c)
 }
 
@@ -83,8 +83,8 @@ func (w *patient) Write(b []byte) (int, error) {
 	return w.c.Write(b)
 }
 
-// OpenImage asks the members at the token's addresses, one after another, for the image of the token's node. The reader ends with io.EOF only after
-// everything was sent. dial replaces TCP if not nil.
+// OpenImage asks the members at the token's addresses, one after another, for the image of the token's node. The reader
+// returns io.EOF only if the whole image was sent. If dial is not nil, it is used instead of TCP.
 func OpenImage(ctx context.Context, t *identity.Token, request []byte, dial func(context.Context, string) (net.Conn, error)) (io.ReadCloser, error) {
 	if dial == nil {
 		dial = dialTCP

@@ -16,13 +16,14 @@ import (
 const (
 	// maxJoinFrame limits the size of a join request and of its answer.
 	maxJoinFrame = 256 << 10
-	// joinReadTimeout bounds the wait for a stranger's request, joinTimeout the work on it.
+	// joinReadTimeout limits the wait for an unauthenticated peer's request, and joinTimeout limits the time to handle
+	// it.
 	joinReadTimeout = 3 * time.Second
 	joinTimeout     = 30 * time.Second
 	// Rate limit for joins: the burst, and the rate per second.
 	joinBurst = 8
 	joinRate  = 2
-	// maxJoining bounds the strangers' connections that are open at once.
+	// maxJoining limits the number of connections from unauthenticated peers that are open at once.
 	maxJoining = 32
 	// joinPatience is how long a new node keeps retrying busy members, once per joinPause; some thirty nodes may be
 	// ahead of it. Retrying does not spend the token, because a deferred request was not served.
@@ -32,7 +33,7 @@ const (
 
 var errPutOff = errors.New("too many nodes are joining at once; try again in some seconds")
 
-// serveJoin serves the one request of a node without certificate.
+// serveJoin serves the single request of a node that has no certificate.
 func (p *Peer) serveJoin(c *tls.Conn) {
 	defer closeNow(c)
 	remote := c.RemoteAddr().String()
@@ -47,7 +48,7 @@ func (p *Peer) serveJoin(c *tls.Conn) {
 		p.log.Debug("a join sent no request", "remote", remote, "error", err)
 		return
 	}
-	// Only after reading: a close over unread bytes is a reset, which would overtake the answer.
+	// Check only after reading. Closing with unread data sends a reset, which would overtake the answer.
 	if !p.joins.take(time.Now()) {
 		_ = send(&w, kindBusy, 0, 0, "", "")
 		if kept, ok := p.joinLines.tell(time.Now()); ok {
@@ -72,7 +73,7 @@ func (p *Peer) serveJoin(c *tls.Conn) {
 	c.CloseWrite()
 }
 
-// A bucket lets joinBurst events pass at once and joinRate a second.
+// A bucket is a token bucket that allows bursts of joinBurst events and joinRate events per second.
 type bucket struct {
 	mu   sync.Mutex
 	used float64
@@ -91,9 +92,9 @@ func (b *bucket) take(now time.Time) bool {
 	return true
 }
 
-// AskToJoin sends a join request to the token's addresses, one after another, until one member answers, and returns the
-// answer. A refusal by the cluster is a *RemoteError; the next address is then not asked. Members that are busy with other joins
-// are asked again for joinPatience. dial replaces TCP if not nil.
+// AskToJoin sends a join request to the token's addresses, one after another, and returns the first answer from a
+// member. A refusal by the cluster is a *RemoteError, and no further address is tried. Members that are busy with other
+// joins are retried for up to joinPatience. If dial is not nil, it is used instead of TCP.
 func AskToJoin(ctx context.Context, t *identity.Token, request []byte,
 	dial func(ctx context.Context, address string) (net.Conn, error)) ([]byte, error) {
 	if dial == nil {

@@ -19,13 +19,13 @@ import (
 const (
 	// wanted is how long after its last use a link is still redialled automatically.
 	wanted = 30 * time.Second
-	// Pauses between the starts of two rounds of dialling.
+	// The backoff between the starts of consecutive dialling rounds.
 	firstBackoff = 50 * time.Millisecond
 	maxBackoff   = 250 * time.Millisecond
 )
 
-// A link is our side of the calls to one node: one connection, made when it is needed. Quick calls have a link of their own, so that they
-// never wait behind a large message, which may take long or never arrive.
+// A link is the client side of the calls to one node. It has one connection, opened on demand. Quick calls have their
+// own link, so that they never wait behind a large message, which may be slow or never arrive.
 type link struct {
 	p     *Peer
 	node  string
@@ -38,12 +38,12 @@ type link struct {
 	upAt    time.Time
 	err     error         // why it is not up
 	ended   bool          // for good; err says why
-	changed chan struct{} // closed at the next change of up or ended; nil if nobody waits
+	changed chan struct{} // closed when up or ended next changes; nil if there are no waiters
 }
 
-// Call asks a node and waits for the answer, which is the caller's to keep. While there is no connection it waits for one, as
-// long as the context allows. A call to the own node runs the handler in the caller's goroutine. See the package comment for
-// what errors mean.
+// Call sends a request to a node and waits for the answer, which the caller may keep. If there is no connection, it
+// waits for one as long as the context allows. A call to the local node runs the handler in the caller's goroutine. See
+// the package comment for what errors mean.
 func (p *Peer) Call(ctx context.Context, node, method string, body []byte) ([]byte, error) {
 	if n := headSize + requestSize + len(method) + len(body); n > MaxFrame {
 		return nil, fmt.Errorf("call %s of node %s: %w: %d bytes, at most %d fit", method, node, ErrTooLarge, n, MaxFrame)
@@ -79,7 +79,8 @@ func (p *Peer) callSelf(ctx context.Context, method string, body []byte) ([]byte
 	return answer, nil
 }
 
-// SetQuick names the methods whose calls have a connection of their own: small questions with small answers, which others wait for.
+// SetQuick names the methods whose calls use a separate connection. These are small requests with small answers that
+// other work waits for.
 func (p *Peer) SetQuick(methods ...string) {
 	quick := map[string]bool{}
 	for _, m := range methods {
@@ -109,7 +110,7 @@ func (p *Peer) link(node string, quick bool) (*link, error) {
 	return l, nil
 }
 
-// conn returns the link's connection, and waits for one if need be.
+// conn returns the link's connection, waiting for one if necessary.
 func (l *link) conn(ctx context.Context) (*clientConn, error) {
 	for {
 		l.mu.Lock()
@@ -148,7 +149,8 @@ func (l *link) redial(pause time.Duration) {
 	l.p.wg.Go(func() { l.dial(pause) })
 }
 
-// dial tries, after a pause, until there is a connection, nobody wants one any more, or the link has ended.
+// dial waits for the pause and then keeps dialling until it has a connection, no caller wants one any more, or the link
+// is closed.
 func (l *link) dial(pause time.Duration) {
 	for backoff := firstBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		if sleep.For(l.p.ctx, pause) != nil {
@@ -163,8 +165,8 @@ func (l *link) dial(pause time.Duration) {
 	}
 }
 
-// connect makes one round of dialling. In TLS 1.3 the client is done before the server has looked at its certificate; the
-// server's first frame says that it took us.
+// connect performs one round of dialling. In TLS 1.3 the client finishes before the server has checked its certificate,
+// so the server's first frame signals that it accepted us.
 func (l *link) connect() (*clientConn, error) {
 	nc, address, err := l.p.dial(l.p.ctx, l.node, ProtoPeer)
 	if err != nil {
@@ -177,7 +179,7 @@ func (l *link) connect() (*clientConn, error) {
 	return c, err
 }
 
-// greet waits for the server's first frame on a new connection, which it closes if none comes.
+// greet waits for the server's first frame on a new connection, and closes the connection if none arrives.
 func (l *link) greet(nc net.Conn) (*clientConn, error) {
 	c := newClientConn(l, nc)
 	nc.SetReadDeadline(time.Now().Add(clientHandshakeTimeout))
@@ -198,7 +200,7 @@ func (l *link) greet(nc net.Conn) (*clientConn, error) {
 // ErrRefused means that the other node does not let this one in.
 var ErrRefused = errors.New("the node refused this node's certificate, because it does not count this node as a member or the certificate is void")
 
-// RefusedBy lists the nodes that do not let this one in, as the last calls to them have shown.
+// RefusedBy lists the nodes that refused this node on the most recent calls to them.
 func (p *Peer) RefusedBy() []string {
 	p.mu.Lock()
 	links := slices.AppendSeq(slices.Collect(maps.Values(p.links)), maps.Values(p.quickLinks))
@@ -215,7 +217,7 @@ func (p *Peer) RefusedBy() []string {
 	return slices.Compact(out)
 }
 
-// refusal says in words what the other side's TLS alert means here.
+// refusal translates the other side's TLS alert into a readable error.
 func refusal(err error) error {
 	if strings.HasSuffix(err.Error(), "tls: bad certificate") {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
@@ -223,7 +225,7 @@ func refusal(err error) error {
 	return err
 }
 
-// dialled takes the outcome of one round and reports whether another is needed.
+// dialled records the outcome of one round and reports whether another is needed.
 func (l *link) dialled(c *clientConn, err error) (again bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -245,7 +247,7 @@ func (l *link) dialled(c *clientConn, err error) (again bool) {
 	return false
 }
 
-// down takes note that a connection has ended.
+// down records that a connection has closed.
 func (l *link) down(c *clientConn, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -277,7 +279,7 @@ func (l *link) wake() {
 	}
 }
 
-// A clientConn is one connection with the calls that wait on it.
+// A clientConn is one connection and its pending calls.
 type clientConn struct {
 	l *link
 
@@ -361,7 +363,7 @@ func (c *clientConn) begin(k *call) (uint32, error) {
 		return 0, c.err
 	}
 	c.lastID++
-	for c.lastID == 0 || c.pending[c.lastID] != nil { // after 2^32 calls; the pings of tick have the id 0
+	for c.lastID == 0 || c.pending[c.lastID] != nil { // wraps after 2^32 calls; tick's pings use ID 0
 		c.lastID++
 	}
 	c.pending[c.lastID] = k
@@ -372,7 +374,7 @@ func (c *clientConn) begin(k *call) (uint32, error) {
 	return c.lastID, nil
 }
 
-// abandon forgets a call; it reports false if the call is complete, or is being completed.
+// abandon forgets a call. It returns false if the call has completed or is being completed.
 func (c *clientConn) abandon(id uint32) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -395,8 +397,9 @@ func (c *clientConn) watch() {
 	c.timer.Reset(d)
 }
 
-// tick looks whether the other side is silent: it sends a ping at the first tick, tries another address if that is not answered at
-// the next, and gives the connection up after the stall timeout. Time in which this process did not run counts for nothing.
+// tick checks whether the other side is silent. It sends a ping on the first tick, tries another address if the ping is
+// unanswered on the next, and abandons the connection after the stall timeout. Time during which this process was not
+// running does not count.
 func (c *clientConn) tick() {
 	stall := c.l.p.cfg.StallTimeout
 	c.mu.Lock()
@@ -411,7 +414,7 @@ func (c *clientConn) tick() {
 	silent := now.Sub(c.since)
 	ping := !c.pinged
 	c.pinged = true
-	move := !ping && !c.moving && silent < stall // the ping of the tick before was not answered
+	move := !ping && !c.moving && silent < stall // the previous tick's ping was not answered
 	if move && c.l.p.ctx.Err() == nil {
 		c.moving = true
 		c.l.p.wg.Go(c.move)
@@ -488,14 +491,14 @@ func (p *Peer) leave(node, way string) {
 	}
 }
 
-// silentFor reports whether something is awaited and nothing has come back for so long.
+// silentFor reports whether an answer is pending and nothing has been received for d.
 func (c *clientConn) silentFor(d time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.err == nil && !c.since.IsZero() && time.Since(c.since) >= d
 }
 
-// replace puts a new connection into the place of an old one, if that is still there.
+// replace swaps an old connection for a new one, if the old one is still in use.
 func (l *link) replace(old, fresh *clientConn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -549,7 +552,7 @@ func (c *clientConn) read() {
 	}
 }
 
-// fail ends the connection and all calls on it. The first reason counts.
+// fail closes the connection and fails all calls on it. Only the first reason is kept.
 func (c *clientConn) fail(err error) {
 	c.mu.Lock()
 	if c.err != nil {

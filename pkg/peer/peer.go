@@ -47,19 +47,19 @@ var (
 	ErrClosed = errors.New("the connections to other nodes are closed")
 )
 
-// A RemoteError is the error with which the other side's handler answered.
+// A RemoteError is an error returned by the other side's handler.
 type RemoteError struct {
 	Node, Method, Text string
 }
 
 func (e *RemoteError) Error() string { return fmt.Sprintf("node %s: %s: %s", e.Node, e.Method, e.Text) }
 
-// A Handler serves one method. from is the verified name of the calling node. The body is the handler's until it returns; the
-// answer is copied before the handler's goroutine goes on. The context ends with the connection, and when the caller's own
-// wait is over.
+// A Handler serves one method. from is the verified name of the calling node. The handler owns body until it returns,
+// and its answer is copied before its goroutine continues. The context is cancelled when the connection closes or the
+// caller's own wait expires.
 type Handler func(ctx context.Context, from string, body []byte) ([]byte, error)
 
-// Config says how a Peer is made. Identity and Members are needed.
+// Config configures a Peer. Identity and Members are required.
 type Config struct {
 	Identity *identity.Identity
 	// ListenAddrs are host:port or host (DefaultPort).
@@ -75,29 +75,32 @@ type Config struct {
 	Client func(identity.Client) error
 	// Logger is slog.Default() if nil.
 	Logger *slog.Logger
-	// OnHeard, if set, is called for each frame that a member sent. It must not block.
+	// OnHeard, if set, is called for each frame received from a member. It must not block.
 	OnHeard func(node string)
-	// Join, if set, serves the one request of a node without certificate: body is what the node sent, remote its address.
-	// The answer goes back as it is; an error's text goes back to a stranger.
+	// Join, if set, serves the single request of a node that has no certificate. body is the node's request and remote
+	// is its address. The answer is sent back unchanged. The text of an error is sent to an unauthenticated peer.
 	Join func(ctx context.Context, remote string, body []byte) ([]byte, error)
-	// Image, if set, serves a rescue system that asks for the image of its node: it checks the request, and writes the image. An error's text goes back
-	// to a stranger.
+	// Image, if set, serves a rescue system that asks for its node's image. It checks the request and writes the image.
+	// The text of an error is sent to an unauthenticated peer.
 	Image func(ctx context.Context, remote string, body []byte, w io.Writer) error
-	// StallTimeout is how long calls may wait with nothing at all coming back before the connection is given up; 0 is 1 s.
+	// StallTimeout is how long calls may wait without receiving anything before the connection is abandoned. 0 means 1
+	// s.
 	StallTimeout time.Duration
-	// MoveAfter is how long nothing may come back before another address of the node is tried beside the connection, which is given
-	// up for it if it is still silent when that one answers; 0 is a quarter of StallTimeout, and the least is 50 ms.
+	// MoveAfter is how long a connection may be silent before another address of the node is tried in parallel. If that
+	// address answers while the connection is still silent, the link switches to it. 0 means a quarter of StallTimeout,
+	// and the minimum is 50 ms.
 	MoveAfter time.Duration
-	// Epoch is the cluster's, as this node knows it; 0 is the first. There are no connections between members of two epochs.
+	// Epoch is the cluster's epoch as this node knows it; 0 means the first. Members in different epochs cannot connect
+	// to each other.
 	Epoch uint64
-	// OnNewerEpoch, if set, is called when a member has said that it belongs to a newer epoch than this node. It may take as
-	// long as writing a small file.
+	// OnNewerEpoch, if set, is called when a member reports a newer epoch than this node's. It may take as long as
+	// writing a small file.
 	OnNewerEpoch func(node string, epoch uint64)
 	// Source, if set, returns the local address for connections to an address, or the zero Addr to let the system
 	// choose. It must not return an address that moves, because a connection dies when its local address leaves the
 	// machine.
 	Source func(address string) netip.Addr
-	// Dial and Listen replace TCP.
+	// Dial and Listen, if set, are used instead of TCP.
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	Listen func(address string) (net.Listener, error)
 }
@@ -135,8 +138,8 @@ type Peer struct {
 	good       map[string]string // node -> address that worked last, or other way
 }
 
-// New listens and begins to serve. An address that the machine does not have at the moment (an interface that is down) is
-// tried again every second; any other failure to listen is an error.
+// New listens and starts serving. If the machine does not currently have an address (its interface is down), New
+// retries it every second. Any other failure to listen is an error.
 func New(cfg Config) (*Peer, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
@@ -233,9 +236,9 @@ func (p *Peer) Addrs() []net.Addr {
 	return out
 }
 
-// Listener hands out the connections of one protocol: ProtoRaft, ProtoBulk, or ProtoHTTP2 and ProtoHTTP1, which share one listener.
-// Connections that came before the first call were closed. The connections are *tls.Conn. PeerOf names the node; those of the API are
-// clients', whom identity.ClientOf names.
+// Listener returns the listener for one protocol: ProtoRaft, ProtoBulk, or ProtoHTTP2 and ProtoHTTP1, which share a
+// listener. Connections that arrive before the first call are closed. The connections are of type *tls.Conn, and PeerOf
+// returns their node. API connections come from clients, which identity.ClientOf identifies.
 func (p *Peer) Listener(proto string) net.Listener {
 	if proto == ProtoHTTP1 {
 		proto = ProtoHTTP2
@@ -257,8 +260,7 @@ func (p *Peer) Listener(proto string) net.Listener {
 	return q
 }
 
-// CheckMembers closes the connections of nodes that are members no longer. The caller calls it after each change of the
-// membership.
+// CheckMembers closes the connections of nodes that are no longer members. Call it after each membership change.
 func (p *Peer) CheckMembers() {
 	gone := func(node string) bool { return !p.member(node) }
 	p.mu.Lock()
@@ -315,7 +317,7 @@ func (p *Peer) heard(node string) {
 	}
 }
 
-// Close ends all links and waits for everything that the Peer has started, handlers included.
+// Close closes all links and waits for everything that the Peer has started, including handlers.
 func (p *Peer) Close() error {
 	p.mu.Lock()
 	p.closed = true

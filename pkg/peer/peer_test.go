@@ -36,7 +36,7 @@ type cluster struct {
 	heard   map[string]int                 // "to<from"
 }
 
-// identities makes a cluster's identities, as create and join do.
+// identities creates a cluster's identities, as create and join do.
 func identities(t testing.TB, names ...string) map[string]*identity.Identity {
 	t.Helper()
 	dir := t.TempDir()
@@ -107,7 +107,7 @@ func (c *cluster) start(name string, change func(*Config)) *Peer {
 		cfg.ListenAddrs = []string{":6191"}
 	} else {
 		cfg.ListenAddrs = []string{"127.0.0.1:0"}
-		// In real time a busy machine would look like a dead node. The tests in fake time cover these two limits.
+		// In real time, a busy machine would look like a dead node. The fake-time tests cover these two timeouts.
 		cfg.StallTimeout = 20 * time.Second
 		cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return dialTCP(context.WithoutCancel(ctx), address)
@@ -152,7 +152,7 @@ func (c *cluster) close() {
 	}
 }
 
-// call calls with a timeout.
+// call makes a call with a timeout.
 func (c *cluster) call(from, to, method string, body []byte, timeout time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -198,7 +198,7 @@ func TestCall(t *testing.T) {
 		if _, err := c.call("n1", "n2", "echo", make([]byte, MaxFrame), time.Second); !errors.Is(err, ErrTooLarge) {
 			t.Errorf("too large call: %v", err)
 		}
-		// An answer that does not fit is an error of this call, not of the connection.
+		// An oversized answer fails the call but not the connection.
 		c.peers["n2"].Handle("huge", func(context.Context, string, []byte) ([]byte, error) { return make([]byte, MaxFrame), nil })
 		if _, err := c.call("n1", "n2", "huge", nil, time.Second); err == nil || !strings.Contains(err.Error(), "too large") {
 			t.Errorf("an answer beyond the frame: %v", err)
@@ -212,7 +212,7 @@ func TestCall(t *testing.T) {
 	})
 }
 
-// A body that the handler got must be untouched by frames that come later.
+// Later frames must not overwrite a body that a handler has received.
 func TestConcurrentCallsKeepTheirBodies(t *testing.T) {
 	c := newCluster(t, nil, "n1", "n2")
 	defer c.close()
@@ -255,7 +255,7 @@ func TestTimedOutCallDoesNotAffectLaterCalls(t *testing.T) {
 	})
 }
 
-// The handler's context ends with the caller's wait.
+// The handler's context expires together with the caller's wait.
 func TestHandlerSeesTheDeadline(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		took := make(chan time.Duration, 1)
@@ -285,7 +285,7 @@ func TestSlowHandlerKeepsTheConnection(t *testing.T) {
 	})
 }
 
-// A peer whose process stands still (its kernel still acknowledges) is given up after the stall timeout.
+// A peer whose process is frozen (its kernel still acknowledges) is abandoned after the stall timeout.
 func TestStalledPeerIsDisconnected(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
@@ -323,7 +323,7 @@ func TestReconnectAfterHeal(t *testing.T) {
 			onLAN(t, nil, func(t *testing.T, c *cluster) {
 				c.mustCall("n1", "n2", "echo", "a")
 				c.lan.Isolate("n1")
-				for end := time.Now().Add(outage); time.Now().Before(end); { // leases go on asking
+				for end := time.Now().Add(outage); time.Now().Before(end); { // lease requests keep coming
 					if _, err := c.call("n1", "n2", "echo", nil, 300*time.Millisecond); err == nil {
 						t.Fatal("a call passed the cut")
 					}
@@ -400,7 +400,7 @@ func TestLinkMovesToTheOtherNetwork(t *testing.T) {
 		}
 		took := time.Since(start)
 		t.Logf("answer on the other network after %v", took)
-		if took > 400*time.Millisecond { // of fake time: after MoveAfter, long before the stall timeout
+		if took > 400*time.Millisecond { // fake time: after MoveAfter, long before the stall timeout
 			t.Errorf("the move took %v", took)
 		}
 		// A call that is waiting while the link moves fails immediately, and is not sent twice.
@@ -420,7 +420,7 @@ func TestLinkMovesToTheOtherNetwork(t *testing.T) {
 	})
 }
 
-// A link whose node answers pings stays, however long a call waits.
+// A link does not move while its node answers pings, however long a call waits.
 func TestHealthyLinkDoesNotMove(t *testing.T) {
 	onLAN(t, []string{"net1", "net2"}, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
@@ -523,7 +523,7 @@ func TestRemovedMemberIsShutOut(t *testing.T) {
 
 func TestStrangersAreRefused(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
-		foreign := identities(t, "n2")["n2"] // same cluster name, same node name, another CA
+		foreign := identities(t, "n2")["n2"] // same cluster name and node name, but a different CA
 		none := foreign.ClientTLS("n1")
 		none.GetClientCertificate = nil
 		for name, cfg := range map[string]*tls.Config{"another cluster's node": foreign.ClientTLS("n1"), "no certificate": none} {
@@ -654,7 +654,7 @@ func TestBusy(t *testing.T) {
 func TestJoin(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		n1 := c.ids["n1"]
-		addrs := append([]string{"10.1.0.99:6191"}, c.lan.Host("n1").Addresses(port)...) // the first does not exist
+		addrs := append([]string{"10.1.0.99:6191"}, c.lan.Host("n1").Addresses(port)...) // the first address does not exist
 		text, hash := identity.NewToken(n1.ClusterName, n1.ClusterUUID, n1.CAFingerprint(), addrs, "n4")
 		tok, err := identity.ParseToken(text)
 		if err != nil {
@@ -682,7 +682,7 @@ func TestJoin(t *testing.T) {
 		if !errors.As(err, &remote) || !strings.Contains(err.Error(), "does not know this join token") {
 			t.Errorf("a wrong secret: %v", err)
 		}
-		// A member that is no node of the token's cluster gets no secret.
+		// A node that does not belong to the token's cluster never receives the secret.
 		other := identities(t, "x")["x"]
 		text, _ = identity.NewToken(other.ClusterName, other.ClusterUUID, other.CAFingerprint(), c.lan.Host("n1").Addresses(port), "n4")
 		wrong, _ := identity.ParseToken(text)
@@ -712,7 +712,7 @@ func TestJoin(t *testing.T) {
 		if asked != before+30 {
 			t.Errorf("30 joins were served %d times", asked-before)
 		}
-		// Without a join handler the protocol does not exist.
+		// Without a join handler, the join protocol is not offered.
 		tok.Addresses = c.lan.Host("n2").Addresses(port)
 		if _, err := AskToJoin(ctx, tok, tok.Secret[:], h.Dial); err == nil {
 			t.Error("a node without a join handler answered")

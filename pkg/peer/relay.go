@@ -31,22 +31,24 @@ const (
 	protoRelay = "holdfast-relay/1"
 	// viaRelay is the prefix of a relayed route, used in place of an address.
 	viaRelay = "by way of "
-	// maxRelays is how many members are tried in one round of dialling. The next round begins with others.
+	// maxRelays is how many members are tried in one round of dialling. The next round starts with different ones.
 	maxRelays = 3
-	// relayAfter is how long nothing may come back, at least, before a way through another member is tried.
+	// relayAfter is the minimum silence before a relay through another member is tried.
 	relayAfter = 250 * time.Millisecond
-	// relayTimeout is for the question and the answer of a relay, its own connection to the node included.
+	// relayTimeout covers the request to a relay and its answer, including the time the relay takes to connect to the
+	// node.
 	relayTimeout = time.Second
 	// relayStuck is how long a relay waits for a side that is not reading.
 	relayStuck = 5 * time.Second
-	// Where no relay reaches a node either, which is so when the node is down, the next round waits longer each time. One at a time is enough.
+	// If no relay reaches a node either, as when the node is down, each round waits longer than the last. One round at
+	// a time is enough.
 	firstPause, lastPause = 250 * time.Millisecond, 4 * time.Second
 	// Limits on concurrently relayed connections, per member and in total.
 	maxPassedFor, maxPassed = 32, 256
-	// A node that is reached through another one is tried directly after firstLook, and then ever more rarely, at last every lookDirect. It is
-	// reached directly again when that has worked twice in a row.
+	// A node that is reached through a relay is tried directly after firstLook, and then at growing intervals of up to
+	// lookDirect. The direct path is used again once it has worked twice in a row.
 	firstLook, lookDirect = 250 * time.Millisecond, 2 * time.Second
-	// oldRelay is for how long a member that knows no relays is not asked again.
+	// oldRelay is how long a member that does not support relaying is skipped.
 	oldRelay = time.Minute
 
 	relayYes, relayNo = '+', '-'
@@ -73,7 +75,7 @@ type try struct {
 
 var errTried = errors.New("other paths were tried a moment ago")
 
-// begin reports whether relays may be asked for the node now; end must follow.
+// begin reports whether relays may be asked for the node now. If so, the caller must call end.
 func (r *relays) begin(node string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,7 +131,8 @@ func (r *relays) candidates(own, node, not string) []string {
 	return out[:min(len(out), maxRelays)]
 }
 
-// reach connects to a node at one of its addresses or, where nothing answers there, through another member. not is a way that is not tried.
+// reach connects to a node at one of its addresses or, if none answers, through another member. not names a route to
+// skip.
 func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string, not string) (net.Conn, string, error) {
 	direct := func(ctx context.Context) (net.Conn, string, error) {
 		return race(ctx, addresses, func(ctx context.Context, address string) (net.Conn, error) {
@@ -207,7 +210,7 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 	}
 }
 
-// silence reports whether an attempt failed because nothing came back.
+// silence reports whether an attempt failed because there was no response.
 func silence(err error) bool {
 	for _, e := range []error{context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH,
 		syscall.ENETDOWN, syscall.EADDRNOTAVAIL} {
@@ -219,13 +222,14 @@ func silence(err error) bool {
 	return errors.As(err, &n) && n.Timeout()
 }
 
-// reachThrough connects to a node through the first of the given members by which it can be had; known: one of them reached it lately.
+// reachThrough connects to a node through the first of the given members that can reach it. known means that one of
+// them reached it recently.
 func (p *Peer) reachThrough(ctx context.Context, through []string, node, proto string, known bool) (_ net.Conn, _ string, err error) {
 	if !known {
 		if !p.relays.begin(node) {
 			return nil, "", errTried
 		}
-		defer func() { p.relays.end(node, err == nil || errors.Is(ctx.Err(), context.Canceled)) }() // the direct way was quicker
+		defer func() { p.relays.end(node, err == nil || errors.Is(ctx.Err(), context.Canceled)) }() // cancelled means that the direct path was faster
 	}
 	c, relay, err := race(ctx, through, func(ctx context.Context, relay string) (net.Conn, error) {
 		return p.dialThrough(ctx, relay, node, proto)
@@ -349,7 +353,7 @@ func (p *Peer) returnToDirect(node string) {
 	p.remake(p.ctx, func(t *tracked) bool { return slices.Contains(old, t) })
 }
 
-// passOn serves a member that cannot reach another one: it copies until one side closes.
+// passOn relays for a member that cannot reach another one. It copies data until one side closes.
 func (p *Peer) passOn(c *tls.Conn, from string) {
 	defer closeNow(c)
 	if !p.relays.enter(from) {
@@ -412,7 +416,7 @@ func (p *Peer) callFor(node, from string) net.Conn {
 	return t
 }
 
-// readName reads a line, and nothing after it.
+// readName reads one line without reading past it.
 func readName(r io.Reader) (string, error) {
 	var name []byte
 	for b := [1]byte{}; len(name) <= maxMethod; name = append(name, b[0]) {

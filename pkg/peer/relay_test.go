@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
-// withRelays runs a test in fake time with members that may talk through one another.
+// withRelays runs a test in fake time with members that may relay for one another.
 func withRelays(t *testing.T, f func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, fake.NewLAN(), "n1", "n2", "n3")
@@ -34,7 +34,7 @@ func (c *cluster) wayTo(from, to string) string {
 	return c.peers[from].good[to]
 }
 
-// passed counts the connections that a member passes on now.
+// passed counts the connections that a member is currently relaying.
 func (c *cluster) passed(by string) int {
 	r := &c.peers[by].relays
 	r.mu.Lock()
@@ -42,7 +42,8 @@ func (c *cluster) passed(by string) int {
 	return r.all
 }
 
-// Two members whose own path is cut talk through the third, under their own names, and directly again after the heal.
+// Two members whose direct path is cut talk through the third, under their own names. They talk directly again once the
+// path is restored.
 func TestRelay(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
@@ -97,7 +98,8 @@ func TestRelay(t *testing.T) {
 	})
 }
 
-// A relay that is too old for it is left alone, and so is one that does not reach the node either: the node counts as unreachable then.
+// A member that is too old to relay is skipped, and so is one that cannot reach the node either. The node then counts
+// as unreachable.
 func TestNoRelay(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		server := c.peers["n3"].server
@@ -132,7 +134,7 @@ func TestNoRelay(t *testing.T) {
 	})
 }
 
-// A relay serves members only, for members only, and ends with their membership.
+// A relay only connects members to members, and stops when their membership ends.
 func TestRelayRefusesRemovedMembers(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.lan.Cut("n1", "n2")
@@ -169,7 +171,8 @@ func TestRefusedIsNotRelayed(t *testing.T) {
 	})
 }
 
-// A node that is down costs its relays little: they are asked ever more rarely, however many want to reach it.
+// A node that is down puts little load on the relays. They are asked less and less often, however many callers want to
+// reach it.
 func TestRelayAttemptsToDeadNodeBackOff(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")

@@ -18,23 +18,23 @@ import (
 // Handling of void certificates, and of links that are re-established after a renewal.
 
 const (
-	// drainLimit is how long calls on a connection that was replaced may go on; drainLeast is for a call that has chosen the
-	// connection and not begun.
+	// drainLimit is how long calls may continue on a replaced connection. drainLeast allows for a call that has chosen
+	// the connection but has not started yet.
 	drainLimit = 30 * time.Second
 	drainLeast = 100 * time.Millisecond
-	// betweenNodes is the pause between two nodes whose other connections are closed: a leader that remakes its connections to
-	// followers one after another never lacks a majority of them.
+	// betweenNodes is the pause between closing one node's other connections and the next node's. A leader that
+	// reconnects to its followers one at a time never loses a majority of them.
 	betweenNodes = 100 * time.Millisecond
 )
 
-// refuseVoid makes a configuration refuse certificates that are void.
+// refuseVoid makes a TLS configuration reject void certificates.
 func (p *Peer) refuseVoid(c *tls.Config) {
 	check := c.VerifyConnection
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
 		if err := check(cs); err != nil {
 			return err
 		}
-		// Not PeerNode: the handshake is not complete here.
+		// PeerNode cannot be used, because the handshake is not complete yet.
 		node, err := identity.NodeOf(cs)
 		if err != nil {
 			return err
@@ -46,7 +46,7 @@ func (p *Peer) refuseVoid(c *tls.Config) {
 	}
 }
 
-// void reports whether a node's certificate is too old, or its key is not one that the log lists for the node.
+// void reports whether a node's certificate is too old, or has a key that the log does not list for the node.
 func (p *Peer) void(node string, c *x509.Certificate) bool {
 	return identity.Number(c) < p.cfg.Floor(node) || p.cfg.Identity.CheckKey(node, c) != nil
 }
@@ -84,10 +84,10 @@ func (p *Peer) CheckCertificates() {
 	})
 }
 
-// CheckClients ends the connections of clients whose certificates are not good any more. The caller calls it after each change of
-// what Client says, and from time to time, because certificates expire.
+// CheckClients closes the connections of clients whose certificates are no longer valid. Call it whenever the answers
+// of Client change, and also periodically, because certificates expire.
 func (p *Peer) CheckClients() {
-	// Not under the set's lock: Client is the caller's.
+	// Client is the caller's code, so it must not run under the set's lock.
 	for _, t := range p.conns.where(func(t *tracked) bool { return t.client != nil }) {
 		if p.goodClient(*t.client) != nil {
 			t.Close()
@@ -175,7 +175,7 @@ func (p *Peer) replaceLink(ctx context.Context, t *tracked) {
 	old.fail(errors.New("it was made under a certificate that has been renewed"))
 }
 
-// drain waits until the calls on a connection are answered, or for drainLimit.
+// drain waits up to drainLimit for the calls on a connection to be answered.
 func (c *clientConn) drain(ctx context.Context) {
 	for end := time.Now().Add(drainLimit); sleep.For(ctx, drainLeast) == nil && time.Now().Before(end); {
 		c.mu.Lock()
@@ -195,11 +195,11 @@ func trackedOf(c net.Conn) *tracked {
 	return nil
 }
 
-// Refused are running totals of connections that were refused at their handshake.
+// Refused holds running totals of connections that were refused during the handshake.
 type Refused struct {
 	Void     uint64 // a certificate that has become void
 	Stranger uint64 // a certificate of this cluster whose node is no member
-	Client   uint64 // a client's certificate that was deleted or has expired, and a node's or a client's in the other's place
+	Client   uint64 // a deleted or expired client certificate, or a node certificate used as a client's or vice versa
 	Unknown  uint64 // none, another CA's, expired, or no TLS at all
 }
 
@@ -219,7 +219,7 @@ type rarely struct {
 	kept uint64 // lines suppressed since then
 }
 
-// tell reports whether one more line may be written, and how many were not since the last one.
+// tell reports whether another line may be logged, and how many were suppressed since the last one.
 func (r *rarely) tell(now time.Time) (kept uint64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
-// numbered is a cluster whose nodes refuse certificates below floors.
+// numbered runs f on a cluster whose nodes refuse certificates with numbers below floors.
 func numbered(t *testing.T, f func(c *cluster, floors map[string]*atomic.Uint64)) {
 	synctest.Test(t, func(t *testing.T) {
 		floors := map[string]*atomic.Uint64{}
@@ -38,8 +38,8 @@ func older(p *Peer, number uint64) int {
 	return len(p.conns.where(func(t *tracked) bool { return t.out && t.own < number }))
 }
 
-// A node renews while calls are under way in both directions: each of them is answered, the connections are new ones, and the
-// certificate of before is refused.
+// When a node renews its certificate with calls in flight in both directions, every call is answered, the connections
+// are replaced, and the old certificate is refused.
 func TestRenewLosesNoCall(t *testing.T) {
 	numbered(t, func(c *cluster, floors map[string]*atomic.Uint64) {
 		release := make(chan struct{})
@@ -104,7 +104,8 @@ func TestRenewLosesNoCall(t *testing.T) {
 				t.Errorf("%s has %d connections to a void certificate", n, len(left))
 			}
 		}
-		// The dialler's end of other protocols was closed, because its other end had shown the old certificate.
+		// For the other protocols, the dialling side has closed the connection, because the other end had presented the
+		// old certificate.
 		in.SetReadDeadline(time.Now().Add(time.Second))
 		if _, err := in.Read(make([]byte, 1)); err == nil || errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a raft connection to a void certificate is open: %v", err)

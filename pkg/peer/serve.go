@@ -16,7 +16,7 @@ import (
 const (
 	// readBuffer is per connection; frames are small.
 	readBuffer = 4 << 10
-	// maxInWork is how many requests of one connection are served at once.
+	// maxInWork is how many requests from one connection are served concurrently.
 	maxInWork = 256
 )
 
@@ -89,7 +89,7 @@ func (s *serverConn) request(f frame) {
 	}
 }
 
-// maxErrorText bounds what a handler's error costs on the wire.
+// maxErrorText limits the size of a handler's error on the wire.
 const maxErrorText = 4 << 10
 
 func (s *serverConn) reply(id uint32, answer []byte, err error) {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// userTimeout is for how long sent bytes may stay unacknowledged by the other kernel. That kernel acknowledges however busy
-// its processes are, so this tells of the path and the machine, not of load.
+// userTimeout is how long sent data may remain unacknowledged by the remote kernel. That kernel acknowledges however
+// busy its processes are, so a timeout points to the path or the machine, not to load.
 const userTimeout = time.Second
 
 // segment is the maximum payload of a packet between nodes. Packets of 576 bytes pass everywhere, because every IPv4
@@ -20,14 +20,15 @@ const userTimeout = time.Second
 // dialler's setting applies in both directions.
 const segment = 536
 
-// keepAlive finds the ends of idle connections whose other side has vanished.
+// keepAlive detects idle connections whose other side has vanished.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: 3}
 
 func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return dialFrom(ctx, netip.Addr{}, address)
 }
 
-// dialer is dialTCP from the address that source says for each. Where this machine does not have that address now, the system chooses.
+// dialer is like dialTCP, but dials from the local address that source returns for each target. If this machine does
+// not currently have that address, the system chooses one.
 func dialer(source func(address string) netip.Addr) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		c, err := dialFrom(ctx, source(address), address)

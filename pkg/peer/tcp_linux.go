@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tune sets TCP_USER_TIMEOUT. Where it cannot be set, the stall timeout of calls does the work alone.
+// tune sets TCP_USER_TIMEOUT. If that fails, only the stall timeout of calls detects a dead connection.
 func tune(c net.Conn, timeout time.Duration) {
 	t, ok := c.(*net.TCPConn)
 	if !ok {
@@ -23,7 +23,8 @@ func tune(c net.Conn, timeout time.Duration) {
 	})
 }
 
-// limitSegments sets TCP_MAXSEG before the connection is made, when it counts for both sides (tcp(7)). Accepted connections inherit it.
+// limitSegments sets TCP_MAXSEG before connecting, so that it applies to both sides (tcp(7)). Accepted connections
+// inherit it.
 func limitSegments(_, _ string, c syscall.RawConn) error {
 	_ = c.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment) })
 	return nil // failure just leaves the default

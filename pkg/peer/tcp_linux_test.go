@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Both ends of a real connection give up after userTimeout, send at once, and keep alive.
+// Both ends of a real connection time out after userTimeout, send without delay and use keep-alives.
 func TestSocketOptions(t *testing.T) {
 	l, err := listenTCP("127.0.0.1:0")
 	if err != nil {
@@ -34,7 +34,7 @@ func TestSocketOptions(t *testing.T) {
 			level, opt  int
 			want, least int
 		}{
-			{"TCP_MAXSEG", unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment - 12, 0}, // without the time stamps of each packet
+			{"TCP_MAXSEG", unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment - 12, 0}, // minus the timestamps in each packet
 			{"TCP_USER_TIMEOUT", unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 1000, 0},
 			{"TCP_NODELAY", unix.IPPROTO_TCP, unix.TCP_NODELAY, 0, 1},
 			{"SO_KEEPALIVE", unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0, 1},

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// tune does nothing: this system has no TCP_USER_TIMEOUT, so the stall timeout of calls and the keep-alive do the work alone.
+// tune does nothing. This system has no TCP_USER_TIMEOUT, so only the stall timeout of calls and the keep-alive detect
+// a dead connection.
 func tune(net.Conn, time.Duration) {}
 
 // limitSegments does nothing here, and leaves path MTU discovery to the system.

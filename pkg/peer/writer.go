@@ -8,22 +8,23 @@ import (
 )
 
 const (
-	// inlineSize bounds what a sender writes to the connection itself. So little fits into any socket buffer, unless the
-	// path has been dead for long; more is left to a goroutine, so that no caller hangs in a write beyond its context.
+	// inlineSize is the most that a sender writes to the connection directly. That much fits into any socket buffer,
+	// unless the path has been dead for a long time. Larger writes are left to a goroutine, so that no caller blocks in
+	// a write beyond its context's end.
 	inlineSize = 16 << 10
 	// backlogSize limits the data waiting to be written. A peer that falls further behind is disconnected.
 	backlogSize = 8 << 20
 	// keepSize bounds the buffers that are kept between writes.
 	keepSize = 64 << 10
-	// writeTimeout ends a large write that makes no progress. Small ones need no timer of their own: whoever waits for the
-	// answer gives the connection up, or the backlog does.
+	// writeTimeout aborts a large write that makes no progress. Small writes need no timer of their own, because the
+	// connection is abandoned either by the caller waiting for the answer or when the backlog fills.
 	writeTimeout = time.Second
 )
 
 var errBacklog = errors.New("the other side does not read")
 
-// A writer puts frames on a connection. Frames that arrive while a write is under way go out together in the next one. Any
-// goroutine may send. After an error the connection is closed and every later send fails.
+// A writer writes frames to a connection. Frames that arrive during a write are batched into the next one. It is safe
+// for concurrent use. After an error the connection is closed and all later sends fail.
 type writer struct {
 	conn net.Conn
 

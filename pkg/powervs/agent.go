@@ -19,8 +19,8 @@ const (
 	exitOff    = 2 // for status only
 )
 
-// askLimit bounds status, monitor and list with their retries. It is below the cluster's default TIMEOUT, so that the
-// cause of a failure is still told.
+// askLimit is the timeout for status, monitor and list, including retries. It is below the cluster's default TIMEOUT,
+// so that the cause of a failure is still reported.
 const askLimit = 15 * time.Second
 
 // Run carries out one action, and returns the exit status.
@@ -96,13 +96,15 @@ func status(ctx context.Context, c *client, out io.Writer) (int, error) {
 	return exitDone, nil
 }
 
-// orders are the API's actions. Its "stop" asks the operating system, which may hang.
+// orders maps power states to API actions. The API's "stop" is not used, because it asks the operating system, which
+// may hang.
 var orders = map[power]string{on: "start", off: "immediate-shutdown"}
 
 // repeatAfter is how many polls may show no effect before an order is repeated.
 const repeatAfter = 10
 
-// turn brings the instance into a state. Only seeing that state counts: the API accepts orders that it never carries out.
+// turn brings the instance into the wanted state. It succeeds only once it observes that state, because the API accepts
+// some requests that it never carries out.
 func turn(ctx context.Context, c *client, want power, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, c.powerTimeout)
 	defer cancel()

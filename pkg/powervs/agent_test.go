@@ -13,7 +13,8 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/powervs"
 )
 
-// input has the stand-in's options, so that no test can reach IBM's endpoints. Later lines win.
+// input includes the options for the fake cloud, so that no test can reach IBM's endpoints. Later lines take
+// precedence.
 func input(c *fake.Cloud, lines ...string) io.Reader {
 	all := []string{"plug=" + fake.ID}
 	for name, value := range c.Params() {
@@ -22,7 +23,7 @@ func input(c *fake.Cloud, lines ...string) io.Reader {
 	return strings.NewReader(strings.Join(append(all, lines...), "\n"))
 }
 
-// expect runs the agent, and checks its exit status and that it prints the text, but no secret.
+// expect runs the agent and checks its exit status, that it prints the text, and that it prints no secret.
 func expect(t *testing.T, c *fake.Cloud, status int, text string, lines ...string) {
 	t.Helper()
 	var out bytes.Buffer
@@ -56,7 +57,8 @@ func TestOffOnAndReboot(t *testing.T) {
 	}
 }
 
-// The states are those that IBM's own tools name, all of OpenStack's, on which the service is built, and unknown ones.
+// The test covers the states named by IBM's own tools, all states of OpenStack (on which the service is built), and
+// unknown states.
 func TestOnlyAnIdleShutOffInstanceIsOff(t *testing.T) {
 	c := fake.Start(t)
 	check := func(status, task, health string, want int) {
@@ -104,7 +106,7 @@ func TestOffWaitsThroughIntermediateStates(t *testing.T) {
 
 func TestTokens(t *testing.T) {
 	c := fake.Start(t)
-	c.Do(func(s *fake.State) { s.TokenUses, s.Looks = 2, 5 }) // they expire in the middle of the wait
+	c.Do(func(s *fake.State) { s.TokenUses, s.Looks = 2, 5 }) // the tokens expire in the middle of the wait
 	expect(t, c, 0, "Powered OFF", "action=off")
 	if n := stateOf(c).Tokens; n < 3 {
 		t.Errorf("%d tokens", n)
@@ -198,7 +200,7 @@ func TestKeyIsReadFromFile(t *testing.T) {
 	expect(t, c, 1, "mode 600", "action=status", "token=@"+file)
 }
 
-// This only forms the names; there is no client.
+// This test only builds the URLs; it creates no client.
 func TestEndpoints(t *testing.T) {
 	for kind, want := range map[string]string{"public": "https://eu-de.power-iaas.cloud.ibm.com https://iam.cloud.ibm.com",
 		"private": "https://private.eu-de.power-iaas.cloud.ibm.com https://private.iam.cloud.ibm.com"} {
@@ -216,7 +218,7 @@ func TestUnknownOptionsAreRefused(t *testing.T) {
 			expect(t, c, 1, `unknown option "dealy", "api_type "; the options are action, token, crn,`, "action="+action, "dealy=5", "api_type =public")
 		}
 	}
-	expect(t, c, 0, "<resource-agent", "action=metadata", "dealy=5") // the cluster finds the right spelling there
+	expect(t, c, 0, "<resource-agent", "action=metadata", "dealy=5") // the cluster looks up the correct spelling in the metadata
 	expect(t, c, 1, `"acton"`, "acton=status")                       // the default action would reboot
 	for _, line := range []string{fake.Key, fake.Key + "=", "token " + fake.Key, "token:" + fake.Key + "=", "=" + fake.Key} {
 		expect(t, c, 1, "unknown option in line ", "action=status", line)

@@ -37,13 +37,13 @@ func newClient(o *options) *client {
 	c.http = &http.Client{
 		Timeout:   o.answerTimeout,
 		Transport: &http.Transport{Proxy: http.ProxyURL(o.proxy), TLSClientConfig: &tls.Config{RootCAs: o.roots, MinVersion: tls.VersionTLS12}},
-		// A redirect would take the key to another address.
+		// Following a redirect would send the key to another address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c
 }
 
-// conceal makes one line of a message, without the key and the tokens, which a server may quote.
+// conceal flattens a message to one line and removes the key and the tokens, which a server may quote.
 func (c *client) conceal(text string) string {
 	for _, s := range c.secrets {
 		if s != "" {
@@ -149,7 +149,7 @@ type refusal struct {
 }
 
 func refusalOf(res *http.Response, body []byte) *refusal {
-	var said struct { // Power Virtual Server has the first two, the identity service the third
+	var said struct { // Power Virtual Server uses the first two fields, the identity service the third
 		Description string `json:"description"`
 		Error       string `json:"error"`
 		Message     string `json:"errorMessage"`
@@ -173,7 +173,8 @@ func (r *refusal) passing() bool {
 	return r.status == http.StatusTooManyRequests || r.status == http.StatusRequestTimeout || r.status >= 500
 }
 
-// lasting reports whether an error needs an administrator. A refused order does not: the instance may only be busy.
+// lasting reports whether an error needs an administrator. A refused action does not, because the instance may just be
+// busy.
 func lasting(err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	r, refused := errors.AsType[*refusal](err)

@@ -25,11 +25,13 @@ type instance struct {
 	} `json:"health"`
 }
 
-// power is off only if the instance certainly does not run, because the cluster then starts its groups elsewhere.
+// power returns off only if the instance is certainly not running, because the cluster then starts its groups
+// elsewhere.
 //
-// The status is the last one that IBM has recorded, so SHUTOFF alone is not enough. With a task, a start may be under
-// way. Without the health OK or WARNING, IBM's Terraform provider does not take a shutdown for done either. An instance
-// in ERROR may well run: a failed change of its memory leads there. The API has no closed list of states.
+// The status is only the last one that IBM recorded, so SHUTOFF alone is not enough. If there is a task, a start may be
+// under way. IBM's Terraform provider also does not consider a shutdown complete unless the health is OK or WARNING. An
+// instance in ERROR may well be running: a failed memory change leads to that state. The API does not define a complete
+// list of states.
 func (i instance) power() power {
 	switch strings.ToUpper(i.Status) {
 	case "ACTIVE", "REBOOT", "SOFT_REBOOT", "HARD_REBOOT":

@@ -24,7 +24,7 @@ type parameter struct {
 	required                   bool
 }
 
-// parameters have the names of fence_ibm_powervs where that agent has the option.
+// parameters use the same names as fence_ibm_powervs for the options that it also has.
 var parameters = []parameter{
 	{"action", "string", "reboot", "Fencing action", true},
 	{"token", "string", "", "The API key, or @ and the path of a file with it", true},
@@ -71,7 +71,8 @@ func metadata() string {
 	return b.String() + "</actions>\n</resource-agent>\n"
 }
 
-// givenOptions are the options as text, by name. No message quotes a value: the key may have slipped into any of them.
+// givenOptions holds the options as text, by name. Messages never quote a value, because the key may have ended up in
+// any of them by mistake.
 type givenOptions map[string]string
 
 // readOptions reads name=value lines. The only argument is the action, because every user can read arguments.
@@ -118,7 +119,8 @@ func readOptions(args []string, stdin io.Reader) (givenOptions, error) {
 		given["action"] = args[0]
 	}
 	given["action"] = strings.ToLower(given["action"])
-	// Every action but metadata refuses alike, so the cluster's check of the device fails long before a fencing would.
+	// All actions except metadata reject unknown options, so the cluster's device check fails long before a fencing
+	// would.
 	if len(unknown) > 0 && given["action"] != "metadata" {
 		var valid []string
 		for _, p := range parameters {
@@ -129,16 +131,17 @@ func readOptions(args []string, stdin io.Reader) (givenOptions, error) {
 	return given, nil
 }
 
-// namedOption matches a line whose name may be quoted in a message: it is too short to be an API key.
+// namedOption matches a line whose name is safe to quote in a message, because it is too short to be an API key.
 var namedOption = regexp.MustCompile(`^[\w-]{1,24} *=`)
 
-// commonOption reports whether a caller may pass the option to any agent. These have no effect here. Pacemaker adds nodename
-// and nodeid only when it has a node to fence, so refusing them would pass its check and fail the fencing.
+// commonOption reports whether the option is one that callers may pass to any agent. Such options have no effect here.
+// Pacemaker adds nodename and nodeid only when it has a node to fence, so an agent that refused them would pass
+// Pacemaker's check but fail to fence.
 func commonOption(name string) bool {
 	return slices.Contains(commonOptions, name) || strings.HasPrefix(name, "pcmk_") || strings.HasPrefix(name, "CRM_meta_")
 }
 
-// commonOptions are Pacemaker's, and then those that the library of the fence-agents project gives to each of its agents.
+// commonOptions lists Pacemaker's options, followed by those that the fence-agents library adds to each of its agents.
 var commonOptions = strings.Fields(`nodename nodeid crm_feature_set
 	agent debug debug_file disable_timeout help login_timeout plug_separator power_wait quiet retry_on separator verbose
 	verbose_level version`)
@@ -174,7 +177,7 @@ func (g givenOptions) check() (*options, error) {
 	case g["instance"] != "" && !strings.EqualFold(g["instance"], inCRN[1]):
 		return nil, errors.New("instance is not the GUID in crn; leave it out")
 	case o.action != "list" && o.action != "monitor" && !guid.MatchString(o.plug):
-		// A name can pass to another instance, whose state would then be taken for that of the node.
+		// A name can be reassigned to another instance, whose state would then be mistaken for the node's.
 		return nil, errors.New("plug must be the ID of the instance, not its name; the action list shows the IDs")
 	}
 	o.workspace = inCRN[1]
@@ -225,7 +228,8 @@ func (g givenOptions) checkTimes(o *options) error {
 	return nil
 }
 
-// readKey takes the key itself, or a file with the key alone or in the JSON that IBM Cloud offers for download.
+// readKey accepts the key itself or a file. The file holds either just the key or the JSON that IBM Cloud offers for
+// download.
 func (g givenOptions) readKey(o *options) error {
 	o.key = g["token"]
 	if path, inFile := strings.CutPrefix(o.key, "@"); inFile {

@@ -15,9 +15,9 @@ import (
 	"time"
 )
 
-// An accessToken is what IBM's identity service gives for the API key, for an hour. The cluster asks for the status
-// again and again while a node is silent, so the token is kept in a file. That saves a round trip, spares the service's
-// rate limit, and outlasts a short outage of it.
+// An accessToken is issued by IBM's identity service in exchange for the API key, and is valid for an hour. The cluster
+// polls the status while a node is silent, so the token is cached in a file. That saves a round trip, conserves the
+// service's rate limit and bridges short outages of the service.
 type accessToken struct {
 	Text    string    `json:"access_token"`
 	Expires time.Time `json:"expires"`
@@ -25,7 +25,7 @@ type accessToken struct {
 
 func (t accessToken) valid() bool { return t.Text != "" && time.Now().Before(t.Expires) }
 
-// authorise gives the client a valid token.
+// authorise makes sure that the client has a valid token.
 func (c *client) authorise(ctx context.Context) error {
 	if c.token.valid() {
 		return nil
@@ -38,7 +38,7 @@ func (c *client) authorise(ctx context.Context) error {
 	}
 	err := c.send(ctx, http.MethodPost, c.iamURL+"/identity/token", header, form.Encode(), &answer)
 	if r, ok := errors.AsType[*refusal](err); ok && r.status == http.StatusBadRequest {
-		r.status = http.StatusForbidden // the service's answer to a wrong key; waiting does not help
+		r.status = http.StatusForbidden // this is how the service answers a wrong key; retrying does not help
 	}
 	if err == nil && answer.Text == "" {
 		err = errors.New("the answer has none")
@@ -66,7 +66,7 @@ func (o *options) savedToken() (t accessToken) {
 	return t
 }
 
-// saveToken may fail, for example on a full disk: the next call then gets a token of its own.
+// saveToken caches the token. If that fails, for example on a full disk, the next call gets its own token.
 func (c *client) saveToken() {
 	if c.cacheDir == "" {
 		return
@@ -80,9 +80,9 @@ func (c *client) saveToken() {
 	}
 }
 
-// readPrivate reads a small file that only this user can read and write. Its errors do not have the path.
+// readPrivate reads a small file that only this user can read and write. Its errors do not include the path.
 func readPrivate(path string) ([]byte, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe in its place must not hold up a fencing
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe at this path must not block a fencing
 	if err != nil {
 		return nil, errors.Unwrap(err)
 	}

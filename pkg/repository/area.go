@@ -28,7 +28,7 @@ const (
 	chunk = 64
 )
 
-// MaxRecord is the size of the largest record, in bytes.
+// MaxRecord is the maximum size of a record, in bytes.
 const MaxRecord = 8 << 20
 
 // ErrNoRoom means that the live area has no room for the records: compact first.
@@ -87,7 +87,7 @@ func decodeAreaBlock(f frame, i uint32, areaBlocks int64) areaBlock {
 		return areaBlock{}
 	}
 	b := areaBlock{binary.BigEndian.Uint32(p[4:]), binary.BigEndian.Uint32(p[8:]), binary.BigEndian.Uint32(p[12:]), p[areaHead:], true}
-	// In 64 bits: the numbers are read from a disk.
+	// Compute in 64 bits, because the numbers come from the disk.
 	end := int64(b.start) + 2*int64(b.blocks)
 	if b.start > i || int64(i) >= end || end > areaBlocks {
 		return areaBlock{}
@@ -102,7 +102,7 @@ func decodeAreaBlock(f frame, i uint32, areaBlocks int64) areaBlock {
 	return b
 }
 
-// joinArea puts the blocks of an area together. tail is where the next batch begins.
+// joinArea assembles the blocks of an area into records. tail is where the next batch starts.
 func joinArea(blocks []areaBlock) (records [][]byte, tail uint32, err error) {
 	for {
 		data, next, err := joinBatch(blocks, tail)
@@ -119,8 +119,8 @@ func joinArea(blocks []areaBlock) (records [][]byte, tail uint32, err error) {
 	}
 }
 
-// joinBatch reads the batch at block tail; next is tail when there is none. A batch of which a part is in neither copy was never
-// finished, unless a later one is there: then its blocks were lost.
+// joinBatch reads the batch at block tail. If there is none, next equals tail. A batch with a part missing from both
+// copies was never finished, unless a later batch exists, in which case its blocks were lost.
 func joinBatch(blocks []areaBlock, tail uint32) (data []byte, next uint32, err error) {
 	var head areaBlock
 	for _, b := range blocks[tail:] {
@@ -173,8 +173,8 @@ func splitBatch(records [][]byte, data []byte) ([][]byte, error) {
 	return records, nil
 }
 
-// readArea reads the records of a claim from the area that its host published. atLeast is how many blocks are known to have held
-// acknowledged records; fewer mean that the disk lost some.
+// readArea reads a claim's records from the area that its host published. atLeast is the number of blocks known to have
+// held acknowledged records. Finding fewer means that the disk has lost some.
 func (v *Volume) readArea(node int, area uint8, number uint64, atLeast uint32) (records [][]byte, tail uint32, err error) {
 	first := v.layout.areaAt(node, int(area))
 	blocks := make([]areaBlock, v.layout.area)
@@ -203,8 +203,8 @@ func (v *Volume) readArea(node int, area uint8, number uint64, atLeast uint32) (
 	return records, tail, nil
 }
 
-// writeArea writes a batch at block start of this node's area and reads it back: a write that the disk lost or put elsewhere must
-// not be promised on. It returns the number of blocks.
+// writeArea writes a batch at block start of this node's area and reads it back, because no promise may rest on a write
+// that the disk lost or misdirected. It returns the number of blocks.
 func (v *Volume) writeArea(area uint8, number uint64, start uint32, records [][]byte) (uint32, error) {
 	blocks := batchBlocks(records)
 	if int64(start)+blocks > v.layout.area {

@@ -12,13 +12,13 @@ type ballot struct {
 	base uint32 // blocks in the area when it was published
 	// released means that the node gave up the claim cleanly, so others need not wait.
 	released bool
-	// successor is the index of the node that is meant to claim next, noNode for any.
+	// successor is the index of the node that should claim next, or noNode if any node may.
 	successor uint16
 }
 
 const noNode = 0xffff
 
-// A ballot's number is unique per node: a counter and the node's index.
+// A ballot number combines a counter with the node's index, so no two nodes use the same number.
 const ballotNodes = 64
 
 func nextBallot(highest uint64, index int) uint64 {
@@ -42,7 +42,7 @@ func (b ballot) encode() []byte {
 	return binary.BigEndian.AppendUint32(out, b.base)
 }
 
-// decodeBallot reads the payload of node index's ballot block.
+// decodeBallot decodes the ballot block of the node with the given index.
 func decodeBallot(f frame, index int) (ballot, error) {
 	p := f.payload
 	if len(p) != ballotSize || p[16] > 1 || p[17] > 1 {

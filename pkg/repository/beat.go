@@ -9,30 +9,32 @@ import (
 
 // A Beat is a node's heartbeat on the volume. It is only a hint; no group is freed because of it.
 type Beat struct {
-	Incarnation uint64 `json:"incarnation,omitempty"` // as the replicated log numbers its boots; 0: not known yet
+	Incarnation uint64 `json:"incarnation,omitempty"` // the node's boot number in the replicated log; 0 if not known yet
 	Boot        string `json:"boot,omitempty"`        // id of the machine's boot
-	Generation  uint64 `json:"generation,omitempty"`  // of the volume's header that it has read; filled in by WriteBeat
+	Generation  uint64 `json:"generation,omitempty"`  // generation of the volume header that the node has read; filled in by WriteBeat
 	Held        []Held `json:"held,omitempty"`        // groups that it may be running
 	// HeldMore counts the groups that did not fit in Held.
 	HeldMore int       `json:"held_more,omitempty"`
 	Networks []Network `json:"networks,omitempty"`
-	// WantsHost asks the repository voter's host to hand it over to this node: the networks here are better.
+	// WantsHost asks the host of the repository voter to hand the voter over to this node, because this node's networks
+	// are in better shape.
 	WantsHost bool `json:"wants_host,omitempty"`
 	// Leads is the term in which this node leads the cluster, or 0 if it does not, as far as it knows.
 	Leads uint64 `json:"leads,omitempty"`
-	// LogMark and NextLogMark are the random values by which this node's copy of the log is known, the last and the proposed one;
-	// a copy that was restored shows an older one.
+	// LogMark and NextLogMark are the last and the proposed random value that identify this node's copy of the log. A
+	// restored copy shows an older value.
 	LogMark     string `json:"log_mark,omitempty"`
 	NextLogMark string `json:"next_log_mark,omitempty"`
-	// BreakGlass are groups that were started on this node by hand, past the cluster, and were not released: no other node may start
-	// them, though the log does not know. It stays until the node's next heartbeat says otherwise, and no age makes it void.
+	// BreakGlass lists the groups that were started on this node by hand, bypassing the cluster, and have not been
+	// released. No other node may start them, even though the log does not know about them. The list never expires; it
+	// holds until the node's next heartbeat says otherwise.
 	BreakGlass []string `json:"break_glass,omitempty"`
-	// Mail is the sequence of the newest mail to each node, by index; filled in by WriteBeat.
+	// Mail is the sequence number of the newest mail to each node, by index. WriteBeat fills it in.
 	Mail []uint64 `json:"mail,omitempty"`
 	// Lease is the longest time for which this node's groups may outlive its last grant. A node publishes a lease here
 	// before using it. It is 0 if the daemon is too old to report it.
 	Lease time.Duration `json:"lease,omitempty"`
-	// Apart says that this node is one of two that vote, and hears the other one on no network.
+	// Apart means that this node is one of two voting nodes and cannot hear the other on any network.
 	Apart bool `json:"apart,omitempty"`
 }
 
@@ -46,16 +48,16 @@ type Held struct {
 type Network struct {
 	Name string `json:"n"`
 	Up   bool   `json:"u"`
-	// Targets is set only while two nodes are apart.
+	// Targets is set only while the two nodes cannot hear each other.
 	Targets Reach `json:"t,omitempty"`
 }
 
-// Reach is what a node has found out about the probe targets of a network since it lost the other node.
+// Reach is the result of a node's check of a network's probe targets since it lost the other node.
 type Reach string
 
 // The values of Reach.
 const (
-	NoTargets Reach = ""        // there are none, they did not answer before the cut either, or the daemon is too old
+	NoTargets Reach = ""        // there are no targets, they did not answer before the cut either, or the daemon is too old
 	Asking    Reach = "asking"  // they answered before the cut, and the result is not in yet
 	Reached   Reach = "reached" // they answer
 	Missed    Reach = "missed"  // they answered before the cut, and do not now
@@ -73,13 +75,13 @@ type Seen struct {
 	Err error
 }
 
-// beats is what a process remembers of heartbeats. One goroutine at a time uses it, under the token of Volume.beatTurn.
+// beats holds a process's state about heartbeats. Only the goroutine that holds the Volume.beatTurn token may use it.
 type beats struct {
 	own      uint64 // sequence written last
 	ownKnown bool
 	mail     []uint64 // sequence of the mail written last, by recipient
 	seen     []uint64 // by index
-	// lower is when a heartbeat first showed a lower sequence than before; zero when it does not.
+	// lower is when a heartbeat first showed a lower sequence number than before, or zero if it does not show one.
 	lower []time.Time
 }
 
@@ -125,7 +127,7 @@ func (b Beat) encode() []byte {
 
 func decodeBeat(f frame) (Beat, error) {
 	var b Beat
-	// Not strict: a node of a later version may say more.
+	// Decode leniently, because a node with a later version may add fields.
 	if err := json.Unmarshal(f.payload, &b); err != nil {
 		return Beat{}, fmt.Errorf("%w: %w", errShape, err)
 	}
@@ -135,7 +137,7 @@ func decodeBeat(f frame) (Beat, error) {
 	return b, nil
 }
 
-// learnOwn reads this node's own sequences, once.
+// learnOwn reads this node's own sequence numbers, on the first call only.
 func (v *Volume) learnOwn() error {
 	if v.beats.ownKnown {
 		return nil
@@ -162,8 +164,8 @@ func (v *Volume) learnOwn() error {
 	return nil
 }
 
-// ReadBeats reads all members' heartbeats, in one access. It fails with ErrFailed when a heartbeat shows an older state for longer
-// than T_host: the volume was brought back from a copy.
+// ReadBeats reads the heartbeats of all members in one access. It fails with ErrFailed if a heartbeat shows an older
+// state for longer than T_host, which means that the volume was restored from a copy.
 func (v *Volume) ReadBeats() ([]Seen, error) {
 	r, err := v.readFront(true)
 	if err != nil {
@@ -202,8 +204,8 @@ func (v *Volume) ReadBeats() ([]Seen, error) {
 	return out, nil
 }
 
-// judgeBeat compares with what was seen before the read. A lower sequence may be a write that was late; if it stays, the volume has
-// gone back.
+// judgeBeat compares a heartbeat with the one seen before the read. A lower sequence number may be due to a late write.
+// If it persists, the volume has been rolled back.
 func (v *Volume) judgeBeat(index int, s *Seen, floor uint64) error {
 	if v.memory.see(index, mark{Beat: s.Seq}, mark{Beat: floor}) != nil {
 		now := time.Now()
@@ -240,5 +242,5 @@ func (v *Volume) mustBe(r Role) error {
 	return nil
 }
 
-// lostMail reports whether an error of a mail block is the disk's, and not the block's.
+// lostMail reports whether an error on a mail block comes from the disk rather than from the block's content.
 func (*Volume) lostMail(err error) bool { return !errors.As(err, new(*BlockError)) }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The benchmarks run on a real file with direct and synchronous access where the file system has it.
+// The benchmarks run on a real file, with direct and synchronous I/O if the file system supports it.
 
 func benchVoter(b *testing.B) *Voter {
 	b.Helper()

@@ -38,7 +38,7 @@ const (
 	maxPayload = frameCRC - frameHead
 
 	layoutVersion = 1
-	// anyWriter is the writer of the blocks that only Format writes.
+	// anyWriter is the writer ID of the blocks that only Format writes.
 	anyWriter = 0xffff
 )
 
@@ -75,7 +75,7 @@ func (u UUID) String() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }
 
-// ParseUUID reads the usual form: 8-4-4-4-12 hexadecimal digits.
+// ParseUUID parses the usual form of 8-4-4-4-12 hexadecimal digits.
 func ParseUUID(s string) (UUID, error) {
 	var u UUID
 	if len(s) == 36 && s[8] == '-' && s[13] == '-' && s[18] == '-' && s[23] == '-' {
@@ -140,7 +140,8 @@ type codec struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// encode writes the frame into dst, a whole block. A kind that is not authenticated by key leaves f.keyID 0 and plain set.
+// encode writes the frame into dst, which is a whole block. For kinds that are not authenticated by a key, f.keyID is 0
+// and plain is set.
 func (c *codec) encode(dst []byte, f frame, plain bool) {
 	if len(dst) != BlockSize || len(f.payload) > maxPayload {
 		panic(fmt.Sprintf("repository: a %v of %d bytes into a block of %d", f.kind, len(f.payload), len(dst)))
@@ -175,7 +176,8 @@ func (c *codec) encode(dst []byte, f frame, plain bool) {
 	}
 }
 
-// decode checks a whole block that was read from the given place and gives its content. The payload shares src's memory.
+// decode checks a whole block that was read from the given position and returns its content. The payload shares memory
+// with src.
 func (c *codec) decode(src []byte, k kind, writer uint16, position int64) (frame, error) {
 	f, err := parseFrame(src)
 	switch {
@@ -214,7 +216,7 @@ func (c *codec) decode(src []byte, k kind, writer uint16, position int64) (frame
 	return f, nil
 }
 
-// parseFrame checks what can be checked without knowing the volume.
+// parseFrame performs the checks that need no knowledge of the volume.
 func parseFrame(src []byte) (frame, error) {
 	if len(src) != BlockSize {
 		return frame{}, errShape

@@ -15,10 +15,10 @@ var ErrSuperseded = errors.New("another node has claimed the repository voter")
 
 // A Host describes the node that runs the repository voter, according to the volume.
 type Host struct {
-	Node     string // name, or "" when nobody ever claimed it, or when its owner is no member any more
+	Node     string // "" if the volume was never claimed, or if its owner is no longer a member
 	Index    int    // -1: nobody ever claimed
 	Ballot   uint64
-	Running  bool   // it published its claim and has not given it up; Claimed says nothing of whether it is alive
+	Running  bool   // it has published its claim and not released it; this says nothing about whether it is alive
 	Released bool   // it gave the claim up
 	Next     string // its preferred successor, or ""
 	Beat     uint64 // changes while it is alive
@@ -54,7 +54,7 @@ func (v *Volume) nameOf(index int) string {
 	return ""
 }
 
-// Host reads who runs the repository voter.
+// Host reads from the volume which node runs the repository voter.
 func (v *Volume) Host() (Host, error) {
 	s, err := v.readHosts()
 	if err != nil {
@@ -115,11 +115,11 @@ func (v *Volume) hasGoneBack(r *frontRead) error {
 	return nil
 }
 
-// sequenceGap is what a node adds to its sequence when it cannot read its own block: more than it can have written since it last
-// saved what it remembers, so that the others do not see it go back.
+// sequenceGap is added to a node's sequence number when the node cannot read its own block. It is more than the node
+// can have written since it last saved its marks, so the other nodes never see the number go back.
 const sequenceGap = 1 << 20
 
-// sequence is that of this node's own block at a place of the front.
+// sequence returns the sequence number of this node's own block at the given place in the front.
 func (r *frontRead) sequence(place int, remembered uint64) uint64 {
 	if r.errs[place] == nil {
 		return max(r.frames[place].seq, remembered)
@@ -149,15 +149,16 @@ func (v *Volume) Claim(ctx context.Context) (*Voter, error) {
 		if !errors.Is(err, ErrSuperseded) {
 			return nil, fmt.Errorf("claim the repository voter: %w", err)
 		}
-		// Two claimed at once. The one with the higher ballot goes on; should it fail, a random time keeps the two apart.
+		// Two nodes claimed at once. The one with the higher ballot proceeds. In case it fails, a random delay keeps
+		// the two from colliding again.
 		if err := sleep.For(ctx, time.Duration(rand.Int64N(int64(v.timings().Host)))); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// Hurry makes Claim try after half of T_host, which is one missed heartbeat of the host, for the next T_host. It is for a
-// caller that has other signs of the host's death. A claim at the wrong moment costs a restart of the voter, no more.
+// Hurry makes Claim, for the next T_host, try after only half of T_host, which is one missed heartbeat of the host. It
+// is for callers with other evidence that the host is dead. A mistimed claim costs no more than a restart of the voter.
 func (v *Volume) Hurry() {
 	now := time.Now()
 	v.hurried.Store(&now)
@@ -172,7 +173,7 @@ func (v *Volume) hostLimit() time.Duration {
 	return limit
 }
 
-// awaitTurn returns when this node may try.
+// awaitTurn blocks until this node may try to claim.
 func (v *Volume) awaitTurn(ctx context.Context) error {
 	var last Host
 	since, looked := time.Now(), time.Now()
@@ -193,7 +194,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 		if h.Index != last.Index || h.Ballot != last.Ballot || h.Beat != last.Beat || h.Released != last.Released {
 			last, since = h, time.Now()
 		}
-		if early := time.Until(v.notBefore); early > 0 { // nothing is written yet, but the host's silence counts
+		if early := time.Until(v.notBefore); early > 0 { // too early to write, but the host's silence already counts
 			if err := sleep.For(ctx, min(early, v.timings().Host/8)); err != nil {
 				return err
 			}
@@ -221,7 +222,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 	}
 }
 
-// freshen writes this node's ballot again, with nothing changed, when one of its copies cannot be read or carries an old key.
+// freshen rewrites this node's ballot unchanged if one of its copies is unreadable or uses an old key.
 func (v *Volume) freshen(s hosts) error {
 	r, b, fresh := s.read, s.ballots[v.index], true
 	for c := range 2 {
@@ -271,8 +272,8 @@ func (v *Volume) takeOver() (*Voter, error) {
 	return v.publish(next, records, seen.read.sequence(2*v.layout.nodes+v.index, v.memory.of(v.index).Host))
 }
 
-// announce writes this node's ballot, and remembers it on the node's own disk: a volume that shows less later has failed. In
-// this order, because a crash in between must not look like a volume that went back.
+// announce writes this node's ballot and then records it on the node's own disk. A volume that later shows a lower
+// ballot has failed. The order matters: a crash in between must not look like a volume that was rolled back.
 func (v *Volume) announce(b ballot) error {
 	if err := v.writeBallot(b); err != nil {
 		return err
@@ -292,7 +293,8 @@ func (v *Volume) highest(bs []ballot) uint64 {
 	return top
 }
 
-// stillOurs fails when a node has a ballot above limit, or when this node's own block is not what this process wrote.
+// stillOurs fails if another node has a ballot above limit, or if this node's own block differs from what this process
+// wrote.
 func (v *Volume) stillOurs(bs []ballot, own ballot, limit uint64) error {
 	if bs[v.index] != own {
 		return fmt.Errorf("%w: the volume does not hold the ballot that this node wrote: another process writes as %s, or the disk "+
@@ -333,8 +335,8 @@ func (v *Volume) inherit(bs []ballot, beats []hostBeat) ([][]byte, error) {
 	return records, nil
 }
 
-// publish writes the records into this node's spare area and makes the announced ballot the published one. beat is the sequence of
-// this node's host heartbeat so far.
+// publish writes the records into this node's spare area and makes the announced ballot the published one. beat is the
+// current sequence number of this node's host heartbeat.
 func (v *Volume) publish(own ballot, records [][]byte, beat uint64) (*Voter, error) {
 	spare := uint8(0)
 	if own.pub != 0 {

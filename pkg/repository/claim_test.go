@@ -18,7 +18,8 @@ const testCluster = "11111111-2222-4333-8444-555555555555"
 // testTimings are short. A test that runs in real time calls unhurried first.
 var testTimings = Timings{Host: 400 * time.Millisecond, IO: 300 * time.Millisecond, Beat: 50 * time.Millisecond}
 
-// unhurried gives the test's volumes long timeouts: no disk hangs in it, and a busy machine is no reason to give up.
+// unhurried gives the test's volumes long timeouts. No disk hangs in such a test, and a busy machine should not make it
+// fail.
 func unhurried(t *testing.T) {
 	usual := testTimings
 	testTimings.Host, testTimings.IO = 100*usual.Host, 100*usual.IO
@@ -33,7 +34,7 @@ func members(names ...string) []Member {
 	return out
 }
 
-// testFile makes a file for a small volume. Direct I/O is used where the file system has it.
+// testFile creates a file for a small volume. Direct I/O is used if the file system supports it.
 func testFile(t testing.TB, size int64) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "volume")

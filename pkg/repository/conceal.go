@@ -10,15 +10,17 @@ import (
 	"errors"
 )
 
-// The voter's records hold the cluster's definition, and with it the passwords of fence devices. Whoever may read the disk could read them: other
-// hosts of the storage network, copies in the array. So the payload of these blocks and of the mailboxes is encrypted, with a key made from the
-// one that authenticates the block, which is sealed to the members.
+// The voter's records contain the cluster's definition, including the passwords of fence devices. Anyone who can read
+// the disk could read them, for example on other hosts of the storage network or from copies in the array. The payloads
+// of these blocks and of the mailboxes are therefore encrypted. The encryption key is derived from the key that
+// authenticates the block, which is sealed to the members.
 //
-// A volume is concealed from the format 2 of its header on. A block says by itself whether it is, so that what was written before stays readable. Daemons
-// of the first release know neither; the leader raises the format when there are none.
+// A volume is concealed if its header has format 2 or later. Each block records whether it is concealed, so earlier
+// blocks stay readable. Daemons of the first release understand neither, so the leader raises the format only when none
+// of them is left.
 
 const (
-	// concealedFormat is the header's format from which on payloads are encrypted.
+	// concealedFormat is the first header format in which payloads are encrypted.
 	concealedFormat = 2
 	// These were zeros in blocks of format 1.
 	flagsAt = 42
@@ -32,7 +34,7 @@ var errNewerBlock = errors.New("a newer version of Holdfast wrote it")
 // conceals reports whether the payloads of a kind are encrypted. Ballots and heartbeats hold no secrets and are read all the time.
 func (k kind) conceals() bool { return k == kindArea || k == kindMail }
 
-// derived separates the keys made from one of the volume's.
+// derived derives a separate key for each purpose from one of the volume's keys.
 func derived(key []byte, words string, about ...[]byte) []byte {
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte("holdfast repository " + words))
@@ -42,8 +44,8 @@ func derived(key []byte, words string, about ...[]byte) []byte {
 	return m.Sum(nil)
 }
 
-// conceal encrypts the payload of a block in its place, and marks the block. The initial counter is made from the block's head, in which place,
-// sequence and salt are: it is never the same for two blocks that were written.
+// conceal encrypts a block's payload in place and marks the block. The initial counter is derived from the block's
+// head, which contains the position, sequence number and salt, so no two written blocks share a counter.
 func conceal(block, payload, key []byte) {
 	binary.BigEndian.PutUint16(block[flagsAt:], flagConcealed)
 	rand.Read(block[saltAt:frameHead])

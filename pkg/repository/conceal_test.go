@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
 )
 
-// onDisk reports whether the disk has the text anywhere.
+// onDisk reports whether the text appears anywhere on the disk.
 func onDisk(t *testing.T, d *repositorytest.Disk, text string) bool {
 	t.Helper()
 	all := alignedBlocks(int(d.Size() / BlockSize))
@@ -85,7 +85,7 @@ func TestVolumeFileIsPrivate(t *testing.T) {
 	}
 }
 
-// On a network file system some nodes may need the mode that the file has.
+// A file on a network file system keeps its mode, because some nodes may depend on it.
 func TestFileModeIsKeptOnNetworkFileSystem(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "repo.vol")
 	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, 0o666)); err != nil {

@@ -86,7 +86,7 @@ func sizeText(n int64) string {
 // leads to another disk, that disk is not mistaken for the volume, which is identified by its content and never by its
 // name.
 func behindLinks(path string) (string, error) {
-	if !inDev(path) || strings.HasPrefix(filepath.Clean(path), "/dev/shm/") { // everybody may write there
+	if !inDev(path) || strings.HasPrefix(filepath.Clean(path), "/dev/shm/") { // /dev/shm is world-writable
 		return path, nil
 	}
 	target, err := filepath.EvalSymlinks(path)

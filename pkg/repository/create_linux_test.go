@@ -35,7 +35,8 @@ func TestVolumeFileIsCreatedOnRequest(t *testing.T) {
 	}
 }
 
-// Where the shared file system is not mounted, its directory is one of this machine's: no file is made there, not even with -f.
+// If the shared file system is not mounted, its directory is local to this machine. No file is created there, not even
+// with -f.
 func TestVolumeFileIsNotCreatedWithoutMount(t *testing.T) {
 	path := fmt.Sprintf("/holdfast-test-%d.vol", os.Getpid())
 	defer os.Remove(path)
@@ -47,7 +48,7 @@ func TestVolumeFileIsNotCreatedWithoutMount(t *testing.T) {
 	}
 }
 
-// The stable names of disks are links, and are followed; a link outside of /dev is not, and one that leads out of it neither.
+// Stable disk names are symbolic links and are followed. Links outside /dev, and links that lead out of it, are not.
 func TestStableDiskNames(t *testing.T) {
 	link := fmt.Sprintf("/dev/holdfast-test-%d", os.Getpid())
 	if err := os.Symlink("null", link); err != nil {

@@ -33,12 +33,13 @@ func alignedBlocks(n int) []byte {
 	return b[: n*BlockSize : n*BlockSize]
 }
 
-// A lane carries the accesses of one kind, one at a time, each in a goroutine of its own, so that a disk that never answers
-// blocks nobody and never more than one access of a kind is outstanding.
+// A lane performs the accesses of one kind, one at a time, each in its own goroutine. A disk that never answers
+// therefore blocks no caller, and at most one access of each kind is outstanding.
 type lane struct {
 	name string
-	turn chan struct{} // holds one token while nobody uses the lane; a channel, for a wait that can end
-	// pending is closed when the access that hangs has ended; nil when none does. Belongs to the holder of the turn.
+	turn chan struct{} // holds one token while the lane is free; a channel, so that waiting can time out
+	// pending is closed when the hung access finishes. It is nil if no access is hung. Only the holder of the turn may
+	// use it.
 	pending chan struct{}
 }
 
@@ -48,8 +49,8 @@ func newLane(name string) *lane {
 	return l
 }
 
-// do runs one access within the limit, waiting for the accesses before it included. When it returns ErrHung the access may
-// still be under way, with the buffers that it was given.
+// do runs one access within the timeout, which includes waiting for earlier accesses. If it returns ErrHung, the access
+// may still be running and using its buffers.
 func (l *lane) do(limit time.Duration, access func() error) error {
 	begun := time.Now()
 	timer := time.NewTimer(limit)
@@ -132,9 +133,10 @@ func writeBlocks(d Device, p []byte, block int64) error {
 	return nil
 }
 
-// OpenDevice opens a file or block device for direct, durable access. With writable false nothing can be written by it.
-// It never creates anything, follows symbolic links only from device to device, and refuses what is neither a file nor a block device.
-// lab allows what only tests may use: a file on a file system without direct I/O (tmpfs). For the disks of AIX see device_hdisk.go.
+// OpenDevice opens a file or block device for direct, durable access. If writable is false, the device is read-only.
+// OpenDevice never creates anything, follows symbolic links only from device to device, and refuses anything but a file
+// or a block device. lab is for tests only: it allows a file on a file system without direct I/O (tmpfs). For AIX
+// disks, see device_hdisk.go.
 func OpenDevice(path string, writable, lab bool) (Device, int64, error) {
 	if isHdisk(path) {
 		d, size, err := openHdisk(path, writable)
@@ -189,7 +191,7 @@ func publicFile(d Device, path string) string {
 		"system, because some nodes may need it. If the server lets root of every node act as root, run chmod 600 %s", path, info.Mode().Perm(), path)
 }
 
-// refusePublic refuses a file that other users may use although OpenDevice has tried to change that.
+// refusePublic refuses a file that is still accessible to other users after OpenDevice has tried to restrict it.
 func refusePublic(d Device, path string) error {
 	f, ok := d.(*os.File)
 	if !ok || onNetwork(f) {

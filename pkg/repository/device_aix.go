@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// oDirect is O_DIRECT of <fcntl.h>. Compiled, never run.
+// oDirect is O_DIRECT from <fcntl.h>. This code has been compiled but never run.
 const oDirect = 0x8000000
 
-// openDirect opens a file for direct and synchronous access. Compiled, never run.
+// openDirect opens a file for direct and synchronous access. It has been compiled but never run.
 func openDirect(path string, writable, _ bool) (*os.File, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -41,7 +41,7 @@ func openDirect(path string, writable, _ bool) (*os.File, error) {
 // be like that, since the usual volume is a disk.
 func onNetwork(*os.File) bool { return true }
 
-// machineLock takes the lock of a file of this machine until the process has ended or closed it. Compiled, never run.
+// machineLock locks a local file until the process exits or closes the file. It has been compiled but never run.
 func machineLock(f *os.File) error {
 	l := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: 0}
 	err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &l)

@@ -20,7 +20,7 @@ import (
 //
 // This file is built for Linux too, where it runs against the emulator.
 
-// deviceDir is where AIX has its devices. Tests have another.
+// deviceDir is AIX's device directory. Tests override it.
 var deviceDir = "/dev"
 
 // An hdisk is the part of a raw disk from start on.
@@ -32,13 +32,13 @@ type hdisk struct {
 func (d *hdisk) ReadAt(p []byte, off int64) (int, error)  { return d.File.ReadAt(p, d.start+off) }
 func (d *hdisk) WriteAt(p []byte, off int64) (int, error) { return d.File.WriteAt(p, d.start+off) }
 
-// isHdisk reports whether the path names a disk of AIX, by its PVID or by its name on this node.
+// isHdisk reports whether the path names an AIX disk, by its PVID or by its name on this node.
 func isHdisk(path string) bool {
 	return host.OnAIX() && (host.PVID(path) != "" || host.DiskName(path) != "")
 }
 
-// openHdisk opens a disk. One that is given by its name is opened from its first block: to see what is on it, or because an
-// earlier release has formatted it so.
+// openHdisk opens a disk. A disk given by name is opened from its first block, either to inspect its contents or
+// because an earlier release formatted it that way.
 func openHdisk(path string, writable bool) (Device, int64, error) {
 	ctx := context.Background() // each command has a time limit of its own
 	disk, err := host.FindDisk(ctx, path)
@@ -78,11 +78,12 @@ func fitForVolume(ctx context.Context, disk host.Disk) error {
 	return disk.Unreserved(ctx)
 }
 
-// errOtherDevice refuses the devices of AIX that are no disks: a block device is cached, and a logical volume is varied on by
-// one node only.
+// errOtherDevice is returned for AIX devices that are not disks. A block device is cached, and a logical volume is
+// varied on by only one node.
 var errOtherDevice = errors.New("on AIX, use a whole disk (hdiskN), or a file on a shared file system")
 
-// refuseLocalName refuses to format a disk by its number: the leader formats, and there the number may be another disk's.
+// refuseLocalName refuses to format a disk given by its number. The leader does the formatting, and on the leader that
+// number may belong to a different disk.
 func refuseLocalName(path string) error {
 	if !host.OnAIX() || host.DiskName(path) == "" {
 		return nil
@@ -91,7 +92,8 @@ func refuseLocalName(path string) error {
 		"DEVICE=%sPVID. In a cluster file, write that path as its device", path, host.ByPVID)
 }
 
-// CheckDisk says why this node could not use an AIX disk as a volume. It opens nothing. For other paths it returns nil.
+// CheckDisk returns the reason why this node could not use an AIX disk as a volume, if any. It opens nothing. For other
+// paths it returns nil.
 func CheckDisk(ctx context.Context, path string) error {
 	if !isHdisk(path) {
 		return nil
@@ -115,7 +117,7 @@ func wholeDisk(dev Device, size int64) (Device, int64) {
 
 type withoutPVID struct{ Device }
 
-// iplRecord begins the record that holds the PVID.
+// iplRecord marks the start of the record that holds the PVID.
 const iplRecord = "\xc9\xc2\xd4\xc1"
 
 func (d withoutPVID) ReadAt(p []byte, off int64) (int, error) {

@@ -13,7 +13,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// The test's own program is the emulator of AIX's commands, when it is called by the name of one.
+// The test binary acts as the emulator of AIX's commands when it is invoked under the name of one of them.
 func init() {
 	if fake.Called(os.Args[0]) {
 		os.Exit(fake.Main(os.Args))
@@ -22,7 +22,7 @@ func init() {
 
 const repositoryPVID, otherPVID = "00f6f42a8bd9ee10", "00f6f42a8bd9ee11"
 
-// An lpar is an emulated node. It sees two shared disks, under other numbers than its neighbour.
+// An lpar is an emulated node. It sees two shared disks, numbered differently than on its neighbour.
 type lpar struct {
 	t   *testing.T
 	bin string
@@ -72,7 +72,7 @@ func (l lpar) enter() {
 	deviceDir = l.cfg.Devices
 }
 
-// If one node did not read what the other wrote, both could claim the vote.
+// Each node reads what the other wrote. Otherwise both could claim the vote.
 func TestTwoLPARsShareOneHdisk(t *testing.T) {
 	a, b := twoLPARs(t)
 	written := alignedBlocks(1)
@@ -101,7 +101,8 @@ func TestTwoLPARsShareOneHdisk(t *testing.T) {
 	}
 }
 
-// On AIX a seek to the end of a disk does not tell its size. Here the raw device is a file, so it is made to tell another.
+// On AIX, seeking to the end of a disk does not reveal its size. Here the raw device is a file, so the test makes the
+// two sizes differ.
 func TestHdiskSizeComesFromDriver(t *testing.T) {
 	_, b := twoLPARs(t)
 	if err := os.Truncate(b.cfg.DiskFile(repositoryPVID), BlockSize); err != nil {
@@ -142,7 +143,7 @@ func TestUnsuitableHdisksAreRefused(t *testing.T) {
 	}
 }
 
-// The leader formats, and its hdisk2 may be another disk than the one that the administrator has looked at.
+// The leader does the formatting, and its hdisk2 may not be the disk that the administrator looked at.
 func TestFormatRefusesHdiskByNumber(t *testing.T) {
 	twoLPARs(t)
 	for _, path := range []string{"/dev/hdisk2", "/dev/rhdisk2"} {
@@ -169,7 +170,7 @@ func TestHdiskContentIsDetected(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if _, err := f.WriteAt([]byte("_LVM"), 3584); err != nil { // of a volume group that this node has not imported
+	if _, err := f.WriteAt([]byte("_LVM"), 3584); err != nil { // part of a volume group that this node has not imported
 		t.Fatal(err)
 	}
 	signature("an AIX LVM physical volume")

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// localFileSystems are those that only one machine may mount: a file on them is no shared volume, and direct access to it proves
-// nothing (tmpfs takes the flag and ignores it).
+// localFileSystems can be mounted by only one machine. A file on one of them is not a shared volume, and direct access
+// to it proves nothing (tmpfs accepts the flag and ignores it).
 var localFileSystems = map[int64]string{
 	unix.TMPFS_MAGIC: "tmpfs", 0x858458f6: "ramfs", unix.EXT4_SUPER_MAGIC: "ext2, ext3 or ext4", unix.XFS_SUPER_MAGIC: "XFS",
 	unix.BTRFS_SUPER_MAGIC: "btrfs", unix.OVERLAYFS_SUPER_MAGIC: "overlayfs", 0x2fc12fc1: "ZFS", 0xca451a4e: "bcachefs",
@@ -23,7 +23,7 @@ var localFileSystems = map[int64]string{
 
 const nfsMagic = 0x6969
 
-// clusterFileSystems are shared, and root of each node is root on them: GFS2 and OCFS2.
+// clusterFileSystems are GFS2 and OCFS2. They are shared, and every node's root has root privileges on them.
 var clusterFileSystems = []int64{0x01161970, 0x7461636f}
 
 // onNetwork reports whether a server may restrict this node's root access to the file. It returns true for unknown file
@@ -95,7 +95,7 @@ func mustBeShared(fd int, path string) error {
 	return checkNFS(mountOptions(mounts, path))
 }
 
-// checkNFS refuses a mount that gives errors for writes that happen later.
+// checkNFS refuses a mount that can report an error for a write that still happens later.
 func checkNFS(options []string) error {
 	for _, o := range options {
 		if o == "soft" || o == "softerr" {
@@ -105,7 +105,8 @@ func checkNFS(options []string) error {
 	return nil
 }
 
-// mountOptions returns the file system's options for the mount that holds a path: the last one on the longest prefix.
+// mountOptions returns the file system options of the mount that contains a path, which is the last mount on the
+// longest matching prefix.
 func mountOptions(mounts []mtab.Mount, path string) []string {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -120,8 +121,8 @@ func mountOptions(mounts []mtab.Mount, path string) []string {
 	return strings.Split(options, ",")
 }
 
-// machineLock takes the lock of a file of this machine, and holds it until the file is closed or the process has ended; the
-// kernel keeps it while a thread of the process is still inside an access that hangs.
+// machineLock locks a local file until the file is closed or the process exits. The kernel keeps the lock as long as
+// any thread of the process is stuck in a hung access.
 func machineLock(f *os.File) error {
 	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	if errors.Is(err, unix.EWOULDBLOCK) {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// These tests need a real disk of AIX. selftest.sh -d runs them.
+// These tests need a real AIX disk. selftest.sh -d runs them.
 
 func spareDisk(t *testing.T) host.Disk {
 	t.Helper()
@@ -33,7 +33,7 @@ func TestSpareDiskIsEmpty(t *testing.T) {
 	}
 }
 
-// The first and the last block of a volume are written, read through another descriptor, and put back.
+// The first and last blocks of a volume are written, read through another descriptor, and restored.
 func TestSpareDiskSupportsRawIO(t *testing.T) {
 	path := host.ByPVID + spareDisk(t).PVID
 	writer, size, err := OpenDevice(path, true, false)

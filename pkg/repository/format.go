@@ -13,23 +13,25 @@ type FormatOptions struct {
 	Path    string
 	Cluster string // the cluster's UUID
 	Node    string // this node
-	// Members are the nodes that will use the volume, this one among them; the order gives the slots. Index and Sealed are
-	// filled in by Format.
+	// Members are the nodes that will use the volume, including this one. Their order determines the slots. Format
+	// fills in Index and Sealed.
 	Members   []Member
 	Authority Authority
-	// Nodes is for how many nodes the volume is laid out; 0 chooses by the size, the members, and Room.
+	// Nodes is the number of nodes that the volume is laid out for. If it is 0, it is chosen from the size, the members
+	// and Room.
 	Nodes int
-	// Room is how many bytes of records the repository voter must be able to keep; a volume that is too small for it is refused.
+	// Room is how many bytes of records the repository voter must be able to store. A volume too small for that is
+	// refused.
 	Room    int64
 	Timings Timings
 	// Conceal encrypts the records. Daemons of the first release cannot use such a volume.
 	Conceal bool
-	// Force overwrites whatever is there. Without it a device with a known signature is refused.
+	// Force overwrites any existing content. Without it, a device with a known signature is refused.
 	Force bool
-	// Lab allows what only tests may use: a small volume (MinLabSize), and a file system without direct I/O.
+	// Lab is for tests only. It allows a small volume (MinLabSize) and a file system without direct I/O.
 	Lab bool
 
-	// Device is used instead of Path, for tests; it is closed by Format. Size is its size in bytes.
+	// Device replaces Path in tests. Format closes it. Size is its size in bytes.
 	Device Device
 	Size   int64
 }
@@ -88,7 +90,7 @@ func Format(o FormatOptions) (UUID, error) {
 	return c.volume, nil
 }
 
-// prepareFormat checks everything that can be checked before something is written.
+// prepareFormat runs all the checks that are possible before anything is written.
 func prepareFormat(o *FormatOptions) (*header, *codec, layout, Device, error) {
 	fail := func(err error) (*header, *codec, layout, Device, error) { return nil, nil, layout{}, nil, err }
 	cluster, err := ParseUUID(o.Cluster)

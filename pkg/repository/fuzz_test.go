@@ -16,7 +16,7 @@ func fuzzCodec() *codec {
 	return c
 }
 
-// fix makes a block pass the outer checks, so that the fuzzer reaches what lies behind them.
+// fix makes a block pass the outer checks, so that the fuzzer reaches the code behind them.
 func fix(c *codec, b []byte) []byte {
 	if len(b) > BlockSize {
 		b = b[:BlockSize]
@@ -179,7 +179,7 @@ func FuzzMail(f *testing.F) {
 	})
 }
 
-// FuzzArea makes an area of blocks whose frames hold, and whose payloads are the fuzzer's.
+// FuzzArea builds an area from blocks with valid frames and fuzzed payloads.
 func FuzzArea(f *testing.F) {
 	c := fuzzCodec()
 	batch, err := c.encodeBatch([][]byte{[]byte("one"), bytes.Repeat([]byte("x"), 9000)}, 0, 65, 0, 0)

@@ -16,17 +16,18 @@ type Authority interface {
 	MemberCert() []byte
 	// Sign signs as this node.
 	Sign(message []byte) ([]byte, error)
-	// Verify checks that the card belongs to the named member of this cluster and that the signature is its own.
+	// Verify checks that card is the certificate of the named member of this cluster, and that this member made the
+	// signature.
 	Verify(node string, memberCert, message, signature []byte) error
-	// Seal encrypts a short secret so that only the card's owner can open it.
+	// Seal encrypts a short secret so that only the owner of the member certificate card can open it.
 	Seal(memberCert, secret []byte) ([]byte, error)
 	// Open opens what was sealed for this node.
 	Open(sealed []byte) ([]byte, error)
 }
 
-// Timings are in the header, so that all nodes use the same.
+// Timings are stored in the header, so that all nodes use the same values.
 type Timings struct {
-	Host time.Duration `json:"host"` // T_host: silence of the voter's host, after which another may claim
+	Host time.Duration `json:"host"` // T_host: how long the voter's host may be silent before another node may claim
 	IO   time.Duration `json:"io"`   // T_io: an access that takes longer counts as failed
 	Beat time.Duration `json:"beat"` // interval of the heartbeats
 }
@@ -44,7 +45,7 @@ func (t Timings) Validate() error {
 	return nil
 }
 
-// TimingsFor derives the volume's times from T_host of the cluster's profile.
+// TimingsFor derives the volume's timings from the T_host of the cluster's profile.
 func TimingsFor(host time.Duration) Timings {
 	return Timings{Host: host, IO: host * 2 / 3, Beat: host / 4}
 }
@@ -54,14 +55,15 @@ type Member struct {
 	Index      int    `json:"index"` // of its slot, for as long as it is a member
 	Name       string `json:"name"`
 	MemberCert []byte `json:"card"`
-	// Sealed are the volume's keys by their id, each sealed to this member.
+	// Sealed holds the volume's keys by ID, each sealed to this member.
 	Sealed map[uint32][]byte `json:"sealed"`
 }
 
-// A header holds the members, the timings and the sealed keys. Every node has two copies of its own; the valid one with the highest
-// generation, of any node, is in force. It is signed by its writer.
+// A header holds the members, the timings and the sealed keys, and is signed by its writer. Each node has two copies of
+// its own. The valid header with the highest generation across all nodes is in force.
 type header struct {
-	// Format is not written while it is 1: versions that know no other take an unknown key for damage. From 2 on payloads are encrypted.
+	// Format is omitted while it is 1, because versions that know only that format treat an unknown key as damage. From
+	// format 2 on, payloads are encrypted.
 	Format     int      `json:"format,omitempty"`
 	Generation uint64   `json:"generation"`
 	Writer     string   `json:"writer"`
@@ -103,10 +105,11 @@ type signedHeader struct {
 	Signature  []byte          `json:"signature"`
 }
 
-// signedWords keeps a signature of a header from being taken for anything else.
+// signedWords prevents a header signature from being mistaken for any other signature.
 const signedWords = "holdfast repository volume header\x00"
 
-// toSign binds the header to this format of this cluster's volume, so that one of an earlier format cannot be put back.
+// toSign binds the header to this formatting of this cluster's volume, so that a header from an earlier formatting
+// cannot be replayed.
 func (c *codec) toSign(text []byte) []byte {
 	return slices.Concat([]byte(signedWords), c.cluster[:], c.volume[:], text)
 }
@@ -139,7 +142,7 @@ func (c *codec) encodeHeader(h *header, a Authority, l layout, index, copyNo int
 	return out, nil
 }
 
-// decodeHeader reads one copy; the signature decides whether it is believed.
+// decodeHeader decodes one copy, which is trusted only if its signature is valid.
 func (c *codec) decodeHeader(b []byte, a Authority, l layout, index, copyNo int) (*header, error) {
 	first := l.header(index, copyNo)
 	var whole []byte

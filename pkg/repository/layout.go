@@ -12,7 +12,7 @@ const (
 	MinLabSize = 8 << 20  // bytes, with Options.Lab
 	MaxNodes   = 32
 
-	maxArea      = 4096 // blocks of one area: 16 MiB, so that a take-over reads it in well under a second
+	maxArea      = 4096 // blocks per area: 16 MiB, so that a take-over reads it in well under a second
 	minArea      = 64
 	headerBlocks = 24 // of one copy of the header
 )

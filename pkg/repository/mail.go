@@ -8,7 +8,7 @@ import (
 // A LetterKind is the type of a letter. The agent defines the body.
 type LetterKind uint8
 
-// The kinds of letters. Unknown ones are handed on: the reader ignores them.
+// The kinds of letter. Unknown kinds are passed on, and the reader ignores them.
 const (
 	LetterRequest LetterKind = 1 + iota // a lease request
 	LetterGrant                         // a grant
@@ -17,8 +17,8 @@ const (
 	LetterAnswer                        // what the log has taken
 )
 
-// A Letter is one message. The subject (node, incarnation, group, generation) is part of the body: mail that is old is still
-// there, and its reader must be able to tell.
+// A Letter is one message. Its body includes the subject (node, incarnation, group, generation), because old mail stays
+// on the volume and the reader must be able to recognise it.
 type Letter struct {
 	Kind LetterKind
 	Body []byte
@@ -31,10 +31,11 @@ type Mail struct {
 	Letters []Letter
 }
 
-// MaxMail is the room for letters, each of which takes 3 bytes besides its body.
+// MaxMail is the space available for letters. Each letter takes 3 bytes in addition to its body.
 const MaxMail = maxPayload - 1
 
-// WriteMail replaces this node's mail to another. Write a heartbeat afterwards: it tells the reader that there is mail.
+// WriteMail replaces this node's mail to another node. Write a heartbeat afterwards, which tells the reader that there
+// is mail.
 func (v *Volume) WriteMail(to string, letters ...Letter) error {
 	if err := v.mustBe(RoleAgent); err != nil {
 		return err
@@ -113,8 +114,8 @@ func (v *Volume) readMail(from, to int) (frame, error) {
 	return f, nil
 }
 
-// ReadMail reads all mail to this node, in one access. Mail that cannot be believed, and mail older than what was read before, is
-// left out.
+// ReadMail reads all mail to this node in one access. It omits mail that cannot be trusted and mail that is older than
+// mail already read.
 func (v *Volume) ReadMail() ([]Mail, error) {
 	n := v.layout.nodes
 	first := v.layout.mail(0, v.index)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// maxKeys is how many keys a header can hold. Two are usual: the newest, and the one that blocks may still carry.
+// maxKeys is how many keys a header can hold. It usually holds two: the newest, and the one that blocks may still use.
 const maxKeys = 8
 
 // ErrKeyInUse means that a new key cannot be made now.
@@ -18,19 +18,19 @@ var ErrKeyInUse = errors.New("too many of the volume's keys are in use: start th
 // A Change describes a modification of the header.
 type Change struct {
 	Add     []Member // names and member certificates
-	Remove  []string // names; a removal always makes a new key, which is not sealed to those removed
+	Remove  []string // node names; a removal always creates a new key, which is not sealed to the removed nodes
 	NewKey  bool
 	Conceal bool // encrypt payloads from now on, for good; see FormatOptions
 	Timings *Timings
-	// Term orders the changes of different leaders: a change of a lower term is never in force once one of a higher term is on
-	// the volume, however late it lands. 0: nobody else changes the header.
+	// Term orders the changes of different leaders. Once a change with a higher term is on the volume, one with a lower
+	// term never takes effect, however late it lands. 0 means that nothing else changes the header.
 	Term uint64
 }
 
 // ErrNewerTerm means that a leader of a higher term has changed the header.
 var ErrNewerTerm = errors.New("a newer leader has changed the volume's header")
 
-// termShift is where the term stands in a generation; below it, changes within a term are counted.
+// termShift is the bit position of the term in a generation. The lower bits count the changes within a term.
 const termShift = 24
 
 // Change writes a new header as this node, with a generation above all others. The header is complete on the volume and
@@ -46,7 +46,8 @@ func (v *Volume) Change(c Change) error {
 	if err := v.mustBe(RoleKeeper); err != nil {
 		return err
 	}
-	// A write of this node's former process, if it was not ended in order, may still land: on the copy that is written next.
+	// If this node's previous process did not shut down cleanly, one of its writes may still land on the copy that is
+	// written next.
 	if wait := time.Until(v.notBefore); wait > 0 {
 		time.Sleep(wait)
 	}
@@ -246,7 +247,7 @@ func newestClaim(bs []ballot) map[int]bool {
 	return out
 }
 
-// keysInUse keeps the newest key, all that blocks of members still carry, and the one before those.
+// keysInUse keeps the newest key, all keys that members' blocks still use, and the key before those.
 func (v *Volume) keysInUse(next *header, r *frontRead, known map[uint32][]byte) *keyring {
 	old := v.codec.ring.Load()
 	used := map[uint32]bool{old.newest: true}
@@ -263,8 +264,8 @@ func (v *Volume) keysInUse(next *header, r *frontRead, known map[uint32][]byte) 
 	for id := range used {
 		oldest = min(oldest, id)
 	}
-	// The live area carries the key of the ballot that published it, or, if a new key came in between, the one before it; blocks
-	// appended since carry newer ones.
+	// The live area uses the key of the ballot that published it or, if a new key was added in between, the previous
+	// key. Blocks appended since then use newer keys.
 	before := uint32(0)
 	for id := range known {
 		if id < oldest {
@@ -313,7 +314,8 @@ func (v *Volume) prepareSlots(now, next *header, bs []ballot, r *frontRead) erro
 	return nil
 }
 
-// lastSequence is that of the block at a place of the front, whoever wrote it and under whatever key.
+// lastSequence returns the sequence number of the block at the given place in the front, regardless of its writer and
+// key.
 func (r *frontRead) lastSequence(place int, remembered uint64) uint64 {
 	f, err := parseFrame(r.raw[place*BlockSize : (place+1)*BlockSize])
 	if err != nil {
@@ -328,7 +330,8 @@ func (v *Volume) writeOther(f frame) error {
 	return v.headerLane.do(v.timings().IO, func() error { return writeBlocks(v.dev, buf, f.position) })
 }
 
-// writeHeader writes a header as this node's, into the copy that does not hold this node's newest one, and reads it back.
+// writeHeader writes a header on behalf of this node, into the copy that does not hold this node's newest header, and
+// reads it back.
 func (v *Volume) writeHeader(h *header, all []placedHeader) error {
 	copyNo, newest := 0, uint64(0)
 	for _, o := range all {

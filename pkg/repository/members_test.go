@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
 )
 
-// rebuilt is a node under a new certificate of the same name.
+// rebuilt is a node that has a new certificate with the same name.
 type rebuilt struct{ repositorytest.Authority }
 
 func (r rebuilt) MemberCert() []byte { return []byte("new card of " + string(r.Authority)) }
@@ -140,7 +140,7 @@ func TestNodeCanBeRebuiltRepeatedly(t *testing.T) {
 				t.Logf("rebuild %d: %v", i, failed)
 				break
 			}
-			// Within headerLook all who use the volume have the new key.
+			// Within headerLook, all users of the volume have the new key.
 			for _, v := range []*Volume{a.v, agent} {
 				if err := v.Refresh(); err != nil {
 					t.Fatal(err)
@@ -201,8 +201,8 @@ func openVoterAgain(t *testing.T, d *repositorytest.Disk, dir string) *Volume {
 	return v
 }
 
-// A deposed leader's change lands late, in whichever order: the newer leader's is in force, for everybody, and no block becomes
-// unreadable under a key that both made.
+// When a deposed leader's change lands late, in either order, the newer leader's change is in force for all nodes. No
+// block becomes unreadable because both leaders created a key.
 func TestDeposedLeaderChangeNeverTakesEffect(t *testing.T) {
 	unhurried(t)
 	for _, first := range []string{"deposed first", "deposed last"} {
@@ -327,7 +327,8 @@ func TestConcurrentlyUsedKeyIsKept(t *testing.T) {
 	}
 }
 
-// The layout leaves the voter the room that it is asked for, in as few places as the members need, or says how large the volume must be.
+// The layout gives the voter the requested space, using as few slots as the members need, or reports how large the
+// volume must be.
 func TestLayoutFitsAvailableSpace(t *testing.T) {
 	for _, c := range []struct {
 		mib     int64

@@ -29,13 +29,14 @@ type mark struct {
 	Mbal   uint64 `json:"mbal"`
 	Pub    uint64 `json:"pub"`
 	Host   uint64 `json:"host"` // sequence of its host heartbeat
-	// Term, of the replicated log, and Tail, blocks of acknowledged records under the ballot TailOf, are what its host heartbeat said.
+	// Term and Tail come from the node's host heartbeat. Term is the term of the replicated log, and Tail is the number
+	// of blocks of acknowledged records under the ballot TailOf.
 	Term   uint64 `json:"term"`
 	TailOf uint64 `json:"tail_of"`
 	Tail   uint32 `json:"tail"`
 }
 
-// marks are what a node remembers of a volume, on its own disk.
+// marks holds the facts about a volume that a node stores on its own disk.
 type marks struct {
 	Format     int          `json:"format"`
 	Volume     string       `json:"volume"`
@@ -44,7 +45,7 @@ type marks struct {
 	Writers    map[int]mark `json:"writers"`    // by the index of the slot
 }
 
-// A memory holds the marks, and the lock that keeps a second writer of this node away. It is safe for concurrent use.
+// A memory holds the marks and the lock that excludes a second writer on this node. It is safe for concurrent use.
 type memory struct {
 	lock *os.File
 	path string
@@ -163,7 +164,7 @@ func (y *memory) of(writer int) mark {
 	return y.m.Writers[writer]
 }
 
-// seeGeneration does the same for the header.
+// seeGeneration records the header's generation, and fails if it is lower than one seen before.
 func (y *memory) seeGeneration(g uint64) error {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -185,7 +186,7 @@ func (y *memory) wasClean() (bool, error) {
 	return clean, y.save()
 }
 
-// noteTail remembers what a host heartbeat says of the records.
+// noteTail remembers what a host heartbeat reports about the records.
 func (y *memory) noteTail(index int, h hostBeat) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -261,7 +262,7 @@ func (y *memory) save() error {
 	return nil
 }
 
-// close gives the lock up. clean says that no access of this process is outstanding.
+// close releases the lock. clean means that this process has no outstanding access.
 func (y *memory) close(clean bool) error {
 	y.mu.Lock()
 	y.m.Clean, y.changed = clean, true

@@ -7,12 +7,13 @@ import (
 	"testing"
 )
 
-// This file is an executable model of claim, take-over, compaction and acknowledgement, searched exhaustively within small bounds.
-// It is written apart from the code: what the code does is checked by the same rules on a simulated disk in sim_test.go.
+// This file is an executable model of claim, take-over, compaction and acknowledgement, searched exhaustively within
+// small bounds. It is independent of the real code, which sim_test.go checks against the same rules on a simulated
+// disk.
 //
-// One step is one access to the disk, or one decision. Between any two steps of a host any number of steps of the others may
-// happen, which is a pause of any length. A host may crash before or after each step; an access that was under way then happened,
-// happened in part (a torn block, which nobody can read), did not happen, or happens later.
+// A step is one disk access or one decision. Between any two steps of a host, the other hosts may take any number of
+// steps, which models a pause of any length. A host may crash before or after each step. An access in flight at that
+// moment either completes, completes in part (a torn, unreadable block), does not happen, or happens later.
 
 // modelBug is a rule that is left out.
 type modelBug int
@@ -26,10 +27,10 @@ const (
 	bugSameArea               // one area for all hosts
 	bugInPlace                // compaction overwrites the live area
 	bugGhost                  // a host starts again while a write of its former process is under way
-	bugNewLimit               // compaction looks for ballots above its new one, and not above its old one
+	bugNewLimit               // compaction checks for ballots above its new ballot instead of its old one
 	bugNoPublishLook          // serves without a check after publishing; harmless, see TestModelIsSafeWithoutOptionalChecks
 	bugNoCopyLook             // no check between copying and publishing; also harmless
-	bugTornIsEmpty            // both copies of a ballot written at once, and what cannot be read counts as never written
+	bugTornIsEmpty            // both copies of a ballot are written at once, and an unreadable block counts as never written
 )
 
 // The program of a host.
@@ -84,7 +85,7 @@ type modelHost struct {
 	pending modelWrite
 }
 
-// A modelWrite is under way although its process has died.
+// A modelWrite is a write that is still in flight although its process has died.
 type modelWrite struct {
 	what  uint8 // 0 none, 1 copy 0, 2 copy 1, 3 an item, 4 an area, 5 both copies
 	slot  modelSlot
@@ -482,7 +483,7 @@ func (m *model) crash(s modelState, i int, out []modelStep) []modelStep {
 	return out
 }
 
-// search visits every state within the bounds; it returns their number, and the way to the first wrong one.
+// search visits every state within the bounds. It returns the number of states and the path to the first bad one.
 func (m *model) search(limit int) (states int, bad string, way []string) {
 	type key [2]uint64
 	seedA, seedB := maphash.MakeSeed(), maphash.MakeSeed()

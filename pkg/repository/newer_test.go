@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
 )
 
-// During a rolling upgrade the node that was upgraded first writes headers that the others read.
+// During a rolling upgrade, older nodes must read the headers written by the node that was upgraded first.
 func TestHeadersFromNewerVersions(t *testing.T) {
 	c := fuzzCodec()
 	l, err := newLayout(MinLabSize/BlockSize, 4)

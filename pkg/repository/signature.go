@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// signatures are what other owners of a disk write near its front. Offsets are in bytes.
+// signatures are the markers that other users of a disk write near its start. Offsets are in bytes.
 var signatures = []struct {
 	off  int
 	text string

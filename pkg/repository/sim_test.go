@@ -18,10 +18,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
 )
 
-// The real code of slots, claims and records on a simulated disk, in fake time. Every access of every process stops at the disk; one
-// goroutine, with a seeded source of chance, decides which goes on, by how many blocks, and what goes wrong with it. A seed gives the
-// same faults again; within one process the order of its own goroutines is the scheduler's, so a run is not always the same to the
-// last step.
+// These tests run the real code for slots, claims and records on a simulated disk, in fake time. Every access of every
+// process blocks at the disk. One goroutine with a seeded random source decides which access proceeds, by how many
+// blocks, and with what fault. A seed reproduces the same faults, but the scheduler orders the goroutines within a
+// process, so runs are not always identical in every step.
 
 var (
 	simSeed = flag.Uint64("sim.seed", 1, "first seed of the fault simulation")
@@ -121,7 +121,7 @@ func (p *simProc) access(write bool, b []byte, off int64) (int, error) {
 	return len(b), nil
 }
 
-// place puts all areas into one, for the flaw.
+// place maps all areas to the same one when simulating flawSameArea.
 func (d *simDisk) place(off int64) int64 {
 	if d.flaw != flawSameArea {
 		return off
@@ -179,8 +179,8 @@ func (d *simDisk) block(io *simIO, i int) {
 	}
 }
 
-// fail chooses what goes wrong with an access. An error that is reported, or no answer, may come at any time; what breaks the disk's
-// promise (lost, astray, rotten) is counted against the budget.
+// fail chooses the fault for an access. A reported error or a missing answer may occur at any time. Faults that break
+// the disk's guarantees (lost or misdirected writes, bit rot) count against the budget.
 func (d *simDisk) fail(io *simIO) {
 	switch n := d.rng.IntN(4000); {
 	case n < 6 && !io.write:
@@ -299,7 +299,7 @@ func (d *simDisk) options(p *simProc) Options {
 		Dir: filepath.Join(d.dir, name), Role: RoleVoter}
 }
 
-// run is a process: it opens the volume, claims, and uses the claim until something goes wrong.
+// run simulates a process: it opens the volume, claims it, and uses the claim until something goes wrong.
 func (p *simProc) run() {
 	d := p.d
 	v, err := Open(d.options(p))
@@ -361,7 +361,7 @@ func (d *simDisk) compare(p *simProc, ballot uint64, records [][]byte, before []
 	}
 }
 
-// use appends, looks, compacts, and sometimes gives the claim up.
+// use appends, checks, compacts and sometimes releases the claim.
 func (p *simProc) use(w *Voter, records [][]byte) {
 	d := p.d
 	for n := 0; ; n++ {
@@ -472,7 +472,7 @@ func (d *simDisk) note(p *simProc, what string, err error) {
 	d.counts[what+": "+why]++
 }
 
-// newSimDisk makes a formatted disk.
+// newSimDisk creates a formatted disk.
 func newSimDisk(t testing.TB, seed uint64, hosts, budget int, flaw simFlaw) *simDisk {
 	d := &simDisk{t: t, rng: rand.New(rand.NewPCG(seed, 4)), budget: budget, flaw: flaw, procs: make([]*simProc, hosts),
 		upAt: make([]time.Time, hosts), counts: map[string]int{}}
@@ -491,7 +491,8 @@ func newSimDisk(t testing.TB, seed uint64, hosts, budget int, flaw simFlaw) *sim
 	return d
 }
 
-// fastDir is a directory in memory, where there is one: the marks of the local disk are synced at every claim.
+// fastDir returns an in-memory directory if there is one, because the marks on the local disk are synced at every
+// claim.
 func fastDir() string {
 	if info, err := os.Stat("/dev/shm"); err == nil && info.IsDir() {
 		return "/dev/shm"
@@ -518,7 +519,7 @@ func (d *simDisk) play(steps int) {
 	}
 }
 
-// chance starts hosts, crashes them, lets late writes land, and lets blocks rot.
+// chance randomly starts hosts, crashes them, lets late writes land and corrupts blocks.
 func (d *simDisk) chance() {
 	for i, p := range d.procs {
 		switch {
@@ -544,7 +545,7 @@ func (d *simDisk) chance() {
 	}
 }
 
-// finish ends all hosts, and lets one claim on a disk without faults. It returns the claim's error.
+// finish stops all hosts and lets one of them claim on a fault-free disk. It returns the claim's error.
 func (d *simDisk) finish() error {
 	d.mu.Lock()
 	for i, p := range d.procs {
@@ -612,8 +613,8 @@ func simulate(t *testing.T, seed uint64, steps, budget int, flaw simFlaw, counts
 	return broken, last
 }
 
-// TestSimulatedFaults runs the real code over many seeds. Up to one promise of the disk is broken in each run: then nothing that was
-// acknowledged may be lost, and the last claim must succeed.
+// TestSimulatedFaults runs the real code with many seeds. In each run the disk breaks at most one of its guarantees.
+// Nothing that was acknowledged may be lost, and the final claim must succeed.
 func TestSimulatedFaults(t *testing.T) {
 	counts := map[string]int{}
 	runs := *simRuns
@@ -647,7 +648,7 @@ func countsText(counts map[string]int) string {
 	return strings.Join(out, ", ")
 }
 
-// TestSimulationFindsFlaws leaves rules of the real code out; the simulation must notice each.
+// TestSimulationFindsFlaws disables rules of the real code, and checks that the simulation notices each one.
 func TestSimulationFindsFlaws(t *testing.T) {
 	for _, c := range []struct {
 		name string

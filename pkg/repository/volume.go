@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A Role says what a process does with the volume. One process per node has each of the writing roles.
+// A Role says what a process does with the volume. Each writing role is held by one process per node.
 type Role string
 
 // The roles.
@@ -17,7 +17,7 @@ const (
 	RoleReader Role = "reader" // only reads
 	RoleAgent  Role = "agent"  // writes the node's heartbeat and its mail
 	RoleVoter  Role = "voter"  // runs the repository voter: claims, and its records
-	RoleKeeper Role = "keeper" // writes the header: who the members are, and their keys
+	RoleKeeper Role = "keeper" // writes the header, which lists the members and their keys
 )
 
 // Options say how a volume is opened.
@@ -26,13 +26,14 @@ type Options struct {
 	Cluster   string // the cluster's UUID
 	Node      string // this node's name
 	Authority Authority
-	// Dir is a directory on the node's own disk, for the lock and for what was seen on the volume. A reader needs none.
+	// Dir is a directory on the node's own disk that holds the lock and the state last seen on the volume. A reader
+	// does not need one.
 	Dir  string
 	Role Role
 	// Lab allows a file system without direct I/O.
 	Lab bool
 
-	// Device is used instead of Path, for tests; it is closed by Close. Size is its size in bytes.
+	// Device replaces Path in tests. Close closes it. Size is its size in bytes.
 	Device Device
 	Size   int64
 }
@@ -49,7 +50,8 @@ type Volume struct {
 	public string // what Public returns
 	head   atomic.Pointer[header]
 
-	// notBefore is when an access of this node's former process, if it was not ended in order, is taken to be over.
+	// notBefore is the time after which any access by this node's previous process is assumed to be over, if that
+	// process did not shut down cleanly.
 	notBefore time.Time
 	hurried   atomic.Pointer[time.Time] // when Hurry was last called
 
@@ -61,13 +63,13 @@ type Volume struct {
 	beats    beats
 }
 
-// A frontRead is one read of the volume's front, with what was decoded of it: blocks that have not changed are not checked again.
+// A frontRead is one read of the volume's front, along with its decoded blocks. Unchanged blocks are not checked again.
 type frontRead struct {
 	raw    []byte
 	ring   *keyring
 	frames []frame
 	errs   []error
-	// unknownKey says that a block that is new in this read names a key that the ring does not have.
+	// unknownKey is set if a block that is new in this read names a key that is not in the ring.
 	unknownKey bool
 	// floor are the marks of all nodes from before the read.
 	floor []mark
@@ -76,8 +78,9 @@ type frontRead struct {
 // ErrNotFormatted means that the device is not a repository volume (any more).
 var ErrNotFormatted = errors.New("it is not a repository volume")
 
-// Open opens the volume. It fails when the volume belongs to another cluster, does not admit this node, or shows less than this
-// node has seen on it before (ErrFailed), and with ErrLocked while another process of this machine has the role.
+// Open opens the volume. It fails if the volume belongs to another cluster, does not admit this node, or shows an older
+// state than this node has seen on it before (ErrFailed). It fails with ErrLocked while another process on this machine
+// has the role.
 func Open(o Options) (*Volume, error) {
 	cluster, err := ParseUUID(o.Cluster)
 	if err != nil {
@@ -140,7 +143,7 @@ func (v *Volume) open(size int64) error {
 	return nil
 }
 
-// readFormat finds what volume it is. One of the two copies is enough.
+// readFormat identifies the volume from its format block. One of the two copies is enough.
 func (v *Volume) readFormat(size int64) error {
 	var worst error
 	for _, at := range []int64{0, min(size, MaxSize)/BlockSize - 1} {
@@ -186,7 +189,8 @@ func (c *codec) readFormatBlock(b []byte, at int64) (layout, UUID, error) {
 	return l, UUID(b[24:40]), nil
 }
 
-// Refresh reads the header again: members, timings, keys. It is called by itself when a block names an unknown key.
+// Refresh re-reads the header with its members, timings and keys. It is called automatically when a block names an
+// unknown key.
 func (v *Volume) Refresh() error {
 	best, err := v.newestHeader()
 	if err != nil {
@@ -255,7 +259,7 @@ type placedHeader struct {
 	index, copyNo int
 }
 
-// readHeaders reads the headers of all nodes. There is at least one, or an error.
+// readHeaders reads the headers of all nodes. It returns at least one header, or an error.
 func (v *Volume) readHeaders() ([]placedHeader, error) {
 	limit := openLimit
 	if h := v.head.Load(); h != nil {
@@ -275,7 +279,7 @@ func (v *Volume) readHeaders() ([]placedHeader, error) {
 			switch {
 			case err == nil:
 				out = append(out, placedHeader{h, i, copyNo})
-			case errors.Is(err, ErrNewer): // it may be the one in force, so no older one may be used
+			case errors.Is(err, ErrNewer): // this header may be the one in force, so an older one must not be used
 				return nil, err
 			case !errors.Is(err, errBlank):
 				worst = &BlockError{v.layout.header(i, copyNo), "header of node " + strconv.Itoa(i), err}
@@ -293,10 +297,10 @@ func (v *Volume) readHeaders() ([]placedHeader, error) {
 
 func (v *Volume) timings() Timings { return v.head.Load().Timings }
 
-// Timings are those of the header.
+// Timings returns the timings in the header.
 func (v *Volume) Timings() Timings { return v.timings() }
 
-// UUID names this format of the volume.
+// UUID identifies this formatting of the volume.
 func (v *Volume) UUID() UUID { return v.codec.volume }
 
 // ServerID returns the repository voter's server id in the replicated log. Another format of the volume is another
@@ -309,7 +313,7 @@ func (v *Volume) Conceals() bool { return v.head.Load().Format >= concealedForma
 // Members returns the nodes of the header, by index.
 func (v *Volume) Members() []Member { return append([]Member(nil), v.head.Load().Members...) }
 
-// Close gives the lock up and closes the device. While an access hangs the lock stays until the process has ended.
+// Close releases the lock and closes the device. If an access is hung, the lock is held until the process exits.
 func (v *Volume) Close() error {
 	clean := true
 	for _, l := range []*lane{v.ballotLane, v.hostLane, v.areaLane, v.beatLane, v.mailLane, v.headerLane} {
@@ -329,7 +333,8 @@ func (v *Volume) Close() error {
 	return err
 }
 
-// readFront reads the blocks of all nodes' ballots, and of the host heartbeats and heartbeats with full. It is one access.
+// readFront reads the ballot blocks of all nodes in one access. If full is set, it also reads the host heartbeats and
+// heartbeats.
 func (v *Volume) readFront(full bool) (*frontRead, error) {
 	n := 2 * v.layout.nodes
 	if full {
@@ -368,7 +373,7 @@ func (v *Volume) decodeFront(buf []byte, n int) *frontRead {
 	return r
 }
 
-// ballotsOf puts the two copies of each node's ballot together.
+// ballotsOf merges the two copies of each node's ballot.
 func (v *Volume) ballotsOf(r *frontRead) ([]ballot, error) {
 	out := make([]ballot, v.layout.nodes)
 	for i := range out {
@@ -402,7 +407,7 @@ func (v *Volume) ballotsOf(r *frontRead) ([]ballot, error) {
 	return out, nil
 }
 
-// readBallots reads all ballots, in one access that begins after the call.
+// readBallots reads all ballots in one access that starts after the call.
 func (v *Volume) readBallots() ([]ballot, error) {
 	r, err := v.readFront(false)
 	if err != nil {

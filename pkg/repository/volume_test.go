@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// memoryDisk formats a disk in memory for the named nodes.
+// memoryDisk formats an in-memory disk for the named nodes.
 func memoryDisk(t testing.TB, names ...string) *repositorytest.Disk {
 	t.Helper()
 	d := repositorytest.NewDisk(MinLabSize)
@@ -292,7 +292,7 @@ func TestB7LoneNodeOpensVolumeAfterKeyRotation(t *testing.T) {
 	if err := agent.Refresh(); err != nil {
 		t.Fatal(err)
 	}
-	if err := agent.WriteBeat(Beat{}); err != nil { // under the new key, which the voter's process has not heard of
+	if err := agent.WriteBeat(Beat{}); err != nil { // uses the new key, which the voter's process does not know yet
 		t.Fatal(err)
 	}
 	if err := a.Check(); err != nil {
@@ -354,7 +354,8 @@ func TestAddAndRemoveMembers(t *testing.T) {
 	if err := c.Append([]byte("two")); err != nil {
 		t.Fatal(err)
 	}
-	// Many new keys while one member is away: it can still read the header, and its old blocks can still be read.
+	// After many key changes while one member is away, that member can still read the header, and its old blocks are
+	// still readable.
 	for i := range 20 {
 		err := keeper.Change(Change{NewKey: true})
 		if err != nil && !errors.Is(err, ErrKeyInUse) {
@@ -377,7 +378,8 @@ func TestAddAndRemoveMembers(t *testing.T) {
 	wantRecords(t, c, "all")
 }
 
-// The host that gave the claim to another does not take it back before that one had T_host to take it; then anybody may.
+// A host that has handed the claim over does not take it back until the successor has had T_host to take it. After
+// that, any node may claim.
 func TestHandOverIsNotTakenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dir := memoryDisk(t, "a", "b"), fastTemp(t)
@@ -461,7 +463,7 @@ func TestClaimSurvivesAnyCorruptBlock(t *testing.T) {
 	})
 }
 
-// fastTemp is a directory in memory where there is one.
+// fastTemp returns an in-memory directory if there is one.
 func fastTemp(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(fastDir(), "holdfast")

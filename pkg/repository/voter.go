@@ -10,10 +10,10 @@ import (
 // ErrClosed means that the claim was given up by this process.
 var ErrClosed = errors.New("the claim of the repository voter was given up")
 
-// A Voter is the durable record store of the repository voter, open after a claim. It is safe for concurrent use.
+// A Voter is the durable record store of the repository voter, opened by a claim. It is safe for concurrent use.
 //
-// Every error of its methods but ErrNoRoom is final: all later calls give the same one, Done is closed, and the process must end without another
-// promise. What became of a write whose call failed is not known.
+// Every error from its methods except ErrNoRoom is final: all later calls return the same error, Done is closed, and
+// the process must exit without making another promise. The outcome of a write whose call failed is unknown.
 type Voter struct {
 	v *Volume
 
@@ -63,9 +63,9 @@ func (w *Voter) Records() ([][]byte, error) {
 	return records, w.fail(err)
 }
 
-// Append writes the records durably at the end of the live area, as one batch that is there wholly or not at all, then reads all
-// ballots. It returns nil only if that read began after the write was durable and no node showed a ballot above ours.
-// ErrNoRoom, before anything was written, is not final: Compact makes room.
+// Append writes the records durably at the end of the live area, as one atomic batch, and then reads all ballots. It
+// returns nil only if that read started after the write was durable and no node showed a ballot above ours. ErrNoRoom
+// is returned before anything is written and is not final: Compact frees space.
 func (w *Voter) Append(records ...[]byte) error {
 	<-w.turn
 	defer w.giveTurn()
@@ -89,8 +89,8 @@ func (w *Voter) Append(records ...[]byte) error {
 	return nil
 }
 
-// Check returns nil only if a read of all ballots that began after the call found none above ours. One read serves all callers
-// that waited before it began. An error, and a read slower than T_io, is final.
+// Check returns nil only if a read of all ballots that started after the call found none above ours. One read serves
+// all callers that were waiting before it started. An error is final, and so is a read slower than T_io.
 func (w *Voter) Check() error {
 	w.mu.Lock()
 	if w.err != nil {
@@ -150,10 +150,11 @@ func (w *Voter) read() error {
 	return w.v.stillOurs(bs, own, limit)
 }
 
-// Compact makes a new ballot and publishes the other area holding just these records: a take-over from ourselves.
+// Compact takes a new ballot and publishes the other area with only these records. It amounts to a take-over from
+// ourselves.
 //
-// While it runs, another node's ballot above the old one of ours ends it, also if it is below the new one: that node may have
-// read, copied and published before our new ballot was there.
+// It aborts if another node has a ballot above our old one, even if that ballot is below our new one. That node may
+// have read, copied and published before our new ballot was written.
 func (w *Voter) Compact(records [][]byte) error {
 	<-w.turn
 	defer w.giveTurn()
@@ -216,7 +217,7 @@ func (w *Voter) publishNext(records [][]byte) error {
 	return nil
 }
 
-// writeOwn writes this node's ballot. While it does, a read may find the one before.
+// writeOwn writes this node's ballot. A concurrent read may still see the previous ballot.
 func (w *Voter) writeOwn(b ballot) error {
 	w.mu.Lock()
 	w.before, w.own = w.own, b
@@ -243,14 +244,14 @@ func (w *Voter) Room() (free, size int64) {
 	return (w.v.layout.area - int64(w.tail)) / 2 * areaData, w.v.layout.area / 2 * areaData
 }
 
-// NoteTerm tells the heartbeat the highest term of the replicated log that the voter has promised, so that others remember it.
+// NoteTerm puts the highest log term that the voter has promised into the heartbeat, so that other nodes remember it.
 func (w *Voter) NoteTerm(term uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.term = max(w.term, term)
 }
 
-// Done is closed when the claim is over: by the first error, which Err gives, or by Close.
+// Done is closed when the claim ends, either on the first error, which Err returns, or on Close.
 func (w *Voter) Done() <-chan struct{} { return w.done }
 
 // Err returns the reason why the claim ended, or nil while it holds.
@@ -267,10 +268,11 @@ func (w *Voter) Ballot() uint64 {
 	return w.limit
 }
 
-// Close gives the claim up: the next claimant need not wait. Nothing may be promised any more when it is called.
+// Close releases the claim, so that the next claimant need not wait. The caller must make no more promises once it has
+// called Close.
 func (w *Voter) Close() error { return w.release(noNode) }
 
-// HandOver is Close, and names the node that is meant to claim next; others wait for T_host before they try.
+// HandOver is like Close, but names the node that should claim next. Other nodes wait for T_host before they try.
 func (w *Voter) HandOver(node string) error {
 	m := w.v.head.Load().member(node)
 	if m == nil { // it may have come since this process read the header
@@ -294,7 +296,7 @@ func (w *Voter) release(successor uint16) error {
 		<-w.halted
 		return err
 	}
-	_ = w.over(ErrClosed) // from here on no promise is made, also if the write below fails
+	_ = w.over(ErrClosed) // no promise is made from here on, even if the write below fails
 	<-w.halted
 	own.seq, own.released, own.successor = own.seq+1, true, successor
 	if err := w.v.announce(own); err != nil {
@@ -303,7 +305,7 @@ func (w *Voter) release(successor uint16) error {
 	return nil
 }
 
-// beat writes the host heartbeat until the claim is over. Safety does not rest on it.
+// beat writes the host heartbeat until the claim ends. Safety does not depend on it.
 func (w *Voter) beat(seq uint64) {
 	defer close(w.halted)
 	looked := time.Now()
@@ -325,12 +327,12 @@ func (w *Voter) beat(seq uint64) {
 		w.v.memory.saveSoon()
 		if time.Since(looked) >= headerLook {
 			looked = time.Now()
-			if err := w.v.refreshIfNewer(); err != nil { // this node was removed, or the header went back
+			if err := w.v.refreshIfNewer(); err != nil { // this node was removed, or the header was rolled back
 				_ = w.fail(err)
 				return
 			}
 		}
-		t := time.NewTimer(w.v.timings().Host / 3) // one that is as late as T_io allows still comes in time
+		t := time.NewTimer(w.v.timings().Host / 3) // a heartbeat delayed by up to T_io still arrives in time
 		select {
 		case <-w.done:
 			t.Stop()

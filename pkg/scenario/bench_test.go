@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// bigScenario starts a cluster and crashes a node, as a file.
+// bigScenario returns a scenario file that starts a cluster and crashes a node.
 func bigScenario(nodes, groups int) []byte {
 	var b strings.Builder
 	b.WriteString("name: big\ncluster:\n  name: big\n  nodes: [")
@@ -38,7 +38,7 @@ func b2i(b bool) int {
 	return 0
 }
 
-// BenchmarkSimulate is `clmgr simulate` of a start and a crash: decoding, playing and the report.
+// BenchmarkSimulate measures `clmgr simulate` for a start and a crash: decoding, running and the report.
 func BenchmarkSimulate(b *testing.B) {
 	for _, c := range []struct{ nodes, groups int }{{8, 24}, {32, 256}} {
 		b.Run(fmt.Sprintf("%dx%d", c.nodes, c.groups), func(b *testing.B) {

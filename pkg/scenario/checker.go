@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// checker holds the promises against what the simulated machines really run. It knows the definition, and nothing of how the
-// scheduler thinks.
+// checker verifies the promises against what the simulated machines really run. It knows the definition, but nothing
+// about the scheduler's logic.
 type checker struct {
 	def        *cluster.Definition
 	concurrent map[string]bool
@@ -66,7 +66,8 @@ func (c *checker) runsOn(w *world, group string) []string {
 	return out
 }
 
-// exclusive: the group is not on two machines, and on none with another member of a different-nodes set of its.
+// exclusive checks that the group is not on two machines, and shares none with another member of one of its
+// different-nodes sets.
 func (c *checker) exclusive(w *world, group string) []string {
 	var out []string
 	on := c.runsOn(w, group)
@@ -95,7 +96,7 @@ func (c *checker) serving(w *world, group string) bool {
 	return false
 }
 
-// mayStart: what must hold before a start is even decided.
+// mayStart checks the conditions that must hold before a start is even decided.
 func (c *checker) mayStart(w *world, group, node string) []string {
 	var out []string
 	for _, n := range c.runsOn(w, group) {
@@ -116,7 +117,7 @@ func (c *checker) mayStart(w *world, group, node string) []string {
 	return out
 }
 
-// mayStop: what must have stopped before.
+// mayStop checks that the groups which must stop first have stopped.
 func (c *checker) mayStop(w *world, group, node string) []string {
 	if c.concurrent[group] && len(c.runsOn(w, group)) > 1 {
 		return nil
@@ -147,7 +148,7 @@ func (c *checker) touchable(w *world, group string) bool {
 	return false
 }
 
-// settled: what must hold when nothing more is planned.
+// settled checks the conditions that must hold when nothing more is planned.
 func (c *checker) settled(w *world) []string {
 	var out []string
 	for i := range c.def.ResourceGroups {
@@ -177,7 +178,7 @@ func (c *checker) settled(w *world) []string {
 			}
 		}
 	}
-	for i := range c.def.ResourceGroups { // the log says what is so, for all machines that speak
+	for i := range c.def.ResourceGroups { // the log matches reality for every machine that is not silent
 		g := c.def.ResourceGroups[i].Name
 		for _, n := range c.def.ResourceGroups[i].Nodes {
 			shown := w.s.Shown(g, n).State

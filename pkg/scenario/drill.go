@@ -9,23 +9,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Loss is what the death of one node would do to one group, as things stand.
+// A Loss describes what the death of one node would currently do to one group.
 type Loss struct {
 	Group string
-	// On is where the group is now; none: it runs nowhere, and no node's death is asked about.
+	// On is where the group runs now. If it is empty, the group runs nowhere and no node's death is simulated.
 	On []string
 	// Node is the node that dies.
 	Node string
-	// To is where the group would run then; none: nowhere.
+	// To is where the group would run afterwards; empty for nowhere.
 	To []string
-	// Why says why it would go there, or why nowhere.
+	// Why explains why it would go there, or nowhere.
 	Why string
 	// Stopped says that an operator wants the group offline.
 	Stopped bool
 }
 
-// Drill lets each living node of a running cluster die in turn, in a simulation, and says what would become of each group that it
-// concerns: those that the node has, and those that are elsewhere afterwards. The cluster is not touched.
+// Drill simulates the death of each living node of a running cluster in turn, and reports the outcome for each affected
+// group: those on the node, and those that end up elsewhere. It does not change the cluster.
 func Drill(st *state.State, now time.Time) ([]Loss, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be tried")
@@ -56,7 +56,7 @@ func Drill(st *state.State, now time.Time) ([]Loss, error) {
 	return out, nil
 }
 
-// lossOf plays the death of one node.
+// lossOf simulates the death of one node.
 func lossOf(st *state.State, now time.Time, node string, on map[string][]string) ([]Loss, error) {
 	w := liveWorld(st, now)
 	s := &StepReport{Step: 1, Do: "crash " + node}
@@ -96,7 +96,7 @@ func whereIs(st *state.State, group string, online bool) []string {
 	return out
 }
 
-// explained says why no node has a group: what stands in the way on each, but for the one that is dead.
+// explained says why no node has a group, by listing the obstacle on each node except the dead one.
 func explained(st *state.State, group, dead string, now time.Time) string {
 	e := scheduler.Explain(st, group, now)
 	var out []string
@@ -105,7 +105,7 @@ func explained(st *state.State, group, dead string, now time.Time) string {
 			out = append(out, n.Node+": "+n.Reason)
 		}
 	}
-	if len(out) < len(e.Nodes)-1 || len(out) == 0 { // a node could, and its policy does not let it
+	if len(out) < len(e.Nodes)-1 || len(out) == 0 { // a node could run it, but its policy forbids that
 		out = e.Sentences
 	}
 	return strings.Join(out, "; ")

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Each node's death is asked about, and the cluster that was asked about stays as it is.
+// Each node's death is simulated, and the real cluster's state is unchanged.
 func TestDrill(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, ResourceGroups: []cluster.ResourceGroup{
 		{Name: "moves", Nodes: []string{"a", "b"}, Startup: cluster.OnlineOnHomeNode, Fallover: cluster.FalloverToNextPriority, Fallback: cluster.NeverFallback},

@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 )
 
-// TestFingerprint plays random worlds and compares a hash of all that was decided, said, noted and explained in each with
-// testdata/fingerprint.txt. It says nothing about right or wrong: it says that a change which was meant to change nothing did.
-// If the change is meant, look at some of the worlds before and after (HOLDFAST_SEED=n with TestRandomClusters -v), then run this
-// test with -rewrite.
+// TestFingerprint runs random worlds and compares a hash of all decisions, messages, notes and explanations in each
+// with testdata/fingerprint.txt. It does not check correctness; it detects behaviour changes that were not intended. If
+// a change is intended, compare some of the worlds before and after (HOLDFAST_SEED=n with TestRandomClusters -v), then
+// run this test with -rewrite.
 func TestFingerprint(t *testing.T) {
 	var b bytes.Buffer
 	for seed := range 250 {

@@ -8,16 +8,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Prospect is what some commands would do to a running cluster.
+// A Prospect describes what some commands would do to a running cluster.
 type Prospect struct {
 	Refused   string // why they would be refused; then they change nothing
-	Already   bool   // it is so already
+	Already   bool   // nothing needs to change
 	Decisions []Decision
 	After     *state.State // when all is done
 }
 
-// Foresee plays an operator's commands, as they would go into the log one after another, against the state of a running cluster,
-// which is not touched. Among are the groups that the operator names together. It takes for granted that there is a majority.
+// Foresee simulates an operator's commands, in log order, against the state of a running cluster, without changing it.
+// among lists the groups that the operator names together. It assumes that there is a majority.
 func Foresee(st *state.State, now time.Time, commands []*state.Command, among ...string) (*Prospect, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be foreseen")

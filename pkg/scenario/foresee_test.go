@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// An operator's command is foreseen as it would be done, and the cluster stays as it is.
+// The preview of an operator's command matches its effect, and leaves the cluster unchanged.
 func TestForesee(t *testing.T) {
 	d := &cluster.Definition{Name: "c", Nodes: []cluster.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, ResourceGroups: []cluster.ResourceGroup{
 		{Name: "db", Nodes: []string{"a", "b"}, Startup: cluster.OnlineOnHomeNode, Fallover: cluster.FalloverToNextPriority, Fallback: cluster.NeverFallback},

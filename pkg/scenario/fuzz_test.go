@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// FuzzScenario: whatever the file, simulate neither crashes nor hangs, and breaks no promise by itself.
+// FuzzScenario checks that no file makes simulate crash, hang, or break a promise by itself.
 func FuzzScenario(f *testing.F) {
 	files, err := filepath.Glob(filepath.Join(scenarios, "*.yaml"))
 	if err != nil {
@@ -35,7 +35,7 @@ func FuzzScenario(f *testing.F) {
 	})
 }
 
-// FuzzSteps: whatever the steps, none crashes the simulation.
+// FuzzSteps checks that no steps crash the simulation.
 func FuzzSteps(f *testing.F) {
 	f.Add("online cluster\ncrash node1\njoin node1\nwait 10m\nmeasure node1 cpu=3 mem=4\nmove app_rg node2 x\noffline cluster unmanage\n")
 	f.Add("lose node1\nprove node1\nfail app_rg node2\nacquire-fails app_rg node1\nrelease-fails all_rg node2\nclear app_rg\nsuspend app_rg\nresume app_rg\n")

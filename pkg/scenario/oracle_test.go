@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// TestAgainstASimplePlacement plays random steps on small clusters of independent groups, and compares each state with that of
-// a second, much simpler placement, which is written from the documented rules alone and thinks in events.
+// TestAgainstASimplePlacement runs random steps on small clusters of independent groups, and compares each state with
+// that of a second, much simpler placement, which is event-driven and written from the documented rules alone.
 func TestAgainstASimplePlacement(t *testing.T) {
 	worlds := 1200
 	if testing.Short() {
@@ -112,8 +112,8 @@ type oracleGroup struct {
 	override string
 	offline  bool // by request
 	parked   bool // left offline by a stop
-	started  bool // it has been online (or tried) since the cluster started: failovers, no startup
-	request  bool // the operator wants it: any node of the list
+	started  bool // online (or tried) since the cluster started, so failover rules apply, not startup
+	request  bool // requested by the operator: any node of the list will do
 	lostNet  bool // in ERROR, and a node was left out for its network
 	tried    []string
 	appMark  map[string]time.Time
@@ -170,7 +170,7 @@ func (o *oracle) failed(g *oracleGroup, node string) bool {
 // failover finds the first node of the list that can take it: unmarked ones first, then those marked long ago.
 func (o *oracle) failover(g *oracleGroup, not string) string {
 	nodes := slices.Clone(g.def.Nodes)
-	if g.retry { // all get their turn
+	if g.retry { // every node gets a turn
 		slices.SortStableFunc(nodes, func(a, b string) int { return g.appMark[a].Compare(g.appMark[b]) })
 	}
 	for _, want := range []bool{false, true} {
@@ -193,7 +193,7 @@ func (o *oracle) target(g *oracleGroup) string {
 	case g.request:
 		return o.failover(g, "")
 	case !g.started:
-		for _, old := range []bool{false, true} { // marks count like in a failover
+		for _, old := range []bool{false, true} { // marks count as in a failover
 			for i, n := range g.def.Nodes {
 				_, app := g.appMark[n]
 				if (i == 0 || g.def.Startup != cluster.OnlineOnHomeNode) && o.able(g, n) && !o.nodes[n].manual && app == old && !o.young(g, n) {
@@ -208,7 +208,7 @@ func (o *oracle) target(g *oracleGroup) string {
 	return o.failover(g, "")
 }
 
-// settle lets everything happen that the rules ask for.
+// settle applies the rules until nothing changes.
 func (o *oracle) settle() {
 	for changed := true; changed; {
 		changed = false
@@ -305,7 +305,7 @@ func (o *oracle) anyUp() bool {
 	return false
 }
 
-// gone: the last node has left.
+// gone handles the departure of the last node.
 func (o *oracle) gone(inOrder bool) {
 	if o.anyUp() {
 		return
@@ -387,7 +387,7 @@ func (o *oracle) die(name string) {
 	o.gone(false)
 }
 
-// again is what the operator's online and move do to a group that is not running.
+// again applies the operator's online or move to a group that is not running.
 func (o *oracle) again(g *oracleGroup) {
 	g.offline, g.errorAt, g.tried, g.lostNet, g.retry = false, "", nil, false, false
 	if g.at == "" {

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// TestRandomClusters plays random steps on random clusters with every policy and dependency, and lets the checker watch. What
-// is found here becomes a scenario.
+// TestRandomClusters runs random steps on random clusters with every policy and dependency, under the checker. Failures
+// found here become scenarios.
 func TestRandomClusters(t *testing.T) {
 	worlds, length := 600, 40
 	if testing.Short() {
@@ -30,7 +30,7 @@ func TestRandomClusters(t *testing.T) {
 		}
 		first, worlds = n, 1
 	}
-	if s := os.Getenv("HOLDFAST_FIRST"); s != "" { // begin elsewhere
+	if s := os.Getenv("HOLDFAST_FIRST"); s != "" { // start at another seed
 		n, err := strconv.Atoi(s)
 		if err != nil {
 			t.Fatal(err)
@@ -87,7 +87,7 @@ func TestRandomClusters(t *testing.T) {
 	}
 }
 
-// properties are what holds after every step, beside the checker's promises.
+// properties checks the invariants that hold after every step, in addition to the checker's promises.
 func properties(w *world, before *state.State, s *StepReport) []string {
 	var bad []string
 	for _, d := range s.Decisions {
@@ -127,7 +127,7 @@ func properties(w *world, before *state.State, s *StepReport) []string {
 	return append(bad, calm(w, s)...)
 }
 
-// granted: where nothing fails, a request that was taken has its effect.
+// granted checks that an accepted request takes effect if nothing fails.
 func granted(w *world, s *StepReport) []string {
 	words := strings.Fields(s.Do)
 	if s.Refused != "" || len(w.acquireFails)+len(w.releaseFails) > 0 || len(words) < 2 || w.def.Group(words[1]) == nil {
@@ -151,7 +151,7 @@ func granted(w *world, s *StepReport) []string {
 		strings.Join(scheduler.Explain(w.s, g, w.now).Sentences, "; "))}
 }
 
-// wakes: the leader sleeps until Next, so the same state must not be planned otherwise before.
+// wakes checks that the plan for a state does not change before Next, because the leader sleeps until then.
 func wakes(w *world) []string {
 	now := scheduler.Plan(w.s, w.now)
 	for _, later := range []time.Duration{time.Second, 20 * time.Second, time.Minute, 59 * time.Minute, 61 * time.Minute, 9 * time.Hour, 23 * time.Hour} {
@@ -167,7 +167,7 @@ func wakes(w *world) []string {
 	return nil
 }
 
-// calm: a group moves at most as often as it has nodes, and once if nothing fails.
+// calm checks that a group moves at most as often as it has nodes, and once if nothing fails.
 func calm(w *world, s *StepReport) []string {
 	var bad []string
 	starts := map[string]int{}
@@ -176,7 +176,7 @@ func calm(w *world, s *StepReport) []string {
 			starts[d.Group]++
 		}
 	}
-	rounds := 1 // over all nodes: one by itself, and one for each pause between two tries
+	rounds := 1 // rounds over all nodes: one, plus one for each pause between tries
 	if waited, ok := strings.CutPrefix(s.Do, "wait "); ok {
 		d, err := cluster.ParseDuration(waited)
 		if err != nil {
@@ -195,7 +195,7 @@ func calm(w *world, s *StepReport) []string {
 	return bad
 }
 
-// shrink keeps the end of a long story, and leaves out what repeats itself.
+// shrink keeps the end of a long story and removes repetitions.
 func shrink(s string, lines int) string {
 	var l []string
 	seen := map[string]int{}
@@ -235,7 +235,7 @@ func describe(d *cluster.Definition) string {
 
 func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
-// randomCluster makes a usable definition: dependencies that do not fit are left out again.
+// randomCluster generates a valid definition, dropping dependencies that do not fit.
 func randomCluster(r *rand.Rand) *cluster.Definition {
 	d := &cluster.Definition{Name: "random", Networks: []cluster.Network{{Name: "net1"}, {Name: "net2"}},
 		FallbackTimers: []cluster.FallbackTimer{{Name: "nightly", Repeats: "daily", Hour: 2}}}

@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Report is what happened.
+// A Report is the result of a simulation.
 type Report struct {
 	Name  string        `json:"name"`
 	OK    bool          `json:"ok"`
 	Steps []*StepReport `json:"steps"`
 }
 
-// A StepReport is what one step did.
+// A StepReport is the result of one step.
 type StepReport struct {
 	Step    int    `json:"step"` // from 1
 	Do      string `json:"do"`
@@ -27,7 +27,7 @@ type StepReport struct {
 	Decisions []Decision `json:"decisions"`
 	// Groups shows each group's state on each node of its list.
 	Groups map[string]map[string]string `json:"groups"`
-	Failed []string                     `json:"failed"` // what did not hold
+	Failed []string                     `json:"failed"` // the checks that failed
 
 	other []string // decisions that neither start nor stop anything, for the text
 	order []groupRow
@@ -60,7 +60,7 @@ func (s *StepReport) record(d scheduler.Decision) {
 	}
 }
 
-// look takes down the groups' states.
+// look records the groups' states.
 func (s *StepReport) look(w *world) {
 	s.Groups = map[string]map[string]string{}
 	due := scheduler.OfflineDueTo(w.s, w.now)
@@ -83,7 +83,7 @@ func (s *StepReport) look(w *world) {
 	}
 }
 
-// full is the state with what it is due to.
+// full returns the state together with its "due to" reason.
 func (s *StepReport) full(group, node string) string {
 	for _, r := range s.order {
 		if r.group == group && r.node == node {

@@ -15,11 +15,12 @@ import (
 // Exit statuses of a simulation.
 const (
 	ExitHeld     = 0 // every expectation and promise held
-	ExitBroken   = 1 // something did not
+	ExitBroken   = 1 // an expectation or promise did not hold
 	ExitUnusable = 2 // the file could not be used
 )
 
-// Run plays a scenario. The error lists every step that cannot be read (config.Faults); then nothing was played.
+// Run runs a scenario. If any step cannot be parsed, it runs nothing and the error lists every such step
+// (config.Faults).
 func Run(doc *config.Scenario) (*Report, error) {
 	actions := make([]action, len(doc.Steps))
 	var faults config.Faults
@@ -45,7 +46,8 @@ func Run(doc *config.Scenario) (*Report, error) {
 	return r, nil
 }
 
-// Live plays steps against the state of a running cluster, which is not touched. Without its votes it takes for granted that there is a majority.
+// Live runs steps against the state of a running cluster, without changing it. Without votes it assumes that there is a
+// majority.
 func Live(st *state.State, now time.Time, steps []string, votes *scheduler.Votes) (*Report, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be simulated")
@@ -94,7 +96,8 @@ func (w *world) play(s *StepReport, do action) {
 	w.step = &StepReport{}
 }
 
-// ends is what a step comes to that leaves no majority: no group is taken over, and the leases of the nodes that are left run out.
+// ends records the outcome of a step that leaves no majority: no group is taken over, and the leases of the remaining
+// nodes expire.
 func (s *StepReport) ends(w *world, lack string) {
 	why := lack + ", so the cluster could not decide anything. No group would be taken over, and the remaining nodes would stop their groups"
 	if w.votes.Remedy != "" {
@@ -108,7 +111,7 @@ func (s *StepReport) ends(w *world, lack string) {
 	}
 }
 
-// expect compares with the file.
+// expect compares the result with the file's expectations.
 func (s *StepReport) expect(step config.Step) {
 	switch {
 	case step.Refused && s.Refused == "":
@@ -120,7 +123,7 @@ func (s *StepReport) expect(step config.Step) {
 		for _, n := range sorted(step.Expect[g]) {
 			want, plain := step.Expect[g][n], s.Groups[g][n]
 			if plain == "" {
-				plain = "OFFLINE" // a node of the cluster that is none of the group's
+				plain = "OFFLINE" // a cluster node that is not in the group's list
 			}
 			if !matches(want, plain, s.full(g, n)) {
 				s.Failed = append(s.Failed, fmt.Sprintf("%s on %s is %s, not %s", g, n, plain, want))
@@ -138,7 +141,7 @@ func sorted[V any](m map[string]V) []string {
 	return out
 }
 
-// maxFile bounds what is read of a scenario file.
+// maxFile is the maximum size of a scenario file.
 const maxFile = 8 << 20
 
 // Command is `clmgr simulate FILE`: it reads the file from in, writes the report to out and messages to errs, and returns the
@@ -164,7 +167,7 @@ func Command(name string, in io.Reader, asJSON bool, out, errs io.Writer) int {
 	return r.write(asJSON, out, errs)
 }
 
-// write gives the report out and returns the exit status.
+// write prints the report and returns the exit status.
 func (r *Report) write(asJSON bool, out, errs io.Writer) int {
 	write := r.Text
 	if asJSON {

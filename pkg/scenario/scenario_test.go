@@ -216,8 +216,8 @@ func TestLiveBeginsWhereTheClusterStands(t *testing.T) {
 	}
 }
 
-// TestFieldHasNoNeedlessMove counts, in the large scenario, how often a group came back to the node that it had just left,
-// although nothing that it depends on had moved.
+// In the large scenario, this test counts how often a group returned to the node that it had just left, although
+// nothing that it depends on had moved.
 func TestFieldHasNoNeedlessMove(t *testing.T) {
 	doc, err := config.DecodeScenario("field", read(t, filepath.Join(scenarios, "field-32-nodes-60-groups.yaml")))
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// action is one step, read and checked: what to do in the world.
+// action is one parsed and validated step, to be applied to the world.
 type action func(w *world)
 
 // verbs maps the first word of a step to its reader. The arguments are the words that follow.

@@ -16,8 +16,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the stories anew; review the difference")
 
-// stories are the scenarios that are told in full: every decision with its sentence, what explain says at the end, and the
-// event history. The texts are in testdata/stories; a change of them is to be read as a change of what operators see.
+// stories lists the scenarios that are recorded in full: every decision with its message, the final output of explain,
+// and the event history. The texts are in testdata/stories; a change to them is a change to what operators see.
 var stories = []string{
 	"chain-nobody-can-the-last-tried-shows-error",
 	"different-nodes-cascade-of-displacements",
@@ -118,7 +118,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// tell plays a scenario and writes down all that an operator could see of it.
+// tell runs a scenario and records everything that an operator could see of it.
 func tell(t *testing.T, file string) string {
 	t.Helper()
 	doc, err := config.DecodeScenario(filepath.Base(file), read(t, file))
@@ -139,7 +139,7 @@ func tell(t *testing.T, file string) string {
 		w.play(s, a)
 		s.expect(step)
 		r.add(s)
-		explained.Reset() // only what it says at the end
+		explained.Reset() // keep only the final output
 		for _, g := range w.s.GroupNames() {
 			e := scheduler.Explain(w.s, g, w.now)
 			for _, sentence := range e.Sentences {
@@ -183,7 +183,7 @@ func tell(t *testing.T, file string) string {
 	return b.String()
 }
 
-// requests are all that the operator could ask of the cluster.
+// requests lists every request that the operator could make.
 func requests(d *cluster.Definition) []string {
 	out := []string{"online cluster", "offline cluster"}
 	for _, n := range nodeNames(d) {

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Groups that may not share a node and fall back by themselves never stay where two of them would only have to change places, whatever the nodes
-// have gone through. That two are never on one node, and none on two, is the checker's to see at each start.
+// Groups that may not share a node and fall back automatically never stay in positions that a swap of two would fix,
+// whatever has happened to the nodes. The checker verifies at each start that no two share a node and none is on two.
 func TestNobodyKeepsAnothersPlace(t *testing.T) {
 	exchanges := 0
 	for seed := range uint64(300) {

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 )
 
-// Each of 32 groups has a node of its own, and the same list. Nobody can change places, and the planner must not try all ways to find that out:
-// there are 2^31, and the leader plans in its loop.
+// Each of 32 groups has its own node, and all have the same list. No swap is possible, and the planner must not try
+// every combination to find that out: there are 2^31, and the leader plans in its loop.
 func TestManyGroupsWithOneListArePlanned(t *testing.T) {
 	d := &cluster.Definition{Name: "c"}
 	var nodes, groups []string

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 )
 
-// The death of a node that takes the majority with it moves nothing, whatever the planner would do.
+// A node's death that costs the majority moves nothing, whatever the planner would do.
 func TestLiveCountsVotes(t *testing.T) {
 	doc, err := config.DecodeScenario("small.yaml", []byte(small))
 	if err != nil {

@@ -22,9 +22,9 @@ type world struct {
 	releaseFails map[pair]bool
 
 	check *checker
-	step  *StepReport      // the one under way
-	votes *scheduler.Votes // of a running cluster; nil: there is always a majority
-	// stuck is set when planning did not come to an end: nothing more is done.
+	step  *StepReport      // the current step
+	votes *scheduler.Votes // of a running cluster; if nil, there is always a majority
+	// stuck is set if planning did not terminate. Nothing more is done then.
 	stuck bool
 }
 
@@ -52,7 +52,7 @@ func blank(d *cluster.Definition, start time.Time) *world {
 		releaseFails: map[pair]bool{}, check: newChecker(d), step: &StepReport{}}
 }
 
-// liveWorld begins where a running cluster stands.
+// liveWorld creates a world from the state of a running cluster.
 func liveWorld(s *state.State, now time.Time) *world {
 	w := blank(s.Definition, now)
 	w.s, w.index = s, s.Index
@@ -81,7 +81,7 @@ func (w *world) apply(c state.Command) state.Result {
 	return r
 }
 
-// must applies what cannot be refused unless the simulation itself is wrong.
+// must applies a command that can be refused only if the simulation itself is wrong.
 func (w *world) must(c state.Command) state.Result {
 	r := w.apply(c)
 	if r.Refused != "" {
@@ -94,7 +94,7 @@ func (w *world) broken(format string, args ...any) {
 	w.step.Failed = append(w.step.Failed, fmt.Sprintf(format, args...))
 }
 
-// request is the operator's: admitted, then committed.
+// request admits and then commits an operator's command.
 func (w *world) request(c state.Command) {
 	if lack := w.lack(); lack != "" {
 		w.step.Refused = "the cluster has no majority of its votes, because " + lack
@@ -112,7 +112,7 @@ func (w *world) request(c state.Command) {
 	}
 }
 
-// lack says which votes the nodes that have died or fallen silent in the simulation leave, if those are too few to decide.
+// lack describes the votes that remain after the simulated deaths and silences, if they are too few for a decision.
 func (w *world) lack() string {
 	if w.votes == nil {
 		return ""
@@ -146,7 +146,7 @@ func (w *world) boot(name string) {
 	}
 }
 
-// dies ends a machine, with all that it runs.
+// dies stops a machine and everything that it runs.
 func (w *world) dies(name string, kind state.ProofKind, why string) {
 	m, n := w.machines[name], w.s.Nodes[name]
 	m.alive, m.silent, m.running = false, false, map[string]uint64{}
@@ -240,10 +240,11 @@ func (w *world) wait(d time.Duration) {
 	w.now = end
 }
 
-// settle lets leader and nodes go on until nothing more is planned, and returns when a timer will change that.
+// settle runs the leader and the nodes until nothing more is planned, and returns the time at which a timer will change
+// that.
 func (w *world) settle() time.Time {
 	if w.lack() != "" {
-		return time.Time{} // nobody decides anything
+		return time.Time{} // no decisions are made
 	}
 	limit := 100 + 10*len(w.def.ResourceGroups)*(1+len(w.def.Nodes)) // far beyond what any chain needs
 	for range limit {

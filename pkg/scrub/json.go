@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 )
 
-// sentenceKeys are the keys under which the API and the replicated log carry text for people. Advice and commands are
-// not among them: they quote no program, and must stay fit to be typed.
+// sentenceKeys are the keys under which the API and the replicated log carry human-readable text. Advice and commands
+// are excluded: they never quote a program, and must remain usable as typed.
 var sentenceKeys = map[string]bool{"sentence": true, "sentences": true, "reason": true, "why": true, "what": true,
 	"detail": true, "message": true, "failed": true, "error": true, "refused": true, "warnings": true}
 
-// JSON applies Sentence to each sentence in what json.Marshal has made. It returns doc itself if there is no secret.
-// Working on the encoded form covers new types by itself, and changes no value that other goroutines may read.
+// JSON applies Sentence to each sentence in the output of json.Marshal. It returns doc itself if there is no secret.
+// Working on the encoded form covers new types automatically, and changes no value that other goroutines may be
+// reading.
 func JSON(doc []byte) []byte {
 	var out []byte
 	done, sentence := 0, false
@@ -43,7 +44,7 @@ func JSON(doc []byte) []byte {
 	return append(out, doc[done:]...)
 }
 
-// maskString masks a JSON string; nil if it has no secret.
+// maskString masks a JSON string. It returns nil if the string contains no secret.
 func maskString(quoted []byte) []byte {
 	text := string(quoted[1 : len(quoted)-1])
 	if bytes.IndexByte(quoted, '\\') >= 0 && json.Unmarshal(quoted, &text) != nil {

@@ -1,5 +1,5 @@
-// Package scrub takes secrets out of texts that others will read: collected logs (Clean), what a program has printed
-// (Line), and the sentences of events, concerns, the status and answers (Sentence, JSON).
+// Package scrub removes secrets from text that others will read: collected logs (Clean), program output (Line), and the
+// sentences in events, concerns, the status and answers (Sentence, JSON).
 package scrub
 
 import (
@@ -19,11 +19,11 @@ const Masked = "***"
 // It cannot recognise a program's own secrets in the program's own wording.
 type Scrubber struct {
 	known *strings.Replacer // nil if there are none
-	prose bool              // the text is a sentence of ours, in which a colon usually leads to a cause
+	prose bool              // the text is one of our own messages, in which a colon usually introduces a cause
 	Hits  int               // how many secrets were taken out
 }
 
-// leastSecret is the shortest value that is looked for: shorter ones would take words out of every line.
+// leastSecret is the minimum length of a value to search for. Shorter values would mask words in every line.
 const leastSecret = 5
 
 // New creates a Scrubber that looks for these secrets, too.
@@ -42,19 +42,19 @@ func New(secrets []string) *Scrubber {
 }
 
 var (
-	// In a log the line ends of a key may be written as \n, and its end may be cut off.
+	// In a log, a key's line breaks may be written as \n, and its end may be cut off.
 	privateKey = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[^-]*(?:-----END [A-Z0-9 ]*PRIVATE KEY-----)?`)
-	// A text that is a file's end may begin within a key.
+	// The tail of a file may start in the middle of a key.
 	keysEnd       = regexp.MustCompile(`\A[A-Za-z0-9+/=\s\\]*-----END [A-Z0-9 ]*PRIVATE KEY-----`)
 	ageKey        = regexp.MustCompile(`(?i)AGE-SECRET-KEY-[A-Z0-9-]+`)
 	joinToken     = regexp.MustCompile(`holdfast-join-[0-9]+\.[A-Za-z0-9_-]+`)
 	authorization = regexp.MustCompile(`(?i)(authorization:\s*(?:basic|bearer)\s+)\S+`)
 	inURL         = regexp.MustCompile(`([a-z][a-z0-9+.-]*://[^/\s:@]+:)[^/\s@]+@`)
-	userOption    = regexp.MustCompile(`((?:^|\s)(?:-u|--user)[ =]?["']?[\w.@-]+:)[^\s"']+`) // curl's
-	// userOf is a database's name as some clients print it: user/password@database.
+	userOption    = regexp.MustCompile(`((?:^|\s)(?:-u|--user)[ =]?["']?[\w.@-]+:)[^\s"']+`) // curl's option
+	// userOf matches a database name as some clients print it: user/password@database.
 	userOf = regexp.MustCompile(`(^|[\s"'=(])([A-Za-z][\w.$-]*/)[^\s/@"']+@([A-Za-z0-9])`)
 	word   = regexp.MustCompile(`[\w.-]+`)
-	// assigned is what follows the name in passwd=x, "password": "x", --api-key x and SECRET: x.
+	// assigned matches the text after the name in passwd=x, "password": "x", --api-key x and SECRET: x.
 	assigned = regexp.MustCompile(`^(?:\\?["'])?([ \t]*[:=][ \t]*|[ \t]+)((?:\\?["'])[^"'\\\n]+|[^\s"',;&}\])]+)`)
 )
 
@@ -93,11 +93,12 @@ func (s *Scrubber) Clean(b []byte) []byte {
 	return out
 }
 
-// Line returns one line of a program's output without what looks like a secret: it becomes part of a message that everybody can read.
+// Line masks anything that looks like a secret in one line of a program's output, because the line becomes part of a
+// message that anyone can read.
 func Line(text string) string { return string(New(nil).Clean([]byte(text))) }
 
-// Sentence returns a message of Holdfast, which may quote programs, without what looks like a secret. Mask a text before
-// shortening it: a cut could part a secret from the word that marks it.
+// Sentence masks anything that looks like a secret in a Holdfast message, which may quote programs. Mask a text before
+// shortening it, because truncation could separate a secret from the word that marks it.
 func Sentence(text string) string { return string((&Scrubber{prose: true}).Clean([]byte(text))) }
 
 func (s *Scrubber) replace(b []byte, what *regexp.Regexp, with string) []byte {
@@ -107,7 +108,7 @@ func (s *Scrubber) replace(b []byte, what *regexp.Regexp, with string) []byte {
 	})
 }
 
-// cleanNamed masks each value that is given to the name of a secret.
+// cleanNamed masks each value that is assigned to the name of a secret.
 func (s *Scrubber) cleanNamed(line []byte) []byte {
 	var out []byte
 	done := 0
@@ -131,7 +132,7 @@ func (s *Scrubber) cleanNamed(line []byte) []byte {
 	return append(out, line[done:]...)
 }
 
-// assigns reports whether what follows the name of a secret is its value.
+// assigns reports whether the text after the name of a secret is its value.
 func (s *Scrubber) assigns(name string, inPath bool, between, value string) bool {
 	switch {
 	case harmless(value) || between == "= ": // TOKEN= is missing
@@ -149,7 +150,7 @@ func (s *Scrubber) assigns(name string, inPath bool, between, value string) bool
 	case strings.EqualFold(name, "password") || strings.EqualFold(name, "passphrase"):
 		return true
 	}
-	// In "read the token: permission denied" a plain word or a path begins the cause.
+	// In "read the token: permission denied", a plain word or a path starts the cause and is not a secret.
 	return secret.Ends(name) && value[0] != '/' && strings.Trim(value, "abcdefghijklmnopqrstuvwxyz:.") != ""
 }
 

@@ -9,7 +9,7 @@ func TestScrub(t *testing.T) {
 	s := New([]string{"hunter2secret", "hunter2", "abc", "", "hunter2secret"})
 	for _, tc := range []struct{ in, want string }{
 		{"nothing here", "nothing here"},
-		{"a hunter2secret b hunter2 abc", "a *** b *** abc"}, // abc is too short to be looked for
+		{"a hunter2secret b hunter2 abc", "a *** b *** abc"}, // abc is too short to be searched for
 		{"fence: passwd=Str0ng&x, ip=1", "fence: passwd=***&x, ip=1"},
 		{`{"password": "a b c", "user": "x"}`, `{"password": ***", "user": "x"}`},
 		{`detail="\"api_key\": \"k1\" ok"`, `detail="\"api_key\": ***\" ok"`},
@@ -43,7 +43,7 @@ func TestScrub(t *testing.T) {
 	}
 }
 
-// Keys that are cut anywhere leave nothing of themselves.
+// No part of a key survives, wherever the key is cut.
 func FuzzScrubLeavesNoKey(f *testing.F) {
 	f.Add("log ", 10)
 	f.Fuzz(func(t *testing.T, around string, cut int) {
@@ -85,7 +85,7 @@ func TestLine(t *testing.T) {
 	}
 }
 
-// A secret is masked in the same way in collected logs, in a program's line and in a sentence.
+// A secret is masked in the same way in collected logs, in a line of program output and in a sentence.
 func TestAllOutputsMaskSecretsAlike(t *testing.T) {
 	for _, in := range []string{"AWS_SECRET_ACCESS_KEY=MARK", "as app/MARK@db", "PGPASSWORD=MARK", "--private-key MARK",
 		`PARAMS="hexadecimal_kg:MARK,passphrase:MARK,private_key:MARK"`, `detail="erlang_cookie=MARK"`, "password: MARK",

@@ -14,7 +14,7 @@ import (
 
 // Access says which local users have which role. Root, and the user that the daemon runs as, are administrators.
 type Access struct {
-	AdminGroups   []int // group ids whose members administer, and users who do, beside root and the daemon's own user
+	AdminGroups   []int // IDs of the groups and users that are administrators, besides root and the daemon's own user
 	AdminUsers    []int
 	OperateGroups []int // group ids whose members operate, and users who do
 	OperateUsers  []int
@@ -104,7 +104,7 @@ func ListenLocal(path string, access Access) (*net.UnixListener, error) {
 	if err := clearStale(path); err != nil {
 		return nil, err
 	}
-	// Bound under another name and then renamed, so that the socket never stands at its path with the wrong mode.
+	// Bind under a temporary name and then rename, so that the socket never exists at its path with the wrong mode.
 	tmp := fmt.Sprintf("%s.%d", path, os.Getpid())
 	_ = os.Remove(tmp) // a leftover of a process with the same id
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: tmp, Net: "unix"})

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// asUser runs f on a thread of its own that is this user, for good: the thread ends with it.
+// asUser runs f on a dedicated thread that has permanently switched to this user. The thread exits when f returns.
 func asUser(t *testing.T, uid, gid int, groups []int, f func()) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -26,7 +26,7 @@ func asUser(t *testing.T, uid, gid int, groups []int, f func()) {
 	go func() {
 		runtime.LockOSThread() // never unlocked: the thread must not be used again
 		done <- func() error {
-			// The raw calls change this thread alone; those of package syscall change the process.
+			// The raw calls affect only this thread, whereas those in package syscall affect the whole process.
 			gids := make([]uint32, 0, len(groups)+1)
 			for _, g := range groups {
 				gids = append(gids, uint32(g))
@@ -49,7 +49,7 @@ func asUser(t *testing.T, uid, gid int, groups []int, f func()) {
 	}
 }
 
-// ask opens one connection on the calling thread, where a http.Client would dial on any, and sends one request.
+// ask opens one connection on the calling thread and sends one request. An http.Client could dial on any thread.
 func ask(t *testing.T, socket, method, path, body string) string {
 	t.Helper()
 	c, err := (&net.Dialer{}).DialContext(context.Background(), "unix", socket)
@@ -157,7 +157,7 @@ func openParents(t *testing.T, path string) {
 	}
 }
 
-// Users and groups of the access settings get their role, whoever else is there.
+// The users and groups in the access settings get their roles, regardless of other users.
 func TestUserRoles(t *testing.T) {
 	r := start(t, server.Access{AdminUsers: []int{7501}, OperateUsers: []int{7502}, ViewUsers: []int{7503}, AdminGroups: []int{7010}})
 	if err := os.Chmod(filepath.Dir(r.socket), 0o755); err != nil {

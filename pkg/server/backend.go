@@ -1,10 +1,10 @@
-// Package server is the daemon's front door: HTTP with JSON on a local unix socket, whose callers are known by the
-// kernel's word, and over TLS for clients that are no nodes, whose callers are known by their certificates.
+// Package server serves the daemon's API as HTTP with JSON. On the local unix socket, the kernel identifies the
+// callers. Clients that are not nodes connect over TLS and are identified by their certificates.
 //
-// It finds out who asks, checks the role, bounds what it reads, writes one audit line for each attempted write, and
-// hands the call to a Backend. It decides nothing about the cluster, keeps no state of it, and forwards nothing: a
-// backend that is not on the leader passes a write on by itself. It promises that no caller without the needed role
-// reaches the backend, and that nothing a caller sends can name another caller.
+// The server identifies the caller, checks its role, limits how much it reads, writes one audit line for each attempted
+// write, and passes the call to a Backend. It makes no decisions about the cluster, keeps no cluster state and forwards
+// nothing: a backend that is not on the leader forwards writes itself. It guarantees that no caller reaches the backend
+// without the required role, and that nothing a caller sends lets it pose as another caller.
 package server
 
 import (
@@ -17,29 +17,32 @@ import (
 // unchanged; any other error becomes api.CodeInternal with its text. A context is cancelled when the caller disconnects
 // or the server stops.
 type Backend interface {
-	// Answers has a function for each call of api.Calls but those that the server answers from the methods below. The
-	// server has checked the caller's right to ask. Answers are the caller's: the backend does not change them
-	// afterwards. Secrets of a definition are in them; the server masks those for all but administrators.
+	// Answers returns a function for each call in api.Calls, except those that the server answers using the methods
+	// below. The server has already checked the caller's permission. The caller owns the results; the backend does not
+	// change them afterwards. They include the definition's secrets, which the server masks for everyone but
+	// administrators.
 	//
-	// A write returns when the change is committed and applied here, or refused (in the reply), or not possible (an
-	// error). The same id twice is one change, with the first reply. A write whose context ended after it was handed to
-	// the log returns api.CodeUncertain.
+	// A write returns when the change is committed and applied on this node, is refused (stated in the reply), or is
+	// not possible (an error). Repeating an ID makes no second change and returns the first reply. A write whose
+	// context is done after it was handed to the log returns api.CodeUncertain.
 	Answers() []api.Answer
 
-	// Status is this node's knowledge of the cluster, and says how old it is. Before there is a cluster it has the
-	// state api.ClusterNotConfigured.
+	// Status returns this node's view of the cluster, including how old that view is. Until a cluster exists, its state
+	// is api.ClusterNotConfigured.
 	Status() api.Status
-	// Version is the version that Status would have now, and the run of the daemon that it counts in. It is cheap.
+	// Version returns the version that Status would have now, and the run of the daemon that the version belongs to. It
+	// is cheap.
 	Version() (instance string, version uint64)
-	// Wait returns when the status has another version than since, or when the context ends; the version then current.
+	// Wait blocks until the status version differs from since or the context is done, and returns the current version.
 	Wait(ctx context.Context, since uint64) uint64
 	// Confirm returns once this node's next answers will include everything acknowledged on any node before the call.
 	// It fails with api.CodeUnavailable if there is no quorum. Without Confirm, an answer may be as old as the status
 	// says.
 	Confirm(ctx context.Context) error
-	// Events lists up to limit events with an id above since, oldest first. since = 0 with a limit lists the newest
-	// ones.
+	// Events lists up to limit events with an ID above since, oldest first. If since is 0 and there is a limit, it
+	// lists the newest events.
 	Events(since uint64, limit int) (api.EventList, error)
-	// AccessNews is what clients should know of the cluster now, and its version. It must not block.
+	// AccessNews returns the information about the cluster that clients currently need, and its version. It must not
+	// block.
 	AccessNews() (news api.AccessNews, version string, err error)
 }

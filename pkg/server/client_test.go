@@ -86,8 +86,8 @@ type door struct {
 	login   string // the secret that calls send
 }
 
-// startDoor serves clients as the links hand them out: the handshake has taken any certificate, and what it names is
-// asked at each call. No chain is verified by the TLS library: that is the links' own work.
+// startDoor serves clients the way the links deliver them: the handshake accepts any certificate, and the client that
+// it names is looked up on each call. The TLS library verifies no chain, because the links do that themselves.
 func startDoor(t *testing.T) *door {
 	t.Helper()
 	d := &door{t: t, ca: newAuthority(t), backend: servertest.New(api.Status{}), log: &syncBuffer{}}
@@ -194,7 +194,7 @@ func TestClientRoleComesFromCertificate(t *testing.T) {
 			t.Errorf("the backend saw %+v", who)
 		}
 	}
-	// The role is asked for at each call, not at the handshake.
+	// The role is looked up on each call, not at the handshake.
 	tr := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: d.ca.pool(), ServerName: "holdfast", Certificates: []tls.Certificate{*names["alice"]}}}
 	defer tr.CloseIdleConnections()
 	for _, want := range []int{200, 403} {
@@ -211,7 +211,7 @@ func TestClientRoleComesFromCertificate(t *testing.T) {
 	}
 }
 
-// The record names the certificate and where the call came from.
+// The audit record names the certificate and where the call came from.
 func TestAuditLogIdentifiesClients(t *testing.T) {
 	d := startDoor(t)
 	cert := d.ca.issueNamed("holdfast-client://u/otto", pkix.Name{CommonName: "otto", SerialNumber: "42"})

@@ -19,14 +19,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// The description of the API is made from the table of calls, and from the types and comments of package api.
+// The API description is generated from the table of calls and from the types and comments of package api.
 
 // confirmed is a parameter of all reads of the replicated state.
 const confirmed = "yes: the answer includes every change that was acknowledged to anyone before the call; without a quorum it is the error unavailable"
 
 type object = map[string]any
 
-// words are the comments of package api: of its types, fields and constants.
+// words holds the comments on the types, fields and constants of package api.
 type words struct {
 	types  map[string]string
 	fields map[string]string                  // Type.Field
@@ -88,11 +88,11 @@ func plain(groups ...*ast.CommentGroup) string {
 	return strings.Join(out, " ")
 }
 
-// A describer makes schemas of Go types, as encoding/json writes them.
+// A describer generates schemas for Go types, as encoding/json encodes them.
 type describer struct {
 	words   words
 	schemas object
-	// asked are the types of requests: the server refuses what it does not know in them. Answers may grow.
+	// asked holds the request types, in which the server rejects unknown fields. Answers may gain fields.
 	asked map[string]bool
 }
 
@@ -270,7 +270,7 @@ func paramSchema(p api.Param) object {
 	return object{"type": "string"}
 }
 
-// operationID is a name for programs that make clients, as getEvents.
+// operationID returns a name for use by client generators, such as getEvents.
 func operationID(method, path string) string {
 	id := strings.ToLower(method)
 	for part := range strings.SplitSeq(strings.TrimPrefix(strings.TrimSuffix(path, ".json"), "/v1/"), "/") {

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// FuzzWire: whatever is sent, the server answers with a status, never panics, and passes nothing on that has no id or
-// no known operation.
+// FuzzWire checks that, for any input, the server answers with a status, never panics, and never passes on a request
+// that lacks an ID or a known operation.
 func FuzzWire(f *testing.F) {
 	f.Add("POST", api.PathRequests, `{"id":"0123456789abcdef","op":"move","groups":["g"],"node":"n"}`)
 	f.Add("PUT", api.PathDefinition, `{"id":"0123456789abcdef","yaml":"name: x","base_version":1}`)

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A gate bounds the open connections of one listener, and those of each caller, so that one user (or one host) who
-// opens connections and says nothing cannot keep the others out. A connection over the limit is closed at once.
-// Administrators on the local socket are counted apart: a crowd of viewers never keeps them out.
+// A gate limits the open connections per listener and per caller, so that one user (or host) that opens idle
+// connections cannot lock the others out. A connection over the limit is closed immediately. Administrators on the
+// local socket are counted separately, so that no number of viewers can lock them out.
 type gate struct {
 	max    int
 	access Access
@@ -28,7 +28,7 @@ func newGate(limit int, access Access) *gate {
 	return &gate{max: limit, access: access, counts: map[string]int{}, open: map[net.Conn]string{}}
 }
 
-// state is the server's connection hook; for a new connection it runs before anything is read from it.
+// state is the server's connection hook. For a new connection it runs before anything is read.
 func (g *gate) state(c net.Conn, st http.ConnState) {
 	switch st {
 	case http.StateNew:

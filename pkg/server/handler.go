@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// A route is a call with the function that answers it. Question is a pointer to the question.
+// A route pairs a call with the function that answers it. Question is a pointer to the request value.
 type route struct {
 	*api.Call
 	serve func(c *call, question any) (any, error)
@@ -37,7 +37,7 @@ type call struct {
 	leave func()
 }
 
-// routesOf finds for each call the function that answers it: the server's own, or the backend's.
+// routesOf finds the function that answers each call, which is either the server's own or the backend's.
 func routesOf(b Backend) ([]route, error) {
 	serve := map[*api.Call]func(*call, any) (any, error){
 		api.CallStatus.Call:  own((*call).status),
@@ -114,7 +114,7 @@ func (c *call) left() {
 // encoded is an answer that is already JSON, including its newline. It is not parsed or copied again.
 type encoded []byte
 
-// answered is the answer of a call that has written its own.
+// answered is returned by a call that has already written its own response.
 type answered struct{}
 
 func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error)) (answer any, err error) {
@@ -172,7 +172,7 @@ func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error))
 	return withoutSecrets(answer)
 }
 
-// confirm lets a read that asks for it wait until this node knows all that was acknowledged before.
+// confirm makes a read that requests confirmation wait until this node has every previously acknowledged change.
 func (c *call) confirm(rt route) error {
 	switch text := c.r.URL.Query().Get("confirmed"); {
 	case text == "":
@@ -237,7 +237,7 @@ func (s *Server) answer(w http.ResponseWriter, status int, v any, made func()) {
 		b = append(b, '\n')
 	}
 	made()
-	// Fails only for a writer that is no connection.
+	// This fails only if the writer is not a connection.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout))
 	if err != nil {
 		s.cfg.Log.Error("encode the answer", "type", fmt.Sprintf("%T", v), "err", err)
@@ -260,7 +260,8 @@ func (s *Server) fail(w http.ResponseWriter, err error) {
 	s.answer(w, e.Code.HTTPStatus(), e, func() {})
 }
 
-// body reads one JSON value, strictly: what is not understood is an error, because it would be ignored otherwise.
+// body strictly decodes one JSON value. Anything it does not understand is an error, because it would otherwise be
+// silently ignored.
 func (c *call) body(v any) error {
 	d := json.NewDecoder(c.r.Body)
 	d.DisallowUnknownFields()
@@ -291,7 +292,7 @@ func (c *call) bounds(limit time.Duration) (context.Context, context.CancelFunc)
 	return context.WithTimeout(c.r.Context(), limit)
 }
 
-// status answers at once, or, with wait and since, when something has changed.
+// status answers immediately or, if wait and since are given, once something has changed.
 func (c *call) status(q api.StatusQuery) (any, error) {
 	if q.Wait <= 0 || c.r.URL.Query().Has("confirmed") {
 		return c.s.cfg.Backend.Status(), nil

@@ -13,7 +13,8 @@ var loginCalls = []*api.Call{api.CallStatus.Call, api.CallEvents.Call, api.CallE
 	api.CallWhatIf.Call, api.CallPreview.Call, api.CallRequest.Call, api.CallAccess.Call, api.CallSettings.Call,
 	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call}
 
-// logIn makes the person the caller, if a shared console calls for one. The certificate stays that of the console.
+// logIn makes the logged-in person the caller when a shared console calls on their behalf. The certificate remains the
+// console's.
 func (c *call) logIn(rt route) error {
 	secret := c.r.Header.Get(api.LoginHeader)
 	if secret == "" {
@@ -37,7 +38,7 @@ func (c *call) logIn(rt route) error {
 	return nil
 }
 
-// consoleAsks reports whether the console's pages ask such a question.
+// consoleAsks reports whether the console's pages make this kind of request.
 func consoleAsks(question any) bool {
 	switch q := question.(type) {
 	case *api.EventsQuery:

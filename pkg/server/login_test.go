@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// logins knows the secrets "secret-ROLE".
+// logins accepts secrets of the form "secret-ROLE".
 func logins(secret, _ string) (string, api.Role, bool) {
 	role, ok := strings.CutPrefix(secret, "secret-")
 	return "carol", api.Role(role), ok

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// metrics answers with the metrics of this node, which are text and not JSON.
+// metrics responds with this node's metrics, as text rather than JSON.
 func (c *call) metrics(any) (any, error) {
 	page := page{header: http.Header{}, status: http.StatusOK}
 	c.s.cfg.Metrics.ServeHTTP(&page, c.r)
@@ -24,7 +24,7 @@ func (c *call) metrics(any) (any, error) {
 	}
 	c.left() // a caller who reads slowly keeps nobody waiting
 	maps.Copy(c.w.Header(), page.header)
-	// Fails only for a writer that is no connection.
+	// This fails only if the writer is not a connection.
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(answerTimeout))
 	_, _ = c.w.Write(page.body.Bytes()) // an error means that the caller has gone
 	return answered{}, nil

@@ -9,7 +9,7 @@ import (
 // lookupPatience is how long a new connection waits for the user database. All later connections wait behind it.
 const lookupPatience = time.Second
 
-// userNames finds the names of users, also while the disk with the user database stalls.
+// userNames looks up user names, and keeps working while the disk with the user database stalls.
 type userNames struct {
 	lookup func(uid int) string
 
@@ -45,7 +45,7 @@ func (n *userNames) of(uid int) string {
 	return "uid " + strconv.Itoa(uid)
 }
 
-// begin looks the user up, unless another lookup is under way. done is nil if that one is late.
+// begin starts looking up the user, unless another lookup is in progress. done is nil if that lookup is overdue.
 func (n *userNames) begin(uid int) (done <-chan struct{}, own bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -57,7 +57,7 @@ func TestDescriptionIsUpToDate(t *testing.T) {
 	}
 }
 
-// load has the description as it is now; whether the file is up to date is another test's question.
+// load returns the current API description. Another test checks that the file is up to date.
 func load(t *testing.T) *openapi3.T {
 	t.Helper()
 	doc, err := openapi3.NewLoader().LoadFromData(indented(t, describe31(t)))
@@ -279,7 +279,7 @@ func askable(v any) {
 	}
 }
 
-// hold compares a call with its description.
+// hold validates a call against its description.
 func hold(t *testing.T, doc *openapi3.T, a answer, path string) error {
 	t.Helper()
 	item := doc.Paths.Value(path)
@@ -299,7 +299,7 @@ func hold(t *testing.T, doc *openapi3.T, a answer, path string) error {
 		Status: a.StatusCode, Header: a.Header, Body: io.NopCloser(bytes.NewReader(a.body))})
 }
 
-// A filler sets everything in a value, one of each.
+// A filler sets every field of a value, with one element in each collection.
 type filler struct{ words words }
 
 func (f filler) fill(v reflect.Value) {
@@ -339,7 +339,7 @@ func (f filler) fill(v reflect.Value) {
 	}
 }
 
-// fullBackend answers every call with what fill makes of its zero value.
+// fullBackend answers every call with a zero value that fill has populated.
 type fullBackend struct{ fill func(any) }
 
 func (b *fullBackend) Answers() []api.Answer {

@@ -36,7 +36,7 @@ func TryCallers(path string) error {
 	return nil
 }
 
-// peerCredentials asks the system who opened the other end.
+// peerCredentials asks the system for the credentials of the connection's peer.
 func peerCredentials(c *net.UnixConn) (credentials, error) {
 	raw, err := c.SyscallConn()
 	if err != nil {

@@ -40,7 +40,7 @@ const (
 	maxRefused = 500
 )
 
-// write writes the line of one attempt.
+// write writes the audit line for one attempt.
 func (r *recorder) write(who api.Caller, refused bool, attrs []slog.Attr) {
 	if refused && !who.Role.Allows(api.RoleAdmin) && !r.hasRoom(callerKey(who), attrs) {
 		return
@@ -48,7 +48,7 @@ func (r *recorder) write(who api.Caller, refused bool, attrs []slog.Attr) {
 	r.log.LogAttrs(context.Background(), slog.LevelInfo, "audit", attrs...)
 }
 
-// hasRoom reports whether a refusal gets a line of its own, and counts it if not.
+// hasRoom reports whether a refusal gets its own line. If not, it counts the refusal.
 func (r *recorder) hasRoom(key string, attrs []slog.Attr) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -70,7 +70,7 @@ func (r *recorder) hasRoom(key string, attrs []slog.Attr) bool {
 	return false
 }
 
-// count ends a caller's window, with a line for the refusals that have none.
+// count closes a caller's window and writes one line for the refusals that were not logged individually.
 func (r *recorder) count(key string, f *refusals) {
 	r.mu.Lock()
 	mine := r.refused[key] == f
@@ -132,7 +132,7 @@ func (s *seldom) first(caller string) bool {
 	return true
 }
 
-// record writes the audit line of a write.
+// record writes the audit line for a write call.
 func (s *Server) record(rt route, c *call, answer any, err error, took time.Duration) {
 	result, detail, index := "done", "", uint64(0)
 	if a, ok := answer.(api.ClientAccess); ok {

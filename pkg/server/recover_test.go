@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server"
 )
 
-// A configuration is forced only where the same names were given twice.
+// A configuration is forced only if the same names are given twice.
 func TestRecoverRequiresRepeatedNames(t *testing.T) {
 	r := start(t, server.Access{})
 	asked := 0

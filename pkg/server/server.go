@@ -40,13 +40,13 @@ type Config struct {
 	// address. An error refuses the call. It is called for each call, so that revoking a role takes effect immediately.
 	// If it is nil, all clients are refused.
 	Client func(cs tls.ConnectionState, from string) (api.Caller, error)
-	// Login finds the person with that secret, for whom a shared console calls. It is asked at each call, too. nil
-	// refuses every login.
+	// Login looks up the person with that secret, on whose behalf a shared console calls. It too is consulted on each
+	// call. If it is nil, all logins are refused.
 	Login func(secret, from string) (name string, role api.Role, ok bool)
-	// MaxConns bounds the connections of each listener; 0: DefaultMaxConns.
+	// MaxConns limits the connections of each listener. 0 means DefaultMaxConns.
 	MaxConns int
-	// WriteTimeout bounds a write in the backend; 0: DefaultWriteTimeout. The backend then answers that the outcome is
-	// unknown, or that nothing was done.
+	// WriteTimeout limits how long a write may take in the backend. 0 means DefaultWriteTimeout. On timeout, the
+	// backend answers that the outcome is unknown or that nothing was done.
 	WriteTimeout time.Duration
 }
 
@@ -69,8 +69,8 @@ type Server struct {
 	base    context.Context
 }
 
-// ErrClosed is the cause of the contexts of calls that end because the server does, and not because their caller has
-// gone.
+// ErrClosed is the context cause for calls that are cancelled because the server is stopping, rather than because their
+// caller has gone.
 var ErrClosed = errors.New("the daemon is stopping")
 
 // New creates a server. It starts nothing.
@@ -103,15 +103,16 @@ func New(cfg Config) (*Server, error) {
 	return &Server{cfg: cfg, routes: routes, audit: &recorder{log: cfg.Audit, refused: map[string]*refusals{}}, turnstile: newTurnstile(), body: bodyTimeout, patience: streamPatience, beat: streamBeat, base: base, stop: stop}, nil
 }
 
-// ServeLocal serves the unix socket until Close, and returns nil then. Its callers are known by their peer credentials.
+// ServeLocal serves the unix socket until Close, and then returns nil. Callers are identified by their peer
+// credentials.
 func (s *Server) ServeLocal(l net.Listener) error {
 	return s.serve(l, s.handler(s.localCaller), func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, connKey{}, c)
 	})
 }
 
-// ServeClients serves clients over TLS until Close. The listener yields *tls.Conn connections whose handshakes have
-// verified the certificate of a client.
+// ServeClients serves clients over TLS until Close. The listener must yield *tls.Conn connections whose handshake has
+// verified a client certificate.
 func (s *Server) ServeClients(l net.Listener) error {
 	return s.serve(l, s.handler(s.clientCaller), nil)
 }
@@ -123,8 +124,8 @@ func (s *Server) ServeMetrics(l net.Listener, handler http.Handler) error {
 	return s.serve(l, mux, nil)
 }
 
-// ServeMetricsAt serves handler at /metrics of a TCP address until Close. Where the address is taken it warns, and
-// tries again until it is free: the cluster needs the daemon, and not its metrics.
+// ServeMetricsAt serves handler at /metrics on a TCP address until Close. If the address is in use, it logs a warning
+// and retries until it is free, because the cluster needs the daemon but can do without its metrics.
 func (s *Server) ServeMetricsAt(address string, handler http.Handler) error {
 	for warned := false; ; {
 		l, err := net.Listen("tcp", address)
@@ -147,8 +148,8 @@ func (s *Server) ServeMetricsAt(address string, handler http.Handler) error {
 	}
 }
 
-// Close stops all listeners at once; long polls end, and writes in the backend see their context end. It may be called
-// twice.
+// Close stops all listeners immediately. Long polls return, and the contexts of writes in the backend are cancelled. It
+// is safe to call twice.
 func (s *Server) Close() {
 	defer s.audit.close()
 	s.mu.Lock()

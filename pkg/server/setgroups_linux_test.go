@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setgroups sets the supplementary groups of the calling thread alone.
+// setgroups sets the supplementary groups of the calling thread only.
 func setgroups(gids []uint32) error {
 	var p unsafe.Pointer
 	if len(gids) > 0 {

@@ -25,7 +25,8 @@ const (
 	streamRetry    = 2 * time.Second  // reconnect delay announced in the stream
 )
 
-// follow streams what comes after the event that the client names; without one, after the newest limit events.
+// follow streams the events after the one that the client names. If it names none, the stream starts with the newest
+// limit events.
 func (c *call) follow(since uint64, limit int) (any, error) {
 	if id := c.r.Header.Get("Last-Event-ID"); id != "" {
 		var err error
@@ -93,7 +94,7 @@ func (f *follower) begin(limit int) error {
 func (f *follower) run() error {
 	ctx, backend := f.c.r.Context(), f.c.s.cfg.Backend
 	for {
-		_, version := backend.Version() // read before the events: one that comes in between ends the wait
+		_, version := backend.Version() // read before the events, so that an event arriving in between ends the wait
 		list, err := f.c.s.events(f.since, streamBatch)
 		switch {
 		case err != nil: // no longer a member
@@ -154,7 +155,7 @@ func (f *follower) note(name, sentence string) error {
 }
 
 func (f *follower) send(b *bytes.Buffer) error {
-	_ = f.w.SetWriteDeadline(time.Now().Add(f.c.s.patience)) // fails only for a writer that is no connection
+	_ = f.w.SetWriteDeadline(time.Now().Add(f.c.s.patience)) // fails only if the writer is not a connection
 	_, err := f.c.w.Write(b.Bytes())
 	if err == nil {
 		err = f.w.Flush()

@@ -85,7 +85,7 @@ func (r *streamRig) event(n int) {
 	}
 }
 
-// open asks for the stream as curl would.
+// open requests the stream as curl would.
 func (r *streamRig) open(query, lastID string) (*http.Response, *bufio.Reader) {
 	r.t.Helper()
 	tr := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -106,7 +106,7 @@ func (r *streamRig) open(query, lastID string) (*http.Response, *bufio.Reader) {
 	return res, bufio.NewReader(res.Body)
 }
 
-// until reads lines up to one with the text.
+// until reads lines until one contains the text.
 func until(t *testing.T, b *bufio.Reader, text string) string {
 	t.Helper()
 	var all strings.Builder
@@ -153,7 +153,7 @@ func TestStreamStartsAtRequestedPosition(t *testing.T) {
 		{"?follow&limit=5", "", "id: 196\n"},
 		{"?follow&since=7", "", "id: 8\n"},
 		{"?follow&since=7&limit=3", "", "id: 8\n"},
-		{"?follow&since=7", "12", "id: 13\n"}, // what a browser sends with the same address when it comes back
+		{"?follow&since=7", "12", "id: 13\n"}, // a browser sends this with the same URL when it reconnects
 		{"?follow", "0", "id: 1\n"},           // it saw the history while that was empty
 	} {
 		_, b := r.open(tc.query, tc.lastID)
@@ -203,7 +203,7 @@ func TestSlowStreamReaderIsDropped(t *testing.T) {
 	until(t, head, "newest event here is 0")
 	_, other := r.open("?follow", "")
 	until(t, other, "newest event here is 0")
-	// More than the sockets between the two hold.
+	// Send more than the socket buffers between server and client can hold.
 	big := api.Event{Kind: "k", Sentence: strings.Repeat("x", 16<<10)}
 	for n := range 200 {
 		r.backend.AddEvent(big)

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// SystemLog is where the system's own log takes messages: syslogd, or the journal of systemd.
+// SystemLog is the socket of the system log, which is either syslogd or the systemd journal.
 const SystemLog = "/dev/log"
 
-// A SyslogWriter sends each line to the system's log, as a message of the facility authpriv. It never blocks for long:
-// a call of the API waits for it. A message that cannot be sent is lost; the daemon's own files have it too.
+// A SyslogWriter sends each line to the system log with the authpriv facility. It never blocks for long, because an API
+// call is waiting for it. A message that cannot be sent is dropped; it is also in the daemon's own files.
 type SyslogWriter struct {
 	Path string // of the socket
 
@@ -46,7 +46,7 @@ func (w *SyslogWriter) Write(line []byte) (int, error) {
 	return 0, fmt.Errorf("send to the system's log: %w", err)
 }
 
-// Connect finds out whether the system's log takes messages.
+// Connect checks whether the system log accepts messages.
 func (w *SyslogWriter) Connect() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

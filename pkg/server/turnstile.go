@@ -29,7 +29,7 @@ type turnstile struct {
 const (
 	heavyEach = 2 // heavy calls of one caller that run at once
 	heavyView = 4 // of all callers who may only view
-	heavyAll  = 6 // of all callers but administrators: viewers cannot keep operators out
+	heavyAll  = 6 // for all callers except administrators, so that viewers cannot lock operators out
 	// turnPatience is how long a short call waits for its turn.
 	turnPatience = 5 * time.Second
 )
@@ -46,7 +46,8 @@ func callerKey(who api.Caller) string {
 	return who.User
 }
 
-// short reports whether a call is answered at once from what this node knows: it waits for nothing but the processor.
+// short reports whether a call is answered immediately from this node's own state, so that it waits only for the
+// processor.
 func short(c *api.Call, question any) bool {
 	switch q := question.(type) {
 	case *api.StatusQuery:
@@ -57,7 +58,7 @@ func short(c *api.Call, question any) bool {
 	return c.Method == http.MethodGet && c.Limit != api.NoLimit
 }
 
-// enter lets a heavy call begin, or refuses it. leave must be called at its end.
+// enter admits or refuses a heavy call. The caller must call leave when the call finishes.
 func (t *turnstile) enter(who api.Caller) (leave func(), err error) {
 	if who.Role.Allows(api.RoleAdmin) {
 		return func() {}, nil
@@ -88,7 +89,7 @@ func (t *turnstile) enter(who api.Caller) (leave func(), err error) {
 	}, nil
 }
 
-// turn waits until a short call may use a processor. done must be called when it no longer does.
+// turn waits until a short call may use a processor. The caller must call done when it has finished with the processor.
 func (t *turnstile) turn(ctx context.Context, who api.Caller) (done func(), err error) {
 	if who.Role.Allows(api.RoleAdmin) {
 		return func() {}, nil

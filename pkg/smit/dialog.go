@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
 )
 
-// operationDoc is the sentence of clmgr's help about what an entry leads to.
+// operationDoc returns clmgr's help sentence for an entry's target.
 func operationDoc(to string) string {
 	if strings.HasPrefix(to, "@") || strings.HasPrefix(to, "!") {
 		return ""
@@ -22,7 +22,7 @@ func operationDoc(to string) string {
 	return sentence(f.Doc)
 }
 
-// sentence begins a text of the tables with a capital.
+// sentence capitalises a text from the tables.
 func sentence(doc string) string {
 	if doc == "" {
 		return ""
@@ -44,7 +44,7 @@ func (u *ui) enter(e entry) {
 	u.open(e.to)
 }
 
-// open shows the dialog of an operation: where an object is changed, it is chosen first.
+// open shows the dialog of an operation. If it changes an object, the object is chosen first.
 func (u *ui) open(operation string) {
 	f, err := manual.NewForm(operation)
 	if err != nil {
@@ -69,7 +69,7 @@ func (u *ui) open(operation string) {
 		u.say("ERROR", err.Error())
 	case len(names) == 0:
 		u.say("ERROR", fmt.Sprintf("There are no %s.", strings.ToLower(plural(noun(f.Subject)))))
-	case f.Subject == "cluster": // there is one
+	case f.Subject == "cluster": // there is only one
 		load(u, names[0])
 	default:
 		u.push(&listView{title: title(operation), items: names, choose: func(u *ui, chosen []string) { load(u, chosen[0]) }})
@@ -94,7 +94,7 @@ type dialog struct {
 	form      *manual.Form
 	values    []string
 	at, first int
-	cursor    int // in the value, in letters
+	cursor    int // position in the value, in characters
 }
 
 const dialogKeys = "F1=Help             F2=Refresh          F3=Cancel           F4=List\nF5=Reset            F6=Command          F10=Exit            Enter=Do"
@@ -107,7 +107,7 @@ func (d *dialog) draw(p *painter) {
 	if p.rows >= tall {
 		p.put(max(entryColumn, p.cols-18), top-1, "[Entry Fields]", tcell.StyleDefault)
 	}
-	end -= 2 // for what the field is
+	end -= 2 // room for the field's description
 	d.first = window(d.first, d.at, len(d.values), max(1, end-top))
 	for i := d.first; i < len(d.values) && top+i-d.first < max(end, top+1); i++ {
 		d.line(p, top+i-d.first, i)
@@ -146,7 +146,7 @@ func (d *dialog) line(p *painter, y, i int) {
 	}
 }
 
-// marks are SMIT's: + there is a list, # a number, / a path.
+// marks returns SMIT's field markers: + for a list, # for a number, / for a path.
 func marks(x *manual.Field) string {
 	out := ""
 	if x.Choice {
@@ -211,7 +211,7 @@ func (d *dialog) set(i int, value string) {
 	d.cursor = len([]rune(value))
 }
 
-// choose is F4.
+// choose handles F4.
 func (d *dialog) choose(u *ui, x *manual.Field) {
 	items := manual.Choices(u.ctx, &u.menus, x)
 	if len(items) == 0 {
@@ -231,7 +231,7 @@ func (d *dialog) choose(u *ui, x *manual.Field) {
 	u.push(l)
 }
 
-// ring is Tab: the next of the list.
+// ring handles Tab, which selects the next value in the list.
 func (d *dialog) ring(u *ui, x *manual.Field, back bool) {
 	if !x.Choice || x.Many {
 		return
@@ -247,7 +247,7 @@ func (d *dialog) ring(u *ui, x *manual.Field, back bool) {
 	d.set(d.at, items[i%len(items)])
 }
 
-// edit takes the keys that change the value.
+// edit handles the keys that change the value.
 func (d *dialog) edit(k key) {
 	v := []rune(d.values[d.at])
 	d.cursor = min(d.cursor, len(v))
@@ -278,7 +278,8 @@ func (d *dialog) edit(k key) {
 	d.values[d.at] = string(v)
 }
 
-// do runs the command that the values make, after a question where it destroys or stops something and does not ask itself.
+// do runs the command built from the values. It asks first if the command destroys or stops something and has no prompt
+// of its own.
 func (d *dialog) do(u *ui) {
 	args, err := d.form.Command(d.values)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
 )
 
-// A menu is a list to choose from. Menus of one class are not written down: they have all that clmgr can do with it.
+// A menu is a list to choose from. The menu of a class is generated, and has every clmgr operation on that class.
 type menu struct {
 	id, title string
 	entries   []entry
@@ -17,7 +17,7 @@ type menu struct {
 // ("!clRGinfo -v"). Without a title it has the menu's or the operation's.
 type entry struct{ to, title string }
 
-// menus is the tree, the first is its root. The order of things is that of PowerHA's menus.
+// menus is the menu tree, with the root first. The order follows PowerHA's menus.
 var menus = []menu{
 	{"sysmirror", "Holdfast", list("@nodes @resources @services @verification @move @cspoc @status @snapshots @backups @problems @custom")},
 	{"nodes", "Cluster Nodes and Networks", list("@cluster @node @network @persistent_ip @repository @fence_device @fence_agent")},
@@ -56,7 +56,7 @@ func list(words string) []entry {
 	return out
 }
 
-// elsewhere says of operations that no menu has why that is so.
+// elsewhere gives the reason for each operation that is in no menu.
 var elsewhere = map[string]string{
 	"completion":        "for a shell",
 	"lock":              "runs another command, which needs the terminal",
@@ -82,7 +82,8 @@ var fastPaths = map[string]string{
 	"clrginfo": "status",
 }
 
-// find resolves a fast path: a menu, a class by any of its names, or an action and a class. Both are "" if there is none such.
+// find resolves a fast path: a menu, a class by any of its names, or an action and a class. Both results are "" if
+// nothing matches.
 func find(words []string) (menuID, operation string) {
 	path := strings.ToLower(strings.Join(words, " "))
 	if other, ok := fastPaths[path]; ok {
@@ -97,14 +98,14 @@ func find(words []string) (menuID, operation string) {
 	if f, err := manual.NewForm(path); err == nil && !hidden(f.Operation) {
 		return "", f.Operation
 	}
-	// A class by another of its names, or by its beginning.
+	// A class by an alias or a prefix.
 	if f, err := manual.NewForm("query " + path); err == nil && !strings.Contains(path, " ") {
 		return strings.TrimPrefix(f.Operation, "query "), ""
 	}
 	return "", ""
 }
 
-// menuNamed finds a menu of the tree, or makes the one of a class. Nil: there is none.
+// menuNamed finds a menu in the tree, or generates the menu of a class. It returns nil if there is none.
 func menuNamed(id string) *menu {
 	for i := range menus {
 		if menus[i].id == id {
@@ -123,7 +124,7 @@ func menuNamed(id string) *menu {
 	return m
 }
 
-// text is what the menu shows of an entry.
+// text returns the entry's label in the menu.
 func (e entry) text() string {
 	if e.title != "" {
 		return e.title
@@ -134,7 +135,7 @@ func (e entry) text() string {
 	return title(e.to)
 }
 
-// titles of operations whose action and class do not say it well.
+// titles holds the titles of operations that their action and class describe poorly.
 var titles = map[string]string{
 	"online cluster": "Start Cluster Services on All Nodes", "online node": "Start Cluster Services", "offline cluster": "Stop Cluster Services on All Nodes",
 	"online migration": "Announce a Live Migration", "offline migration": "End a Live Migration",
@@ -178,7 +179,7 @@ func title(operation string) string {
 	}
 }
 
-// noun makes a title's words of a class.
+// noun converts a class name into words for a title.
 func noun(class string) string {
 	words := strings.Split(class, "_")
 	for i, w := range words {
@@ -202,7 +203,7 @@ func plural(n string) string {
 	return n + "s"
 }
 
-// asks says of operations that they ask by themselves before they do harm.
+// asks lists the operations that prompt by themselves before doing harm.
 var asks = []string{"delete cluster", "leave cluster", "confirm node_down", "format repository"}
 
 // risky reports whether a human is asked before the command runs, because the command itself does not ask.
@@ -213,7 +214,7 @@ func risky(operation string, args []string) bool {
 	if slices.ContainsFunc(args, func(a string) bool {
 		return a == "--force" || strings.HasPrefix(a, "PLAN=") || strings.HasPrefix(a, "RESET=")
 	}) {
-		return true // nothing else asks then; or a test really breaks something
+		return true // nothing else would prompt, or a test really breaks something
 	}
 	action, _, _ := strings.Cut(operation, " ")
 	return slices.Contains([]string{"delete", "offline", "undo", "release", "replace", "confirm", "leave", "format", "unmanage"}, action) && !slices.Contains(asks, operation)

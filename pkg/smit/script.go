@@ -24,8 +24,8 @@ func quote(words []string) string {
 	return strings.Join(out, " ")
 }
 
-// record appends a command to the script of the home directory. One that lacks its secrets becomes a comment: it would do something
-// else if it were run again.
+// record appends a command to the script in the home directory. A command whose secrets were removed is written as a
+// comment, because rerunning it would do something else.
 func record(home string, words []string, secret bool, now time.Time) error {
 	if home == "" {
 		return fmt.Errorf("HOME is not set")

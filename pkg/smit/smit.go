@@ -1,5 +1,5 @@
-// Package smit shows the menus and forms of clsmit, as AIX's SMIT has them. What they offer is made from clmgr's tables; what they
-// run is clmgr itself, in this process, with the words that F6 shows. They decide nothing.
+// Package smit shows the menus and forms of clsmit, in the style of AIX's SMIT. Their contents are generated from
+// clmgr's tables, and they run clmgr itself, in this process, with the command line that F6 shows. They decide nothing.
 package smit
 
 import (
@@ -51,21 +51,22 @@ func Main(ctx context.Context, m session.Menus) int {
 	return exit.OK
 }
 
-// A view is one picture: a menu, a dialog, a list, the output of a command.
+// A view is one screen: a menu, a dialog, a list or the output of a command.
 type view interface {
 	draw(p *painter)
 	press(u *ui, k key)
 }
 
-// A key is a key as the views know it: letters, and tcell's names of the others. Esc and a digit is a function key already.
+// A key is a key press as the views see it: a character, or tcell's name for any other key. Esc plus a digit is already
+// translated to a function key.
 type key struct {
 	code tcell.Key
 	r    rune // with KeyRune
 }
 
-// ui is what is on the screen: the last view of the stack, and below it what F3 returns to.
+// ui holds the stack of views. The last one is on the screen, and F3 returns to the one below.
 type ui struct {
-	ctx    context.Context // ends with the program, and with it what it runs
+	ctx    context.Context // ends with the program and cancels its commands
 	menus  session.Menus
 	screen tcell.Screen
 	stack  []view
@@ -114,7 +115,7 @@ func (u *ui) begin() {
 		return
 	}
 	u.open(operation)
-	if _, refused := u.stack[0].(*textView); refused { // there is more to do than to read why
+	if _, refused := u.stack[0].(*textView); refused { // show more than just the refusal
 		u.stack = append([]view{newMenuView(&menus[0])}, u.stack...)
 	}
 }
@@ -135,7 +136,8 @@ func (u *ui) say(title, text string) {
 	u.push(&textView{title: title, lines: strings.Split(text, "\n")})
 }
 
-// handle takes an event: a new size, or a key. Terminals without function keys have Esc and a digit, which arrives as one key or two.
+// handle processes a resize or a key. Terminals without function keys use Esc and a digit, which arrive as one key or
+// two.
 func (u *ui) handle(e tcell.Event) {
 	switch e := e.(type) {
 	case *tcell.EventResize:
@@ -145,14 +147,14 @@ func (u *ui) handle(e tcell.Event) {
 	case *tcell.EventKey:
 		waited := u.esc.Stop()
 		k := key{code: e.Key(), r: e.Rune()}
-		if both := tcell.ModAlt | tcell.ModCtrl; e.Modifiers()&both == both { // Esc and Enter that came together: whoever went back confirms nothing
+		if both := tcell.ModAlt | tcell.ModCtrl; e.Modifiers()&both == both { // Esc and Enter arrived together: going back must not confirm anything
 			k = key{code: tcell.KeyF3}
 		}
 		digit := k.code == tcell.KeyRune && k.r >= '0' && k.r <= '9'
 		switch {
 		case digit && (waited || e.Modifiers()&tcell.ModAlt != 0):
 			k = key{code: tcell.KeyF1 + tcell.Key((k.r-'0'+9)%10)}
-		case waited: // the Esc before it stood for itself
+		case waited: // the preceding Esc was a key of its own
 			u.press(key{code: tcell.KeyF3})
 			if u.done || len(u.stack) == 0 || k.code == tcell.KeyEscape {
 				return

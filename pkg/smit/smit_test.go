@@ -48,7 +48,8 @@ func c1() api.Status {
 	}
 }
 
-// A terminal is a simulated one with the menus on it. It keeps each picture, which only whoever draws may read from the simulation.
+// A terminal is a simulated terminal that shows the menus. It saves each screen, because only the drawing goroutine may
+// read the simulation.
 type terminal struct {
 	tcell.SimulationScreen
 	t       *testing.T
@@ -124,7 +125,7 @@ func (x *terminal) picture() string {
 	return x.drawn
 }
 
-// until waits for a picture that has all the texts.
+// until waits for a screen that contains all the texts.
 func (x *terminal) until(want ...string) string {
 	x.t.Helper()
 	for {
@@ -156,7 +157,7 @@ func (x *terminal) write(text string) {
 	}
 }
 
-// script is what was recorded, without its comments.
+// script returns the recorded script without its comments.
 func (x *terminal) script() string {
 	x.t.Helper()
 	b, err := os.ReadFile(filepath.Join(x.home, scriptName))
@@ -166,7 +167,8 @@ func (x *terminal) script() string {
 	return string(b)
 }
 
-// TestEverythingHasAPlace walks the menus. A new class or action fails it until a menu leads there, or elsewhere says why none does.
+// This test walks the menus. A new class or action fails it until a menu leads there, or elsewhere gives the reason why
+// none does.
 func TestEverythingHasAPlace(t *testing.T) {
 	reached, seen := map[string]bool{}, map[string]bool{}
 	var walk func(m *menu)
@@ -212,7 +214,7 @@ func TestEverythingHasAPlace(t *testing.T) {
 	}
 }
 
-// TestEveryFormMakesACommand fills in what is needed, and asks clmgr's parser: the words and their number must be right.
+// TestEveryFormMakesACommand fills in the required fields and checks the words and their number with clmgr's parser.
 func TestEveryFormMakesACommand(t *testing.T) {
 	for _, o := range append(manual.Operations(), "simulate --live") {
 		if hidden(o) {
@@ -274,7 +276,7 @@ func TestAddAGroup(t *testing.T) {
 	x.until(" 2 node1", " 1 node2")
 	x.press(tcell.KeyEnter)
 	x.until("[node2,node1")
-	x.press(tcell.KeyDown, tcell.KeyDown, tcell.KeyDown, tcell.KeyDown, tcell.KeyDown) // past what makes a whole service
+	x.press(tcell.KeyDown, tcell.KeyDown, tcell.KeyDown, tcell.KeyDown, tcell.KeyDown) // skip the fields of the short form
 	x.press(tcell.KeyTab)
 	x.until("[OFAN")
 	x.press(tcell.KeyF1)
@@ -295,7 +297,7 @@ func TestAddAGroup(t *testing.T) {
 	<-x.ended
 }
 
-// TestChange shows the values as they are, sends only what is changed, and never shows a secret.
+// A change form shows the current values, sends only the changed ones, and never shows a secret.
 func TestChange(t *testing.T) {
 	x := open(t, 80, 40, "modify", "fence_device")
 	x.until("Change/Show a Fence Device", "> power")
@@ -320,7 +322,7 @@ func TestChange(t *testing.T) {
 	}
 }
 
-// TestSure: nothing is removed without a second Enter; what fails is shown as failed, with its status.
+// Nothing is removed without a second Enter, and a failure is shown with its status.
 func TestSure(t *testing.T) {
 	x := open(t, 80, 24, "delete", "rg")
 	x.until("Remove a Resource Group")
@@ -331,7 +333,7 @@ func TestSure(t *testing.T) {
 	x.until("Remove a Resource Group", "[rg1")
 	x.press(tcell.KeyEnter)
 	x.until("ARE YOU SURE?")
-	x.InjectKey(tcell.KeyRune, 'm', tcell.ModAlt|tcell.ModCtrl) // Esc and Enter in one piece, as a slow line brings them
+	x.InjectKey(tcell.KeyRune, 'm', tcell.ModAlt|tcell.ModCtrl) // Esc and Enter together, as on a slow line
 	x.until("Remove a Resource Group", "[rg1 ")
 	if text, _ := x.backend.YAML(); !strings.Contains(text, "rg1") {
 		t.Error("it is gone without a yes")
@@ -341,7 +343,7 @@ func TestSure(t *testing.T) {
 	x.until("Command: failed", "stderr: yes", "exit status: 2", "rg10")
 }
 
-// TestTheCommandAsks: where clmgr asks by itself, its question is on the screen, and No means no.
+// A prompt from clmgr itself appears on the screen, and answering No cancels the command.
 func TestTheCommandAsks(t *testing.T) {
 	for _, operation := range asks {
 		x := open(t, 80, 24, strings.Fields(operation)...)
@@ -365,7 +367,7 @@ func TestTheCommandAsks(t *testing.T) {
 	}
 }
 
-// TestStopWaiting: F3 ends the waiting for a command that does not end, and its outcome is shown.
+// F3 stops waiting for a command that does not finish, and its outcome is shown.
 func TestStopWaiting(t *testing.T) {
 	x := open(t, 80, 24, "query", "event")
 	x.until("Show Events", "FOLLOW")
@@ -379,7 +381,7 @@ func TestStopWaiting(t *testing.T) {
 	x.until("Show Events")
 }
 
-// TestEscape: terminals without function keys have Esc and a digit, as one key or as two; Esc by itself goes back.
+// Esc and a digit, as one key or two, act as a function key. Esc alone goes back.
 func TestEscape(t *testing.T) {
 	x := open(t, 80, 24, "resource_group")
 	x.until("Resource Groups", "Add a Resource Group")
@@ -397,7 +399,7 @@ func TestEscape(t *testing.T) {
 	<-x.ended
 }
 
-// TestTheTerminalGoes: nobody can leave the menus then, so they end.
+// The menus exit when the terminal is gone, because nobody could leave them.
 func TestTheTerminalGoes(t *testing.T) {
 	x := open(t, 80, 24)
 	x.until("Holdfast")

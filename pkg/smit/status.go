@@ -28,7 +28,7 @@ func (u *ui) start(words, shown []string, secret bool) {
 	env := u.menus.Env
 	env.Name, env.Terminal, env.Stdin = words[0], false, strings.NewReader("")
 	cols, _ := u.screen.Size()
-	env.Width, env.Columns = max(40, cols-1), 0 // what is shown here is wrapped here
+	env.Width, env.Columns = max(40, cols-1), 0 // this screen wraps its own output
 	env.Stdout, env.Stderr = v.stream(u, &v.output), v.stream(u, &v.errors)
 	env.Confirm = func(consequence string) bool { return u.confirm(ctx, consequence) }
 	u.push(v)
@@ -63,21 +63,21 @@ type status struct {
 
 	mu             sync.Mutex // the command writes while the screen is drawn
 	lines          []string
-	open           *bool // whose line is not ended yet; nil: none
+	open           *bool // the stream whose line is incomplete, or nil
 	output, errors bool  // whether there is any
 	waking         bool  // a redraw is on its way
 	dropped        int
 
 	wrapped []string
 	first   int
-	end     bool // it follows what comes
+	end     bool // scroll to follow new output
 	find    *string
 	pattern string
 	hit     int // the line that was found last
 	miss    string
 }
 
-// stream is an output of the command. Each piece wakes the screen, once until it is drawn.
+// stream returns an output for the command. Each write wakes the screen, at most once per redraw.
 func (v *status) stream(u *ui, seen *bool) io.Writer { return &stream{v, u, seen} }
 
 type stream struct {
@@ -202,7 +202,7 @@ func (v *status) press(u *ui, k key) {
 	v.miss = ""
 	switch {
 	case k.code == tcell.KeyF3 && v.running:
-		v.stopped = true // what is committed stays so; its end is awaited, and shown
+		v.stopped = true // committed changes stay; wait for the exit and show it
 		v.cancel()
 	case k.code == tcell.KeyF3, k.code == tcell.KeyEnter && !v.running:
 		u.pop()
@@ -218,7 +218,7 @@ func (v *status) press(u *ui, k key) {
 	}
 }
 
-// typePattern takes the keys after '/'.
+// typePattern handles the keys after '/'.
 func (v *status) typePattern(k key) {
 	r := []rune(*v.find)
 	switch k.code {
@@ -241,7 +241,7 @@ func (v *status) typePattern(k key) {
 	*v.find = string(r)
 }
 
-// next goes to the next line that has the pattern, and from the end to the beginning.
+// next goes to the next matching line, wrapping around at the end.
 func (v *status) next() {
 	if v.pattern == "" {
 		return

@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
-// A painter writes rows of text. Nothing is told by a colour or an attribute alone.
+// A painter writes rows of text. No information is conveyed by colour or attribute alone.
 type painter struct {
 	screen     tcell.Screen
 	cols, rows int
 }
 
-// put writes a text from a column on; what does not fit ends in '>'.
+// put writes a text at a column. Truncated text ends in '>'.
 func (p *painter) put(x, y int, text string, style tcell.Style) {
 	runes := []rune(console.Printable(text))
 	for i, r := range runes {
@@ -34,7 +34,7 @@ func (p *painter) put(x, y int, text string, style tcell.Style) {
 	}
 }
 
-// tall is from how many rows on a window has room for sentences.
+// tall is the minimum number of rows at which a window has room for explanations.
 const tall = 16
 
 // frame writes the title, the sentences below it and the keys at the foot, and returns the rows between them: from top to before end.
@@ -42,7 +42,7 @@ func (p *painter) frame(title string, keys string, sentences ...string) (top, en
 	p.put(max(0, (p.cols-len([]rune(title)))/2), 0, title, tcell.StyleDefault.Bold(true))
 	top = 2
 	if p.rows < tall {
-		top = 1 // a small window is for what can be chosen
+		top = 1 // a small window shows only the choices
 	} else {
 		for _, s := range sentences {
 			p.put(0, top, s, tcell.StyleDefault)
@@ -60,14 +60,14 @@ func (p *painter) frame(title string, keys string, sentences ...string) (top, en
 	return top, end
 }
 
-// window is the part of n lines that is shown: it moves so that the line at stays in it.
+// window returns the first visible line out of n, scrolling so that line at stays visible.
 func window(first, at, n, height int) int {
 	first = min(first, at)
 	first = max(first, at-height+1)
 	return max(0, min(first, n-height))
 }
 
-// move takes the keys that go up and down in a list of n lines.
+// move handles the keys that go up and down in a list of n lines.
 func move(k key, at, n int) int {
 	switch k.code {
 	case tcell.KeyUp:
@@ -86,7 +86,7 @@ func move(k key, at, n int) int {
 	return max(0, min(at, n-1))
 }
 
-// rows draws a list with a mark at the chosen line.
+// list draws a list with a mark at the selected line.
 func (p *painter) list(top, end, at int, first *int, lines []string) {
 	*first = window(*first, at, len(lines), end-top)
 	for i := *first; i < len(lines) && top+i-*first < end; i++ {

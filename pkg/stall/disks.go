@@ -12,13 +12,13 @@ import (
 const (
 	// NodeLimit applies to the node's own disks. It is longer than the daemon tolerates a stall of its state directory.
 	NodeLimit = 5 * time.Minute
-	// DataLimit is for a group's file systems. It is twice the longest usual failover of a storage path. A longer stall may
-	// be this node's alone, so that a move helps.
+	// DataLimit applies to a group's file systems. It is twice the longest time that a storage path usually takes to
+	// fail over. A longer stall may affect only this node, in which case moving the group helps.
 	DataLimit = 2 * time.Minute
 )
 
 const (
-	slow    = 50 * time.Millisecond  // the wait for a test that takes this long is not counted
+	slow    = 50 * time.Millisecond  // time spent waiting for a test this slow does not count
 	stalled = time.Second            // a test that takes this long has met a stall
 	fresh   = 200 * time.Millisecond // how long a quick test's result is shared
 )
@@ -44,12 +44,12 @@ func New(limit time.Duration, test func()) *Disks { return &Disks{test: test, li
 
 var node atomic.Pointer[Disks]
 
-// Watch names the disks that count for all time limits of this process. Without it, none do.
+// Watch sets the disks whose stalls extend all timeouts in this process. By default there are none.
 func Watch(d *Disks) { node.Store(d) }
 
 type disksKey struct{}
 
-// With names more disks, for the time limits that derive from the context. d may be nil.
+// With adds disks whose stalls extend the timeouts derived from the context. d may be nil.
 func With(ctx context.Context, d *Disks) context.Context {
 	if d == nil {
 		return ctx

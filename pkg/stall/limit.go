@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// testEvery is the longest time between two tests during long work. A shorter stall may go unnoticed.
+	// testEvery is the longest interval between two tests during long-running work. A shorter stall may go unnoticed.
 	testEvery = 2 * time.Second
-	// recovery is the least time that work gets after a stall, unless its whole limit is shorter.
+	// recovery is the minimum time that work gets after a stall, unless its whole timeout is shorter.
 	recovery = 10 * time.Second
 )
 
-// WithTimeout is context.WithTimeout, except that the time does not count while this node's disks stall (Watch), or
-// those that ctx names (With). Stalls add at most NodeLimit to it.
+// WithTimeout is like context.WithTimeout, but time does not count while this node's disks (Watch) or the disks in ctx
+// (With) are stalled. Stalls extend the timeout by at most NodeLimit.
 func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	return WithTimeoutCause(ctx, limit, nil)
 }
 
-// WithTimeoutCause is WithTimeout with the cause that the context has when the time is over.
+// WithTimeoutCause is like WithTimeout, but also sets the context's cause when the timeout expires.
 func WithTimeoutCause(parent context.Context, limit time.Duration, cause error) (context.Context, context.CancelFunc) {
 	if limit <= 0 || len(disksOf(parent)) == 0 {
 		return context.WithTimeoutCause(parent, limit, cause)
@@ -38,7 +38,7 @@ func WithTimeoutCause(parent context.Context, limit time.Duration, cause error) 
 	c := &limited{Context: inner, done: make(chan struct{})}
 	context.AfterFunc(inner, func() { _ = c.Err() })
 	step := min(limit/2+1, testEvery)
-	// Most work ends before the first step, and then needs no goroutine.
+	// Most work finishes before the first step, and then needs no goroutine.
 	first := time.AfterFunc(step, func() {
 		if count(inner, limit, step) {
 			c.end(context.DeadlineExceeded, func() { cancel(cause) })
@@ -78,8 +78,8 @@ func count(ctx context.Context, limit, step time.Duration) bool {
 	}
 }
 
-// limited is a context that ends with context.DeadlineExceeded although its deadline is not known beforehand. It has a
-// channel of its own, because contexts that derive from it would otherwise take their error from the inner one.
+// limited is a context that expires with context.DeadlineExceeded although its deadline is not known in advance. It has
+// its own channel, because derived contexts would otherwise take their error from the inner context.
 type limited struct {
 	context.Context // inner, which has the cause
 	done            chan struct{}

@@ -6,17 +6,18 @@ import (
 	"syscall"
 )
 
-// blockSize is a multiple of every disk's sector. Go aligns a buffer of this size to it, as direct I/O needs.
+// blockSize is a multiple of every disk's sector size. Go aligns a buffer of this size on a multiple of it, as direct
+// I/O requires.
 const blockSize = 4096
 
-// TouchNode is the test of a node's own disks: those of the operating system, and those with the directories.
+// TouchNode tests a node's own disks: the operating system's disks and those that hold the directories.
 func TouchNode(dirs ...string) {
 	readProgram("/bin/sh") // the root may be mounted read-only
 	Touch(slices.Concat(dirs, systemDirs))
 }
 
-// Touch writes a block to each of the file systems that have the directories, and reads it back. It leaves no file.
-// Errors do not matter: a disk that refuses has answered.
+// Touch writes a block to each file system that holds one of the directories, and reads it back. It leaves no file
+// behind. Errors are ignored, because a disk that returns an error is not stalled.
 func Touch(dirs []string) {
 	seen := map[uint64]bool{}
 	for _, dir := range dirs {

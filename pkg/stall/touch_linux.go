@@ -8,7 +8,7 @@ import (
 
 var systemDirs = []string{"/", "/tmp", "/var"}
 
-// unnamedFile fails on a file system that has no such files, as NFS. The attempt still asks its server.
+// unnamedFile fails on file systems without unnamed files, such as NFS. The attempt still contacts the server.
 func unnamedFile(dir string) (*os.File, error) {
 	return os.OpenFile(dir, os.O_RDWR|unix.O_TMPFILE, 0o600)
 }

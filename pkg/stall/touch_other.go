@@ -4,7 +4,7 @@ package stall
 
 import "os"
 
-// systemDirs lie in rootvg, as the root does, in which no file should appear even for a moment.
+// systemDirs are in rootvg, like the root directory, where no file should appear even for a moment.
 var systemDirs = []string{"/tmp", "/var/tmp"}
 
 func unnamedFile(dir string) (*os.File, error) {
@@ -15,6 +15,6 @@ func unnamedFile(dir string) (*os.File, error) {
 	return f, err
 }
 
-// On AIX only writes are tested. A path that fails over stops them as it stops reads.
+// On AIX only writes are tested. A path failover stops writes just as it stops reads.
 func forget(*os.File)    {}
 func readProgram(string) {}

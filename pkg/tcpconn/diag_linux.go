@@ -38,8 +38,8 @@ const (
 	answerWait = time.Second // for one part of the kernel's answer
 )
 
-// waiting are the states in which the remote end may wait for this machine: it has not confirmed that the connection is
-// closed.
+// waiting is the set of states in which the remote end may be waiting for this machine, because it has not confirmed
+// that the connection is closed.
 const waiting = 1<<stateEstablished | 1<<stateFinWait1 | 1<<stateCloseWait
 
 // an entry is a socket as the kernel lists it.
@@ -148,9 +148,9 @@ func message(kind uint16, flags uint16, size int) []byte {
 	return b
 }
 
-// listRequest asks for the sockets that the program chooses. It is the older form of the request (struct
-// inet_diag_req), because one answer to it has IPv4 and IPv6: what costs most is that the kernel looks through its
-// whole table for each request.
+// listRequest builds a request for the sockets that the filter program selects. It uses the older form (struct
+// inet_diag_req), which covers IPv4 and IPv6 in one answer. This matters because the main cost is the kernel's scan of
+// its whole table for each request.
 func listRequest(program []byte) []byte {
 	b := message(getTCP, unix.NLM_F_REQUEST|unix.NLM_F_DUMP, messageHeader+4+idSize+8+4+len(program))
 	binary.NativeEndian.PutUint32(b[messageHeader+4+idSize:], waiting)
@@ -161,7 +161,7 @@ func listRequest(program []byte) []byte {
 	return b
 }
 
-// closeRequest asks for the end of a socket (struct inet_diag_req_v2).
+// closeRequest builds a request to close a socket (struct inet_diag_req_v2).
 func closeRequest(e *entry) []byte {
 	b := message(unix.SOCK_DESTROY, unix.NLM_F_REQUEST|unix.NLM_F_ACK, messageHeader+8+idSize)
 	b[messageHeader], b[messageHeader+1] = e.family, unix.IPPROTO_TCP
@@ -195,7 +195,7 @@ func filter(addresses []netip.Addr) []byte {
 	return b
 }
 
-// answers reads messages until the kernel says that these were all, or each returns false.
+// answers reads messages until the kernel signals the end, or until each returns false.
 func answers(fd int, buf []byte, each func([]byte) bool) error {
 	for {
 		n, _, err := unix.Recvfrom(fd, buf, 0)
@@ -248,8 +248,8 @@ func (e *entry) read(b []byte) bool {
 	return true
 }
 
-// countOpened counts the connections that this machine has opened or accepted since it booted. While the number stays
-// the same, List finds nothing new.
+// countOpened returns the number of connections that this machine has opened or accepted since it booted. As long as
+// the number is unchanged, List finds nothing new.
 func countOpened() (uint64, error) {
 	b, err := os.ReadFile("/proc/self/net/snmp")
 	if err != nil {
@@ -301,7 +301,7 @@ func processorTime(f func()) time.Duration {
 	return time.Duration(after.Utime.Nano() + after.Stime.Nano() - before.Utime.Nano() - before.Stime.Nano())
 }
 
-// receiveNothing keeps a raw socket, which gets a copy of what comes for its address, from queueing any of it.
+// receiveNothing stops a raw socket from queueing the copies that it gets of incoming packets for its address.
 func receiveNothing(fd int) error {
 	drop := unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}
 	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &drop})

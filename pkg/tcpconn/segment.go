@@ -19,10 +19,10 @@ func Numbers(try int) [4]uint32 {
 	return [4]uint32{n, n | 1, n | 2, n | 3}
 }
 
-// ackSegment is a TCP segment without data from the connection's local to its remote end. Its numbers are almost
-// certainly not those of the connection. The remote end answers such a segment with the numbers that it expects (RFC
-// 9293, 3.10.7.4), whatever state it is in, and changes nothing. The two lowest bits of number move the sequence and
-// the acknowledgement into the other half of the range.
+// ackSegment builds a TCP segment without data from the connection's local end to its remote end. Its numbers almost
+// certainly do not match the connection's. In any state, the remote end answers such a segment with the numbers that it
+// expects (RFC 9293, 3.10.7.4) and changes nothing. The two lowest bits of number move the sequence number and the
+// acknowledgement number into the other half of the range.
 func ackSegment(c Conn, number uint32) []byte {
 	b := make([]byte, headerSize)
 	binary.BigEndian.PutUint16(b[0:], c.localPort)

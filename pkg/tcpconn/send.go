@@ -10,12 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SendACKs sends the remote end of each connection one segment that makes it answer. If this machine has no such
-// connection, its kernel resets the connection in reply to the answer. A connection that does exist goes on
-// undisturbed. All connections have the same local address, which must be one of this machine: if it is not, nothing is
-// sent.
+// SendACKs sends the remote end of each connection one segment that provokes an answer. If this machine has no such
+// connection, its kernel replies to the answer with a reset. A connection that does exist is not disturbed. All
+// connections must have the same local address. If this machine does not have that address, nothing is sent.
 //
-// Number is one of Numbers. A single one may by chance be right, or be dropped by the client's firewall.
+// number is one of Numbers. Any single one may be correct by chance, or be dropped by the client's firewall.
 func SendACKs(conns []Conn, number uint32) error {
 	if len(conns) == 0 {
 		return nil

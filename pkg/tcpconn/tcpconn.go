@@ -1,6 +1,6 @@
-// Package tcpconn lists the TCP connections of this machine's addresses and ends them. It also makes clients notice
-// that a connection to a machine that is gone does not exist any more. It decides nothing: the caller says which
-// addresses and connections.
+// Package tcpconn lists and closes the TCP connections of this machine's addresses. It also makes clients notice that
+// their connection to a lost machine no longer exists. It makes no decisions: the caller chooses the addresses and
+// connections.
 package tcpconn
 
 import (
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A Conn is one TCP connection. It is comparable, and small because there may be many.
+// A Conn is one TCP connection. It is comparable, and is kept small because there may be many.
 type Conn struct {
 	local, remote         [16]byte // IPv4 as IPv4-mapped IPv6
 	localPort, remotePort uint16
@@ -34,15 +34,15 @@ func (c Conn) String() string { return c.Local().String() + " - " + c.Remote().S
 
 // A System holds the operations on this machine's TCP connections. Unsupported ones are nil.
 type System struct {
-	// List lists the open connections of local addresses, at most MaxListed.
+	// List returns up to MaxListed open connections of the local addresses.
 	List func(addresses []netip.Addr) ([]Conn, error)
 	// Opened returns a counter that changes when a connection opens.
 	Opened func() (uint64, error)
-	// Close ends the connections of a local address that an application has left open, so that the remote ends are
-	// reset. It returns all that were open before, with those that are being closed already, and how many it ended. It
-	// stops when ctx ends.
+	// Close closes the connections that an application has left open on a local address, so that the remote ends are
+	// reset. It returns all connections that were open before, including those already closing, and the number that it
+	// closed. It stops when ctx is done.
 	Close func(ctx context.Context, address netip.Addr) (open []Conn, closed int, err error)
-	// SendACKs makes the remote ends of connections that this machine does not have notice it: see the function
+	// SendACKs makes the remote ends notice that this machine does not have their connections. See the function
 	// SendACKs.
 	SendACKs func(list []Conn, number uint32) error
 	// Took runs a function and returns the processor time that it used. If Took is nil, elapsed time is used instead.

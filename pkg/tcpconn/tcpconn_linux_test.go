@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// TestMain runs the tests in a network namespace of their own, with nothing but a loopback interface.
+// TestMain runs the tests in their own network namespace, which has only a loopback interface.
 func TestMain(m *testing.M) {
 	inside, status := executortest.InNamespaces()
 	if !inside {
@@ -44,13 +44,13 @@ func loopbackUp() error {
 	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
 }
 
-// A service listens on an address of this machine and keeps what it accepts.
+// A service listens on an address of this machine and keeps the connections that it accepts.
 type service struct {
 	at   netip.AddrPort
 	open chan *net.TCPConn
 }
 
-// serve listens; with an address only for the client, the socket is one for both families.
+// serve starts listening. If the address is given only to the client, the socket is dual-stack.
 func serve(t testing.TB, listen string) *service {
 	t.Helper()
 	l, err := net.Listen("tcp", listen)
@@ -80,7 +80,7 @@ func (s *service) connect(t testing.TB, address string) (client, server *net.TCP
 	return c, server
 }
 
-// vanish ends a connection as a crash of the machine does: the other end hears nothing of it.
+// vanish drops a connection as a machine crash does, without notifying the other end.
 func vanish(t testing.TB, c *net.TCPConn) {
 	t.Helper()
 	raw, err := c.SyscallConn()
@@ -135,7 +135,7 @@ func TestClientsOnDeadConnectionsAreReset(t *testing.T) {
 	}
 }
 
-// The rules are in the test's own network namespace.
+// The firewall rules apply only in the test's own network namespace.
 func TestClientsThatDropInvalidPacketsAreReset(t *testing.T) {
 	nft := func(rules string) error {
 		c := exec.Command("nft", "-f", "-")
@@ -190,7 +190,7 @@ func TestListAndClose(t *testing.T) {
 				t.Errorf("%d connections were opened before, %d now (%v)", before, n, err)
 			}
 			address := netip.MustParseAddr(a.address)
-			ours := func(list []Conn) (out []Conn) { // without the clients' ends, which have the same address on ::1
+			ours := func(list []Conn) (out []Conn) { // excludes the client ends, which have the same address on ::1
 				for _, c := range list {
 					if c.Local().Port() == s.at.Port() {
 						out = append(out, c)
@@ -251,7 +251,7 @@ func TestOpenedRejectsUnreadableInput(t *testing.T) {
 	}
 }
 
-// used reports how much processor time one run of the benchmark took: others may keep the machine busy.
+// used reports the CPU time of one benchmark run, because other processes may keep the machine busy.
 func used(b *testing.B) func() {
 	took := func() time.Duration {
 		var u unix.Rusage

@@ -16,7 +16,7 @@ type Cause struct {
 	Effects []api.Problem // the worst first
 }
 
-// Worst is the most severe of the problems; the root if none is worse.
+// Worst returns the most severe of the problems, or the root if none is worse.
 func (c *Cause) Worst() *api.Problem {
 	if len(c.Effects) > 0 && rank(c.Effects[0].Severity) < rank(c.Root.Severity) {
 		return &c.Effects[0]
@@ -101,7 +101,7 @@ func lacksNode(st *api.Status, p *api.Problem) bool {
 	return p.Code == "group_nowhere" || p.Code == "no_takeover"
 }
 
-// alike reports whether two problems say the same of different objects, or of one network on different nodes.
+// alike reports whether two problems say the same about different objects, or about one network on different nodes.
 func alike(a, b *api.Problem) bool {
 	if a.Code != b.Code || a.Severity != b.Severity {
 		return false

@@ -27,7 +27,7 @@ const (
 	aApp     = "application_controller"
 )
 
-// rules are applied in this order. A rule may leave out what an earlier one has told of.
+// rules are applied in this order. A rule may skip objects that an earlier one has reported.
 var rules = []rule{
 	{"not_configured", api.SeverityUnknown, aCluster, notConfigured},
 	{"cut_off", api.SeverityUnknown, aCluster, cutOff},
@@ -83,7 +83,7 @@ func cutOff(j *judge) {
 		Advice: "Repair the networks of " + c.LocalNode + ". To see the state of the cluster, run on another node", Command: "clmgr check -v"})
 }
 
-// noQuorum speaks where this node hears too few votes to hope for a leader.
+// noQuorum reports that this node sees too few votes to elect a leader.
 func noQuorum(j *judge) {
 	c := &j.st.Cluster
 	q := &c.Quorum
@@ -94,7 +94,7 @@ func noQuorum(j *judge) {
 	if r := c.Repository; r != nil && r.Voter && !r.Alive {
 		missing, command = append(missing, "the repository volume "+r.Name), command+" LOST="+r.Name
 	}
-	if c.Stale() && len(q.RefusedBy) > 0 { // they live, so a quorum of this node's own would be a second cluster
+	if c.Stale() && len(q.RefusedBy) > 0 { // they are alive, so forcing quorum here would create a second cluster
 		j.blind = true
 		j.add(api.Problem{Object: c.Name, What: fmt.Sprintf("the cluster does not let %s in", c.LocalNode),
 			Why: fmt.Sprintf("%s refused its certificate, because %s was removed from the cluster or restored from an older copy", join(q.RefusedBy), c.LocalNode),
@@ -129,8 +129,8 @@ func stale(j *judge) {
 		Advice: "Run clmgr check on another node. If no node has newer information, check the networks between the nodes", Command: "clmgr query cluster"})
 }
 
-// noLeader is the moment between the loss of a leader and the next one, or the beginning of a longer outage: what is known is still fresh, and may
-// be over already.
+// noLeader covers the gap between two leaders, or the start of a longer outage: the status is still fresh, but may
+// already be out of date.
 func noLeader(j *judge) {
 	c := &j.st.Cluster
 	if j.blind || c.Quorum.Have || c.Quorum.Voters == 0 {
@@ -177,7 +177,7 @@ func clusterStopped(j *judge) {
 	j.add(p)
 }
 
-// eachGroup calls f with the groups that no earlier rule has told of.
+// eachGroup calls f for each group that no earlier rule has reported.
 func (j *judge) eachGroup(f func(g *api.Group)) {
 	for i := range j.st.Groups {
 		if g := &j.st.Groups[i]; !j.told(aGroup, g.Name) {
@@ -248,7 +248,7 @@ func groupRecovering(j *judge) {
 	})
 }
 
-// groupMoving tells of what is under way or waits for its turn: news, and a warning when it takes too long.
+// groupMoving reports steps that are in progress or queued: as information, or as a warning if they take too long.
 func groupMoving(j *judge) {
 	for i := range j.st.Pending {
 		step := &j.st.Pending[i]
@@ -273,7 +273,7 @@ func groupMoving(j *judge) {
 	})
 }
 
-// step is the news of one step. It has a code of its own only if the step takes too long.
+// step returns the notice for one step. It has its own code only if the step takes too long.
 func (j *judge) step(step *api.PendingStep, what string) api.Problem {
 	p := api.Problem{Object: step.Group, Node: step.Node, What: what, Why: step.Reason, Since: step.Since,
 		Advice: "Wait until the cluster has finished", Command: "clmgr explain " + step.Group}
@@ -284,7 +284,7 @@ func (j *judge) step(step *api.PendingStep, what string) api.Problem {
 	return p
 }
 
-// moving is a step in plain words.
+// moving describes a step in plain words.
 func moving(step *api.PendingStep) string {
 	switch step.Op {
 	case "release":
@@ -388,7 +388,8 @@ func changeFailed(j *judge) {
 	})
 }
 
-// changeWaiting is news, and a warning when it takes too long. A suspended or unmanaged group has its own warning.
+// changeWaiting reports a pending change: as information, or as a warning if it takes too long. A suspended or
+// unmanaged group has its own warning.
 func changeWaiting(j *judge) {
 	j.eachGroup(func(g *api.Group) {
 		if node, c := changeOf(g, false); c != nil && !g.Suspended && g.On(node).State == api.GroupOnline {
@@ -469,7 +470,7 @@ func nodeStopped(j *judge) {
 	})
 }
 
-// quorumRisk speaks of votes that are missing. Where a node is down that is why, and its own rule says what to do.
+// quorumRisk reports missing votes. If a node is down, that is the cause, and its own rule gives the advice.
 func quorumRisk(j *judge) {
 	c := &j.st.Cluster
 	switch {
@@ -545,7 +546,7 @@ func networkDown(j *judge) {
 	}
 }
 
-// otherWarnings passes on what the daemon warns of and no rule has told.
+// otherWarnings passes on the daemon's warnings that no rule has reported.
 func otherWarnings(j *judge) {
 	c := &j.st.Cluster
 	known := []string{c.Quorum.Warning()}
@@ -589,7 +590,7 @@ func are(names []string) string {
 	return " are"
 }
 
-// join is a list in a sentence: "node1, node2 and node3".
+// join formats a list for a sentence: "node1, node2 and node3".
 func join(names []string) string {
 	if n := len(names); n > 1 {
 		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]

@@ -14,7 +14,7 @@ func noTakeover(j *judge) {
 	})
 }
 
-// noStandby notes the groups that are meant to be lost with their node.
+// noStandby notes the groups that have no standby by design.
 func noStandby(j *judge) {
 	j.unprotected(true, func(groups string, t *api.NoTakeover) string {
 		return fmt.Sprintf("by definition no node takes over %s if %s fails", groups, t.Node)

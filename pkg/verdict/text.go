@@ -9,14 +9,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A Line is one line for a terminal, with the severity of what it tells of.
+// A Line is one line for a terminal, with the severity of its subject.
 type Line struct {
 	Text     string
 	Severity api.Severity
 }
 
-// Lines are the headline, and below it each problem with its cause and the next command, wrapped at a width (0: not at all). Times are
-// those of a place; now decides whether they need a date.
+// Lines returns the headline, followed by each problem with its cause and the next command, wrapped at width (0
+// disables wrapping). Times are shown in place's zone; now decides whether they need a date.
 func (v *Verdict) Lines(width int, place *time.Location, now time.Time) []Line {
 	var out []Line
 	if v.Headline != "" {
@@ -83,7 +83,7 @@ func fold(text, first, rest string, width int, severity api.Severity) []Line {
 	return append(out, Line{line, severity})
 }
 
-// plain keeps control characters, which come with what programs said, from the terminal.
+// plain keeps control characters from program output away from the terminal.
 func plain(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

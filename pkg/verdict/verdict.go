@@ -13,10 +13,10 @@ import (
 type Verdict struct {
 	Severity api.Severity // api.SeverityOK, SeverityWarning, SeverityError or SeverityUnknown
 	Headline string       // one line: the first thing that anybody should read
-	// Problems has the worst first; what is only worth knowing (api.SeverityInfo) comes last.
+	// Problems lists the worst first; information (api.SeverityInfo) comes last.
 	Problems []api.Problem
 
-	also map[subject][]api.Problem // problems that touch an object without being about it alone
+	also map[subject][]api.Problem // problems that affect an object without being only about it
 }
 
 // A subject is an object, or without a name all objects of a class.
@@ -28,7 +28,7 @@ func Judge(st *api.Status) Verdict {
 	for _, r := range rules {
 		j.rule = r
 		r.look(j)
-		if j.blind { // nothing else here can be trusted
+		if j.blind { // the rest of the status cannot be trusted
 			break
 		}
 	}
@@ -41,7 +41,7 @@ func Judge(st *api.Status) Verdict {
 	return v
 }
 
-// Alarms are the problems that somebody should deal with.
+// Alarms returns the problems that need attention.
 func (v *Verdict) Alarms() []api.Problem {
 	n := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return p.Severity == api.SeverityInfo })
 	if n < 0 {
@@ -50,8 +50,8 @@ func (v *Verdict) Alarms() []api.Problem {
 	return v.Problems[:n]
 }
 
-// About are the problems of one object, or, without a name, of all objects of a class. A group's are also those of its applications, and a
-// node's those of its networks. What keeps the truth from being known concerns every object.
+// About returns the problems of one object or, without a name, of all objects of a class. A group's include those of
+// its applications, and a node's those of its networks. A problem that makes the state unknown applies to every object.
 func (v *Verdict) About(class, object string) []api.Problem {
 	var out []api.Problem
 	for _, p := range v.Problems {
@@ -74,7 +74,7 @@ func rank(severity api.Severity) int {
 	return slices.Index([]api.Severity{api.SeverityUnknown, api.SeverityError, api.SeverityWarning, api.SeverityInfo}, severity)
 }
 
-// Worst is the severity of a list of problems as a whole.
+// Worst returns the overall severity of a list of problems.
 func Worst(list []api.Problem) api.Severity {
 	out := api.SeverityOK
 	for _, p := range list {
@@ -114,8 +114,8 @@ func (v *Verdict) AllIsWell() bool { return strings.HasPrefix(v.Headline, allIsW
 
 const allIsWell = "All is well: "
 
-// calm is the headline where nobody has to do anything. It says "All is well" only if every group runs and would survive
-// a crash, which is not so in the middle of a move, or where the operator has chosen otherwise.
+// calm returns the headline for a cluster that needs no action. It says "All is well" only if every group runs and
+// would survive a crash, which is not so in the middle of a move, or if the operator has chosen otherwise.
 func calm(v *Verdict, st *api.Status) string {
 	first := func(codes ...string) *api.Problem {
 		if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return slices.Contains(codes, p.Code) }); k >= 0 {
@@ -135,7 +135,7 @@ func calm(v *Verdict, st *api.Status) string {
 	return allIsWell + Counts(st)
 }
 
-// Counts is the cluster in numbers: "2 of 2 groups online, 3 of 3 nodes up, one more failure is survived".
+// Counts summarises the cluster in numbers: "2 of 2 groups online, 3 of 3 nodes up, one more failure is survived".
 func Counts(st *api.Status) string {
 	if st.Cluster.Quorum.Sentence != "" && len(st.Nodes) > 1 {
 		return numbers(st) + ", " + st.Cluster.Quorum.Sentence
@@ -148,7 +148,7 @@ func numbers(st *api.Status) string {
 	return fmt.Sprintf("%d of %d groups online, %d of %d nodes up", n.Online, n.Groups, n.Up, n.Nodes)
 }
 
-// Numbers are what monitoring draws graphs of.
+// Numbers holds the counts that monitoring systems graph.
 type Numbers struct{ Groups, Online, Nodes, Up int }
 
 // Count counts groups and nodes; groups that the operator wants offline are left out.
@@ -183,12 +183,12 @@ func serving(st *api.Status) bool {
 	return n.Online > 0 && n.Online == n.Groups
 }
 
-// A judge collects what the rules find.
+// A judge collects the findings of the rules.
 type judge struct {
 	st    *api.Status
 	rule  rule
 	found []api.Problem
-	seen  map[string]bool // objects that a worse rule has told of already
+	seen  map[string]bool // objects that a more severe rule has already reported
 	also  map[subject][]api.Problem
 	blind bool
 }
@@ -200,7 +200,7 @@ func (j *judge) alsoAbout(class, name string, p api.Problem) {
 	}
 }
 
-// add notes a problem of the rule that looks.
+// add records a problem found by the current rule.
 func (j *judge) add(p api.Problem) {
 	if p.Code == "" {
 		p.Code = j.rule.code
@@ -221,5 +221,5 @@ func (j *judge) add(p api.Problem) {
 	j.found = append(j.found, p)
 }
 
-// told reports whether an earlier rule has spoken of the object.
+// told reports whether an earlier rule has reported the object.
 func (j *judge) told(class, object string) bool { return j.seen[class+" "+object] }

@@ -10,7 +10,7 @@ import (
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// well is a cluster of three nodes with two groups and nothing to complain of.
+// well returns a healthy cluster of three nodes with two groups.
 func well() *api.Status {
 	zero, long := 0.0, noon.Add(-time.Hour)
 	st := &api.Status{Time: noon,
@@ -30,7 +30,7 @@ func well() *api.Status {
 	return st
 }
 
-// A scenario is a healthy cluster to which something happens, and what is said about it.
+// A scenario is an event in a healthy cluster, with the expected verdict.
 type scenario struct {
 	name     string
 	happens  func(st *api.Status)
@@ -228,7 +228,7 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// TestServicesComeFirst: of several problems the one that costs service is named first.
+// Of several problems, the one that interrupts service comes first.
 func TestServicesComeFirst(t *testing.T) {
 	st := well()
 	st.Nodes[2].State = api.NodeDead
@@ -245,7 +245,7 @@ func TestServicesComeFirst(t *testing.T) {
 	}
 }
 
-// TestAnOlderDaemon does not say what the operator wants: a group that runs nowhere is worth a warning, and no more.
+// An older daemon does not report what the operator wants, so a group that runs nowhere gets only a warning.
 func TestAnOlderDaemon(t *testing.T) {
 	st := well()
 	offline(&st.Groups[0])
@@ -286,7 +286,7 @@ WARNING: node3 is down (since 11:40:00)
 	}
 }
 
-// The daemon's own warning of a missing vote is what a rule tells already, and a command is named once.
+// The daemon's warning about a missing vote is not repeated after a rule has reported it, and a command is named once.
 func TestNothingIsToldTwice(t *testing.T) {
 	q := api.Quorum{Have: true, Voters: 3, Alive: 2, Needed: 2}
 	st := &api.Status{Nodes: []api.Node{{Name: "a", State: api.NodeNormal}, {Name: "b", State: api.NodeNormal}}, Cluster: api.Cluster{Name: "c", State: api.ClusterStable, Quorum: q, AgeSeconds: new(float64)}}

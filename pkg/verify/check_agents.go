@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// The checks of applications that agents and systemd run. Each node decides them itself, because it also makes them
+// The checks of applications that agents and systemd run. Each node evaluates them itself, because it also runs them
 // between verifications.
 const (
 	CheckAgentWorks   = "V1210"
@@ -13,7 +13,7 @@ const (
 	CheckUnitWatched  = "V1212"
 )
 
-// An AgentFinding is what a node has found wrong with the agent or unit of an application.
+// An AgentFinding is a problem that a node found with an application's agent or unit.
 type AgentFinding struct {
 	Check       string `json:"check"`
 	Application string `json:"application"`

@@ -11,8 +11,8 @@ import (
 // sharedTypes are the file systems that several machines mount at the same time.
 var sharedTypes = []string{"nfs", "nfs4", "cifs", "smb3", "gfs2", "ocfs2", "gpfs", "ceph", "lustre", "beegfs", "afs", "fuse.glusterfs", "fuse.sshfs", "fuse.ceph"}
 
-// SharedType is the type of the file system on which the path is, if other machines can mount it at the same time; else "". The path has no
-// symbolic links, and mounts are in the system's order.
+// SharedType returns the type of the path's file system if other machines can mount it at the same time, and ""
+// otherwise. The path must have no symbolic links, and mounts must be in the system's order.
 func SharedType(path string, mounts []Mount) string {
 	var on Mount
 	for _, m := range mounts {

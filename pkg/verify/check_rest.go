@@ -303,7 +303,7 @@ func checkStateDir(in *Input, h *hits) {
 	})
 }
 
-// checkCapacity takes each node away once and adds up what the others could take.
+// checkCapacity removes each node in turn and adds up the capacity of the others.
 func checkCapacity(in *Input, h *hits) {
 	if in.alone() {
 		return
@@ -422,7 +422,8 @@ func checkVotes(in *Input, h *hits) {
 	}
 }
 
-// unformatted is the repository volume that two nodes still have to format; empty if there is none, or the definition is not in force.
+// unformatted returns the repository volume that two nodes still have to format. It returns "" if there is none, or the
+// definition is not in force.
 func (in *Input) unformatted() string {
 	d := in.Definition
 	if !in.Active || d == nil || len(d.Nodes) != 2 || d.Repository() != nil || len(d.Repositories) == 0 {
@@ -484,7 +485,7 @@ func checkUnsynced(in *Input, h *hits) {
 
 func checkServices(in *Input, h *hits) {
 	if in.Status == nil || in.Status.Cluster.State == api.ClusterOffline {
-		return // all are stopped: somebody is setting it up
+		return // all are stopped: the cluster is still being set up
 	}
 	for i := range in.Status.Nodes {
 		if n := &in.Status.Nodes[i]; n.State == api.NodeOffline || n.State == api.NodeUnmanaged {

@@ -221,7 +221,8 @@ func checkDeadmanWarnings(in *Input, h *hits) {
 	})
 }
 
-// deadmanFix says what to do about a warning of the deadman; empty: run it by its unit, which gives it its rights.
+// deadmanFix returns the advice for a deadman warning. "" selects the default: run it from its unit, which grants its
+// privileges.
 func deadmanFix(node, warning string) string {
 	switch {
 	case strings.Contains(warning, "nowayout"):
@@ -294,7 +295,7 @@ func checkFenceFaults(kinds ...string) func(*Input, *hits) {
 	}
 }
 
-// checkFenceState judges what the cluster has found by itself; a look that asks the devices anew has V2009.
+// checkFenceState evaluates the cluster's own earlier findings; V2009 covers a check that queries the devices again.
 func checkFenceState(in *Input, h *hits) {
 	if in.Status == nil {
 		return

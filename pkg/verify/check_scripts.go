@@ -62,13 +62,14 @@ var policyChecks = []Check{
 		Why: "only groups with STARTUP=OFAN wait for it", Fix: "set RG_SETTLING_TIME=0, or use STARTUP=OFAN for a group"},
 }
 
-// A use is one program that the definition names, and on which nodes it must be.
+// A use is one program that the definition names, with the nodes that must have it.
 type use struct {
 	path, object string
 	nodes        []string
-	// away: the program lies in a file system of its group, and is seen only where that is mounted.
+	// away means that the program is on a file system of its group, and is visible only where that is mounted.
 	away bool
-	// maybe: the group has all file systems of its volume groups, and the program lies in one of them if the node's table says so.
+	// maybe means that the group has all file systems of its volume groups; the program is on one of them if the node's
+	// table says so.
 	maybe bool
 }
 
@@ -112,7 +113,7 @@ func uses(d *cluster.Definition) []use {
 	}
 	for i := range d.Methods {
 		nodes := d.Methods[i].Nodes
-		if len(nodes) == 0 || d.Methods[i].Type == cluster.MethodNotify { // each node may come to lead, and tell
+		if len(nodes) == 0 || d.Methods[i].Type == cluster.MethodNotify { // any node may become leader and send notifications
 			nodes = all
 		}
 		add(d.Methods[i].File, "method "+d.Methods[i].Name, nil, nodes)
@@ -383,7 +384,8 @@ func checkNotifyOnly(in *Input, h *hits) {
 	})
 }
 
-// tellsOfFailures reports whether a method of the cluster tells somebody when an application has failed for good.
+// tellsOfFailures reports whether a method of the cluster sends a notification when an application has failed
+// permanently.
 func tellsOfFailures(d *cluster.Definition) bool {
 	return slices.ContainsFunc(d.Methods, func(m cluster.Method) bool { return m.Type == cluster.MethodNotify })
 }
@@ -450,7 +452,7 @@ func checkSettling(in *Input, h *hits) {
 	}
 }
 
-// Paths lists the files that a node must look at for the definition.
+// Paths lists the files that a node must check for the definition.
 func Paths(d *cluster.Definition) []string {
 	seen := map[string]bool{}
 	for _, u := range uses(d) {

@@ -44,7 +44,8 @@ var storageChecks = []Check{
 // A claim is one device of one group.
 type claim struct{ object, device, group string }
 
-// checkOneDevice compares devices by what they are on each node; the definition compares their names. Directories may be mounted several times.
+// checkOneDevice compares devices by their identity on each node, whereas the definition compares only their names.
+// Directories may be mounted several times.
 func checkOneDevice(in *Input, h *hits) {
 	var claims []claim
 	in.eachGroup(func(g *cluster.ResourceGroup) {
@@ -76,7 +77,8 @@ func checkOneDevice(in *Input, h *hits) {
 	})
 }
 
-// checkHides looks where a mount point is on each node: a link may lead into the system, and a node's file says where its state is.
+// checkHides checks where a mount point really is on each node: a link may lead into a system directory, and each node
+// file sets that node's state directory.
 func checkHides(in *Input, h *hits) {
 	in.eachFileSystem([]string{"files"}, func(n *cluster.Node, f *Facts, fs *cluster.FileSystem) {
 		at := fs.MountPoint
@@ -120,8 +122,8 @@ func checkDevice(in *Input, h *hits) {
 	})
 }
 
-// inVolumeGroup reports whether the file system's group brings volume groups: a logical volume's device is there only where they are
-// active.
+// inVolumeGroup reports whether the file system's group has volume groups. A logical volume's device exists only where
+// they are active.
 func (in *Input) inVolumeGroup(fs *cluster.FileSystem) bool {
 	g := in.groupWith(fs.Name, func(g *cluster.ResourceGroup) []string { return g.FileSystems })
 	return g != nil && len(g.VolumeGroups) > 0
@@ -209,7 +211,8 @@ func checkBootPoint(in *Input, h *hits) {
 	})
 }
 
-// checkAllFileSystems compares what the tables of a group's nodes have for its volume groups, as far as they name the logical volumes.
+// checkAllFileSystems compares the table entries of a group's nodes for its volume groups, as far as they name the
+// logical volumes.
 func checkAllFileSystems(in *Input, h *hits) {
 	type line struct{ source, point string }
 	in.eachGroup(func(g *cluster.ResourceGroup) {
@@ -244,7 +247,7 @@ func checkAllFileSystems(in *Input, h *hits) {
 	})
 }
 
-// HelpersOf are the programs that a file system needs beside the kernel.
+// HelpersOf lists the programs that a file system needs besides the kernel.
 func HelpersOf(fs *cluster.FileSystem) []string {
 	if fs.Type == "" || fs.Type == "bind" || fs.Type == "tmpfs" || fs.Check == "none" {
 		return nil

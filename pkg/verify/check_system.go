@@ -53,7 +53,7 @@ func checkVersions(in *Input, h *hits) {
 	differ(in, h, "node %s runs %s, most nodes run %s", func(f *Facts) string { return f.Version })
 }
 
-// differ reports the nodes whose value is not that of most of them. Values that are empty are not known.
+// differ reports the nodes whose value differs from the majority's. An empty value means unknown.
 func differ(in *Input, h *hits, format string, value func(*Facts) string) {
 	count := map[string]int{}
 	most := ""

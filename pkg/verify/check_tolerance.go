@@ -8,13 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// What docs/timing.md advises.
+// The advice of docs/timing.md.
 const (
 	toleranceVirtual = 20 * time.Second
 	toleranceCloud   = 30 * time.Second
 )
 
-// toleranceFor is the advice for a machine, by the vendor that its firmware names. Azure and Hyper-V name the same.
+// toleranceFor returns the advice for a machine, based on the vendor in its firmware. Azure and Hyper-V report the same
+// vendor.
 func toleranceFor(s *System) (advice time.Duration, what string) {
 	switch {
 	case s.OS == "aix":
@@ -31,7 +32,7 @@ func toleranceFor(s *System) (advice time.Duration, what string) {
 }
 
 func checkToleranceVirtual(in *Input, h *hits) {
-	if in.Definition == nil || in.Definition.Settings.Tolerance != 0 { // whoever has set it has thought about it
+	if in.Definition == nil || in.Definition.Settings.Tolerance != 0 { // an explicit setting is taken as deliberate
 		return
 	}
 	in.each(nil, func(n *cluster.Node, f *Facts) {
@@ -51,7 +52,7 @@ func checkSilences(in *Input, h *hits) {
 	})
 }
 
-// borne is the longest silence that the node survives.
+// borne returns the longest silence that the node tolerates.
 func (in *Input) borne(node string) time.Duration {
 	if len(in.Definition.FenceDevicesOf(node)) == 0 {
 		return in.Params.Bears()

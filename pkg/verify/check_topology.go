@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// checkTable is the one table, in the order of the numbers. Numbers are never given twice, also not after a check is gone.
+// checkTable lists all checks in numerical order. A number is never reused, even after its check is removed.
 var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, systemChecks, addressChecks, scriptChecks, agentChecks, policyChecks,
 	serviceChecks, safetyChecks, securityChecks, capacityChecks, stateChecks)
 
@@ -102,7 +102,7 @@ func checkSilent(in *Input, h *hits) {
 	}
 }
 
-// each calls f for every node of the definition that answered and could look at what is needed.
+// each calls f for every node of the definition that answered and collected the needed facts.
 func (in *Input) each(needs []string, f func(n *cluster.Node, facts *Facts)) {
 	if in.Definition == nil {
 		return
@@ -117,7 +117,7 @@ func (in *Input) each(needs []string, f func(n *cluster.Node, facts *Facts)) {
 	}
 }
 
-// address is a node's own address on a network, without and with its prefix length (0: not given).
+// address returns a node's own address on a network, and its prefix length (0 if not given).
 func address(n *cluster.Node, network string) (netip.Addr, int, bool) {
 	text, ok := n.Addresses[network]
 	if !ok {
@@ -181,7 +181,7 @@ func checkLinks(in *Input, h *hits) {
 			own, _, _ := address(n, w.Name)
 			carrier, _ := f.carrier(own)
 			for _, name := range n.Interfaces[w.Name] {
-				if carrier == nil || carrier.Name != name { // of that one it was said above
+				if carrier == nil || carrier.Name != name { // that one was reported above
 					f.checkNamed(h, n.Name, w.Name, name)
 				}
 			}
@@ -189,7 +189,7 @@ func checkLinks(in *Input, h *hits) {
 	})
 }
 
-// checkNamed looks at an interface that the definition names.
+// checkNamed checks an interface that the definition names.
 func (f *Facts) checkNamed(h *hits, node, network, name string) {
 	k := slices.IndexFunc(f.Interfaces, func(i Interface) bool { return i.Name == name })
 	switch {
@@ -245,7 +245,7 @@ func checkPrefixes(in *Input, h *hits) {
 	})
 }
 
-// checkTargets looks at the networks with service IPs. If there are none yet, a target on any network will do.
+// checkTargets checks the networks with service IPs. If there are none yet, a target on any network will do.
 func checkTargets(in *Input, h *hits) {
 	if in.Definition == nil || len(in.Definition.Nodes) != 2 {
 		return
@@ -318,8 +318,8 @@ func (in *Input) groupWith(name string, list func(*cluster.ResourceGroup) []stri
 	return nil
 }
 
-// mayHold reports whether the cluster's state lets a node have resources of the group. Unknown counts as yes: a finding must be
-// true of what is known.
+// mayHold reports whether the cluster's state lets a node have resources of the group. Unknown counts as yes, because a
+// finding must rest on known facts.
 func (in *Input) mayHold(g *cluster.ResourceGroup, node string) bool {
 	if g == nil || in.Status == nil {
 		return in.Status == nil
@@ -346,7 +346,8 @@ func checkStrayAddress(in *Input, h *hits) {
 	})
 }
 
-// checkLostAddress goes by the cluster's state, which has the addresses of the active definition: what is verified may have others.
+// checkLostAddress uses the cluster's state, which has the addresses of the active definition; the definition being
+// verified may have others.
 func checkLostAddress(in *Input, h *hits) {
 	if in.Status == nil {
 		return
@@ -394,7 +395,8 @@ func checkLostMount(in *Input, h *hits) {
 	})
 }
 
-// has reports whether the node certainly has the resource of the group: the group is there, and no change of the definition gives or takes it just now.
+// has reports whether the node certainly has the group's resource: the group runs there, and no pending change of the
+// definition adds or removes it.
 func (in *Input) has(group, node, resource string) bool {
 	g := in.Status.Group(group)
 	if g == nil {

@@ -2,10 +2,10 @@ package verify
 
 import "time"
 
-// Facts are what one node has seen of itself for one verification.
+// Facts holds one node's observations of itself for one verification.
 type Facts struct {
 	Node    string        `json:"node"`
-	Time    time.Time     `json:"time"` // its wall clock when it began to look
+	Time    time.Time     `json:"time"` // its wall clock when the scan started
 	Took    time.Duration `json:"took"`
 	Version string        `json:"version"`
 	Format  int           `json:"format"` // the newest format of the replicated state that its daemon understands
@@ -20,7 +20,7 @@ type Facts struct {
 	Devices    map[string]Device    `json:"devices,omitempty"`
 	Mounts     []Mount              `json:"mounts,omitempty"`
 	Boot       []Mount              `json:"boot,omitempty"`      // what the system would mount by itself at boot: fstab or /etc/filesystems
-	Resources  map[string]string    `json:"resources,omitempty"` // volume groups and exports, by kind and name: why they could not be used there; empty: they could
+	Resources  map[string]string    `json:"resources,omitempty"` // volume groups and exports, by kind and name: why each is unusable there, or ""
 	Space      map[string]Space     `json:"space,omitempty"`
 	Users      map[string]string    `json:"users,omitempty"` // user names to numbers; empty: unknown there
 	Programs   map[string]string    `json:"programs,omitempty"`
@@ -32,18 +32,19 @@ type Facts struct {
 	Daemon     Daemon               `json:"daemon"`
 	Power      map[string]Power     `json:"power,omitempty"`   // by "device/node": what fence devices answered
 	Methods    map[string]MethodRun `json:"methods,omitempty"` // by the method's name
-	// Targets says for each network that is not private why no probe target answers the node there; "": one does. An
-	// older daemon leaves it out.
+	// Targets gives, for each network that is not private, the reason why no probe target answers the node, or "" if
+	// one does. An older daemon leaves it out.
 	Targets map[string]string `json:"targets,omitempty"`
-	// Agents is what the node has found wrong with the agents and units of its groups.
+	// Agents lists the problems that the node found with the agents and units of its groups.
 	Agents []AgentFinding `json:"agents,omitempty"`
-	// FenceFaults is what is wrong with the definition of fence devices.
+	// FenceFaults lists the errors in the definitions of fence devices.
 	FenceFaults []FenceFault `json:"fence_faults,omitempty"`
-	// Secrets says of each file with a secret that a method of type notify names why it cannot be used; "": it can. What is in it,
-	// and its digest, stay where it is.
+	// Secrets gives, for each secret file that a method of type notify names, the reason why it cannot be used, or ""
+	// if it can. Neither its contents nor its digest leave the node.
 	Secrets map[string]string `json:"secrets,omitempty"`
 
-	// Missed says what could not be looked at, by subject; the checks that need it say so instead of passing.
+	// Missed lists, by subject, the facts that could not be collected. Checks that need them report that instead of
+	// passing.
 	Missed map[string]string `json:"missed,omitempty"`
 
 	// Skew is how far the node's wall clock is from the asking node's, known within Uncertain. The asking node fills both in.
@@ -58,14 +59,15 @@ type System struct {
 	TimeZone         string
 	CPUs             int
 	MemoryMiB        int64
-	// Virtual names the hypervisor; empty: bare metal, or not known.
+	// Virtual names the hypervisor. It is empty on bare metal or if unknown.
 	Virtual string
-	// ClockSynchronised: nil where the system does not say.
+	// ClockSynchronised is nil if the system does not say.
 	ClockSynchronised *bool
-	// ClockSteps says that nothing keeps the clock from being set back at once, on a system whose timers follow it; nil: they do not, or it does not say.
+	// ClockSteps means that nothing keeps the clock from being stepped back, on a system whose timers follow it. It is
+	// nil if they do not, or if the system does not say.
 	ClockSteps *bool
 	UID        int
-	// Contained says that the machine is a namespace of another (a laboratory): some of what it shows is not its own.
+	// Contained means that the machine is a namespace within another (a lab), so some of its facts are the host's.
 	Contained bool
 }
 
@@ -87,7 +89,7 @@ type Reach struct {
 	Took                   time.Duration
 }
 
-// A Name is what a name resolves to.
+// A Name is the result of resolving a name.
 type Name struct {
 	Addresses []string
 	Error     string
@@ -100,27 +102,27 @@ type File struct {
 	Mode    uint32 // permission bits
 	UID     int
 	Size    int64
-	Digest  string // SHA-256 of a regular file, hexadecimal; empty where it is no regular file or too large
+	Digest  string // SHA-256 in hexadecimal; empty if not a regular file or too large
 	Unsafe  string // why it may not be run with the daemon's rights; empty: it may
 	Script  string // the interpreter of a #! line
 	Runner  bool   // that interpreter is there and executable
-	NoHead  bool   // no #! line and no binary
+	NoHead  bool   // neither a #! line nor a binary
 	CRLF    bool   // the #! line ends in a carriage return
 	Empty   bool   // a directory without entries
 	Mounted bool   // something is mounted on it
 	Shared  string // the type of the file system that it is on, where other machines can mount that too
-	Real    string // where a mount point is, when the way to it leads over a symbolic link
-	Error   string // it could not be looked at
+	Real    string // the resolved mount point, if its path has a symbolic link
+	Error   string // why it could not be inspected
 }
 
-// A Device is what a file system's device is on this node.
+// A Device describes a file system's device on this node.
 type Device struct {
 	Exists bool
 	Kind   string // block, file, directory, other
 	UUID   string // of the file system on it, where it can be read
 	Type   string // ext, xfs, btrfs, swap, lvm; empty: not known
 	Size   int64
-	Number string // what is one device on this node, by whatever name: its number, or the file that an image is
+	Number string // identity on this node, whatever the name: the device number, or an image's file
 	Error  string
 }
 
@@ -131,7 +133,7 @@ type Mount struct {
 	Line                int
 }
 
-// Space is what is left on the file system that holds a path.
+// Space is the free space on the file system that holds a path.
 type Space struct {
 	FreeMiB, TotalMiB   int64
 	FreeInodes, Inodes  int64
@@ -155,7 +157,7 @@ type Cert struct {
 	NotBefore, NotAfter time.Time
 }
 
-// A Deadman is what stands behind the node's lease.
+// A Deadman describes the deadman that backs the node's lease.
 type Deadman struct {
 	Connected   bool
 	Class       string
@@ -164,7 +166,7 @@ type Deadman struct {
 	Mode        string
 	Armed       bool
 	Watchdog    time.Duration // in force at the device
-	Counted     time.Duration // what the proof counts with: doubled where nobody else holds the device
+	Counted     time.Duration // the timeout that the proof assumes; doubled without a second holder
 	Held        bool
 	NoWayOut    bool
 	TakenOver   bool
@@ -172,7 +174,7 @@ type Deadman struct {
 	WorstMargin time.Duration // the smallest margin of a pet before its kill timer; 0: none yet
 }
 
-// A Daemon is how the node's daemon is set up.
+// A Daemon describes the setup of the node's daemon.
 type Daemon struct {
 	Port, GossipPort int
 	Metrics          string
@@ -188,13 +190,13 @@ type FenceFault struct {
 	Text   string
 }
 
-// A Power is what a fence device said.
+// A Power is a fence device's answer.
 type Power struct {
 	State string // on, off
 	Error string
 }
 
-// A MethodRun is how a custom method ended on this node.
+// A MethodRun is the result of a custom method on this node.
 type MethodRun struct {
 	Exit   int
 	Output string // bounded

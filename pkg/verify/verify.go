@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// An Input is everything that a verification judges.
+// An Input holds everything that a verification evaluates.
 type Input struct {
 	Definition *cluster.Definition // with its defaults filled in; the one to be verified
 	Params     lease.Params        // its timings
@@ -19,17 +19,18 @@ type Input struct {
 	Faults []api.Fault
 	Nodes  map[string]*Facts // by name; a node that is missing here is in Silent
 	Silent map[string]string
-	Status *api.Status // nil: the cluster's state is not judged (a file that is verified)
-	Active bool        // Definition is the one in force: what it says must be so by now
+	Status *api.Status // nil when verifying a file: the cluster's state is not checked
+	Active bool        // Definition is the one in force, so it must already have taken effect
 	Now    time.Time
-	// Unsynced: a staged definition has been waiting since; zero: none waits.
+	// Unsynced is the time since which a staged definition has been waiting, or zero if there is none.
 	Unsynced time.Time
 	// KeysMissing are the members whose keys the cluster's log does not list, although it lists those of others.
 	KeysMissing []string
-	// Silences are the longest that nodes have come back from of late; Migrating, whose migration is announced.
+	// Silences holds the longest recent silence that each node recovered from. Migrating marks the nodes with an
+	// announced migration.
 	Silences  map[string]time.Duration
 	Migrating map[string]bool
-	// Only restricts the checks by number; nil: all of them.
+	// Only selects checks by number. If it is nil, all checks run.
 	Only func(id string) bool
 }
 
@@ -40,7 +41,7 @@ type Check struct {
 	Title    string
 	Why      string // why a finding matters
 	Fix      string // what to do about it; %s stands for the object's own advice
-	// Needs names the facts without which a node's part of the check is not made (the keys of Facts.Missed).
+	// Needs names the facts without which the check skips a node (the keys of Facts.Missed).
 	Needs []string
 	run   func(in *Input, h *hits)
 }
@@ -78,7 +79,8 @@ func (f *hit) as(s api.Severity) *hit {
 	return f
 }
 
-// fixed says what to do about this finding, where that is more than the check's own advice knows. Empty: it is not.
+// fixed sets advice for this finding that is more specific than the check's own. An empty command keeps the check's
+// advice.
 func (f *hit) fixed(command string) *hit {
 	if command != "" {
 		f.Fix = command
@@ -92,7 +94,7 @@ func (f *hit) fixBy(a Action) *hit {
 	return f
 }
 
-// An Action is one repair of a closed list. The node that carries it out looks again before it does.
+// An Action is one repair from a fixed list. The node checks again before carrying it out.
 type Action struct {
 	Kind string      `json:"kind"`
 	Path string      `json:"path"`
@@ -104,11 +106,11 @@ type Action struct {
 // The kinds of Action.
 const (
 	ActionMkdir  = "mkdir"  // make a missing mount point
-	ActionChmod  = "chmod"  // take write rights of others away, or make a script executable
-	ActionNoAuto = "noauto" // let the system's own table not mount it at boot
+	ActionChmod  = "chmod"  // remove others' write permission, or make a script executable
+	ActionNoAuto = "noauto" // keep the system's table from mounting it at boot
 )
 
-// Run makes all checks. The findings are in the order of the checks, then of nodes and objects.
+// Run runs all checks. The findings are ordered by check, then by node and object.
 func Run(in *Input) api.VerifyReport {
 	r, _ := judge(in)
 	return r
@@ -162,12 +164,12 @@ func judge(in *Input) (api.VerifyReport, []hit) {
 	return r, all
 }
 
-// notLookedAt is what PowerHA's verification knows and this product does not have.
+// notLookedAt lists the subjects that PowerHA verifies and Holdfast does not.
 var notLookedAt = []string{"the repository volume's content", "sites and replication"}
 
 func (f *hit) sortKey() string { return f.Node + "|" + f.Object + "|" + f.Saw }
 
-// missed lists the nodes on which a check could not look.
+// missed lists the nodes on which a check lacked its facts.
 func (in *Input) missed(c *Check) []string {
 	var out []string
 	for _, n := range in.nodeNames() {
@@ -192,7 +194,8 @@ func dedupe(list []string) []string {
 	return out
 }
 
-// waive marks what a waiver covers. A waiver of an error counts too: the administrator has said so, with a reason and a day.
+// waive marks the findings that a waiver covers. Errors can be waived too, because the administrator has chosen to,
+// with a reason and a date.
 func waive(in *Input, list []hit) {
 	if in.Definition == nil {
 		return
@@ -211,7 +214,7 @@ func covers(w *cluster.Waiver, f *api.Finding) bool {
 	return w.Check == f.Check && (w.Node == "" || w.Node == f.Node) && (w.Object == "" || w.Object == f.Object)
 }
 
-// staleWaivers finds waivers that are over, cover nothing, or name a check that does not exist.
+// staleWaivers finds waivers that have expired, cover nothing, or name a check that does not exist.
 func staleWaivers(in *Input, list []hit) []hit {
 	if in.Definition == nil {
 		return nil
@@ -240,7 +243,7 @@ func staleWaivers(in *Input, list []hit) []hit {
 var waiverCheck = Check{ID: "V3006", Severity: api.SeverityWarning, Title: "waivers are current",
 	Why: "a waiver that is no longer needed hides new findings of the same check", Fix: "delete it (clmgr delete waiver NAME), or set a later day (EXPIRES=)"}
 
-// Lookup finds a check by its number, nil if there is none.
+// Lookup returns the check with this number, or nil if there is none.
 func Lookup(id string) *Check {
 	for i := range checkTable {
 		if strings.EqualFold(checkTable[i].ID, id) {
@@ -256,7 +259,7 @@ func Lookup(id string) *Check {
 // Checks lists the table.
 func Checks() []Check { return append(append([]Check(nil), checkTable...), waiverCheck) }
 
-// nodeNames are the nodes that answered, in the definition's order, those that it does not have at the end.
+// nodeNames lists the nodes that answered, in the definition's order, followed by any that it does not have.
 func (in *Input) nodeNames() []string {
 	var out []string
 	seen := map[string]bool{}
@@ -277,7 +280,7 @@ func (in *Input) nodeNames() []string {
 	return append(out, rest...)
 }
 
-// Compare lists what is new in b and what is gone from a, findings that are waived left out.
+// Compare lists the findings that are new in b and those that are gone from a, ignoring waived ones.
 func Compare(a, b *api.VerifyReport) (fresh, gone []api.Finding) {
 	keys := func(r *api.VerifyReport) map[string]bool {
 		m := map[string]bool{}

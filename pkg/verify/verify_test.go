@@ -15,7 +15,7 @@ import (
 
 var now = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
-// healthy is a cluster in which nothing is to be found.
+// healthy returns a cluster without findings.
 func healthy() *verify.Input {
 	three := 3
 	d := &cluster.Definition{
@@ -88,12 +88,12 @@ func TestAHealthyClusterHasNoFindings(t *testing.T) {
 	}
 }
 
-// A service address that is gone is named on the node that has the group, also when nobody puts it back; an address that only the text that
-// is verified has is not missed.
+// A lost service address is reported on the node that has the group, even if nothing restores it. An address that
+// exists only in the definition being verified is not reported as lost.
 func TestLostServiceAddress(t *testing.T) {
 	for state, want := range map[string]int{api.GroupOnline: 1, api.GroupUnmanaged: 1, api.GroupOffline: 0} {
 		in := healthy()
-		in.Definition.ServiceIPs[0].Address = "10.1.1.111" // to be
+		in.Definition.ServiceIPs[0].Address = "10.1.1.111" // not active yet
 		in.Status.Groups[0].Instances[0].State = state
 		in.Status.Groups[0].Resources = []api.Resource{{Kind: "service_ip", Name: "app_svc", Address: "10.1.1.100"}}
 		in.Only = func(id string) bool { return id == "V0305" }
@@ -107,7 +107,8 @@ func TestLostServiceAddress(t *testing.T) {
 	}
 }
 
-// A plant spoils a healthy cluster in the way that one check must see; want is the node that it must name ("": the cluster).
+// A plant injects the fault that one check must detect into a healthy cluster. want is the node that it must name, or
+// "" for the cluster.
 type plant struct {
 	want  string
 	spoil func(in *verify.Input, d *cluster.Definition, n2 *verify.Facts)
@@ -476,7 +477,7 @@ func space(n *verify.Facts, change func(*verify.Space)) {
 	n.Space["/var/lib/holdfast"] = s
 }
 
-// Every check must see what it is there for, name the node, and say why and what to do.
+// Every check must detect its fault, name the node, and give a reason and a fix.
 func TestEveryCheckSeesItsFault(t *testing.T) {
 	seen := map[string]bool{}
 	for _, c := range verify.Checks() {
@@ -504,7 +505,7 @@ func TestEveryCheckSeesItsFault(t *testing.T) {
 	}
 }
 
-// What a node could not look at is listed, and never counts as well or as broken.
+// Facts that a node could not collect are listed, and count as neither passed nor failed.
 func TestWhatWasMissedIsSaid(t *testing.T) {
 	in := healthy()
 	in.Nodes["n2"].Files, in.Nodes["n2"].Missed = nil, map[string]string{"files": "no answer within 4s"}
@@ -540,7 +541,7 @@ func TestWaivers(t *testing.T) {
 	}
 }
 
-// Only what is safe is repaired, on the node where it is, and not what is waived.
+// Only safe repairs are made, on the affected node, and never for waived findings.
 func TestActions(t *testing.T) {
 	in := healthy()
 	n2 := in.Nodes["n2"]
@@ -588,7 +589,7 @@ func TestCompareIsQuietWhenNothingChanged(t *testing.T) {
 	}
 }
 
-// A node may answer nothing, and a definition may be empty: then nothing panics, and no finding is made up about a node.
+// A node without facts or an empty definition causes neither a panic nor an invented finding about a node.
 func TestNothingIsMadeUpOfMissingFacts(t *testing.T) {
 	for name, in := range map[string]*verify.Input{"nothing at all": {}, "a definition without nodes": {Definition: &cluster.Definition{},
 		Nodes: map[string]*verify.Facts{"x": {}}}} {
@@ -625,7 +626,8 @@ func BenchmarkRun32Nodes(b *testing.B) {
 	}
 }
 
-// Interfaces that the definition names are looked at one by one, and a network with several is no single point of failure.
+// Interfaces that the definition names are checked individually, and a network with several is not a single point of
+// failure.
 func TestNamedInterfaces(t *testing.T) {
 	find := func(spoil func(n *verify.Facts), names ...string) (seen []string) {
 		in := healthy()
@@ -661,7 +663,7 @@ func TestNamedInterfaces(t *testing.T) {
 	}
 }
 
-// The file system that counts is the innermost one, and of two at one place the one that was mounted last.
+// The innermost file system counts; of two on the same mount point, the one mounted last.
 func TestSharedType(t *testing.T) {
 	mounts := []verify.Mount{{Point: "/", Type: "ext4"}, {Point: "/srv", Type: "nfs4"}, {Point: "/srv/local", Type: "xfs"}, {Point: "/opt", Type: "ext4"}, {Point: "/opt", Type: "gfs2"}}
 	for path, want := range map[string]string{"/bin/x": "", "/srv/x": "nfs4", "/srv/local/x": "", "/srvx/x": "", "/opt/a/x": "gfs2"} {
@@ -671,7 +673,8 @@ func TestSharedType(t *testing.T) {
 	}
 }
 
-// An address that the node has for the cluster is not one outside its networks, and where the daemon listens at its own addresses nothing is open elsewhere.
+// A node's cluster address does not count as outside the cluster's networks, and a daemon that listens only on its own
+// addresses exposes nothing elsewhere.
 func TestTheClustersPortElsewhere(t *testing.T) {
 	in := healthy()
 	in.Only = func(id string) bool { return id == "V1604" }

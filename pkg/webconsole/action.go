@@ -10,15 +10,15 @@ import (
 
 // An action is an operation that the pages offer. In the texts @ stands for the object, and > for the node that a group goes to.
 type action struct {
-	name        string // in addresses
+	name        string // used in URLs
 	op          api.Op
 	manage      string
 	group       bool   // it is about a group, and not about a node
 	title       string // verb, object and target, as on the button
-	line        string // the same by hand
-	effect      string // what the steps of its plan do not say
+	line        string // the equivalent command line
+	effect      string // effects that the plan's steps do not show
 	Red         bool   // it stops a service on purpose
-	Destructive bool   // it destroys data if it is not true, so the node's name must be typed
+	Destructive bool   // a false claim destroys data, so the node's name must be typed
 }
 
 var actions = []action{
@@ -50,16 +50,16 @@ func (o *order) text(pattern string) string {
 	return strings.NewReplacer("@", o.Object, ">", o.To).Replace(pattern)
 }
 
-// Title is what the button says.
+// Title returns the button's label.
 func (o *order) Title() string { return o.text(o.title) }
 
-// Effect is what follows besides the steps of the plan.
+// Effect describes the consequences beyond the steps of the plan.
 func (o *order) Effect() string { return o.text(o.effect) }
 
-// Line does the same by hand.
+// Line returns the equivalent command line.
 func (o *order) Line() string { return o.text(o.line) }
 
-// Page is the one that shows what will happen.
+// Page returns the address of the preview page.
 func (o *order) Page() string {
 	q := url.Values{"op": {o.name}, "n": {o.Object}}
 	if o.To != "" {
@@ -68,7 +68,7 @@ func (o *order) Page() string {
 	return "do?" + q.Encode()
 }
 
-// Back is the page about the object.
+// Back returns the address of the object's page.
 func (o *order) Back() string {
 	page := "node"
 	if o.group {
@@ -90,7 +90,7 @@ func (o *order) preview() api.PreviewRequest {
 	return q
 }
 
-// orderOf finds what an address asks for; nil: nothing that there is.
+// orderOf returns the order that a URL requests, or nil if there is no such order.
 func orderOf(st *api.Status, q url.Values) *order {
 	i := slices.IndexFunc(actions, func(d action) bool { return d.name == q.Get("op") })
 	if i < 0 {
@@ -107,7 +107,7 @@ func (o *one) order(name, object string) *order {
 	return orderOf(o.status, url.Values{"op": {name}, "n": {object}})
 }
 
-// groupOrders are what may help a group in its present state.
+// groupOrders lists the orders that may help a group in its current state.
 func (o *one) groupOrders(g *api.Group) []*order {
 	if g.Suspended { // the cluster refuses everything else
 		return []*order{o.order("resume", g.Name)}
@@ -140,7 +140,7 @@ func (o *one) groupOrders(g *api.Group) []*order {
 	return out
 }
 
-// nodeOrders are what may be done with a node in its present state.
+// nodeOrders lists the orders that apply to a node in its current state.
 func (o *one) nodeOrders(n *api.Node) []*order {
 	var names []string
 	switch n.State {
@@ -160,7 +160,7 @@ func (o *one) nodeOrders(n *api.Node) []*order {
 	return out
 }
 
-// remedy is the order that a problem's command stands for; nil: none.
+// remedy returns the order that corresponds to a problem's command, or nil.
 func (o *one) remedy(command string) *order {
 	words := strings.Fields(command)
 	if len(words) < 4 {
@@ -174,7 +174,7 @@ func (o *one) remedy(command string) *order {
 	return nil
 }
 
-// An offer is what may be done on a page, or why nothing can.
+// An offer holds the operations available on a page, or the reason why there are none.
 type offer struct {
 	Not  string
 	List []*order

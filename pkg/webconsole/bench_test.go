@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// BenchmarkOpenPages brings one change of the cluster to 500 open pages. It counts the processor's time of the console, of the daemon that is
-// asked and of the 500 readers.
+// BenchmarkOpenPages delivers one cluster change to 500 open pages. It counts the CPU time of the console, the daemon
+// and the 500 readers.
 func BenchmarkOpenPages(b *testing.B) {
 	const pages = 500
 	backend, c := daemon(b, shop())
@@ -43,7 +43,7 @@ func BenchmarkOpenPages(b *testing.B) {
 	b.ReportMetric(float64((processorTime(b)-before).Microseconds())/1000/float64(n), "cpu-ms/change")
 }
 
-// readChanges tells of each message about groups.
+// readChanges signals each message about groups.
 func readChanges(res *http.Response, heard *sync.WaitGroup) {
 	lines := bufio.NewScanner(res.Body)
 	lines.Buffer(nil, 1<<20)

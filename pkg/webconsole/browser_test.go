@@ -13,7 +13,8 @@ import (
 
 var pictures = flag.String("pictures", "", "a directory for pictures of the pages")
 
-// A browser shows the pages on a phone and on a desk, follows the cluster, can be used with the keyboard alone, and works without JavaScript.
+// The pages work on a phone and on a desktop, follow the cluster, can be used with the keyboard alone, and work without
+// JavaScript.
 func TestBrowser(t *testing.T) {
 	w := chromium.Open(t, *pictures)
 	b, c := daemon(t, shop())
@@ -27,7 +28,7 @@ func TestBrowser(t *testing.T) {
 	w.Fits("Now, on a phone")
 	w.Picture("well-phone")
 
-	// The keyboard: to the first group. The focus stays there while the page changes.
+	// Move to the first group by keyboard. The focus stays there while the page changes.
 	for range 8 {
 		if w.Press("Tab", 9); strings.HasPrefix(w.Eval("document.activeElement.getAttribute('href')"), "group") {
 			break
@@ -36,7 +37,7 @@ func TestBrowser(t *testing.T) {
 	began := time.Now()
 	b.Change(crash)
 	w.Until("document.title.startsWith('×') && document.getElementById('groups').innerText.includes('not known')")
-	if took := time.Since(began); took > pollWait-time.Second { // a browser is slow; see TestACrashShowsAtOnce
+	if took := time.Since(began); took > pollWait-time.Second { // a browser is slow; see TestCrashAppearsImmediately
 		t.Errorf("the crash was on the page after %s", took)
 	}
 	if at := w.Eval("document.activeElement.getAttribute('href')"); at != "group?n=db_rg" {

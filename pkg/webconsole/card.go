@@ -9,24 +9,24 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// A card is one cause with all that follows from it.
+// A card shows one cause with all its effects.
 type card struct {
 	Sign                            sign
 	Key, Word                       string
 	What, Why, Since, Next, Command string
 	Risky                           bool
-	Do                              *order // what the command does, from here; nil: it is not offered
+	Do                              *order // runs the command from the page; nil if not offered
 	Effects                         []effect
 	Details                         []string // folded away
 }
 
-// An effect is what a cause does to some groups, or to the cluster.
+// An effect is the impact of a cause on some groups, or on the cluster.
 type effect struct {
 	Text   string
 	Groups []string
 }
 
-// effectOn is how a card introduces the groups that have a problem.
+// effectOn returns the text with which a card introduces the groups that have a problem.
 func effectOn(p *api.Problem) string {
 	switch {
 	case p.Code == "group_unknown" && p.Severity == api.SeverityError:
@@ -43,7 +43,7 @@ func effectOn(p *api.Problem) string {
 	return "Affected"
 }
 
-// cards are the causes of some problems: those that need attention, and those that are only good to know.
+// cards returns the causes of some problems, split into alarms and informational notes.
 func (o *one) cards(problems []api.Problem) (alarms, notes []card) {
 	for _, cause := range verdict.Causes(o.status, problems) {
 		if c := o.card(&cause); cause.Worst().Severity == api.SeverityInfo {
@@ -55,7 +55,7 @@ func (o *one) cards(problems []api.Problem) (alarms, notes []card) {
 	return alarms, notes
 }
 
-// allCards has the notes as cards too, for the page of one object.
+// allCards returns both alarms and notes, for the page of one object.
 func (o *one) allCards(problems []api.Problem) []card {
 	alarms, notes := o.cards(problems)
 	return append(alarms, notes...)
@@ -109,7 +109,7 @@ func (c *card) addEffect(st *api.Status, p *api.Problem) {
 // manyGroups is how many groups the first screen of a phone has room for.
 const manyGroups = 4
 
-// groupRows are all groups in the order of the definition. Of many, those in trouble come first.
+// groupRows returns all groups in the order of the definition. If there are many, those in trouble come first.
 func (o *one) groupRows() []row {
 	var rows []row
 	for i := range o.status.Groups {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A Certificate is the site's own, which browsers trust. Its files are read again from time to time, so that a renewal
-// needs no restart.
+// A Certificate is the site's own certificate, which browsers trust. Its files are reread periodically, so that a
+// renewal needs no restart.
 type Certificate struct {
 	file, keyFile string
 	warn          func(error)
@@ -18,7 +18,7 @@ type Certificate struct {
 	read time.Time
 }
 
-// ReadCertificate reads a certificate and its key (PEM). Warn hears when the files cannot be read later.
+// ReadCertificate reads a certificate and its key (PEM). It calls warn if the files cannot be read later.
 func ReadCertificate(file, keyFile string, warn func(error)) (*Certificate, error) {
 	c := &Certificate{file: file, keyFile: keyFile, warn: warn}
 	if err := c.load(); err != nil {

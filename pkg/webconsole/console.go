@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// A Cluster is one that the console shows.
+// A Cluster is a cluster that the console shows.
 type Cluster struct {
-	Name   string // until the cluster tells its own
+	Name   string // used until the cluster reports its own
 	Client *client.Client
 }
 
@@ -25,9 +25,11 @@ type Config struct {
 	Clusters []Cluster
 	Port     int            // on this machine's loopback address; 0: a free one
 	Location *time.Location // of the times shown
-	// Address hears the address of the pages. Each address opens them in one browser; when it was used, Address hears the next one.
+	// Address is called with the address of the pages. Each address opens them in one browser; once it is used, Address
+	// is called with the next one.
 	Address func(url string, next bool)
-	// Track judges each state that comes after an operation was accepted. Nil: nobody follows operations.
+	// Track evaluates each status that arrives after an operation was accepted. If it is nil, operations are not
+	// followed.
 	Track func(r api.Request, before *api.Status, reply api.Reply) func(*api.Status) Progress
 }
 

@@ -48,7 +48,7 @@ func shop() api.Status {
 	}
 }
 
-// crash is the loss of node1 with a group whose fate is not known.
+// crash simulates the loss of node1, with a group whose state is unknown.
 func crash(st *api.Status) {
 	now := time.Now().Add(-4 * time.Minute)
 	st.Nodes[0].State, st.Nodes[0].Since, st.Nodes[0].Reason = api.NodeSilent, &now, "no sign of life on any path; the fence device pdu1 does not answer"
@@ -90,7 +90,7 @@ func clientOf(t testing.TB, b server.Backend) *client.Client {
 	return c
 }
 
-// serve runs a console until the test ends. The channel has each address that it tells.
+// serve runs a console until the test ends. The channel receives each address that it announces.
 func serve(t testing.TB, cfg Config) <-chan string {
 	t.Helper()
 	addresses := make(chan string, 10)
@@ -148,7 +148,7 @@ func (b *browser) get(path string) (int, string) {
 
 var tag = regexp.MustCompile(`<[^>]*>`)
 
-// words are what a page says.
+// words returns the text of a page.
 func words(html string) string {
 	return strings.Join(strings.Fields(tag.ReplaceAllString(html, " ")), " ")
 }
@@ -219,7 +219,7 @@ func stopwatch(t *testing.T) (elapsed func() time.Duration) {
 	return func() time.Duration { return time.Duration(steps.Load()) * step }
 }
 
-// The stream has a change at once: a crash is on the page within a second.
+// The stream delivers changes at once: a crash is on the page within a second.
 func TestACrashShowsAtOnce(t *testing.T) {
 	b, c := daemon(t, shop())
 	br := enter(t, <-serve(t, Config{Clusters: []Cluster{{Client: c}}}))
@@ -266,7 +266,7 @@ func TestACrashShowsAtOnce(t *testing.T) {
 	t.Fatal("the stream ended", lines.Err())
 }
 
-// Names and outputs are text: no markup, no terminal sequences, and nothing that turns the direction of writing.
+// Names and outputs are rendered as text, without markup, terminal sequences or changes of writing direction.
 func TestHostileNames(t *testing.T) {
 	const evil = "<script>alert(1)</script>\"'><img src=x onerror=alert(1)>\x1b[2J\u202egnp.exe\u2067&amp;?a=b#c/../d"
 	st := shop()
@@ -320,7 +320,7 @@ func TestHostileNames(t *testing.T) {
 	}
 }
 
-// Without the address that was printed nobody sees anything, neither another user of this machine nor a page from elsewhere.
+// The pages are inaccessible without the printed address, both to other users of this machine and to other websites.
 func TestWhoIsLetIn(t *testing.T) {
 	_, c := daemon(t, shop())
 	addresses := serve(t, Config{Clusters: []Cluster{{Client: c}}})
@@ -385,7 +385,7 @@ func TestWhoIsLetIn(t *testing.T) {
 	}
 }
 
-// A page of a usual cluster is small with all that belongs to it, and loads nothing from elsewhere.
+// A page of a typical cluster is small, including its assets, and loads nothing from elsewhere.
 func TestSize(t *testing.T) {
 	b, c := daemon(t, shop())
 	for range shortHistory {
@@ -416,7 +416,7 @@ func TestSize(t *testing.T) {
 	t.Logf("%d bytes", size)
 }
 
-// What is old is never shown as well.
+// A stale status is never shown as healthy.
 func TestNobodyAnswers(t *testing.T) {
 	_, well := daemon(t, shop())
 	lost := shop()

@@ -12,21 +12,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A Progress is how far an operation is that the cluster has accepted.
+// A Progress is the state of an operation that the cluster has accepted.
 type Progress struct {
-	Done   string   // what is so now; empty: not yet
-	Failed string   // why it will not be
-	Waits  []string // what is waited for
+	Done   string   // the result; empty until it is reached
+	Failed string   // why it will not be reached
+	Waits  []string // the unmet conditions
 }
 
-// A ticket is one form: it has what its page has shown, and lets the operation be done once.
+// A ticket represents one form. It records what the page showed, and lets the operation run once.
 type ticket struct {
-	id      string // of the form and of the request: the cluster does a request once, however often it comes
+	id      string // of the form and the request, which the cluster runs once however often it is sent
 	cluster int
 	order   *order
 	seen    string // what the preview has shown
 
-	// The rest belongs to the dispatcher's lock.
+	// The remaining fields are guarded by the dispatcher's lock.
 	stage stage
 	text  string
 	waits []string
@@ -36,17 +36,17 @@ type stage int
 
 const (
 	isOpen     stage = iota // nothing was sent
-	isSending               // and nobody has answered yet
-	isAccepted              // the cluster does it
+	isSending               // sent, but not answered yet
+	isAccepted              // the cluster is carrying it out
 	isDone
 	isRefused
-	isFailed  // accepted, and then not reached
-	isUnknown // nobody can say whether it was accepted
+	isFailed  // accepted, but the goal was not reached
+	isUnknown // unknown whether it was accepted
 )
 
 // A dispatcher has the newest tickets, and carries them out.
 type dispatcher struct {
-	ctx  context.Context // of the console: an operation goes on when its page is closed
+	ctx  context.Context // the console's: an operation continues after its page is closed
 	wake func()          // tells the pages that a ticket has changed
 
 	mu      sync.Mutex
@@ -55,7 +55,7 @@ type dispatcher struct {
 	work    sync.WaitGroup
 }
 
-// run runs f beside the pages, unless the console ends.
+// run runs f in another goroutine, unless the console is stopping.
 func (d *dispatcher) run(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -64,7 +64,7 @@ func (d *dispatcher) run(f func()) {
 	}
 }
 
-// end waits for what runs.
+// end waits for the running operations.
 func (d *dispatcher) end() {
 	d.mu.Lock()
 	d.ended = true
@@ -93,7 +93,7 @@ func (d *dispatcher) find(cluster int, id string) *ticket {
 	return d.tickets[i]
 }
 
-// state is a copy of what changes.
+// state returns a copy of the ticket's mutable fields.
 func (d *dispatcher) state(t *ticket) (at stage, text string, waits []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -110,7 +110,7 @@ func (d *dispatcher) set(t *ticket, at stage, text string, waits []string) {
 	}
 }
 
-// begin carries a ticket out, unless that has begun already.
+// begin starts carrying out a ticket, unless it has already started.
 func (d *dispatcher) begin(t *ticket, carryOut func(context.Context)) {
 	d.mu.Lock()
 	begun := t.stage != isOpen && t.stage != isUnknown
@@ -132,7 +132,7 @@ const (
 // offered is offerLimit, or less in a test.
 var offered = offerLimit
 
-// carryOut sends the operation until somebody has answered, and follows it.
+// carryOut sends the operation until it is answered, and then follows it.
 func (c *console) carryOut(ctx context.Context, t *ticket) {
 	before, _ := c.board.read()
 	q := t.order.preview()
@@ -174,8 +174,8 @@ func (c *console) carryOut(ctx context.Context, t *ticket) {
 	}
 }
 
-// offer sends a request until it is answered. Because of its id it is done once. Sent says that it may have been done although there is
-// no answer.
+// offer resends a request until it is answered; its ID ensures that it runs once. sent reports that it may have run
+// although no answer came.
 func (c *console) offer(ctx context.Context, t *ticket, r api.Request) (reply api.Reply, sent bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, offered)
 	defer cancel()
@@ -184,7 +184,7 @@ func (c *console) offer(ctx context.Context, t *ticket, r api.Request) (reply ap
 		if now == nil {
 			return reply, false, nil
 		}
-		if err == nil || ctx.Err() == nil { // the end of the time says less than the answer before
+		if err == nil || ctx.Err() == nil { // a timeout is less informative than the previous error
 			err = now
 		}
 		u, ok := errors.AsType[*client.UnreachableError](now)

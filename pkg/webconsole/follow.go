@@ -19,21 +19,21 @@ const (
 	eventsWait = 2 * time.Second
 	keptEvents = 500
 
-	// A node that crashes leaves its connections open. So over the network it must answer often, or others are asked.
+	// A crashed node leaves its connections open, so over the network a node must answer often, or others are asked.
 	remoteWait  = time.Second
 	remoteLimit = remoteWait + 500*time.Millisecond
 )
 
-// News are what is known of one cluster.
+// news holds the latest information on one cluster.
 type news struct {
-	status *api.Status // the last one; nil: none has come yet
+	status *api.Status // the last one; nil before the first
 	seen   time.Time   // when it came
-	err    error       // why there is no newer one; nil: there is
+	err    error       // why the status is not current, or nil
 	events []api.Event // the newest, oldest first
-	role   api.Role    // what this console may do there; empty: not known
+	role   api.Role    // this console's role there; empty if unknown
 }
 
-// A board has the news of all clusters, and wakes whoever waits for newer ones.
+// A board holds the news of all clusters, and wakes goroutines that wait for updates.
 type board struct {
 	mu      sync.Mutex
 	news    []news
@@ -44,7 +44,7 @@ func newBoard(clusters int) *board {
 	return &board{news: make([]news, clusters), changed: make(chan struct{})}
 }
 
-// read returns the news, and a channel that is closed when there are others.
+// read returns the news, and a channel that is closed when it changes.
 func (b *board) read() ([]news, <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -59,10 +59,10 @@ func (b *board) change(i int, edit func(*news)) {
 	b.changed = make(chan struct{})
 }
 
-// follow asks for the state of a cluster again and again, until the context ends.
+// follow polls the state of a cluster until the context ends.
 func (b *board) follow(ctx context.Context, i int, c *client.Client) {
 	var last *api.Status
-	var newest uint64 // event
+	var newest uint64 // ID of the newest event
 	for ctx.Err() == nil {
 		st, err := next(ctx, c, last)
 		if ctx.Err() != nil {
@@ -92,7 +92,8 @@ func (b *board) follow(ctx context.Context, i int, c *client.Client) {
 
 var errSilent = errors.New("the daemon has not answered for " + pollLimit.String())
 
-// next is the state when it has changed, or after a while. If the node that answers has lost the cluster, others are asked.
+// next returns the state once it has changed, or after a while. If the answering node has lost the cluster, it asks
+// others.
 func next(ctx context.Context, c *client.Client, last *api.Status) (api.Status, error) {
 	own, cancel := context.WithTimeoutCause(ctx, pollLimit, errSilent)
 	defer cancel()
@@ -115,7 +116,7 @@ func next(ctx context.Context, c *client.Client, last *api.Status) (api.Status, 
 	return st, err
 }
 
-// askRole finds out what may be offered on the pages.
+// askRole fetches the role, which decides which operations the pages offer.
 func (b *board) askRole(ctx context.Context, i int, c *client.Client) {
 	ctx, cancel := context.WithTimeout(ctx, eventsWait)
 	defer cancel()
@@ -129,11 +130,11 @@ func (b *board) hear(ctx context.Context, i int, c *client.Client, newest uint64
 	ctx, cancel := context.WithTimeout(ctx, eventsWait)
 	defer cancel()
 	list, err := c.Events(ctx, newest, keptEvents)
-	if err == nil && (list.Lost || len(list.Events) == keptEvents && newest > 0) { // too many to follow: begin again with the newest
+	if err == nil && (list.Lost || len(list.Events) == keptEvents && newest > 0) { // too many to follow: restart with the newest
 		newest = 0
 		list, err = c.Events(ctx, 0, keptEvents)
 	}
-	if err != nil || len(list.Events) == 0 { // the page is as good without them, and the next change asks again
+	if err != nil || len(list.Events) == 0 { // the page is still useful without them, and the next change retries
 		return newest
 	}
 	b.change(i, func(n *news) {

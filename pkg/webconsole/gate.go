@@ -42,7 +42,7 @@ func newGate(address string, tell func(string, bool), next http.Handler) *gate {
 	return g
 }
 
-// announce tells the address that opens the pages once.
+// announce publishes the single-use address that opens the pages.
 func (g *gate) announce(next bool) {
 	g.mu.Lock()
 	url := g.address + "/" + g.code
@@ -74,7 +74,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodPost:
 		h.Set("Allow", "GET, HEAD, POST")
 		refuse(w, http.StatusMethodNotAllowed, "This console has pages and forms, and nothing else.")
-	case r.URL.Path == "/favicon.ico": // every browser asks, and a refusal would stand in its log
+	case r.URL.Path == "/favicon.ico": // every browser requests it, and would log a refusal
 		w.WriteHeader(http.StatusNoContent)
 	case r.URL.Path == "/look.css": // for the page after a log-out
 		asset("look.css", "text/css; charset=utf-8")(w, r)
@@ -145,7 +145,7 @@ const closed = "Open the address that clmgr console printed last. Each address w
 
 func refuse(w http.ResponseWriter, status int, text string) { http.Error(w, text, status) }
 
-// take reports whether the code opens the pages, and makes the next one if it did.
+// take reports whether the code opens the pages, and generates the next code if so.
 func (g *gate) take(code string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -158,7 +158,7 @@ func (g *gate) take(code string) bool {
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// ownHost accepts any port: ssh -L may lead another one here.
+// ownHost accepts any port, because ssh -L may forward another one here.
 func ownHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name

@@ -37,7 +37,7 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 
-// candidates says why a group is where it is, and of each node whether it could run the group.
+// candidates explains why a group is where it is, and whether each node could run it.
 func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []string, nodes []row) {
 	var e api.Explanation
 	var err error = errNoContact

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// A sign is a state at a glance. Shape and mark tell it without the colour, and a word always stands beside it.
+// A sign shows a state at a glance. Its shape and mark work without colour, and a word always accompanies it.
 type sign struct{ Mark, Class string }
 
 var (
@@ -43,7 +43,7 @@ type one struct {
 	index    int
 	name     string
 	verdict  verdict.Verdict
-	old      bool // what follows is from before
+	old      bool // the following data is stale
 	console  *console
 	location *time.Location
 	now      time.Time
@@ -84,7 +84,7 @@ func (o *one) page(name string) *page {
 	return p
 }
 
-// heading is the judgement in a few words.
+// heading summarises the verdict in a few words.
 func (o *one) heading() string {
 	if n := len(o.verdict.Alarms()); n > 1 && o.verdict.Severity == api.SeverityError {
 		return fmt.Sprintf("%d problems", n)
@@ -93,7 +93,7 @@ func (o *one) heading() string {
 	return short
 }
 
-// clock is a time of day, with the date if it was not today.
+// clock formats a time of day, with the date if it was not today.
 func (o *one) clock(t time.Time) string {
 	t, now := t.In(o.location), o.now.In(o.location)
 	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
@@ -112,7 +112,7 @@ func (o *one) since(t *time.Time) string {
 // A row is a group, a node or another object with its state.
 type row struct {
 	Sign                    sign
-	Page, Name, State, Note string // Page is the one about it; empty: none
+	Page, Name, State, Note string // Page is the object's page, if any
 	Since                   string
 	Link                    string        // instead of Page: a page that is not about one object
 	Settings, Defaults      []api.Setting // the defaults are folded away
@@ -179,7 +179,7 @@ func (o *one) groupRow(g *api.Group) row {
 	return o.aged(r)
 }
 
-// aged keeps what is old from being taken for what is.
+// aged marks a row as stale so that it is not mistaken for current.
 func (o *one) aged(r row) row {
 	if o.old && !strings.Contains(r.State, "not known") {
 		r.State = "was: " + r.State
@@ -221,7 +221,7 @@ func (o *one) nodeRow(n *api.Node) row {
 // may reports whether an operation is offered: it is not if the state is old, or if the user's role is known not to allow it.
 func (o *one) may(need api.Role) bool { return !o.old && (o.role == "" || o.role.Allows(need)) }
 
-// capital begins a sentence. Names keep their first letter: a sentence may begin with one.
+// capital capitalises a sentence, unless it starts with a name.
 func capital(s string) string {
 	for _, word := range []string{"the ", "this ", "no ", "it ", "cluster services ", "a ", "an ", "services "} {
 		if strings.HasPrefix(s, word) {
@@ -240,7 +240,7 @@ type eventRow struct {
 	Advice   string
 }
 
-// eventRows are the newest events that are wanted, the newest first.
+// eventRows returns the latest wanted events, newest first.
 func (o *one) eventRows(most int, wanted func(*api.Event) bool) []eventRow {
 	var out []eventRow
 	for i := range slices.Backward(o.events) {

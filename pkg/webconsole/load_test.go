@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// counted counts how often a daemon is asked for its status.
+// counted counts the status requests to a daemon.
 type counted struct {
 	*servertest.Backend
 	calls atomic.Int64

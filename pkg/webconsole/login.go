@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// Because of the prefix, browsers take these cookies from no other host of the domain.
+// The prefix makes browsers reject these cookies from other hosts of the domain.
 const (
 	loginCookie = "__Host-holdfast-login" // the browser's secret
 	seedCookie  = "__Host-holdfast-seed"  // the random part of that secret, until the link is used
@@ -28,7 +28,7 @@ func offerLogin(w http.ResponseWriter, r *http.Request) {
 		write(w, http.StatusOK)
 }
 
-// logIn uses a link.
+// logIn redeems a link.
 func (d *door) logIn(w http.ResponseWriter, r *http.Request) {
 	seed, link := cookie(r, seedCookie), r.PathValue("link")
 	if seed == "" {
@@ -81,9 +81,9 @@ func (d *door) logOut(w http.ResponseWriter, r *http.Request) {
 		})
 		d.visits.logOut(secret, err != nil)
 	}
-	// Also without the cluster, because the next person may be waiting for this computer.
+	// Clear it even if the cluster is unreachable, because the next person may be waiting for this computer.
 	setCookie(w, loginCookie, "", -time.Second)
-	setCookie(w, seedCookie, "", -time.Second) // with the link from the browser's history, it would make the secret again
+	setCookie(w, seedCookie, "", -time.Second) // with the link from the browser's history, it could recreate the secret
 	if err != nil {
 		notice{Heading: "This browser is logged out, but the cluster could not end the login",
 			Text: "Ask an administrator to delete the login with clmgr delete client."}.write(w, http.StatusServiceUnavailable)

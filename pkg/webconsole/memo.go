@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	askLimit   = 5 * time.Second // for the daemon to answer
-	pageWait   = 3 * time.Second // for a page that is about the answer
-	errorAge   = 2 * time.Second // until a question that has failed is asked again
+	askLimit   = 5 * time.Second // timeout for the daemon's answer
+	pageWait   = 3 * time.Second // how long a page that needs the answer waits
+	errorAge   = 2 * time.Second // delay before a failed question is retried
 	detailsAge = 15 * time.Second
 )
 
-// A memo keeps the answers to one kind of question, so that a daemon is asked once however many pages are open.
+// A memo caches the answers to one kind of question, so that a daemon is asked once however many pages are open.
 type memo[A any] struct {
 	mu      sync.Mutex
 	entries map[string]*memoEntry[A]
@@ -29,14 +29,14 @@ type memoEntry[A any] struct {
 	err     error
 	version string
 	at      time.Time
-	pending chan struct{} // closed when the daemon has answered; nil: nobody is asking
+	pending chan struct{} // closed when the daemon answers; nil if no call is pending
 	missed  bool          // a page was made without the pending answer
 }
 
 // A question is one call to a cluster, and says when its answer is outdated.
 type question[A any] struct {
 	key     string
-	version string        // another one outdates the answer
+	version string        // a different version invalidates the answer
 	maxAge  time.Duration // 0: no limit
 	ask     func(context.Context, *client.Client) (A, error)
 }
@@ -90,7 +90,7 @@ func (m *memo[A]) refresh(o *one, q question[A]) (*memoEntry[A], <-chan struct{}
 	if e.pending != nil || e.version == q.version && !expired && (e.err == nil || age < errorAge) {
 		return e, e.pending
 	}
-	if q.maxAge > 0 && age > 2*q.maxAge+pollWait { // no page has been open, and that answer would pass for a new one
+	if q.maxAge > 0 && age > 2*q.maxAge+pollWait { // no page has been open, and the old answer would look current
 		e.err = errNotYet
 	}
 	done := make(chan struct{})
@@ -111,7 +111,7 @@ func (m *memo[A]) refresh(o *one, q question[A]) (*memoEntry[A], <-chan struct{}
 	return e, done
 }
 
-// version differs for each status that says something new.
+// version returns a string that changes whenever the status does.
 func (o *one) version() string { return fmt.Sprint(o.status.Instance, " ", o.status.Version) }
 
 // whyUnknown says why a question has no answer. A daemon that lacks the call is older than this console.

@@ -27,7 +27,7 @@ func (c *console) node(r *http.Request, o *one) (*page, error) {
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Node == name }))
 }
 
-// groupsOn are the groups that a node can run. One that is not there is shown where it is.
+// groupsOn lists the groups that a node can run. A group that runs elsewhere is shown with its location.
 func (o *one) groupsOn(node string) []row {
 	var rows []row
 	for i := range o.status.Groups {

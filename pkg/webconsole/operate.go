@@ -13,9 +13,9 @@ import (
 // A proposal is an operation that somebody may start, with what it would do.
 type proposal struct {
 	*order
-	Notice string // what became of a form that was sent: nothing was done
+	Notice string // why a submitted form had no effect
 	Not    string // why it cannot be done; then there is no button
-	Idle   bool   // because it is so already
+	Idle   bool   // because nothing would change
 	Steps  []api.PreviewStep
 	After  []api.PreviewGroup
 	Ends   []string // groups whose service ends
@@ -24,7 +24,7 @@ type proposal struct {
 
 const previewWait = 12 * time.Second
 
-// propose asks what an order would do now. The second result is what has been shown: another one means that the cluster has changed.
+// propose previews an order. The second result identifies the preview; if it changes, the cluster has changed.
 func (c *console) propose(ctx context.Context, o *one, by *order, notice string) (*proposal, string) {
 	p := &proposal{order: by, Notice: notice}
 	ctx, cancel := context.WithTimeout(ctx, previewWait)
@@ -79,7 +79,7 @@ func (c *console) offerPage(o *one, p *proposal, seen string) (*page, error) {
 
 const maxForm = 4 << 10
 
-// order takes a form. It does what the form's page has shown, once, or shows what has changed.
+// order handles a submitted form. It runs the previewed operation once, or shows what has changed.
 func (c *console) order(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 	if err := r.ParseForm(); err != nil {
@@ -118,7 +118,7 @@ func (c *console) order(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// objection says why a form is not carried out; "" if it is, or was already.
+// objection returns the reason why a form is not carried out, or "" if it is or already was.
 func (c *console) objection(r *http.Request, o *one, t *ticket, at stage) string {
 	if at != isOpen {
 		return ""
@@ -135,7 +135,7 @@ func (c *console) objection(r *http.Request, o *one, t *ticket, at stage) string
 	return ""
 }
 
-// An outcome is how far an operation is.
+// An outcome is the progress of an operation.
 type outcome struct {
 	Sign    sign
 	Heading string

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
 )
 
-// plans makes the backend foresee a move, and count the previews. What it foresees may be changed.
+// plans makes the backend preview a move and count the previews. edit may change the preview.
 func plans(b *servertest.Backend, edit func(api.Caller, *api.Preview) error) {
 	b.Own = []api.Answer{api.CallPreview.By(func(_ context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
 		p := api.Preview{}
@@ -71,7 +71,7 @@ func (b *browser) form(path string) (id, text string) {
 	return id, words(html)
 }
 
-// await loads a page until it says something.
+// await reloads a page until it contains want.
 func (b *browser) await(path, want string) string {
 	b.t.Helper()
 	var text string
@@ -88,7 +88,7 @@ func (b *browser) await(path, want string) string {
 
 const moveIt = "1/do?op=move&n=db_rg&to=node2"
 
-// A move is shown before it is done, and done once, however often the form comes.
+// A move is previewed first and runs once, however often the form is submitted.
 func TestAMoveIsShownAndDoneOnce(t *testing.T) {
 	b, c := daemon(t, shop())
 	plans(b, nil)
@@ -135,7 +135,7 @@ func TestAMoveIsShownAndDoneOnce(t *testing.T) {
 	}
 }
 
-// What has changed, is not allowed or is not known is said, and nothing is done.
+// If the cluster has changed, or the operation is forbidden or unknown, the page says so and nothing is done.
 func TestNothingIsDoneUnseen(t *testing.T) {
 	b, c := daemon(t, shop())
 	var mu sync.Mutex
@@ -198,7 +198,7 @@ func TestNothingIsDoneUnseen(t *testing.T) {
 	}
 }
 
-// That a node is off is taken only from somebody who types its name.
+// Confirming that a node is off requires typing its name.
 func TestConfirmingWantsTheName(t *testing.T) {
 	b, c := daemon(t, shop())
 	plans(b, nil)
@@ -225,7 +225,7 @@ func TestConfirmingWantsTheName(t *testing.T) {
 	}
 }
 
-// A leader that dies after the click: the page says what is known, and the same request can be sent again.
+// If the leader dies after the click, the page says what is known, and the same request can be sent again.
 func TestTheOutcomeIsNotKnown(t *testing.T) {
 	b, c := daemon(t, shop())
 	plans(b, nil)
@@ -254,7 +254,7 @@ func TestTheOutcomeIsNotKnown(t *testing.T) {
 	br.await("1/result?id="+id, "Nothing was done Move db_rg to node2 It was node2")
 }
 
-// A user who may only look gets a sentence, and no links to operations.
+// A read-only user gets an explanation and no links to operations.
 func TestAViewerGetsASentence(t *testing.T) {
 	b, c := daemon(t, shop())
 	b.Own = []api.Answer{api.CallHealth.Of(func(context.Context, api.Nothing) (api.Health, error) { return api.Health{Role: api.RoleView}, nil })}

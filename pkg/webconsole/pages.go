@@ -21,7 +21,7 @@ var files embed.FS
 
 var pages = template.Must(template.ParseFS(files, "web/*.html"))
 
-// A console has the pages of all clusters.
+// A console serves the pages of all clusters.
 type console struct {
 	Config
 	board      *board
@@ -48,15 +48,15 @@ func newConsole(ctx context.Context, cfg Config) *console {
 		dispatcher: &dispatcher{ctx: ctx, wake: func() { b.change(0, func(*news) {}) }}}
 }
 
-// A page is what one address shows now.
+// A page is the current content of one address.
 type page struct {
 	Title   string // of the window, with the sign
 	Name    string // of the cluster; empty: of all
 	Up      string // leads from here to the pages of all clusters: "../", or nothing
 	Several bool   // there is more than one cluster
-	Still   bool   // it is made once, for the question that was asked, and does not follow the cluster
+	Still   bool   // rendered once per request; does not follow the cluster
 	Wall    bool
-	Form    any // of the template form: questions, which never change under somebody's hands
+	Form    any // data for the template form, which never changes while a user fills it in
 	Parts   []part
 }
 
@@ -66,7 +66,7 @@ type part struct {
 	HTML template.HTML
 }
 
-// A view makes a page of the news of all clusters.
+// A view builds a page from the news of all clusters.
 type view func(r *http.Request, all []news) (*page, error)
 
 var errNoPage = errors.New("there is no such page")
@@ -100,7 +100,7 @@ func (c *console) handler() http.Handler {
 	return mux
 }
 
-// number is the place of the cluster that an address names.
+// number returns the index of the cluster that an address names.
 func number(r *http.Request, clusters int) (int, bool) {
 	i, err := strconv.Atoi(r.PathValue("cluster"))
 	return i - 1, err == nil && i >= 1 && i <= clusters
@@ -167,7 +167,7 @@ func (c *console) first(r *http.Request) []news {
 	}
 }
 
-// render runs a template. Nothing that drives a terminal or turns the direction of writing is left in the result.
+// render runs a template, and removes characters that control a terminal or change the writing direction.
 func render(name string, data any) (string, error) {
 	var out bytes.Buffer
 	if err := pages.ExecuteTemplate(&out, name, data); err != nil {
@@ -197,5 +197,5 @@ func (p *page) addAll(parts ...any) (*page, error) {
 	return p, nil
 }
 
-// client is the one of a cluster.
+// client returns the client for cluster i.
 func (c *console) client(i int) *client.Client { return c.Clusters[i].Client }

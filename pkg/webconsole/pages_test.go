@@ -20,7 +20,7 @@ func answers[Q, A any](b *servertest.Backend, call api.TypedCall[Q, A], answer A
 	b.Own = append(b.Own, call.Of(func(context.Context, Q) (A, error) { return answer, err }))
 }
 
-// shows loads a page until it has all the texts, because a page does not wait long for what is not in the status.
+// shows reloads a page until it has all the texts, because a page waits only briefly for data outside the status.
 func (b *browser) shows(path string, texts ...string) (page string) {
 	b.t.Helper()
 	for range 600 {

@@ -15,7 +15,7 @@ import (
 // glanceWait is how long the first page waits for backups and the verification, which must not delay the groups.
 const glanceWait = 300 * time.Millisecond
 
-// safeguards are the summary of the page Protection, for the first page.
+// safeguards summarises the Protection page for the first page.
 func (c *console) safeguards(r *http.Request, o *one) []row {
 	if len(o.status.Nodes) == 0 {
 		return nil
@@ -114,7 +114,7 @@ func (c *console) backupList(r *http.Request, o *one, wait time.Duration) (api.B
 		ask: func(ctx context.Context, c *client.Client) (api.BackupList, error) { return c.Backups(ctx) }})
 }
 
-// lastEvent is the version of answers that change together with an event.
+// lastEvent returns the cache version for answers that change together with an event.
 func (o *one) lastEvent() string {
 	if len(o.events) == 0 {
 		return ""
@@ -249,7 +249,7 @@ func (o *one) verificationTable(v api.LastVerification, err error) table {
 	return t
 }
 
-// count is a number with its noun: "1 error", "2 errors".
+// count formats a number with its noun: "1 error", "2 errors".
 func count(n int, noun string) string {
 	if n != 1 {
 		noun += "s"

@@ -17,7 +17,7 @@ import (
 type Shared struct {
 	Name        string // of the cluster
 	Certificate *Certificate
-	// Connect makes a client that calls for the person with that secret; without one, for the console itself.
+	// Connect returns a client that calls on behalf of the secret's owner or, without a secret, for the console itself.
 	Connect  func(secret string) *client.Client
 	Location *time.Location                                                                      // as in Config
 	Track    func(r api.Request, before *api.Status, reply api.Reply) func(*api.Status) Progress // as in Config
@@ -45,7 +45,7 @@ func (d *door) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /look.css", asset("look.css", "text/css; charset=utf-8"))
 	mux.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) {
-		w.WriteHeader(http.StatusNoContent) // every browser asks, and a refusal would stand in its log
+		w.WriteHeader(http.StatusNoContent) // every browser requests it, and would log a refusal
 	})
 	mux.HandleFunc("GET "+api.LoginPage+"{link}", offerLogin)
 	mux.HandleFunc("POST "+api.LoginPage+"{link}", d.logIn)
@@ -91,7 +91,7 @@ func (d *door) enter(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// check asks the cluster whether a secret is that of a login.
+// check asks the cluster whether a secret belongs to a login.
 func (d *door) check(ctx context.Context, secret string) error {
 	c := d.Connect(secret)
 	defer c.Close()

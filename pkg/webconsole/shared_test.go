@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// Without an answer of the cluster nobody is let in, and strangers learn nothing about it.
+// If the cluster does not answer, nobody is let in, and strangers learn nothing about it.
 func TestTheSharedConsoleRefuses(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "none")
 	shared := &Shared{Connect: func(string) *client.Client { return client.New(socket) }}

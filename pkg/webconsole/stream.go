@@ -15,12 +15,13 @@ import (
 const (
 	signOfLife  = 2 * time.Second
 	streamLimit = 10 * time.Second // for a browser to take a message
-	// together is how long changes are collected: a failover has many, and nobody reads faster.
+	// together is how long changes are batched: a failover causes many, and nobody reads faster.
 	together       = 100 * time.Millisecond
 	keptRenderings = 200
 )
 
-// A rendering is a page as it is at one moment. It is made once for all browsers that show it, and so is the message that brings them there.
+// A rendering is a page at one moment. It is built once for all browsers that show it, as is the message that updates
+// them to it.
 type rendering struct {
 	changed <-chan struct{} // closed when there is a newer one
 	number  uint64
@@ -29,10 +30,10 @@ type rendering struct {
 	parts   map[string]template.HTML
 
 	mu       sync.Mutex
-	messages map[uint64][]byte // by the rendering that a browser has
+	messages map[uint64][]byte // keyed by the rendering that a browser has
 }
 
-// see is what a page shows now.
+// see returns the current rendering of a page.
 func (c *console) see(r *http.Request, v view) *rendering {
 	all, changed := c.board.read()
 	key := r.URL.Path + "?" + r.URL.RawQuery
@@ -48,8 +49,8 @@ func (c *console) see(r *http.Request, v view) *rendering {
 	}
 	c.mu.Unlock()
 	s.once.Do(func() {
-		p, err := v(r.WithContext(c.dispatcher.ctx), all) // the others wait for it when this browser has gone
-		if err != nil {                                   // the group or node was removed: the browser loads the page again and is told
+		p, err := v(r.WithContext(c.dispatcher.ctx), all) // other browsers still need it if this one disconnects
+		if err != nil {                                   // the group or node was removed: the browser reloads and sees the error
 			return
 		}
 		s.title = api.Printable(p.Title)
@@ -60,7 +61,7 @@ func (c *console) see(r *http.Request, v view) *rendering {
 	return s
 }
 
-// since is the message for a browser that has an earlier rendering; nil: none.
+// since returns the update for a browser that has an earlier rendering, or nil if there is none.
 func (s *rendering) since(last *rendering) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +89,7 @@ func (s *rendering) since(last *rendering) []byte {
 	return message
 }
 
-// stream sends the parts that change, and signs of life.
+// stream sends the changed parts, and keep-alives.
 func (c *console) stream(w http.ResponseWriter, r *http.Request, v view) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	alive := time.NewTimer(signOfLife)

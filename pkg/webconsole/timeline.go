@@ -20,7 +20,7 @@ type period struct {
 
 var periods = []period{{"hour", time.Hour, "15:04"}, {"day", 24 * time.Hour, "Mon 15:04"}, {"week", 7 * 24 * time.Hour, "Mon 2 Jan"}}
 
-// periodOf is the day, unless another period has that name.
+// periodOf returns the named period, or the day by default.
 func periodOf(name string) period {
 	if i := slices.IndexFunc(periods, func(p period) bool { return p.Name == name }); i >= 0 {
 		return periods[i]
@@ -28,7 +28,7 @@ func periodOf(name string) period {
 	return periods[1]
 }
 
-// A chart is the past of some groups.
+// A chart shows the history of some groups.
 type chart struct {
 	Period  period
 	Periods []period
@@ -85,7 +85,7 @@ func (c *console) chart(r *http.Request, o *one, p period, groups []string) char
 	return out
 }
 
-// withGaps covers a time with spans. The first one may begin earlier.
+// withGaps fills the gaps so that spans cover a period. The first span may begin earlier.
 func withGaps(spans []api.Span, from, to time.Time) []api.Span {
 	var out []api.Span
 	for _, s := range spans {
@@ -180,7 +180,7 @@ func (o *one) groupChart(name string, spans []api.Span, length time.Duration) gr
 	return out
 }
 
-// A trackKey names a track. A node may be called like a state.
+// A trackKey names a track. A node may have the same name as a state.
 type trackKey struct{ label, class string }
 
 // spanRow says when a span began and how long it was. Next to a gap that is only a lower bound.
@@ -209,7 +209,7 @@ func (o *one) spanRow(spans []api.Span, i int) row {
 	return f
 }
 
-// duration has two units at most: "4.2 s", "3 min 5 s", "6 d 23 h".
+// duration formats d with at most two units: "4.2 s", "3 min 5 s", "6 d 23 h".
 func duration(d time.Duration) string {
 	two := func(large, small time.Duration, largeUnit, smallUnit string) string {
 		if rest := d % large / small; rest > 0 {

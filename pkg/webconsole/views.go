@@ -13,11 +13,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// A judgement is the first thing on a page.
+// A judgement is the verdict at the top of a page.
 type judgement struct {
 	Sign          sign
 	Heading, Text string
-	Cause         string // leads to the cards, where they are below the groups
+	Cause         string // links to the cards when they are below the groups
 }
 
 func (o *one) judgement(alarms []card) judgement {
@@ -53,7 +53,7 @@ func (o *one) seenBy() string {
 
 const shortHistory = 8
 
-// current is the first page: is all well, where are the groups, what is wrong, what happened.
+// current shows the first page: the verdict, the groups' locations, the problems and recent events.
 func (c *console) current(r *http.Request, o *one) (*page, error) {
 	alarms, notes := o.cards(o.verdict.Problems)
 	var nodes []row
@@ -100,7 +100,7 @@ func (c *console) history(r *http.Request, o *one) (*page, error) {
 	return p.addAll("seen", o.seenBy(), "history", events)
 }
 
-// A failure is what would happen if a node failed.
+// A failure describes what would happen if a node failed.
 type failure struct {
 	Node   string
 	Groups []row
@@ -161,7 +161,7 @@ type tile struct {
 	allIsWell      bool
 }
 
-// tiles are all clusters, the worst first.
+// tiles returns all clusters, worst first.
 func (c *console) tiles(all []news) []tile {
 	var out []tile
 	for i := range all {
@@ -183,7 +183,7 @@ func (c *console) tiles(all []news) []tile {
 	return out
 }
 
-// all shows several clusters. Those that are well share a line.
+// all shows several clusters. The healthy ones share a line.
 func (c *console) all(_ *http.Request, all []news) (*page, error) {
 	tiles := c.tiles(all)
 	n := slices.IndexFunc(tiles, func(t tile) bool { return t.Sign == well })

@@ -21,11 +21,11 @@ type visit struct {
 	ctx      context.Context
 	end      context.CancelCauseFunc
 	pages    http.Handler
-	requests atomic.Int64 // that are open
-	used     atomic.Bool  // since the last look
+	requests atomic.Int64 // number of open requests
+	used     atomic.Bool  // since the last check
 }
 
-// visits are those of all logins in use. The cluster's limit for clients bounds their number.
+// visits holds the visits of all logins in use. The cluster's limit for clients bounds their number.
 type visits struct {
 	ctx    context.Context
 	shared *Shared
@@ -43,7 +43,8 @@ func (all *visits) find(secret string) *visit {
 	return all.open[secret]
 }
 
-// begin gives a login that the cluster has accepted its visit; nil if it has logged out, or the console ends.
+// begin returns the visit for a login that the cluster has accepted. It returns nil if the login has logged out or the
+// console is stopping.
 func (all *visits) begin(secret string) *visit {
 	all.mu.Lock()
 	defer all.mu.Unlock()

@@ -29,13 +29,13 @@ const (
 	CheckUnknown  = 3
 )
 
-// checkPatience is less than the 10 s after which Nagios ends a plugin.
+// checkPatience is less than the 10 s after which Nagios kills a plugin.
 const checkPatience = 9 * time.Second
 
 // checkedClasses are the classes whose objects can be checked.
 var checkedClasses = []string{"cluster", "resource_group", "node", "application_controller", "network", "fence_device", "repository"}
 
-// Action is clmgr check.
+// Action returns the clmgr check action.
 func Action() grammar.Action {
 	return grammar.Action{Name: "check", Since: grammar.Release2, Doc: "one line and an exit status for monitoring systems", Bare: &grammar.Operation{
 		Usage: "[CLASS [NAME]] [NODE=node] [FORMAT=nagios|checkmk]", Names: grammar.NamesAll, Run: check,
@@ -48,7 +48,7 @@ func Action() grammar.Action {
 				"always 0, as Checkmk requires"}}}}
 }
 
-// Asks reports whether a command line is one of check, also if it cannot be parsed.
+// Asks reports whether a command line is a check command, even if it cannot be parsed.
 func Asks(c *session.Command, args []string) bool {
 	is := func(word string) bool { return len(word) > 2 && strings.HasPrefix("check", strings.ToLower(word)) }
 	if len(c.Words) > 0 {
@@ -57,7 +57,7 @@ func Asks(c *session.Command, args []string) bool {
 	return !c.Help && !c.Version && slices.ContainsFunc(args, is)
 }
 
-// Main runs check. Whatever goes wrong is UNKNOWN, and said on the standard output, which is what monitoring systems show.
+// Main runs check. Any error is reported as UNKNOWN on standard output, which monitoring systems display.
 func Main(ctx context.Context, env session.Env, c *session.Command, err error) int {
 	checkmk := forCheckmk(c)
 	s := session.New(env, c)
@@ -81,7 +81,7 @@ func Main(ctx context.Context, env session.Env, c *session.Command, err error) i
 	return CheckUnknown
 }
 
-// forCheckmk reports whether a line of Checkmk is expected, also if the command line is wrong elsewhere.
+// forCheckmk reports whether Checkmk output is expected, even if the rest of the command line is wrong.
 func forCheckmk(c *session.Command) bool {
 	return slices.ContainsFunc(c.Set, func(a attribute.Assignment) bool {
 		return strings.EqualFold(a.Attribute, "FORMAT") && strings.EqualFold(a.Value, "checkmk")
@@ -96,7 +96,7 @@ func runCheck(ctx context.Context, s *session.Session) error {
 	if s.Help {
 		return grammar.ShowHelp(s, []string{act.Name})
 	}
-	return act.Dispatch(ctx, s, s.Words[1:]) // not recorded in clutils.log: it comes every minute
+	return act.Dispatch(ctx, s, s.Words[1:]) // not recorded in clutils.log because it runs every minute
 }
 
 // A Checked is the answer of a check.
@@ -252,7 +252,7 @@ func checkedNames(st *api.Status, class string) []string {
 	return out
 }
 
-// look judges one object, a class of objects, or the cluster.
+// look evaluates one object, a class of objects, or the cluster.
 func look(st *api.Status, v *verdict.Verdict, class, name, node string) Checked {
 	out := Checked{Cluster: st.Cluster.Name, Class: class, Object: name, Severity: v.Severity, Problems: v.Problems, Text: v.Headline}
 	for _, said := range []string{"Problem: ", "Warning: "} { // the status says that already
@@ -278,7 +278,7 @@ func look(st *api.Status, v *verdict.Verdict, class, name, node string) Checked 
 	return out
 }
 
-// standing says how an object is about which there is nothing to complain.
+// standing describes the state of a healthy object.
 func standing(st *api.Status, class, name string) string {
 	if name == "" {
 		return fmt.Sprintf("no problems with any %s", strings.ReplaceAll(class, "_", " "))
@@ -295,7 +295,7 @@ func standing(st *api.Status, class, name string) string {
 	return "no problems with " + name
 }
 
-// figures are the performance data, from which monitoring draws graphs.
+// figures returns the performance data, from which monitoring systems draw graphs.
 func figures(st *api.Status, v *verdict.Verdict, class string) string {
 	if class != "cluster" || v.Severity == api.SeverityUnknown {
 		return ""
@@ -325,7 +325,7 @@ func checkmk(w io.Writer, st *api.Status, v *verdict.Verdict) {
 	}
 }
 
-// oneField keeps a text from ending its line, or beginning the performance data.
+// oneField keeps a text from ending the line or starting the performance data.
 func oneField(s string) string {
 	return strings.NewReplacer("\n", "; ", "|", "/").Replace(console.Printable(strings.TrimSpace(s)))
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// The tools of this file do what clmgr does, by their own words: they make its command line and run it. So roles,
-// audit, waiting and refusals are the same.
+// The tools in this file translate their arguments into a clmgr command line and run it, so roles, audit, waiting and
+// refusals are the same.
 
 // clmgr runs a command line of clmgr in place of the tool.
 func (t *ToolCall) clmgr(ctx context.Context, args ...string) error {
@@ -28,7 +28,7 @@ func (t *ToolCall) clmgr(ctx context.Context, args ...string) error {
 	return grammar.Run(ctx, &s)
 }
 
-// rgmove is clRGmove.
+// rgmove implements clRGmove.
 func rgmove(ctx context.Context, t *ToolCall) error {
 	groups := cluster.SplitList(t.Flags['g'])
 	var what []string
@@ -80,7 +80,7 @@ func rgmove(ctx context.Context, t *ToolCall) error {
 	return rginfo(ctx, &ToolCall{Session: t.Session, Name: "clRGinfo", Flags: map[rune]string{}, args: groups, st: st})
 }
 
-// clsnapshot is PowerHA's command of that name.
+// clsnapshot implements PowerHA's command of that name.
 func clsnapshot(ctx context.Context, t *ToolCall) error {
 	var what []rune
 	for _, f := range "carsl" {
@@ -127,7 +127,7 @@ func clsnapshot(ctx context.Context, t *ToolCall) error {
 	return t.clmgr(ctx, "query", "snapshot", name)
 }
 
-// lscluster is AIX's command, as far as this cluster has what it shows. What nobody measures is UNKNOWN.
+// lscluster implements AIX's command, as far as it applies to this cluster. Values that are not measured are UNKNOWN.
 func lscluster(ctx context.Context, t *ToolCall) error {
 	switch {
 	case t.has('m'):
@@ -150,11 +150,11 @@ func lscluster(ctx context.Context, t *ToolCall) error {
 	return nil
 }
 
-// caaState is a node's state in the words of lscluster: whether it is heard, not whether its services run.
+// caaState returns a node's state in lscluster's terms: whether it is reachable, not whether its services run.
 func (t *ToolCall) caaState(n *api.Node) string {
 	s := reachable(n)
 	if n.State == api.NodeIsolated {
-		s = api.Up // by its disk: it lives
+		s = api.Up // its disk shows that it is alive
 	}
 	if n.Name == t.st.Cluster.LocalNode {
 		s += "  NODE_LOCAL"
@@ -196,11 +196,11 @@ func (t *ToolCall) lsNodes() {
 	}
 }
 
-// A contact is a way to another node.
+// A contact is a path to another node.
 type contact struct{ name, state, protocol, status string }
 
-// contacts are the ways to another node: its networks, and the repository volume, which CAA calls dpcom and uses when
-// nothing else is left. To oneself there are none.
+// contacts lists the paths to another node: its networks, and the repository volume, which CAA calls dpcom and uses as
+// a last resort. The local node has none.
 func (t *ToolCall) contacts(n *api.Node) []contact {
 	if n.Name == t.st.Cluster.LocalNode {
 		return nil
@@ -277,7 +277,7 @@ func (t *ToolCall) lsInterface(d *cluster.Definition, n *api.Node, w *api.NodeNe
 	}
 }
 
-// prefixOf is the length of an address's prefix as it is defined; 0: it is not said.
+// prefixOf returns the defined prefix length of an address, or 0 if none is given.
 func prefixOf(d *cluster.Definition, node string, a *api.Address) int {
 	own, network := 0, 0
 	if n := d.Node(node); n != nil {
@@ -295,7 +295,7 @@ func prefixOf(d *cluster.Definition, node string, a *api.Address) int {
 	return firstNonZero(a.Prefix, network, own)
 }
 
-// reporting counts the nodes that are heard.
+// reporting counts the reachable nodes.
 func (t *ToolCall) reporting() int {
 	n := 0
 	for i := range t.st.Nodes {
@@ -309,8 +309,7 @@ func (t *ToolCall) reporting() int {
 // A clusterDisk is one that lscluster shows: the repository volume, or a backup of it.
 type clusterDisk struct{ device, uuid, kind, state, host string }
 
-// disks are the repository volume and its backups. host is the one node of which the state is known beside this one;
-// "*": of all.
+// disks lists the repository volume and its backups. host is the only other node whose state is known, or "*" for all.
 func (t *ToolCall) disks() []clusterDisk {
 	var out []clusterDisk
 	c := &t.st.Cluster
@@ -329,7 +328,7 @@ func (t *ToolCall) disks() []clusterDisk {
 		case api.BackupUnusable, api.BackupLost:
 			d.state = api.Down
 		}
-		if !c.Stale() { // the leader has heard all nodes of it
+		if !c.Stale() { // the leader has all nodes' reports on it
 			d.host = "*"
 		}
 		out = append(out, d)

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// daemonPID is the process that listens on the socket, as the kernel knows it; empty where it does not say (another
-// namespace of processes).
+// daemonPID returns the PID of the process that listens on the socket, according to the kernel. It is empty if the
+// kernel does not say (another PID namespace).
 func (t *ToolCall) daemonPID() string {
 	if t.Client.OverNetwork() {
 		return ""

@@ -2,5 +2,5 @@
 
 package compat
 
-// daemonPID is not known here: AIX's own lssrc says it.
+// daemonPID returns "" here; AIX's own lssrc reports the PID.
 func (t *ToolCall) daemonPID() string { return "" }

@@ -31,7 +31,7 @@ func clinfoSubstate(c *api.Cluster) string {
 	return console.OrUnknown(c.State)
 }
 
-// dump is cldump.
+// dump implements cldump.
 func dump(_ context.Context, t *ToolCall) error {
 	line := strings.Repeat("_", 77)
 	t.line("Obtaining information from Node: %s...", t.st.Cluster.LocalNode)
@@ -77,7 +77,7 @@ func nodeUp(n *api.Node) string {
 	return api.Unknown
 }
 
-// disp is cldisp: the cluster as its applications see it.
+// disp implements cldisp, which shows the cluster by application.
 func disp(ctx context.Context, t *ToolCall) error {
 	d, err := t.definitionOf(ctx)
 	if err != nil {

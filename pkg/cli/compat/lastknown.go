@@ -17,11 +17,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// The tools that show what is defined answer although the daemon is down or has no leader: scripts that start an application by hand in
-// an emergency ask them for addresses, disks and nodes. They then show the definition as this node last applied it,
-// which the daemon keeps beside its state for a break-glass start, and say how old it is. Only root can read it.
+// The tools that show the definition work even if the daemon is down or has no leader, because scripts that start an
+// application by hand in an emergency ask them for addresses, disks and nodes. They then show the definition that this
+// node last applied, and its age. The daemon keeps it next to its state for a break-glass start. Only root can read it.
 
-// A LastKnown is what of last-known.json is shown. Package agent writes the file and says what else is in it.
+// A LastKnown is the displayed part of last-known.json. Package agent writes the file and documents the rest.
 type LastKnown struct {
 	Format     int                 `json:"format"`
 	Written    time.Time           `json:"written"`
@@ -47,8 +47,8 @@ func readLastKnown(stateDir string) (*LastKnown, error) {
 	return k, nil
 }
 
-// WithoutDaemon takes the last known definition where this node's daemon, err says, could not be asked because it does
-// not run. The error is that one, with what was in the way of the definition.
+// WithoutDaemon falls back to the last known definition if err shows that this node's daemon is not running. On failure
+// it returns err, extended with the reason why the definition is unavailable.
 func (t *ToolCall) WithoutDaemon(err error, nodeFile string) error {
 	away, ok := errors.AsType[*client.UnreachableError](err)
 	if !ok || errors.Is(err, fs.ErrPermission) {
@@ -57,8 +57,8 @@ func (t *ToolCall) WithoutDaemon(err error, nodeFile string) error {
 	return t.takeLastKnown(err, nodeFile, away.Socket, "the cluster manager does not run on this node")
 }
 
-// WithoutLeader asks the daemon for the definition. A daemon that has heard from no leader since its start has none, and
-// then the last known one is taken.
+// WithoutLeader asks the daemon for the definition. A daemon that has not heard from a leader since it started has
+// none; the last known one is used then.
 func (t *ToolCall) WithoutLeader(ctx context.Context, nodeFile string) error {
 	_, err := t.definitionOf(ctx)
 	if err == nil || api.CodeOf(err) != api.CodeUnavailable {
@@ -68,7 +68,7 @@ func (t *ToolCall) WithoutLeader(ctx context.Context, nodeFile string) error {
 	return t.takeLastKnown(err, nodeFile, socket, "this node has not heard from the cluster's leader since its cluster manager started")
 }
 
-// takeLastKnown takes the stored definition in the place of the one that the daemon at socket did not give, for the reason why.
+// takeLastKnown uses the stored definition because the daemon at socket did not provide one; why gives the reason.
 func (t *ToolCall) takeLastKnown(err error, nodeFile, socket, why string) error {
 	if t.Client.OverNetwork() {
 		return err
@@ -78,7 +78,7 @@ func (t *ToolCall) takeLastKnown(err error, nodeFile, socket, why string) error 
 		return fmt.Errorf("%w\nclmgr could not find out where this node stores its definition: %w", err, wrong)
 	}
 	if !samePlace(filepath.Dir(socket), node.RunDir) {
-		return err // another daemon was asked, which may be of another cluster
+		return err // another daemon was asked, which may belong to another cluster
 	}
 	k, missing := readLastKnown(node.StateDir)
 	switch {
@@ -108,7 +108,7 @@ func samePlace(a, b string) bool {
 	return err == nil && os.SameFile(x, y)
 }
 
-// age is a time that has passed, in the two largest units that say something.
+// age formats an elapsed time in its two largest significant units.
 func age(d time.Duration) string {
 	d = max(0, d)
 	day := 24 * time.Hour

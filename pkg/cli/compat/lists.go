@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// The small tools of PowerHA that list one kind of thing as it is defined. Inventories and scripts read them by
-// columns: which they are is known from public scripts (facter modules, health checks); the headings are ours.
+// PowerHA's small tools that list the definitions of one kind of object. Inventories and scripts read them by column.
+// The columns are known from public scripts (facter modules, health checks); the headings are ours.
 
-// listTools are those tools.
+// listTools returns those tools.
 func listTools(help grammar.Argument) map[string]Tool {
 	colons := grammar.Argument{"c", "", "for programs: fields separated by colons"}
 	bare := grammar.Argument{"S", "", "with -c: without the heading"}
@@ -81,8 +81,8 @@ func listCluster(ctx context.Context, t *ToolCall) error {
 	return nil
 }
 
-// listNodes has the lines of cltopinfo -n, but for one node, or with -c one line for a node: its name, and for each
-// address label, part, network, type, attribute and address.
+// listNodes prints the lines of cltopinfo -n, but for one node. With -c it prints one line per node: its name, and for
+// each address the label, part, network, type, attribute and address.
 func listNodes(ctx context.Context, t *ToolCall) error {
 	d, err := t.definitionOf(ctx)
 	if err != nil {
@@ -96,7 +96,7 @@ func listNodes(ctx context.Context, t *ToolCall) error {
 	t.eachInterface(d, func(c []string) {
 		rows[c[5]] = append(rows[c[5]], c[0], c[1], c[2], c[3], c[4], c[6])
 		if c[1] == "service" {
-			rows[c[5]] = append(rows[c[5]], "") // PowerHA has a seventh field there, and readers step over it
+			rows[c[5]] = append(rows[c[5]], "") // PowerHA has a seventh field there, which readers skip
 		}
 	})
 	if t.has('c') && !t.has('S') {

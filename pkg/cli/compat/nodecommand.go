@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// nodeCommand is clcmd and cl_nodecmd: a command on all nodes or some, each node's output under its name.
+// nodeCommand implements clcmd and cl_nodecmd: it runs a command on some or all nodes and prints each node's output
+// under its name.
 func nodeCommand(ctx context.Context, t *ToolCall) error {
 	t.Verbatim()
 	r := api.RemoteRequest{ID: t.Flags['i'], Nodes: cluster.SplitList(t.Flags['n'] + "," + t.Flags['m']), Command: &api.FreeCommand{Argv: t.args}}
@@ -43,15 +44,15 @@ func nodeCommand(ctx context.Context, t *ToolCall) error {
 	return t.RemoteEnd(t.Name, &op)
 }
 
-// nodeBlock is what one node wrote, as clcmd of AIX prints it. A node that wrote nothing because nothing ran there has no block.
+// nodeBlock prints one node's output as AIX's clcmd does. It prints no block for a node on which nothing ran.
 func (t *ToolCall) nodeBlock(r *api.RemoteResult) {
 	if r.State == api.RemoteRefused || r.State == api.RemoteUnreachable {
 		return
 	}
 	line := strings.Repeat("-", 31)
 	fmt.Fprintf(t.Out, "%s\nNODE %s\n%s\n", line, r.Node, line)
-	output := r.Output     // as it is: it is the command's own
-	if t.Env.Columns > 0 { // but nobody on a node may drive the administrator's terminal
+	output := r.Output     // unchanged: it is the command's own output
+	if t.Env.Columns > 0 { // but a node must not control the administrator's terminal
 		output = []byte(console.Printable(strings.ReplaceAll(string(output), "\r\n", "\n")))
 	}
 	_, _ = t.Out.Write(output)

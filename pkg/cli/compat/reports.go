@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Reports are those of `clmgr view report`, by PowerHA's names. Each is what one of the tools shows.
+// Reports lists the reports of `clmgr view report`, by PowerHA's names. Each is the output of one of the tools.
 var Reports = []struct{ Name, Tool, doc string }{
 	{"status", "cldump", "the state of the cluster, its nodes and groups"},
 	{"cluster", "cltopinfo", "the topology as it is defined"},
@@ -23,7 +23,7 @@ var Reports = []struct{ Name, Tool, doc string }{
 	{"fsinfo", "cllsfs", "the file systems of groups"},
 }
 
-// ReportView is clmgr view report.
+// ReportView returns the clmgr view report operation.
 func ReportView() grammar.Operation {
 	return grammar.Operation{Class: "report", Since: grammar.Release2, Aliases: []string{"re"}, Usage: "[NAME]", Names: grammar.NamesOptional, Run: viewReport,
 		Doc: "show a report, for example status; without a name, list the reports"}

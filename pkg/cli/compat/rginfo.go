@@ -12,7 +12,7 @@ import (
 // rule is the line of dashes of clRGinfo.
 var rule = strings.Repeat("-", 77)
 
-// rginfo is clRGinfo. The forms are PowerHA's, character by character, because scripts read them.
+// rginfo implements clRGinfo. The formats match PowerHA's character for character, because scripts read them.
 func rginfo(_ context.Context, t *ToolCall) error {
 	groups, err := t.groups(t.args)
 	if err != nil {
@@ -34,7 +34,7 @@ func rginfo(_ context.Context, t *ToolCall) error {
 		t.rgLocations(groups)
 	default:
 		t.rgTable(groups)
-		if t.Env.Columns > 0 { // a terminal: nothing reads the lines but people
+		if t.Env.Columns > 0 { // on a terminal, only people read the output
 			t.line("")
 			session.Concerns(t.Out, &t.st, t.Env.Location)
 		}
@@ -42,7 +42,7 @@ func rginfo(_ context.Context, t *ToolCall) error {
 	return nil
 }
 
-// A table's columns have PowerHA's widths, and are wider where something longer stands in them.
+// A table's columns have PowerHA's widths, and grow to fit longer values.
 type widths struct{ name, state, node int }
 
 func widthsOf(groups []*api.Group) widths {
@@ -69,7 +69,7 @@ func (t *ToolCall) rgTable(groups []*api.Group) {
 	}
 }
 
-// instances prints the rows of one group: its name stands in the first only.
+// instances prints the rows of one group, with its name in the first row only.
 func (t *ToolCall) instances(g *api.Group, last func(node string) string) {
 	name := g.Name
 	for i := range g.Instances {
@@ -137,7 +137,8 @@ func (t *ToolCall) rgTimers(groups []*api.Group) {
 			t.line("")
 		}
 		t.instances(g, func(node string) string {
-			// A timer belongs to the group: it stands where the group is, or, if it is nowhere, in its first row.
+			// A timer belongs to the group: it is shown in the row of the group's node, or in the first row if the
+			// group runs nowhere.
 			on := g.OnlineOn()
 			if len(on) > 0 && on[0] == node || len(on) == 0 && len(g.Instances) > 0 && g.Instances[0].Node == node {
 				return t.timers(g)
@@ -159,8 +160,9 @@ func (t *ToolCall) timers(g *api.Group) string {
 	return strings.Join(out, ", ")
 }
 
-// rgMonitors has PowerHA's columns: the first node's state stands below State, that of each further one below
-// Application state, and the applications of a node, one blank in, below its line. The blank tells them from groups.
+// rgMonitors uses PowerHA's columns: the first node's state appears under State, that of each further node under
+// Application state. A node's applications follow its line, indented by one space, which distinguishes them from
+// groups.
 func (t *ToolCall) rgMonitors(groups []*api.Group) {
 	t.line("%s", rule)
 	t.line("%s%s%sNode", Column("Group Name", t.widths.name), Column("State", t.widths.state), Column("Application state", 29))
@@ -202,9 +204,9 @@ func (t *ToolCall) rgLocations(groups []*api.Group) {
 	}
 }
 
-// rgColon is the form for programs: group, state, node, concurrent or not, policies, site policy, and fields that only
-// sites fill. It ends as PowerHA 7.2.9 does, with 16 fields in all; older releases have 15, so monitoring made for
-// PowerHA cannot count on their number.
+// rgColon prints the format for programs: group, state, node, concurrent or not, policies, site policy, and fields that
+// only sites fill. Like PowerHA 7.2.9 it prints 16 fields; older releases have 15, so monitoring made for PowerHA
+// cannot rely on their number.
 func (t *ToolCall) rgColon(groups []*api.Group) {
 	for _, g := range groups {
 		kind := "non-concurrent"

@@ -17,11 +17,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// What PowerHA's administrators see of its daemons: lssrc, clshowsrv and halevel. Holdfast has one daemon. The
-// subsystems of PowerHA whose work it does have its state, because scripts look for their names. It uses nothing of
-// RSCT, and so says nothing of RSCT's subsystems, which AIX has anyway.
+// The tools with which PowerHA's administrators inspect its daemons: lssrc, clshowsrv and halevel. Holdfast has one
+// daemon. Its state is shown for each PowerHA subsystem that it replaces, because scripts look for their names.
+// Holdfast does not use RSCT, and so does not report RSCT's subsystems, which AIX has anyway.
 
-// A subsystem's name, its group as lssrc has it, and under which heading clshowsrv -v lists it.
+// A subsystemName holds a subsystem's name, its lssrc group, and its heading in clshowsrv -v.
 type subsystemName struct{ name, group, of string }
 
 const (
@@ -42,16 +42,16 @@ func subsystemTools(help grammar.Argument) map[string]Tool {
 	}
 }
 
-// halevel answers without a daemon, as a script asks what is installed.
+// halevel works without a daemon, because scripts use it to find out what is installed.
 func halevel(_ context.Context, t *ToolCall) error {
 	t.line("%s", console.OrUnknown(t.Env.Version))
 	return nil
 }
 
-// errInoperative is what lssrc says when a subsystem that is not running is asked for more than its name.
+// errInoperative is lssrc's message when details of a stopped subsystem are requested.
 const errInoperative = "0513-036 The request could not be passed to the %s subsystem.\nStart the subsystem and try your command again."
 
-// lssrc speaks in AIX's words, with their numbers, because scripts compare them.
+// lssrc uses AIX's messages and message numbers, because scripts compare them.
 func lssrc(ctx context.Context, t *ToolCall) error {
 	complain := func(format string, args ...any) error {
 		fmt.Fprintln(t.Env.Stderr, console.Printable(fmt.Sprintf(format, args...)))
@@ -85,7 +85,7 @@ func lssrc(ctx context.Context, t *ToolCall) error {
 	return nil
 }
 
-// running asks the daemon here for its status, and tells one that does not run from one that may not be asked.
+// running asks the local daemon for its status, and distinguishes a stopped daemon from one that denies access.
 func (t *ToolCall) running(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, toolPatience)
 	defer cancel()
@@ -100,7 +100,8 @@ func (t *ToolCall) running(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-// ipcError is err in the words in which clRGinfo says that no cluster manager can answer it: monitoring looks for them.
+// ipcError rewords err as clRGinfo's message for an unreachable cluster manager, because monitoring looks for that
+// text.
 func (t *ToolCall) ipcError(err error) error {
 	switch {
 	case t.Name != "clRGinfo" && t.Name != "clfindres" || t.Client.OverNetwork():
@@ -112,7 +113,7 @@ func (t *ToolCall) ipcError(err error) error {
 	return err
 }
 
-// notThere reports whether err says that no daemon runs where one was asked.
+// notThere reports whether err means that the daemon is not running.
 func notThere(err error) bool {
 	_, ok := errors.AsType[*client.UnreachableError](err)
 	return ok && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, context.DeadlineExceeded)
@@ -129,7 +130,7 @@ func (t *ToolCall) subsystemTable(list []subsystemName, running bool) {
 	}
 }
 
-// showsrv is clshowsrv.
+// showsrv implements clshowsrv.
 func showsrv(ctx context.Context, t *ToolCall) error {
 	running, err := t.running(ctx)
 	if err != nil {
@@ -207,7 +208,7 @@ func (t *ToolCall) servicesOfNodes(running bool) {
 	t.printSubsystem(&v)
 }
 
-// A Subsystem is what lssrc -ls clstrmgrES shows, for -o json.
+// A Subsystem is the output of lssrc -ls clstrmgrES, for -o json.
 type Subsystem struct {
 	State             string   `json:"state"`
 	Node              string   `json:"node"`
@@ -219,7 +220,7 @@ type Subsystem struct {
 	ForcedDown        []string `json:"forced_down"`
 }
 
-// ShowSubsystem is lssrc -ls clstrmgrES, of this node.
+// ShowSubsystem implements lssrc -ls clstrmgrES for this node.
 func ShowSubsystem(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if n := t.Name(); n != "" && !strings.EqualFold(n, "clstrmgrES") {
 		return exit.Fail(exit.NotFound, "there is no subsystem %q; the only one is clstrmgrES", n)

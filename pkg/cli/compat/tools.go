@@ -22,17 +22,17 @@ import (
 type Tool struct {
 	Usage   string
 	Doc     string
-	Options []grammar.Argument // one letter each; values says what follows the letter, empty: nothing
-	Names   string             // the class of whose objects its words are; empty: of none
-	// blind says that the tool does not need a status: it asks for what it needs.
+	Options []grammar.Argument // one letter each; Values describes the option's value, if any
+	Names   string             // the class whose objects its arguments name, if any
+	// blind means that the tool needs no status and makes its own requests.
 	blind bool
-	// defined says that the tool shows the definition, and so answers although no daemon runs here: see lastknown.go.
+	// Defined means that the tool shows the definition, and so works without a local daemon; see lastknown.go.
 	Defined bool
 	Run     func(ctx context.Context, t *ToolCall) error
 
 	Flags string // the letters; one followed by ':' takes a value
 
-	// NodeFile leads to the stored definition; empty: the system's.
+	// NodeFile locates the stored definition. If empty, the system's node file is used.
 	NodeFile string
 }
 
@@ -101,10 +101,10 @@ func init() {
 	}
 }
 
-// Name is the tool's own, as it is written.
+// Name returns the tool's name in its usual spelling.
 func (x Tool) Name() string { return strings.Fields(x.Usage)[0] }
 
-// FlagValue says what follows an option.
+// FlagValue describes the value that an option takes.
 func (x Tool) FlagValue(letter string) string {
 	for _, o := range x.Options {
 		if o.Name == letter {
@@ -131,7 +131,7 @@ type ToolCall struct {
 
 func (t *ToolCall) has(f rune) bool { _, ok := t.Flags[f]; return ok }
 
-// Main runs a tool: its flags, the status, and the warning that what is shown is old.
+// Main runs a tool: it parses the flags, fetches the status, and warns if that is stale.
 func (x Tool) Main(ctx context.Context, env session.Env, args []string) int {
 	t := &ToolCall{Name: x.Name(), Flags: map[rune]string{}}
 	t.Session = session.New(env, &session.Command{Delim: ":", Options: map[string]string{}})
@@ -165,7 +165,7 @@ func (x Tool) Main(ctx context.Context, env session.Env, args []string) int {
 	return t.Report(x.Run(ctx, t))
 }
 
-// take makes st what the tool shows, and warns of one that is old.
+// take sets the status that the tool shows, and warns if it is stale.
 func (t *ToolCall) take(st *api.Status) {
 	t.st = *st
 	if st.Cluster.Stale() {
@@ -228,7 +228,7 @@ func (t *ToolCall) definitionOf(ctx context.Context) (*cluster.Definition, error
 	return d, err
 }
 
-// groups are those named on the command line, or all.
+// groups returns the groups named on the command line, or all.
 func (t *ToolCall) groups(names []string) ([]*api.Group, error) {
 	var out []*api.Group
 	if len(names) == 0 {
@@ -247,7 +247,7 @@ func (t *ToolCall) groups(names []string) ([]*api.Group, error) {
 	return out, nil
 }
 
-// line prints a line without blanks at its end.
+// line prints a line without trailing spaces.
 func (t *ToolCall) line(format string, args ...any) {
 	fmt.Fprintln(t.Out, strings.TrimRight(console.Printable(fmt.Sprintf(format, args...)), " \t"))
 }
@@ -260,7 +260,7 @@ func Column(s string, width int) string {
 	return s + strings.Repeat(" ", width-len(s))
 }
 
-// stamp is a time as PowerHA's tools print it.
+// stamp formats a time as PowerHA's tools do.
 func (t *ToolCall) stamp(at time.Time) string {
 	return at.In(t.Env.Location).Format("Mon Jan _2 15:04:05 2006")
 }

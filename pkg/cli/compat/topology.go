@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// topinfo is cltopinfo: what is defined, not what is up.
+// topinfo implements cltopinfo, which shows the definition rather than the current state.
 func topinfo(ctx context.Context, t *ToolCall) error {
 	d, err := t.definitionOf(ctx)
 	if err != nil {
@@ -127,7 +127,7 @@ func (t *ToolCall) topGroup(g *cluster.ResourceGroup) {
 	}
 }
 
-// interfaces is cllsif.
+// interfaces implements cllsif.
 func interfaces(ctx context.Context, t *ToolCall) error {
 	d, err := t.definitionOf(ctx)
 	if err != nil {
@@ -140,8 +140,8 @@ func interfaces(ctx context.Context, t *ToolCall) error {
 	return nil
 }
 
-// interfaceColumns are cllsif's, with the widths of its table. What this cluster has not - hardware addresses, global names, aliases
-// for heartbeats - stays empty.
+// interfaceColumns lists cllsif's columns and their widths. Those that do not apply here (hardware addresses, global
+// names, heartbeat aliases) stay empty.
 var interfaceColumns = []struct {
 	name  string
 	width int
@@ -191,7 +191,8 @@ func (t *ToolCall) interfaceLine(c []string) {
 	t.line("%s", strings.Join(out, ":"))
 }
 
-// eachInterface calls show with the columns of each address: of a node its own, then the services that may come there.
+// eachInterface calls show with the columns of each address: first a node's own addresses, then the service addresses
+// that it may host.
 func (t *ToolCall) eachInterface(d *cluster.Definition, show func([]string)) {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
@@ -262,7 +263,7 @@ func (t *ToolCall) interfaceOf(node, network string) string {
 	return ""
 }
 
-// showres is clshowres: the resources of groups as they are defined.
+// showres implements clshowres, which shows the defined resources of groups.
 func showres(ctx context.Context, t *ToolCall) error {
 	d, err := t.definitionOf(ctx)
 	if err != nil {
@@ -344,7 +345,7 @@ func bootAddress(n *api.Node) string {
 	return n.Name
 }
 
-// reachable says whether the node is heard. Silence is not yet a death, and so it is not DOWN.
+// reachable describes whether the node is reachable. Silence does not prove death, so a silent node is not DOWN.
 func reachable(n *api.Node) string {
 	switch n.State {
 	case api.NodeDead:

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// clverify is PowerHA's command of that name.
+// clverify implements PowerHA's command of that name.
 func clverify(ctx context.Context, t *ToolCall) error {
 	fix, err := cluster.ParseBool(orNo(t.Flags['C']))
 	if err != nil {
@@ -22,7 +22,7 @@ func clverify(ctx context.Context, t *ToolCall) error {
 			return exit.Fail(exit.NotFound, "clverify: unexpected word %q; usage: clverify [-h] [-v] [-C yes|no] [cluster]", a)
 		}
 	}
-	// The tools' own limit is for looks at one daemon.
+	// The tools' own timeout is meant for queries to a single daemon.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), session.DefaultTimeout)
 	defer cancel()
 	r, err := t.Client.Verify(ctx, api.VerifyRequest{Fix: fix})

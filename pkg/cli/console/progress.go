@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// A Progress line says what is waited for: on a terminal one line that is written over, with the time; elsewhere a line
-// whenever it changes.
+// A Progress line shows what a command is waiting for. On a terminal it is one line, updated in place, with the time;
+// elsewhere a new line is printed on each change.
 type Progress struct {
 	W        io.Writer
 	Terminal bool
@@ -23,7 +23,7 @@ type Progress struct {
 	idle sync.WaitGroup
 }
 
-// Show shows what is waited for now.
+// Show displays what the command is waiting for now.
 func (p *Progress) Show(text string) {
 	text = strings.ReplaceAll(Printable(text), "\n", " ")
 	p.mu.Lock()
@@ -48,7 +48,7 @@ func (p *Progress) Show(text string) {
 	}
 }
 
-// foldAt is where a line that is not drawn over itself ends, unless its width is known and less.
+// foldAt is the width at which a line that is not updated in place wraps, unless the output is known to be narrower.
 const foldAt = 100
 
 // fold breaks a line longer than at between words, and indents what follows.
@@ -72,7 +72,7 @@ func fold(text string, at int) string {
 	return b.String()
 }
 
-// draw writes the line over itself, cut to the terminal: a longer one would wrap and pile up.
+// draw overwrites the line, truncated to the terminal's width: a longer one would wrap and pile up.
 func (p *Progress) draw() {
 	width := p.Width - 1
 	if width < 10 {
@@ -100,7 +100,7 @@ func (p *Progress) tick(stop <-chan struct{}) {
 	}
 }
 
-// End takes the live line away.
+// End erases the live line.
 func (p *Progress) End() {
 	p.mu.Lock()
 	stop := p.stop

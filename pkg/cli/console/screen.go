@@ -8,17 +8,17 @@ import (
 	"unicode/utf8"
 )
 
-// A Screen is a terminal that people read: long lines are broken between words, and what is bad news has a colour. Output to a pipe or a
-// file never goes through one, so that scripts find whole lines.
+// A Screen is a terminal that people read: long lines wrap between words, and bad news is coloured. Output to a pipe or
+// a file never goes through one, so that scripts get whole lines.
 type Screen struct {
 	to      io.Writer
 	columns int
 	Colour  bool
-	// prompts says that the end of a line may never come: what is written is shown at once. Otherwise a line is held until it is whole,
-	// because tables are written in pieces.
+	// Prompts means that a newline may never come, so output is shown at once. Otherwise a line is buffered until it is
+	// complete, because tables are written in pieces.
 	Prompts bool
-	open    []byte  // the line that is not whole yet
-	Before  *Screen // must have shown all it has, before this one shows something
+	open    []byte  // the incomplete line
+	Before  *Screen // is flushed before this screen shows anything
 }
 
 // narrowest is the fewest columns for which lines are broken.
@@ -29,7 +29,7 @@ func NewScreen(to io.Writer, columns int, colour bool) *Screen {
 	return &Screen{to: to, columns: max(columns, narrowest), Colour: colour}
 }
 
-// Coloured reports whether the terminal is to have colours at all.
+// Coloured reports whether to use colours on the terminal.
 func Coloured(getenv func(string) string) bool {
 	term := getenv("TERM")
 	return getenv("NO_COLOR") == "" && //nolint:misspell // its name, by the convention
@@ -42,7 +42,7 @@ func (s *Screen) Write(p []byte) (int, error) {
 			return 0, err
 		}
 	}
-	if bytes.ContainsAny(p, "\r\x1b") { // a line that is drawn over itself
+	if bytes.ContainsAny(p, "\r\x1b") { // a line that is updated in place
 		if err := s.Flush(); err != nil {
 			return 0, err
 		}
@@ -64,7 +64,7 @@ func (s *Screen) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Flush shows what has no end yet.
+// Flush writes the incomplete line.
 func (s *Screen) Flush() error {
 	if len(s.open) == 0 {
 		return nil
@@ -95,7 +95,7 @@ const (
 
 var badNews = regexp.MustCompile(`\b(?:ERROR|DOWN|FAILED|CRITICAL|WARNING|UNKNOWN)\b`)
 
-// Colours marks the words for states and findings that need somebody.
+// Colours highlights the words for states and findings that need attention.
 func Colours(text string) string {
 	return badNews.ReplaceAllStringFunc(text, func(word string) string {
 		if word == "WARNING" || word == "UNKNOWN" {
@@ -106,10 +106,11 @@ func Colours(text string) string {
 }
 
 var (
-	// aCommand is a line that somebody may want to copy, and not a usage line or a row of a table: it stays in one piece.
+	// aCommand matches a line that a user may want to copy, other than a usage line or a table row. Such a line is not
+	// wrapped.
 	aCommand = regexp.MustCompile(`^\s*(?:[#$] )?(?:clmgr|systemctl|modprobe) [^\[|]*$|` +
 		`^  (?:# .{1,76}$|echo \S+ >|d=\$\(mktemp |mkdir -p |mkfs\.|umount \S*/|sed -i |usermod -u |ip address |chfs -|(?:apt-get|dnf|yum|zypper) install )`)
-	// aMark begins a line and is what the next ones stand below: "ERROR: ", "fix: ", "- ".
+	// aMark matches a line prefix after which continuation lines are aligned: "ERROR: ", "fix: ", "- ".
 	aMark = regexp.MustCompile(`^\s*(?:[^\s:]{1,12}:|[-*]) +`)
 	aGap  = regexp.MustCompile(`\S {2,}`)
 )
@@ -117,8 +118,8 @@ var (
 // IsCommand reports whether a line is a command that somebody may want to copy.
 func IsCommand(line string) bool { return aCommand.MatchString(line) && !aGap.MatchString(line) }
 
-// BreakLine breaks a line that is too long between words, never within one. The rest stands below the last column of a table, or is
-// indented as the line is.
+// BreakLine wraps a long line between words, never within one. The rest is aligned with the last column of a table, or
+// indented like the line.
 func BreakLine(line string, width int) []string {
 	if utf8.RuneCountInString(line) <= width || IsCommand(line) || strings.Contains(line, "\t") {
 		return []string{line}
@@ -140,8 +141,8 @@ func BreakLine(line string, width int) []string {
 	}
 }
 
-// breakAt is the last blank at which a line is not too long, or the first one there is behind a word that is too long itself; -1: the line
-// stays as it is.
+// breakAt returns the last space that keeps the line within width, or the first space after an overlong word. It
+// returns -1 if the line is not to be broken.
 func breakAt(line []rune, from, width int) int {
 	if len(line) <= width {
 		return -1
@@ -159,7 +160,7 @@ func breakAt(line []rune, from, width int) int {
 	return -1
 }
 
-// hanging is how far the second line of a long one is indented.
+// hanging returns the indent of a long line's continuation.
 func hanging(line string, width int) int {
 	column := -1
 	for _, at := range aGap.FindAllStringIndex(line, -1) {

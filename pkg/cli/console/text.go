@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// OrUnknown is s, or UNKNOWN if it is empty.
+// OrUnknown returns s, or UNKNOWN if it is empty.
 func OrUnknown(s string) string {
 	if s == "" {
 		return api.Unknown
@@ -19,7 +19,7 @@ func OrUnknown(s string) string {
 	return s
 }
 
-// OrDash is a list for a table, "-" if it is empty.
+// OrDash formats a list for a table, or returns "-" if it is empty.
 func OrDash(list []string) string {
 	if len(list) == 0 {
 		return "-"
@@ -56,7 +56,7 @@ func Columns(rows [][]string, fold Folder) string {
 	return b.String()
 }
 
-// OrNone is a list in a sentence, "none" if it is empty.
+// OrNone formats a list for a sentence, or returns "none" if it is empty.
 func OrNone(list []string) string {
 	if len(list) == 0 {
 		return "none"
@@ -96,7 +96,7 @@ func Wrap(text string, n int) []string {
 	return append(out, line)
 }
 
-// Join is a list in a sentence: "node1, node2 and node3".
+// Join formats a list for a sentence: "node1, node2 and node3".
 func Join(list []string) string {
 	if len(list) < 2 {
 		return strings.Join(list, "")
@@ -112,7 +112,7 @@ func WriteJSON(w io.Writer, v any) error {
 	return e.Encode(v)
 }
 
-// Printable replaces what could drive a terminal in text that came from elsewhere.
+// Printable replaces terminal control characters in foreign text.
 func Printable(s string) string {
 	return api.PrintableText(s)
 }
@@ -123,12 +123,12 @@ func ReadLine(r io.Reader) string {
 	return strings.TrimRight(line, "\r\n")
 }
 
-// Quoted escapes what would end a value, so that a shell that evaluates the lines sees just text.
+// Quoted escapes characters that would end a value, so that a shell that evaluates the lines sees only text.
 func Quoted(v string) string { return quoter.Replace(Printable(v)) }
 
 var quoter = strings.NewReplacer("\\", "\\\\", "\"", "\\\"", "$", "\\$", "`", "\\`", "\n", " ")
 
-// Count is a number with its noun: "1 node", "2 nodes".
+// Count formats a number with its noun: "1 node", "2 nodes".
 func Count(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
@@ -144,7 +144,7 @@ func IfAny(n int, format string) string {
 	return fmt.Sprintf(format, n)
 }
 
-// Hint is s if b holds, and otherwise empty.
+// Hint returns s if b is true, and "" otherwise.
 func Hint(b bool, s string) string {
 	if b {
 		return s
@@ -170,13 +170,13 @@ func Seconds(f float64) string {
 	return fmt.Sprintf("%d h %d m", int(d.Hours()), int(d.Minutes())%60)
 }
 
-// FirstLine is a text up to its first line end.
+// FirstLine returns s up to its first newline.
 func FirstLine(s string) string {
 	line, _, _ := strings.Cut(s, "\n")
 	return line
 }
 
-// FirstReason is the first of several reasons that are joined by "; ". A cause in brackets stays whole.
+// FirstReason returns the first of several reasons joined by "; ". A cause in brackets is kept whole.
 func FirstReason(s string) string {
 	depth := 0
 	for i := range len(s) {

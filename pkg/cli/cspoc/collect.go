@@ -23,17 +23,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// clmgr manage logs collect: one archive of what all nodes have to show, for whoever helps. Each node takes its secrets out before it gives
-// anything; here the parts are put together, and what is missing is named.
+// clmgr manage logs collect builds one archive of all nodes' diagnostics, for support. Each node removes its secrets
+// before sending anything; this file assembles the parts and reports any that are missing.
 
 const (
-	// awayLimit is how long a node is asked that nobody hears, collectLimit any other, from its first part to its last.
+	// awayLimit is the timeout for an unreachable node, and collectLimit that for any other, from its first part to its
+	// last.
 	awayLimit    = 5 * time.Second
 	collectLimit = 2 * time.Minute
 	summaryName  = "SUMMARY.json"
 )
 
-// Collected is what became of a collection, for -o json and for the archive itself.
+// Collected is the result of a collection, for -o json and for the archive itself.
 type Collected struct {
 	File  string          `json:"file"`
 	Made  time.Time       `json:"made"`
@@ -46,7 +47,7 @@ type collectedNode struct {
 	Collected bool   `json:"collected"`
 	Files     int    `json:"files,omitempty"`
 	Masked    int    `json:"masked,omitempty"` // places where a secret was replaced
-	Error     string `json:"error,omitempty"`  // why there is nothing of it: what it has is UNKNOWN
+	Error     string `json:"error,omitempty"`  // why nothing was collected from it; its data is UNKNOWN
 }
 
 // Missing lists the nodes without logs in the archive.
@@ -60,7 +61,7 @@ func (c *Collected) Missing() []string {
 	return out
 }
 
-// reasons are one line for each node that is missing.
+// reasons returns one line for each missing node.
 func (c *Collected) reasons() string {
 	var out []string
 	for _, n := range c.Nodes {
@@ -71,7 +72,7 @@ func (c *Collected) reasons() string {
 	return strings.Join(out, "\n")
 }
 
-// CollectLogs is clmgr manage logs collect.
+// CollectLogs implements clmgr manage logs collect.
 func CollectLogs(ctx context.Context, s *session.Session, t *grammar.Target) (err error) {
 	if len(t.Names) != 1 || !strings.EqualFold(t.Names[0], "collect") {
 		return exit.Fail(exit.Incorrect, "usage: clmgr manage logs collect [DIRECTORY=path] [NODES=node,...]")
@@ -130,10 +131,10 @@ func CollectLogs(ctx context.Context, s *session.Session, t *grammar.Target) (er
 	return toldCollected(s, &out)
 }
 
-// errIncomplete is a collection that some node has no part in: the archive stays.
+// errIncomplete means that some node is missing from the collection. The archive is kept.
 var errIncomplete = errors.New("incomplete")
 
-// errArchive is a failure to write the archive, which no other node helps.
+// errArchive means that the archive could not be written, so trying other nodes is pointless.
 var errArchive = errors.New("could not write the archive")
 
 func toldCollected(s *session.Session, out *Collected) error {
@@ -156,14 +157,14 @@ func toldCollected(s *session.Session, out *Collected) error {
 	return exit.Fail(exit.Failed, "%s does not contain the logs of %d of %d nodes:\n%s%w", out.File, len(missing), len(out.Nodes), out.reasons(), hiddenError{errIncomplete})
 }
 
-// hiddenError is found by errors.Is and says nothing.
+// hiddenError matches errors.Is but has no message.
 type hiddenError struct{ error }
 
 func (hiddenError) Error() string { return "" }
 
 func (h hiddenError) Unwrap() error { return h.error }
 
-// collectFrom is whom to ask: the named nodes, or all; a node without a cluster asks itself.
+// collectFrom returns the nodes to ask: the named ones, or all. A node without a cluster asks itself.
 func collectFrom(ctx context.Context, s *session.Session) (*api.Status, []string, error) {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -225,7 +226,7 @@ func collectNode(ctx context.Context, s *session.Session, limit time.Duration, n
 	return repack(tmp, prefix, w, one)
 }
 
-// repack copies the files of a node's archive. Their names are a node's word: none leads out of the directory.
+// repack copies the files of a node's archive. The node supplies their names, so none may lead out of the directory.
 func repack(r io.Reader, prefix string, w *tar.Writer, one *collectedNode) error {
 	z, err := gzip.NewReader(r)
 	if err != nil {
@@ -245,7 +246,7 @@ func repack(r io.Reader, prefix string, w *tar.Writer, one *collectedNode) error
 			return fmt.Errorf("its archive contains an unexpected file %q", h.Name)
 		}
 		left -= h.Size
-		text, err := io.ReadAll(in) // at most api.MaxLogsFile and a little, by what a node may put there
+		text, err := io.ReadAll(in) // a node may put little more than api.MaxLogsFile there
 		if err != nil {
 			return fmt.Errorf("could not read its archive: %w", err)
 		}

@@ -15,7 +15,7 @@ import (
 // cryptLetters are the digits of both forms.
 const cryptLetters = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-// hashes makes both forms, with a new salt.
+// hashes computes both forms with a new salt.
 func hashes(password string) (linux, aix string, err error) {
 	salt := make([]byte, 16)
 	_, _ = rand.Read(salt) // never fails (crypto/rand)
@@ -28,7 +28,7 @@ func hashes(password string) (linux, aix string, err error) {
 	return HashLinux(password, string(salt)), aix, nil
 }
 
-// HashLinux is SHA-512 crypt, with the number of rounds that is meant where none is written.
+// HashLinux computes SHA-512 crypt with the default number of rounds.
 func HashLinux(password, salt string) string {
 	return "$6$" + salt + "$" + string(crypt.KeySHACrypt(sha512.New, []byte(password), []byte(salt), 5000))
 }
@@ -52,5 +52,5 @@ func hashAIX(password, salt string, cost int) (string, error) {
 	for ; len(sum) >= 3; sum = sum[3:] {
 		out = letters(out, uint(sum[0])<<16|uint(sum[1])<<8|uint(sum[2]), 4)
 	}
-	return string(letters(out, uint(sum[0])<<16, 2)), nil // of the last byte AIX writes what is below it: nothing
+	return string(letters(out, uint(sum[0])<<16, 2)), nil // AIX writes only two digits for the last byte
 }

@@ -18,9 +18,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Disks belong to the nodes and not to the definition. Each node calls them otherwise, so they are compared by what is the same everywhere.
+// Disks belong to the nodes, not to the definition. Their names differ between nodes, so they are compared by an
+// identifier that is the same everywhere.
 
-// DiskQuery is clmgr query physical_volume.
+// DiskQuery returns the clmgr query physical_volume operation.
 func DiskQuery() grammar.Operation {
 	return grammar.Operation{Class: "physical_volume", Since: grammar.Release2, Aliases: []string{"pv", "disk"}, Usage: "[NAME[,NAME]] [TYPE=available]", Names: grammar.NamesListOpt, Run: queryDisks,
 		Doc: "the disks of all nodes. Each disk is shown once, with the identifier that is the same on every node (on AIX the PVID), its " +
@@ -32,13 +33,13 @@ func DiskQuery() grammar.Operation {
 type sharedDisk struct {
 	api.Disk
 	nodes  []string // that see it
-	names  []string // what they call it, in the same order
+	names  []string // their names for it, in the same order
 	active []string // nodes where its volume group is active
 }
 
 func (d *sharedDisk) called(name string) bool { return d.ID == name || slices.Contains(d.names, name) }
 
-// compareDisks puts together what the nodes have said. A disk without an identifier cannot be known again on another node.
+// compareDisks merges the nodes' answers. A disk without an identifier cannot be recognised on another node.
 func compareDisks(op *api.RemoteOperation) []*sharedDisk {
 	var out []*sharedDisk
 	by := map[string]*sharedDisk{}
@@ -92,7 +93,7 @@ func (d *sharedDisk) record() session.Record {
 		{"CURRENT_NODE", strings.Join(d.active, ",")}, {"USE", d.Use}, {"NODES", strings.Join(d.nodes, ",")}, {"NAMES", strings.Join(names, ",")}}
 }
 
-// askForDisks asks the nodes, all if none is named, and adds what the definition says of the disks.
+// askForDisks asks the named nodes, or all, and adds each disk's use in the definition.
 func askForDisks(ctx context.Context, s *session.Session, what string, nodes []string) ([]*sharedDisk, *api.RemoteOperation, error) {
 	op, err := s.Remote(ctx, what, api.RemoteRequest{Nodes: nodes, Disks: &api.DiskQuery{}})
 	if err != nil {
@@ -111,7 +112,7 @@ func askForDisks(ctx context.Context, s *session.Session, what string, nodes []s
 		return nil, nil, err
 	}
 	list := compareDisks(&op)
-	if st, err := s.Client.Status(ctx); err == nil { // a disk has the name that it has here
+	if st, err := s.Client.Status(ctx); err == nil { // use the local name of a disk
 		for _, d := range list {
 			if at := slices.Index(d.nodes, st.Cluster.LocalNode); at >= 0 {
 				d.Name = d.names[at]
@@ -126,7 +127,7 @@ func askForDisks(ctx context.Context, s *session.Session, what string, nodes []s
 	return list, &op, nil
 }
 
-// defined says what the definition has the disk for.
+// defined describes the disk's use in the definition.
 func (d *sharedDisk) defined(def *cluster.Definition) string {
 	is := func(device string) bool {
 		return device != "" && (device == d.ID || slices.Contains(d.names, strings.TrimPrefix(device, "/dev/")) || slices.Contains(d.names, strings.TrimPrefix(device, "/dev/r")))
@@ -174,7 +175,7 @@ func queryDisks(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	return s.PrintChosen("physical_volume", records)
 }
 
-// tableOfDisks is as lspv shows disks: name, identifier, volume group and state. Size and nodes stand behind.
+// tableOfDisks prints disks as lspv does: name, identifier, volume group and state, followed by size and nodes.
 func tableOfDisks(s *session.Session, list []*sharedDisk) {
 	wide, longest := 15, 18
 	for _, d := range list {
@@ -199,7 +200,7 @@ func tableOfDisks(s *session.Session, list []*sharedDisk) {
 	}
 }
 
-// SameDisks turns the names that one hand types, as hdisk3, into what names the disks on every node.
+// SameDisks converts local disk names, such as hdisk3, into identifiers that are valid on every node.
 func SameDisks(ctx context.Context, s *session.Session, what string, disks []string) ([]string, error) {
 	short := func(d string) bool { return !strings.HasPrefix(d, "/") && !api.IsPVID(d) }
 	if !slices.ContainsFunc(disks, short) {

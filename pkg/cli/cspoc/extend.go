@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// ParseSize reads a size in bytes, which must have a unit: 10 alone may be meant in anything.
+// ParseSize parses a size into bytes. A unit is required, because a bare 10 is ambiguous.
 func ParseSize(text string) (int64, bool) {
 	text = strings.TrimSpace(text)
 	n, err := units.RAMInBytes(text)
@@ -32,7 +32,7 @@ func ExtendFileSystem(ctx context.Context, s *session.Session, t *grammar.Target
 		}
 		c.Bytes, c.More = n, more
 	}
-	// The kernel finishes what it has begun, however long that takes; nobody is served by a node that stops listening.
+	// The kernel finishes the resize however long it takes, so it does not help if the node stops waiting.
 	op, err := s.Remote(ctx, t.WhatOf(""), api.RemoteRequest{Storage: &c, Timeout: api.MaxRemoteTimeout})
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// CollectionAttrs are what the commands for file collections take.
+// CollectionAttrs are the arguments of the commands for file collections.
 var CollectionAttrs = []grammar.Argument{
 	{"SOURCE", "node", "the node to copy from (default: SOURCE of the collection)"},
 	{"NODES", "node[,node]", "only these nodes and the source"},
@@ -23,12 +23,12 @@ var CollectionAttrs = []grammar.Argument{
 	grammar.TimeoutAttr,
 }
 
-// SyncCollections brings file collections into step.
+// SyncCollections synchronises file collections.
 func SyncCollections(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return collections(ctx, s, t, false)
 }
 
-// VerifyCollections says what differs, and changes nothing.
+// VerifyCollections reports differences and changes nothing.
 func VerifyCollections(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return collections(ctx, s, t, true)
 }
@@ -96,8 +96,8 @@ func collectionsEnd(s *session.Session, what string, op *api.RemoteOperation, co
 	return nil
 }
 
-// SyncWithCluster brings those collections into step that go with each sync of the cluster. The definition is active by then, and stays
-// so whatever becomes of the files.
+// SyncWithCluster synchronises the collections that accompany each cluster sync. The definition is already active, and
+// stays so even if the files fail.
 func SyncWithCluster(ctx context.Context, s *session.Session) error {
 	short, cancel := s.Limited(ctx)
 	defer cancel()
@@ -116,7 +116,7 @@ func SyncWithCluster(ctx context.Context, s *session.Session) error {
 	}
 	what := "sync file_collection " + strings.Join(names, ",")
 	op, err := s.Remote(ctx, what, api.RemoteRequest{Collection: &api.CollectionSync{Names: slices.Clone(names)}})
-	if err == nil && s.Form == session.FormJSON { // one answer: that of the sync
+	if err == nil && s.Form == session.FormJSON { // print only one answer, that of the sync
 		if failed := op.Failed(); len(failed) > 0 {
 			err = fmt.Errorf("%s: not done on %s", what, strings.Join(failed, ", "))
 		}

@@ -21,7 +21,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Users and groups of users, the same on all nodes. They are no part of the definition: each node's own files have them.
+// Users and groups of users, kept the same on all nodes. They are stored in each node's own files, not in the
+// definition.
 
 var (
 	// UserWords are the other names of the class user.
@@ -52,7 +53,7 @@ var (
 	}, AccountNodes...)
 )
 
-// ChangeAccount is add, modify and delete of users and groups.
+// ChangeAccount implements add, modify and delete for users and groups.
 func ChangeAccount(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	c := api.AccountChange{Op: api.AccountOp(t.Action.Name), Group: t.Operation.Class == "group", Name: t.Name()}
 	r := api.RemoteRequest{Account: &c}
@@ -87,7 +88,7 @@ func ChangeAccount(ctx context.Context, s *session.Session, t *grammar.Target) e
 	return failed
 }
 
-// accountNodes reads on which nodes it is to be done.
+// accountNodes reads the target nodes from the command line.
 func accountNodes(ctx context.Context, s *session.Session, r *api.RemoteRequest) error {
 	nodes, byNode := s.Take("NODES")
 	group, byGroup := s.Take("RESOURCE_GROUP")
@@ -143,9 +144,9 @@ func accountWords(s *session.Session, c *api.AccountChange) error {
 		}
 		c.Locked = &locked
 	}
-	before := *c // without the password, which nobody is asked for in vain
+	before := *c // check without the password, to avoid prompting needlessly
 	if before.Op == api.AccountModify && (has(s, "PASSWORD") || has(s, "PASSWORD_FILE")) {
-		before.Op = api.AccountAdd // it may be all that changes
+		before.Op = api.AccountAdd // the password may be the only change
 	}
 	r := api.RemoteRequest{Account: &before}
 	if err := r.Check(); err != nil {
@@ -166,7 +167,7 @@ func has(s *session.Session, attr string) bool {
 // maxPassword bounds a password, in bytes.
 const maxPassword = 255
 
-// password reads the password that was announced; empty: none was.
+// password reads the password if the command line announced one, and returns "" otherwise.
 func password(s *session.Session, name string) (string, error) {
 	how, ask := s.Take("PASSWORD")
 	file, read := s.Take("PASSWORD_FILE")
@@ -217,7 +218,8 @@ func askPassword(s *session.Session, name string) (string, error) {
 	return said[0], nil
 }
 
-// passwordFile reads the first line. A file that others can read is refused, because they have had the password then.
+// passwordFile reads the first line of a file. A file that others can read is refused, because the password is then
+// already exposed.
 func passwordFile(s *session.Session, name string) (string, error) {
 	in := s.Env.Stdin
 	if name != "-" {
@@ -242,7 +244,7 @@ func passwordFile(s *session.Session, name string) (string, error) {
 	return strings.TrimSuffix(line, "\r"), nil
 }
 
-// changeOne has one user or group changed, and prints what became of it on each node.
+// changeOne changes one user or group and prints the result for each node.
 func changeOne(ctx context.Context, s *session.Session, t *grammar.Target, r api.RemoteRequest) error {
 	what := t.What() + " " + r.Account.Name
 	op, err := s.Remote(ctx, what, r)
@@ -267,7 +269,7 @@ func changeOne(ctx context.Context, s *session.Session, t *grammar.Target, r api
 	return s.RemoteEnd(what, &op)
 }
 
-// QueryAccounts shows users and groups, and in what the nodes differ.
+// QueryAccounts shows users and groups, and how they differ between nodes.
 func QueryAccounts(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	r := api.RemoteRequest{}
 	if err := accountNodes(ctx, s, &r); err != nil {
@@ -318,14 +320,14 @@ func QueryAccounts(ctx context.Context, s *session.Session, t *grammar.Target) e
 	return s.PrintChosen(t.Operation.Class, records)
 }
 
-// A sameAccount is one user or group as the first node has it that does, and what is otherwise elsewhere.
+// A sameAccount is a user or group as defined on the first node that has it, with the differences on other nodes.
 type sameAccount struct {
 	api.Account
 	nodes, missing, unknown []string
 	differs                 []string // "node2: ID=1005"
 }
 
-// compareAccounts puts together what the nodes have said, by name.
+// compareAccounts merges the nodes' answers by name.
 func compareAccounts(op *api.RemoteOperation) []*sameAccount {
 	by := map[string]*sameAccount{}
 	for i := range op.Nodes {
@@ -359,7 +361,7 @@ func compareAccounts(op *api.RemoteOperation) []*sameAccount {
 	return out
 }
 
-// accountDiffers lists what b has otherwise than a.
+// accountDiffers lists the attributes in which b differs from a.
 func accountDiffers(a, b *api.Account) string {
 	var out []string
 	x, y := accountRecord(a), accountRecord(b)

@@ -150,7 +150,7 @@ func setPolicy(ctx context.Context, s *session.Session, t *grammar.Target, attr 
 	return s.Changed(ctx, what, reply, fmt.Sprintf("%s: %s is %s (%s)", console.Join(groups), attr, value, attribute.PolicyWords(value)))
 }
 
-// SetFallover is clmgr set failover.
+// SetFallover implements clmgr set failover.
 func SetFallover(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	policy, given := s.Options["p"]
 	dynamic := false
@@ -187,12 +187,12 @@ func setDynamic(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	return setPolicy(ctx, s, t, "FALLOVER", grammar.FalloverModes)
 }
 
-// SetFallback is clmgr set fallback.
+// SetFallback implements clmgr set fallback.
 func SetFallback(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return setPolicy(ctx, s, t, "FALLBACK", grammar.FallbackModes)
 }
 
-// SetStartup is clmgr set startup.
+// SetStartup implements clmgr set startup.
 func SetStartup(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return setPolicy(ctx, s, t, "STARTUP", grammar.StartupModes)
 }
@@ -221,7 +221,7 @@ func clusterFile(s *session.Session, t *grammar.Target) (api.DefinitionText, err
 	return s.CheckedFile(name)
 }
 
-// Diff is clmgr diff.
+// Diff implements clmgr diff.
 func Diff(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()

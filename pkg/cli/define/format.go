@@ -21,10 +21,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// leastVolume is the size of a volume's file that is made when nobody names another.
+// leastVolume is the default size of a newly created volume file.
 const leastVolume = 64 << 20
 
-// FormatVolume formats a repository volume, and makes its file first where there is none. Without a name it is the first that is not formatted yet.
+// FormatVolume formats a repository volume, first creating its file if there is none. Without a name it picks the first
+// unformatted volume.
 func FormatVolume(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	r := api.Request{ID: client.NewID(), Op: api.OpFormat}
 	if v, ok := s.Take("OVERWRITE"); ok {
@@ -79,8 +80,8 @@ func FormatVolume(ctx context.Context, s *session.Session, t *grammar.Target) er
 	return s.Finish(ctx, what, reply, goal.Goal{
 		Missing: func(st *api.Status) []string { return goal.VoteMissing(st) },
 		Done:    func(*api.Status) string { return done },
-		// The vote is nothing that the cluster plans: a process starts for it, claims the volume, takes over the log. A cluster that is
-		// settled meanwhile says nothing of it.
+		// The cluster does not plan the vote: a process starts for it, claims the volume and takes over the log. A
+		// settled cluster therefore says nothing about the vote.
 		Failed: func(st *api.Status) string {
 			if time.Since(began) < goal.VoteComes {
 				return ""
@@ -97,7 +98,7 @@ func FormatVolume(ctx context.Context, s *session.Session, t *grammar.Target) er
 	})
 }
 
-// unformatted finds the volume that is meant.
+// unformatted finds the volume to format.
 func unformatted(d *cluster.Definition, name string) (*cluster.Repository, error) {
 	var names []string
 	for i := range d.Repositories {
@@ -117,7 +118,8 @@ func unformatted(d *cluster.Definition, name string) (*cluster.Repository, error
 	return nil, exit.Fail(exit.NotFound, "there is no repository %q%s; the repositories are: %s", name, cluster.DidYouMean(name, names), strings.Join(names, ", "))
 }
 
-// lacksFile reports whether the path is that of a file which does not exist, as this node sees it. Among the devices nothing is made.
+// lacksFile reports whether the path names a file that does not exist on this node. Files are never created among the
+// devices.
 func lacksFile(s *session.Session, p string) bool {
 	if s.Client.OverNetwork() || strings.HasPrefix(path.Clean(p), "/dev/") {
 		return false

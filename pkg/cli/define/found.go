@@ -18,9 +18,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Founding a cluster by what is typed: nodes, their addresses, and the volumes that have the third vote.
+// This file creates a cluster from the command line: nodes, their addresses, and the volumes that provide the third
+// vote.
 
-// clusterFromNodes makes the first definition. What is wrong with it is said here, in the words of the command.
+// clusterFromNodes builds the first definition. It reports errors here, in the terms of the command line.
 func clusterFromNodes(ctx context.Context, s *session.Session, c *api.CreateCluster) error {
 	var names []string
 	if v, ok := s.Take("NODES"); ok {
@@ -90,7 +91,7 @@ func firstDefinition(c *api.CreateCluster, volumes []cluster.Repository) *cluste
 	return d
 }
 
-// thisNode is the name of this machine among those that were typed: as its node file says, else as its host name says, else the first.
+// thisNode picks this machine from the given names: by its node file, else by its host name, else the first.
 func thisNode(ctx context.Context, s *session.Session, names []string) (string, error) {
 	host, err := os.Hostname()
 	short, _, _ := strings.Cut(host, ".")
@@ -117,7 +118,7 @@ func thisNode(ctx context.Context, s *session.Session, names []string) (string, 
 	return own[len(own)-1], nil
 }
 
-// firstVolumes are the repository volumes that are named with the cluster. Each is called by the last part of its path.
+// firstVolumes returns the repository volumes given with the cluster. Each is named after the last element of its path.
 func firstVolumes(ctx context.Context, s *session.Session) ([]cluster.Repository, error) {
 	var out []cluster.Repository
 	for _, attr := range []string{"REPOSITORIES", "REPOSITORY"} {
@@ -147,7 +148,8 @@ func firstVolumes(ctx context.Context, s *session.Session) ([]cluster.Repository
 	return out, nil
 }
 
-// lookForAddresses warns of an address that is said to be this node's and is not: nobody would reach it there.
+// lookForAddresses warns about an address that is given for this node but not configured on it, so the node would be
+// unreachable there.
 func lookForAddresses(s *session.Session, self string, given map[string]string) {
 	own := ownPrefixes()
 	for _, w := range slices.Sorted(maps.Keys(given)) {
@@ -164,11 +166,11 @@ func lookForAddresses(s *session.Session, self string, given map[string]string) 
 	}
 }
 
-// findAddresses fills in the addresses that were not given: those to which the nodes' names lead. This node's own name often leads to a loopback
-// address, and then its address is the one in the others' subnet.
+// findAddresses fills in missing addresses by resolving the nodes' names. This node's own name often resolves to a
+// loopback address; its address in the others' subnet is used then.
 func findAddresses(ctx context.Context, s *session.Session, self string, names []string, addresses map[string]map[string]string) error {
 	network := DefaultNetwork
-	for _, n := range names { // addresses that were given say how the network is called
+	for _, n := range names { // the given addresses determine the network's name
 		for w := range addresses[n] {
 			if len(addresses[n]) == 1 {
 				network = w
@@ -242,7 +244,7 @@ func ChooseAddresses(self string, names []string, found map[string][]netip.Addr,
 	}
 	if a, ok := pick(found[self]); ok {
 		out[self] = a.String()
-		for _, p := range own { // the length tells the subnet, by which later input is checked
+		for _, p := range own { // the length gives the subnet, against which later input is checked
 			if p.Addr() == a {
 				out[self] = p.String()
 			}

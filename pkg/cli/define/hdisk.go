@@ -13,9 +13,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// A repository on AIX is typed as for PowerHA: hdisk2, or a PVID. hdisk2 is meant as this node has it, so the definition gets the PVID.
+// A repository on AIX is given as in PowerHA: hdisk2, or a PVID. The name hdisk2 is local to this node, so the
+// definition stores the PVID.
 
-// diskPath makes a path of hdisk2 or of a PVID, and leaves anything else as it is.
+// diskPath converts hdisk2 or a PVID to a path, and returns anything else unchanged.
 func diskPath(typed string) string {
 	switch {
 	case strings.Contains(typed, "/"):
@@ -27,7 +28,7 @@ func diskPath(typed string) string {
 	return typed
 }
 
-// volumeName is the name of a repository that was given by its path.
+// volumeName returns the name of a repository that was given by its path.
 func volumeName(device string) string {
 	if id := host.PVID(device); id != "" {
 		return "pv" + id
@@ -46,7 +47,7 @@ func isAIXDisk(s *session.Session, device string) bool {
 	return host.OnAIX()
 }
 
-// sharedName is the path by which all nodes find the device. It refuses an AIX disk that cannot be a repository.
+// sharedName returns the path by which all nodes find the device. It refuses an AIX disk that cannot be a repository.
 func sharedName(ctx context.Context, s *session.Session, device string) (string, error) {
 	if !isAIXDisk(s, device) {
 		return device, nil

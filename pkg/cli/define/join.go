@@ -19,10 +19,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// DefaultNetwork is the name of the first network when none is said; PowerHA's discovery would call it so.
+// DefaultNetwork is the default name of the first network, the one that PowerHA's discovery would choose.
 const DefaultNetwork = "net_ether_01"
 
-// AddCluster founds a cluster.
+// AddCluster creates a cluster.
 func AddCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	c := api.CreateCluster{Name: t.Name()}
 	ttl, err := TTL(s)
@@ -75,7 +75,7 @@ func AddCluster(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	return nil
 }
 
-// TTL takes the attribute TTL; 0: it was not given.
+// TTL consumes the attribute TTL. It returns 0 if it was not given.
 func TTL(s *session.Session) (time.Duration, error) {
 	v, ok := s.Take("TTL")
 	if !ok {
@@ -151,8 +151,8 @@ func isAddress(s string) bool {
 	return err == nil
 }
 
-// AddNode puts a node into the definition and prints its token. A node without an address, and a cluster whose members have none, would make a
-// token that cannot work.
+// AddNode adds a node to the definition and prints its token. The token could not work if the node, or the cluster's
+// members, had no address.
 func AddNode(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	resolveCommPath(ctx, s)
 	if err := t.KnownAttributes(s.Set); err != nil {
@@ -232,7 +232,7 @@ func canBeJoined(d *cluster.Definition) error {
 		"modify node %s ADDRESSES=%s:address/prefix", node, first, node, network)
 }
 
-// changedQuietly waits as changed does, and leaves the last word to the caller.
+// changedQuietly waits like changed, but leaves the final message to the caller.
 func changedQuietly(ctx context.Context, s *session.Session, what string, reply api.Reply) error {
 	quiet := *s
 	c := *s.Command
@@ -241,7 +241,7 @@ func changedQuietly(ctx context.Context, s *session.Session, what string, reply 
 	return quiet.Changed(ctx, what, reply, "")
 }
 
-// AddToken is clmgr add token.
+// AddToken implements clmgr add token.
 func AddToken(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ttl, err := TTL(s)
 	if err != nil {
@@ -276,8 +276,8 @@ func newToken(ctx context.Context, s *session.Session, node string, ttl time.Dur
 	return nil
 }
 
-// printToken prints, on a terminal, the command and the token on lines of their own: what is typed as an argument everybody on the machine can see
-// in the list of processes. A script gets the line of the first release, which it may run as it stands.
+// printToken prints the command and the token on separate lines on a terminal, because every user of the machine can
+// see arguments in the process list. A script gets the first release's single line, which it can run as is.
 func printToken(s *session.Session, tok api.JoinToken) {
 	life := ""
 	if tok.Expires > 0 {
@@ -290,7 +290,7 @@ func printToken(s *session.Session, tok api.JoinToken) {
 	fmt.Fprintf(s.Out, "run on %s, as root%s:\n  clmgr join cluster\nand enter this token:\n  TOKEN=%s\n", console.Printable(tok.Node), life, console.Printable(tok.Token))
 }
 
-// JoinCluster is clmgr join cluster.
+// JoinCluster implements clmgr join cluster.
 func JoinCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	token, err := token(s)
 	if err != nil {
@@ -324,7 +324,7 @@ func JoinCluster(ctx context.Context, s *session.Session, t *grammar.Target) err
 	})
 }
 
-// unseen waits until the log knows this node's boot: before that its cluster services cannot be started. A newcomer
+// unseen waits until the log has recorded this node's boot; its cluster services cannot start before that. A new member
 // hears from the leader before it has the log, and until then its status has no nodes.
 func unseen(st *api.Status) []string {
 	switch n := st.Node(st.Cluster.LocalNode); {
@@ -336,8 +336,8 @@ func unseen(st *api.Status) []string {
 	return nil
 }
 
-// token finds the join token: given, in a file, asked for on a terminal, or else on standard input. On the command line other users of the
-// machine can see it; it is good once and not for long, and the other ways are there.
+// token gets the join token from the command line, a file, a terminal prompt, or else standard input. Other users of
+// the machine can see it on the command line, but it is single-use and short-lived, and the alternatives exist.
 func token(s *session.Session) (string, error) {
 	v, given := s.Take("TOKEN")
 	file, inFile := s.Take("TOKEN_FILE")

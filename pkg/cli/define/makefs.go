@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// NewFileSystemAttrs make a file system, and do not only define one.
+// NewFileSystemAttrs are the arguments that create a file system rather than just define one.
 var NewFileSystemAttrs = []grammar.Argument{
 	{"VOLUME_GROUP", "volume_group", "create the file system in this volume group, on a new logical volume with the name of the file system. " +
 		"This happens on the node that runs the group of the volume group. The file system is then added to that group. Without " +
@@ -34,7 +34,7 @@ var NewFileSystemAttrs = []grammar.Argument{
 	{"SIZE_PER_UNIT", "megabytes|gigabytes|512bytes", "the unit of UNITS (default megabytes)"},
 }
 
-// AddFileSystem defines a file system, and makes it first when its volume group is named.
+// AddFileSystem defines a file system, creating it first if its volume group is named.
 func AddFileSystem(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	volumes, made := s.Take("VOLUME_GROUP")
 	disks, fresh := s.Take("PHYSICAL_VOLUMES")
@@ -64,7 +64,7 @@ func AddFileSystem(ctx context.Context, s *session.Session, t *grammar.Target) e
 	for i := range s.Set {
 		switch a := &s.Set[i]; {
 		case strings.EqualFold(a.Attribute, "TYPE") && strings.EqualFold(a.Value, "enhanced"):
-			a.Value = "" // PowerHA's word for the system's own
+			a.Value = "" // PowerHA's word for the system's default type
 		case strings.EqualFold(a.Attribute, "TYPE"):
 			n.Type = a.Value
 		case strings.EqualFold(a.Attribute, "MOUNT_POINT") || strings.EqualFold(a.Attribute, "MOUNTPOINT"):
@@ -104,7 +104,8 @@ func newSize(s *session.Session) (int64, bool, error) {
 	return 0, false, nil
 }
 
-// makeFileSystem makes it where its volume group is active, and then has the definition take it in: what the definition would refuse is not made.
+// makeFileSystem creates the file system where its volume group is active, then adds it to the definition. It creates
+// nothing that the definition would reject.
 func makeFileSystem(ctx context.Context, s *session.Session, t *grammar.Target, n api.NewFileSystem) error {
 	what := t.What() + " " + n.Name
 	def, _, err := s.Definition(ctx)
@@ -136,7 +137,7 @@ func makeFileSystem(ctx context.Context, s *session.Session, t *grammar.Target, 
 			}
 			if fresh {
 				var has []attribute.Assignment
-				if api.IsPVID(n.Disks[0]) { // by which a node finds it that does not know it yet
+				if api.IsPVID(n.Disks[0]) { // lets a node find it that does not know it yet
 					has = []attribute.Assignment{{Attribute: "PHYSICAL_VOLUMES", Value: strings.Join(n.Disks, ",")}}
 				}
 				if err := grammar.ClassNamed("volume_group").Add(d, n.VolumeGroup, has); err != nil {
@@ -178,7 +179,7 @@ func makeFileSystem(ctx context.Context, s *session.Session, t *grammar.Target, 
 		made.Node, group))
 }
 
-// ExtendVolumeGroup gives a volume group disks, where it is used.
+// ExtendVolumeGroup adds disks to a volume group on the node where it is active.
 func ExtendVolumeGroup(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	disks, _ := s.Take("PHYSICAL_VOLUMES")
 	c := api.StorageChange{VolumeGroup: t.Name(), Disks: cluster.SplitList(disks)}
@@ -202,7 +203,7 @@ func ExtendVolumeGroup(ctx context.Context, s *session.Session, t *grammar.Targe
 	return s.RemoteEnd(t.WhatOf(""), &op)
 }
 
-// DeleteFileSystems takes file systems out of the definition, and with DESTROY one out of the world.
+// DeleteFileSystems removes file systems from the definition. With DESTROY it also destroys one on disk.
 func DeleteFileSystems(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	destroy := false
 	if v, ok := s.Take("DESTROY"); ok {
@@ -243,7 +244,7 @@ func DeleteFileSystems(ctx context.Context, s *session.Session, t *grammar.Targe
 		return err
 	}
 	reply, err := s.Edit(ctx, what, func(d *cluster.Definition) error {
-		if g := d.Group(group); g != nil { // it leaves this group; whatever else names it is in the way
+		if g := d.Group(group); g != nil { // it leaves this group; any other reference blocks the deletion
 			g.FileSystems = slices.DeleteFunc(g.FileSystems, func(f string) bool { return f == t.Name() })
 		}
 		return t.Class.Delete(d, t.Name(), false)

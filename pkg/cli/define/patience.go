@@ -13,8 +13,8 @@ import (
 // timingsLimit is how long a command waits for the nodes to use new timings. A watchdog may never take them.
 const timingsLimit = 10 * time.Second
 
-// edit is Session.Edit. If the change is about timings, it waits until the nodes use them, and returns what the
-// cluster bears then, as the end of the command's sentence.
+// edit wraps Session.Edit. If the change affects timings, it waits until the nodes use them, and returns the cluster's
+// new tolerance as the end of the command's message.
 func edit(ctx context.Context, s *session.Session, what string, change func(*cluster.Definition) error) (reply api.Reply, patience string, err error) {
 	timed := false
 	reply, err = s.Edit(ctx, what, func(d *cluster.Definition) error {

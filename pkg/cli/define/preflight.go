@@ -15,7 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// commentWidth keeps a comment so short that no terminal breaks it, so that a node's steps can be pasted as a whole.
+// commentWidth keeps comments short enough that no terminal wraps them, so that a node's steps can be pasted as a
+// whole.
 const commentWidth = 74
 
 // preflight has all nodes of the group check it, and refuses to go on while one of them is not ready.

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// AddRepositories names repository volumes: one by NAME DEVICE=..., or as many as there are paths or AIX disks, as PowerHA's clmgr takes
-// them. All of them or none; formatting is a step of its own.
+// AddRepositories defines repository volumes: one with NAME DEVICE=..., or one for each path or AIX disk, as in
+// PowerHA's clmgr. It adds all or none; formatting is a separate step.
 func AddRepositories(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if err := t.KnownAttributes(s.Set); err != nil {
 		return err
@@ -55,7 +55,7 @@ func AddRepositories(ctx context.Context, s *session.Session, t *grammar.Target)
 		"backup of the one in use, or the one in use if there is none")
 }
 
-// repositoryDevices are the paths that were given instead of a name; nil: a name was given.
+// repositoryDevices returns the paths that were given instead of a name, or nil if a name was given.
 func repositoryDevices(t *grammar.Target, set []attribute.Assignment) ([]string, error) {
 	var out []string
 	for _, name := range t.Names {

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// lookUp finds the addresses of a name that others can use. None without an error: the name leads only to this machine itself, as a host's own
-// name often does in /etc/hosts.
+// lookUp resolves a name to addresses that other machines can use. It returns none, without an error, if the name
+// resolves only to this machine itself, as a host's own name often does in /etc/hosts.
 func lookUp(ctx context.Context, s *session.Session, name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -35,8 +35,9 @@ func lookUp(ctx context.Context, s *session.Session, name string) ([]netip.Addr,
 	return out, nil
 }
 
-// addressByName completes an address that is added without one: PowerHA's service labels are names that /etc/hosts knows. It is resolved
-// once, here and now, and the definition holds the address. The sentence says why there is none.
+// addressByName fills in the address of an object that is added without one, because PowerHA's service labels are names
+// in /etc/hosts. The name is resolved once, locally, and the definition stores the address. The result explains why
+// there is none.
 func addressByName(ctx context.Context, s *session.Session, t *grammar.Target) string {
 	if t.Class.Name != "service_ip" && t.Class.Name != "persistent_ip" {
 		return ""

@@ -17,7 +17,7 @@ import (
 // The short form of clmgr add resource_group creates a group together with its resources, in one log entry. Without any
 // of its words the command is PowerHA's long form, which builds the group from existing objects.
 
-// GroupAddition is clmgr add resource_group.
+// GroupAddition returns the clmgr add resource_group operation.
 func GroupAddition() grammar.Operation {
 	return grammar.Operation{Class: "resource_group", Names: grammar.NamesOne, Run: addGroup, Sets: true, Attrs: serviceAttrs,
 		Usage: "NAME ADDRESS=address DEVICE=disk MOUNT_POINT=path AGENT=agent | NAME NODES=node,... ATTR=VALUE ...",
@@ -52,10 +52,10 @@ var serviceNeeds = map[string][]string{
 	"CLIENTS": {"EXPORT"}, "EXPORT_OPTIONS": {"EXPORT"}, "NFS_STATE": {"EXPORT"},
 }
 
-// A service is what the short form was given.
+// A service holds the arguments of the short form.
 type service struct {
 	group string
-	// base begins the names of the group's resources.
+	// base is the prefix of the names of the group's resources.
 	base      string
 	words     map[string]string
 	addresses []serviceAddress

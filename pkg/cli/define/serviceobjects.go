@@ -65,7 +65,7 @@ func create(d *cluster.Definition, class, name string, pairs ...string) error {
 	return grammar.ClassNamed(class).Add(d, name, assignments(pairs...))
 }
 
-// name is that of the group's i-th resource of a kind: db_ip, db_ip2, ...
+// name returns the name of the group's i-th resource of a kind: db_ip, db_ip2, ...
 func (v *service) name(kind string, i int) string {
 	if i == 0 {
 		return v.base + "_" + kind

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// lookForScripts warns of a script that is not on this node. It may lie on a file system of the group, so it is no error.
+// lookForScripts warns about a script that is not on this node. That is not an error, because it may be on one of the
+// group's file systems.
 func (v *service) lookForScripts(s *session.Session) {
 	if s.Client.OverNetwork() {
 		return
@@ -31,7 +32,7 @@ func (v *service) lookForScripts(s *session.Session) {
 	}
 }
 
-// managers run what a script tells them to, outside of the script's own processes.
+// managers matches service managers, which run things outside the calling script's own processes.
 var managers = regexp.MustCompile(`(?m)^[^#\n]*\b(systemctl|docker|podman|startsrc)\s+(?:-\S+\s+)*(?:start|restart|run|-s)\b`)
 
 // HandsOver returns the service manager that a start command calls, or "" if its text names none.

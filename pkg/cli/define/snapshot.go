@@ -22,7 +22,7 @@ import (
 // SnapshotWords are the other names of the class snapshot.
 var SnapshotWords = []string{"sn", "ss", "snapshots"}
 
-// AddSnapshot keeps the active definition, a cluster file, or what can be taken from PowerHA's snapshot.
+// AddSnapshot saves the active definition, a cluster file, or the usable part of a PowerHA snapshot.
 func AddSnapshot(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -42,7 +42,7 @@ func AddSnapshot(ctx context.Context, s *session.Session, t *grammar.Target) err
 	return kept(s, "add snapshot "+keep.Name, "was saved", r)
 }
 
-// snapshotFile reads a cluster file, or translates PowerHA's snapshot and tells what it left out.
+// snapshotFile reads a cluster file, or translates a PowerHA snapshot and reports what it left out.
 func snapshotFile(s *session.Session, name string) (string, error) {
 	text, err := s.ReadFile(name)
 	if err != nil {
@@ -68,7 +68,7 @@ func snapshotFile(s *session.Session, name string) (string, error) {
 	return string(b), err
 }
 
-// kept says on which nodes something was done with a snapshot; some of them are a success with a warning.
+// kept reports on which nodes a snapshot operation succeeded. Partial success is a success with a warning.
 func kept(s *session.Session, what, done string, r api.SnapshotReply) error {
 	for _, n := range slices.Sorted(maps.Keys(r.Failed)) {
 		s.Warn("%s: failed on node %s: %s", what, n, r.Failed[n])
@@ -79,7 +79,7 @@ func kept(s *session.Session, what, done string, r api.SnapshotReply) error {
 	return s.Say(session.Result{What: what, Result: "done", Sentence: fmt.Sprintf("%s: the snapshot %s on %s", what, done, console.Join(r.Nodes))})
 }
 
-// QuerySnapshots is clmgr query snapshot.
+// QuerySnapshots implements clmgr query snapshot.
 func QuerySnapshots(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -113,7 +113,7 @@ func QuerySnapshots(ctx context.Context, s *session.Session, t *grammar.Target) 
 	return s.PrintChosen("snapshot", out)
 }
 
-// DeleteSnapshots is clmgr delete snapshot.
+// DeleteSnapshots implements clmgr delete snapshot.
 func DeleteSnapshots(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -129,7 +129,7 @@ func DeleteSnapshots(ctx context.Context, s *session.Session, t *grammar.Target)
 	return nil
 }
 
-// ViewSnapshot is clmgr view snapshot.
+// ViewSnapshot implements clmgr view snapshot.
 func ViewSnapshot(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -144,7 +144,7 @@ func ViewSnapshot(ctx context.Context, s *session.Session, t *grammar.Target) er
 	return err
 }
 
-// CompareSnapshots compares one with the active definition, or with another.
+// CompareSnapshots compares a snapshot with the active definition or with another snapshot.
 func CompareSnapshots(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -184,7 +184,7 @@ func CompareSnapshots(ctx context.Context, s *session.Session, t *grammar.Target
 	return nil
 }
 
-// RestoreSnapshot makes a kept definition the active one, the way a file is applied: verified first, with its plan.
+// RestoreSnapshot activates a saved definition the way a file is applied: it verifies it and shows its plan first.
 func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if len(t.Names) != 2 || !strings.EqualFold(t.Names[0], "restore") {
 		return exit.Fail(exit.Incorrect, "usage: clmgr manage snapshot restore NAME [CONFIGURE=no] [FORCE=yes]")

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// SyncAttrs are what clmgr sync cluster takes.
+// SyncAttrs are the arguments of clmgr sync cluster.
 var SyncAttrs = []grammar.Argument{
 	{"VERIFY", "yes|no", "verify before the activation (default yes)"},
 	{"FIX", "yes|no", "repair problems that can be repaired safely (default no)"},
@@ -29,7 +29,7 @@ var SyncAttrs = []grammar.Argument{
 	grammar.TimeoutAttr,
 }
 
-// SyncCluster makes what is staged active, and then brings the file collections into step that go with it.
+// SyncCluster activates the staged definition, then synchronises the file collections that accompany it.
 func SyncCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if err := syncDefinition(ctx, s, t); err != nil {
 		return err
@@ -37,7 +37,8 @@ func SyncCluster(ctx context.Context, s *session.Session, t *grammar.Target) err
 	return cspoc.SyncWithCluster(ctx, s)
 }
 
-// syncDefinition verifies what is staged and makes it active. What is activated is what was verified: the version is named.
+// syncDefinition verifies the staged definition and activates it. The request names the version, so only the verified
+// one can be activated.
 func syncDefinition(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	verifyFirst, force, err := syncFlags(s)
 	if err != nil {
@@ -91,7 +92,7 @@ func syncFlags(s *session.Session) (verifyFirst, force bool, err error) {
 	return verifyFirst, force, nil
 }
 
-// verifyBefore is the verification of a sync. -o json has one answer, that of the sync.
+// verifyBefore runs the verification before a sync. With -o json only the sync's answer is printed.
 func verifyBefore(ctx context.Context, s *session.Session, ask api.VerifyRequest, show session.Shown, force, staged bool) error {
 	r, err := s.Client.Verify(ctx, ask)
 	if err != nil {
@@ -118,7 +119,7 @@ func verifyBefore(ctx context.Context, s *session.Session, ask api.VerifyRequest
 	return exit.Fail(exit.Failed, "sync cluster: the verification of the active definition found errors")
 }
 
-// Undo drops what is staged.
+// Undo discards the staged changes.
 func Undo(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	short, cancel := s.Limited(ctx)
 	defer cancel()
@@ -141,7 +142,7 @@ func Undo(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		Sentence: fmt.Sprintf("the staged changes were discarded; version %d of the definition stays active", now.Version)})
 }
 
-// Apply makes a file the definition. It shows the plan first.
+// Apply replaces the definition with a file. It shows the plan first.
 func Apply(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	text, err := clusterFile(s, t)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// VerifyAttrs are what clmgr verify cluster takes.
+// VerifyAttrs are the arguments of clmgr verify cluster.
 var VerifyAttrs = []grammar.Argument{
 	{"FIX", "yes|no", "repair problems that can be repaired safely, then check again (default no)"},
 	{"FILE", "path", "verify this cluster file instead of the definition"},
@@ -27,7 +27,8 @@ var VerifyAttrs = []grammar.Argument{
 	{"MAX_ERRORS", "n", "show at most n errors. All errors are counted"},
 }
 
-// VerifyCluster looks at all nodes. A file is looked at on the nodes as well, where there is a cluster and the caller may.
+// VerifyCluster verifies all nodes. A file is also checked on the nodes, if there is a cluster and the caller is
+// permitted.
 func VerifyCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	ask, show, err := verification(s)
 	if err != nil {
@@ -125,7 +126,7 @@ func verification(s *session.Session) (ask api.VerifyRequest, show session.Shown
 	return ask, show, nil
 }
 
-// checkText is what can be said of a file without looking at nodes.
+// checkText runs the checks of a file that need no nodes.
 func checkText(ctx context.Context, s *session.Session, text api.DefinitionText) error {
 	r, err := s.Client.Check(ctx, text)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package direct reads a store of backups in clmgr's own process, for the day on which there is no cluster.
+// Package direct reads a backup store in clmgr's own process, for use when there is no cluster.
 package direct
 
 import (
@@ -19,7 +19,7 @@ type Store struct {
 	Key   string // for SSH; empty: the user's own
 }
 
-// open belongs to no cluster, so it can write no image and delete none.
+// open opens the store without a cluster identity, so it can neither write nor delete images.
 func (s *Store) open(ctx context.Context) (stores.Store, error) {
 	return stores.Open(ctx, stores.Address{Store: s.Where, Key: s.Key})
 }

@@ -20,7 +20,7 @@ const (
 	FenceAgentClass = "fence_agent"
 )
 
-// Query is clmgr query agent and clmgr query fence_agent.
+// Query implements clmgr query agent and clmgr query fence_agent.
 func (m Machine) Query(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	warnIfRemote(s)
 	class, list := t.Operation.Class, m.ListAgents
@@ -61,7 +61,7 @@ func (m Machine) Query(ctx context.Context, s *session.Session, t *grammar.Targe
 // unfolded keeps each agent on one line, for grep.
 func unfolded(text string, _ int) []string { return []string{text} }
 
-// Describe is clmgr describe agent and clmgr describe fence_agent.
+// Describe implements clmgr describe agent and clmgr describe fence_agent.
 func (m Machine) Describe(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	warnIfRemote(s)
 	describe := m.DescribeAgent

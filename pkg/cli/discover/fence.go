@@ -112,7 +112,7 @@ func describeFenceAgent(ctx context.Context, path string) Description {
 	return d
 }
 
-// deviceExample is the command that defines a device of the agent. Words in capitals stand for the user's values.
+// deviceExample returns the command that defines a device for the agent. Words in capitals stand for the user's values.
 func deviceExample(path string, meta *fence.Metadata, parameters []Parameter) string {
 	command := fmt.Sprintf("clmgr add fence_device %s1 AGENT=%s", strings.TrimPrefix(filepath.Base(path), "fence_"), quoted(path))
 	// Agents call these optional because there are other ways to give them, but they need one of the ways.

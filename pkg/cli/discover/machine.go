@@ -38,7 +38,7 @@ func Local() Machine {
 	}
 }
 
-// A Description is what clmgr describe shows.
+// A Description is the output of clmgr describe.
 type Description struct {
 	Agent   string `json:"agent"` // the value for AGENT=
 	Summary string `json:"summary"`

@@ -74,7 +74,7 @@ func (m Machine) DescribeAgent(ctx context.Context, word string) (Description, e
 	return d, nil
 }
 
-// matching finds the agents whose name ends in the word. Case counts only if that leaves a match.
+// matching finds the agents whose name ends in the word. It ignores case unless a case-sensitive match exists.
 func matching(agents []string, word string) []string {
 	var exact, folded []string
 	word = ":" + strings.TrimSuffix(word, ".service")
@@ -143,7 +143,7 @@ func (m Machine) describe(ctx context.Context, agent string, quick bool) Descrip
 	return d
 }
 
-// builtIn has the attributes that replace common agents.
+// builtIn maps common agents to the attributes that replace them.
 var builtIn = map[string]string{
 	"ocf:heartbeat:IPaddr":       "ADDRESS=address",
 	"ocf:heartbeat:IPaddr2":      "ADDRESS=address",
@@ -178,7 +178,7 @@ func (m Machine) readOCF(ctx context.Context, name cluster.AgentName, quick bool
 
 var notInName = regexp.MustCompile(`^[^a-z]+|[^a-z0-9]+`)
 
-// groupExample is the command that makes a group of the agent. Words in capitals stand for the user's values.
+// groupExample returns the command that creates a group for the agent. Words in capitals stand for the user's values.
 func groupExample(agent string, parameters []Parameter) string {
 	base, _, _ := strings.Cut(strings.ToLower(shortName(agent)), "@")
 	group := cmp.Or(strings.Trim(notInName.ReplaceAllString(base[:min(len(base), 40)], "_"), "_"), "app")

@@ -58,7 +58,7 @@ func (m Machine) realName(unit string) string {
 	return name
 }
 
-// unitSettings reads a unit's file and its drop-ins. Of a repeated key the last value counts.
+// unitSettings reads a unit's file and its drop-ins. If a key is repeated, the last value wins.
 func (m Machine) unitSettings(unit string) (map[string]string, error) {
 	template, instance := splitInstance(unit)
 	dropIns := map[string]string{}
@@ -145,7 +145,7 @@ func (m Machine) partsOf(unit string) []string {
 	return out
 }
 
-// unitAgent is what to write after AGENT= for a unit.
+// unitAgent returns the AGENT= value for a unit.
 func unitAgent(unit string) string {
 	return "systemd:" + strings.TrimSuffix(strings.Replace(unit, "@.", "@INSTANCE.", 1), ".service")
 }

@@ -21,11 +21,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// clmgr test cluster PLAN=...: it really does what the plan says, one test after another. Whatever it stops is started again by it, or, should
-// it be killed, by the nodes (api.TestGuard).
+// clmgr test cluster PLAN=... runs the plan's tests for real, one after another. It restarts everything that it stops;
+// if it is killed, the nodes do so (api.TestGuard).
 
 const (
-	// testLock keeps two from testing at once.
+	// testLock prevents concurrent tests.
 	testLock = "holdfast.test"
 	// defaultTestLimit is how long one test may take until the cluster is stable again.
 	defaultTestLimit = 180 * time.Second
@@ -33,7 +33,7 @@ const (
 	guardMargin = 60 * time.Second
 )
 
-// A TestReport is what became of a plan.
+// A TestReport is the result of a plan.
 type TestReport struct {
 	Cluster string       `json:"cluster"`
 	Plan    string       `json:"plan"`
@@ -41,12 +41,12 @@ type TestReport struct {
 	Seconds float64      `json:"seconds"`
 	OK      bool         `json:"ok"` // all tests passed, and everything is where it was
 	Tests   []TestResult `json:"tests"`
-	// Restored says that every node and group is as it was before; Differs what is not.
+	// Restored means that every node and group is as it was before. Differs lists the exceptions.
 	Restored bool     `json:"restored"`
 	Differs  []string `json:"differs,omitempty"`
 }
 
-// A TestResult is what became of one test.
+// A TestResult is the result of one test.
 type TestResult struct {
 	Number  int     `json:"number"`
 	Test    string  `json:"test"` // as in the plan
@@ -54,7 +54,7 @@ type TestResult struct {
 	Result  string  `json:"result"` // PASSED, FAILED, NOT RUN
 	Seconds float64 `json:"seconds"`
 	Detail  string  `json:"detail,omitempty"`
-	// Outages are what a client has missed meanwhile (clmgr qualify), the longest first.
+	// Outages are the interruptions that a client saw during the test (clmgr qualify), longest first.
 	Outages []Outage `json:"outages,omitempty"`
 }
 
@@ -65,7 +65,7 @@ const (
 	testNotRun = "NOT RUN"
 )
 
-// A testStep does one test. What it returns is said of a test that has passed; the cluster is judged after it.
+// A testStep runs one test and returns the text to report if it passes. The cluster is checked afterwards.
 type testStep func(*testRun, context.Context, []string) (string, error)
 
 var testKinds = []testKind{
@@ -94,15 +94,15 @@ type testRun struct {
 	log    io.WriteCloser
 
 	wanted map[string]bool   // groups that should be online
-	forced map[string]bool   // nodes whose groups run on UNMANAGED
-	twice  string            // what was seen on two nodes at once in this test: no later moment makes that good
+	forced map[string]bool   // nodes whose groups keep running as UNMANAGED
+	twice  string            // a group seen on two nodes at once in this test, which fails it for good
 	down   map[string]string // networks that were taken away: "node network" -> node
 
-	client *outageClient // nil: nobody measures
-	told   io.Writer     // gets a line after each test; nil: none
+	client *outageClient // nil if outages are not measured
+	told   io.Writer     // gets a line after each test; may be nil
 }
 
-// ClusterTestAttrs are what clmgr test cluster takes.
+// ClusterTestAttrs are the arguments of clmgr test cluster.
 var ClusterTestAttrs = []grammar.Argument{
 	{"PLAN", "default|FILE", "run the tests of this plan, one after another (docs/drill.md). default: a plan made from the definition, without node crashes"},
 	{"LIMIT", "SECONDS", "with PLAN: how many seconds one test may take until the cluster is stable (default 180)"},
@@ -110,7 +110,7 @@ var ClusterTestAttrs = []grammar.Argument{
 	grammar.TimeoutAttr,
 }
 
-// TestCluster tries what happens when nodes die: on paper, or with PLAN= for real.
+// TestCluster tests what happens when nodes die: in a simulation, or with PLAN= for real.
 func TestCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	name, really := s.Take("PLAN")
 	limit, limited := s.Take("LIMIT")
@@ -168,7 +168,7 @@ func TestCluster(ctx context.Context, s *session.Session, t *grammar.Target) err
 	return tested(s, report)
 }
 
-// newTest looks at the cluster as it is before a test.
+// newTest records the state of the cluster before a test.
 func newTest(ctx context.Context, s *session.Session, t *grammar.Target, limit string) (*testRun, error) {
 	r := &testRun{s: s, id: client.NewID(), limit: defaultTestLimit, wanted: map[string]bool{}, forced: map[string]bool{}, down: map[string]string{}}
 	if limit == "" && s.Timeout != nil {
@@ -199,7 +199,7 @@ func newTest(ctx context.Context, s *session.Session, t *grammar.Target, limit s
 	return r, nil
 }
 
-// wantAsBefore has those groups online that were before the test.
+// wantAsBefore expects the groups to be online that were online before the test.
 func (r *testRun) wantAsBefore() {
 	for i := range r.before.Groups {
 		g := &r.before.Groups[i]
@@ -207,7 +207,7 @@ func (r *testRun) wantAsBefore() {
 	}
 }
 
-// fit says all that keeps the cluster from being tested.
+// fit reports every reason why the cluster cannot be tested.
 func (r *testRun) fit(ctx context.Context, what string) error {
 	against := unfitForTests(r.before)
 	if len(against) == 0 {
@@ -228,7 +228,7 @@ func (r *testRun) fit(ctx context.Context, what string) error {
 	return nil
 }
 
-// unfitForTests lists what must not be so when a test begins.
+// unfitForTests lists the conditions that keep a test from starting.
 func unfitForTests(st *api.Status) []string {
 	var out []string
 	if st.Cluster.Stale() {
@@ -262,7 +262,7 @@ func unfitForTests(st *api.Status) []string {
 	return out
 }
 
-// under does something while nobody else tests, and puts everything back after it, whatever has happened.
+// under runs do while no other test can run, and always restores the cluster afterwards.
 func (r *testRun) under(ctx context.Context, report *TestReport, do func(context.Context)) error {
 	lost := make(chan string, 1)
 	h := &lock.Hold{Run: &lock.Run{Name: testLock, Try: true, Busy: exit.Failed}, Client: r.s.Client, Env: r.s.Env, Lost: lost,
@@ -302,7 +302,7 @@ func (r *testRun) under(ctx context.Context, report *TestReport, do func(context
 	return nil
 }
 
-// play does the tests of a plan.
+// play runs the tests of a plan.
 func (r *testRun) play(ctx context.Context, plan []*plannedTest, goOn bool, report *TestReport) {
 	stopped := false
 	for _, p := range plan {
@@ -347,7 +347,7 @@ func (t *TestResult) String() string {
 	return text
 }
 
-// one does one test, and judges the cluster after it.
+// one runs one test and checks the cluster afterwards.
 func (r *testRun) one(ctx context.Context, p *plannedTest) (string, error) {
 	if err := r.guard(ctx, r.limit+guardMargin); err != nil {
 		return "", err
@@ -382,7 +382,7 @@ func (r *testRun) settle(ctx context.Context, what string) (api.Status, error) {
 	return r.await(ctx, what, api.Reply{}, goal.Goal{Calm: true, Missing: func(st *api.Status) []string { return append(goal.Unsettled(st), r.wrong(st)...) }})
 }
 
-// wrong says which groups are not as they should be.
+// wrong lists the groups that are not in their expected state.
 func (r *testRun) wrong(st *api.Status) []string {
 	var out []string
 	for i := range st.Groups {
@@ -393,7 +393,7 @@ func (r *testRun) wrong(st *api.Status) []string {
 	return out
 }
 
-// runsOn lists the nodes that have the group: UNMANAGED counts where the test has made it so.
+// runsOn lists the nodes that have the group. UNMANAGED counts if the test caused it.
 func (r *testRun) runsOn(g *api.Group) []string {
 	var on []string
 	for k := range g.Instances {
@@ -442,7 +442,7 @@ func (r *testRun) do(ctx context.Context, what string, q api.Request, g goal.Goa
 	return g.Done(&st), nil
 }
 
-// ask lets nodes do their part.
+// ask sends a test action to nodes.
 func (r *testRun) ask(ctx context.Context, nodes []string, t *api.NodeTest) (api.RemoteOperation, error) {
 	what := strings.TrimSpace("test " + string(t.Action) + " " + t.Object)
 	op, err := r.s.Remote(ctx, what, api.RemoteRequest{Nodes: nodes, Test: t})
@@ -457,12 +457,12 @@ func (r *testRun) ask(ctx context.Context, nodes []string, t *api.NodeTest) (api
 	return op, nil
 }
 
-// guard tells the nodes that run what to start should nobody call it off in time; 0 calls it off. One node with the guard is enough, and
-// a node that is down cannot have it.
+// guard tells the running nodes what to start unless the guard is cancelled in time; 0 cancels it. One node with the
+// guard is enough, and a node that is down cannot have it.
 func (r *testRun) guard(ctx context.Context, after time.Duration) error {
 	t := &api.NodeTest{Action: api.TestGuard, Guard: r.id, Seconds: int(after / time.Second)}
 	if after > 0 {
-		// No node is named: one that is dead, as this one may be, would have the request refused for all.
+		// Name no node: a dead one, which this one may be, would get the request refused for all.
 		t.Undo = []api.Request{{ID: client.NewID(), Op: api.OpStart, Manage: api.ManageAuto, Reason: "a cluster test was interrupted"}}
 		for i := range r.before.Groups {
 			if g := &r.before.Groups[i]; len(g.OnlineOn()) > 0 {
@@ -487,7 +487,7 @@ func (r *testRun) guard(ctx context.Context, after time.Duration) error {
 	return nil
 }
 
-// tested prints what is left to say, and gives the exit status.
+// tested prints the final summary and returns the exit status.
 func tested(s *session.Session, r *TestReport) error {
 	if s.Form == session.FormJSON {
 		if err := console.WriteJSON(s.Out, r); err != nil {
@@ -513,7 +513,7 @@ func tested(s *session.Session, r *TestReport) error {
 	return nil
 }
 
-// openLog opens cl_testtool.log. A test goes on without it.
+// openLog opens cl_testtool.log. If that fails, the test runs without it.
 func (r *testRun) openLog() {
 	f, err := os.OpenFile(filepath.Join(r.s.Env.LogDir, "log", "cl_testtool.log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY|session.NoFollow, 0o600)
 	if err != nil {
@@ -528,7 +528,7 @@ type nopCloser struct{ io.Writer }
 
 func (nopCloser) Close() error { return nil }
 
-// note writes into the log as PowerHA's tool does. What begins with | is a heading.
+// note writes to the log as PowerHA's tool does. A line that starts with | is a heading.
 func (r *testRun) note(format string, args ...any) {
 	stamp := time.Now().In(r.s.Env.Location).Format("01/02/2006_15:04:05: ")
 	text := console.Printable(fmt.Sprintf(format, args...))

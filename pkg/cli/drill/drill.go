@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 )
 
-// A DrillReport is what `clmgr test cluster` finds without touching anything.
+// A DrillReport holds the findings of `clmgr test cluster` when it changes nothing.
 type DrillReport struct {
 	Cluster string `json:"cluster"`
-	// OK: every group survives the loss of any one node.
+	// OK means that every group survives the loss of any one node.
 	OK    bool        `json:"ok"`
 	Cases []DrillCase `json:"cases"`
 }
@@ -29,12 +29,12 @@ type DrillReport struct {
 type DrillCase struct {
 	Group string   `json:"group"`
 	On    []string `json:"on"`
-	Node  string   `json:"node,omitempty"` // the one that dies; empty: the group runs nowhere now
+	Node  string   `json:"node,omitempty"` // the node that dies; empty if the group is not running
 	To    []string `json:"to"`
-	// Survives: the group would run, and nothing is known that keeps it from it.
+	// Survives means that the group would run, and no obstacle is known.
 	Survives bool   `json:"survives"`
 	Why      string `json:"why,omitempty"`
-	// Against is what the verification has found on the nodes where it would go.
+	// Against holds the verification's findings on the nodes where the group would go.
 	Against []string `json:"against"`
 	// Stopped says that an operator wants the group offline: there is nothing to survive.
 	Stopped bool `json:"stopped,omitempty"`
@@ -84,14 +84,14 @@ func drill(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return err
 }
 
-// judgeLosses adds to the simulation what it does not know: the votes, and what was found on the nodes.
+// judgeLosses adds the votes and the nodes' findings, which the simulation does not know about.
 func judgeLosses(st *api.Status, d *cluster.Definition, losses []scenario.Loss, found *api.VerifyReport) *DrillReport {
 	r := &DrillReport{Cluster: st.Cluster.Name, OK: true, Cases: []DrillCase{}}
 	for _, l := range withoutVotes(st, losses) {
 		c := DrillCase{Group: l.Group, On: some(l.On), Node: l.Node, To: some(l.To), Why: l.Why, Stopped: l.Stopped, Survives: len(l.To) > 0, Against: []string{}}
 		for _, n := range l.To {
 			if slices.Contains(l.On, n) {
-				continue // it serves there already
+				continue // it runs there already
 			}
 			bad, hints := objections(d, l.Group, n, found)
 			c.Survives = c.Survives && len(bad) == 0
@@ -100,7 +100,7 @@ func judgeLosses(st *api.Status, d *cluster.Definition, losses []scenario.Loss, 
 		r.OK = r.OK && (c.Survives || c.Stopped)
 		r.Cases = append(r.Cases, c)
 	}
-	for i := range st.Groups { // what runs nowhere loses nothing when a node fails, and is in danger all the same
+	for i := range st.Groups { // a group that is not running loses nothing, but is still at risk
 		g := &st.Groups[i]
 		if !slices.ContainsFunc(r.Cases, func(c DrillCase) bool { return c.Group == g.Name }) {
 			c := DrillCase{Group: g.Name, On: []string{}, To: []string{}, Against: []string{}, Why: goal.GroupIs(st, g.Name, ""), Stopped: g.Wanted == api.GroupOffline}
@@ -125,8 +125,8 @@ func judgeLosses(st *api.Status, d *cluster.Definition, losses []scenario.Loss, 
 
 func some(list []string) []string { return append([]string{}, list...) }
 
-// withoutVotes knows what a simulation with one log does not: when a node's death takes the majority, nothing is decided any more, and
-// the nodes that are left give up what they have.
+// withoutVotes accounts for quorum, which a simulation with one log ignores: when a node's death costs the majority, no
+// more decisions are made, and the remaining nodes release their groups.
 func withoutVotes(st *api.Status, losses []scenario.Loss) []scenario.Loss {
 	q := st.Cluster.Quorum
 	var out []scenario.Loss
@@ -156,8 +156,8 @@ func withoutVotes(st *api.Status, losses []scenario.Loss) []scenario.Loss {
 	return out
 }
 
-// objections are what was found on a node that speaks against a group's start there: errors of the node itself, errors and warnings
-// of what the group consists of.
+// objections returns the findings on a node that count against starting a group there: errors of the node itself, and
+// errors and warnings of the group's resources.
 func objections(d *cluster.Definition, group, node string, found *api.VerifyReport) (bad, hints []string) {
 	if why, silent := found.Silent[node]; silent {
 		return []string{node + " could not be checked: " + why}, nil
@@ -183,7 +183,7 @@ func objections(d *cluster.Definition, group, node string, found *api.VerifyRepo
 // groupClasses are the classes whose objects belong to one group.
 var groupClasses = []string{"resource_group", "service_ip", "volume_group", "file_system", "nfs_export", "application_controller", "application_monitor"}
 
-// objectsOf lists what a group consists of, as findings name it.
+// objectsOf lists a group's objects, as findings name them.
 func objectsOf(d *cluster.Definition, group string) []string {
 	g := d.Group(group)
 	if g == nil {
@@ -206,7 +206,7 @@ func objectsOf(d *cluster.Definition, group string) []string {
 	return out
 }
 
-// text is the report as a table, and a last line that says it in one sentence.
+// text formats the report as a table with a one-sentence summary.
 func (r *DrillReport) text(fold console.Folder) string {
 	rows := [][]string{{"Group", "Now on", "If this fails", "Goes to", "Problems"}}
 	bad := 0

@@ -28,7 +28,7 @@ func drillCluster() (*api.Status, *cluster.Definition) {
 	return st, d
 }
 
-// What the verification has found counts where the group would go, if it is about the group or the node.
+// A finding on the group's target node counts if it concerns the group or the node.
 func TestDrillObjections(t *testing.T) {
 	losses := []scenario.Loss{{Group: "g", On: []string{"a"}, Node: "a", To: []string{"b"}}, {Group: "h", On: []string{"b"}, Node: "b", To: []string{"a"}}}
 	for name, tc := range map[string]struct {
@@ -62,7 +62,7 @@ func TestDrillObjections(t *testing.T) {
 	}
 }
 
-// A group that runs nowhere has nothing to lose with a node, and is named all the same.
+// A group that is not running is still listed, although a node failure costs it nothing.
 func TestDrillNamesAGroupThatRunsNowhere(t *testing.T) {
 	st, d := drillCluster()
 	g := st.Group("g")
@@ -76,7 +76,7 @@ func TestDrillNamesAGroupThatRunsNowhere(t *testing.T) {
 	}
 }
 
-// Where a node's death takes the majority, no group survives it, wherever it runs.
+// If a node's death costs the majority, no group survives it, wherever it runs.
 func TestDrillKnowsTheVotes(t *testing.T) {
 	st, d := drillCluster()
 	st.Cluster.Quorum.Alive, st.Nodes[2].State = 2, api.NodeDead
@@ -89,7 +89,7 @@ func TestDrillKnowsTheVotes(t *testing.T) {
 	}
 }
 
-// All faults of a plan come at once, with their lines; nothing in a plan is a command.
+// All faults of a plan are reported at once, with their lines. A plan cannot contain commands.
 func TestPlanFaults(t *testing.T) {
 	_, d := drillCluster()
 	plan, faults := parsePlan("# a plan\n\nNODE_UP, all, every node, really\nRG_MOVE,g,any\nSERVER_DOWN,ANY,app,/opt/stop,as in PowerHA\nWAIT,3\nnode_down_forced,b,x", d)

@@ -16,13 +16,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// An outageClient connects to addresses again and again, as the users of a service do, and notes for how long none of its calls was answered.
+// An outageClient connects to addresses repeatedly, as the users of a service do, and records how long its calls go
+// unanswered.
 
 const (
 	callEvery = 50 * time.Millisecond
 	callLimit = 250 * time.Millisecond // on a local network; a lost packet is repeated by the next call
-	// closedPort is called where no port was named. That nothing listens there does not matter: the refusal comes from the machine that has
-	// the address.
+	// closedPort is used if no port was named. Nothing needs to listen there, because the refusal comes from the
+	// machine that has the address.
 	closedPort = "9"
 )
 
@@ -45,8 +46,8 @@ type outageTarget struct {
 // A gap is a time without an answer.
 type gap struct{ from, to time.Time }
 
-// newOutageClient calls the service addresses of groups that are online, and what was named. A named host:port replaces the call to the
-// service address with that host.
+// newOutageClient calls the service addresses of online groups, and the named addresses. A named host:port replaces the
+// call to the service address with that host.
 func newOutageClient(d *cluster.Definition, st *api.Status, named []string) (*outageClient, error) {
 	c := &outageClient{}
 	hosts := map[string]bool{}
@@ -103,7 +104,7 @@ func (t *outageTarget) call(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		// With a port of its own an application is asked, and a refusal is an outage.
+		// An explicit port probes an application, so a refusal is an outage.
 		if err == nil || errors.Is(err, syscall.ECONNREFUSED) && strings.HasSuffix(t.address, ":"+closedPort) {
 			t.answered(time.Now())
 		}
@@ -124,7 +125,7 @@ func (t *outageTarget) answered(now time.Time) {
 	t.since, t.heard = now, true
 }
 
-// longest is the longest time without an answer that ended, or goes on, after a moment; and whether it goes on now.
+// longest returns the longest gap that ended after the given time or is still open, and whether it is still open.
 func (t *outageTarget) longest(after, now time.Time) (length time.Duration, open bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,11 +144,12 @@ func (t *outageTarget) longest(after, now time.Time) (length time.Duration, open
 type Outage struct {
 	Address string  `json:"address"`
 	Seconds float64 `json:"seconds"`
-	// Open says that it had none at the end either.
+	// Open means that there was still no answer at the end.
 	Open bool `json:"open,omitempty"`
 }
 
-// outages lists what was missed since a moment, the longest first. What never answered is no measure of anything, and is left out.
+// outages lists the outages since a given time, longest first. Addresses that never answered measure nothing and are
+// omitted.
 func (c *outageClient) outages(after time.Time) []Outage {
 	var out []Outage
 	now := time.Now()

@@ -18,10 +18,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// clmgr qualify cluster: an acceptance test on the machines on which the cluster is to serve. It looks first, then measures, and only when
-// nothing speaks against it lets groups and nodes fail over, while a client measures what its users would miss. What is dangerous ends it.
+// clmgr qualify cluster is an acceptance test on the machines that will run the cluster. It inspects first, then
+// measures, and only if it finds no problem fails groups and nodes over, while a client measures the outages that users
+// would see. It stops on any danger.
 
-// QualifyAction is clmgr qualify.
+// QualifyAction returns the clmgr qualify action.
 func QualifyAction() grammar.Action {
 	return grammar.Action{Name: "qualify", Since: grammar.Release2, Doc: "acceptance test of the cluster on its own machines", Operations: []grammar.Operation{
 		{Class: "cluster", Usage: "[NAME] [LENGTH=full|short] [FILE=path] ...", Names: grammar.NamesOptional, Run: qualifyCluster,
@@ -46,7 +47,7 @@ func QualifyAction() grammar.Action {
 const (
 	fullMeasure  = 20 * time.Minute
 	shortMeasure = 30 * time.Second
-	fullFor      = 50 * time.Minute // no new round of failovers begins after it
+	fullFor      = 50 * time.Minute // no new round of failovers starts after this
 	FullRounds   = 5
 	betweenLooks = 5 * time.Second
 )
@@ -58,8 +59,8 @@ type qualification struct {
 	full    bool
 	resets  bool
 	measure time.Duration
-	named   []string // what the client connects to
-	file    *os.File // nil: none
+	named   []string // addresses that the client connects to
+	file    *os.File // may be nil
 	test    *testRun
 	plan    []*plannedTest
 	report  *Qualification
@@ -87,7 +88,7 @@ func qualifyCluster(ctx context.Context, s *session.Session, t *grammar.Target) 
 	return q.tell()
 }
 
-// newQualification reads what was asked for, and what the cluster is.
+// newQualification reads the arguments and the cluster's state.
 func newQualification(ctx context.Context, s *session.Session, t *grammar.Target) (*qualification, error) {
 	q := &qualification{s: s, t: t, full: true, measure: fullMeasure}
 	if v, ok := s.Take("LENGTH"); ok {
@@ -160,7 +161,7 @@ func (q *qualification) others() []string {
 	return slices.DeleteFunc(goal.NodeNames(st), func(n string) bool { return n == st.Cluster.LocalNode && !q.s.Client.OverNetwork() })
 }
 
-// intent says what will be done, before it is asked whether to go on.
+// intent describes the planned steps, for the confirmation prompt.
 func (q *qualification) intent() string {
 	var b strings.Builder
 	took := "some minutes"
@@ -198,7 +199,7 @@ func (q *qualification) run(ctx context.Context) {
 		q.report.Seconds = time.Since(began).Seconds()
 		q.report.judge()
 	}()
-	q.s.Began = time.Now() // the question may have been open for long
+	q.s.Began = time.Now() // the prompt may have been open for a long time
 	q.stage("checking the cluster")
 	q.look(ctx)
 	q.stage("measuring disks and networks for " + shortTime(q.measure))
@@ -221,7 +222,7 @@ func (q *qualification) run(ctx context.Context) {
 	q.report.tested(report)
 }
 
-// failovers plays the plan, in a long test several times, and lets nodes be reset in the end. The first that fails is the last.
+// failovers runs the plan, several times in a long test, and finally resets nodes. It stops at the first failure.
 func (q *qualification) failovers(ctx context.Context, began time.Time, report *TestReport) {
 	q.test.told = q.s.Env.Stderr
 	q.test.client.start(ctx)
@@ -250,14 +251,14 @@ func (q *qualification) failovers(ctx context.Context, began time.Time, report *
 	}
 }
 
-// stage tells where the test is.
+// stage reports the test's progress.
 func (q *qualification) stage(what string) {
 	if q.s.Form != session.FormJSON {
 		fmt.Fprintf(q.s.Env.Stderr, "%s  %s\n", time.Now().In(q.s.Env.Location).Format("15:04:05"), what)
 	}
 }
 
-// tell prints the report, keeps it, and gives the exit status.
+// tell prints and saves the report, and returns the exit status.
 func (q *qualification) tell() error {
 	var text strings.Builder
 	if q.s.Form == session.FormJSON {

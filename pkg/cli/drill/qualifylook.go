@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// What an acceptance test looks at and measures before anything is touched.
+// The checks and measurements that an acceptance test makes before it changes anything.
 
-// look judges what the cluster knows of itself.
+// look evaluates the cluster's own view of its state.
 func (q *qualification) look(ctx context.Context) {
 	r, st := q.report, q.test.before
 	against := unfitForTests(st)
@@ -33,7 +33,7 @@ func (q *qualification) look(ctx context.Context) {
 	q.fences(ctx)
 }
 
-// fenceWait is how long it is waited for a fence device that nobody has asked yet, because a daemon has just started.
+// fenceWait is how long to wait for a fence device that has not been checked yet because a daemon has just started.
 const fenceWait = time.Minute
 
 func (q *qualification) fences(ctx context.Context) {
@@ -117,7 +117,7 @@ func (q *qualification) watchdogs(ctx context.Context) {
 	}
 }
 
-// A reading gathers what was measured of one thing on one node.
+// A reading collects the measurements of one quantity on one node.
 type reading struct {
 	area, object  string
 	times, lost   int
@@ -125,7 +125,7 @@ type reading struct {
 	err           string
 }
 
-// measureAll lets all nodes measure, again and again, for as long as was asked, and ends at once when the cluster is in danger.
+// measureAll has all nodes measure repeatedly for the requested time. It stops at once if the cluster is in danger.
 func (q *qualification) measureAll(ctx context.Context) {
 	var all []*reading
 	of := func(area, object string) *reading {
@@ -145,7 +145,7 @@ func (q *qualification) measureAll(ctx context.Context) {
 				break
 			}
 		}
-		q.s.Began = time.Now() // each look has its own time to wait
+		q.s.Began = time.Now() // each round gets its own timeout
 		op, err := q.s.Remote(ctx, "test measure", api.RemoteRequest{Test: &api.NodeTest{Action: api.TestMeasure}})
 		if err != nil {
 			q.report.add(Point{Area: "measurement", Result: testFailed, Saw: err.Error(), Advice: "clmgr check"})
@@ -194,7 +194,7 @@ func (x *reading) take(l api.Latency, lost int) {
 	if l.Error != "" {
 		x.err = l.Error
 	}
-	if n := l.Times - lost; n > 0 { // the median of medians is near enough for what it decides
+	if n := l.Times - lost; n > 0 { // the median of medians is accurate enough here
 		x.median = (x.median*float64(x.times-x.lost) + l.Median*float64(n)) / float64(x.times-x.lost+n)
 	}
 	x.times, x.lost, x.worst = x.times+l.Times, x.lost+lost, max(x.worst, l.Worst)
@@ -216,7 +216,8 @@ func leaseRoom(d *cluster.Definition) time.Duration {
 // mostLost is how many of 100 packets may be lost.
 const mostLost = 1
 
-// judge compares with what the leases need: once as late as they allow is too late, and usually late is as bad.
+// judge compares the reading with the leases' needs. It fails if one sample uses up their whole allowance, or if the
+// typical one is slow.
 func (x *reading) judge(room time.Duration) Point {
 	p := Point{Area: x.area, Object: x.object, Result: testPassed}
 	network := strings.HasPrefix(x.area, "network")

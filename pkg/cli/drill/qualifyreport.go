@@ -17,7 +17,7 @@ type Qualification struct {
 	Length  string    `json:"length"` // full, short
 	Began   time.Time `json:"began"`
 	Seconds float64   `json:"seconds"`
-	Result  string    `json:"result"` // PASSED: every point has
+	Result  string    `json:"result"` // PASSED if every point passed
 	Points  []Point   `json:"points"`
 }
 
@@ -28,7 +28,7 @@ type Point struct {
 	Result string `json:"result"`           // PASSED, FAILED, NOT RUN
 	Saw    string `json:"saw"`
 	Advice string `json:"advice,omitempty"` // what to do
-	// Outages are what the client has missed in a failover, the longest first.
+	// Outages are the interruptions that the client saw in a failover, longest first.
 	Outages []Outage `json:"outages,omitempty"`
 }
 
@@ -41,14 +41,14 @@ func (r *Qualification) failed() []Point {
 func (r *Qualification) judge() {
 	r.Result = testPassed
 	for i := range r.Points {
-		// Where only the client could not measure, the cluster is as fit.
+		// A client that could not measure does not make the cluster unfit.
 		if p := &r.Points[i]; p.Result == testFailed || p.Result == testNotRun && p.Area != "client" {
 			r.Result = testFailed
 		}
 	}
 }
 
-// tested takes over what became of the failovers.
+// tested copies the results of the failovers.
 func (r *Qualification) tested(t *TestReport) {
 	for i := range t.Tests {
 		x := &t.Tests[i]
@@ -73,7 +73,7 @@ func (r *Qualification) tested(t *TestReport) {
 	}
 }
 
-// text is the report for people: one block for each point, so that it can be printed and sent.
+// text formats the report for people, with one block per point, so that it can be printed and sent.
 func (r *Qualification) text(place *time.Location) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Acceptance test of the cluster %s\n", r.Cluster)
@@ -107,7 +107,7 @@ func (r *Qualification) text(place *time.Location) string {
 	return b.String()
 }
 
-// entry writes a text that stands below itself, 78 columns wide: a report is read in mails, too.
+// entry writes a text with a hanging indent, 78 columns wide, because reports are also read in email.
 func entry(b *strings.Builder, mark, text string) {
 	for i, l := range console.Wrap(text, 78-len(mark)) {
 		if i > 0 {

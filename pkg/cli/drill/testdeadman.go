@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// TestDeadman asks the nodes of their deadmen, or lets them fire.
+// TestDeadman queries the nodes' deadmen, or triggers them.
 func TestDeadman(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	really := false
 	if v, ok := s.Take("RESET"); ok {
@@ -91,7 +91,7 @@ func deadmenText(list []api.DeadmanReport, fold console.Folder) string {
 	return console.Columns(rows, fold) + "Only a real reset proves that a deadman works: clmgr test deadman NODE RESET=yes\n"
 }
 
-// fireDeadmen lets nodes be reset, one after another.
+// fireDeadmen resets nodes one after another.
 func fireDeadmen(ctx context.Context, s *session.Session, t *grammar.Target, st *api.Status) error {
 	switch {
 	case len(t.Names) == 0:
@@ -134,7 +134,7 @@ func (r *testRun) fire(ctx context.Context, a []string) (string, error) {
 	if _, err := r.nodeTakeover(ctx, a); err != nil {
 		return "", err
 	}
-	if _, err := r.settle(ctx, "move groups away from "+a[0]); err != nil { // what has nowhere to go must not be lost for a test
+	if _, err := r.settle(ctx, "move groups away from "+a[0]); err != nil { // a test must not cost a group that has nowhere to go
 		return "", err
 	}
 	took, err := r.reset(ctx, a[0], false)
@@ -148,7 +148,8 @@ func (r *testRun) fire(ctx context.Context, a []string) (string, error) {
 	return fmt.Sprintf("%s was reset within %.1f s of the request; the limit is %.1f s", a[0], took.Seconds(), before.Bound), err
 }
 
-// reset lets a node's deadman reset it, and measures until the others miss it: the reset itself is sooner.
+// reset makes a node's deadman reset it, and measures the time until the others notice. The reset itself happens
+// sooner.
 func (r *testRun) reset(ctx context.Context, node string, withGroups bool) (time.Duration, error) {
 	st, err := r.s.Client.Status(ctx)
 	if err != nil {

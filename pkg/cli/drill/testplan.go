@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A test plan has PowerHA's form: one test a line, its name, its parameters and a comment, with commas between. Empty lines and those that
-// begin with # say nothing.
+// A test plan has PowerHA's format: one test per line, with its name, parameters and a comment separated by commas.
+// Empty lines and lines that start with # are ignored.
 
 // A plannedTest is one line of a plan.
 type plannedTest struct {
@@ -27,21 +27,21 @@ func (p *plannedTest) String() string {
 	return strings.Join(append([]string{p.kind.name}, p.args...), ",")
 }
 
-// A testKind is one of the tests. A parameter is named by what it has to be; "|" joins what may stand there.
+// A testKind is one of the tests. A parameter is named after its type; "|" separates alternatives.
 type testKind struct {
 	name   string
 	params []string
 	run    testStep
 }
 
-// anyWord stands for what the tool chooses itself, restoreWord for where a group was at the beginning.
+// anyWord lets the tool choose; restoreWord stands for a group's original node.
 const (
 	anyWord     = "ANY"
 	allWord     = "ALL"
 	restoreWord = "RESTORE"
 )
 
-// foreignTests are PowerHA's that are not here.
+// foreignTests lists PowerHA's tests that are not supported.
 var foreignTests = map[string]string{
 	"FAIL_LABEL": "labels are not failed one by one; NETWORK_DOWN_LOCAL takes a node's network", "JOIN_LABEL": "labels are not failed one by one; NETWORK_UP_LOCAL gives a node's network back",
 	"NETWORK_DOWN_GLOBAL": "a network that is lost on all nodes moves nothing", "NETWORK_UP_GLOBAL": "a network that is lost on all nodes moves nothing",
@@ -49,7 +49,7 @@ var foreignTests = map[string]string{
 	"RG_MOVE_SITE": "sites are not supported yet", "VG_DOWN": "disks are not taken away by a test",
 }
 
-// parsePlan reads a plan. All that is wrong with it comes at once, each with its line.
+// parsePlan parses a plan and returns all its faults, each with its line.
 func parsePlan(text string, d *cluster.Definition) ([]*plannedTest, []api.Fault) {
 	var out []*plannedTest
 	var faults []api.Fault
@@ -109,7 +109,7 @@ func testNames() []string {
 	return out
 }
 
-// checkParam judges one parameter.
+// checkParam validates one parameter.
 func checkParam(p *plannedTest, i int, param string, d *cluster.Definition) error {
 	v := p.args[i]
 	what, more, _ := strings.Cut(param, "|")

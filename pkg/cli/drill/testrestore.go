@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 )
 
-// restore starts what is stopped and puts groups where they were. It says what is not as before; the log has why.
+// restore starts stopped services and moves groups back. It returns the remaining differences; the log has the reasons.
 func (r *testRun) restore(ctx context.Context) []string {
 	try := func(err error) {
 		if err != nil {
 			r.note("restore: %v", err)
 		}
-		r.s.Began = time.Now() // the next step has its own time
+		r.s.Began = time.Now() // the next step gets its own timeout
 	}
 	r.note("| Restore")
 	r.s.Began = time.Now()
@@ -26,12 +26,13 @@ func (r *testRun) restore(ctx context.Context) []string {
 		try(err)
 		delete(r.down, key)
 	}
-	// What is there is started at once, and what was under way ends. Then it is waited for nodes that were reset, or were being stopped.
+	// Start the available nodes at once and let pending work finish. Then wait for nodes that were reset or were being
+	// stopped.
 	_, err := r.do(ctx, "restore", api.Request{Op: api.OpStart, Manage: api.ManageAuto}, goal.Goal{Calm: true, Missing: goal.Unsettled})
 	try(err)
 	_, err = r.nodeUp(ctx, []string{allWord})
 	try(err)
-	for range 3 { // a group may have to wait for one that it stands on, or with
+	for range 3 { // a group may have to wait for one that it depends on or runs with
 		if r.putBack(ctx, try) {
 			break
 		}
@@ -85,7 +86,7 @@ func (r *testRun) putBack(ctx context.Context, try func(error)) bool {
 		switch {
 		case len(on) > 0 && len(now.OnlineOn()) == 0:
 			step(api.OpOnline, "", goal.OnlineGoal(only, ""))
-			well = false // and then to its place
+			well = false // it is moved to its node afterwards
 		case len(on) == 0 && len(now.OnlineOn()) > 0:
 			step(api.OpOffline, "", goal.Goal{Missing: func(st *api.Status) []string { return goal.NotOffline(st, only, "") }})
 		case len(on) == 1 && !slices.Equal(on, now.OnlineOn()):
@@ -95,7 +96,7 @@ func (r *testRun) putBack(ctx context.Context, try func(error)) bool {
 	return well
 }
 
-// unplace forgets where the test has placed groups, so that they follow their policies as before.
+// unplace removes the test's placements, so that groups follow their policies as before.
 func (r *testRun) unplace(ctx context.Context, try func(error)) {
 	st, err := r.s.Client.Status(ctx)
 	if err != nil {
@@ -112,7 +113,7 @@ func (r *testRun) unplace(ctx context.Context, try func(error)) {
 	}
 }
 
-// differs says what is not as it was before the test.
+// differs lists the differences from the state before the test.
 func (r *testRun) differs(st *api.Status) []string {
 	var out []string
 	for i := range r.before.Nodes {

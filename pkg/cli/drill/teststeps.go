@@ -16,14 +16,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// What each test of a plan does.
+// The implementations of the tests of a plan.
 
 func (r *testRun) nodeUp(ctx context.Context, args []string) (string, error) {
 	nodes := args
 	if args[0] == allWord {
 		nodes = goal.NodeNames(r.before)
 	}
-	// A node that was reset is not there yet.
+	// A node that was reset may not be back yet.
 	_, err := r.await(ctx, "start "+console.Join(nodes), api.Reply{}, goal.Goal{Missing: func(st *api.Status) []string {
 		var out []string
 		for _, n := range goal.Chosen(st, nodes) {
@@ -80,7 +80,8 @@ func (r *testRun) nodeDown(ctx context.Context, node, manage string) (string, er
 	return node + " is down", err
 }
 
-// stopsWith notes the groups that are not to be online once a node is stopped with all that it has: its own, and what stands on them.
+// stopsWith records the groups that are expected offline once a node is stopped with its groups: its own, and those
+// that depend on them.
 func (r *testRun) stopsWith(st *api.Status, node string) {
 	for i := range st.Groups {
 		if g := &st.Groups[i]; slices.Equal(g.OnlineOn(), []string{node}) {
@@ -96,7 +97,7 @@ func (r *testRun) stopsWith(st *api.Status, node string) {
 	}
 }
 
-// where is where a group is to go.
+// where returns the target node for a group.
 func (r *testRun) where(ctx context.Context, group, word string) (string, error) {
 	st, err := r.s.Client.Status(ctx)
 	if err != nil {
@@ -165,7 +166,7 @@ func (r *testRun) stopGroup(ctx context.Context, a []string) (string, error) {
 	return "", err
 }
 
-// killDaemon passes when no group has noticed.
+// killDaemon passes if no group is affected.
 func (r *testRun) killDaemon(ctx context.Context, a []string) (string, error) {
 	before, err := r.deadman(ctx, a[0])
 	if err != nil {
@@ -260,7 +261,7 @@ func (r *testRun) networkUp(ctx context.Context, a []string) (string, error) {
 	return r.network(ctx, a, api.Up)
 }
 
-// network waits until the cluster knows how a node stands on a network.
+// network waits until the cluster reports the given state for a node on a network.
 func (r *testRun) network(ctx context.Context, a []string, state string) (string, error) {
 	_, err := r.await(ctx, "network "+a[1], api.Reply{}, goal.Goal{Missing: func(st *api.Status) []string {
 		if n := st.Node(a[0]); n != nil && slices.ContainsFunc(n.Networks, func(w api.NodeNetwork) bool { return w.Name == a[1] && w.State == state }) {
@@ -279,7 +280,7 @@ func (r *testRun) wait(ctx context.Context, a []string) (string, error) {
 	return "", nil
 }
 
-// deadman asks a node of its deadman.
+// deadman asks a node for a report on its deadman.
 func (r *testRun) deadman(ctx context.Context, node string) (*api.DeadmanReport, error) {
 	op, err := r.ask(ctx, []string{node}, &api.NodeTest{Action: api.TestLook})
 	if err != nil {

@@ -93,8 +93,8 @@ func statusOfCode(e *api.Error) int {
 	return Failed
 }
 
-// ErrSilent is a failure of which everything was said already.
+// ErrSilent is a failure that has already been reported in full.
 var ErrSilent = errors.New("")
 
-// Silently ends a command with a status and without a further word.
+// Silently ends a command with a status and no further message.
 func Silently(status int) error { return Fail(status, "%w", ErrSilent) }

@@ -8,35 +8,35 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
-// Hopeless is how long a settled cluster may miss the goal before clmgr says that it will not be reached: what is planned for a
-// command shows in the status at once, but a node that hears of it by replication may be a moment behind.
+// Hopeless is how long a settled cluster may miss the goal before clmgr reports that it will not be reached. A
+// command's plan shows in the status at once, but a node that learns of it by replication may lag a moment.
 const Hopeless = 2 * time.Second
 
-// Calmness is how long a goal that rests on a settled cluster must hold: between a command's entry in the log and the first
-// decision that follows from it, a state that is read from the log looks settled.
+// Calmness is how long a goal that depends on a settled cluster must hold. Between a command's log entry and the first
+// resulting decision, the state read from the log looks settled.
 const Calmness = 200 * time.Millisecond
 
 // poll is how long one long poll lasts; short enough to notice a daemon that hangs.
 const poll = 5 * time.Second
 
-// A Goal is what must be seen before a command may be called done.
+// A Goal is the state that must be observed before a command counts as done.
 type Goal struct {
-	// done is the sentence for the operator when it is reached.
+	// Done returns the message for the operator once the goal is reached.
 	Done func(*api.Status) string
-	// missing lists what is not yet so, one sentence each; none: reached.
+	// Missing lists the unmet conditions, one sentence each. The goal is reached when there are none.
 	Missing func(*api.Status) []string
-	// calm says that the goal rests on the cluster having settled: it counts when it is still so a moment later.
+	// Calm means that the goal depends on the cluster having settled, so it must still hold a moment later.
 	Calm bool
-	// failed is, for a cluster that has settled without reaching the goal, why it will not be reached by waiting; empty:
-	// wait on. Nil: whatever is missing.
+	// Failed explains why waiting will not help once the cluster has settled without reaching the goal, or returns ""
+	// to keep waiting. If Failed is nil, the missing conditions are the explanation.
 	Failed func(*api.Status) string
 }
 
-// NeverHopeless is for goals that time alone brings, however long it takes: a daemon whose look at its machine is slow, for example at many
-// disks, is not a failure.
+// NeverHopeless is for goals that only need time, however long: a daemon that is slow to probe its machine, for example
+// with many disks, has not failed.
 func NeverHopeless(*api.Status) string { return "" }
 
-// Waiting is the judgement over the statuses that come in.
+// Waiting evaluates a goal against the incoming statuses.
 type Waiting struct {
 	Goal    Goal
 	Reply   api.Reply
@@ -55,7 +55,7 @@ func (w *Waiting) Deaf(err error) {
 	w.Lacks = []string{"waiting for the daemon to answer (" + console.FirstLine(err.Error()) + ")"}
 }
 
-// Look judges one status.
+// Look evaluates one status.
 func (w *Waiting) Look(st *api.Status, now time.Time) {
 	switch {
 	case st.Cluster.Stale():
@@ -90,7 +90,7 @@ func (w *Waiting) Look(st *api.Status, now time.Time) {
 	}
 }
 
-// hold notes that the goal is met: reached at once, or when it has held.
+// hold records that the goal is met. It counts as reached at once, or after it has held long enough.
 func (w *Waiting) hold(now time.Time) {
 	if w.good.IsZero() {
 		w.good = now
@@ -113,7 +113,7 @@ func (w *Waiting) Wait(now time.Time) time.Duration {
 	return poll
 }
 
-// unmetWaits says which of the conditions that the cluster itself named are not met.
+// unmetWaits lists the unmet conditions among those that the cluster itself named.
 func unmetWaits(st *api.Status, waits []api.Wait) []string {
 	var out []string
 	for _, w := range waits {

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
-// StartGoal is reached when services run on the nodes, the cluster has settled, no group is in error; with home, each group that the start
-// brought online is at home.
+// StartGoal is reached when services run on the nodes, the cluster has settled and no group is in error. With home,
+// each group that the start brought online must also be on its home node.
 func StartGoal(nodes []string, before *api.Status, r api.Request) Goal {
 	home := r.Placement == api.PlacementHome
 	return Goal{
@@ -44,8 +44,8 @@ func StartGoal(nodes []string, before *api.Status, r api.Request) Goal {
 	}
 }
 
-// fewVoters waits for the votes of nodes that have just joined: until three vote, the loss of one may end everything, and whoever
-// has started a cluster takes it for one that survives that.
+// fewVoters waits for the votes of newly joined nodes. Until three vote, losing one may stop everything, whereas an
+// operator who has started a cluster expects it to survive that.
 func fewVoters(st *api.Status) []string {
 	running := 0
 	for i := range st.Nodes {
@@ -59,7 +59,7 @@ func fewVoters(st *api.Status) []string {
 	return nil
 }
 
-// notAtHome judges a group that was nowhere before the start. One that ran already is not moved by a start.
+// notAtHome checks a group that was not running before the start. A start does not move a running group.
 func notAtHome(st, before *api.Status, g *api.Group) []string {
 	if len(g.Nodes) == 0 || g.Suspended {
 		return nil
@@ -73,7 +73,8 @@ func notAtHome(st, before *api.Status, g *api.Group) []string {
 	return []string{GroupIs(st, g.Name, "") + ", but not on its home node " + g.Nodes[0]}
 }
 
-// StopGoal is reached when no services on the nodes, and nothing of a group there; with unmanage what ran there is UNMANAGED.
+// StopGoal is reached when neither services nor any part of a group run on the nodes. With unmanage, the groups that
+// ran there must be UNMANAGED.
 func StopGoal(nodes []string, manage string) Goal {
 	wanted := api.NodeOffline
 	if manage == api.ManageUnmanage {
@@ -84,7 +85,7 @@ func StopGoal(nodes []string, manage string) Goal {
 		Missing: func(st *api.Status) []string {
 			var out []string
 			for _, n := range Chosen(st, nodes) {
-				// A node that ran nothing has nothing to be unmanaged; a dead one runs nothing, which is proven.
+				// A node that ran nothing has nothing to unmanage, and a dead one is proven to run nothing.
 				if n.State != wanted && n.State != api.NodeOffline && n.State != api.NodeDead {
 					out = append(out, servicesGoing(st, n))
 				}
@@ -116,14 +117,15 @@ func StopGoal(nodes []string, manage string) Goal {
 	}
 }
 
-// stopped reports whether nothing of a group runs on a node that stops. A group that could not be started is in error on the last node that has
-// tried. That holds nothing: a node with something of a group is not OFFLINE.
+// stopped reports whether no part of a group runs on a stopping node. A group that could not be started is in error on
+// the last node that tried, but holds nothing there: a node with part of a group is not OFFLINE.
 func stopped(n *api.Node, i *api.Instance, manage string) bool {
 	down := n.State == api.NodeOffline || n.State == api.NodeDead
 	return i.State == api.GroupOffline || i.State == api.GroupError && down || manage == api.ManageUnmanage && i.State == api.GroupUnmanaged
 }
 
-// OnlineGoal is reached when each group is ONLINE on the node, or, with none named, somewhere; and in no transition elsewhere.
+// OnlineGoal is reached when each group is ONLINE on the node, or on any node if none is named, and is not in
+// transition elsewhere.
 func OnlineGoal(groups []string, node string) Goal {
 	return Goal{
 		Missing: func(st *api.Status) []string {
@@ -161,7 +163,7 @@ func notOnline(st *api.Status, g *api.Group, node string) []string {
 	return out
 }
 
-// NotOffline lists what of the groups still runs, on the node or anywhere.
+// NotOffline lists the instances of the groups that still run, on the node or anywhere.
 func NotOffline(st *api.Status, groups []string, node string) []string {
 	var out []string
 	for _, name := range groups {
@@ -201,7 +203,7 @@ func FlagGoal(groups []string, suspended bool, word string) Goal {
 	}
 }
 
-// ManagedGoal is reached when the groups are, or are not, under the cluster's care.
+// ManagedGoal is reached when the groups are managed, or unmanaged, as requested.
 func ManagedGoal(groups []string, managed bool) Goal {
 	return Goal{
 		Calm: true,
@@ -225,10 +227,10 @@ func ManagedGoal(groups []string, managed bool) Goal {
 	}
 }
 
-// VoteComes is how long the vote of a volume that was formatted just now may take.
+// VoteComes is how long a newly formatted volume may take to start voting.
 const VoteComes = 30 * time.Second
 
-// VoteMissing waits for the repository's vote where it is due: two nodes run.
+// VoteMissing waits for the repository's vote if one is expected, that is, when two nodes run.
 func VoteMissing(st *api.Status) []string {
 	running := 0
 	for i := range st.Nodes {
@@ -268,7 +270,7 @@ func ClearNodeGoal(node string) Goal {
 	}
 }
 
-// ConfirmGoal waits until the cluster has accepted that a node is down, and has done what follows.
+// ConfirmGoal waits until the cluster has accepted that a node is down and has acted on it.
 func ConfirmGoal(node string) Goal {
 	return Goal{
 		Calm: true,
@@ -283,7 +285,7 @@ func ConfirmGoal(node string) Goal {
 	}
 }
 
-// Of is the goal of an operation that has a preview; before is the status in which it was asked for.
+// Of returns the goal of an operation that has a preview; before is the status at the time of the request.
 func Of(r api.Request, before *api.Status) Goal {
 	switch r.Op {
 	case api.OpStart:

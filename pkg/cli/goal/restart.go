@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
-// RestartGoal is reached when no restart of the groups is under way, and the applications run; none named: all.
+// RestartGoal is reached when no restart of the groups is in progress and the named applications, or all if none is
+// named, are running.
 func RestartGoal(groups, apps []string) Goal {
 	unchanged := func(st *api.Status) []string { // the restart of a whole group also finishes a change that has failed
 		if len(apps) > 0 {
@@ -76,10 +77,10 @@ func repairThen(groups []string) string {
 	return repairIt + strings.Join(groups, ",")
 }
 
-// repairIt stands before the command that lets the cluster try again.
+// repairIt precedes the command that lets the cluster try again.
 const repairIt = ". Repair it, then: clmgr clear resource_group "
 
-// withAdvice adds the command unless the text has it already: what is in ERROR comes with its own.
+// withAdvice appends the command unless the text already contains it, as that of a group in ERROR does.
 func withAdvice(text string, groups []string) string {
 	if strings.Contains(text, repairIt) {
 		return text
@@ -87,7 +88,7 @@ func withAdvice(text string, groups []string) string {
 	return text + repairThen(groups)
 }
 
-// ClearGoal is reached when nothing of the groups is in error, and what had failed runs again.
+// ClearGoal is reached when no part of the groups is in error and the failed parts run again.
 func ClearGoal(before *api.Status, groups []string) Goal {
 	failed, changing := len(notRunning(before, groups, nil)) > 0, len(changesOfGroups(before, groups, nil)) > 0
 	return Goal{
@@ -95,7 +96,7 @@ func ClearGoal(before *api.Status, groups []string) Goal {
 		Missing: func(st *api.Status) []string {
 			out := Unsettled(st)
 			if len(restarting(st, groups)) > 0 {
-				return out // it has the failure of before until then
+				return out // until then it still shows the earlier failure
 			}
 			for _, name := range groups {
 				if g := st.Group(name); g != nil && !g.Suspended {
@@ -106,7 +107,7 @@ func ClearGoal(before *api.Status, groups []string) Goal {
 		},
 		Failed: func(st *api.Status) string {
 			if len(changesOfGroups(st, groups, Untried)) > 0 {
-				return "" // it is being done
+				return "" // in progress
 			}
 			out := changesOfGroups(st, groups, nil)
 			for _, name := range groups {

@@ -8,13 +8,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
-// saying.go says what a command waits for, as what is being done ("moving rg1 to node1: stopping it on node2") and not as a difference between
-// two states; and what has failed, with its cause and the next command.
+// saying.go describes what a command is waiting for as an activity ("moving rg1 to node1: stopping it on node2") rather
+// than as a difference between two states. It describes a failure with its cause and the next command.
 
-// beginnings are those of sentences that say by themselves that something is under way.
+// beginnings are the prefixes of sentences that already describe an activity in progress.
 var beginnings = []string{"starting ", "stopping ", "moving ", "restarting ", "waiting ", "joining"}
 
-// UnderWay is the line that is shown while a command waits.
+// UnderWay returns the line to show while a command waits.
 func UnderWay(what string, lacks []string) string {
 	text := strings.Join(lacks, "; ")
 	if strings.Contains(text, " could not be ") || slices.ContainsFunc(beginnings, func(b string) bool { return strings.HasPrefix(text, b) }) {
@@ -23,7 +23,7 @@ func UnderWay(what string, lacks []string) string {
 	return what + ": waiting: " + text
 }
 
-// notReached is the end of a command after which nothing more is planned.
+// notReached returns the final message of a command for which nothing more is planned.
 func notReached(lacks []string) string {
 	text := strings.Join(lacks, "; ")
 	if strings.Contains(text, " could not be ") {
@@ -32,7 +32,7 @@ func notReached(lacks []string) string {
 	return "this was not done, and the cluster plans nothing more: " + text
 }
 
-// because is a reason in brackets, unless it only repeats that somebody asked for it.
+// because returns a reason in brackets, unless it merely repeats that an operator asked for it.
 func because(reason string) string {
 	if strings.HasPrefix(reason, "the operator ") || strings.HasPrefix(reason, "asked by ") {
 		return ""
@@ -52,7 +52,7 @@ func inError(g *api.Group, i *api.Instance) string {
 	return g.Name + " could not be " + what + " on " + i.Node + InBrackets(reason) + repairIt + g.Name
 }
 
-// coming says what a group that is to be ONLINE on the node, or with none named somewhere, waits for.
+// coming describes what a group is waiting for to become ONLINE on the node, or on any node if none is named.
 func coming(st *api.Status, g *api.Group, node string) string {
 	find := func(state string, here bool) *api.Instance {
 		for k := range g.Instances {
@@ -99,13 +99,13 @@ func coming(st *api.Status, g *api.Group, node string) string {
 	return "waiting for " + g.Name + " to start" + where + because(why)
 }
 
-// works reports whether a node works. Why a group once left it then says nothing about now.
+// works reports whether a node is working. If so, the reason why a group once left it is out of date.
 func works(st *api.Status, node string) bool {
 	n := st.Node(node)
 	return n != nil && n.State == api.NodeNormal
 }
 
-// going says what a group that is to be stopped on the node waits for.
+// going describes what a group is waiting for to stop on the node.
 func going(st *api.Status, g *api.Group, i *api.Instance) string {
 	switch i.State {
 	case api.GroupReleasing:
@@ -118,7 +118,7 @@ func going(st *api.Status, g *api.Group, i *api.Instance) string {
 	return "waiting for " + GroupIs(st, g.Name, i.Node)
 }
 
-// servicesComing and servicesGoing say how far a node's cluster services are.
+// servicesComing and servicesGoing describe the progress of a node's cluster services.
 func servicesComing(st *api.Status, n *api.Node) string {
 	if n.State == api.NodeJoining || n.State == api.NodeOffline {
 		return "starting cluster services on " + n.Name
@@ -164,10 +164,10 @@ func Unsettled(st *api.Status) []string {
 	return out
 }
 
-// someWork is what a cluster does of which nothing else is known: not worth a word beside others.
+// someWork is the fallback when nothing more specific is known. It is omitted next to other messages.
 const someWork = "waiting for the cluster to become stable"
 
-// toTell leaves out what is said twice, or says nothing beside the others.
+// toTell removes duplicates, and sentences that add nothing to the others.
 func toTell(lacks []string) []string {
 	lacks = SaidOnce(lacks)
 	if len(lacks) > 1 {

@@ -14,7 +14,7 @@ func status(instances ...api.Instance) (*api.Status, *api.Group) {
 	return st, &st.Groups[0]
 }
 
-// What a command waits for is told as it is now, not as it was when the group left the node.
+// The waiting message describes the current state, not the state when the group left the node.
 func TestComing(t *testing.T) {
 	offline := func(node, reason string) api.Instance {
 		return api.Instance{Node: node, State: api.GroupOffline, Reason: reason}
@@ -22,7 +22,7 @@ func TestComing(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		instances []api.Instance
-		down      string // this node is
+		down      string // the node that is down
 		want      string
 	}{
 		{"it has failed before", []api.Instance{offline("node1", "node1 failed"), offline("node2", "")}, "",
@@ -46,7 +46,7 @@ func TestComing(t *testing.T) {
 	}
 }
 
-// What has failed is told with its cause and the next command.
+// A failure is reported with its cause and the next command.
 func TestInError(t *testing.T) {
 	st, g := status(api.Instance{Node: "node1", State: api.GroupError, Reason: "its release failed: /srv is busy"})
 	if got := coming(st, g, "node1"); !strings.HasPrefix(got, "app_rg could not be stopped on node1 (/srv is busy)") || !strings.Contains(got, "clmgr") {
@@ -54,8 +54,8 @@ func TestInError(t *testing.T) {
 	}
 }
 
-// A node has stopped when its services have, although a group that could not be started anywhere is in error there. One that could not be
-// stopped keeps it from stopping.
+// A node counts as stopped once its services are, even if a group that could not be started anywhere is in error there.
+// A group that could not be stopped keeps the node from stopping.
 func TestANodeStopsWithAFailedGroup(t *testing.T) {
 	st, _ := status(api.Instance{Node: "node1", State: api.GroupError, Reason: "it could not be started"})
 	missing := func(node string) string {

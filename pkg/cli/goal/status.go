@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 )
 
-// Acts reports whether the group is where its node does what a change of the definition asks for.
+// Acts reports whether the instance is in a state in which its node applies definition changes.
 func Acts(i *api.Instance) bool { return i.State == api.GroupOnline || i.State == api.GroupAcquiring }
 
-// ChangesOf lists what a change of the definition has still to do with the group, of what is wanted; nil: all.
+// ChangesOf lists the group's pending definition changes that match want, or all if want is nil.
 func ChangesOf(g *api.Group, want func(*api.Instance, *api.InstanceChange) bool) []string {
 	var out []string
 	for k := range g.Instances {
@@ -26,14 +26,15 @@ func ChangesOf(g *api.Group, want func(*api.Instance, *api.InstanceChange) bool)
 	return out
 }
 
-// ChangesNow lists what the nodes are to do with the group now, or have failed to do, of what is wanted; nil: all.
+// ChangesNow lists the group's changes that the nodes are to apply now or have failed to apply. It keeps those that
+// match want, or all if want is nil.
 func ChangesNow(g *api.Group, want func(*api.InstanceChange) bool) []string {
 	return ChangesOf(g, func(i *api.Instance, c *api.InstanceChange) bool {
 		return !g.Suspended && Acts(i) && (want == nil || want(c))
 	})
 }
 
-// Untried reports whether a change has not failed, so that its end is still to come.
+// Untried reports whether a change has not failed and is therefore still pending.
 func Untried(c *api.InstanceChange) bool { return c.Failed == "" }
 
 // changesOfGroups is ChangesNow of several groups.
@@ -65,7 +66,7 @@ func NodeNames(st *api.Status) []string {
 	return out
 }
 
-// Chosen are the nodes that were named, or all.
+// Chosen returns the named nodes, or all.
 func Chosen(st *api.Status, names []string) []*api.Node {
 	var out []*api.Node
 	for i := range st.Nodes {
@@ -124,12 +125,12 @@ func ApplicationsOf(g *api.Group) []string {
 	return out
 }
 
-// Away reports whether a node can do nothing for now: what it has to do, it does when it is back.
+// Away reports whether a node is unavailable for now. It does its pending work when it returns.
 func Away(n *api.Node) bool {
 	return n.State == api.NodeSilent || n.State == api.NodeDead || n.State == api.NodeIsolated || n.State == api.Unknown || n.Incarnation == 0
 }
 
-// Instance is the group as it is on a node; nil: it cannot run there.
+// Instance returns the group's state on a node, or nil if it cannot run there.
 func Instance(st *api.Status, group, node string) *api.Instance {
 	if g := st.Group(group); g != nil {
 		return g.On(node)
@@ -150,7 +151,7 @@ func anyInstance(st *api.Status, group, state string) bool {
 	return false
 }
 
-// NodeIs is a sentence: "node2 is DEAD (fenced by ipmi1)".
+// NodeIs describes a node: "node2 is DEAD (fenced by ipmi1)".
 func NodeIs(st *api.Status, node string) string {
 	n := st.Node(node)
 	if n == nil {
@@ -159,7 +160,8 @@ func NodeIs(st *api.Status, node string) string {
 	return node + " is " + console.OrUnknown(n.State) + InBrackets(n.Reason)
 }
 
-// GroupIs is a sentence: "app_rg is ACQUIRING on node2 (starting app1)"; with no node, all that is not simply OFFLINE.
+// GroupIs describes a group: "app_rg is ACQUIRING on node2 (starting app1)". Without a node it covers every instance
+// that is not simply OFFLINE.
 func GroupIs(st *api.Status, group, node string) string {
 	g := st.Group(group)
 	if g == nil {
@@ -184,7 +186,8 @@ func GroupIs(st *api.Status, group, node string) string {
 	return group + " is " + strings.Join(parts, " and ")
 }
 
-// reasonFor is what is worth saying about an instance. That it is OFFLINE because the group is elsewhere, or ONLINE, needs none.
+// reasonFor returns the reason to show for an instance. None is needed if it is ONLINE, or OFFLINE because the group
+// runs elsewhere.
 func reasonFor(g *api.Group, i *api.Instance) string {
 	switch {
 	case i.State == api.GroupOnline, i.State == api.GroupOffline && i.Reason == g.Sentence:
@@ -195,7 +198,7 @@ func reasonFor(g *api.Group, i *api.Instance) string {
 	return i.Reason
 }
 
-// whyOffline is why a group that is nowhere is nowhere.
+// whyOffline returns the reason why a group runs on no node.
 func whyOffline(g *api.Group) string {
 	for k := range g.Instances {
 		if i := &g.Instances[k]; i.Due != "" {
@@ -208,8 +211,8 @@ func whyOffline(g *api.Group) string {
 	return g.Sentence
 }
 
-// InBrackets is what follows a statement as its reason. A reason is made of what was decided and what came before, which may be
-// one and the same.
+// InBrackets formats the reason that follows a statement. A reason consists of the decision and its cause, which may be
+// identical.
 func InBrackets(s string) string {
 	if s == "" {
 		return ""
@@ -217,7 +220,7 @@ func InBrackets(s string) string {
 	return " (" + strings.Join(SaidOnce(strings.Split(s, "; ")), "; ") + ")"
 }
 
-// SaidOnce leaves out what another of the sentences says already, word by word or with more behind it.
+// SaidOnce removes each sentence that another one repeats, exactly or with a further clause.
 func SaidOnce(list []string) []string {
 	var out []string
 	for i, s := range list {

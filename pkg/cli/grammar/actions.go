@@ -26,18 +26,18 @@ type Action struct {
 	Name    string
 	Aliases []string
 	Doc     string
-	// operations are the classes with something of their own; anyClass handles every class of the definition besides.
+	// Operations lists the classes with handlers of their own; AnyClass handles every other class of the definition.
 	Operations []Operation
 	AnyClass   *Operation
-	// bare handles an action without a class (export, explain GROUP). All words that follow are its names.
+	// Bare handles an action without a class (export, explain GROUP). All following words are its names.
 	Bare *Operation
 	// Since is the release that added the action.
 	Since Release
 }
 
-// An Operation is what an action does with a class.
+// An Operation is an action applied to a class.
 type Operation struct {
-	Class   string   // canonical word; for anyClass and bare empty
+	Class   string   // canonical name; empty for AnyClass and Bare
 	Aliases []string // for classes that the definition does not have
 	Usage   string   // what follows the class
 	Doc     string
@@ -45,7 +45,7 @@ type Operation struct {
 	Options []Argument // one-letter options of its own
 	Names   Arity
 	Sets    bool // ATTR=VALUE words are the class's own attributes too, as with anyClass
-	// verbatim says that the output is a file's text or another program's, and is never changed for a terminal.
+	// Verbatim means that the output comes from a file or another program, and is never reformatted for a terminal.
 	Verbatim bool
 	Since    Release // the release that added the class to this action
 	Run      func(ctx context.Context, s *session.Session, t *Target) error
@@ -55,7 +55,7 @@ type Operation struct {
 // tables of them can be written without the names of its fields.
 type Argument = struct {
 	Name   string
-	Values string // what may stand after '='
+	Values string // the values allowed after '='
 	Doc    string
 }
 
@@ -69,10 +69,10 @@ const (
 	NamesList    // one word with a list: RG[,RG]
 	NamesListOpt // such a list or nothing
 	NamesUpToTwo // one or two words
-	NamesAll     // as many as there are
+	NamesAll     // any number
 )
 
-// A Target is what one command acts on.
+// A Target identifies the objects that a command acts on.
 type Target struct {
 	Action    *Action
 	Operation *Operation
@@ -81,7 +81,7 @@ type Target struct {
 	node      string // of move, when it was typed without NODE=
 }
 
-// Name is the only name, or "".
+// Name returns the only name, or "".
 func (t *Target) Name() string {
 	if len(t.Names) == 0 {
 		return ""
@@ -101,7 +101,7 @@ func isClass(word string) bool {
 	return slices.ContainsFunc(attribute.Classes(), func(c attribute.Class) bool { return c.Name == word || slices.Contains(c.Aliases, word) })
 }
 
-// FindAction finds an action by name, alias or unambiguous beginning, in any case.
+// FindAction finds an action by name, alias or unambiguous prefix, ignoring case.
 func FindAction(word string) (*Action, error) {
 	w := strings.ToLower(word)
 	var starts []*Action
@@ -151,7 +151,7 @@ func hasPrefix(list []string, w string) bool {
 	return false
 }
 
-// Dispatch finds the operation and checks what was given against what it takes.
+// Dispatch finds the operation and validates its arguments.
 func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []string) error {
 	t, err := a.Target(words)
 	if err != nil {
@@ -177,7 +177,7 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 	if t.Operation.Verbatim {
 		s.Verbatim()
 	}
-	// Some classes have a TIMEOUT of their own, which is then what is meant; --timeout is left for the waiting.
+	// Some classes have their own TIMEOUT attribute, which takes precedence; --timeout still sets the wait.
 	if own := t.SetsAttributes() && t.Class != nil && t.Class.Attribute("TIMEOUT") != nil; !own {
 		if err := waitingTime(s); err != nil {
 			return err
@@ -217,7 +217,7 @@ func waitingTime(s *session.Session) error {
 	return nil
 }
 
-// Target finds what the words after the action mean.
+// Target parses the words after the action.
 func (a *Action) Target(words []string) (*Target, error) {
 	t := &Target{Action: a}
 	if a.Bare != nil {
@@ -245,7 +245,7 @@ func (a *Action) Target(words []string) (*Target, error) {
 	return t, t.checkNames()
 }
 
-// Find resolves the class word: an exact name or alias of any table first, then a beginning that only one class has.
+// Find resolves the class word: first an exact name or alias from any table, then a prefix that matches only one class.
 func (t *Target) Find(a *Action, word string) error {
 	w := strings.ToLower(word)
 	for i := range a.Operations {
@@ -300,7 +300,7 @@ func (t *Target) bind(a *Action, class, word string) error {
 	return nil
 }
 
-// fewClasses is how many classes an error lists. What takes more has them in its help.
+// fewClasses is how many classes an error lists. An action with more lists them in its help.
 const fewClasses = 8
 
 func (a *Action) noClass(word string) error {
@@ -430,10 +430,10 @@ func (t *Target) SetsAttributes() bool {
 	return t.Operation == t.Action.AnyClass || t.Operation.Sets
 }
 
-// TimeoutAttr is what every command takes that waits for its effect.
+// TimeoutAttr is the argument of every command that waits for its effect.
 var TimeoutAttr = Argument{"TIMEOUT", "SECONDS", "how long to wait for the effect; 0 waits without a limit (default 360)"}
 
-// ClassAttribute is an attribute of the class, where the operation sets them.
+// ClassAttribute returns the named attribute of the class, if the operation sets attributes.
 func (t *Target) ClassAttribute(name string) *attribute.Attribute {
 	if t.Class == nil || !t.SetsAttributes() {
 		return nil
@@ -441,13 +441,13 @@ func (t *Target) ClassAttribute(name string) *attribute.Attribute {
 	return t.Class.Attribute(name)
 }
 
-// KnownAttributes refuses names of attributes that the class does not have, as bad input that names what there is.
+// KnownAttributes rejects attributes that the class does not have, with an input error that lists the valid ones.
 func (t *Target) KnownAttributes(set []attribute.Assignment) error {
 	for _, a := range set {
 		if t.knows(a.Attribute) {
 			continue
 		}
-		// The class's own words for it, which know PowerHA's attributes too.
+		// Use the class's own error message, which knows PowerHA's attributes too.
 		err := t.Class.Add(&cluster.Definition{}, "x", []attribute.Assignment{a})
 		if err == nil || !errors.Is(err, attribute.ErrIncorrect) {
 			err = fmt.Errorf("%s has no attribute %s", t.Class.Name, strings.ToUpper(a.Attribute))

@@ -32,7 +32,7 @@ var Examples = []string{
 	"add repository repo DEVICE=/dev/disk/by-id/wwn-0x5000c500a1b2c3d5",
 }
 
-// Example is the command for a class; empty: there is none.
+// Example returns the example command for a class, or "" if there is none.
 func Example(class string) string {
 	for _, x := range Examples {
 		if strings.Fields(x)[1] == class {

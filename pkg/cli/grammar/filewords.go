@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// People who have read a cluster file type its keys: START_SCRIPT, and not PowerHA's STARTSCRIPT. Both are taken: package attribute knows which
-// attribute a key stands for. For a few keys the value is another one, too.
+// People who have read a cluster file type its keys, such as START_SCRIPT rather than PowerHA's STARTSCRIPT. Both are
+// accepted: package attribute maps each key to its attribute. For a few keys the value must be converted too.
 var fileValues = map[string]func(string) string{
 	"network.private":                   opposite,
 	"service_ip.no_connection_reset":    opposite,
@@ -23,7 +23,7 @@ var fileValues = map[string]func(string) string{
 	},
 }
 
-// opposite turns a yes into a no. What is neither stays as it is, and is refused where it is set.
+// opposite inverts yes and no. Any other value is returned unchanged, and is rejected when it is set.
 func opposite(v string) string {
 	switch strings.ToLower(strings.TrimSpace(v)) {
 	case "yes", "true", "on", "enabled", "1":
@@ -34,14 +34,14 @@ func opposite(v string) string {
 	return v
 }
 
-// InTable gives an assignment the attribute's own name, where it was typed as a cluster file spells it.
+// InTable renames an assignment that uses the cluster file's spelling to the attribute's own name.
 func InTable(c *attribute.Class, a attribute.Assignment) attribute.Assignment {
 	if c == nil || c.Attribute(a.Attribute) != nil || strings.EqualFold(a.Attribute, "NAME") {
 		return a
 	}
 	key := strings.ToLower(a.Attribute)
 	x := c.Spelled(key)
-	if x == nil || key == "start_args" || key == "stop_args" { // FileSpelling puts the arguments behind their script
+	if x == nil || key == "start_args" || key == "stop_args" { // FileSpelling appends the arguments to their script
 		return a
 	}
 	a.Attribute = x.Name
@@ -51,7 +51,7 @@ func InTable(c *attribute.Class, a attribute.Assignment) attribute.Assignment {
 	return a
 }
 
-// FileSpelling does so with all that was typed, and puts together what a cluster file has in two keys.
+// FileSpelling applies InTable to all assignments, and merges values that a cluster file splits over two keys.
 func FileSpelling(s *session.Session, t *Target) {
 	for i, a := range s.Set {
 		if !t.knows(a.Attribute) {
@@ -75,7 +75,7 @@ func FileSpelling(s *session.Session, t *Target) {
 	}
 }
 
-// scriptArguments appends arguments that were typed by themselves to their script.
+// scriptArguments appends separately given arguments to their script.
 func scriptArguments(s *session.Session, script, args string) {
 	is := func(name string) func(attribute.Assignment) bool {
 		return func(a attribute.Assignment) bool { return strings.EqualFold(a.Attribute, name) }

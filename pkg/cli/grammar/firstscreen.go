@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// Everyday are the commands that a bare clmgr shows: what is needed on most days, in the order in which it is needed.
+// Everyday lists the commands that a bare clmgr shows: the most common ones, in the order in which they are needed.
 var Everyday = []struct {
 	title    string
 	Commands [][2]string
@@ -34,7 +34,7 @@ var Everyday = []struct {
 	}},
 }
 
-// firstColumn is where the meanings stand: each has room on a terminal of 80 columns.
+// firstColumn is the column of the descriptions, chosen so that each fits in 80 columns.
 const firstColumn = 42
 
 // firstScreen answers a bare clmgr.
@@ -100,7 +100,7 @@ func withAliases(name string, aliases []string) string {
 
 // ownClass finds a class of any action by its name, an alias or a unique prefix. Otherwise it returns the candidates.
 func ownClass(word string) (name string, could []string) {
-	// Help for a class exists since Release2, so the classes up to then have the same rank.
+	// Help for a class was added in Release2, so all classes up to that release rank equally.
 	for r := Release2; r <= NewestRelease && name == "" && len(could) == 0; r++ {
 		name, could = classUpTo(r, word)
 	}

@@ -16,7 +16,7 @@ import (
 // IsHelp reports whether the word asks for help.
 func IsHelp(word string) bool { return strings.EqualFold(word, "help") }
 
-// Usage is the one line of syntax.
+// Usage returns the one-line syntax summary.
 func (t *Target) Usage() string {
 	class := t.Operation.Class
 	if t.Class != nil {
@@ -25,7 +25,7 @@ func (t *Target) Usage() string {
 	return UsageLine(t.Action, class, t.Operation)
 }
 
-// UsageLine is the one line of syntax.
+// UsageLine returns the one-line syntax summary.
 func UsageLine(a *Action, class string, o *Operation) string {
 	parts := []string{"clmgr", a.Name}
 	if class != "" {
@@ -86,7 +86,7 @@ func showOptions(s *session.Session) {
 	}
 }
 
-// Topics are what help takes beside actions and classes.
+// Topics lists the help topics other than actions and classes.
 var Topics = []string{"actions", "classes", "options", "status", "checks"}
 
 // ShowHelp answers help with a topic, a class, or an action, class and attribute, as far as they are given.
@@ -138,7 +138,7 @@ func ShowHelp(s *session.Session, words []string) error {
 	return nil
 }
 
-// helpClass answers help CLASS [ATTR], when the word is no action, which is what err says.
+// helpClass implements help CLASS [ATTR] when the word is not an action, as err reports.
 func helpClass(s *session.Session, words []string, err error) error {
 	class, could := ownClass(words[0])
 	switch {
@@ -230,7 +230,7 @@ func showOperation(s *session.Session, a *Action, class string, o *Operation, c 
 	}
 }
 
-// AttributeTerm is an attribute with what it can be.
+// AttributeTerm formats an attribute with its possible values.
 func AttributeTerm(a attribute.Attribute) string {
 	v := string(a.Kind)
 	if len(a.Values) > 0 {
@@ -244,7 +244,7 @@ func AttributeTerm(a attribute.Attribute) string {
 	return a.Name + "=" + v
 }
 
-// AttributeDoc is the meaning of an attribute with its default and its other names.
+// AttributeDoc returns an attribute's description with its default and aliases.
 func AttributeDoc(a attribute.Attribute) string {
 	d := a.Doc
 	if a.Required {
@@ -262,7 +262,7 @@ func AttributeDoc(a attribute.Attribute) string {
 	return d
 }
 
-// showAttribute is what PowerHA's command line never had: help for one attribute.
+// showAttribute prints help for one attribute, which PowerHA's command line does not offer.
 func showAttribute(s *session.Session, t *Target, name string) error {
 	if t.Class != nil {
 		if a := t.Class.Attribute(InTable(t.Class, attribute.Assignment{Attribute: name}).Attribute); a != nil {

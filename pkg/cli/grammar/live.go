@@ -31,8 +31,8 @@ var Appended = map[string][]string{
 	"cluster": {"TOLERANCE", "BEARS", "TAKEOVER"},
 }
 
-// LiveAttributes by class. They stand before the definition's own, because a person looks for them first; but see
-// Appended.
+// LiveAttributes lists the live attributes by class. They precede the definition's own, because people look for them
+// first; but see Appended.
 var LiveAttributes = map[string][]liveAttribute{
 	"cluster": {
 		{"CLUSTER_ID", "the cluster's short number", func(st *api.Status, _ string) string { return strconv.FormatUint(st.Cluster.ID, 10) }},
@@ -153,7 +153,7 @@ func ofGroup(f func(*api.Group) string) func(*api.Status, string) string {
 	}
 }
 
-// optional shows a number of seconds that may not be known.
+// optional formats a number of seconds that may be unknown.
 func optional(f *float64) string {
 	if f == nil {
 		return api.Unknown
@@ -173,7 +173,7 @@ func repositoryText(c *api.Cluster) string {
 	return fmt.Sprintf("%s (%s): %s; %s", r.Name, r.Device, vote, r.Sentence)
 }
 
-// repositoryCondition tells of one volume by its name; which part it has is its STATE in the definition.
+// repositoryCondition returns the condition of the named volume. Its role is the STATE in the definition.
 func repositoryCondition(st *api.Status, name string) string {
 	if r := st.Cluster.Repository; r != nil && r.Name == name {
 		return r.Sentence
@@ -208,7 +208,7 @@ func backupsText(c *api.Cluster) string {
 	return strings.Join(out, "; ")
 }
 
-// repositories are the disks in the form of PowerHA's REPOSITORIES.
+// repositories formats the disks like PowerHA's REPOSITORIES.
 func repositories(c *api.Cluster) string {
 	var out []string
 	if r := c.Repository; r != nil {
@@ -234,7 +234,8 @@ func quorumText(c *api.Cluster) string {
 	return s
 }
 
-// GroupState is the one word for a group that stands on several nodes: what needs attention first, then what works.
+// GroupState summarises a group's states on several nodes in one word. States that need attention take precedence, then
+// working ones.
 func GroupState(g *api.Group) string {
 	order := []string{api.GroupError, api.Unknown, api.GroupTempError, api.GroupReleasing, api.GroupAcquiring, api.GroupUnmanaged, api.GroupOnline}
 	for _, s := range order {

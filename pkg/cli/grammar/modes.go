@@ -16,20 +16,20 @@ type Mode struct {
 	doc   string
 }
 
-// FalloverModes are those of set failover.
+// FalloverModes lists the modes of set failover.
 var FalloverModes = []Mode{
 	{[]string{"next", "fnpn"}, "FNPN", "to the next node of its list"},
 	{[]string{"dynamic", "fudnp", "dnp"}, "FUDNP", "to the node with the best value at that moment (see -p)"},
 	{[]string{"offline", "bo", "none", "never"}, "BO", "nowhere: it goes offline"},
 }
 
-// FallbackModes are those of set fallback.
+// FallbackModes lists the modes of set fallback.
 var FallbackModes = []Mode{
 	{[]string{"never", "nfb"}, "NFB", "it stays where it is"},
 	{[]string{"higher", "fbhpn", "home"}, "FBHPN", "it returns to a node of higher priority"},
 }
 
-// StartupModes are those of set startup.
+// StartupModes lists the modes of set startup.
 var StartupModes = []Mode{
 	{[]string{"home", "ohn"}, "OHN", "on its home node only"},
 	{[]string{"available", "first", "ofan"}, "OFAN", "on the first available node"},
@@ -37,7 +37,7 @@ var StartupModes = []Mode{
 	{[]string{"all", "oaan"}, "OAAN", "on all nodes at once"},
 }
 
-// StopModes are those of stopping cluster services.
+// StopModes lists the modes for stopping cluster services.
 var StopModes = []Mode{
 	{[]string{"graceful", "offline"}, api.ManageOffline, "groups are stopped, and no other node takes them over"},
 	{[]string{"takeover", "move"}, api.ManageMove, "groups move to other nodes"},

@@ -14,7 +14,7 @@ import (
 type ForeignWord struct {
 	Name    string
 	Aliases []string
-	Why     string // what to do instead, or that it is not there yet
+	Why     string // what to do instead, or that it is not supported yet
 }
 
 // ForeignActions are actions of PowerHA that do not exist here.
@@ -26,9 +26,9 @@ var ForeignActions = []ForeignWord{
 	{"copy", nil, "use clmgr export, edit the file, then clmgr apply -f FILE"},
 }
 
-// noMigration answers `clmgr lpm start|end node NAME`, which does not exist: no form of it would keep what it says. A disarmed deadman still
-// pets its watchdog, which a long pause lets fire; and a node that was away too long is declared dead and stops, when it is back, what runs
-// there, UNMANAGED groups too.
+// noMigration is the answer to `clmgr lpm start|end node NAME`, which does not exist because no form of it could keep
+// its promise. A disarmed deadman still pets its watchdog, which fires after a long pause; and a node that was away too
+// long is declared dead and, on its return, stops everything that runs there, including UNMANAGED groups.
 const noMigration = "there is no clmgr lpm; nothing was done. A migration can pause the node for longer than its watchdog allows, and " +
 	"then the node is reset, also with unmanaged groups. Empty the node first: clmgr stop node NODE -m move, migrate it, then clmgr " +
 	"start node NODE (docs/drill.md)"
@@ -59,7 +59,7 @@ var ForeignClasses = []ForeignWord{
 	{"security", nil, "it is not needed, because the nodes always use TLS 1.3 with certificates of the cluster's own CA"},
 }
 
-// ForeignOperations are an action and a class that PowerHA has, where here the action does not take the class.
+// ForeignOperations lists pairs of action and class that PowerHA supports and Holdfast does not.
 var ForeignOperations = []struct{ Action, Class, Why string }{
 	{"move", "service_ip", "an address moves with its group. To use another interface, set INTERFACE= of the service_ip"},
 	{"move", "persistent_ip", "delete it and add it on the other node"},
@@ -86,7 +86,7 @@ func findForeign(list []ForeignWord, word string) *ForeignWord {
 	return nil
 }
 
-// foreignClass refuses a class that PowerHA has; nil: it has none such either.
+// foreignClass rejects a class that only PowerHA has. It returns nil if PowerHA has no such class either.
 func foreignClass(a *Action, word string) error {
 	w := strings.ToLower(word)
 	for _, o := range ForeignOperations {
@@ -116,11 +116,11 @@ func sameClass(class, word string) bool {
 	return f != nil && f.Name == class
 }
 
-// plural are arguments whose name PowerHA has in the plural.
+// plural maps PowerHA's plural argument names to ours.
 var plural = map[string]string{"NODES": "NODE"}
 
-// ForeignAttributes drops what PowerHA's scripts say and what has no effect here, with a notice for each, and refuses what cannot be
-// left out. Conditions of a query are no settings, and stay.
+// ForeignAttributes drops PowerHA attributes that have no effect here, with a notice for each, and rejects those that
+// cannot be ignored. The conditions of a query are not settings, and are kept.
 func ForeignAttributes(s *session.Session, t *Target) error {
 	if t.Action.Name == "query" {
 		return nil
@@ -164,7 +164,7 @@ func (t *Target) knows(attr string) bool {
 	return false
 }
 
-// idleOptions tells of options that were given and change nothing here: PowerHA's forms of output are a query's.
+// idleOptions reports options that have no effect here: PowerHA's output formats apply only to queries.
 func idleOptions(s *session.Session, t *Target) {
 	lists := t.Action.Name == "query" && t.Operation.Class != "status" || t.Action.Name == "view" && t.Operation.Class == "log" && t.Name() == ""
 	lists = lists || t.Action.Name == "describe"

@@ -54,7 +54,7 @@ func (a *Action) TakeListChanges(c *session.Command) {
 
 func (a *Action) modifies() bool { return a.Name == "modify" || a.Name == "set" }
 
-// confirmable are the actions that only look, at what every node has a copy of.
+// confirmable lists the read-only actions on data that every node has a copy of.
 var confirmable = []string{"query", "explain", "export"}
 
 // Smit shows the menus.
@@ -66,7 +66,7 @@ func Smit(ctx context.Context, s *session.Session, t *Target) error {
 	given := map[string]string{}
 	outer := s.Env.Getenv
 	for _, v := range [][2]string{{api.SocketEnv, s.Socket}, {client.ConnectEnv, s.Connect}, {client.AccessEnv, s.Access}} {
-		// A variable that counts for nothing beside the options must not stand beside what they have become.
+		// A variable that the options override must not be passed on next to the variables derived from them.
 		beaten := outer(v[0]) != "" && (s.Socket != "" || v[0] == api.SocketEnv && s.Connect+s.Access != "")
 		if v[1] != "" || beaten {
 			given[v[0]] = v[1]

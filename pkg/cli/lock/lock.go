@@ -24,16 +24,16 @@ import (
 
 // Locks: `clmgr lock run` as people use flock(1), `clmgr query lock`, `clmgr release lock`.
 
-// Exit statuses of `clmgr lock run`, beside the command's own.
+// Exit statuses of `clmgr lock run`, in addition to the command's own.
 const (
 	ExitLockLost = 123 // the lock was lost while the command ran
 	ExitLockBusy = 124 // the lock is held by others (--try), or was not free in time (-w)
-	ExitLockFail = 125 // clmgr itself: no daemon, no cluster, no right, wrong use
+	ExitLockFail = 125 // clmgr itself failed: no daemon, no cluster, no permission, or wrong usage
 	ExitLockExec = 126 // the command cannot be run
 	ExitLockNone = 127 // the command is not found
 )
 
-// What the command finds in its environment.
+// Environment variables passed to the command.
 const (
 	LockNameEnv    = "HOLDFAST_LOCK_NAME"
 	LockTokenEnv   = "HOLDFAST_LOCK_TOKEN"
@@ -42,10 +42,10 @@ const (
 
 const lockUsage = "clmgr lock run NAME [-s|--shared] [-w SECONDS|--try] [-E STATUS] [--ttl SECONDS] [--lost=term|kill|ignore] [--] COMMAND [ARGUMENT ...]"
 
-// lockGrace is what a command has between SIGTERM and SIGKILL when its lock is lost.
+// lockGrace is the time between SIGTERM and SIGKILL when a command's lock is lost.
 const lockGrace = time.Second
 
-// A Run is what `clmgr lock run` was asked.
+// A Run holds the arguments of `clmgr lock run`.
 type Run struct {
 	Name    string
 	Shared  bool
@@ -58,7 +58,7 @@ type Run struct {
 	Command []string
 }
 
-// ParseRun reads what follows "lock run". Options stand before the command, whose own are left alone.
+// ParseRun parses the arguments of "lock run". Its options precede the command, whose own options are left alone.
 func ParseRun(args []string) (*Run, error) {
 	r := &Run{Busy: ExitLockBusy, Lost: "term"}
 	value := func(option string, rest []string) (string, []string, error) {
@@ -141,9 +141,10 @@ func ParseRun(args []string) (*Run, error) {
 	return r, nil
 }
 
-// Main runs `clmgr lock ...`, whose command line is not of the usual grammar: what follows the name is somebody else's.
+// Main runs `clmgr lock ...`, which does not use the usual grammar, because the words after the name belong to another
+// command.
 func Main(ctx context.Context, env session.Env, args []string) int {
-	stdout, stderr := env.Screens() // the command that runs under the lock has the outputs as they are
+	stdout, stderr := env.Screens() // the command under the lock gets the outputs unchanged
 	say := func(format string, a ...any) {
 		for line := range strings.SplitSeq(fmt.Sprintf(format, a...), "\n") {
 			fmt.Fprintf(stderr, "ERROR: %s\n", line)
@@ -216,7 +217,7 @@ func (h *Hold) main(ctx context.Context) int {
 	return h.Execute()
 }
 
-// Close ends the session, and waits for it a little: the next in line is served the sooner.
+// Close ends the session and waits briefly for that, so that the next waiter is served sooner.
 func (h *Hold) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Second)
 	defer cancel()
@@ -239,8 +240,8 @@ func (h *Hold) Take(ctx context.Context) (status int, ok bool) {
 		req := api.LockTake{Session: h.Session, Seq: 1, Name: h.Run.Name, Shared: h.Run.Shared, Wait: !h.Run.Try, WaitSeconds: h.Run.Wait}
 		for {
 			t, err := h.Client.TakeLock(ctx, req)
-			// The daemon is away for a moment: the session is taken up again by keep, and this is asked again. A new number, because the daemon
-			// takes the request back by a number of its own.
+			// The daemon is briefly unavailable: Keep resumes the session, and the request is retried. It needs a new
+			// sequence number, because the daemon withdraws the old request under a number of its own.
 			if unreachable(err) || api.CodeOf(err) == api.CodeNotFound {
 				req.Seq++
 				if h.Run.Wait > 0 {
@@ -284,12 +285,12 @@ func unreachable(err error) bool {
 	return ok
 }
 
-// Keep keeps the session until the context ends or it is lost. What was last answered counts from when it was asked: by then the
-// daemon knew of us.
+// Keep keeps the session alive until the context ends or the session is lost. An answer counts from the time of its
+// request, because the daemon knew of us at that time.
 func (h *Hold) Keep(ctx context.Context, known time.Time) {
 	wait := h.TTL / 3
 	for ctx.Err() == nil {
-		// The command has its grace before the TTL is over.
+		// The command's grace period must end before the TTL does.
 		left := time.Until(known.Add(h.TTL - lockGrace))
 		if left <= 0 {
 			h.Lost <- fmt.Sprintf("the daemon of this node has not answered for %s", h.TTL-lockGrace)
@@ -310,7 +311,7 @@ func (h *Hold) Keep(ctx context.Context, known time.Time) {
 		case err == nil:
 			known = asked
 			continue
-		case api.CodeOf(err) == api.CodeNotFound: // another daemon: does it find our session?
+		case api.CodeOf(err) == api.CodeNotFound: // a new daemon: try to resume our session
 			one, cancel := context.WithTimeout(ctx, min(left, 8*time.Second))
 			_, err = h.Client.OpenLocks(one, api.LockOpen{Session: h.Session, Again: true})
 			cancel()
@@ -330,8 +331,8 @@ func (h *Hold) Keep(ctx context.Context, known time.Time) {
 	}
 }
 
-// keepOnce waits for an answer for as long as the session is sure. After that the call hangs on until the command has ended: hanging
-// up is giving the locks back.
+// keepOnce waits for an answer for as long as the session is certainly valid. After that the call stays open until the
+// command has exited, because hanging up releases the locks.
 func (h *Hold) keepOnce(ctx context.Context, wait, left time.Duration) (api.LockKept, bool, error) {
 	type answer struct {
 		kept api.LockKept
@@ -352,7 +353,7 @@ func (h *Hold) keepOnce(ctx context.Context, wait, left time.Duration) (api.Lock
 	}
 }
 
-// Execute runs the command under the lock and gives its status.
+// Execute runs the command under the lock and returns its exit status.
 func (h *Hold) Execute() int {
 	runtime.LockOSThread() // the command dies with this thread's process, where the system can do that
 	defer runtime.UnlockOSThread()
@@ -378,7 +379,7 @@ func (h *Hold) Execute() int {
 		select {
 		case err := <-ended:
 			if gone != "" && h.Run.Lost != "ignore" {
-				_ = syscall.Kill(pid, syscall.SIGKILL) // what it has left of its process group
+				_ = syscall.Kill(pid, syscall.SIGKILL) // the rest of its process group
 				return ExitLockLost
 			}
 			return statusOfCommand(err)
@@ -422,7 +423,7 @@ func isTerminal(r io.Reader) bool {
 	return err == nil && fi.Mode()&os.ModeCharDevice != 0 && f.Name() != os.DevNull
 }
 
-// Used answers a `lock` that came through the usual grammar, with options before it.
+// Used handles a `lock` that went through the usual grammar because options preceded it.
 func Used(context.Context, *session.Session, *grammar.Target) error {
 	return exit.Fail(exit.Incorrect, "options of clmgr cannot be used before lock; usage: %s", lockUsage)
 }
@@ -501,7 +502,7 @@ func lockRecord(s *session.Session, name, part string, h api.LockShare) session.
 		{"TOKEN", strconv.FormatUint(h.Token, 10)}, {"SINCE", lockTime(s, h)}, {"SILENT", silent}}
 }
 
-// ReleaseLock takes a lock away from a session, by the operator's word.
+// ReleaseLock takes a lock away from a session at the operator's request.
 func ReleaseLock(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	id, ok := s.Take("SESSION")
 	if !ok || id == "" {

@@ -4,7 +4,7 @@ import (
 	"syscall"
 )
 
-// lockedProcess lets a command die with its clmgr: nobody would keep its lock.
+// lockedProcess makes a command die with its clmgr, because nothing would keep its lock alive.
 func lockedProcess(group bool) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: group, Pdeathsig: syscall.SIGKILL}
 }

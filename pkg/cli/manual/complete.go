@@ -27,7 +27,7 @@ const CompleteWord = "__complete"
 // FileMark stands for the names of files, which the shell knows better.
 const FileMark = ":files"
 
-// CompletionPatience is how long a completion may wait for the names of objects; then there are none.
+// CompletionPatience is how long a completion waits for object names before it offers none.
 const CompletionPatience = time.Second
 
 // CompletionFiles are the scripts of the shells.
@@ -68,7 +68,7 @@ func Complete(ctx context.Context, env session.Env, args []string) int {
 	return exit.OK
 }
 
-// A Completion is one question of a shell.
+// A Completion is one completion request from a shell.
 type Completion struct {
 	Ctx    context.Context // ends with the call; the object lives no longer
 	Client *client.Client
@@ -76,7 +76,7 @@ type Completion struct {
 	Asked  bool
 }
 
-// Words are the candidates for the last of the arguments.
+// Words returns the candidates for the last argument.
 func (c *Completion) Words(args []string) []string {
 	if len(args) == 0 {
 		return nil
@@ -93,7 +93,7 @@ func (c *Completion) Words(args []string) []string {
 	return beginning(c.candidates(p.C, open, cur), cur)
 }
 
-// step takes one word of what is there already, and returns the option whose value is being typed.
+// step consumes one complete word, and returns the option whose value is being typed.
 func (c *Completion) step(p *session.Parser) string {
 	arg := p.Take()
 	switch {
@@ -242,7 +242,7 @@ func (c *Completion) names(t *grammar.Target, cur string) []string {
 	return c.list(cur, c.objects(t.Class.Name))
 }
 
-// list offers the next name of a list: what is typed before the last comma stays.
+// list completes the next name of a list, keeping the text before the last comma.
 func (c *Completion) list(cur string, names []string) []string {
 	i := strings.LastIndex(cur, ",")
 	if i < 0 {
@@ -258,7 +258,7 @@ func (c *Completion) list(cur string, names []string) []string {
 	return out
 }
 
-// attributes are the names that the operation takes.
+// attributes returns the names that the operation takes.
 func (c *Completion) attributes(t *grammar.Target, equals bool) []string {
 	sign := ""
 	if equals {
@@ -284,7 +284,7 @@ func (c *Completion) attributes(t *grammar.Target, equals bool) []string {
 	return out
 }
 
-// values are the values that an attribute can have, with its name before them.
+// values returns an attribute's possible values, each prefixed with its name.
 func (c *Completion) values(t *grammar.Target, name, value string) []string {
 	var list []string
 	switch a := t.ClassAttribute(strings.TrimRight(name, "+-")); {
@@ -385,7 +385,7 @@ func optionWords(t *grammar.Target) []string {
 	return out
 }
 
-// objects are the names of the objects of a class, as far as the daemon answers in time.
+// objects returns the names of the objects of a class, if the daemon answers in time.
 func (c *Completion) objects(class string) []string {
 	d, k := c.definition(), grammar.ClassNamed(class)
 	if d == nil || k == nil {
@@ -415,7 +415,7 @@ func (c *Completion) snapshots() []string {
 	return session.SnapshotNames(list)
 }
 
-// toolWords are for the tools by other names: their options, and groups or nodes.
+// toolWords returns the candidates for the other tools: their options, and groups or nodes.
 func (c *Completion) toolWords(name string, before []string, cur string) []string {
 	x, ok := compat.Tools[name]
 	if !ok {

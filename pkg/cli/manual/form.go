@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Operations lists all that clmgr can do: an action and a class ("add node"), or an action alone ("export").
+// Operations lists all operations of clmgr: an action and a class ("add node"), or an action alone ("export").
 func Operations() []string {
 	var out []string
 	for i := range grammar.Actions {
@@ -30,11 +30,11 @@ func Operations() []string {
 	return out
 }
 
-// A Form is what one operation takes.
+// A Form describes the input of one operation.
 type Form struct {
 	Operation string
 	Doc       string
-	// Subject is the class of which an object must be chosen first: Load fills its values in. Empty: none.
+	// Subject is the class from which an object must be chosen first, or empty. Load fills in that object's values.
 	Subject string
 	Fields  []Field
 
@@ -46,7 +46,7 @@ type Form struct {
 type Field struct {
 	Name string
 	Doc  string
-	// Value is what stands there at first. While it stands, the field is no part of the command.
+	// Value is the initial value. While it is unchanged, the field is left out of the command.
 	Value    string
 	Required bool
 	Choice   bool // there is a list to choose from
@@ -54,16 +54,16 @@ type Field struct {
 	Number   bool
 	Path     bool
 
-	secret    bool // all of the value
+	secret    bool // the whole value is secret
 	pairs     bool // name:value, of which some may be secret
-	quoted    bool // the pairs, as in the shell
+	quoted    bool // the pairs are quoted as in the shell
 	attribute string
 	place     place
 	write     func(value string) []string
 	choices   func(c *Completion) []string
 }
 
-// A place says where in a command a field stands.
+// A place is the position of a field in a command.
 type place int
 
 const (
@@ -101,7 +101,7 @@ func NewForm(operation string) (*Form, error) {
 	f.names()
 	f.options()
 	f.attributes()
-	slices.SortStableFunc(f.Fields, func(a, b Field) int { // what is needed comes first
+	slices.SortStableFunc(f.Fields, func(a, b Field) int { // required fields come first
 		switch {
 		case a.Required == b.Required:
 			return 0
@@ -125,7 +125,7 @@ func commas(v string) []string {
 	return out
 }
 
-// names are the words of the usage that stand before attributes and options.
+// names adds the words of the usage line that precede attributes and options.
 func (f *Form) names() {
 	t := f.target
 	if t.Class != nil && t.Class.Singleton && t.Action.Name != "add" || t.Operation.Names == grammar.NamesNone || t.Class != nil && t.Class.Derived && t.Action.Name == "add" {
@@ -168,7 +168,7 @@ func (f *Form) names() {
 	}
 }
 
-// nameDoc says what stands in a name's field.
+// nameDoc returns the help text for a name field.
 func (f *Form) nameDoc(label string, many bool) string {
 	what := map[string]string{"GROUP": "resource group", "RG": "resource group", "NODE": "node", "METHOD": "method", "FILE": "file"}[label]
 	switch {
@@ -184,10 +184,11 @@ func (f *Form) nameDoc(label string, many bool) string {
 	return "name of the " + what
 }
 
-// optionNames are what options of one letter are called where nobody types them.
+// optionNames maps one-letter options to their labels in forms.
 var optionNames = map[string]string{"o": "PLACEMENT", "m": "MODE", "g": "GROUPS", "p": "CHOSEN_BY", "f": "FILE"}
 
-// options are the operation's own. Breaking the glass is none of a menu's: it asks, and is asked, on a terminal of its own.
+// options adds the operation's own options. Break-glass is not offered in menus, because it needs its own terminal for
+// its prompts.
 func (f *Form) options() {
 	o := f.target.Operation
 	glass := slices.ContainsFunc(o.Options, func(a grammar.Argument) bool { return a.Name == session.BreakGlass })
@@ -202,14 +203,14 @@ func (f *Form) options() {
 		f.Fields = append(f.Fields, field)
 	}
 	for _, x := range o.Attrs {
-		if glass && x.Name == "CONFIRM" || x.Values == "ask" { // who is asked needs a terminal of his own
+		if glass && x.Name == "CONFIRM" || x.Values == "ask" { // a prompt needs its own terminal
 			continue
 		}
 		f.Fields = append(f.Fields, f.argument(x))
 	}
 }
 
-// listed are the kinds of arguments that completion has words for.
+// listed holds the kinds of arguments for which completion has candidates.
 var listed = []string{"node", "node[,node]", "RG[,RG]", "group", "name[,name]", "yes"}
 
 func (f *Form) argument(x grammar.Argument) Field {
@@ -222,7 +223,7 @@ func (f *Form) argument(x grammar.Argument) Field {
 		choices: func(c *Completion) []string { return c.argumentValues(x, "") }}
 }
 
-// attributes are those of the class, where they are set.
+// attributes adds the attributes of the class, if the operation sets them.
 func (f *Form) attributes() {
 	t := f.target
 	if t.Class == nil || !t.SetsAttributes() || !slices.Contains([]string{"add", "modify", "set"}, t.Action.Name) {
@@ -259,7 +260,7 @@ func (f *Form) attributeField(a *attribute.Attribute) Field {
 	return x
 }
 
-// general are the options that many operations have.
+// general adds the options that many operations share.
 func (f *Form) general() {
 	t := f.target
 	flag := func(name, doc string) {
@@ -281,13 +282,13 @@ func (f *Form) general() {
 	}
 }
 
-// secretArgument names what is kept out of records, whatever its value.
+// secretArgument reports whether an argument is kept out of records, whatever its value.
 func secretArgument(name string) bool {
 	up := strings.ToUpper(name)
 	return up == "TOKEN" || strings.HasSuffix(up, "PASSWORD")
 }
 
-// Masked is a value with a star for each letter of a secret.
+// Masked returns v with each character of a secret replaced by a star.
 func (x *Field) Masked(v string) string {
 	switch {
 	case x.secret:
@@ -322,10 +323,11 @@ func (x *Field) Masked(v string) string {
 	return b.String()
 }
 
-// Command is the command line that the values make, without the name of the program. What is missing is an error that names it.
+// Command builds the command line from the values, without the program name. It returns an error that names any missing
+// field.
 func (f *Form) Command(values []string) ([]string, error) { return f.command(values, false) }
 
-// Shown is the same command with *** for secrets, and whether there was one.
+// Shown is like Command, but replaces secrets with *** and reports whether there were any.
 func (f *Form) Shown(values []string) (args []string, secret bool, err error) {
 	args, err = f.command(values, true)
 	if err != nil {
@@ -374,7 +376,7 @@ func (f *Form) command(values []string, mask bool) ([]string, error) {
 	return append(append(append(out, f.fixed...), parts[atName]...), parts[atEnd]...), nil
 }
 
-// maskShort has three stars for each secret, which does not tell its length.
+// maskShort replaces each secret with three stars, which hides its length.
 func maskShort(x *Field, v string) string {
 	m := x.Masked(v)
 	for strings.Contains(m, "****") {
@@ -390,7 +392,7 @@ func asker(ctx context.Context, m *session.Menus) (c *Completion, end func()) {
 	return &Completion{Ctx: ctx, Client: cl}, func() { cancel(); cl.Close() }
 }
 
-// Choices are what a field can be, as far as the daemon answers.
+// Choices returns the possible values of a field, if the daemon answers.
 func Choices(ctx context.Context, m *session.Menus, x *Field) []string {
 	if x.choices == nil {
 		return nil
@@ -400,7 +402,7 @@ func Choices(ctx context.Context, m *session.Menus, x *Field) []string {
 	return slices.DeleteFunc(slices.Clone(x.choices(c)), func(w string) bool { return w == FileMark })
 }
 
-// Subjects are the objects of the form's class.
+// Subjects lists the objects of the form's class.
 func Subjects(ctx context.Context, m *session.Menus, f *Form) ([]string, error) {
 	d, err := definition(ctx, m)
 	if err != nil {
@@ -409,7 +411,7 @@ func Subjects(ctx context.Context, m *session.Menus, f *Form) ([]string, error) 
 	return f.target.Class.Names(d), nil
 }
 
-// Load makes a form that changes the object, with its values as they are.
+// Load returns a form for changing the object, filled with its current values.
 func Load(ctx context.Context, m *session.Menus, f *Form, object string) (*Form, error) {
 	d, err := definition(ctx, m)
 	if err != nil {
@@ -430,7 +432,7 @@ func Load(ctx context.Context, m *session.Menus, f *Form, object string) (*Form,
 	return &out, nil
 }
 
-// definition is what a change would change: with what is staged.
+// definition returns the definition that a change would apply to, including staged changes.
 func definition(ctx context.Context, m *session.Menus) (*cluster.Definition, error) {
 	c, end := asker(ctx, m)
 	defer end()

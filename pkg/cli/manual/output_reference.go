@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 )
 
-// outputs are what each command writes with -o json, form 1.
+// outputs describes the output of each command with -o json, form 1.
 var outputs = []struct {
 	command string
-	value   any // of the type that is written; a string says it in words
+	value   any // a value of the output type, or a string that describes it
 	list    bool
 }{
 	{"query CLASS, query snapshot, query user, query group, query agent, query fence_agent, view log without a name", "for each object an object: its attributes by their names, all values as text", true},
@@ -60,7 +60,7 @@ var outputs = []struct {
 	{"a command that fails, on the standard error", session.ErrorOutput{}, false},
 }
 
-// OutputReference is docs/output.md.
+// OutputReference generates docs/output.md.
 func OutputReference() string {
 	m := &markdown{}
 	m.title("Output for programs", "", "-o json and -o yaml")
@@ -113,7 +113,7 @@ func OutputReference() string {
 	return m.String()
 }
 
-// objectNames are the headings of objects that Go calls otherwise. Programs and pages refer to them.
+// objectNames holds the headings of objects whose Go names differ. Programs and pages refer to them.
 var objectNames = map[string]string{"Checked": "checked", "Collected": "collected", "ErrorOutput": "errorOutput", "LogText": "logText", "Result": "result",
 	"Subsystem": "subsystem"}
 
@@ -148,7 +148,7 @@ func jsonFields(t reflect.Type) []jsonField {
 	return out
 }
 
-// jsonKind is a type in the words of JSON, and the struct in it that has a table of its own.
+// jsonKind returns a type's name in JSON terms, and any struct in it that has its own table.
 func jsonKind(t reflect.Type) (string, reflect.Type) {
 	switch {
 	case t == reflect.TypeFor[time.Time]():

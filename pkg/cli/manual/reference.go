@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 )
 
-// The reference page and the manual pages are made from the tables that the parser uses. A test compares them with the files in
-// docs, and writes them anew with -update.
+// The reference page and the manual pages are generated from the parser's tables. A test compares them with the files
+// in docs, and regenerates them with -update.
 
 // A page is written in Markdown or in roff; the text is the same.
 type page interface {
@@ -30,7 +30,7 @@ type page interface {
 	String() string
 }
 
-// Reference is docs/clmgr.md.
+// Reference generates docs/clmgr.md.
 func Reference() string {
 	p := &markdown{}
 	p.title("clmgr", "1", "the administrator's command")
@@ -47,7 +47,7 @@ func Reference() string {
 	return p.String()
 }
 
-// Manuals are the manual pages by the names of their files.
+// Manuals returns the manual pages by file name.
 func Manuals() map[string]string {
 	out := map[string]string{}
 	p := &roff{}
@@ -289,10 +289,10 @@ func (m *markdown) table(head []string, rows [][]string) {
 // roff writes a manual page with the macros of man(7), which every system's man reads.
 type roff struct {
 	b     strings.Builder
-	fresh bool // nothing stands below the heading yet, where a paragraph would be one too many
+	fresh bool // directly below a heading, where a paragraph macro is redundant
 }
 
-// escape makes a text that roff takes for nothing else.
+// escape makes roff treat s as plain text.
 func (r *roff) escape(s string) string {
 	s = strings.NewReplacer("\\", "\\e", "-", "\\-", "\n", " ", "'", "\\(aq", "`", "\\(ga", "^", "\\(ha", "~", "\\(ti").Replace(s)
 	if strings.HasPrefix(s, ".") {
@@ -354,7 +354,7 @@ func (r *roff) terms(list [][2]string) {
 	}
 }
 
-// table is a list: terminals are narrow. The last column is the meaning.
+// table writes a table as a list, because terminals are narrow. The last column is the description.
 func (r *roff) table(_ []string, rows [][]string) {
 	r.fresh = false
 	for _, c := range rows {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// appendPatience is how long a command waits for a line of its log.
+// appendPatience is how long a command waits for a log line to be written.
 const appendPatience = time.Second
 
 // appendLine appends text to a log, and returns even if the disk stalls: then the operator needs clmgr most. A child

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A form is how a query prints.
+// A form is the output format of a query.
 type form int
 
 const (
@@ -27,7 +27,7 @@ type Command struct {
 	Form     form
 	Delim    string
 	NoHeader bool
-	YAML     bool // the form is JSON's, and is written as YAML at the end
+	YAML     bool // output is built as JSON and converted to YAML at the end
 	Verbose  bool
 	Force    bool
 	Help     bool
@@ -43,7 +43,7 @@ type Command struct {
 	Stage    bool     // the change waits for a sync
 	Yes      bool     // go on without asking
 	PlanOnly bool     // show and do nothing
-	Newest   bool     // what is shown has all in it that was acknowledged before
+	Newest   bool     // the output includes everything acknowledged before the call
 	Many     []string // -M: one operation per line
 	Options  map[string]string
 
@@ -75,7 +75,7 @@ func (c *Command) TakeListChanges() {
 	})
 }
 
-// Parse reads a command line. It knows the options, and not which classes and attributes exist.
+// Parse parses a command line. It knows the options, but not which classes and attributes exist.
 func Parse(args []string) (*Command, error) {
 	c := &Command{Delim: ":", Options: map[string]string{}}
 	p := &Parser{C: c, Rest: args}
@@ -120,8 +120,8 @@ func (p *Parser) Take() string {
 	return a
 }
 
-// Word is an action, class or name, or, from the third word on, an assignment: `clmgr add cluster A=B` has no name, and a name
-// has no '='.
+// Word records an action, class or name, or, from the third word on, an assignment: `clmgr add cluster A=B` has no
+// name, and a name has no '='.
 func (p *Parser) Word(arg string) {
 	if m := assignment.FindStringSubmatch(arg); m != nil && len(p.C.Words) > 0 && !p.literal {
 		p.C.Set = append(p.C.Set, attribute.Assignment{Attribute: m[1], Value: m[2]})
@@ -248,10 +248,10 @@ func (c *Command) setOutput(v string) error {
 	return nil
 }
 
-// OutputForms are what -o takes for the output, in every action.
+// OutputForms lists the output formats that -o accepts in every action.
 var OutputForms = []string{"json", "yaml", "text", "xml"}
 
-// Levels are what -l takes. What each does is in record.
+// Levels lists the values of -l. See Record for their effects.
 var Levels = []string{"error", "standard", "low", "med", "high", "max"}
 
 func (c *Command) setLevel(v string) error {
@@ -341,7 +341,7 @@ var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no
 // LongOptions are the options with two dashes.
 var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "timeout", "socket", "connect", "access", "output", "file"}
 
-// SetTimeout takes how long to wait.
+// SetTimeout sets how long to wait.
 func (c *Command) SetTimeout(v, what string) error {
 	d, err := cluster.ParseSeconds(v)
 	if err != nil || d < 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// Sure asks a human, unless -f was given. Without a terminal there is nobody to ask, and -f is needed.
+// Sure asks the user for confirmation, unless -f was given. Without a terminal, -f is required.
 func (s *Session) Sure(consequence, what string) error {
 	if s.Force {
 		return nil
@@ -38,7 +38,7 @@ func (s *Session) ShowPlan(d api.Diff) error {
 		return console.WriteJSON(s.Out, d)
 	}
 	if d.Same {
-		return nil // what follows says it
+		return nil // the output that follows covers it
 	}
 	s.writePlan(s.Out, d)
 	return nil
@@ -84,7 +84,7 @@ func lost(d api.Diff) string {
 	return out
 }
 
-// Confirm asks before something is lost, where there is somebody to ask.
+// Confirm asks for confirmation before anything is lost, if a user can answer.
 func (s *Session) Confirm(what string, d api.Diff, file string) error {
 	_, _, remove := counts(d)
 	if remove == 0 && len(d.Disruptive) == 0 || s.Yes || s.Force || s.Staged || !s.Env.Terminal && s.Env.Confirm == nil || file == "standard input" {
@@ -99,13 +99,13 @@ func (s *Session) Confirm(what string, d api.Diff, file string) error {
 	return s.goOn(what)
 }
 
-// Answer reads what somebody types. The time for the command counts from then on: a question may be open for long.
+// Answer reads the user's reply. It restarts the command's timeout, because a prompt may stay open for a long time.
 func (s *Session) Answer() string {
 	defer func() { s.Began = time.Now() }()
 	return console.ReadLine(s.Env.Stdin)
 }
 
-// asked is Answer for programs that ask in their own way.
+// asked is like Answer, for programs that prompt in their own way.
 func (s *Session) asked(consequence string) bool {
 	defer func() { s.Began = time.Now() }()
 	return s.Env.Confirm(consequence)

@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// Concerns prints the judgement of the cluster for a person: one line if all is well, and otherwise what is wrong, why, and the next
-// command. It belongs below a table or at the end of a command, on a terminal only: scripts read the lines above it.
+// Concerns prints the cluster's verdict for a person: one line if all is well, and otherwise each problem, its cause
+// and the next command. Use it below a table or at the end of a command, and only on a terminal, because scripts read
+// the lines above it.
 func Concerns(w io.Writer, st *api.Status, place *time.Location) {
 	v := verdict.Judge(st)
 	for _, l := range v.Lines(0, place, time.Now()) { // the terminal breaks them
@@ -19,13 +20,13 @@ func Concerns(w io.Writer, st *api.Status, place *time.Location) {
 	}
 }
 
-// WithConcerns ends a command that has changed what the cluster does: on a terminal the user sees how the cluster is now, also where the
-// command has failed. It passes the command's error on.
+// WithConcerns finishes a command that changed the cluster's behaviour. On a terminal it shows the cluster's current
+// state, even if the command failed. It returns the command's error.
 func (s *Session) WithConcerns(ctx context.Context, err error) error {
 	if s.Env.Columns == 0 || s.Form != FormText {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second) // it is an extra
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second) // this is optional
 	defer cancel()
 	if st, serr := s.Client.Status(ctx); serr == nil && st.Cluster.State != api.ClusterNotConfigured {
 		Concerns(s.Out, &st, s.Env.Location)

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// Decode reads a cluster file and lists all its faults; none: the definition is valid and complete.
+// Decode parses a cluster file and lists all its faults. If there are none, the definition is valid and complete.
 func Decode(file string, text []byte) (*cluster.Definition, []api.Fault) {
 	d, err := config.DecodeCluster(file, text)
 	if err == nil {

@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// BreakGlass is the option that starts and releases a group past the cluster, without its first dash. The work is done by the daemon's
-// own program, which has the executors.
+// BreakGlass is the option, without its first dash, that starts and releases a group while bypassing the cluster. The
+// daemon's program does the work, because it has the executors.
 const BreakGlass = "-break-glass"
 
-// runGlass runs clstrmgrd, which lies beside clmgr or where the package puts it.
+// runGlass runs clstrmgrd, which is next to clmgr or in the package's location.
 func runGlass(ctx context.Context, e Env, args []string) (status int, complaint string) {
 	self, err := os.Executable()
-	if err != nil { // the system does not tell: the search path does
+	if err != nil { // the system does not say; use the search path
 		self, _ = exec.LookPath(os.Args[0]) //nolint:errcheck // the usual places remain
 	}
 	program, err := findDaemon(self)

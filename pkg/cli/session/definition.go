@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// editAttempts bounds how often an edit is made again because another one came in between.
+// editAttempts bounds how often an edit is retried after a concurrent change.
 const editAttempts = 20
 
 // Definition reads the active definition.
@@ -39,7 +39,8 @@ func (s *Session) Definition(ctx context.Context) (*cluster.Definition, uint64, 
 	return d, text.Version, nil
 }
 
-// Edit changes the definition: read, change, send with the version it was made from; again if that is no longer the newest.
+// Edit reads the definition, changes it, and sends it with its base version. It retries if that version is no longer
+// the newest.
 func (s *Session) Edit(ctx context.Context, what string, change func(*cluster.Definition) error) (api.Reply, error) {
 	var last *edited
 	for attempt := 1; ; attempt++ {
@@ -52,14 +53,15 @@ func (s *Session) Edit(ctx context.Context, what string, change func(*cluster.De
 	}
 }
 
-// An edited is a change that was sent: what it was made from, and what it would have made of it.
+// An edited records a change that was sent: its base definition and the intended result.
 type edited struct {
 	from, to *cluster.Definition
 	version  api.Definition
-	stops    string // what it was said to stop
+	stops    string // the interruptions that were announced
 }
 
-// isLate reports whether what a change was made from is not the newest any more: then it may be made again from what is.
+// isLate reports whether a change's base is no longer the newest definition, in which case the change may be retried on
+// the newest.
 func (s *Session) isLate(ctx context.Context, e *edited) bool {
 	if e == nil {
 		return false
@@ -112,8 +114,8 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	return reply, &edited{from: before, to: d, version: now, stops: stops}, s.typedFaults(d, err)
 }
 
-// typedFaults names objects and attributes, as they were typed, in what the cluster finds wrong with a definition: nobody has seen the file
-// whose keys it names. Programs get the keys.
+// typedFaults rewrites the cluster's faults to name objects and attributes as they were typed, because the user has
+// never seen the file whose keys they name. Programs get the keys.
 func (s *Session) typedFaults(d *cluster.Definition, err error) error {
 	e, ok := errors.AsType[*api.Error](err)
 	if s.Form == FormJSON || !ok || len(e.Faults) == 0 {
@@ -127,8 +129,9 @@ func (s *Session) typedFaults(d *cluster.Definition, err error) error {
 	return &out
 }
 
-// tellOfOthers is for a change that came too late: it says what somebody else has changed meanwhile, and refuses when that is what this one
-// is about. What the other one has been told is done stays so, until somebody who knows of it says otherwise.
+// tellOfOthers handles a change that lost a race. It reports what another user has changed meanwhile, and refuses if
+// both changes concern the same thing. A change that was confirmed to its author stays until someone who knows about it
+// overrides it.
 func (s *Session) tellOfOthers(what string, last *edited, now *cluster.Definition) error {
 	if last == nil {
 		return nil
@@ -140,7 +143,7 @@ func (s *Session) tellOfOthers(what string, last *edited, now *cluster.Definitio
 	same := false
 	for _, mine := range config.Diff(last.from, last.to) {
 		same = same || slices.ContainsFunc(theirs, func(o config.Change) bool {
-			whole := mine.Op != "modify" || o.Op != "modify" // an object that comes, goes or moves, with all of its attributes
+			whole := mine.Op != "modify" || o.Op != "modify" // an object that is added, removed or moved, with all its attributes
 			return o.Class == mine.Class && o.Name == mine.Name && (whole || o.Attribute == mine.Attribute && !s.changesElements(mine))
 		})
 	}
@@ -177,13 +180,14 @@ func ChangeLines(list []config.Change) string {
 	return strings.Join(lines, "\n")
 }
 
-// SendDefinition sends a change, as often as it takes.
+// SendDefinition sends a change, retrying as needed.
 func (s *Session) SendDefinition(ctx context.Context, what string, c api.DefinitionChange) (api.Reply, error) {
 	c.ID = client.NewID()
 	return Send(ctx, s, what, func(ctx context.Context) (api.Reply, error) { return s.Client.SetDefinition(ctx, c) })
 }
 
-// Problems validates a changed definition here, before the cluster does, so that the words are about what was typed.
+// Problems validates a changed definition locally, before the cluster does, so that the messages refer to what was
+// typed.
 func Problems(d *cluster.Definition) error {
 	list := d.Validate()
 	if len(list) == 0 {
@@ -196,8 +200,8 @@ func Problems(d *cluster.Definition) error {
 	return exit.Fail(exit.NotFound, "nothing was changed:\n%s", strings.Join(lines, "\n"))
 }
 
-// Changed is the end of a change of the definition: this node has it, the cluster has drawn the consequences, and no group has
-// fallen into ERROR over it.
+// Changed completes a change of the definition. It waits until this node has it and the cluster has acted on it, and
+// checks that it put no group into ERROR.
 func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sentence string) error {
 	if s.Staged {
 		return s.isStaged(what, reply)
@@ -253,7 +257,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			for i := range st.Groups {
 				g := &st.Groups[i]
 				if len(goal.ChangesNow(g, func(c *api.InstanceChange) bool { return ours(c) && goal.Untried(c) })) > 0 {
-					return "" // it is being done
+					return "" // in progress
 				}
 				out = append(out, goal.ChangesNow(g, ours)...)
 			}
@@ -273,8 +277,8 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 	})
 }
 
-// failedBefore lists the groups in which a command that changes nothing has failed when it was first given: the command names the group or
-// the resource, or gives the whole definition.
+// failedBefore lists the groups in which a command that now changes nothing failed when it was first run. The command
+// names the group or the resource, or gives the whole definition.
 func (s *Session) failedBefore(ctx context.Context, what string, reply api.Reply) []string {
 	if !reply.Already {
 		return nil
@@ -283,7 +287,7 @@ func (s *Session) failedBefore(ctx context.Context, what string, reply api.Reply
 	defer cancel()
 	st, err := s.Client.Status(ctx)
 	if err != nil {
-		return nil // the wait that follows says so
+		return nil // the wait that follows reports it
 	}
 	s.Before = &st
 	words := strings.Fields(what)
@@ -336,7 +340,7 @@ func (s *Session) CheckedFile(name string) (api.DefinitionText, error) {
 	return text, nil
 }
 
-// Unusable is the error of a file with faults: each with its place, and the promise that nothing was done.
+// Unusable returns the error for a file with faults. It lists each with its position, and says that nothing was done.
 func Unusable(faults []api.Fault) error {
 	e := &api.Error{Code: api.CodeInvalid, Faults: faults}
 	n := "1 error"
@@ -378,7 +382,7 @@ func changeLine(c api.Change) string {
 	return fmt.Sprintf("~ %s %s: %q -> %q", object, c.Attr, c.From, c.To)
 }
 
-// Editable reads what the next change is made from: what is staged, if anything is, else the active definition.
+// Editable reads the base for the next change: the staged definition if there is one, else the active one.
 func (s *Session) Editable(ctx context.Context) (*cluster.Definition, api.Definition, error) {
 	read := s.Client.Staged
 	if s.Live {
@@ -398,7 +402,7 @@ func (s *Session) Editable(ctx context.Context) (*cluster.Definition, api.Defini
 	return d, text, nil
 }
 
-// isStaged is the end of a change that waits for a sync: it has no effect that could be waited for.
+// isStaged completes a change that awaits a sync, and so has no effect to wait for.
 func (s *Session) isStaged(what string, reply api.Reply) error {
 	if reply.Refused != "" {
 		return exit.Fail(exit.Failed, "%s: refused: %s", what, reply.Refused)

@@ -24,7 +24,7 @@ type Record []Pair
 // A Pair is one value of a record. It has no type of its own, so that a list of them can be written without the names of its fields.
 type Pair = struct{ Name, Value string }
 
-// Value is the value of an attribute, by its name in any case.
+// Value returns the value of the named attribute, ignoring case.
 func (r Record) Value(name string) string {
 	for _, a := range r {
 		if strings.EqualFold(a.Name, name) {
@@ -131,8 +131,8 @@ func (s *Session) PrintNames(class string, names []string) error {
 	return nil
 }
 
-// PrintChosen prints records of the tables' own classes, with the attributes of -a only. An attribute that there is none of is refused,
-// as far as there is a record to see it by.
+// PrintChosen prints records of the tables' own classes, with only the attributes given by -a. An unknown attribute is
+// refused, provided there is a record to check against.
 func (s *Session) PrintChosen(class string, list []Record) error {
 	if len(s.Attrs) == 0 {
 		return s.PrintRecords(class, list)

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
-// Record writes the call's begin to clutils.log, where this user may, and returns what writes its end. A log that cannot be
-// written stops no command.
+// Record logs the start of the call to clutils.log, if this user may write there, and returns a function that logs its
+// end. An unwritable log never stops a command.
 func (s *Session) Record() func(error) {
 	path := filepath.Join(s.Env.LogDir, "log", "clutils.log")
 	line := func(text string) {
@@ -53,7 +53,7 @@ func (s *Session) Record() func(error) {
 	}
 }
 
-// masked is the command line without its secrets.
+// masked returns the command line without its secrets.
 func (s *Session) masked() string {
 	parts := append([]string(nil), s.Words...)
 	for _, a := range s.Set {

@@ -15,12 +15,12 @@ import (
 const (
 	// remotePatience is how long an operation is followed beyond the time that one node may take.
 	remotePatience = 60 * time.Second
-	// remoteSilence is how long a daemon that does not answer is asked again for the operation that it leads.
+	// remoteSilence is how long a daemon that does not answer is retried for the operation that it coordinates.
 	remoteSilence = 30 * time.Second
 	remotePoll    = 5 * time.Second
 )
 
-// Remote begins an operation on nodes and follows it to its end. What it waits for is shown while it lasts.
+// Remote starts an operation on nodes and follows it to completion, showing progress.
 func (s *Session) Remote(ctx context.Context, what string, r api.RemoteRequest) (api.RemoteOperation, error) {
 	if r.ID == "" {
 		r.ID = client.NewID()
@@ -70,7 +70,7 @@ func waitsFor(op *api.RemoteOperation) string {
 	return strings.Join(out, ", ")
 }
 
-// RemoteEnd names what was not done where, on standard error, and gives the exit status.
+// RemoteEnd reports each node's failure on standard error, and returns the exit status.
 func (s *Session) RemoteEnd(what string, op *api.RemoteOperation) error {
 	failed := op.Failed()
 	for i := range op.Nodes {

@@ -53,8 +53,8 @@ func AppendFile(name, text string) error {
 	return nil
 }
 
-// ReportText is a report for people: each finding with why and what to do, the errors first, then one line of counts, then the
-// line that scripts look for.
+// ReportText formats a report for people: each finding with its reason and fix, errors first, then one line of counts,
+// then the line that scripts look for.
 func ReportText(r *api.VerifyReport, show Shown) string {
 	var b strings.Builder
 	p := func(format string, args ...any) {
@@ -108,7 +108,7 @@ func subjectOf(r *api.VerifyReport) string {
 	return fmt.Sprintf("%s (version %d)", r.Subject, r.DefinitionVersion)
 }
 
-// Where begins a finding with its node and object.
+// Where returns a finding's prefix, which names its node and object.
 func Where(f *api.Finding) string {
 	s := ""
 	if f.Node != "" {
@@ -120,7 +120,7 @@ func Where(f *api.Finding) string {
 	return s
 }
 
-// A findingGroup is what one check saw, with one advice: said once, with all places.
+// A findingGroup holds the findings of one check with the same advice. It is printed once, with all locations.
 type findingGroup struct {
 	*api.Finding
 	lines []string

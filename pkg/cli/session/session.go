@@ -27,7 +27,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
-// An Env is what a command has of the world. The zero value of a field means the usual thing.
+// An Env is the environment of a command. A field's zero value selects the default.
 type Env struct {
 	Name     string // as the binary was called: clmgr, clRGinfo, ...
 	Stdin    io.Reader
@@ -37,28 +37,30 @@ type Env struct {
 	Location *time.Location // of the times printed
 	// Terminal says that Stderr is a terminal: waiting then shows one live line instead of one line for each change.
 	Terminal bool
-	Width    int // of that terminal, or of where Stderr is shown; 0: not known
-	// Columns is the width of the terminal that Stdout is. 0: it is a pipe or a file, where lines stay whole and have no colour.
+	Width    int // of that terminal, or wherever Stderr is shown; 0 if unknown
+	// Columns is the width of the terminal on Stdout. It is 0 for a pipe or a file, where lines stay whole and have no
+	// colour.
 	Columns int
 	Version string
-	// LogDir is where `view log` finds the logs and where calls are recorded; empty: the system's.
+	// LogDir is where `view log` finds the logs and where calls are recorded. If empty, the system's directory is used.
 	LogDir string
-	// Simulate runs a scenario file, or, live, steps against the running cluster's definition and state. It writes its
-	// report and returns the exit status. Nil: not built in.
+	// Simulate runs a scenario file or, live, runs steps against the running cluster's definition and state. It writes
+	// its report and returns the exit status. It is nil if not built in.
 	Simulate func(ctx context.Context, s Simulation) int
-	// Drill lets each node of the running cluster die in a simulation. Nil: not built in.
+	// Drill simulates the death of each node of the running cluster. It is nil if not built in.
 	Drill func(ctx context.Context, c *client.Client) ([]scenario.Loss, error)
-	// Smit shows menus on the whole terminal and returns the exit status. Nil: not built in.
+	// Smit shows full-screen menus and returns the exit status. It is nil if not built in.
 	Smit func(ctx context.Context, m Menus) int
-	// Confirm asks a human, told what follows, whether to go on. Nil: Stdin is asked, where there is a Terminal.
+	// Confirm tells the user the consequence and asks whether to continue. If it is nil, the answer is read from Stdin,
+	// provided there is a Terminal.
 	Confirm func(consequence string) bool
 
-	Hopeless, Calmness time.Duration // see the constants; tests have less patience
+	Hopeless, Calmness time.Duration // see the constants; tests use shorter times
 	Glass              func(ctx context.Context, e Env, args []string) (status int, complaint string)
 	Lookup             func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// A Simulation is what `clmgr simulate` was asked.
+// A Simulation holds the arguments of `clmgr simulate`.
 type Simulation struct {
 	File   string // "-" is standard input
 	JSON   bool
@@ -75,16 +77,16 @@ type Session struct {
 	Env    Env
 	Out    io.Writer
 	Client *client.Client
-	Before *api.Status // what was before a change of the definition
+	Before *api.Status // the status before a change of the definition
 	Live   bool        // this change is never staged
 	Staged bool        // this change was staged
-	// foreign counts the attributes of PowerHA that were taken without effect.
+	// Foreign counts the PowerHA attributes that were accepted without effect.
 	Foreign int
-	// began is where the time for waiting counts from.
+	// Began is the time from which the timeout counts.
 	Began time.Time
 }
 
-// Filled has the usual thing in each field that was empty.
+// Filled returns e with defaults in its empty fields.
 func (e Env) Filled() Env {
 	if e.Stdin == nil {
 		e.Stdin = os.Stdin
@@ -122,13 +124,13 @@ func (e Env) Filled() Env {
 	return e
 }
 
-// YAML returns an environment whose output is JSON that is turned into YAML when end is called. What goes to the standard error
-// is not held back: somebody may be asked there.
+// YAML returns an environment whose JSON output is converted to YAML when the returned function is called. Standard
+// error is not buffered, because it may carry a prompt.
 func (e Env) YAML() (Env, func()) {
 	var out bytes.Buffer
 	to := e.Stdout
 	e.Stdout = &out
-	return e, func() { _ = config.WriteYAML(to, out.Bytes()) } // as with every other form, there is nobody to tell of a closed output
+	return e, func() { _ = config.WriteYAML(to, out.Bytes()) } // as with other formats, a closed output cannot be reported
 }
 
 // ToolName maps the name of the binary, without directory and suffix, to that of a tool.
@@ -136,7 +138,7 @@ func ToolName(argv0 string) string {
 	return strings.ToLower(strings.TrimSuffix(filepath.Base(argv0), ".exe"))
 }
 
-// New begins a call.
+// New creates the session for one call.
 func New(env Env, c *Command) *Session {
 	where := client.Where{Socket: c.Socket, Connect: c.Connect, Access: c.Access, Getenv: env.Getenv}
 	s := &Session{Command: c, Env: env, Out: env.Stdout, Began: time.Now()}
@@ -148,7 +150,7 @@ func New(env Env, c *Command) *Session {
 	return s
 }
 
-// Report prints an error, all its lines with the mark that scripts look for, and gives its status.
+// Report prints an error, prefixing each line with the marker that scripts look for, and returns its exit status.
 func (s *Session) Report(err error) int {
 	s.flush()
 	if err == nil {
@@ -209,7 +211,7 @@ func (s *Session) Warn(format string, args ...any) {
 	fmt.Fprintln(s.Env.Stderr, "WARNING: "+console.Printable(fmt.Sprintf(format, args...)))
 }
 
-// UserName is who runs the command, for the record of calls.
+// UserName returns the name of the calling user, for the record of calls.
 func UserName() string {
 	if u, err := user.Current(); err == nil {
 		return u.Username
@@ -217,22 +219,22 @@ func UserName() string {
 	return fmt.Sprintf("uid %d", os.Getuid())
 }
 
-// Plain leaves colours away: in a text that explains states, nothing is wrong.
+// Plain disables colours, for text that only explains states and reports no problem.
 func (s *Session) Plain() {
 	if w, ok := s.Out.(*console.Screen); ok {
 		w.Colour = false
 	}
 }
 
-// Forms say what an operation takes, for a program that asks for it line by line (pkg/smit). Like the parser, help and completion
-// they are made from the tables, so that no menu can know an attribute that clmgr does not.
+// Forms describe an operation's input, for a program that prompts for it field by field (pkg/smit). Like the parser,
+// help and completion, they are generated from the tables, so no menu can offer an attribute that clmgr lacks.
 
 // Menus is one call of clmgr smit, or of clsmit.
 type Menus struct {
-	Env  Env      // for the commands that are run: it reaches the daemon that the call was told of
+	Env  Env      // for the commands that are run; reaches the same daemon as this call
 	Path []string // the fast path: the words after smit
-	// Settings stand before a command that is run elsewhere, which would ask another daemon: env, and variables as NAME=VALUE.
-	// A shell takes them for no variables by themselves where they are quoted.
+	// Settings is the prefix for a command that is run elsewhere and would otherwise ask another daemon: env, followed
+	// by NAME=VALUE pairs. env is needed because a shell does not treat quoted pairs as assignments.
 	Settings []string
 }
 
@@ -249,16 +251,17 @@ type ErrorOutput struct {
 	Faults []api.Fault `json:"faults,omitempty"`
 }
 
-// Notice tells something that a person should know and a program need not.
+// Notice prints information for people that programs do not need.
 func (s *Session) Notice(format string, args ...any) {
 	fmt.Fprintln(s.Env.Stderr, "NOTICE: "+console.Printable(fmt.Sprintf(format, args...)))
 }
 
-// Wrap breaks a text into lines of at most n characters, for output that is a pipe or a file. On a terminal it stays one line, which the
-// screen breaks where that terminal ends.
+// Wrap breaks a text into lines of at most n characters, if the output is a pipe or a file. On a terminal it stays one
+// line, which the screen wraps at the terminal's width.
 func (s *Session) Wrap(text string, n int) []string { return console.WrapFor(s.Out, text, n) }
 
-// Unfold joins the lines of a report that was broken for files (reportText), if a terminal shows it, which breaks them where it ends.
+// Unfold rejoins the lines of a report that was wrapped for files (reportText) if it is shown on a terminal, which
+// wraps them at its own width.
 func (s *Session) Unfold(report string) string {
 	if _, ok := s.Out.(*console.Screen); !ok {
 		return report
@@ -266,13 +269,13 @@ func (s *Session) Unfold(report string) string {
 	return foldedLine.ReplaceAllString(report, " $1")
 }
 
-// foldedLine goes on with a "why: " or "fix: " and begins with neither.
+// foldedLine matches a continuation of a "why: " or "fix: " line that starts with neither.
 var foldedLine = regexp.MustCompile(`\n {15}([^\sfw]|f[^i]|fi[^x]|fix[^:]|w[^h]|wh[^y]|why[^:])`)
 
 // Verbatim is for output that is a file or belongs to another program: no line is broken and nothing coloured, not even on a terminal.
 func (s *Session) Verbatim() { s.Out = s.Env.Stdout }
 
-// Screens are the outputs for people: behind a screen where they are terminals.
+// Screens returns the outputs for people, each wrapped in a Screen if it is a terminal.
 func (e Env) Screens() (stdout, stderr io.Writer) {
 	stdout, stderr = e.Stdout, e.Stderr
 	colour := console.Coloured(e.Getenv)
@@ -289,9 +292,9 @@ func (e Env) Screens() (stdout, stderr io.Writer) {
 	return stdout, stderr
 }
 
-// flush shows the end of an output that does not end with a line's end.
+// flush writes any final output that lacks a newline.
 func (s *Session) flush() {
 	if w, ok := s.Out.(*console.Screen); ok {
-		_ = w.Flush() // there is nobody to tell of a closed terminal
+		_ = w.Flush() // a closed terminal cannot be reported
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // Do sends an operator's request and waits for its goal.
 func (s *Session) Do(ctx context.Context, what string, r api.Request, g goal.Goal) error {
-	r.ID = client.NewID() // one id for all attempts: the request is done once
+	r.ID = client.NewID() // one ID for all attempts, so the request runs only once
 	r.Force = r.Force || s.Force
 	r.Reason = s.Trace
 	reply, err := Send(ctx, s, what, func(ctx context.Context) (api.Reply, error) { return s.Client.Do(ctx, r) })
@@ -38,7 +38,7 @@ func (s *Session) Look(ctx context.Context, groups, nodes []string) (*api.Status
 	if st.Cluster.State == api.ClusterNotConfigured {
 		return nil, ErrNoCluster()
 	}
-	if len(st.Nodes) == 0 { // the daemon has just started: what it does not know yet is not "there is none"
+	if len(st.Nodes) == 0 { // the daemon has just started: a name it does not know may still exist
 		if st, err = s.awaitDefinition(ctx); err != nil {
 			return nil, err
 		}
@@ -74,7 +74,7 @@ func (s *Session) awaitDefinition(ctx context.Context) (api.Status, error) {
 // DefaultTimeout is how long clmgr waits for an effect: PowerHA's config_too_long, 180 s for the event and 180 s for the groups.
 const DefaultTimeout = 360 * time.Second
 
-// leaderPatience is how long a command is offered again while there is no leader to take it.
+// leaderPatience is how long a command is retried while there is no leader.
 const leaderPatience = 15 * time.Second
 
 func (s *Session) patience() time.Duration {
@@ -89,13 +89,13 @@ func (s *Session) patience() time.Duration {
 
 var errTimeUp = errors.New("the daemon did not answer in time (set TIMEOUT to wait longer)")
 
-// Limited gives a context the time that the whole command may take.
+// Limited returns a context with the timeout of the whole command.
 func (s *Session) Limited(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadlineCause(ctx, s.Began.Add(s.patience()), errTimeUp)
 }
 
-// Send offers a write until it is taken: while there is no leader it is certainly not done and may be sent again, and when its
-// outcome is not known it may be sent again because of its id.
+// Send retries a write until it is accepted. Without a leader the write was certainly not applied, so it is safe to
+// resend; if its outcome is unknown, its ID makes resending safe.
 func Send[T any](ctx context.Context, s *Session, what string, write func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -109,12 +109,13 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 			return reply, nil
 		}
 		again, mayBeDone := retryable(err)
-		// A call that was broken off by its time, or by the user, was on its way.
+		// A call that timed out or was interrupted was already in flight.
 		uncertain = uncertain || mayBeDone || ctx.Err() != nil
 		if !again || ctx.Err() != nil || time.Since(began) > leaderPatience {
 			var zero T
 			if uncertain && api.CodeOf(err) == api.CodeConflict {
-				// The log has forgotten its first answer. What it was made from may have changed by itself: it is not to be made again.
+				// The log has forgotten its first answer. The change itself may have altered its base, so it must not
+				// be retried.
 				return zero, exit.Fail(exit.Failed, "%s: %v; clmgr does not know whether this was done, so check before you repeat it", what, err)
 			}
 			if uncertain {
@@ -122,7 +123,7 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 			}
 			return zero, err
 		}
-		// It is offered again, so it may yet be done.
+		// It will be retried, so it may still succeed.
 		p.Show(what + ": " + strings.Replace(console.FirstLine(err.Error()), "nothing was done, because", "waiting, because", 1))
 		if err := Pause(ctx, 250*time.Millisecond); err != nil {
 			continue // the next turn ends with the context
@@ -130,7 +131,7 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 	}
 }
 
-// retryable says whether a write may be offered again, and whether it may have been done already.
+// retryable reports whether a write may be retried, and whether it may have been applied already.
 func retryable(err error) (again, mayBeDone bool) {
 	if e, ok := errors.AsType[*api.Error](err); ok {
 		return e.Code == api.CodeUnavailable || e.Code == api.CodeUncertain, e.Code == api.CodeUncertain
@@ -141,7 +142,7 @@ func retryable(err error) (again, mayBeDone bool) {
 	return false, false
 }
 
-// Pause waits, and ends sooner with the context.
+// Pause waits for d or until the context ends.
 func Pause(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -153,7 +154,7 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Finish ends a command: it prints what the cluster said, and waits for the goal unless it was told not to.
+// Finish completes a command: it prints the cluster's reply and waits for the goal, unless told not to.
 func (s *Session) Finish(ctx context.Context, what string, reply api.Reply, g goal.Goal) error {
 	for _, w := range reply.Warnings {
 		s.Warn("%s", w)
@@ -176,7 +177,7 @@ func (s *Session) Finish(ctx context.Context, what string, reply api.Reply, g go
 	return s.Say(Result{What: what, Result: "done", Index: reply.Index, Sentence: sentence})
 }
 
-// A Result is the end of a command, for -o json.
+// A Result is the outcome of a command, for -o json.
 type Result struct {
 	What     string `json:"what"`
 	Result   string `json:"result"`
@@ -184,7 +185,7 @@ type Result struct {
 	Sentence string `json:"sentence"`
 }
 
-// Say prints the end of a command.
+// Say prints the outcome of a command.
 func (s *Session) Say(r Result) error {
 	if s.Form == FormJSON {
 		return console.WriteJSON(s.Out, r)
@@ -238,7 +239,7 @@ func (s *Session) timeUp(ctx context.Context, what string, lacks []string) error
 	return exit.Fail(exit.Failed, "%s. Still waiting:\n  %s", head, strings.Join(lacks, "\n  "))
 }
 
-// Progress makes the line that says what is waited for.
+// Progress creates the line that shows what the command is waiting for.
 func (s *Session) Progress() *console.Progress {
 	return &console.Progress{W: s.Env.Stderr, Terminal: s.Env.Terminal, Width: s.Env.Width, Began: s.Began}
 }

@@ -14,16 +14,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 )
 
-// weigh shows, before a change of the definition is made, what it would stop or move, and asks where there is somebody to ask. In a script
-// the change goes on. It returns what was shown: a change that is made again because another one came in between is not asked for again,
-// unless it would now do something else.
+// weigh shows what a change of the definition would stop or move, and asks for confirmation if a user can answer. In a
+// script the change proceeds. It returns the text shown, so that a change that is retried after a concurrent one
+// prompts again only if its effect is now different.
 func (s *Session) weigh(ctx context.Context, what, yaml, shown string) (string, error) {
 	if s.Staged {
 		return "", nil // nothing stops before the sync
 	}
 	plan, err := s.Client.Diff(ctx, api.DefinitionText{YAML: yaml})
 	if err != nil {
-		return "", nil // whatever is wrong, the change itself meets it too, and says so
+		return "", nil // the change itself will hit the same error and report it
 	}
 	stops := strings.Join(plan.Disruptive, "\n")
 	if stops == "" || stops == shown {
@@ -36,7 +36,7 @@ func (s *Session) weigh(ctx context.Context, what, yaml, shown string) (string, 
 		}
 		return stops, nil
 	}
-	if s.Form != FormJSON || asks { // what a program reads there is JSON
+	if s.Form != FormJSON || asks { // a program expects JSON there
 		s.writePlan(s.Env.Stderr, plan)
 	}
 	if asks {
@@ -54,13 +54,13 @@ func (s *Session) goOn(what string) error {
 	return nil
 }
 
-// answers reports whether there is somebody who can answer a question. A loop that reads names from a file, started on a terminal, is nobody:
-// the answer would come from the file.
+// answers reports whether a user can answer a prompt. That is not so in a loop that reads names from a file, even on a
+// terminal, because the answer would come from the file.
 func (s *Session) answers() bool {
 	return s.Env.Confirm != nil || s.AtTerminal()
 }
 
-// AtTerminal reports whether a person types there.
+// AtTerminal reports whether a person is typing at a terminal.
 func (s *Session) AtTerminal() bool {
 	f, file := s.Env.Stdin.(*os.File)
 	return s.Env.Terminal && (!file || term.IsTerminal(int(f.Fd())))

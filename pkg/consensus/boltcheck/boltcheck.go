@@ -1,4 +1,4 @@
-// Package boltcheck checks the structure of the bbolt file that holds the log, without the library.
+// Package boltcheck checks the structure of the bbolt file that holds the log, without using the bbolt library.
 package boltcheck
 
 import (
@@ -62,7 +62,7 @@ func bucketEntry(name string, logs *[]uint64) func(key, value []byte, bucket boo
 	}
 }
 
-// The layout of bbolt's file, format version 2; integers are in the machine's own order.
+// The layout of a bbolt file, format version 2. Integers are in native byte order.
 const (
 	boltMagic      = 0xED0CDAED
 	boltVersion    = 2
@@ -130,7 +130,7 @@ func (c *boltCheck) newestMeta() (root uint64, err error) {
 	return root, nil
 }
 
-// page reads a page with its overflow.
+// page reads a page, including its overflow pages.
 func (c *boltCheck) page(id uint64) ([]byte, error) {
 	if id < 2 || id >= c.pages {
 		return nil, fmt.Errorf("page %d lies outside the file", id)
@@ -220,7 +220,7 @@ func (c *boltCheck) leaf(b []byte, size uint64, last []byte, visit entryFunc) er
 	return nil
 }
 
-// cut takes n bytes at an element's relative position, if they lie in the page.
+// cut returns n bytes at a position relative to an element, if they lie within the page.
 func cut(b []byte, element int, pos, n uint64) ([]byte, bool) {
 	from := uint64(element) + pos
 	if from > uint64(len(b)) || n > uint64(len(b))-from {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// Limit is how long a store may stall while the others could go on without it. A storage path fails over within
-	// 60 s, and a stall of exactly that length must be survived.
+	// Limit is how long a store may stall while the other servers could continue without it. A storage path fails over
+	// within 60 s, and the server must survive a stall of exactly that length.
 	Limit = 65 * time.Second
 	// Interval is how often a server in trouble probes the others.
 	Interval = time.Second
@@ -25,11 +25,11 @@ const (
 	poll = 25 * time.Millisecond // interval for polling a test write
 )
 
-// A Probe tells another server of the sender's trouble, and may ask it for a test write.
+// A Probe notifies another server that the sender is in trouble, and may ask it for a test write.
 type Probe struct {
 	Store       string        `json:"store,omitempty"`       // the sender's, as the operator knows it
-	Stalled     time.Duration `json:"stalled,omitempty"`     // for how long that store has stalled
-	Uncommitted time.Duration `json:"uncommitted,omitempty"` // for how long the sender has led without a commit
+	Stalled     time.Duration `json:"stalled,omitempty"`     // how long that store has been stalled
+	Uncommitted time.Duration `json:"uncommitted,omitempty"` // how long the sender has been leader without a commit
 	Write       bool          `json:"write,omitempty"`
 }
 
@@ -48,7 +48,7 @@ type Store struct {
 // A Report is what one server knows of stalls.
 type Report struct {
 	Stores []Store // sorted by server
-	// Uncommitted is for how long the leader has committed nothing; 0 while the log moves.
+	// Uncommitted is how long the leader has gone without a commit. It is 0 while the log makes progress.
 	Uncommitted time.Duration
 }
 
@@ -63,7 +63,7 @@ type Config struct {
 	Servers func() (all, voters []string)
 	// Ask sends a probe. It returns nil, nil if the answer came from an older daemon that does not support probes.
 	Ask func(ctx context.Context, server string, p Probe) (*Result, error)
-	// Write makes one test write on this server's store. It may never return.
+	// Write performs one test write on this server's store. It may never return.
 	Write func() error
 	// Go runs a function in a goroutine.
 	Go func(func())
@@ -87,7 +87,7 @@ type heard struct {
 // New creates a Watch. It sends nothing before Bear or Writers is called.
 func New(cfg Config) *Watch { return &Watch{cfg: cfg, heard: map[string]heard{}} }
 
-// Serve answers a probe. It does not wait.
+// Serve answers a probe. It does not block.
 func (w *Watch) Serve(from string, p Probe) *Result {
 	w.mu.Lock()
 	w.heard[from] = heard{p, time.Now()}
@@ -130,8 +130,8 @@ func (w *Watch) Report(leader string, uncommitted time.Duration) Report {
 	return r
 }
 
-// Writers tells all other servers of this one's trouble, and asks the voters for a test write. It returns those that
-// have passed if they are a majority without this server, and otherwise none.
+// Writers notifies all other servers that this one is in trouble, and asks the voters for a test write. It returns the
+// voters that passed if they form a majority without this server, and none otherwise.
 func (w *Watch) Writers(ctx context.Context, uncommitted time.Duration) []string {
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.Wait)
 	defer cancel()
@@ -156,7 +156,7 @@ func (w *Watch) Writers(ctx context.Context, uncommitted time.Duration) []string
 	return passed
 }
 
-// passes sends the probe, and reports whether a test write has ended on the server since then.
+// passes sends the probe and reports whether a test write has completed on the server since then.
 func (w *Watch) passes(ctx context.Context, server string, p Probe) bool {
 	before, err := w.cfg.Ask(ctx, server, p)
 	if err != nil || !p.Write {

@@ -1,3 +1,4 @@
-// Package bootclock reads the clock that leases are counted by: the time since this machine's boot, which never follows the wall
-// clock. All processes of one machine read the same values; those of two machines, or of two boots, mean nothing to each other.
+// Package bootclock reads the clock that leases are measured with: the time since this machine booted, which never
+// follows the wall clock. All processes on one machine read the same values. Values from different machines or boots
+// are not comparable.
 package bootclock

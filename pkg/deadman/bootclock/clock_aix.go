@@ -6,9 +6,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Clock is the machine's monotonic clock, CLOCK_MONOTONIC of libc: AIX has no clock of boot time. It must not be read by way
-// of package time, because Go's runtime takes its monotonic readings on AIX from the wall clock. Whether it counts while a
-// partition is moved or suspended is an open assumption. Compiled, never run.
+// Clock is the machine's monotonic clock, libc's CLOCK_MONOTONIC, because AIX has no boot-time clock. It must not be
+// read through package time, because on AIX the Go runtime takes its monotonic readings from the wall clock. It is an
+// unverified assumption that it keeps counting while a partition is migrated or suspended. This code has been compiled
+// but never run.
 type Clock struct{}
 
 // clockMonotonic is CLOCK_MONOTONIC of <sys/time.h>.

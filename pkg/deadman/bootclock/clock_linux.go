@@ -8,12 +8,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Clock is the machine's boot-time clock: CLOCK_BOOTTIME, which goes on while the machine is suspended and never follows
-// the wall clock. All processes of one machine read the same values.
+// Clock is the machine's boot-time clock, CLOCK_BOOTTIME, which keeps running while the machine is suspended and never
+// follows the wall clock. All processes on one machine read the same values.
 type Clock struct{}
 
-// Now reads the clock. The call is a raw one, since it never blocks: the runtime need not be told, and an idle process's
-// monitoring thread is not woken by a look at the clock.
+// Now reads the clock. It uses a raw system call because the call never blocks. The runtime need not be notified, so
+// reading the clock does not wake the monitoring thread of an idle process.
 func (Clock) Now() lease.Instant {
 	var t unix.Timespec
 	if _, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&t)), 0); errno != 0 {

@@ -21,13 +21,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Clock reads the test's time as a boot-time clock that began at the first use in the process. In a synctest bubble that is the
+// Clock presents the test's time as a boot-time clock that started at Origin. In a synctest bubble it follows the
 // bubble's fake time.
 type Clock struct {
 	Origin time.Time // the machine's boot
 }
 
-// Now reads the clock. It is never 0.
+// Now reads the clock. It never returns 0.
 func (c Clock) Now() lease.Instant { return lease.Instant(time.Since(c.Origin)) + 1 }
 
 // Options describe the fake.
@@ -41,7 +41,7 @@ type Options struct {
 	// Counts returns the timeout that the device applies for a requested one, or 0 to refuse. If it is nil, any timeout
 	// is accepted.
 	Counts func(asked time.Duration) time.Duration
-	// Kill is called once, when the node dies: by its deadman's reset, or by the watchdog.
+	// Kill is called once, when the deadman or the watchdog resets the node.
 	Kill func(why string)
 }
 
@@ -126,7 +126,8 @@ type Deadman struct {
 	stopped bool
 }
 
-// agentConn is the newest agent's connection. Frames leave through a channel, so that an agent that does not read holds nobody up.
+// agentConn is the connection of the newest agent. Frames are sent through a channel, so an agent that does not read
+// blocks nothing.
 type agentConn struct {
 	id   uint64
 	conn net.Conn
@@ -134,7 +135,7 @@ type agentConn struct {
 	out  chan wire.Message
 }
 
-// Counts replaces Options.Counts for the device of a deadman that runs.
+// Counts replaces Options.Counts for the device of a running deadman.
 func (d *Deadman) Counts(f func(asked time.Duration) time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -158,7 +159,7 @@ func Start(o Options) *Deadman {
 	return run(o, w, false)
 }
 
-// Replace starts another deadman that takes over the watchdog of this one, which it ends first, as kill -9 and a restart do.
+// Replace kills this deadman and starts another that takes over its watchdog, like kill -9 followed by a restart.
 func (d *Deadman) Replace() *Deadman {
 	d.Kill9()
 	return run(d.o, d.dog, true)
@@ -190,7 +191,8 @@ func (w *Watchdog) timeoutInForce() time.Duration {
 	return w.timeout
 }
 
-// Kill9 ends the deadman at once, as SIGKILL does. Its watchdog runs on: somebody else holds the descriptor.
+// Kill9 terminates the deadman immediately, like SIGKILL. Its watchdog keeps running, because another process holds the
+// descriptor.
 func (d *Deadman) Kill9() {
 	d.cancel()
 	d.mu.Lock()
@@ -199,7 +201,7 @@ func (d *Deadman) Kill9() {
 	d.wg.Wait()
 }
 
-// Close ends the deadman and its watchdog, for the end of a test.
+// Close stops the deadman and its watchdog at the end of a test.
 func (d *Deadman) Close() {
 	d.Kill9()
 	d.dog.mu.Lock()
@@ -208,7 +210,7 @@ func (d *Deadman) Close() {
 	d.dog.mu.Unlock()
 }
 
-// Stop makes the deadman do nothing until Continue, as SIGSTOP does.
+// Stop suspends the deadman until Continue, like SIGSTOP.
 func (d *Deadman) Stop() {
 	d.mu.Lock()
 	d.stopped = true
@@ -223,8 +225,8 @@ func (d *Deadman) Continue() {
 	d.nudge()
 }
 
-// Pause makes the watchdog stand still until Resume, as a hypervisor does that pauses the machine. The deadman itself is paused by Stop, and by
-// a clock that stands still.
+// Pause freezes the watchdog until Resume, like a hypervisor that pauses the machine. To pause the deadman itself, use
+// Stop and a frozen clock.
 func (d *Deadman) Pause() {
 	w := d.dog
 	w.mu.Lock()
@@ -249,7 +251,7 @@ func (d *Deadman) Resume() {
 // Dead reports whether the node was killed.
 func (d *Deadman) Dead() bool { return d.dog.isDead() }
 
-// Connect is deadman.Connect to this deadman.
+// Connect is like deadman.Connect, but connects to this deadman.
 func (d *Deadman) Connect(ctx context.Context, s deadman.Settings) (*deadman.Client, error) {
 	conn, err := d.Dial()
 	if err != nil {
@@ -258,7 +260,7 @@ func (d *Deadman) Connect(ctx context.Context, s deadman.Settings) (*deadman.Cli
 	return deadman.Attach(ctx, conn, s)
 }
 
-// Dial is a raw connection to this deadman.
+// Dial opens a raw connection to this deadman.
 func (d *Deadman) Dial() (net.Conn, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -300,7 +302,7 @@ func (a *agentConn) writeAll() {
 	}
 }
 
-// read takes frames off the connection as a socket's buffer does, whether the deadman runs or is stopped.
+// read drains frames from the connection as a socket buffer would, whether the deadman is running or stopped.
 func (d *Deadman) read(a *agentConn) {
 	defer close(a.in)
 	for {
@@ -312,7 +314,7 @@ func (d *Deadman) read(a *agentConn) {
 	}
 }
 
-// serve handles the frames, and the end of the connection.
+// serve handles incoming frames and the closing of the connection.
 func (d *Deadman) serve(a *agentConn) {
 	var m wire.Message
 	for b := range a.in {
@@ -427,7 +429,7 @@ func (d *Deadman) flush() {
 	}
 }
 
-// nonce draws a nonce: distinct is all that a test needs.
+// nonce returns a new nonce. Tests only need nonces to be distinct.
 func (d *Deadman) nonce() lease.Nonce {
 	d.drawn++
 	var seed [16]byte

@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// bed is a deadman, its agent's connection and a leader, in fake time.
+// bed is a test bed with a deadman, its agent's connection and a leader, in fake time.
 type bed struct {
 	t     *testing.T
 	clock Clock
@@ -187,7 +187,7 @@ func TestReplacedDeadmanIsArmed(t *testing.T) {
 	})
 }
 
-// Settings that need another timeout of the device must not keep an agent from connecting to an armed deadman.
+// An agent can connect to an armed deadman even if its settings need a different device timeout.
 func TestAgentWithOtherTimingsConnectsToArmedDeadman(t *testing.T) {
 	inBubble(t, "fast", Options{Watchdog: 2 * time.Second}, func(t *testing.T, b *bed) {
 		b.arm()
@@ -273,7 +273,7 @@ func TestInvalidFrameClosesConnection(t *testing.T) {
 	})
 }
 
-// A deadman that does not answer, because it is stopped, must not hold its agent for ever.
+// A stopped deadman that does not answer must not block its agent for ever.
 func TestUnresponsiveDeadmanDoesNotBlockAgent(t *testing.T) {
 	inBubble(t, "default", Options{}, func(t *testing.T, b *bed) {
 		b.connect()

@@ -1,11 +1,12 @@
-// Package holder keeps a second copy of a watchdog's open descriptor, so that no single death closes it, and hands it to the
-// next deadman: closing the last copy pets the device, and on some drivers stops it (attack A2).
+// Package holder keeps a second copy of a watchdog's open descriptor, so that the death of a single process does not
+// close it, and hands the copy to the next deadman. Closing the last copy pets the device, and stops it with some
+// drivers (attack A2).
 //
-// Two stores are known: a process that does nothing else (Run), and systemd's descriptor store. Beside the device both keep a
-// pidfd of the deadman that handed it over, by which its successor sees it gone.
+// There are two stores: a dedicated process (Run) and systemd's descriptor store. Along with the device, both keep a
+// pidfd of the deadman that handed it over, which lets its successor see that it is gone.
 //
-// It does not promise that a copy is never lost: when both holders die the device closes. Then what is armed must count the
-// watchdog's timeout twice, which is why the deadman watches its holder.
+// A copy can still be lost: if both holders die, the device is closed. An armed node must then count the watchdog's
+// timeout twice, which is why the deadman watches its holder.
 package holder
 
 import "errors"
@@ -21,5 +22,5 @@ type Copy struct {
 	Label  string
 }
 
-// MaxLabel is the length of a label, in bytes; longer ones are cut.
+// MaxLabel is the maximum length of a label in bytes. Longer labels are truncated.
 const MaxLabel = 120

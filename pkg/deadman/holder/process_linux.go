@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The holder's protocol, over a unix seqpacket socket: messages of one fixed size, the first byte says what it is.
+// The holder's protocol uses fixed-size messages over a unix seqpacket socket. The first byte is the message type.
 const (
 	opEmpty = 'e' // holder: I hold nothing
 	opCopy  = 'c' // holder: I hold this (label, device, pidfd)
@@ -45,7 +45,7 @@ func send(fd int, op byte, label string, fds ...int) error {
 	return unix.Sendmsg(fd, pack(op, label), oob, nil, unix.MSG_NOSIGNAL)
 }
 
-// receive takes one message and the descriptors that came with it.
+// receive reads one message and the descriptors that came with it.
 func receive(fd int) (op byte, label string, fds []int, err error) {
 	b, oob := make([]byte, messageSize+1), make([]byte, unix.CmsgSpace(8*4))
 	n, oobn, _, _, err := unix.Recvmsg(fd, b, oob, unix.MSG_CMSG_CLOEXEC)
@@ -100,8 +100,8 @@ type Process struct {
 	patience time.Duration
 }
 
-// Connect connects to a holder. It returns the copy that the holder has kept for a successor, nil if it has none. The caller
-// owns the copy's descriptors. Each answer of the holder may take as long as patience.
+// Connect connects to a holder. It returns the copy that the holder has kept for a successor, or nil if there is none.
+// The caller owns the copy's descriptors. patience is the timeout for each of the holder's answers.
 func Connect(path string, patience time.Duration) (*Process, *Copy, error) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -130,7 +130,7 @@ func Connect(path string, patience time.Duration) (*Process, *Copy, error) {
 	return fail(fmt.Errorf("unexpected greeting %q with %d descriptors", op, len(fds)))
 }
 
-// Hold gives the holder a copy in place of the one that it may have.
+// Hold gives the holder a copy, replacing any previous one.
 func (p *Process) Hold(c Copy) error {
 	label := c.Label[:min(len(c.Label), MaxLabel)]
 	if err := send(p.fd, opHold, label, c.Device, c.PidFD); err != nil {
@@ -162,10 +162,11 @@ func (p *Process) answer(want byte) error {
 	return nil
 }
 
-// Descriptor becomes readable when the holder is gone: it sends nothing unasked.
+// Descriptor returns a descriptor that becomes readable when the holder is gone, since the holder never sends
+// unsolicited messages.
 func (p *Process) Descriptor() int { return p.fd }
 
-// Close ends the connection; the holder keeps its copy.
+// Close closes the connection. The holder keeps its copy.
 func (p *Process) Close() { unix.Close(p.fd) }
 
 // keeping is the state of a holder process.
@@ -241,7 +242,7 @@ func listen(path string) (int, error) {
 	return fd, nil
 }
 
-// accept takes a client of the same user or root and greets it with what is held.
+// accept accepts a client that runs as the same user or as root, and sends it the held copy as a greeting.
 func (k *keeping) accept() {
 	c, _, err := unix.Accept4(k.listen, unix.SOCK_CLOEXEC)
 	if err != nil {

@@ -18,7 +18,7 @@ const (
 	firstFD    = 3 // SD_LISTEN_FDS_START
 )
 
-// A Systemd is the descriptor store of the service that this process is the main process of.
+// A Systemd is the descriptor store of the service whose main process is this process.
 type Systemd struct {
 	socket string
 	max    int // FileDescriptorStoreMax= of the unit, 0 if systemd does not say
@@ -66,7 +66,7 @@ func listenFDs() (*Copy, error) {
 			unix.Close(c.PidFD)
 		}
 		return nil, nil
-	case c.PidFD < 0: // a pidfd whose process is gone may be dropped by a store that polls: systemd saw that process end
+	case c.PidFD < 0: // a store that polls may drop the pidfd of a dead process: systemd saw that process exit
 		return &c, nil
 	}
 	return &c, nil
@@ -75,12 +75,12 @@ func listenFDs() (*Copy, error) {
 // Capable reports whether the unit may store the two descriptors.
 func (s *Systemd) Capable() bool { return s.max >= 2 }
 
-// Hold gives the store the copy. The store drops it when the service is stopped, not when it fails.
+// Hold puts the copy in the store. The store drops it when the service is stopped, but not when the service fails.
 func (s *Systemd) Hold(c Copy) error {
 	if !s.Capable() {
 		return errors.New("systemd does not keep the descriptors because FileDescriptorStoreMax= of the unit is below 2")
 	}
-	// A predecessor's pidfd goes first; its device is the same open file as ours, which the store recognises.
+	// Remove a predecessor's pidfd first. Its device is the same open file as ours, which the store recognises.
 	if err := s.notify("FDSTOREREMOVE=1\nFDNAME=" + namePidFD); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (s *Systemd) Hold(c Copy) error {
 	return s.barrier()
 }
 
-// Drop makes the store give its copy up.
+// Drop removes the copy from the store.
 func (s *Systemd) Drop(label string) error {
 	if err := s.notify("FDSTOREREMOVE=1\nFDNAME=" + nameDevice + "-" + escape(label)); err != nil {
 		return err
@@ -128,7 +128,8 @@ func (s *Systemd) notify(text string, fds ...int) error {
 	return nil
 }
 
-// barrier waits until systemd has handled what was sent before: it closes the descriptor that the message carries.
+// barrier waits until systemd has handled all earlier messages, which systemd signals by closing the descriptor sent
+// with the barrier.
 func (s *Systemd) barrier() error {
 	var p [2]int
 	if err := unix.Pipe2(p[:], unix.O_CLOEXEC); err != nil {
@@ -146,7 +147,8 @@ func (s *Systemd) barrier() error {
 	return nil
 }
 
-// escape writes a label with the characters that a descriptor's name may have: no colon, no control characters.
+// escape encodes a label using only characters allowed in a descriptor name, which excludes colons and control
+// characters.
 func escape(label string) string {
 	var b strings.Builder
 	for i := 0; i < len(label) && i < MaxLabel; i++ {

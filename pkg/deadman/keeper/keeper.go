@@ -1,10 +1,11 @@
-// Package keeper decides for a deadman: when it asks for a grant, which grant it takes, when it pets the watchdog and under
-// which time limit, and when it resets the node.
+// Package keeper makes a deadman's decisions: when to request a grant, which grant to accept, when to pet the watchdog
+// and under which time limit, and when to reset the node.
 //
-// It is a state machine without I/O, clock, goroutine or randomness; the process around it reads clocks, draws nonces, talks to
-// the device and does what Next says. It promises that, driven so, no pet under a lease begins after t_req + A + p of a grant
-// that this very keeper asked for over its newest agent connection; it does not promise that a process lives to pet.
-// It allocates nothing after New. Not safe for concurrent use.
+// It is a state machine without I/O, clocks, goroutines or randomness. The surrounding process reads the clocks,
+// generates nonces, talks to the device and does what Next says. Driven that way, the keeper guarantees that no pet
+// under a lease starts after t_req + A + p of a grant that this same keeper requested over its newest agent connection.
+// It does not guarantee that the process survives to pet. It allocates nothing after New, and is not safe for
+// concurrent use.
 package keeper
 
 import (
@@ -33,16 +34,16 @@ const (
 	Reset                // reset the node now, and never pet again
 )
 
-// An Action is Next's answer.
+// An Action is the result of Next.
 //
-// The pet sequence, which is the answer to a pause between check and pet (attack A3): if Kill is not 0, arm a timer of the
-// kernel that kills the process at Kill; ask MayPet with a new reading, and leave the device alone if it says no; set Timeout if
-// it is not 0; pet; disarm the timer; call Petted with a new reading.
+// The pet sequence defends against a pause between the check and the pet (attack A3). If Kill is not 0, arm a kernel
+// timer that kills the process at Kill; call MayPet with a new reading, and leave the device alone if it says no; set
+// Timeout if it is not 0; pet; disarm the timer; call Petted with a new reading.
 type Action struct {
 	Op      Op
 	At      lease.Instant // Wait: latest time to call Next again
 	Kill    lease.Instant // Pet: 0 outside a lease
-	Timeout time.Duration // Pet, SetTimeout: the timeout to ask the device for; 0 leaves it
+	Timeout time.Duration // for Pet and SetTimeout: the timeout to request from the device; 0 leaves it unchanged
 	Why     wire.Reason   // Reset
 }
 
@@ -63,7 +64,7 @@ const (
 	openNonces = 64                    // requests whose answer may still come
 	outSize    = 64                    // frames that wait for the process to send them
 	minAsk     = 20 * time.Millisecond // minimum time between requests, however often the agent asks
-	maxFree    = time.Second           // between two pets outside a lease, at most; a quarter of the timeout if that is less
+	maxFree    = time.Second           // longest interval between pets outside a lease; a quarter of the timeout if that is less
 )
 
 // open is a request that was not answered yet.
@@ -147,7 +148,7 @@ func (k *Keeper) enforces() bool { return k.armed && !k.set.ModeEvent }
 // Armed reports whether the keeper pets only under grants.
 func (k *Keeper) Armed() bool { return k.armed }
 
-// Doomed reports why the node is being reset; NoReason if it is not.
+// Doomed returns the reason why the node is being reset, or NoReason if it is not.
 func (k *Keeper) Doomed() wire.Reason { return k.doomed }
 
 // Figures returns the counters so far.
@@ -161,7 +162,7 @@ func (k *Keeper) hardAt() lease.Instant {
 	return k.base.Add(k.set.Hard)
 }
 
-// doom decides on a reset. The first reason stays.
+// doom decides to reset the node. Only the first reason is kept.
 func (k *Keeper) doom(why wire.Reason, now lease.Instant) {
 	if k.doomed == wire.NoReason {
 		k.doomed = why
@@ -280,7 +281,7 @@ func (k *Keeper) wake() lease.Instant {
 	return at
 }
 
-// Asked notes that a request with that nonce, drawn at now, goes to the agent.
+// Asked records that a request with that nonce, generated at now, is being sent to the agent.
 func (k *Keeper) Asked(now lease.Instant, nonce lease.Nonce) {
 	k.lastAsk, k.askNow, k.askNext = now, false, 0
 	k.nonces[k.place] = open{nonce: nonce, at: now}
@@ -299,8 +300,8 @@ func (k *Keeper) MayPet(r Reading) bool {
 	return false
 }
 
-// Petted notes the end of a pet sequence. ok says that the device took it; inForce is the timeout that the device reported, 0
-// if none was set.
+// Petted records the end of a pet sequence. ok is true if the device accepted the pet. inForce is the timeout that the
+// device reported, or 0 if none was set.
 func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 	now := r.Boot
 	if !ok {
@@ -339,7 +340,7 @@ func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 	k.send(wire.Message{Kind: wire.Status, Figures: k.fig})
 }
 
-// TimeoutSet notes the answer of the device to SetTimeout; 0 if it refused.
+// TimeoutSet records the device's answer to SetTimeout. inForce is 0 if the device refused.
 func (k *Keeper) TimeoutSet(r Reading, inForce time.Duration) {
 	k.freeAt, k.free = r.Boot, true // setting a timeout pets
 	k.timeoutSet(inForce)
@@ -373,7 +374,7 @@ func (k *Keeper) settle(s wire.Settings) {
 	k.askNow = true
 }
 
-// SetHeld notes whether somebody else holds the device's descriptor now.
+// SetHeld records whether another process currently holds the device's descriptor.
 func (k *Keeper) SetHeld(now lease.Instant, held bool) {
 	if held == k.o.Held {
 		return
@@ -385,7 +386,7 @@ func (k *Keeper) SetHeld(now lease.Instant, held bool) {
 	k.info()
 }
 
-// MayStop reports whether a clean stop is allowed now: only disarmed.
+// MayStop reports whether a clean stop is allowed now. It is allowed only while disarmed.
 func (k *Keeper) MayStop(now lease.Instant) bool {
 	if k.armed || k.doomed != wire.NoReason {
 		k.event(wire.StopRefused, now)
@@ -394,7 +395,7 @@ func (k *Keeper) MayStop(now lease.Instant) bool {
 	return true
 }
 
-// voidNonces makes every open request unanswerable.
+// voidNonces invalidates all open requests, so that they can no longer be answered.
 func (k *Keeper) voidNonces() { k.nonces = [openNonces]open{} }
 
 func (k *Keeper) disarm() {
@@ -403,8 +404,8 @@ func (k *Keeper) disarm() {
 	k.o.TakenOver = false
 }
 
-// send queues a frame for the agent. If the process does not drain the queue, the oldest frame is lost: an agent that is
-// stopped must not hold up its deadman.
+// send queues a frame for the agent. If the process does not drain the queue, the oldest frame is dropped, because a
+// stopped agent must not block its deadman.
 func (k *Keeper) send(m wire.Message) {
 	if k.conn == 0 {
 		return
@@ -428,7 +429,7 @@ func (k *Keeper) event(why wire.Reason, now lease.Instant) {
 // has the answer.
 func (k *Keeper) info() { k.send(wire.Message{Kind: wire.Info, State: k.State()}) }
 
-// State describes the deadman as an Info does.
+// State returns the description of the deadman that an Info carries.
 func (k *Keeper) State() wire.State {
 	s := wire.State{
 		Independent: k.o.Class == lease.Independent, ModeEvent: k.set.ModeEvent, Armed: k.armed, Held: k.o.Held,
@@ -441,7 +442,7 @@ func (k *Keeper) State() wire.State {
 	return s
 }
 
-// Out takes the next frame for the newest agent connection.
+// Out dequeues the next frame for the newest agent connection.
 func (k *Keeper) Out(m *wire.Message) bool {
 	if k.outN == 0 {
 		return false

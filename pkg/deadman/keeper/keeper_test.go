@@ -10,10 +10,10 @@ import (
 
 const ms = time.Millisecond
 
-// fast are the timings of these tests: those of the fast profile.
+// fast holds the timings of the fast profile, which these tests use.
 var fast = wire.Settings{Watchdog: 2000 * ms, Hard: 1900 * ms, MaxAge: 300 * ms, Margin: 100 * ms, Renew: 200 * ms}
 
-// rig drives a keeper by hand: time stands still unless a test moves it.
+// rig drives a keeper manually. Time stands still unless a test advances it.
 type rig struct {
 	t        *testing.T
 	k        *Keeper
@@ -112,7 +112,7 @@ func (r *rig) take() {
 	}
 }
 
-// pass lets time pass, waking the keeper when it wants to be woken.
+// pass advances time, waking the keeper whenever it has asked to be woken.
 func (r *rig) pass(d time.Duration) {
 	r.t.Helper()
 	end := r.now.Add(d)
@@ -129,7 +129,7 @@ func (r *rig) pass(d time.Duration) {
 	}
 }
 
-// send gives the keeper a frame of the newest connection, and returns its answer.
+// send delivers a frame to the keeper on the newest connection and returns its answer.
 func (r *rig) send(m wire.Message) wire.Code {
 	r.t.Helper()
 	r.seq++
@@ -186,7 +186,7 @@ func (r *rig) grant(req wire.Message) wire.Code {
 	return r.send(wire.Message{Kind: wire.Grant, Nonce: req.Nonce, Boot: [16]byte{1}, Time: r.now})
 }
 
-// expect fails the test unless the condition is what the keeper's rules, complete or not, should make of it.
+// expect fails the test with the formatted message unless ok is true.
 func expect(t *testing.T, ok bool, format string, args ...any) {
 	t.Helper()
 	if !ok {
@@ -194,8 +194,8 @@ func expect(t *testing.T, ok bool, format string, args ...any) {
 	}
 }
 
-// A grant may bring the next request forward, by no more than 20 ms after the last one, but never put it off: a leader that says
-// "in an hour" is asked again at the deadman's own pace.
+// A grant may bring the next request forward, to no sooner than 20 ms after the previous one, but can never delay it. A
+// leader that says "in an hour" is asked again at the deadman's own pace.
 func TestGrantCanOnlyAdvanceNextRequest(t *testing.T) {
 	for _, c := range []struct{ next, want time.Duration }{
 		{0, fast.Renew}, {fast.Renew / 2, fast.Renew / 2}, {time.Microsecond, minAsk}, {time.Hour, fast.Renew},
@@ -210,7 +210,7 @@ func TestGrantCanOnlyAdvanceNextRequest(t *testing.T) {
 		if got := r.newest().At.Sub(req.At); got < c.want || got > c.want+time.Millisecond {
 			t.Errorf("next %v: asked again after %v, want %v", c.next, got, c.want)
 		}
-		// It counts once: the request after that comes at the deadman's own pace again.
+		// This applies only once: the following request comes at the deadman's own pace again.
 		last := r.newest()
 		for asked := len(r.requests); len(r.requests) == asked && r.now.Sub(last.At) <= fast.Renew; {
 			r.pass(time.Millisecond)
@@ -386,7 +386,7 @@ func TestHardLimitResets(t *testing.T) {
 	}
 }
 
-// A deadman that slept through L_hard must not be saved by a grant that lies in its socket.
+// A deadman that slept past L_hard must not be saved by a grant waiting in its socket.
 func TestB3QueuedGrantIsIgnoredAfterHardLimit(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.pass(fast.Hard - 60*ms - minAsk)
@@ -408,7 +408,7 @@ func TestNodeThatStartedNothingDisarms(t *testing.T) {
 	r.pass(fast.Hard + time.Second)
 	expect(t, len(r.resets) == 0 && !r.info.Armed, "resets %v, info %+v", r.resets, r.info)
 	expect(t, len(r.events) == 1 && r.events[0] == wire.SelfDisarmed, "events %v", r.events)
-	// The agent that did not see it yet wants to start its first thing now: it must be told.
+	// An agent that has not noticed yet and now wants to start its first resource must be told.
 	expect(t, r.send(wire.Message{Kind: wire.Holds, Started: true}) == wire.NotArmed, "a disarmed deadman lets its agent start something")
 	pets := len(r.pets)
 	r.pass(5 * time.Second)
@@ -511,7 +511,7 @@ func TestB3PreemptionIsNotMistakenForSuspend(t *testing.T) {
 	expect(t, r.k.Doomed() == wire.NoReason, "reset: %s", r.k.Doomed().Text())
 }
 
-// A pause is reported. Only a clock that three grants in a row show to be slow resets the node.
+// A single pause is only reported. The node is reset only if three grants in a row show that its clock is slow.
 func TestB3LeaderClockShowsAPause(t *testing.T) {
 	boot1, boot2 := [16]byte{1}, [16]byte{2}
 	lost := 2 * (fast.Margin + fast.Renew)
@@ -519,7 +519,7 @@ func TestB3LeaderClockShowsAPause(t *testing.T) {
 		name     string
 		without  Rule
 		boot     [16]byte
-		ahead    []time.Duration // for each grant, how much further the leader's clock went than ours
+		ahead    []time.Duration // for each grant, how much further the leader's clock advanced than ours
 		reported int
 		reset    bool
 	}{

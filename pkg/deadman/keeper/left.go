@@ -15,7 +15,7 @@ type Left struct {
 	Settings wire.Settings // zero: none were given yet
 }
 
-// Enforces reports whether missing grants were to reset the node.
+// Enforces reports whether missing grants would have reset the node.
 func (l *Left) Enforces() bool { return l.Armed && !l.Settings.ModeEvent }
 
 // Left returns the state that a successor would need now.

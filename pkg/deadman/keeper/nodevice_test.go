@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The backends halt and reboot begin without a timeout. A keeper that always had a pet due would never listen to its agent.
+// The halt and reboot backends start without a timeout. The keeper must then wait: if it always had a pet due, it would
+// never listen to its agent.
 func TestKeeperWithoutTimeoutWaitsForAgent(t *testing.T) {
 	r := newRig(t, 0, func(o *Options) { o.Class, o.Watchdog = lease.Process, 0 })
 	now := r.reading()

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// Connected notes a new agent connection. The deadman serves the newest one; what an older one asked for is void, because a
-// grant that an agent carried before it was replaced may come late (attack A3).
+// Connected records a new agent connection. The deadman serves only the newest connection. Requests made over older
+// ones become void, because a grant relayed by a replaced agent may arrive late (attack A3).
 func (k *Keeper) Connected(conn uint64) {
 	k.conn = conn
 	k.outN = 0
@@ -19,7 +19,7 @@ func (k *Keeper) Connected(conn uint64) {
 	k.info()
 }
 
-// Disconnected notes the end of a connection. An armed deadman goes on counting.
+// Disconnected records that a connection has closed. An armed deadman keeps counting down.
 func (k *Keeper) Disconnected(conn uint64) {
 	if conn == k.conn {
 		k.conn, k.outN = 0, 0
@@ -29,7 +29,7 @@ func (k *Keeper) Disconnected(conn uint64) {
 	}
 }
 
-// Receive takes one frame of the connection. Frames of a connection that is not the newest change nothing.
+// Receive handles one frame from the connection. Frames from any connection but the newest are ignored.
 func (k *Keeper) Receive(r Reading, conn uint64, m *wire.Message) {
 	if conn != k.conn || conn == 0 {
 		return
@@ -84,9 +84,9 @@ func (k *Keeper) hello(r Reading, m *wire.Message) {
 	case k.leavesEventLate(r.Boot, &s):
 		k.ack(m.Seq, wire.LeaseRanOut)
 	case !k.sameTimeout(s.Watchdog):
-		if k.armed && !k.configured { // taken over: nothing can be granted, and no timeout set, before some settings are in force
+		if k.armed && !k.configured { // after a take-over, no grant can be accepted and no timeout set until some settings are in force
 			first := s
-			if k.watchdog > 0 { // a backend without a device has no timeout before it is given one
+			if k.watchdog > 0 { // a backend without a device has no timeout until it is given one
 				first.Hard = min(first.Hard, k.watchdog)
 			}
 			k.settle(first)
@@ -117,8 +117,8 @@ func (k *Keeper) sameTimeout(d time.Duration) bool {
 	return d == k.watchdog || d == k.asked || (d+s-1)/s*s == k.watchdog
 }
 
-// arm begins an arming. Requests that are open were made before it and must not count as made under it (attack A5), so they
-// are voided and a new one goes out at once. Arming twice changes nothing.
+// arm arms the keeper. Open requests predate the arming and must not count as made under it (attack A5), so they are
+// voided and a new one is sent immediately. Arming twice changes nothing.
 func (k *Keeper) arm(r Reading, m *wire.Message) {
 	if !k.configured {
 		k.ack(m.Seq, wire.NoSettings)
@@ -142,8 +142,8 @@ func (k *Keeper) arm(r Reading, m *wire.Message) {
 	k.ack(m.Seq, wire.OK)
 }
 
-// holds notes whether the node has started something in this arming. The agent may start its first thing only after the
-// answer: until then the deadman may disarm by itself.
+// holds records whether the node has started something during this arming. The agent may start its first resource only
+// after the answer, because until then the deadman may disarm itself.
 func (k *Keeper) holds(m *wire.Message) {
 	if !k.armed {
 		k.ack(m.Seq, wire.NotArmed)
@@ -153,7 +153,8 @@ func (k *Keeper) holds(m *wire.Message) {
 	k.ack(m.Seq, wire.OK)
 }
 
-// grant takes a leader's answer if it is to an open request of this connection and not older than A by our own clock.
+// grant accepts a leader's answer if it matches an open request of this connection and is no older than A by our own
+// clock.
 func (k *Keeper) grant(now lease.Instant, m *wire.Message) {
 	req, ok := k.take(m.Nonce)
 	switch {
@@ -182,7 +183,7 @@ func (k *Keeper) grant(now lease.Instant, m *wire.Message) {
 	if k.armed {
 		k.base = req
 	}
-	if k.pet.due { // an older grant whose pet was not made yet: the newer one's pet answers both
+	if k.pet.due { // the pet for an older grant is still due; the newer grant's pet covers both
 		k.ack(k.pet.seq, wire.OK)
 	}
 	k.pet = pending{due: true, seq: m.Seq, kill: req.Add(k.set.MaxAge + k.set.Margin)}
@@ -203,10 +204,10 @@ func (k *Keeper) take(n lease.Nonce) (req lease.Instant, ok bool) {
 // lossesInARow is how many grants in a row must show lost time before the node is reset.
 const lossesInARow = 3
 
-// keepsLosingTime compares our clock with the leader's. It has lost time if the leader's advanced by more than p beyond
-// what ours can explain: the first reading was taken after t_req of the first grant, the second before the receipt of
-// the second. A single pause is only reported, because the grant shows that nobody has taken over. A clock that loses
-// time again and again is slower than every proof by time assumes.
+// keepsLosingTime compares our clock with the leader's. Ours has lost time if the leader's advanced by more than p
+// beyond what ours can explain, given that the first reading was taken after t_req of the first grant and the second
+// before the second grant was received. A single pause is only reported, because the grant shows that no other node has
+// taken over. A clock that loses time repeatedly is slower than all time-based proofs assume.
 func (k *Keeper) keepsLosingTime(now lease.Instant, m *wire.Message) bool {
 	if !k.enforces() || !k.rules.has(RuleLeader) || k.leader != m.Boot || m.Boot == ([16]byte{}) {
 		return false

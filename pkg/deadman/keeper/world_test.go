@@ -30,8 +30,8 @@ type world struct {
 	device  lease.Instant // when the watchdog fires
 	timeout time.Duration
 	left    Left          // what a successor finds
-	late    bool          // deadman and holder died at once, which petted: the device alone is late
-	taken   lease.Instant // request of the newest grant that the agent knows to be taken
+	late    bool          // deadman and holder died together, which petted the device; only the device is late
+	taken   lease.Instant // request time of the newest grant that the agent knows was accepted
 
 	conn   uint64
 	back   lease.Instant // when an agent connects
@@ -97,7 +97,7 @@ func (w *world) chance(one int) bool { return w.faults && w.dice.IntN(one) == 0 
 
 func (w *world) some(ds ...time.Duration) time.Duration { return ds[w.dice.IntN(len(ds))] }
 
-// bound is what the leader counts from its last grant, without R.
+// bound returns the time that the leader counts from its last grant, without R.
 func bound() time.Duration { return fast.MaxAge + fast.Watchdog + fast.Margin }
 
 // die ends the node.
@@ -144,7 +144,7 @@ func (w *world) advance(d time.Duration) bool {
 	return true
 }
 
-// endProcess ends the deadman; somebody else holds the device's descriptor, so nothing is petted by that.
+// endProcess kills the deadman. Another process holds the device's descriptor, so this does not pet the device.
 func (w *world) endProcess() {
 	w.running, w.kill, w.conn = false, 0, 0
 	w.flight, w.asked = nil, nil
@@ -152,8 +152,8 @@ func (w *world) endProcess() {
 	w.count.kills++
 }
 
-// endBoth ends the deadman and the holder of its descriptor at once: closing the device pets it. The agent is not stopped at that moment: all three would
-// leave only the device, which is late then.
+// endBoth kills the deadman and the holder of its descriptor together, which closes the device and so pets it. The
+// agent is not stopped at that moment: losing all three would leave only the device, which would then be late.
 func (w *world) endBoth() {
 	w.endProcess()
 	w.count.both++
@@ -169,7 +169,7 @@ func (w *world) pause() bool {
 	return w.advance(w.some(20*ms, 150*ms, 250*ms, 450*ms, time.Second, 2500*ms, 6*time.Second))
 }
 
-// settle runs the deadman until it waits. Between all its steps it may be stopped.
+// settle runs the deadman until it blocks. The deadman may be stopped between any two steps.
 func (w *world) settle() {
 	for range 100 {
 		if !w.running || !w.pause() {

@@ -32,8 +32,8 @@ var drivers = map[string]driver{
 	"Software Watchdog": {software: true},
 }
 
-// parameter reads a parameter of a device: of its class, or of its module. /dev/watchdog may be of a driver outside the class, while the class has another
-// device in the first place: then that one's attributes say nothing.
+// parameter reads a device parameter from the device's class or its module. /dev/watchdog may belong to a driver
+// outside the class while a different device is first in the class. That device's attributes are then irrelevant.
 func (d driver) parameter(dir, identity, name string) string {
 	if d.module != "" {
 		return attribute("/sys/module/"+d.module+"/parameters", name)
@@ -57,12 +57,13 @@ func (d driver) notes() []wire.Warning {
 	return []wire.Warning{wire.Untested.Warning()}
 }
 
-// Vendors and products that hypervisors show to their guests.
+// Vendor and product names that hypervisors present to their guests.
 var hypervisors = []string{"KVM", "QEMU", "VMware", "VMW", "innotek GmbH", "VirtualBox", "Xen", "Bochs", "Parallels", "BHYVE", "OpenStack", "KubeVirt",
 	"Amazon EC2", "Google Compute Engine", "Virtual Machine", "Apple Virtualization", "Alibaba Cloud ECS", "Nutanix AHV", "RHEV Hypervisor", "oVirt"}
 
-// virtual reports whether the machine shows that it is a guest. root is that of the file system, "" outside tests. x86 says so among the processor's
-// flags; ARM, POWER and s390 do not, but their firmware does. Unknown counts as bare metal: the operator's own test decides.
+// virtual reports whether the machine identifies itself as a guest. root is the file system root, "" outside tests. x86
+// shows this in the processor flags; ARM, POWER and s390 show it only in their firmware. An unknown machine counts as
+// bare metal, and the operator's own test decides.
 func virtual(root string) bool {
 	for _, f := range []string{"/sys/hypervisor/type", "/proc/device-tree/hypervisor/compatible", "/proc/device-tree/ibm,partition-name"} {
 		if _, err := os.Stat(root + f); err == nil {

@@ -14,7 +14,8 @@ import (
 // deadman's own timer alone.
 type haltDevice struct{ timeout time.Duration }
 
-// rebootHalt is RB_HALT of <sys/reboot.h>. It was not checked on a machine; halt -q follows if the call returns.
+// rebootHalt is RB_HALT from <sys/reboot.h>. It has not been verified on a real machine; halt -q is run if the call
+// returns.
 const rebootHalt = 1
 
 func openHalt() (Device, error) { return &haltDevice{}, nil }
@@ -31,13 +32,15 @@ func (d *haltDevice) SetTimeout(t time.Duration) (time.Duration, error) {
 func (d *haltDevice) Timeout() (time.Duration, error) { return d.timeout, nil }
 func (d *haltDevice) Stop() error                     { return nil }
 
-// Reset halts the system without writing its disks. The exec is the second try: it needs the root volume group to answer.
+// Reset halts the system without syncing its disks. The exec is only the fallback, because it needs the root volume
+// group to respond.
 func (d *haltDevice) Reset() {
 	_ = syscall.Reboot(rebootHalt)
 	_, _ = syscall.ForkExec("/usr/sbin/halt", []string{"halt", "-q"}, &syscall.ProcAttr{})
 }
 
-// ResetBySystem halts the system from any process with the right to it. It returns only when it has failed, or a moment before the end.
+// ResetBySystem halts the system from any sufficiently privileged process. It returns only on failure, or just before
+// the system halts.
 func ResetBySystem() error {
 	(&haltDevice{}).Reset()
 	return errors.New("the system was asked to halt but is still running")

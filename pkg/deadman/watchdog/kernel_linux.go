@@ -28,7 +28,7 @@ type kernelDevice struct {
 const (
 	flagSetTimeout = 0x0080
 	flagMagicClose = 0x0100
-	statusReset    = 0x0020 // WDIOF_CARDRESET in the boot status: the last reboot was the watchdog's
+	statusReset    = 0x0020 // WDIOF_CARDRESET in the boot status: the watchdog caused the last reboot
 )
 
 // watchdogInfo is the kernel's struct watchdog_info.
@@ -42,8 +42,9 @@ func openKernel(path string, running bool) (Device, error) {
 	if path == "" {
 		path = DefaultPath(Kernel)
 	}
-	// Opening pets. A device that runs while nobody has it open belonged to a deadman that died with all its copies, and the
-	// leader counts from that one's last grant: it must be left to fire (attack A2).
+	// Opening the device pets it. A device that is running although no process has it open belonged to a deadman that
+	// died along with all copies of its descriptor. The leader counts from that deadman's last grant, so the device
+	// must be left to fire (attack A2).
 	if !running && attribute(sysfsOf(path), "state") == "active" {
 		return nil, fmt.Errorf("the watchdog %s is already running. Either another process has it open (systemd's RuntimeWatchdogSec=, "+
 			"watchdogd, sbd), or its last owner died without closing it. Holdfast does not open it, because that would restart its timer; "+
@@ -156,7 +157,7 @@ func (d *kernelDevice) set(sec int32) error {
 	})
 }
 
-// roundUp is by how many seconds a device may need a longer timeout than it is asked for.
+// roundUp is the most seconds that are added to a requested timeout if the device needs a longer one.
 const roundUp = 4
 
 // atLeast sets the shortest timeout of at least sec that the device accepts. Some devices refuse short timeouts
@@ -187,7 +188,8 @@ func (d *kernelDevice) Stop() error {
 	return unix.Close(d.fd)
 }
 
-// sysfsOf finds the sysfs directory of a watchdog device, "" if there is none. /dev/watchdog is the old name of the first one.
+// sysfsOf returns the sysfs directory of a watchdog device, or "" if there is none. /dev/watchdog is the legacy name of
+// the first device.
 func sysfsOf(path string) string {
 	var st unix.Stat_t
 	if unix.Stat(path, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFCHR {
@@ -200,7 +202,7 @@ func sysfsOf(path string) string {
 	return "/sys/dev/char/" + strconv.Itoa(int(major)) + ":" + strconv.Itoa(int(minor))
 }
 
-// attribute reads a small sysfs file, "" if it is not there.
+// attribute reads a small sysfs file. It returns "" if the file does not exist.
 func attribute(dir, name string) string {
 	if dir == "" {
 		return ""

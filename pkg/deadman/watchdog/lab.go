@@ -12,24 +12,25 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The lab's operations: frames of 8 bytes, the operation, three zeros, and an argument in milliseconds, big-endian.
+// The operations of the lab protocol. A frame has 8 bytes: the operation, three zeros, and a big-endian argument in
+// milliseconds.
 const (
 	LabSetTimeout = 'T' // answered by the same with the timeout in force
 	LabGetTimeout = 'G' // answered likewise
 	LabPet        = 'P'
 	LabMagicClose = 'V' // if it is the last operation, closing stops the timer
 	LabReset      = 'K'
-	LabBootStatus = 'S' // answered by the same: 1 if the last boot was ended by the watchdog's own firing, else 0
+	LabBootStatus = 'S' // echoed with 1 if the watchdog's own firing ended the last boot, otherwise 0
 )
 
 // LabFrame is the length of a frame of the lab's protocol.
 const LabFrame = 8
 
-// labAnswer is how long an answer of the lab may take.
+// labAnswer is the timeout for an answer from the lab.
 const labAnswer = 2 * time.Second
 
-// labDevice is the lab's watchdog: a server outside the node that kills the node when it is not petted, and otherwise behaves
-// as a kernel's device does, at the closing of the last descriptor too.
+// labDevice is the lab's watchdog: a server outside the node that kills the node unless it is petted. In all other
+// respects it behaves like a kernel device, including when the last descriptor is closed.
 type labDevice struct {
 	fd   int
 	path string
@@ -164,10 +165,10 @@ func (d *labDevice) SetTimeout(t time.Duration) (time.Duration, error) {
 
 func (d *labDevice) Timeout() (time.Duration, error) { return d.ask(LabGetTimeout, 0) }
 
-func (d *labDevice) Reset() { _ = d.send(LabReset, 0) } // nothing can be done about a failure: the timer runs on
+func (d *labDevice) Reset() { _ = d.send(LabReset, 0) } // a failure cannot be handled; the timer keeps running
 
-// ResetByLab resets a lab's node from another process than its deadman. The lab's watchdog listens to one process at a time: while a deadman has
-// it open, this fails.
+// ResetByLab resets a lab node from a process other than its deadman. The lab's watchdog serves one process at a time,
+// so this fails while a deadman has it open.
 func ResetByLab(path string) error {
 	fd, err := connectLab(path)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// LabProcess is the lab's stand-in for the backend halt of AIX. No timer runs outside the node: only the deadman itself can end
-// the node, so silence proves nothing to the other nodes.
+// LabProcess is the lab's stand-in for the AIX halt backend. No timer runs outside the node, so only the deadman itself
+// can stop the node, and silence proves nothing to the other nodes.
 const LabProcess = "lab-process"
 
 type labProcess struct {
@@ -39,4 +39,4 @@ func (d *labProcess) SetTimeout(t time.Duration) (time.Duration, error) {
 }
 func (d *labProcess) Timeout() (time.Duration, error) { return d.timeout, nil }
 func (d *labProcess) Stop() error                     { return unix.Close(d.fd) }
-func (d *labProcess) Reset()                          { _ = ResetByLab(d.path) } // nothing can be done about a failure
+func (d *labProcess) Reset()                          { _ = ResetByLab(d.path) } // a failure cannot be handled

@@ -19,7 +19,8 @@ type Later struct {
 	timeout       time.Duration
 }
 
-// NewLater stands for the device until its first pet. s is the last deadman's own description.
+// NewLater returns a stand-in for the device that is used until the first pet. s is the previous deadman's description
+// of itself.
 func NewLater(backend, path string, s wire.State) *Later {
 	l := &Later{backend: backend, path: path, timeout: s.Watchdog,
 		facts: Facts{Name: backend + " " + path, Class: lease.Process, NoWayOut: s.NoWayOut, Watches: true}}
@@ -80,13 +81,13 @@ func (l *Later) Reset() {
 	case l.Device != nil:
 		l.Device.Reset()
 	case l.backend == Lab:
-		_ = ResetByLab(l.path) // nothing can be done about a failure: the timer runs on
+		_ = ResetByLab(l.path) // a failure cannot be handled; the timer keeps running
 	default:
 		_ = ResetBySystem()
 	}
 }
 
-// Stop stops the device, which must be opened for it.
+// Stop stops the device, which requires opening it first.
 func (l *Later) Stop() error {
 	if err := l.open(); err != nil {
 		return fmt.Errorf("stop the watchdog %s: %w", l.path, err)

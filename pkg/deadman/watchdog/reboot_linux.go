@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// resetter resets a Linux node: by sysrq, which stops no device and writes no disk, then by reboot(2).
+// resetter resets a Linux node. It first tries sysrq, which neither stops devices nor writes to disks, and then
+// reboot(2).
 type resetter struct {
 	sysrq    int
 	warnings []wire.Warning
@@ -19,7 +20,7 @@ type resetter struct {
 
 var sysrqReboot = []byte("b")
 
-// newResetter opens /proc/sysrq-trigger, so that the reset needs no file system.
+// newResetter opens /proc/sysrq-trigger in advance, so that the reset needs no file system.
 func newResetter() resetter {
 	r := resetter{warnings: []wire.Warning{wire.BySystem.Warning()}}
 	fd, err := unix.Open("/proc/sysrq-trigger", unix.O_WRONLY|unix.O_CLOEXEC, 0)

@@ -21,11 +21,11 @@ import (
 type Device interface {
 	// Pet starts the timeout again.
 	Pet() error
-	// SetTimeout asks for a timeout and returns the one that is in force afterwards. It may pet.
+	// SetTimeout requests a timeout and returns the timeout in force afterwards. It may pet the device.
 	SetTimeout(d time.Duration) (time.Duration, error)
-	// Timeout reads the timeout in force back from the device. It does not pet.
+	// Timeout reads the current timeout back from the device. It does not pet the device.
 	Timeout() (time.Duration, error)
-	// Reset resets the node now. If it returns, it has failed, or the reset is on its way.
+	// Reset resets the node now. If it returns, either it has failed or the reset is imminent.
 	Reset()
 	// Stop disables the watchdog and closes the descriptor, which must be the last copy. It returns an error if that is
 	// impossible.
@@ -41,7 +41,7 @@ type Facts struct {
 	Name     string // as an operator knows it
 	Class    lease.Class
 	NoWayOut bool // cannot be stopped once open
-	Watches  bool // closing the last descriptor pets it; an owner's death must not close it
+	Watches  bool // closing the last descriptor pets the device, so an owner's death must not close it
 	Fired    bool // the device reports that it caused the last reset; false if unknown or taken over
 	Warnings []wire.Warning
 }
@@ -54,11 +54,11 @@ const (
 	Halt   = "halt"     // no device: AIX reboot(), then halt -q
 )
 
-// Open opens the device of a backend that no other process has open. This starts its timer. A device that runs already is refused where the system
-// tells that it does.
+// Open opens a backend's device that no other process has open, which starts its timer. It refuses a device that is
+// already running, if the system can tell.
 func Open(backend, path string) (Device, error) { return open(backend, path, false) }
 
-// Reopen opens a device that may run already. The caller has the right to pet it.
+// Reopen opens a device that may already be running. The caller must be entitled to pet it.
 func Reopen(backend, path string) (Device, error) { return open(backend, path, true) }
 
 func open(backend, path string, running bool) (Device, error) {
@@ -77,7 +77,7 @@ func open(backend, path string, running bool) (Device, error) {
 	return nil, fmt.Errorf("unknown deadman backend %q; use %s, %s, %s or %s", backend, Kernel, Lab, Reboot, Halt)
 }
 
-// Adopt takes over a descriptor of a device that is open and running. It does not pet.
+// Adopt takes over the descriptor of an open, running device. It does not pet the device.
 func Adopt(backend, path string, fd int) (Device, error) {
 	switch backend {
 	case Kernel:
@@ -96,8 +96,8 @@ func Adopt(backend, path string, fd int) (Device, error) {
 // measured.
 var measured int
 
-// Measured tells the package what the operator has measured: after how many timeouts (1 or 2) the watchdog resets this machine. It is called before a
-// device is opened.
+// Measured records the operator's measurement of how many timeouts (1 or 2) pass before the watchdog resets this
+// machine. Call it before opening a device.
 func Measured(timeouts int) { measured = timeouts }
 
 // DefaultPath returns the device that a backend uses if none is named.

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// lab is a lab device whose other end the test holds.
+// lab returns a lab device and its other end, which the test controls.
 func lab(t *testing.T) (Device, int) {
 	t.Helper()
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
@@ -38,7 +38,7 @@ func frame(op byte, ms uint32) []byte {
 	return b
 }
 
-// answer waits for an operation and writes what the test wants to come back.
+// answer waits for an operation and writes the replies that the test supplies.
 func answer(t *testing.T, fd int, want byte, back ...[]byte) {
 	t.Helper()
 	var b [LabFrame]byte
@@ -52,7 +52,7 @@ func answer(t *testing.T, fd int, want byte, back ...[]byte) {
 	}
 }
 
-// A successor may find an answer in the socket that its predecessor asked for.
+// A successor ignores an answer left in the socket by a request from its predecessor.
 func TestLabIgnoresAnswersToPredecessor(t *testing.T) {
 	d, fd := lab(t)
 	for _, f := range [][]byte{frame(LabSetTimeout, 1), frame(LabGetTimeout, 2)} {
@@ -63,7 +63,7 @@ func TestLabIgnoresAnswersToPredecessor(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		answer(t, fd, LabGetTimeout, frame(LabSetTimeout, 3), frame(LabGetTimeout, 5000)) // the first one came late
+		answer(t, fd, LabGetTimeout, frame(LabSetTimeout, 3), frame(LabGetTimeout, 5000)) // the first answer is a late one
 		answer(t, fd, LabSetTimeout, frame(LabSetTimeout, 7000)[:3], frame(LabSetTimeout, 7000)[3:])
 	}()
 	if got, err := d.Timeout(); got != 5*time.Second || err != nil {
@@ -120,7 +120,7 @@ func TestHungLabDoesNotBlockDeadman(t *testing.T) {
 	}
 }
 
-// The kernel's struct is as long as the number of its ioctl says.
+// The kernel struct has the size that is encoded in its ioctl number.
 func TestKernelStructs(t *testing.T) {
 	if got, want := unsafe.Sizeof(watchdogInfo{}), uintptr(unix.WDIOC_GETSUPPORT>>16&0x1fff); got != want {
 		t.Errorf("struct watchdog_info has %d bytes, want %d", got, want)

@@ -26,7 +26,7 @@ type Note uint16
 const (
 	BySystem      Note = 1 + iota // this deadman resets the node by the system's own means
 	ByLab                         // this deadman resets the node by the lab's watchdog
-	CountsTwice                   // the watchdog lets its timeout pass twice before it resets the machine, or may
+	CountsTwice                   // the watchdog resets the machine only after twice its timeout, or may do so
 	Untested                      // nobody has measured when it does
 	UntestedTwice                 // likewise, and such devices are known to let it pass twice
 	Harmless                      // the watchdog is set to do nothing when its time is over

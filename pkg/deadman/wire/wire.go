@@ -1,8 +1,8 @@
-// Package wire is the protocol between an agent and its deadman: frames of one fixed size over a unix stream socket, so that
-// the deadman can read and write them without allocating.
+// Package wire implements the protocol between an agent and its deadman. It uses fixed-size frames over a unix stream
+// socket, so that the deadman can read and write them without allocating.
 //
-// It promises that Decode refuses what Encode cannot have written, with the field named. It does not authenticate: the socket's
-// mode and the peer's credentials do that.
+// Decode rejects any frame that Encode cannot have written, and names the offending field. The protocol has no
+// authentication; it relies on the socket's mode and the peer's credentials.
 package wire
 
 import (
@@ -16,7 +16,7 @@ import (
 // Size is the length of every frame, in bytes.
 const Size = 128
 
-// Version is the protocol's version. Agent and deadman of different versions refuse each other.
+// Version is the protocol version. An agent and a deadman with different versions refuse each other.
 const Version = 2
 
 // MaxWarnings is how many warnings one frame carries.
@@ -25,9 +25,9 @@ const MaxWarnings = 12
 // A Kind says what a frame is.
 type Kind uint8
 
-// The kinds. The first group goes from the agent to the deadman, the second back.
+// The message kinds. The first group goes from the agent to the deadman, the second from the deadman to the agent.
 const (
-	Hello  Kind = 1 + iota // settings: first frame of a connection, and again for each change
+	Hello  Kind = 1 + iota // carries the settings; the first frame of a connection, resent on each change
 	Renew                  // ask out of turn
 	Grant                  // a leader's answer to one Request
 	Arm                    // from now on pet only under grants
@@ -51,7 +51,7 @@ type Code uint8
 const (
 	OK            Code = iota
 	TooOld             // the grant is older than A, or older than one already taken
-	UnknownNonce       // the nonce was never drawn for this connection, or was already answered or voided
+	UnknownNonce       // the nonce was never issued for this connection, or was already answered or voided
 	NotArmed           // the deadman is disarmed
 	NoSettings         // no settings were given yet
 	BadSettings        // the timings do not fit together
@@ -60,7 +60,7 @@ const (
 	Resetting          // the deadman has decided to reset the node
 	LeaseRanOut        // mode e cannot be left while the lease has run out
 	NotAgent           // not a frame that an agent sends
-	Pending            // settings: taken, in force with the next pet; the final answer follows under the same Seq
+	Pending            // the settings were accepted and apply from the next pet; the final answer follows with the same Seq
 	lastCode      = Pending
 )
 
@@ -87,7 +87,7 @@ func (c Code) Text() string {
 	return "unknown answer"
 }
 
-// A Reason says why a deadman resets the node, or what happened where it may not.
+// A Reason says why a deadman resets the node, or what happened if it is not allowed to.
 type Reason uint8
 
 // The reasons of resets and events.
@@ -98,7 +98,7 @@ const (
 	Suspended           // BOOTTIME grew against MONOTONIC: the machine slept
 	Asked               // the agent asked: the cluster has declared this boot dead
 	ClockLost           // the leader's clock advanced further than ours can explain: we were paused
-	SelfDisarmed        // L_hard passed, and nothing had been started: disarmed instead of reset
+	SelfDisarmed        // L_hard passed with nothing started, so the deadman disarmed instead of resetting
 	StopRefused         // a clean stop was asked for while armed
 	HolderLost          // nobody else holds the watchdog's descriptor any more
 	PetFailed           // the watchdog refused a pet
@@ -126,7 +126,7 @@ func (r Reason) Text() string {
 	return "unknown reason"
 }
 
-// A Trouble is one thing that the process could not do at its start.
+// A Trouble is something that the process failed to do at startup.
 type Trouble uint8
 
 // The troubles that a Warning names.
@@ -147,13 +147,13 @@ const (
 	lastTrouble    = MuchLocked
 )
 
-// A Warning is a trouble and the system's error number, 0 where there is none.
+// A Warning is a Trouble with the system's error number, which is 0 if there is none.
 type Warning struct {
 	Trouble Trouble
 	Errno   uint16
 }
 
-// Settings are the timings and the mode that the agent gives.
+// Settings are the timings and the mode that the agent supplies.
 type Settings struct {
 	Watchdog, Hard, MaxAge, Margin, Renew time.Duration
 	ModeEvent                             bool // mode e
@@ -189,7 +189,7 @@ func (s *State) Has(n Note) bool {
 type Figures struct {
 	Granted   lease.Instant // t_req of the newest grant taken
 	PettedAt  lease.Instant // when the last pet ended
-	Margin    time.Duration // how long before its kill time the last pet under a grant ended
+	Margin    time.Duration // time left until the kill time when the last pet under a grant finished
 	MinMargin time.Duration // the smallest Margin so far; 0 before the first
 	Pets      uint64
 	Asked     uint64
@@ -198,7 +198,7 @@ type Figures struct {
 	Refused   uint64 // grants refused for any other reason
 }
 
-// A Message is one decoded frame; only the fields of its Kind mean anything.
+// A Message is one decoded frame. Only the fields that belong to its Kind are meaningful.
 type Message struct {
 	Kind     Kind
 	Seq      uint32 // of the frame, or in an Ack of the frame it answers
@@ -228,7 +228,7 @@ var (
 // MaxNext bounds Message.Next.
 const MaxNext = maxDuration
 
-// maxDuration bounds every duration on the wire: one hour is far over anything that pkg/lease allows.
+// maxDuration bounds every duration on the wire. One hour is far above anything that pkg/lease allows.
 const maxDuration = time.Hour
 
 // cursor walks over a frame. It keeps the first fault.
@@ -299,7 +299,8 @@ func (c *cursor) put16bytes(v *[16]byte) {
 	c.at += 16
 }
 
-// Encode writes the message into the frame. It never fails: values out of range are the caller's bug, and Decode refuses them.
+// Encode writes the message into the frame. It never fails: out-of-range values are a bug in the caller, and Decode
+// rejects them.
 func Encode(m *Message, b *[Size]byte) {
 	*b = [Size]byte{'H', 'D', Version, uint8(m.Kind)}
 	c := cursor{b: b, at: 4}
@@ -366,7 +367,7 @@ func (c *cursor) putFigures(f *Figures) {
 	c.put64(f.Refused)
 }
 
-// Decode reads the frame into the message. On an error the message is not to be used.
+// Decode reads the frame into the message. The message must not be used after an error.
 func Decode(b *[Size]byte, m *Message) error {
 	if b[0] != 'H' || b[1] != 'D' {
 		return ErrMagic

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// anyMessage draws a message as Decode may return it.
+// anyMessage generates a random message that Decode could return.
 func anyMessage(t *rapid.T) Message {
 	duration := rapid.Custom(func(t *rapid.T) time.Duration {
 		return time.Duration(rapid.Int64Range(0, int64(maxDuration)).Draw(t, "duration"))

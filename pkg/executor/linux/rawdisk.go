@@ -9,11 +9,13 @@ import (
 
 // RawDiskOptions configure the executor of raw disks.
 type RawDiskOptions struct {
-	// Runner has the directory in which the executor records which disks it has given out; nil: in memory.
+	// Runner provides the directory in which the executor records the disks that it has handed out. If it is nil,
+	// records are kept in memory.
 	Runner *executor.Runner
-	// Dir is where the devices are made; empty: cluster.RawDiskDir.
+	// Dir is where the devices are created, cluster.RawDiskDir by default.
 	Dir string
-	// StopTimeout is how long processes that write to a disk may take to end before they are killed; default DefaultUnmountTimeout / 2.
+	// StopTimeout is how long a disk's writers get to exit before they are killed. It defaults to DefaultUnmountTimeout
+	// / 2.
 	StopTimeout time.Duration
 	Logger      *slog.Logger
 }

@@ -24,17 +24,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// RawDisks is the executor of disks that applications use as they are.
+// RawDisks is the executor of disks that applications use directly.
 //
-// The disk itself is there on every node all the time, so what is acquired is a device of its own for the application, RawDiskDir/NAME: it is
-// made where the group runs, with the owner and the mode that are asked for, and is gone everywhere else. It has the same name on all
-// nodes, udev does not change its owner, and it does not outlive a boot.
+// The disk itself is always visible on every node, so the acquired resource is a dedicated device for the application,
+// RawDiskDir/NAME. It is created where the group runs, with the requested owner and mode, and is absent everywhere
+// else. It has the same name on all nodes, udev does not change its owner, and it does not survive a reboot.
 //
-// Taking the device away ends nobody's access who has the disk open already. So a disk is stopped only when no process has it open for
-// writing, by whatever name, and the kernel itself uses it for nothing: no mount, no device on top of it, no swap. Who only reads is let be.
+// Removing the device does not cut off a process that already has the disk open. So a disk is stopped only when no
+// process has it open for writing, under any name, and the kernel does not use it: no mount, no device on top of it, no
+// swap. Readers are left alone.
 //
-// Nothing keeps the other nodes from the disk but what keeps them from everything: the lease and the fence. A reservation of the disk (SCSI-3)
-// has its place in Start, before the device is made, and in Stop, when the device is gone.
+// As with everything else, only the lease and the fence keep the other nodes off the disk. A SCSI-3 reservation would
+// belong in Start, before the device is created, and in Stop, after the device is gone.
 type RawDisks struct {
 	dir  string
 	wait time.Duration
@@ -47,7 +48,7 @@ var (
 	_ executor.Tracker  = (*RawDisks)(nil)
 )
 
-// NewRawDisk makes the executor of raw disks.
+// NewRawDisk returns the executor of raw disks.
 func NewRawDisk(o RawDiskOptions) *RawDisks {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -56,7 +57,7 @@ func NewRawDisk(o RawDiskOptions) *RawDisks {
 		held: executor.NewHoldings[blockdev.Device](o.Runner, executor.KindRawDisk, o.Logger), log: o.Logger.With("component", "raw disk")}
 }
 
-// Kind is that of raw disks.
+// Kind returns executor.KindRawDisk.
 func (x *RawDisks) Kind() executor.Kind { return executor.KindRawDisk }
 
 var errNoDisk = errors.New("internal error: the resource has no disk")
@@ -88,7 +89,7 @@ func diskNumber(d *cluster.RawDisk) (uint64, error) {
 
 func (x *RawDisks) path(r executor.Resource) string { return filepath.Join(x.dir, r.Disk.Name) }
 
-// given is the number of the device that was made for the application; false: there is none.
+// given returns the number of the application's device, or false if there is none.
 func (x *RawDisks) given(r executor.Resource) (uint64, bool, error) {
 	var st unix.Stat_t
 	switch err := unix.Lstat(x.path(r), &st); {
@@ -104,13 +105,14 @@ func (x *RawDisks) given(r executor.Resource) (uint64, bool, error) {
 
 func diskKey(r executor.Resource) string { return r.Disk.Name + " from " + r.Disk.Device }
 
-// acquired is the disk that this node gave to the application and has not released, whatever its name leads to now.
+// acquired returns the disk that this node gave to the application and has not released, whatever its name resolves to
+// now.
 func (x *RawDisks) acquired(r executor.Resource) (blockdev.Device, bool, error) {
 	d, found, err := x.held.Load(diskKey(r))
 	return d, found && !d.Removed(), err
 }
 
-// disk is the acquired disk, or else the one that the name leads to; path is a name of it.
+// disk returns the acquired disk, or else the one that the name resolves to. path is one of its names.
 func (x *RawDisks) disk(r executor.Resource) (number uint64, path string, err error) {
 	d, held, err := x.acquired(r)
 	if err != nil || held {
@@ -120,7 +122,7 @@ func (x *RawDisks) disk(r executor.Resource) (number uint64, path string, err er
 	return number, r.Disk.Device, err
 }
 
-// Probe looks for the application's device, and without it for anybody else who writes to the disk.
+// Probe looks for the application's device and, if that is missing, for any other writer to the disk.
 func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if r.Disk == nil {
 		return unknown(errNoDisk)
@@ -159,7 +161,7 @@ func (x *RawDisks) Probe(ctx context.Context, r executor.Resource) executor.Resu
 	return say(executor.Stopped, "no process writes to raw disk %s on this node", r.Disk.Name)
 }
 
-// Strayed says that the disk's name does not lead to the disk that the application has.
+// Strayed reports that the disk's name no longer resolves to the application's disk.
 func (x *RawDisks) Strayed(_ context.Context, r executor.Resource) []string {
 	d, held, _ := x.acquired(r)
 	switch now, err := diskNumber(r.Disk); {
@@ -171,7 +173,7 @@ func (x *RawDisks) Strayed(_ context.Context, r executor.Resource) []string {
 	return nil
 }
 
-// Start makes the device for the application. A disk that is in use is refused, with who uses it.
+// Start creates the application's device. If the disk is in use, it fails and names the user.
 func (x *RawDisks) Start(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	switch {
@@ -201,14 +203,14 @@ func (x *RawDisks) make(ctx context.Context, r executor.Resource, there bool) er
 	if there {
 		return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, mode))
 	}
-	if err := blockdev.Claim(ctx, name); err != nil { // a disk that does not work is found out here, and not by the application
+	if err := blockdev.Claim(ctx, name); err != nil { // detect a broken disk here rather than in the application
 		return fmt.Errorf("open raw disk %s (%s): %w", r.Disk.Name, r.Disk.Device, err)
 	}
 	if err := os.MkdirAll(x.dir, 0o755); err != nil {
 		return fmt.Errorf("create the directory of raw disks: %w", err)
 	}
 	x.held.Save(diskKey(r), blockdev.Of(disk))
-	next := filepath.Join(x.dir, "."+r.Disk.Name) // it appears with its owner and its mode
+	next := filepath.Join(x.dir, "."+r.Disk.Name) // so that it appears with its owner and mode already set
 	_ = os.Remove(next)
 	err = unix.Mknod(next, unix.S_IFBLK, int(disk)) //nolint:gosec // a device number fits
 	if err == nil {
@@ -224,8 +226,8 @@ func (x *RawDisks) make(ctx context.Context, r executor.Resource, there bool) er
 	return nil
 }
 
-// Stop takes the device away and ends those who still write to the disk. What the kernel itself does with it is for an administrator to
-// end: it is named.
+// Stop removes the device and kills the disk's remaining writers. Uses by the kernel itself are reported, and left for
+// an administrator to stop.
 func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	if r.Disk == nil {
 		return unknown(errNoDisk)
@@ -257,14 +259,15 @@ func (x *RawDisks) Stop(ctx context.Context, r executor.Resource) executor.Resul
 	if err != nil {
 		return because(res, err)
 	}
-	if res.Status == executor.Degraded { // somebody came meanwhile
+	if res.Status == executor.Degraded { // a new writer appeared in the meantime
 		res = because(res, errors.New(res.Detail))
 	}
 	return res
 }
 
-// end ends the writers, removes the device, and looks again: who has opened it before it was gone is found then. While somebody writes the
-// device stays, or is made again: by its number the disk is known when its own name has gone.
+// end kills the writers, removes the device, and checks again for processes that opened it before it was removed. While
+// there is a writer, the device stays or is recreated, because its number identifies the disk after the disk's own name
+// has gone.
 func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint64, given bool) error {
 	began, asked, killed := time.Now(), map[int]bool{}, map[int]bool{}
 	var killing time.Time
@@ -315,7 +318,7 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 	}
 }
 
-// uses are those who may write to a disk.
+// uses lists the potential writers of a disk.
 type uses struct {
 	kernel  []string // "it is mounted on /data"
 	writers []busy.User
@@ -336,7 +339,7 @@ func (u uses) String() string {
 
 func numberText(n uint64) string { return blockdev.Device{Number: n}.String() }
 
-// usesOf finds who may write to the disks or to their partitions. path is one of theirs.
+// usesOf finds the potential writers of the disks or their partitions. path is the path of one of the disks.
 func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (uses, error) {
 	var u uses
 	numbers, holders := map[uint64]bool{}, []string{}
@@ -354,7 +357,7 @@ func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (us
 		return u, err
 	}
 	if len(first) > 0 {
-		again, err := x.writersTo(numbers) // one that only looks at a new disk has gone
+		again, err := x.writersTo(numbers) // a process that only probes a new disk is gone by now
 		if err != nil {
 			return u, err
 		}
@@ -370,7 +373,7 @@ func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (us
 	}
 	mounts, err := mountsEverywhere(numbers)
 	u.kernel = slices.Concat(holders, mounts, swapsOn(numbers))
-	if err == nil && !u.any() && errors.Is(blockdev.Claim(ctx, path), unix.EBUSY) { // and not for a moment only
+	if err == nil && !u.any() && errors.Is(blockdev.Claim(ctx, path), unix.EBUSY) { // and not just briefly
 		u.kernel = []string{"the kernel or a process has it open exclusively (lsblk " + path + ")"}
 	}
 	return u, err
@@ -412,7 +415,7 @@ func swapsOn(numbers map[uint64]bool) []string {
 	return out
 }
 
-// writersTo lists the processes that have one of the devices open for writing, by whatever name, or mapped so.
+// writersTo lists the processes that have one of the devices open or mapped for writing, under any name.
 func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]busy.User, error) {
 	pids, err := executor.Processes()
 	if err != nil {
@@ -431,7 +434,7 @@ func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]busy.User, error) {
 func (x *RawDisks) writes(dir string, numbers map[uint64]bool) (how, what string) {
 	is := func(link string) (string, bool) {
 		target, err := os.Readlink(link)
-		if err != nil || !strings.HasPrefix(target, "/dev/") && !mtab.Below(target, x.dir) { // to ask a file on a network that is gone would hang
+		if err != nil || !strings.HasPrefix(target, "/dev/") && !mtab.Below(target, x.dir) { // querying a file on a dead network file system would hang
 			return "", false
 		}
 		var st unix.Stat_t
@@ -454,7 +457,7 @@ func (x *RawDisks) writes(dir string, numbers map[uint64]bool) (how, what string
 	return "", ""
 }
 
-// writable reports whether a descriptor was opened for writing; one that cannot be asked may have been.
+// writable reports whether a descriptor was opened for writing. If that cannot be determined, it assumes so.
 func writable(info string) bool {
 	text, err := os.ReadFile(info)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// loopDisk makes a disk: a loop device over a file with a file system.
+// loopDisk creates a disk: a loop device over a file with a file system.
 func loopDisk(t *testing.T, dir, name string) executor.Resource {
 	t.Helper()
 	out, err := exec.Command("losetup", "--find", "--show", image(t, dir, name+".img")).Output()
@@ -75,7 +75,7 @@ func mountDisk(t *testing.T, r executor.Resource, dir string) string {
 	return point
 }
 
-// writer is a process that has the path open, and says so.
+// writer starts a process that opens the path and reports that it has.
 func writer(t *testing.T, path, how string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.Command("/bin/sh", "-c", "trap '' TERM; exec 3"+how+`"$0"; echo; while :; do sleep 1; done`, path)
@@ -102,8 +102,8 @@ func TestRawDiskHasItsOwner(t *testing.T) {
 	}
 }
 
-// Who writes to the disk when it is released is ended, by whatever name he has opened it; who reads it is let be. While anybody writes nobody
-// hears that the disk is stopped.
+// A release kills the disk's writers, under whatever name they opened it, and leaves readers alone. The disk is never
+// reported as stopped while it has a writer.
 func TestRawDiskReleaseEndsWriters(t *testing.T) {
 	x, dir := rawDisks(t)
 	r := loopDisk(t, dir, "d")
@@ -112,7 +112,7 @@ func TestRawDiskReleaseEndsWriters(t *testing.T) {
 	}
 	reader := writer(t, r.Disk.Device, "<")
 	own, other := writer(t, x.path(r), "<>"), writer(t, r.Disk.Device, "<>")
-	check(t, os.Remove(x.path(r))) // by hand: the writers are there still
+	check(t, os.Remove(x.path(r))) // by hand, so the writers remain
 	if res := x.Probe(t.Context(), r); res.Status != executor.Degraded || !strings.Contains(res.Detail, fmt.Sprint(own.Process.Pid)) {
 		t.Errorf("a disk to which somebody writes: %+v", res)
 	}
@@ -132,7 +132,7 @@ func TestRawDiskReleaseEndsWriters(t *testing.T) {
 	}
 }
 
-// A disk that the kernel uses is not given to an application, and the refusal says who has it.
+// A disk that the kernel uses is not given to an application, and the error names its user.
 func TestRawDiskInUse(t *testing.T) {
 	x, dir := rawDisks(t)
 	r := loopDisk(t, dir, "d")
@@ -144,7 +144,7 @@ func TestRawDiskInUse(t *testing.T) {
 		t.Error("the device was made")
 	}
 	check(t, unix.Unmount(point, 0))
-	fd, err := unix.Open(r.Disk.Device, unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0) // as a device on top of it has it
+	fd, err := unix.Open(r.Disk.Device, unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0) // as a device on top of it would
 	check(t, err)
 	defer unix.Close(fd)
 	if res := x.Start(t.Context(), r); res.Err == nil || !strings.Contains(res.Err.Error(), "the kernel or a process has it open exclusively") {

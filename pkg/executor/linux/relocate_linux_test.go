@@ -46,8 +46,8 @@ func (p *peer) answersTo(t *testing.T, addr string) bool {
 	return ok
 }
 
-// An interface fails in each of the ways that there are; the address and the routes leave it, the peer is answered, and after
-// the heal nothing is moved back and the routes are as they were.
+// For each way in which an interface can fail, the address and the routes move off it and the peer gets answers. After
+// the interface recovers, the address stays where it is and the routes are restored.
 func TestAnAddressLeavesAFailedInterface(t *testing.T) {
 	for _, family := range []string{"IPv4", "IPv6"} {
 		for name, fail := range map[string]func(t *testing.T, p *peer, far, near netlink.Link) (mend func()){
@@ -59,7 +59,7 @@ func TestAnAddressLeavesAFailedInterface(t *testing.T) {
 				check(t, netlink.LinkSetDown(near))
 				return func() { check(t, netlink.LinkSetUp(near)) }
 			},
-			"silence": func(t *testing.T, p *peer, far, near netlink.Link) func() { // nothing passes and the carrier stays
+			"silence": func(t *testing.T, p *peer, far, near netlink.Link) func() { // no traffic passes, but the carrier stays up
 				check(t, p.h.LinkSetNoMaster(far))
 				br, err := p.h.LinkByName("br0")
 				check(t, err)
@@ -128,7 +128,7 @@ func TestAnAddressLeavesAFailedInterface(t *testing.T) {
 	}
 }
 
-// routesOf lists the routes of the main table, those that nothing can be sent through left out.
+// routesOf lists the usable routes of the main table.
 func routesOf(t *testing.T) []string {
 	t.Helper()
 	routes, err := netlink.RouteListFiltered(netlink.FAMILY_ALL, &netlink.Route{Table: unix.RT_TABLE_MAIN}, netlink.RT_FILTER_TABLE)
@@ -143,7 +143,7 @@ func routesOf(t *testing.T) []string {
 	return out
 }
 
-// A Steerer takes over what one before it left, leads default routes around as well, and leaves other routes alone.
+// A Steerer adopts its predecessor's routes, also redirects default routes, and leaves other routes alone.
 func TestSteerOutlivesItsProcess(t *testing.T) {
 	_, w := newPeer(t)
 	a, b := w.names[0], w.names[1]
@@ -192,7 +192,7 @@ func TestAsk(t *testing.T) {
 	}{
 		{a, []netip.Addr{here}, true}, {b, []netip.Addr{here}, true}, {a, []netip.Addr{there}, true},
 		{a, []netip.Addr{nobody, here}, true}, {a, []netip.Addr{nobody, there}, true}, {a, []netip.Addr{nobody}, false}, {a, nil, false},
-		{a, []netip.Addr{netip.MustParseAddr(w.ip("2"))}, false}, // our own other interface answers, which says nothing
+		{a, []netip.Addr{netip.MustParseAddr(w.ip("2"))}, false}, // an answer from our own other interface does not count
 		{"lo", []netip.Addr{here}, false},
 	} {
 		got := ask(c.name, c.targets...)
@@ -244,7 +244,7 @@ func TestARelocationNeverDoubles(t *testing.T) {
 	if on := carries(t, r.IP.Address); len(on) != 1 || on[0].name != w.names[0] {
 		t.Errorf("the address is on %s", names(on))
 	}
-	// What an administrator has put on both is on one afterwards.
+	// An address that an administrator put on both interfaces ends up on one.
 	far, err := p.h.LinkByName("p" + w.names[1])
 	check(t, err)
 	check(t, p.h.LinkSetUp(far))
@@ -259,7 +259,7 @@ func TestARelocationNeverDoubles(t *testing.T) {
 	var _ executor.Mover = x
 }
 
-// Addresses that come at the same time see where the others go.
+// Addresses that start concurrently take each other's placement into account.
 func TestDistributionSideBySide(t *testing.T) {
 	_, w := newPeer(t)
 	for preference, want := range map[string][]int{"AC": {4, 4}, "C": {8, 0}} {

@@ -12,7 +12,7 @@ import (
 
 var _ executor.Snapshotter = (*VolumeGroups)(nil)
 
-// Snapshot makes a snapshot of each mounted file system of the volume group.
+// Snapshot takes a snapshot of each mounted file system of the volume group.
 func (x *VolumeGroups) Snapshot(ctx context.Context, r executor.Resource) (executor.Snapshot, error) {
 	return x.snapshots.Make(ctx, r.Name)
 }
@@ -22,10 +22,10 @@ func (x *VolumeGroups) EndSnapshot(ctx context.Context, r executor.Resource) err
 	return x.snapshots.End(ctx, r.Name)
 }
 
-// snapshotNode is what snapshots need of the volume groups here.
+// snapshotNode gives the snapshot code access to this node's volume groups.
 type snapshotNode struct{ x *VolumeGroups }
 
-// LVM runs lvm in a scope of its own, so that a release never finds the volume group at work.
+// LVM runs lvm in a separate scope, so that a release never finds the volume group busy.
 func (n snapshotNode) LVM(ctx context.Context, group string, limit time.Duration, args ...string) (string, error) {
 	o := n.x.run(ctx, executor.Command{Scope: executor.Scope{Kind: "snapshot", Name: group}, Op: args[0], Args: withSettings(args), Unrecorded: args[0] == "lvs", OutputLimit: reportLimit,
 		Timeout: limit}, "lvm")
@@ -57,7 +57,8 @@ func (n snapshotNode) Mounted(group, volume string) (point, fsType string, err e
 // isSnapshot reports whether a device belongs to a snapshot of a backup.
 func (d dmDevice) isSnapshot() bool { return strings.Contains(d.name, "-"+lvmsnapshot.Tag) }
 
-// letGo ends the backups of a volume group that is to be deactivated, and returns what to do afterwards. Without a snapshot it costs nothing.
+// letGo stops the backups of a volume group that is about to be deactivated, and returns a function to call afterwards.
+// It costs nothing if there is no snapshot.
 func (x *VolumeGroups) letGo(ctx context.Context, r executor.Resource, devices []dmDevice) (after func()) {
 	if !slices.ContainsFunc(devices, dmDevice.isSnapshot) {
 		return func() {}

@@ -40,7 +40,7 @@ func withFiles(t *testing.T, h *lvmHost, free int64) (r executor.Resource, root 
 	return r, root
 }
 
-// volumesOf lists the logical volumes, as the disks have them.
+// volumesOf lists the logical volumes recorded on the disks.
 func (h *lvmHost) volumesOf(i int) string {
 	var out []string
 	h.group(i, func(g *fake.Group) {
@@ -52,7 +52,8 @@ func (h *lvmHost) volumesOf(i int) string {
 	return strings.Join(out, " ")
 }
 
-// A snapshot has the files of its moment. The volume group leaves the node although the snapshot is read, and nothing of it stays.
+// A snapshot holds the files as they were when it was taken. The volume group leaves the node even while the snapshot
+// is being read, and leaves nothing behind.
 func TestSnapshotLetsGo(t *testing.T) {
 	h := lvmHosts(t, 1)[0]
 	r, root := withFiles(t, h, 64<<20)
@@ -87,13 +88,13 @@ func TestSnapshotLetsGo(t *testing.T) {
 	if left := h.volumesOf(3); left != "a-log db raw" {
 		t.Errorf("left: %s", left)
 	}
-	// What comes too late must not activate it again.
+	// A late snapshot request must not reactivate it.
 	if s, err := h.x.Snapshot(t.Context(), r); err == nil || len(h.active("data")) > 0 {
 		t.Errorf("after the stop: %+v %v, active: %v", s, err, h.active("data"))
 	}
 }
 
-// A node that is lost during a backup leaves a snapshot. The next one removes it, and starts also if it cannot.
+// A node that is lost during a backup leaves a snapshot behind. The next node removes it, and starts even if it cannot.
 func TestSnapshotLeftBehind(t *testing.T) {
 	for _, fault := range []string{"", "lvremove"} {
 		hosts := lvmHosts(t, 2)
@@ -126,7 +127,8 @@ func TestSnapshotLeftBehind(t *testing.T) {
 	}
 }
 
-// Without room for snapshots, or if LVM makes only one of two, the mounted files are read, and no snapshot is left.
+// If there is no room for snapshots, or LVM creates only one of two, the mounted files are read, and no snapshot is
+// left.
 func TestSnapshotWithoutRoom(t *testing.T) {
 	for name, c := range map[string]struct {
 		free        int64

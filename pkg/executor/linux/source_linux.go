@@ -15,30 +15,33 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// sourceProtocol marks the routes by which an address is made the source, in the field where `ip route` shows "proto".
+// sourceProtocol marks the routes that set the source address. `ip route` shows it as "proto".
 const sourceProtocol = 73
 
-// Metrics of the twins: of the first halves of a destination, which is worse than that of any route in practice; and of the
-// first twin of an IPv6 host route, of which maxSources are better than a Steerer's.
+// Metrics of the twins. The one for the first halves of a destination is worse than that of any route in practice. The
+// other is for the first twin of an IPv6 host route, and leaves maxSources metrics that are better than a Steerer's.
 const (
 	halfMetric   = 1_000_000
 	sourceMetric = 32
 	maxSources   = sixMetric - sourceMetric
 )
 
-// How an address is made the source. Each route of the main table that leads out through one of the network's interfaces, and belongs to
-// the network, gets a twin that is preferred to it and says "src". The twin is two routes, one for each half of the destination
-// (0.0.0.0/1 and 128.0.0.0/1 for the default route). So it wins by its length, and `ip route del`, `add` and `replace`, or a DHCP client,
-// find the original where they expect it. A route to one host has no halves: its twin stands before it (IPv4), or has a better metric.
+// How an address becomes the source. Each route in the main table that belongs to the network and leaves through one of
+// its interfaces gets a preferred twin that sets "src". The twin is two routes, one for each half of the destination
+// (0.0.0.0/1 and 128.0.0.0/1 for the default route). It wins by prefix length, so `ip route del`, `add` and `replace`,
+// or a DHCP client, find the original where they expect it. A host route has no halves, so its twin is placed before it
+// (IPv4), or has a better metric.
 //
-// Nothing that somebody else made is changed or deleted. When an IPv4 address leaves, the kernel deletes every route that has it as its
-// source, so that nothing is left behind whoever takes it away. It does that only in the main table, which is why the twins have no table
-// of their own. Of an IPv6 route it takes away the source only, and the twin goes with the next look.
+// Routes created by others are never changed or deleted. When an IPv4 address is removed, the kernel deletes every
+// route that uses it as source, so nothing is left behind, whoever removes it. The kernel does that only in the main
+// table, which is why the twins have no table of their own. From an IPv6 route it removes only the source, and the next
+// check deletes the twin.
 //
-// It holds for what is routed by the main table, not for policy routing, and not for routes with several next hops.
+// This applies to traffic routed by the main table, not to policy routing or to routes with several next hops.
 
-// KeepSources makes the source of what leaves on each network what it should be, and takes back what was made for others. It is called again
-// and again, because routes come and go (DHCP, router advertisements, a Steerer), and changes nothing when nothing is to be done.
+// KeepSources sets the source address for each network, and removes routes that were created for other sources. It is
+// called repeatedly, because routes come and go (DHCP, router advertisements, a Steerer), and changes nothing if all is
+// in order.
 func KeepSources(networks []SourceNetwork) error { return keepSources(networks, true) }
 
 func keepSources(networks []SourceNetwork, all bool) error {
@@ -69,16 +72,16 @@ func keepSources(networks []SourceNetwork, all bool) error {
 	return errors.Join(errs...)
 }
 
-// A wantedSource is a network's source of one family.
+// A wantedSource is a network's source address for one family.
 type wantedSource struct {
 	addr   netip.Addr
-	subnet netip.Prefix // the network's, as the node has it
+	subnet netip.Prefix // the network's subnet on this node
 	links  map[int]*netInterface
 	avoid  []netip.Addr
 }
 
-// wantedSources says what the networks' sources are here, as it stands. Of a family of which the node has none there is an entry without
-// an address.
+// wantedSources returns the networks' current source addresses on this node. A family for which the node has none gets
+// an entry without an address.
 func wantedSources(list []*netInterface, networks []SourceNetwork) []wantedSource {
 	var out []wantedSource
 	for _, n := range networks {
@@ -104,7 +107,7 @@ func wantedSources(list []*netInterface, networks []SourceNetwork) []wantedSourc
 	return out
 }
 
-// subnetOf is the subnet in which an address of this node lies: that of another address on the interfaces, else its own.
+// subnetOf returns the subnet of a local address: that of another address on the interfaces, or else its own.
 func subnetOf(list []*netInterface, links map[int]*netInterface, addr netip.Addr) netip.Prefix {
 	for _, i := range list {
 		if links[i.index] == nil {
@@ -126,7 +129,7 @@ func (w *wantedSource) concerns(r *netlink.Route) bool {
 		return false
 	}
 	if src, ok := netip.AddrFromSlice(r.Src); ok && !w.subnet.Contains(src.Unmap()) && !slices.Contains(w.avoid, src.Unmap()) {
-		return false // somebody wants it to come from elsewhere, or it is another network's
+		return false // it has another explicit source, or belongs to another network
 	}
 	if gw, ok := netip.AddrFromSlice(r.Gw); ok {
 		return w.subnet.Contains(gw.Unmap()) || gw.IsLinkLocalUnicast()
@@ -139,7 +142,7 @@ func (w *wantedSource) concerns(r *netlink.Route) bool {
 	return ok && netip.PrefixFrom(ip.Unmap(), bits).Overlaps(w.subnet)
 }
 
-// satisfied reports whether what takes the route comes from a right address anyway.
+// satisfied reports whether traffic on the route already gets an acceptable source address.
 func (w *wantedSource) satisfied(r *netlink.Route) bool {
 	src, ok := netip.AddrFromSlice(r.Src)
 	if src = src.Unmap(); ok && src == w.addr {
@@ -152,7 +155,7 @@ func (w *wantedSource) satisfied(r *netlink.Route) bool {
 		return !slices.Contains(w.avoid, src)
 	}
 	if w.addr.Is6() {
-		return true // an address to avoid is put there as one that is not preferred
+		return true // an address to avoid is added as not preferred
 	}
 	for _, own := range w.links[r.LinkIndex].addresses { // the kernel takes a primary address
 		if !own.secondary && slices.Contains(w.avoid, own.prefix.Addr()) {
@@ -162,11 +165,11 @@ func (w *wantedSource) satisfied(r *netlink.Route) bool {
 	return true
 }
 
-// planSources says which routes must go and which must come, in this order. With all it speaks for all routes that were ever made here, else
-// only for those on the networks' interfaces.
+// planSources returns the routes to delete and the routes to add, in that order. With all, it covers every route ever
+// created here; otherwise only those on the networks' interfaces.
 //
-// Of the routes to one destination the kernel takes the first: twins are made for the first and those that follow it, until one comes
-// that must not have one. So which interface is taken never changes by them.
+// The kernel uses the first of the routes to a destination. Twins are created for the first route and its successors,
+// up to one that must not have a twin. So twins never change the outgoing interface.
 func planSources(list []*netInterface, routes []netlink.Route, networks []SourceNetwork, all bool) (drop, add []netlink.Route) {
 	wanted := wantedSources(list, networks)
 	ours := map[int]bool{}
@@ -177,7 +180,7 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 	}
 	type way struct{ others, have []netlink.Route }
 	ways, order := map[string]*way{}, []string{}
-	late := map[string]bool{} // ways on which a twin stands behind what it should stand before
+	late := map[string]bool{} // way keys where a twin comes after the route that it should precede
 	for _, r := range routes {
 		if dst := destinationOf(&r); r.Protocol != sourceProtocol && (dst.Addr().IsLinkLocalUnicast() || dst.Addr().IsMulticast()) {
 			continue
@@ -200,7 +203,7 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 		if !all && !slices.ContainsFunc(slices.Concat(w.others, w.have), func(r netlink.Route) bool { return ours[r.LinkIndex] }) {
 			continue
 		}
-		var theirs []netlink.Route // of networks of which nothing is said now
+		var theirs []netlink.Route // routes of networks outside this call
 		for _, r := range w.have {
 			if !all && !ours[r.LinkIndex] {
 				theirs = append(theirs, r)
@@ -215,13 +218,13 @@ func planSources(list []*netInterface, routes []netlink.Route, networks []Source
 			continue
 		}
 		drop = append(drop, w.have...)
-		slices.Reverse(want) // each comes before those that are there
+		slices.Reverse(want) // each is inserted before the existing ones
 		add = append(add, want...)
 	}
 	return drop, add
 }
 
-// wayKey is the same for routes among which the kernel takes the best, and for their twins.
+// wayKey returns a key shared by competing routes and their twins.
 func wayKey(r *netlink.Route) string {
 	dst := destinationOf(r)
 	if isHalf(r) {
@@ -258,7 +261,7 @@ func halvesOf(p netip.Prefix) [2]netip.Prefix {
 	return [2]netip.Prefix{netip.PrefixFrom(p.Addr(), p.Bits()+1), netip.PrefixFrom(upper, p.Bits()+1)}
 }
 
-// twinsOf makes the twins of the routes of one way, best first. Those of theirs are kept.
+// twinsOf builds the twins for the routes with one way key, best first. Twins in theirs are kept.
 func twinsOf(others, theirs []netlink.Route, wanted []wantedSource) []netlink.Route {
 	others = slices.Clone(others)
 	slices.SortStableFunc(others, func(a, b netlink.Route) int { return a.Priority - b.Priority })
@@ -277,7 +280,7 @@ func twinsOf(others, theirs []netlink.Route, wanted []wantedSource) []netlink.Ro
 			break
 		}
 		if slices.ContainsFunc(out, func(t netlink.Route) bool { return t.LinkIndex == r.LinkIndex && t.Gw.Equal(r.Gw) && t.Src.Equal(src) }) {
-			continue // the kernel would not have it twice
+			continue // the kernel would reject a duplicate
 		}
 		t := r
 		t.Protocol, t.Src, t.Flags = sourceProtocol, src, r.Flags&int(netlink.FLAG_ONLINK)
@@ -298,14 +301,14 @@ func twinsOf(others, theirs []netlink.Route, wanted []wantedSource) []netlink.Ro
 	return out
 }
 
-// sourceOf says what an address's network wants of sources on this node; nil: nothing.
+// sourceOf returns the source settings for an address's network on this node, or nil if there are none.
 func sourceOf(all []*netInterface, a *executor.Address, w executor.WantedAddress) *SourceNetwork {
 	if len(a.Sources) == 0 {
 		return nil
 	}
 	n := &SourceNetwork{Network: a.Network}
 	free := *a
-	free.Interface = "" // what the node sends takes the network's interfaces, wherever this address is
+	free.Interface = "" // outgoing traffic uses the network's interfaces, wherever this address is
 	candidates, _, err := candidatesFor(all, &free, w)
 	if err != nil {
 		if candidates, _, err = candidatesFor(all, a, w); err != nil {
@@ -332,8 +335,8 @@ func parseAll(list []string) []netip.Addr {
 	return out
 }
 
-// settleSource brings the source of what the node sends on the address's network up to date after a change of its addresses. It returns
-// a clause for the operator. What cannot be done now is tried again with the next look at the networks.
+// settleSource updates the node's source address on the address's network after its addresses have changed. It returns
+// a clause for the operator. Failures are retried at the next check of the networks.
 func (x *Addresses) settleSource(a *executor.Address, w executor.WantedAddress) string {
 	if len(a.Sources) == 0 {
 		return ""

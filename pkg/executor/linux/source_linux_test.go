@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// sourceSeen connects from here to the peer's address and returns what address of ours the peer sees, by TCP and by UDP alike.
+// sourceSeen connects to the peer's address and returns the source address that the peer sees, for both TCP and UDP.
 func (p *peer) sourceSeen(t *testing.T, at string) string {
 	t.Helper()
 	var l net.Listener
@@ -67,7 +67,7 @@ func (p *peer) sourceSeen(t *testing.T, at string) string {
 	return one
 }
 
-// sourced is a service address under a distribution preference, with the addresses that may be the source in their order.
+// sourced returns service addresses with a distribution preference, and with the candidate source addresses in order.
 func sourced(w *network, preference string, hosts ...string) []executor.Resource {
 	var all, services []executor.Resource
 	var order []string
@@ -106,7 +106,8 @@ func (p *peer) far(t *testing.T, w *network) string {
 	return fmt.Sprintf("198.51.%d.7", w.n)
 }
 
-// What connections really come from: before, with one and with two service addresses, after a swap, and after each has left.
+// Connections use the expected source address at the start, with one and two service addresses, after a swap, and after
+// each is removed.
 func TestSourceOfConnections(t *testing.T) {
 	for _, family := range []string{"IPv4", "IPv6"} {
 		t.Run(family, func(t *testing.T) {
@@ -150,7 +151,8 @@ func TestSourceOfConnections(t *testing.T) {
 				t.Errorf("a look changes what is right:\n%s\nthen\n%s", strings.Join(during, "\n"), strings.Join(now, "\n"))
 			}
 
-			// Both leave the first interface, whose routes are led around; the node's own IPv6 address stays behind, and is of no use.
+			// Both leave the first interface, whose routes are redirected. The node's own IPv6 address stays behind,
+			// and is unusable.
 			s := NewSteerer(nil)
 			check(t, s.Steer(w.names, nil))
 			link, err := p.h.LinkByName("p" + w.names[0])
@@ -165,7 +167,7 @@ func TestSourceOfConnections(t *testing.T) {
 					t.Fatalf("%+v, %v", m, err)
 				}
 			}
-			check(t, s.Steer(w.names, detour)) // again: the twins stand where they should
+			check(t, s.Steer(w.names, detour)) // again; the twins are already in place
 			waitUntil(t, "the peer is reached", func() bool { return p.answersTo(t, a.IP.Address) })
 			sees("on the other interface", a.IP.Address)
 			check(t, p.h.LinkSetUp(link))
@@ -186,14 +188,15 @@ func TestSourceOfConnections(t *testing.T) {
 	}
 }
 
-// A process that dies leaves an address and its routes; what takes the address away, or the next process, leaves nothing.
+// A process that dies leaves an address and its routes behind. Removing the address, or the next process, cleans them
+// all up.
 func TestSourceOutlivesItsProcess(t *testing.T) {
 	p, w := newPeer(t)
 	six := netip.MustParseAddr(fmt.Sprintf("fd09:%d::9", w.n)).String()
 	before := routesOf(t)
 	rs := sourced(w, "ACS", "150", "::150")
 	for _, r := range rs {
-		ok(t, newIP(t).Start(t.Context(), r)) // by one that does nothing any more
+		ok(t, newIP(t).Start(t.Context(), r)) // by an executor that is never used again
 	}
 	if got := p.sourceSeen(t, w.ip("9")); got != rs[0].IP.Address {
 		t.Errorf("with it %s", got)
@@ -230,8 +233,9 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// By NOALI the node's own address stays the source, also where the service address has become the first of its subnet: an
-// administrator has taken the node's own away and put it back. Without it the service address is the source then.
+// With NOALI the node's own address stays the source, even if the service address has become the first in its subnet
+// because an administrator removed and re-added the node's own. Without NOALI, the service address would then be the
+// source.
 func TestNeverTheSource(t *testing.T) {
 	for _, never := range []bool{false, true} {
 		p, w := newPeer(t)
@@ -273,8 +277,8 @@ func TestNeverTheSource(t *testing.T) {
 	}
 }
 
-// Nothing that belongs to another network, or that somebody wants to come from elsewhere, gets another source; and which interface a
-// route takes never changes.
+// Routes that belong to another network or have another explicit source keep their source, and no route changes its
+// interface.
 func TestSourcesStayOnTheirNetwork(t *testing.T) {
 	a := &netInterface{index: 1, name: "a", addresses: []ifAddress{{prefix: netip.MustParsePrefix("10.1.0.1/24")}, {prefix: netip.MustParsePrefix("10.1.0.100/24"), secondary: true},
 		{prefix: netip.MustParsePrefix("10.2.0.1/24")}}}
@@ -353,7 +357,7 @@ func TestSourcesStayOnTheirNetwork(t *testing.T) {
 			t.Errorf("%s: %d go and %q come, wanted %d and %q", c.what, len(drop), got, c.drop, want)
 		}
 	}
-	// One network's look leaves what was made for another one alone.
+	// Checking one network leaves the routes created for another alone.
 	routes := []netlink.Route{route("0.0.0.0/1 dev 3 via 10.3.0.254 metric 1000000 src 10.3.0.9 proto 73"),
 		route("128.0.0.0/1 dev 3 via 10.3.0.254 metric 1000000 src 10.3.0.9 proto 73"), route(lower + " metric 1000001"), route(upper + " metric 1000001"),
 		route("default dev 3 via 10.3.0.254"), route("default dev 1 via 10.1.0.254")}
@@ -362,7 +366,8 @@ func TestSourcesStayOnTheirNetwork(t *testing.T) {
 	}
 }
 
-// The source is right as soon as Start is over, and a start under a context that has ended does not leave half of it.
+// The source is correct as soon as Start returns, and a start with a cancelled context does not leave it half
+// configured.
 func TestSourceWithItsAddress(t *testing.T) {
 	p, w := newPeer(t)
 	x := newIP(t)

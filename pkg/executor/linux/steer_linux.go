@@ -11,27 +11,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// routeProtocol marks the routes that a Steerer made, in the field where `ip route` shows "proto": nobody else's are touched.
+// routeProtocol marks the routes that a Steerer created; no others are touched. `ip route` shows it as "proto".
 const routeProtocol = 72
 
-// sixMetric is the metric of a Steerer's IPv6 routes: better than that of any the kernel makes (256, 1024).
+// sixMetric is the metric of a Steerer's IPv6 routes. It is better than the kernel's own (256, 1024).
 const sixMetric = 64
 
-// A Steerer keeps this machine's routes off interfaces that have failed. The kernel goes on sending through an interface that has
-// lost its carrier or that nobody answers on, as long as a route names it; an address that was moved to another interface would
-// hear its clients and not be heard.
+// A Steerer keeps this machine's routes off failed interfaces. As long as a route names an interface, the kernel keeps
+// sending through it, even if it has lost its carrier or nobody answers on it. An address that was moved to another
+// interface would then receive its clients' packets, but its replies would be lost.
 //
-// For each route through the failed interface it adds a twin through the other one that is preferred to it, and takes it away
-// again when the interface is well. It deletes and changes no route that it did not make; what it made shows in `ip route` as
-// "proto 72". A Steerer is for one goroutine.
+// For each route through the failed interface, the Steerer adds a preferred twin through the other one, and removes it
+// when the interface recovers. It never deletes or changes routes that it did not create; its own appear in `ip route`
+// as "proto 72". A Steerer is not safe for concurrent use.
 type Steerer struct {
 	log  *slog.Logger
-	seen map[string][]netlink.Route // interface -> its routes when they were last seen there
-	tell map[string]telling         // interface -> announcements to come
-	now  []Detour                   // as last in force
+	seen map[string][]netlink.Route // interface -> its last known routes
+	tell map[string]telling         // interface -> pending announcements
+	now  []Detour                   // as last applied
 }
 
-// NewSteerer makes a Steerer. Routes that one of an earlier process left are taken over.
+// NewSteerer creates a Steerer. It adopts routes left by an earlier process.
 func NewSteerer(log *slog.Logger) *Steerer {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -42,9 +42,9 @@ func NewSteerer(log *slog.Logger) *Steerer {
 // announceOwn is how many times the node's own addresses are announced after a change.
 const announceOwn = 3
 
-// Steer brings the detours into force and takes back all others. interfaces are all those that may ever need one: their routes are
-// remembered, for those of an interface that is switched off are gone. It is called again and again, and does nothing when there
-// is nothing to do; it never waits.
+// Steer applies the detours and removes all others. names lists all interfaces that may ever need one; their routes are
+// remembered, because an interface loses its routes when it is switched off. Steer is called repeatedly, does nothing
+// if all is in order, and never blocks.
 func (s *Steerer) Steer(names []string, detours []Detour) error {
 	all, err := interfaces()
 	if err != nil {
@@ -63,7 +63,7 @@ func (s *Steerer) Steer(names []string, detours []Detour) error {
 	own, others := map[string]netlink.Route{}, map[string][]netlink.Route{}
 	for _, r := range routes {
 		switch name := byIndex[r.LinkIndex]; {
-		case r.Protocol == sourceProtocol: // it follows the others
+		case r.Protocol == sourceProtocol: // source routes follow the others
 		case r.Protocol == routeProtocol:
 			own[routeKey(r)] = r
 		case name != "" && steerable(r):
@@ -84,7 +84,7 @@ func (s *Steerer) Steer(names []string, detours []Detour) error {
 	return errors.Join(errs...)
 }
 
-// twins lists the routes that lead around the failed interfaces, those that others need as their gateway's first.
+// twins lists the routes that bypass the failed interfaces. Routes that others need to reach their gateway come first.
 func (s *Steerer) twins(byName map[string]*netInterface, detours []Detour) []netlink.Route {
 	var out []netlink.Route
 	for _, d := range detours {
@@ -115,7 +115,7 @@ func boolInt(b bool) int {
 	return 0
 }
 
-// apply makes the Steerer's routes those that are wanted.
+// apply reconciles the Steerer's routes with the wanted ones.
 func apply(own map[string]netlink.Route, want []netlink.Route) []error {
 	var errs []error
 	wanted := map[string]bool{}
@@ -144,7 +144,7 @@ func apply(own map[string]netlink.Route, want []netlink.Route) []error {
 	return errs
 }
 
-// announce tells the neighbours through which interface the node's own addresses are reached, some times after a change.
+// announce tells the neighbours which interface reaches the node's own addresses, a few times after each change.
 func (s *Steerer) announce(byName map[string]*netInterface, detours []Detour) {
 	for _, d := range detours {
 		if !slices.ContainsFunc(s.now, func(o Detour) bool { return o.From == d.From && o.To == d.To }) {
@@ -170,19 +170,20 @@ func (s *Steerer) announce(byName map[string]*netInterface, detours []Detour) {
 		s.tell[name] = telling{t.left - 1, t.own}
 		for _, a := range t.own {
 			if a.Is4() {
-				_ = announceOnce(i, a) // it is told again, and neighbours ask by themselves in the end
+				_ = announceOnce(i, a) // it is repeated, and neighbours eventually ask anyway
 			}
 		}
 	}
 }
 
-// A telling is how often the node's own addresses are still announced on an interface.
+// A telling counts the remaining announcements of the node's own addresses on an interface.
 type telling struct {
 	left int
 	own  []netip.Addr
 }
 
-// steerable reports whether a route may get a twin: one by which something leaves this machine through one interface.
+// steerable reports whether a route may get a twin, which requires that it leaves this machine through a single
+// interface.
 func steerable(r netlink.Route) bool {
 	if r.Type != unix.RTN_UNICAST || len(r.MultiPath) > 0 {
 		return false

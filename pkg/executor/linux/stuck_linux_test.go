@@ -24,8 +24,8 @@ const (
 	fiThaw   = 0xc0045878
 )
 
-// frozen mounts a file system on which every write waits in the kernel, where no signal reaches it, until thaw is called. A
-// guard thaws it even if the test is killed.
+// frozen mounts a file system on which every write blocks uninterruptibly until thaw is called. A guard thaws it even
+// if the test is killed.
 func frozen(t *testing.T) (point string, thaw func()) {
 	t.Helper()
 	needLoop(t)
@@ -77,7 +77,7 @@ func TestA8AKillThatDoesNotEndIsUnknown(t *testing.T) {
 		x := script.New(script.Options{Runner: run})
 		r := executor.Resource{Kind: executor.KindApplication, Name: "app", Group: "rg", App: &cluster.ApplicationController{Name: "app",
 			StartScript: executortest.Script(t, dir, "start", "exec touch "+point+"/file"), StopScript: executortest.Script(t, dir, "stop", ""),
-			StartTimeout: 2 * time.Second}} // in which it has begun to hang
+			StartTimeout: 2 * time.Second}} // long enough for it to start hanging
 		res := x.Start(t.Context(), r)
 		if res.Status != executor.Unknown || !errors.Is(res.Err, executor.ErrStuck) {
 			t.Fatalf("a start that hangs in the kernel: %+v", res)
@@ -88,7 +88,7 @@ func TestA8AKillThatDoesNotEndIsUnknown(t *testing.T) {
 				t.Errorf("%s while it hangs: %+v", what, res)
 			}
 		}
-		// A new daemon finds the orphan and cannot end it either.
+		// A new daemon finds the orphan and cannot kill it either.
 		next, err := executor.NewRunner(options)
 		check(t, err)
 		t.Cleanup(next.Close)
@@ -111,7 +111,7 @@ func TestA8AKillThatDoesNotEndIsUnknown(t *testing.T) {
 	}
 }
 
-// A mount that hangs in the kernel may still succeed: that the mount table does not show it now says nothing.
+// A mount that hangs in the kernel may still succeed, so its absence from the mount table proves nothing.
 func TestA8AMountThatDoesNotEndIsUnknown(t *testing.T) {
 	point, thaw := frozen(t)
 	dir := t.TempDir()

@@ -31,10 +31,10 @@ func refused() executor.Result {
 // Addresses is the executor of service or persistent addresses.
 type Addresses struct{ refusing }
 
-// NewServiceIP makes an executor that refuses everything on this system.
+// NewServiceIP returns an executor that refuses everything on this system.
 func NewServiceIP(AddressOptions) *Addresses { return &Addresses{refusing{executor.KindServiceIP}} }
 
-// NewPersistentIP makes an executor that refuses everything on this system.
+// NewPersistentIP returns an executor that refuses everything on this system.
 func NewPersistentIP(AddressOptions) *Addresses {
 	return &Addresses{refusing{executor.KindPersistentIP}}
 }
@@ -42,10 +42,10 @@ func NewPersistentIP(AddressOptions) *Addresses {
 // Close does nothing.
 func (*Addresses) Close() {}
 
-// Announce refuses.
+// Announce is not supported on this system.
 func (*Addresses) Announce(context.Context, executor.Resource) error { return errLinux }
 
-// Ask refuses.
+// Ask is not supported on this system.
 func Ask(context.Context, string, []netip.Prefix, []netip.Addr, time.Duration) (bool, error) {
 	return false, errLinux
 }
@@ -53,19 +53,19 @@ func Ask(context.Context, string, []netip.Prefix, []netip.Addr, time.Duration) (
 // A Steerer does nothing on this system.
 type Steerer struct{}
 
-// NewSteerer makes one that refuses everything on this system.
+// NewSteerer returns a Steerer that refuses everything on this system.
 func NewSteerer(*slog.Logger) *Steerer { return &Steerer{} }
 
-// Steer refuses.
+// Steer is not supported on this system.
 func (*Steerer) Steer([]string, []Detour) error { return errLinux }
 
-// KeepSources refuses.
+// KeepSources is not supported on this system.
 func KeepSources([]SourceNetwork) error { return errLinux }
 
 // FileSystems is the executor of file systems.
 type FileSystems struct{ refusing }
 
-// NewFileSystem makes an executor that refuses everything on this system.
+// NewFileSystem returns an executor that refuses everything on this system.
 func NewFileSystem(FileSystemOptions) *FileSystems {
 	return &FileSystems{refusing{executor.KindFileSystem}}
 }
@@ -73,21 +73,21 @@ func NewFileSystem(FileSystemOptions) *FileSystems {
 // AllFileSystems is the executor of all file systems of a volume group.
 type AllFileSystems struct{ refusing }
 
-// NewAllFileSystems makes an executor that refuses everything on this system.
+// NewAllFileSystems returns an executor that refuses everything on this system.
 func NewAllFileSystems(AllFileSystemsOptions) *AllFileSystems {
 	return &AllFileSystems{refusing{executor.KindAllFileSystems}}
 }
 
-// RawDisks is the executor of disks that applications use as they are.
+// RawDisks is the executor of disks that applications use directly.
 type RawDisks struct{ refusing }
 
-// NewRawDisk makes an executor that refuses everything on this system.
+// NewRawDisk returns an executor that refuses everything on this system.
 func NewRawDisk(RawDiskOptions) *RawDisks { return &RawDisks{refusing{executor.KindRawDisk}} }
 
 // VolumeGroups is the executor of volume groups.
 type VolumeGroups struct{ refusing }
 
-// NewVolumeGroup makes an executor that refuses everything on this system.
+// NewVolumeGroup returns an executor that refuses everything on this system.
 func NewVolumeGroup(VolumeGroupOptions) *VolumeGroups {
 	return &VolumeGroups{refusing{executor.KindVolumeGroup}}
 }
@@ -95,8 +95,8 @@ func NewVolumeGroup(VolumeGroupOptions) *VolumeGroups {
 // Exports is the executor of NFS exports.
 type Exports struct{ refusing }
 
-// NewExport makes an executor that refuses everything on this system.
+// NewExport returns an executor that refuses everything on this system.
 func NewExport(ExportOptions) *Exports { return &Exports{refusing{executor.KindNFSExport}} }
 
-// WatchLinks refuses.
+// WatchLinks is not supported on this system.
 func WatchLinks(context.Context) (<-chan LinkEvent, error) { return nil, errLinux }

@@ -23,19 +23,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-// VolumeGroups is the executor of LVM2 volume groups with a system id.
+// VolumeGroups is the executor of LVM2 volume groups with a system ID.
 //
-// What is active here is read from the kernel's list of device-mapper devices, not from LVM: it is there, and right, when the
-// disks are gone or LVM hangs. What the volume group is like is LVM's word.
+// It reads the active volumes from the kernel's list of device-mapper devices, not from LVM, because that list stays
+// available and correct when the disks are gone or LVM hangs. The volume group's properties come from LVM.
 //
-// A system id is a label in the metadata, not a fence: LVM on a host honours it before it acts, and what is active already goes on
-// writing whatever the label says. That only one node acts is the lease's, the deadman's and the fence's work. The id is taken only
-// by a start, which the log admits only when no other node holds the group; its use is to keep LVM on the other nodes, at boot
-// and by hand, from activating what the cluster has given to this one.
+// A system ID is a label in the metadata, not a fence: LVM checks it before it acts, but active volumes keep writing
+// whatever the label says. The lease, the deadman and the fence ensure that only one node acts. The ID is taken over
+// only by a start, which the log admits only when no other node holds the group. Its purpose is to stop LVM on the
+// other nodes, at boot or by hand, from activating a volume group that the cluster has given to this node.
 type VolumeGroups struct {
 	o   VolumeGroupOptions
 	log *slog.Logger
-	old atomic.Bool // LVM here has no vg_autoactivation: it is older than 2.03.12
+	old atomic.Bool // the local LVM predates 2.03.12 and lacks vg_autoactivation
 
 	held *executor.Holdings[string] // the UUID of a volume group that is active here
 
@@ -47,7 +47,7 @@ var (
 	_ executor.Watcher  = (*VolumeGroups)(nil)
 )
 
-// NewVolumeGroup makes the executor of volume groups.
+// NewVolumeGroup returns the executor of volume groups.
 func NewVolumeGroup(o VolumeGroupOptions) *VolumeGroups {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -64,7 +64,7 @@ func NewVolumeGroup(o VolumeGroupOptions) *VolumeGroups {
 	return x
 }
 
-// Kind is that of volume groups.
+// Kind returns executor.KindVolumeGroup.
 func (x *VolumeGroups) Kind() executor.Kind { return executor.KindVolumeGroup }
 
 var errNoGroup = errors.New("internal error: the resource has no volume group")
@@ -110,7 +110,7 @@ func (x *VolumeGroups) notFound(g *executor.VolumeGroup) error {
 		"(vgimportdevices %s, or set vg_auto_import)", g.Name, g.Name)
 }
 
-// usable refuses volume groups that are not for one node at a time.
+// usable rejects volume groups that are not meant for one node at a time.
 func usable(g *executor.VolumeGroup, v *vgReport) error {
 	switch {
 	case v.LockType != "" && v.LockType != "none":
@@ -182,8 +182,9 @@ func inactive(g *executor.VolumeGroup, devices []dmDevice, v *vgReport) []string
 	return out
 }
 
-// Monitor looks whether the volume group still has all that it needs. Degraded without an error: disks are missing, and nothing is lost
-// yet. An error: logical volumes have lost data or are not there, so what lies on them fails.
+// Monitor checks that the volume group is still complete. Degraded without an error means that disks are missing but no
+// data is lost yet. An error means that logical volumes have lost data or are missing, so anything on top of them
+// fails.
 func (x *VolumeGroups) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
 	res, v := x.look(ctx, r)
 	switch {
@@ -224,7 +225,7 @@ func (x *VolumeGroups) Start(ctx context.Context, r executor.Resource) executor.
 	return res
 }
 
-// bringUp does the steps of an activation, each followed by a look. The result is a clause for the operator.
+// bringUp performs the steps of an activation, and verifies each. It returns a clause for the operator.
 func (x *VolumeGroups) bringUp(ctx context.Context, r executor.Resource) (string, error) {
 	own, err := x.systemID(ctx, r)
 	if err != nil {
@@ -258,7 +259,7 @@ func (x *VolumeGroups) bringUp(ctx context.Context, r executor.Resource) (string
 	return how + forced, err
 }
 
-// mayTake asks whether the volume group of another host may be taken.
+// mayTake asks whether another host's volume group may be taken over.
 func (x *VolumeGroups) mayTake(ctx context.Context, r executor.Resource, id string) error {
 	if x.o.Owner == nil {
 		return fmt.Errorf("volume group %s has the system id %s of another host, which may still use it", r.VolumeGroup.Name, id)
@@ -266,8 +267,8 @@ func (x *VolumeGroups) mayTake(ctx context.Context, r executor.Resource, id stri
 	return x.o.Owner(ctx, r, id)
 }
 
-// enoughDisks asks for more than half of the disks, as AIX does. With fewer, the newest metadata may be on those that are missing, and the
-// other half may be in use by whoever sees it: only FORCED_VARYON goes on then.
+// enoughDisks requires more than half of the disks, as AIX does. With fewer, the newest metadata may be on the missing
+// disks, and another host that sees them may be using them. Only FORCED_VARYON continues in that case.
 func (x *VolumeGroups) enoughDisks(r executor.Resource, v *vgReport) error {
 	g := r.VolumeGroup
 	if v.quorum() || g.Forced {
@@ -292,7 +293,7 @@ func (x *VolumeGroups) imported(ctx context.Context, r executor.Resource, v *vgR
 	return now, err
 }
 
-// again reads the report of a volume group that must be there.
+// again rereads the report of a volume group that must exist.
 func (x *VolumeGroups) again(ctx context.Context, r executor.Resource) (*vgReport, error) {
 	v, err := x.report(ctx, r)
 	if err == nil && v == nil {
@@ -301,8 +302,8 @@ func (x *VolumeGroups) again(ctx context.Context, r executor.Resource) (*vgRepor
 	return v, err
 }
 
-// takeOver writes this node's system id into the volume group. LVM does not change one whose disks are missing: that keeps its label,
-// and is activated under it.
+// takeOver writes this node's system ID into the volume group. LVM does not modify a volume group with missing disks,
+// so such a group keeps its label and is activated under it.
 func (x *VolumeGroups) takeOver(ctx context.Context, r executor.Resource, v *vgReport, own string) (*vgReport, error) {
 	if v.SystemID == own {
 		return v, nil
@@ -322,8 +323,8 @@ func (x *VolumeGroups) takeOver(ctx context.Context, r executor.Resource, v *vgR
 	return now, err
 }
 
-// neverAtBoot switches the automatic activation off: a volume group of the cluster must not come up at boot. Where that cannot be
-// written it is told, and no reason not to go on.
+// neverAtBoot disables automatic activation, because a cluster's volume group must not come up at boot. A failure to
+// write the setting is reported, but does not stop the start.
 func (x *VolumeGroups) neverAtBoot(ctx context.Context, r executor.Resource, v *vgReport) {
 	if x.old.Load() {
 		x.log.Warn("this node activates the volume group at boot unless lvm.conf excludes it, because this version of LVM cannot switch that off for one volume group",
@@ -340,7 +341,7 @@ func (x *VolumeGroups) neverAtBoot(ctx context.Context, r executor.Resource, v *
 	}
 }
 
-// activate activates the logical volumes. Those that are incomplete come up only by FORCED_VARYON.
+// activate activates the logical volumes. Incomplete volumes are activated only with FORCED_VARYON.
 func (x *VolumeGroups) activate(ctx context.Context, r executor.Resource, v *vgReport, own string) (string, error) {
 	g := r.VolumeGroup
 	owner := ""
@@ -369,7 +370,7 @@ func (x *VolumeGroups) activate(ctx context.Context, r executor.Resource, v *vgR
 	return "; forced, without " + lost, err
 }
 
-// off lists what should be active by now and is not.
+// off lists the logical volumes that should be active by now but are not.
 func (x *VolumeGroups) off(r executor.Resource, v *vgReport) ([]string, error) {
 	devices, err := x.devices(r.VolumeGroup.Name)
 	if err != nil {
@@ -378,8 +379,8 @@ func (x *VolumeGroups) off(r executor.Resource, v *vgReport) ([]string, error) {
 	return inactive(r.VolumeGroup, devices, v), nil
 }
 
-// Stop deactivates the volume group. Where LVM cannot, because it does not find the disks any more, the devices are removed by
-// device-mapper. Neither takes a device away that is open: who holds it is named.
+// Stop deactivates the volume group. If LVM cannot, because it no longer finds the disks, the devices are removed
+// through device-mapper. Neither removes an open device; the error names its holder.
 func (x *VolumeGroups) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	g := r.VolumeGroup
 	if g == nil {
@@ -415,7 +416,7 @@ func (x *VolumeGroups) Stop(ctx context.Context, r executor.Resource) executor.R
 	return executor.Result{Status: executor.Running, Detail: err.Error(), Err: err}
 }
 
-// deactivate tries twice: a program that looks at each new device (udev's) may have one open for a moment.
+// deactivate tries twice, because a program that probes each new device (udev's) may briefly have one open.
 func (x *VolumeGroups) deactivate(ctx context.Context, r executor.Resource) executor.Outcome {
 	var o executor.Outcome
 	for try := range 2 {
@@ -441,7 +442,7 @@ func (x *VolumeGroups) deactivate(ctx context.Context, r executor.Resource) exec
 	return o
 }
 
-// removeDevices removes the devices of a volume group that LVM does not find, those first that no other lies on. It is never forced: an
+// removeDevices removes the devices of a volume group that LVM cannot find, topmost first. It never uses force, so an
 // open device stays.
 func (x *VolumeGroups) removeDevices(ctx context.Context, r executor.Resource, o executor.Outcome) executor.Outcome {
 	for {
@@ -465,7 +466,7 @@ func (x *VolumeGroups) removeDevices(ctx context.Context, r executor.Resource, o
 	}
 }
 
-// holders says what keeps devices from being deactivated.
+// holders describes what prevents the devices from being deactivated.
 func (x *VolumeGroups) holders(ctx context.Context, r executor.Resource, devices []dmDevice) string {
 	var out []string
 	mounts, _ := mtab.Read("self")
@@ -503,11 +504,11 @@ type dmDevice struct {
 	name         string // vg-lv
 	group        string // the UUID of its volume group
 	major, minor uint32
-	holders      []string // kernel names of the devices that lie on it
+	holders      []string // kernel names of the devices stacked on it
 }
 
-// devices lists what the kernel has of the volume group. Once some were seen, they are known by the volume group's UUID
-// until the last has gone: vgrename changes the names of active devices.
+// devices lists the volume group's devices in the kernel. Once seen, they are identified by the volume group's UUID
+// until the last one is gone, because vgrename renames active devices.
 func (x *VolumeGroups) devices(group string) ([]dmDevice, error) {
 	defer x.held.Lock(group)()
 	held, found, err := x.held.Load(group)
@@ -543,7 +544,7 @@ func (x *VolumeGroups) devices(group string) ([]dmDevice, error) {
 	return out, nil
 }
 
-// renamed gives the volume group the name that its devices have now.
+// renamed returns the resource with the volume group name that its devices have now.
 func renamed(r executor.Resource, devices []dmDevice) executor.Resource {
 	g := *r.VolumeGroup
 	if len(devices) == 0 || slices.ContainsFunc(devices, func(d dmDevice) bool { return ofGroup(d.name, g.Name) }) {
@@ -554,7 +555,7 @@ func renamed(r executor.Resource, devices []dmDevice) executor.Resource {
 	return r
 }
 
-// Strayed says that the volume group was renamed while it is active.
+// Strayed reports that the volume group was renamed while active.
 func (x *VolumeGroups) Strayed(_ context.Context, r executor.Resource) []string {
 	was := r.VolumeGroup.Name
 	devices, _ := x.devices(was) // the probe reports any error
@@ -610,7 +611,7 @@ func (d dmDevice) elsewhere() []string {
 	return nil
 }
 
-// processes names those that have the device itself open.
+// processes lists the processes that have the device itself open.
 func (d dmDevice) processes() []string {
 	pids, _ := executor.Processes()
 	var out []string
@@ -632,7 +633,7 @@ func (d dmDevice) processes() []string {
 	return out
 }
 
-// systemID is this node's own. A node without one cannot own a volume group.
+// systemID returns this node's system ID. A node without one cannot own a volume group.
 func (x *VolumeGroups) systemID(ctx context.Context, r executor.Resource) (string, error) {
 	o := x.ask(ctx, r, "systemid")
 	for line := range strings.Lines(o.Output) {
@@ -659,16 +660,16 @@ func (x *VolumeGroups) find(name string) (string, error) {
 	return path, err
 }
 
-// reportLimit bounds what is kept of a report: a volume group may have thousands of logical volumes.
+// reportLimit caps the size of a report. A volume group may have thousands of logical volumes.
 const reportLimit = 16 << 20
 
-// ask runs lvm for a question.
+// ask runs an lvm query.
 func (x *VolumeGroups) ask(ctx context.Context, r executor.Resource, args ...string) executor.Outcome {
 	return x.run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "look", Args: args, Unrecorded: true, Timeout: x.o.QueryTimeout,
 		OutputLimit: reportLimit}, "lvm")
 }
 
-// safeID reports whether a system id, which comes from the disks, is one as LVM makes them.
+// safeID reports whether a system ID read from the disks has a form that LVM would produce.
 func safeID(id string) bool {
 	return id != "" && strings.Trim(id, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") == ""
 }
@@ -686,7 +687,8 @@ func (x *VolumeGroups) run(ctx context.Context, c executor.Command, name string)
 	return x.o.Runner.Run(ctx, c)
 }
 
-// atWork reports a command of this daemon or an earlier one that has not ended: what is seen now may change at any moment.
+// atWork returns an error if a command of this or an earlier daemon is still running, because the observed state may
+// then change at any moment.
 func (x *VolumeGroups) atWork(r executor.Resource) error {
 	s := executor.ScopeOf(r)
 	if err := x.o.Runner.Blocked(s); err != nil {
@@ -698,7 +700,7 @@ func (x *VolumeGroups) atWork(r executor.Resource) error {
 	return nil
 }
 
-// said is what a command that may have failed told, as a clause; empty: nothing.
+// said returns the messages of a command that may have failed, as a clause, or "" if there are none.
 func said(o executor.Outcome) string {
 	if o.Err == nil {
 		return ""
@@ -706,7 +708,7 @@ func said(o executor.Outcome) string {
 	return ": " + lastSaid(o).Error()
 }
 
-// lastSaid is what to tell of a command that failed: its messages, without the warnings about itself.
+// lastSaid returns the error for a failed command: its messages, without its warnings about itself.
 func lastSaid(o executor.Outcome) error {
 	var lines []string
 	for l := range strings.Lines(o.Output) {
@@ -729,7 +731,7 @@ func say(status executor.Status, format string, args ...any) executor.Result {
 	return executor.Result{Status: status, Detail: fmt.Sprintf(format, args...)}
 }
 
-// because makes the result of an operation that did not reach its goal: what is seen now, and why.
+// because builds the result of an operation that did not reach its goal, from the observed state and the cause.
 func because(seen executor.Result, err error) executor.Result {
 	return executor.Result{Status: seen.Status, Detail: err.Error(), Err: err}
 }

@@ -21,15 +21,16 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/lvm"
 )
 
-// underRace: the race detector makes every program wait for a second when it ends, and the emulator's commands are many.
+// underRace is set under the race detector, which makes every program wait a second on exit. The emulator runs many
+// commands.
 var underRace bool
 
-// emulator is the program that plays LVM: this one, or under the race detector one that is built without it.
+// emulator returns the program that emulates LVM: the test binary, or under the race detector a build without it.
 var emulator = sync.OnceValues(func() (string, error) {
 	if !underRace {
 		return os.Executable()
 	}
-	dir, err := os.MkdirTemp("", "lvmemu") // of this run's own namespace, or left to the system: one small program
+	dir, err := os.MkdirTemp("", "lvmemu") // in this run's own namespace, or else one small program is left behind
 	if err != nil {
 		return "", err
 	}
@@ -46,12 +47,12 @@ type lvmHost struct {
 	t     *testing.T
 	cfg   fake.Config
 	x     *VolumeGroups
-	owner error    // what is answered when a volume group is to be taken over
+	owner error    // the answer to a takeover request
 	asked []string // the system ids that it was asked about
 }
 
-// lvmHosts makes emulated nodes n1, n2, ... that share volume groups vg0 to vg3, each of three disks, with a linear volume on the first
-// and a mirrored one on all of them. They are n1's.
+// lvmHosts creates emulated nodes n1, n2, ... that share volume groups vg0 to vg3. Each group has three disks, with a
+// linear volume on the first and a mirrored volume on all of them. n1 owns the groups.
 func lvmHosts(t *testing.T, n int) []*lvmHost {
 	t.Helper()
 	program, err := emulator()
@@ -83,7 +84,7 @@ func lvmHosts(t *testing.T, n int) []*lvmHost {
 	return out
 }
 
-// Hyphens are the device-mapper's own: names with some, and one that is the beginning of another.
+// Hyphens are special to device-mapper, so some names contain them, and one name is a prefix of another.
 func lvmName(i int) string { return []string{"vg", "vg-1", "vg-1-2", "data"}[i] }
 
 func lvmGroup(i int) executor.Resource {
@@ -109,7 +110,7 @@ func (h *lvmHost) fault(arg, mode, text string) {
 	})
 }
 
-// active lists what is active on the node, as the emulator knows it.
+// active lists the node's active volumes, according to the emulator.
 func (h *lvmHost) active(group string) []string {
 	var out []string
 	h.change(func(w *fake.World) {
@@ -123,7 +124,7 @@ func (h *lvmHost) active(group string) []string {
 	return out
 }
 
-// calls lists what was called to change something.
+// calls lists the modifying commands that were run.
 func (h *lvmHost) calls() string {
 	var out []string
 	h.change(func(w *fake.World) { out = w.Run.Calls })
@@ -145,7 +146,7 @@ func (h *lvmHost) starts(r executor.Resource) executor.Result {
 	return res
 }
 
-// refuses expects that nothing is active after a start that says why.
+// refuses expects a start to fail with the given reason and to leave nothing active.
 func (h *lvmHost) refuses(r executor.Resource, why string) {
 	h.t.Helper()
 	res := h.x.Start(h.t.Context(), r)
@@ -217,7 +218,7 @@ func TestVolumeGroupTakeover(t *testing.T) {
 	if !strings.Contains(res.Detail, "taken over from n1") || h[1].label(1) != "n2" || fmt.Sprint(h[1].asked) != "[n1]" {
 		t.Errorf("%+v, label %s, asked %v", res, h[1].label(1), h[1].asked)
 	}
-	// Once it is n2's nobody is asked again, and LVM on n1 refuses it by itself.
+	// Once n2 owns it, Owner is not asked again, and LVM on n1 refuses it by itself.
 	h[1].stops(r)
 	h[1].starts(r)
 	if len(h[1].asked) != 1 {
@@ -234,10 +235,10 @@ func TestVolumeGroupTakeover(t *testing.T) {
 			t.Error(w.Shared.Overlaps)
 		}
 	})
-	// Without anybody to ask nothing is taken.
+	// Without an Owner callback, nothing is taken over.
 	h[0].x.o.Owner = nil
 	h[0].refuses(r, "which may still use it")
-	// A label that could be more than one is never given to LVM.
+	// A label that could be read as several is never passed to LVM.
 	h[1].stops(r)
 	h[0].x.o.Owner = func(context.Context, executor.Resource, string) error { return nil }
 	h[0].group(1, func(g *fake.Group) { g.SystemID = `n2"] x=["` })
@@ -261,7 +262,7 @@ func TestVolumeGroupWithMissingDisks(t *testing.T) {
 	forced := lvmGroup(0)
 	forced.VolumeGroup.Forced = true
 
-	t.Run("a minority that nothing needs", func(t *testing.T) { // LVM changes no label then: it is activated under the old one
+	t.Run("a minority that nothing needs", func(t *testing.T) { // LVM cannot change the label, so it is activated under the old one
 		h := lvmHosts(t, 2)
 		lose(h[1], 2)
 		res := h[1].starts(lvmGroup(0))
@@ -280,7 +281,7 @@ func TestVolumeGroupWithMissingDisks(t *testing.T) {
 		if res.Err == nil || res.Status == executor.Running || !strings.Contains(res.Err.Error(), "lin-1 did not become active") || !strings.Contains(res.Err.Error(), "forced_varyon") {
 			t.Errorf("%+v", res)
 		}
-		h[1].stops(lvmGroup(0)) // what came up
+		h[1].stops(lvmGroup(0)) // stop the volumes that came up
 		if res := h[1].starts(forced); !strings.Contains(res.Detail, "forced, without disk-0-0") {
 			t.Errorf("%+v", res)
 		}
@@ -311,7 +312,7 @@ func TestVolumeGroupWithMissingDisks(t *testing.T) {
 		if res := h[0].x.Monitor(t.Context(), r, 0); res.Status != executor.Degraded || res.Err == nil || !strings.Contains(res.Err.Error(), "lin-1 are incomplete") {
 			t.Errorf("%+v", res)
 		}
-		lose(h[0], 0, 1, 2) // LVM knows nothing of it any more, and the devices are still there: it is not stopped
+		lose(h[0], 0, 1, 2) // LVM no longer knows it, but its devices remain, so it is not stopped
 		if res := h[0].x.Probe(t.Context(), r); res.Status != executor.Degraded || !strings.Contains(res.Detail, "none of its disks was found") {
 			t.Errorf("%+v", res)
 		}
@@ -327,7 +328,7 @@ func TestVolumeGroupWithMissingDisks(t *testing.T) {
 	})
 }
 
-// What is open is named, by LVM's word where nobody else can say more.
+// The error names the open volumes, using LVM's report if nothing else has more detail.
 func TestVolumeGroupBusy(t *testing.T) {
 	h := lvmHosts(t, 1)[0]
 	r := lvmGroup(2)
@@ -337,7 +338,7 @@ func TestVolumeGroupBusy(t *testing.T) {
 	if res.Err == nil || !strings.Contains(res.Detail, "in use") || !strings.Contains(res.Detail, "a loop device or swap): mir") {
 		t.Errorf("%+v", res)
 	}
-	// A device on one of its own is no stranger's; one that is not its own is named.
+	// A stacked device of the same volume group is not a foreign holder, but any other is named.
 	devices, err := h.x.devices(r.Name)
 	check(t, err)
 	if len(devices) != 1 {
@@ -349,7 +350,7 @@ func TestVolumeGroupBusy(t *testing.T) {
 	}
 }
 
-// Everything is looked at afterwards: no exit status is believed.
+// The outcome of every command is verified, and no exit status is trusted.
 func TestVolumeGroupLies(t *testing.T) {
 	t.Run("the label", func(t *testing.T) {
 		h := lvmHosts(t, 2)
@@ -369,7 +370,7 @@ func TestVolumeGroupLies(t *testing.T) {
 			t.Errorf("%+v", res)
 		}
 	})
-	t.Run("a failure that is none", func(t *testing.T) { // lvm fails for the sake of something else, and has done it
+	t.Run("a failure that is none", func(t *testing.T) { // lvm fails for an unrelated reason, but did the work
 		h := lvmHosts(t, 1)[0]
 		h.fault("fullreport", "noise", `VG "other" is damaged`)
 		h.starts(lvmGroup(0))
@@ -377,7 +378,7 @@ func TestVolumeGroupLies(t *testing.T) {
 	})
 }
 
-// LVM that hangs, fails or raves leaves it unknown, and never stopped, what a volume group with devices is like.
+// If LVM hangs, fails or prints garbage, a volume group with devices is unknown, never stopped.
 func TestVolumeGroupWithoutLVM(t *testing.T) {
 	for _, mode := range []string{"fail", "garbage", "hang"} {
 		t.Run(mode, func(t *testing.T) {
@@ -390,7 +391,7 @@ func TestVolumeGroupWithoutLVM(t *testing.T) {
 			if res := h.x.Probe(t.Context(), lvmGroup(0)); res.Status != executor.Unknown || res.Err == nil {
 				t.Errorf("%+v", res)
 			}
-			if res := h.x.Probe(t.Context(), lvmGroup(1)); res.Status != executor.Stopped { // which the kernel knows
+			if res := h.x.Probe(t.Context(), lvmGroup(1)); res.Status != executor.Stopped { // the kernel knows this without LVM
 				t.Errorf("%+v", res)
 			}
 			h.refuses(lvmGroup(1), "query LVM about volume group")
@@ -442,8 +443,8 @@ func TestVolumeGroupKinds(t *testing.T) {
 	h.refuses(r, "no logical volume")
 }
 
-// The metadata, with LVM itself on loop devices, as two hosts. Without device-mapper no logical volume can be activated: then the executor
-// must say so.
+// This tests metadata handling with the real LVM on loop devices, as two hosts. Without device-mapper no logical volume
+// can be activated, and the executor must report that.
 func TestVolumeGroupByLVM(t *testing.T) {
 	needLoop(t)
 	if _, err := findTool("lvm"); err != nil {
@@ -493,7 +494,7 @@ func TestVolumeGroupByLVM(t *testing.T) {
 	if v.SystemID != "n1" || len(v.disks) != 2 || len(v.wanted()) != 1 || v.AutoOn == "" {
 		t.Fatalf("%+v", v)
 	}
-	// n2 is refused by LVM itself until it says whose volume group it takes.
+	// LVM itself refuses n2 until it names the volume group's current owner.
 	if o := n2.lvm(t.Context(), r, "systemid", "", "vgchange", "--yes", "--systemid", "n2", name); o.Exit != 5 || !strings.Contains(o.Output, "Cannot access VG") {
 		t.Fatalf("%+v", o)
 	}
@@ -506,7 +507,7 @@ func TestVolumeGroupByLVM(t *testing.T) {
 		t.Fatalf("%+v, %v", v, err)
 	}
 	if _, err := os.Stat("/sys/class/misc/device-mapper"); err == nil {
-		return // the machine could activate it for real, which is not this test's
+		return // this machine could really activate it, which is outside this test
 	}
 	res := n2.Start(t.Context(), r)
 	if res.Err == nil || res.Status != executor.Stopped || !strings.Contains(res.Err.Error(), "lv1 did not become active") {
@@ -514,7 +515,7 @@ func TestVolumeGroupByLVM(t *testing.T) {
 	}
 }
 
-// addVolume puts a logical volume into a volume group without device-mapper, which lvcreate needs: by its backup.
+// addVolume adds a logical volume through the volume group's metadata backup, because lvcreate needs device-mapper.
 func addVolume(t *testing.T, lvm func(args ...string) string, file, group string) {
 	t.Helper()
 	lvm("vgcfgbackup", "-f", file, group)

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// WatchLinks reports the state of every network interface, and from then on each change of carrier, flags or addresses within
-// milliseconds, until the context ends; then the channel is closed. Events carry the state, not the change, so a reader that
-// is slow misses intermediate states and never the last one.
+// WatchLinks reports the state of every network interface, and then each change of carrier, flags or addresses within
+// milliseconds, until the context is done; it then closes the channel. Events carry the state, not the change, so a
+// slow reader may miss intermediate states but never the last one.
 func WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 	changes, err := subscribe(ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func resubscribe(ctx context.Context, changes *<-chan struct{}) bool {
 	return false
 }
 
-// subscribe gives a token on each change of a link or an address; the channel is closed when one of the subscriptions ends.
+// subscribe signals each change of a link or an address. The channel is closed when either subscription ends.
 func subscribe(ctx context.Context) (<-chan struct{}, error) {
 	done := make(chan struct{})
 	links, addrs := make(chan netlink.LinkUpdate, 16), make(chan netlink.AddrUpdate, 16)
@@ -101,13 +101,13 @@ func subscribe(ctx context.Context) (<-chan struct{}, error) {
 	return out, nil
 }
 
-// drain lets a subscription's goroutine end: it may be about to send.
+// drain lets a subscription's goroutine exit, in case it is about to send.
 func drain[T any](c <-chan T) {
 	for range c { //nolint:revive // nothing to do
 	}
 }
 
-// linkEvents is a look at all interfaces.
+// linkEvents returns an event for each interface.
 func linkEvents(all []*netInterface) []LinkEvent {
 	var out []LinkEvent
 	for _, i := range all {

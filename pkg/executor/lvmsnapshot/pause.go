@@ -15,18 +15,19 @@ import (
 	"time"
 )
 
-// LVM makes one snapshot at a time. For all to be of one moment, their origins are suspended first, which also freezes
-// their file systems. lvcreate takes an origin that is suspended already, and resumes it with the snapshot in place,
-// while the others stay as they were.
+// LVM takes one snapshot at a time. To give them all the same point in time, their origins are suspended first, which
+// also freezes their file systems. lvcreate accepts a suspended origin, and resumes it with the snapshot in place,
+// while the others stay suspended.
 //
-// fsfreeze would not do: lvcreate freezes the file system itself, and before Linux 6.8 fails if somebody else has.
+// fsfreeze would not work: lvcreate freezes the file system itself, and before Linux 6.8 fails if it is already frozen.
 
 // pauseLimit bounds how long applications wait for their volumes.
 const pauseLimit = 20 * time.Second
 
-// pauseScript suspends devices until its input ends or its time is over, and then resumes them. It is a process of its
-// own, so that it does this also when the daemon dies. The second resume is for a suspend that was still flushing at the
-// first: cat ends only after it. The marker is for the next daemon, should this process be killed too.
+// pauseScript suspends devices until its input closes or its timeout expires, and then resumes them. It is a separate
+// process, so that it resumes them even if the daemon dies. The second resume covers a suspend that was still flushing
+// during the first; cat exits only after that suspend. The marker is for the next daemon, in case this process is
+// killed too.
 const pauseScript = `marker=$1 limit=$2; shift 2
 trap '' HUP INT TERM PIPE
 resume() { for device; do dmsetup resume --noudevsync "$device" >/dev/null 2>&1 & done; wait; }
@@ -38,7 +39,7 @@ printf '%s\n' "$@" >"$marker" || exit
 resume "$@"
 rm -f "$marker"`
 
-// A pause holds logical volumes still.
+// A pause keeps logical volumes suspended.
 type pause struct {
 	process *exec.Cmd
 	input   io.Closer
@@ -80,7 +81,7 @@ func (s *Snapshots) pause(group string, devices []string, limit time.Duration) (
 	return p, nil
 }
 
-// end resumes what is still suspended, and reports whether the pause has lasted until now.
+// end resumes the devices that are still suspended, and reports whether the pause lasted until now.
 func (p *pause) end() (whole bool) {
 	p.input.Close()
 	said, _ := io.ReadAll(p.output)
@@ -88,7 +89,7 @@ func (p *pause) end() (whole bool) {
 	return strings.HasPrefix(string(said), "whole\n")
 }
 
-// resumeLeft resumes what a pause has left whose process was killed.
+// resumeLeft resumes the devices left suspended by a pause whose process was killed.
 func (s *Snapshots) resumeLeft(group string) error {
 	marker := s.marker(group)
 	if _, err := os.Stat(marker); err != nil {
@@ -102,8 +103,8 @@ func (s *Snapshots) resumeLeft(group string) error {
 	return nil
 }
 
-// flush writes out the file systems' data before the pause, which would otherwise last as long as that takes. It keeps
-// them busy, so it ends when the group is to leave.
+// flush writes out the file systems' data before the pause, which would otherwise include that time. It keeps them
+// busy, so it stops when the group is due to leave.
 func (s *Snapshots) flush(ctx context.Context, points []string) {
 	cmd := s.shell(`exec sync -f "$@"`, points...)
 	if cmd.Start() != nil {
@@ -116,5 +117,5 @@ func (s *Snapshots) flush(ctx context.Context, points []string) {
 		cancel()
 	}()
 	<-ctx.Done()
-	_ = cmd.Process.Kill() // it has usually ended
+	_ = cmd.Process.Kill() // it has usually exited already
 }

@@ -14,12 +14,12 @@ import (
 	"time"
 )
 
-// A bench has stand-ins for dmsetup and LVM: a volume is a file, and it is suspended while a second file exists.
-// test/vm/backup.sh has the real ones.
+// A bench has fakes for dmsetup and LVM: a volume is a file, and it is suspended while a second file exists.
+// test/vm/backup.sh uses the real ones.
 type bench struct {
 	dir      string
 	made     []string
-	still    []string // what was suspended at each lvcreate
+	still    []string // the volumes suspended at each lvcreate
 	creating func() error
 }
 

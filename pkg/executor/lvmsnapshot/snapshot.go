@@ -1,6 +1,6 @@
-// Package lvmsnapshot makes and removes LVM snapshots of the file systems of a volume group, for backups. The volume group's own executor says what is active
-// and mounted on this node, and brings the two together: a release of the group never waits for a backup, and nothing is changed in a volume group
-// that this node does not have.
+// Package lvmsnapshot creates and removes LVM snapshots of a volume group's file systems, for backups. The volume
+// group's executor reports what is active and mounted on this node, and coordinates the two: a release of the group
+// never waits for a backup, and nothing is changed in a volume group that this node does not hold.
 package lvmsnapshot
 
 import (
@@ -18,46 +18,47 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Tag is on snapshots that were made for a backup. Nothing else needs them: an activation does without them, and whoever finds one that is not read
-// removes it. Their names begin with it, too.
+// Tag marks snapshots taken for a backup, and is also the prefix of their names. Nothing else needs them: an activation
+// skips them, and any that is not being read is removed when found.
 const Tag = "holdfast_backup"
 
 const (
-	// limit bounds a command that makes or removes a snapshot. It is long, because the kernel writes out the file system's data first, and a command that is
-	// killed in the middle may leave the volume suspended.
+	// limit is the timeout for creating or removing a snapshot. It is long, because the kernel flushes the file system
+	// first, and a command that is killed midway may leave the volume suspended.
 	limit = time.Minute
-	// leftLimit bounds the removal of what was left, which a start or stop of the group waits for.
+	// leftLimit is the timeout for removing leftover snapshots, which delays a start or stop of the group.
 	leftLimit = 10 * time.Second
-	// leastShare: a snapshot takes what the applications write meanwhile. One that has room for less than a twentieth of the volume would soon be full,
-	// and all that was read in vain.
+	// leastShare sets the minimum snapshot size, a twentieth of the volume. A snapshot absorbs the applications'
+	// writes, so a smaller one would soon fill up and waste the backup.
 	leastShare = 20
 )
 
-// types are file systems of which a snapshot can be mounted beside the original. Others (btrfs) recognise each other by an id that both have.
+// types are the file systems whose snapshots can be mounted alongside the original. Others (btrfs) would confuse the
+// two, because both have the same ID.
 var types = []string{"ext2", "ext3", "ext4", "xfs"}
 
 // A Node is this node, as the executor of volume groups sees it.
 type Node interface {
 	// LVM runs a command of LVM on the volume group, and returns what it printed.
 	LVM(ctx context.Context, group string, limit time.Duration, args ...string) (string, error)
-	// Active reports whether something of the volume group is active here.
+	// Active reports whether any part of the volume group is active here.
 	Active(group string) (bool, error)
-	// Mounted is where a logical volume is mounted, and the type of its file system; empty: nowhere.
+	// Mounted returns a logical volume's mount point and file system type, or empty strings if it is not mounted.
 	Mounted(group, volume string) (point, fsType string, err error)
 }
 
-// Snapshots are those of this node. Its methods may be called by any goroutine.
+// Snapshots manages this node's snapshots. It is safe for concurrent use.
 type Snapshots struct {
 	Node   Node
-	Runner *executor.Runner // has the readers
+	Runner *executor.Runner // runs the readers
 	Log    *slog.Logger
 
 	busy sync.Map // volume group -> chan struct{}: see Alone
 
-	runDir, path string // for tests; empty: /run, and the system's programs
+	runDir, path string // for tests; /run and the system's programs by default
 }
 
-// A volume is what LVM tells of a logical volume.
+// A volume is LVM's report on a logical volume.
 type volume struct {
 	Name   string `json:"lv_name"`
 	Path   string `json:"lv_path"`
@@ -72,7 +73,7 @@ func (v volume) ours() bool { return slices.Contains(strings.Split(v.Tags, ","),
 
 // number reads a size in bytes.
 func number(text string) int64 {
-	n, _ := strconv.ParseInt(text, 10, 64) // 0 is too little for everything
+	n, _ := strconv.ParseInt(text, 10, 64) // 0 on error, which is too small for anything
 	return n
 }
 
@@ -82,7 +83,7 @@ func (s *Snapshots) volumes(ctx context.Context, group string) ([]volume, error)
 	if err != nil {
 		return nil, fmt.Errorf("list the logical volumes of volume group %s: %w", group, err)
 	}
-	_, text, _ := strings.Cut(out, "{") // warnings may stand before it
+	_, text, _ := strings.Cut(out, "{") // warnings may precede it
 	var doc struct {
 		Report []struct {
 			LV []volume `json:"lv"`
@@ -94,10 +95,10 @@ func (s *Snapshots) volumes(ctx context.Context, group string) ([]volume, error)
 	return doc.Report[0].LV, nil
 }
 
-// Make makes a snapshot of each mounted file system of the volume group. Together they are what a crash at one moment
-// would leave, unless Apart says why not.
+// Make takes a snapshot of each mounted file system of the volume group. Together they are crash-consistent, unless
+// Apart gives the reason why not.
 func (s *Snapshots) Make(ctx context.Context, group string) (executor.Snapshot, error) {
-	if err := s.End(ctx, group); err != nil { // of a backup before
+	if err := s.End(ctx, group); err != nil { // left by an earlier backup
 		return executor.Snapshot{}, err
 	}
 	all, err := s.volumes(ctx, group)
@@ -137,8 +138,8 @@ func (s *Snapshots) Make(ctx context.Context, group string) (executor.Snapshot, 
 	return out, errors.Join(err, s.End(context.WithoutCancel(ctx), group))
 }
 
-// makeAll makes the snapshots while their origins are paused. If that is not possible, it makes them one after another,
-// and says why.
+// makeAll takes the snapshots while their origins are paused. If that is impossible, it takes them one by one, and
+// returns the reason.
 func (s *Snapshots) makeAll(ctx context.Context, group string, mounts []executor.Frozen, origins []volume, sizes []int64) (apart string, err error) {
 	each := func() error {
 		for i, o := range origins {
@@ -166,20 +167,20 @@ func (s *Snapshots) makeAll(ctx context.Context, group string, mounts []executor
 	if whole := p.end(); whole || err != nil {
 		return "", err
 	}
-	// A volume that was resumed in the middle of lvcreate may have a snapshot that is not even whole in itself.
+	// If a volume was resumed in the middle of lvcreate, its snapshot may not even be consistent in itself.
 	if err := s.End(ctx, group); err != nil {
 		return "", err
 	}
 	return "they took longer than the " + pauseLimit.String() + " for which the volumes may be suspended", each()
 }
 
-// makeOne makes one snapshot, if the volume group is still active.
+// makeOne takes one snapshot, if the volume group is still active.
 func (s *Snapshots) makeOne(ctx context.Context, group, origin, name string, size int64) error {
 	defer s.Alone(ctx, group)()
 	if active, err := s.Node.Active(group); err != nil || !active || ctx.Err() != nil {
 		return errors.Join(fmt.Errorf("volume group %s leaves this node", group), err)
 	}
-	// It is not broken off when the caller's time ends: it takes a moment, and a command that is killed may leave the volume suspended.
+	// Ignore the caller's deadline: the command is quick, and killing it may leave the volume suspended.
 	_, err := s.Node.LVM(context.WithoutCancel(ctx), group, limit, "lvcreate", "--yes", "--snapshot", "--addtag", Tag, "--size", strconv.FormatInt(size, 10)+"b",
 		"--name", name, group+"/"+origin)
 	if err != nil {
@@ -199,7 +200,7 @@ func (s *Snapshots) mounted(group string, all []volume) (out executor.Snapshot, 
 		case point != "":
 			by[point] = v
 			out.FileSystems = append(out.FileSystems, executor.Frozen{MountPoint: point, Type: fsType})
-		case v.Origin == "": // a snapshot of the administrator's has what its origin has
+		case v.Origin == "": // an administrator's snapshot only duplicates its origin
 			out.Without = append(out.Without, v.Name)
 		}
 	}
@@ -210,7 +211,8 @@ func (s *Snapshots) mounted(group string, all []volume) (out executor.Snapshot, 
 	return out, origins, nil
 }
 
-// sizes divides the free extents by the sizes of the volumes. A snapshot needs no more than its volume, with a little for its own tables.
+// sizes divides the free extents in proportion to the volumes' sizes. A snapshot needs at most its volume's size, plus
+// a little for its own tables.
 func sizes(frozen []executor.Frozen, origins []volume) (out []int64, why string) {
 	free, extent, sum := number(origins[0].Free), max(number(origins[0].Extent), 1), int64(0)
 	for i, o := range origins {
@@ -231,8 +233,8 @@ func sizes(frozen []executor.Frozen, origins []volume) (out []int64, why string)
 	return out, ""
 }
 
-// End removes the snapshots of backups, with their readers. A volume group that is not active here is never touched, because another node may change it at
-// this moment. So a release that begins now waits until this is over.
+// End removes the backup snapshots and stops their readers. A volume group that is not active here is never touched,
+// because another node may be changing it. So a release that starts meanwhile waits until End has finished.
 func (s *Snapshots) End(ctx context.Context, group string) error {
 	defer s.Alone(ctx, group)()
 	if err := s.resumeLeft(group); err != nil {
@@ -265,13 +267,14 @@ func (s *Snapshots) remove(ctx context.Context, group string, all []volume, limi
 	return errors.Join(errs...)
 }
 
-// EndReaders ends backups of the volume group. Their mounts of snapshots end with them.
+// EndReaders stops the volume group's backups, which also removes their snapshot mounts.
 func (s *Snapshots) EndReaders(ctx context.Context, group string) error {
 	return s.Runner.EndCommands(ctx, executor.ReaderOf(group))
 }
 
-// RemoveLeft removes what a backup has left in a volume group that is not active, and that is this node's. LVM then only takes the snapshots out of its lists.
-// A failure is told, and is no reason to stop or not to start: the next start or backup tries again.
+// RemoveLeft removes a backup's leftover snapshots from an inactive volume group that this node owns. LVM then only has
+// to update its metadata. A failure is reported but blocks neither a stop nor a start; the next start or backup tries
+// again.
 func (s *Snapshots) RemoveLeft(ctx context.Context, group string) {
 	ctx, cancel := context.WithTimeout(ctx, leftLimit)
 	defer cancel()
@@ -284,8 +287,8 @@ func (s *Snapshots) RemoveLeft(ctx context.Context, group string) {
 	}
 }
 
-// Alone waits until nobody else makes a snapshot in the volume group or deactivates it, or the time is over. lvcreate would activate a volume again that a
-// release has just deactivated.
+// Alone waits until nobody else is taking a snapshot in the volume group or deactivating it, or until the timeout.
+// Otherwise lvcreate could reactivate a volume that a release has just deactivated.
 func (s *Snapshots) Alone(ctx context.Context, group string) (done func()) {
 	turn, _ := s.busy.LoadOrStore(group, make(chan struct{}, 1))
 	taken := turn.(chan struct{}) //nolint:forcetypeassert // it has no others

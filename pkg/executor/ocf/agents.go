@@ -30,7 +30,7 @@ type AgentOptions struct {
 	Logger *slog.Logger
 }
 
-// NewAgents makes the executor of applications that OCF resource agents run.
+// NewAgents returns the executor of applications that OCF resource agents run.
 func NewAgents(o AgentOptions) *Applications {
 	if o.Root == "" {
 		o.Root = DefaultRoot
@@ -38,7 +38,7 @@ func NewAgents(o AgentOptions) *Applications {
 	return newApplications(executor.KindOCF, o.Runner, &installed{run: o.Runner, root: o.Root, known: map[string]described{}}, o.Logger)
 }
 
-// installed are the agents below a root.
+// installed is the catalogue of the agents below a root directory.
 type installed struct {
 	run  *executor.Runner
 	root string

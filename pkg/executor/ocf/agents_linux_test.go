@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 )
 
-// TestMain gives root's tests namespaces of their own, so that agents can have addresses, mounts and /run for themselves.
+// TestMain gives tests that run as root their own namespaces, so that agents have private addresses, mounts and /run.
 func TestMain(m *testing.M) {
 	if os.Getuid() != 0 {
 		os.Exit(m.Run())
@@ -44,13 +44,14 @@ func needAgents(t *testing.T) {
 	}
 }
 
-// A specimen is one agent of the distribution, as it comes, with what its resource needs and where its effect can be seen.
+// A specimen is an unmodified agent from the distribution, with its resource's prerequisites and a way to observe its
+// effect.
 type specimen struct {
 	agent   string
 	needs   []string // programs
 	prepare func(t *testing.T, dir string) map[string]string
-	present func(t *testing.T, dir string) bool // nil: the agent has no effect to be seen
-	depth   int                                 // the deepest look that its parameters allow
+	present func(t *testing.T, dir string) bool // nil if the agent has no observable effect
+	depth   int                                 // the deepest check that its parameters allow
 }
 
 func sh(t *testing.T, script string) string {
@@ -86,7 +87,7 @@ func answers(address string) func(*testing.T, string) bool {
 	}
 }
 
-// link makes an interface that is up, until the test ends.
+// link creates an interface that is up, for the duration of the test.
 func link(t *testing.T, name string) {
 	t.Helper()
 	sh(t, strings.ReplaceAll("ip link add IF type veth peer name IFp; ip link set IFp up; ip link set IF up", "IF", name))
@@ -160,7 +161,8 @@ var specimens = []specimen{
 	}},
 }
 
-// Agents of the distribution run as they come: validated, started, watched at every depth that they offer, adopted, stopped.
+// The distribution's agents work unmodified: each is validated, started, monitored at every depth that it offers,
+// adopted and stopped.
 func TestAgentsOfTheDistribution(t *testing.T) {
 	needAgents(t)
 	ran := 0
@@ -220,7 +222,7 @@ func good(t *testing.T, res executor.Result, want executor.Status) {
 	}
 }
 
-// depths are those at which an agent offers to look.
+// depths lists the monitor depths that an agent offers.
 func depths(t *testing.T, run *executor.Runner, agent string) []int {
 	t.Helper()
 	m, err := ocf.Describe(t.Context(), run, "", agent)
@@ -236,7 +238,7 @@ func depths(t *testing.T, run *executor.Runner, agent string) []int {
 	return out
 }
 
-// Every agent of the distribution describes itself in a way that can be read.
+// The meta-data of every agent in the distribution can be parsed.
 func TestMetaDataOfTheDistribution(t *testing.T) {
 	needAgents(t)
 	run := executortest.Runner(t, "")

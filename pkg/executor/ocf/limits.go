@@ -17,8 +17,8 @@ var onlyForPacemaker = strings.Fields(`ClusterMon NodeUtilization SysInfo azure-
 	machine-info openstack-cinder-volume openstack-floating-ip openstack-info openstack-virtual-ip ovsmonitor pingd
 	rabbitmq-cluster storage-mon`)
 
-// Limits says what does not work when Holdfast runs an agent; script is the agent's text. The error says that the agent
-// is of no use at all.
+// Limits lists the features of an agent that do not work under Holdfast; script is the agent's text. An error means
+// that the agent cannot be used at all.
 func Limits(name cluster.AgentName, m *Meta, script []byte) (notes []string, err error) {
 	if err := refusePromotable(name, m, nil); err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ type Action struct {
 	Role     string
 }
 
-// Limits of what an agent may say about itself.
+// Size limits for an agent's meta-data.
 const (
 	maxParameters = 1000
 	maxActions    = 100
@@ -155,8 +155,8 @@ func (m *Meta) Timeout(action string, depth int) time.Duration {
 	return longest
 }
 
-// Check says what is wrong with the parameters that an application gives the agent: unknown ones, missing ones, and values
-// that are not of their type.
+// Check validates the parameters that an application gives the agent. It reports unknown and missing parameters, and
+// values of the wrong type.
 func (m *Meta) Check(params map[string]string) error {
 	var errs []error
 	var known []string
@@ -220,9 +220,9 @@ var unpromoted = map[string][]string{
 	"SAPInstance": nil,
 }
 
-// refusePromotable explains why an agent that is to be promoted cannot be used, or says nothing. Holdfast runs one instance of
-// an application at a time, and never tells an agent to promote it: a promotable agent would be started into its lesser role,
-// and stay there.
+// refusePromotable returns an error for an agent that needs promotion, and nil otherwise. Holdfast runs one instance of
+// an application at a time and never promotes it, so a promotable agent would start in its unpromoted role and stay
+// there.
 func refusePromotable(name cluster.AgentName, m *Meta, params map[string]string) error {
 	if !m.Has("promote") {
 		return nil

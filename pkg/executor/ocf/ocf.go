@@ -16,27 +16,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
 )
 
-// DefaultTimeout is for an action whose agent says nothing, as in Pacemaker.
+// DefaultTimeout applies to an action for which the agent advises no timeout, as in Pacemaker.
 const DefaultTimeout = 20 * time.Second
 
 const (
 	metaTimeout = 20 * time.Second
-	// watchInterval is what an agent is told of the interval at which its monitor is called, when that is not a probe: agents
-	// only distinguish 0.
+	// watchInterval is the interval passed to an agent's monitor when the call is not a probe. Agents only distinguish
+	// zero from non-zero.
 	watchInterval = 10 * time.Second
-	maxTimeout    = 24 * time.Hour // an agent that asks for more is not believed
+	maxTimeout    = 24 * time.Hour // caps the timeout that an agent can ask for
 )
 
-// An agent is one that was found on this machine.
+// An agent is a resource agent found on this machine.
 type agent struct {
 	name cluster.AgentName
 	meta *Meta
-	// command is the program of an action and its arguments; false: the agent has none.
+	// command returns the program and arguments for an action, or false if the agent has no such action.
 	command func(action string) (path string, args []string, ok bool)
 	env     []string
 }
 
-// A catalogue finds agents. errNotInstalled: there is none of the name here.
+// A catalogue finds agents. It returns errNotInstalled if this node has no agent of that name.
 type catalogue interface {
 	find(ctx context.Context, r executor.Resource) (*agent, error)
 }
@@ -52,7 +52,7 @@ type Applications struct {
 	run  *executor.Runner
 	from catalogue
 	log  *slog.Logger
-	// records only decide what an agent's silence means: "not installed", "wrongly configured".
+	// records is used only to interpret an agent's inconclusive answers: "not installed", "wrongly configured".
 	records executor.AppRecords
 
 	mu   sync.Mutex
@@ -78,8 +78,8 @@ func newApplications(kind executor.Kind, run *executor.Runner, from catalogue, l
 // Kind is executor.KindOCF or executor.KindUser.
 func (x *Applications) Kind() executor.Kind { return x.kind }
 
-// Validate checks that the agent is there, may be run, is not a promotable one, takes the parameters, and finds them right
-// itself (its validate-all).
+// Validate checks that the agent exists, may be run, is not promotable, and accepts the parameters, including in its
+// own validate-all.
 func (x *Applications) Validate(ctx context.Context, r executor.Resource) error {
 	a, err := x.fit(ctx, r)
 	if err != nil {
@@ -113,7 +113,7 @@ func (x *Applications) Fit(ctx context.Context, r executor.Resource) error {
 	return err
 }
 
-// fit finds the agent and checks what can be checked of the resource without running it.
+// fit finds the agent and checks the resource as far as possible without running it.
 func (x *Applications) fit(ctx context.Context, r executor.Resource) (*agent, error) {
 	if r.App == nil {
 		return nil, errMissing
@@ -131,7 +131,7 @@ func (x *Applications) fit(ctx context.Context, r executor.Resource) (*agent, er
 	return a, nil
 }
 
-// hold waits until nothing else is done with the resource.
+// hold waits for exclusive access to the resource.
 func (x *Applications) hold(ctx context.Context, r executor.Resource) (release func(), err error) {
 	s := executor.ScopeOf(r)
 	x.mu.Lock()
@@ -153,12 +153,12 @@ func (x *Applications) hold(ctx context.Context, r executor.Resource) (release f
 type call struct {
 	action     string
 	depth      int
-	watching   bool // a monitor that is no probe
+	watching   bool // a recurring monitor, not a probe
 	keep       bool
 	unrecorded bool
 }
 
-// act runs one action. The error says that the agent has none such.
+// act runs one action. An error means that the agent has no such action.
 func (x *Applications) act(ctx context.Context, r executor.Resource, a *agent, c call) (executor.Outcome, error) {
 	path, args, ok := a.command(c.action)
 	if !ok {
@@ -175,7 +175,7 @@ func (x *Applications) act(ctx context.Context, r executor.Resource, a *agent, c
 		Env: x.environment(r, a, c, limit), Timeout: limit, Keep: c.keep, Unrecorded: c.unrecorded, Redact: redact}), nil
 }
 
-// environment is what the resource agent API describes, with the names that scripts find as well.
+// environment returns the variables of the resource agent API, plus those that scripts get.
 func (x *Applications) environment(r executor.Resource, a *agent, c call, limit time.Duration) []string {
 	interval := time.Duration(0)
 	if c.watching {
@@ -194,7 +194,7 @@ func (x *Applications) environment(r executor.Resource, a *agent, c call, limit 
 	return append(env, a.env...)
 }
 
-// limit is how long one action may take: what the definition says, else the agent, else DefaultTimeout.
+// limit returns the timeout for one action: the definition's, else the agent's, else DefaultTimeout.
 func (x *Applications) limit(ctx context.Context, r executor.Resource, a *agent, action string, depth int) time.Duration {
 	switch {
 	case action == "start" && r.App.StartTimeout > 0:
@@ -209,7 +209,7 @@ func (x *Applications) limit(ctx context.Context, r executor.Resource, a *agent,
 	return own
 }
 
-// Limit is how long an operation may take with all that it asks of the agent.
+// Limit returns the total time that an operation may take, across all its agent calls.
 func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
 	if r.App == nil {
 		return 0
@@ -220,7 +220,7 @@ func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string
 	}
 	look := x.limit(ctx, r, a, "monitor", 0)
 	switch op {
-	case executor.OpStart: // one that is half there is stopped first
+	case executor.OpStart: // a partly running application is stopped first
 		return x.limit(ctx, r, a, "start", 0) + x.limit(ctx, r, a, "stop", 0) + 3*look
 	case executor.OpStop:
 		return x.limit(ctx, r, a, "stop", 0) + 2*look
@@ -238,7 +238,7 @@ func (x *Applications) Probe(ctx context.Context, r executor.Resource) executor.
 	return x.look(ctx, r, call{action: "monitor", unrecorded: true})
 }
 
-// Monitor asks the agent's monitor as a recurring one, at a depth.
+// Monitor calls the agent's monitor as a recurring check, at the given depth.
 func (x *Applications) Monitor(ctx context.Context, r executor.Resource, depth int) executor.Result {
 	return x.look(ctx, r, call{action: "monitor", depth: depth, watching: true, unrecorded: true})
 }
@@ -262,7 +262,8 @@ func (x *Applications) look(ctx context.Context, r executor.Resource, c call) ex
 	return x.ask(ctx, r, rec, c)
 }
 
-// quiet says why nothing can be done with or said of the resource: an action of this or an earlier daemon is at work on it.
+// quiet returns an error if an action of this or an earlier daemon is still running on the resource. Nothing may be
+// done with it, or reported about it, until then.
 func (x *Applications) quiet(r executor.Resource) error {
 	s := executor.ScopeOf(r)
 	if err := x.run.Blocked(s); err != nil {
@@ -274,7 +275,7 @@ func (x *Applications) quiet(r executor.Resource) error {
 	return nil
 }
 
-// ask calls the agent's monitor and says what its answer amounts to.
+// ask calls the agent's monitor and interprets its answer.
 func (x *Applications) ask(ctx context.Context, r executor.Resource, rec executor.AppRecord, c call) executor.Result {
 	res := x.tell(ctx, r, rec, c)
 	if errors.Is(res.Err, errOther) {
@@ -283,7 +284,7 @@ func (x *Applications) ask(ctx context.Context, r executor.Resource, rec executo
 	return res
 }
 
-// tell is ask, with errOther when the agent sees another application.
+// tell is like ask, but returns errOther if the agent sees another application.
 func (x *Applications) tell(ctx context.Context, r executor.Resource, rec executor.AppRecord, c call) executor.Result {
 	alive, err := x.run.Alive(executor.ScopeOf(r))
 	if err != nil {
@@ -312,10 +313,10 @@ func (x *Applications) tell(ctx context.Context, r executor.Resource, rec execut
 	return res
 }
 
-// errOther: the agent's monitor speaks of another application.
+// errOther means that the agent's monitor reports on another application.
 var errOther = errors.New("its agent cannot distinguish it from another application")
 
-// instanceOf is what an agent can tell two applications by, except their names.
+// instanceOf returns the properties, other than the name, by which an agent can tell two applications apart.
 func instanceOf(a *cluster.ApplicationController) string {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%q", a.Agent)
@@ -330,9 +331,10 @@ func (x *Applications) save(r executor.Resource, rec executor.AppRecord) error {
 	return x.records.Save(r, rec)
 }
 
-// judge maps the end of a monitor. What an agent cannot see because it, its program or its configuration is not here (they may
-// lie on a file system of the group that is mounted elsewhere) is stopped if nothing of it was started here since the boot, or
-// its stop has succeeded since, and no process of it lives: as Pacemaker's probes have it.
+// judge maps a monitor's outcome to a result. An agent may be unable to check because it, its program or its
+// configuration is missing; they may be on a file system of the group that is mounted elsewhere. As in Pacemaker's
+// probes, the application then counts as stopped if it has no live process, and either was not started here in this
+// boot or has since been stopped successfully.
 func judge(name, agent string, rec executor.AppRecord, alive bool, o executor.Outcome) executor.Result {
 	say := func(s executor.Status, format string, args ...any) executor.Result {
 		return executor.Result{Status: s, Detail: fmt.Sprintf("application %s (%s) ", name, agent) + fmt.Sprintf(format, args...)}
@@ -363,8 +365,8 @@ func judge(name, agent string, rec executor.AppRecord, alive bool, o executor.Ou
 	return unknown(fmt.Errorf("the state of application %s (%s) is unknown: %w", name, agent, why))
 }
 
-// Start starts the application, unless its monitor says that it runs. One that is half there is stopped first. After the start
-// the monitor must say that it runs.
+// Start starts the application, unless its monitor says that it is running. A partly running application is stopped
+// first. After the start, the monitor must report it as running.
 func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.Result {
 	if r.App == nil {
 		return unknown(errMissing)
@@ -382,7 +384,7 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 		return unknown(err)
 	}
 	before := x.tell(ctx, r, rec, call{action: "monitor", unrecorded: true})
-	if errors.Is(before.Err, errOther) { // its agent would find that one at work, and have nothing to start
+	if errors.Is(before.Err, errOther) { // its agent would find the other application running, and start nothing
 		return before
 	}
 	switch before.Status {
@@ -416,7 +418,7 @@ func (x *Applications) start(ctx context.Context, r executor.Resource, a *agent,
 	return x.started(ctx, r, a, before, o)
 }
 
-// started notes how a start ended.
+// started records the outcome of a start.
 func (x *Applications) started(ctx context.Context, r executor.Resource, a *agent, before executor.AppRecord, o executor.Outcome) executor.Result {
 	switch {
 	case o.Err != nil && !o.Executed: // nothing has changed
@@ -431,7 +433,7 @@ func (x *Applications) started(ctx context.Context, r executor.Resource, a *agen
 		err := fmt.Errorf("the start of application %s (%s) ended with 0, but %s", r.Name, a.name, seen.Detail)
 		err = errors.Join(err, x.save(r, executor.AppRecord{State: executor.AppFailed}))
 		if seen.Status == executor.Stopped {
-			seen.Status = executor.Unknown // it is stopped when its stop has run
+			seen.Status = executor.Unknown // it counts as stopped only after its stop has run
 		}
 		return executor.Result{Status: seen.Status, Detail: err.Error(), Err: err}
 	}
@@ -442,8 +444,8 @@ func (x *Applications) started(ctx context.Context, r executor.Resource, a *agen
 		r.Name, a.name, o.Duration.Round(time.Millisecond))}
 }
 
-// Stop stops the application, unless it is seen to be stopped and was not started since its last stop. After the stop the
-// monitor must say that it does not run, and no process of it may live.
+// Stop stops the application, unless it is observed to be stopped and was not started since its last stop. Afterwards
+// the monitor must report it as not running, and none of its processes may be alive.
 func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	if r.App == nil {
 		return unknown(errMissing)
@@ -463,7 +465,7 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 	return x.stop(ctx, r, rec, false)
 }
 
-// stop runs the agent's stop; anyway: even if the monitor says that nothing is there.
+// stop runs the agent's stop. With anyway, it does so even if the monitor reports nothing running.
 func (x *Applications) stop(ctx context.Context, r executor.Resource, rec executor.AppRecord, anyway bool) executor.Result {
 	look := call{action: "monitor", unrecorded: true}
 	if rec.State == "" && !anyway {
@@ -479,18 +481,18 @@ func (x *Applications) stop(ctx context.Context, r executor.Resource, rec execut
 	if err != nil {
 		return unknown(err)
 	}
-	// An agent that could not start anything for want of a program or a configuration often cannot stop it either, and says so.
+	// An agent that could not start for lack of a program or a configuration often reports the same error on stop.
 	vain := o.Executed && (o.Exit == exitInstalled || o.Exit == exitConfigured) && rec.State != executor.AppStarted
 	if o.Err != nil && !vain {
 		err := fmt.Errorf("stop application %s (%s): %w", r.Name, a.name, explain("stop", o))
 		res := x.ask(context.WithoutCancel(ctx), r, executor.AppRecord{State: executor.AppStarted}, look)
 		if res.Status != executor.Stopped || !o.Executed || ctx.Err() != nil || errors.Is(o.Err, executor.ErrStuck) {
-			if res.Status == executor.Stopped { // who was cut off may still change something
+			if res.Status == executor.Stopped { // an interrupted action may still change something
 				res.Status = executor.Unknown
 			}
 			return executor.Result{Status: res.Status, Detail: err.Error() + "; " + res.Detail, Err: err}
 		}
-		// The monitor is sure and no process is left, so there was nothing to stop, or it is done.
+		// The monitor is certain and no process is left, so either there was nothing to stop or the stop worked.
 		x.log.Warn("the stop failed, but nothing of the application is running any more", "application", r.Name, "group", r.Group, "cause", err.Error())
 		if err := x.records.Save(r, executor.AppRecord{}); err != nil {
 			return unknown(err)
@@ -500,7 +502,7 @@ func (x *Applications) stop(ctx context.Context, r executor.Resource, rec execut
 	if err := x.run.EndScope(context.WithoutCancel(ctx), executor.ScopeOf(r), 0, 0); err != nil {
 		return unknown(fmt.Errorf("the stop of application %s ended with 0, but %w", r.Name, err))
 	}
-	// The stop has succeeded, so an agent that can see nothing any more is believed.
+	// The stop has succeeded, so trust an agent that no longer sees anything.
 	res := x.ask(context.WithoutCancel(ctx), r, executor.AppRecord{}, look)
 	if res.Status != executor.Stopped {
 		res.Err = fmt.Errorf("the stop of application %s (%s) ended with 0, but %s", r.Name, a.name, res.Detail)
@@ -523,7 +525,7 @@ func (x *Applications) Cleanup(ctx context.Context, r executor.Resource, method 
 	if method != "" {
 		o := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "cleanup", Path: method, Env: script.Environment(x.run.Node(), r),
 			Timeout: x.Limit(ctx, r, executor.OpStop)})
-		if o.Err != nil { // the stop says whether it mattered
+		if o.Err != nil { // the stop shows whether this mattered
 			x.log.Warn("the cleanup of a failed application failed", "application", r.Name, "cause", o.Err.Error())
 		}
 	}

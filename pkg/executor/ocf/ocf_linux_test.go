@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 )
 
-// head is what every agent of these tests begins with: its meta-data.
+// head is the common start of every test agent: its meta-data.
 const head = `
 case "$1" in
 meta-data)
@@ -205,7 +205,7 @@ func TestAStopWithoutEffectIsNoStop(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=liar")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
-	// What the agent started is ended by us where it can be found; where it cannot, the monitor says so.
+	// We kill the agent's processes if we can find them. Otherwise the monitor reports them.
 	w.write(t, "answer", "0")
 	res := w.x.Stop(t.Context(), r)
 	expect(t, res, executor.Running, "")
@@ -284,13 +284,13 @@ func TestValidate(t *testing.T) {
 	for what, c := range map[string]struct {
 		agent  string
 		params []string
-		says   string // empty: good
+		says   string // empty if valid
 	}{
 		"good":           {"", nil, ""},
 		"meta attribute": {"", []string{"CRM_meta_foo=1"}, ""},
 		"unknown":        {"", []string{"cuont=1"}, `did you mean "count"`},
 		"no number":      {"", []string{"count=1x"}, "use a whole number"},
-		"missing":        {"", []string{"dir="}, ""}, // given, and empty: the agent's own question
+		"missing":        {"", []string{"dir="}, ""}, // given but empty, which the agent must judge
 		"its own":        {"", []string{"count=77"}, "wrongly configured"},
 		"promotable":     {"ocf:test:two", nil, "is a promotable agent"},
 		"not there":      {"ocf:test:none", nil, "not installed here"},
@@ -378,8 +378,8 @@ func TestCleanupAndRestart(t *testing.T) {
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 }
 
-// Two applications with the same agent and parameters, as two with nothing but defaults are: an agent that does not ask for the name
-// sees the one when it is asked for the other.
+// Two applications can have the same agent and parameters, for example if both use only defaults. An agent that ignores
+// the name then sees one when it is asked about the other.
 func TestWhatAnAgentSeesMayBeAnotherApplication(t *testing.T) {
 	w := newWorld(t, "")
 	first, second := w.app(t, "first"), w.app(t, "second")
@@ -396,7 +396,8 @@ func TestWhatAnAgentSeesMayBeAnotherApplication(t *testing.T) {
 	}
 }
 
-// An agent whose stop fails, and whose monitor is sure that nothing runs, has nothing left: the next node can be tried.
+// If an agent's stop fails but its monitor is certain that nothing runs, the application is stopped and the next node
+// can be tried.
 func TestAStopThatFindsNothingHasStopped(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=stubborn")
@@ -404,7 +405,7 @@ func TestAStopThatFindsNothingHasStopped(t *testing.T) {
 	if err := w.run.EndScope(t.Context(), executor.ScopeOf(r), 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	w.write(t, "answer", "7") // kill -0 of the agent also finds what nobody has awaited
+	w.write(t, "answer", "7") // the agent's kill -0 also finds unreaped processes
 	res := w.x.Stop(t.Context(), r)
 	expect(t, res, executor.Stopped, "the agent's stop ended with 1")
 	if res.Err != nil {

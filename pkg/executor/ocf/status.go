@@ -54,7 +54,7 @@ func meaning(exit int) string {
 	return "an unknown exit status"
 }
 
-// explain makes a sentence of how an action ended.
+// explain describes an action's outcome in a sentence.
 func explain(action string, o executor.Outcome) error {
 	if o.Err == nil {
 		return nil

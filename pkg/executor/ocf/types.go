@@ -13,10 +13,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// DefaultTypes is the directory of the resource types that the administrator of a node has made.
+// DefaultTypes is the directory of the resource types that a node's administrator has defined.
 const DefaultTypes = "/etc/holdfast/types"
 
-// Manifest is the name of the file that describes a resource type; it lies beside its scripts.
+// Manifest is the name of the file that describes a resource type. It is in the same directory as the type's scripts.
 const Manifest = "type.yaml"
 
 const maxManifest = 64 << 10
@@ -25,14 +25,14 @@ const maxManifest = 64 << 10
 type TypeOptions struct {
 	Runner *executor.Runner // required
 	Dir    string           // default DefaultTypes
-	// Decode reads a manifest; name is what its errors call it. Required.
+	// Decode parses a manifest, using name in its errors. It is required.
 	Decode func(name string, data []byte) (*cluster.ResourceType, error)
 	Logger *slog.Logger
 }
 
-// NewTypes makes the executor of applications of types that an administrator has made: a directory TYPE below Dir, with a
-// manifest and the scripts start, stop, monitor and, optionally, validate. They are called without arguments, in the
-// environment and with the exit statuses of OCF resource agents: 0 is success, and 7 from monitor says that it does not run.
+// NewTypes returns the executor of applications with user-defined types. A type is a directory TYPE below Dir, with a
+// manifest and the scripts start, stop, monitor and, optionally, validate. They are called without arguments, and use
+// the environment and exit statuses of OCF resource agents: 0 is success, and 7 from monitor means not running.
 func NewTypes(o TypeOptions) *Applications {
 	if o.Dir == "" {
 		o.Dir = DefaultTypes
@@ -51,7 +51,7 @@ func DescribeType(ctx context.Context, o TypeOptions, agent string) (*Meta, erro
 
 type types struct{ o TypeOptions }
 
-// find reads the manifest each time: it is small, and the administrator who has just changed it expects it to count.
+// find rereads the manifest each time, because it is small and an administrator expects changes to take effect at once.
 func (c *types) find(_ context.Context, r executor.Resource) (*agent, error) {
 	name, err := cluster.ParseAgent(r.App.Agent)
 	if err != nil {

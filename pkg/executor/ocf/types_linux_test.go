@@ -38,7 +38,7 @@ func newTypes(t *testing.T) typeWorld {
 	return w
 }
 
-// counter is an application of the example's type, in a directory of its own.
+// counter returns an application of the example's type, in its own directory.
 func (w typeWorld) counter(t *testing.T, name string) executor.Resource {
 	dir := filepath.Join(w.root, name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -118,7 +118,7 @@ func TestTheExampleCounts(t *testing.T) {
 		if time.Now().After(deadline) {
 			t.Fatalf("it counted %q, %v", count, err)
 		}
-		<-time.After(10 * time.Millisecond) // it is another process, which nobody waits for
+		<-time.After(10 * time.Millisecond) // a separate process that cannot be waited for
 	}
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "(user:counter) was stopped")
 }

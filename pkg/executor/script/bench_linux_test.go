@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
 )
 
-// BenchmarkNoOp is the start and the stop of an application that does nothing.
+// BenchmarkNoOp measures starting and stopping an application that does nothing.
 func BenchmarkNoOp(b *testing.B) {
 	dir, run := executortest.ScriptDir(b), executortest.Runner(b, "")
 	x := script.New(script.Options{Runner: run})

@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// TestNoValueReachesAShell: what an administrator writes after the script's path arrives at the script word by word, whatever it looks
-// like, and none of it is run. The way is clmgr's: the attribute's text, split, in the definition, as arguments.
+// Text that an administrator writes after the script's path reaches the script word for word, whatever it contains, and
+// none of it is executed. The test follows clmgr's path: the attribute's text is split, stored in the definition, and
+// passed as arguments.
 func TestNoValueReachesAShell(t *testing.T) {
 	w := newWorld(t, "", nil)
 	trap := filepath.Join(w.dir, "trap")

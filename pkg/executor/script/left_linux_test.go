@@ -15,8 +15,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// su - USER -c, on a machine with logind, takes processes out of our cgroup and clears their environment. This is a stand-in: the test
-// moves the process to the root of the hierarchy, as pam_systemd moves it into a session. The end-to-end tests do it with the real one.
+// On a machine with logind, su - USER -c takes processes out of our cgroup and clears their environment. The test
+// simulates that by moving the process to the root of the hierarchy, as pam_systemd moves it into a session. The
+// end-to-end tests use the real su.
 func TestAProcessThatLeavesItsCgroupAndItsEnvironmentIsStillOurs(t *testing.T) {
 	w := newWorld(t, "", nil)
 	out := ""
@@ -68,7 +69,8 @@ func TestAProcessThatLeavesItsCgroupAndItsEnvironmentIsStillOurs(t *testing.T) {
 	}
 }
 
-// What nobody here has started may be the application's: by its age, and by what its start left.
+// A process of unknown origin may belong to the application, depending on its age and on the processes that the start
+// left.
 func TestWhoseAProcessIs(t *testing.T) {
 	w := newWorld(t, "", nil)
 	stranger := exec.Command("sleep", "1000")
@@ -96,23 +98,23 @@ func TestWhoseAProcessIs(t *testing.T) {
 	expectOwner("younger than that", t.Context(), unit, after, executor.Nobody)
 }
 
-// An administrator stops the application and starts it again from his own shell, while the group is unmanaged or just so. It is not started
-// a second time, and it is stopped with its group.
+// An administrator stops the application and restarts it from a shell, whether or not the group is unmanaged. It is not
+// started a second time, and it is stopped with its group.
 func TestAnApplicationThatWasStartedAgainByHandIsTakenOver(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r, other := w.daemon(t, "app"), w.daemon(t, "other") // both run "sleep 1000"
-	// A start waits only for a moment until the shell's child has become its program, so the script waits for that.
+	// A start waits only briefly for the shell's child to execute its program, so the script waits for that.
 	r.App.StartScript = executortest.Script(t, w.dir, "app.start", "sleep 1000 & echo $! >"+w.dir+"/app.pid\n"+
 		"until grep -qz '^1000$' /proc/$!/cmdline; do sleep 0.01; done")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
 	expect(t, w.x.Start(t.Context(), other), executor.Running, "")
 	byHand := func(script string) {
 		t.Helper()
-		if err := exec.Command(script).Run(); err != nil { // its output is nobody's, so nobody waits for the one that keeps it open
+		if err := exec.Command(script).Run(); err != nil { // its output is discarded, so Run does not wait for the child that inherits it
 			t.Fatalf("%s: %v", script, err)
 		}
 	}
-	// The stop script removes the pid file before the process has ended, so a second name keeps the number.
+	// The stop script removes the pid file before the process has exited, so keep the PID under a second name.
 	old := executor.Resource{Name: "old"}
 	if err := os.Link(w.dir+"/app.pid", w.dir+"/old.pid"); err != nil {
 		t.Fatal(err)
@@ -123,7 +125,7 @@ func TestAnApplicationThatWasStartedAgainByHandIsTakenOver(t *testing.T) {
 			t.Fatal("the application did not end")
 		}
 	}
-	same := exec.Command("sleep", "1000") // somebody else runs the same, and waits for it
+	same := exec.Command("sleep", "1000") // another parent runs the same program, and waits for it
 	if err := same.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +154,8 @@ func TestAnApplicationThatWasStartedAgainByHandIsTakenOver(t *testing.T) {
 	}
 }
 
-// sleeps reports whether the process of the file has become its program: for a moment it is still the shell that started it.
+// sleeps reports whether the process in the pid file has executed its program. At first it is still the shell that
+// started it.
 func sleeps(pidFile string) bool {
 	pid, err := os.ReadFile(pidFile)
 	if err != nil {

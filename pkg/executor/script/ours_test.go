@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-// saying is a monitor that always answers the same, and counts how often it is asked.
+// saying is a monitor that always gives the same answer, and counts its calls.
 type saying struct {
 	state executor.Status
 	asked int
@@ -22,8 +22,9 @@ func (m *saying) look(context.Context, executor.Resource) (executor.Status, stri
 	return m.state, "monitor m says " + string(m.state)
 }
 
-// A monitor also says "well" because another program of that name runs, of the service on another node, or when it was silenced. Nothing
-// of the application was started here, so it does not run here, and a start is a start.
+// A monitor may also report "healthy" because of another program with the same name, because of the service on another
+// node, or because it was silenced. An application that was not started here is not running here, so a start really
+// starts it.
 func TestAMonitorDoesNotMakeAnApplicationOurs(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
@@ -44,7 +45,8 @@ func TestAMonitorDoesNotMakeAnApplicationOurs(t *testing.T) {
 	expect(t, w.x.Probe(t.Context(), r), executor.Running, "says running")
 }
 
-// Once the stop script has ended and no process is left, the application is stopped: a check that is silenced or hangs is not asked.
+// Once the stop script has exited and no process is left, the application is stopped. A silenced or hanging check is
+// not consulted.
 func TestNoMonitorDecidesAboutAStop(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
@@ -58,7 +60,7 @@ func TestNoMonitorDecidesAboutAStop(t *testing.T) {
 	}
 }
 
-// "kill $(cat PIDFILE)" fails where nothing is left to kill. That is no reason to keep the group from the next node.
+// "kill $(cat PIDFILE)" fails if nothing is left to kill. That must not keep the group from moving to the next node.
 func TestAStopScriptThatFindsNothingHasStopped(t *testing.T) {
 	w := newWorld(t, "", nil)
 	stop := "kill $(cat " + w.dir + "/none)"
@@ -81,11 +83,11 @@ func TestAStopScriptThatFindsNothingHasStopped(t *testing.T) {
 	}
 }
 
-// A script that ends its application, and then fails at something else, has ended it.
+// If a script stops its application and then fails at something else, the application counts as stopped.
 func TestAStopScriptThatFailsAfterItsWork(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "db")
-	// kill returns before the process has ended, so the script waits for that.
+	// kill returns before the process has exited, so the script waits for that.
 	r.App.StopScript = executortest.Script(t, w.dir, "untidy", "pid=$(cat "+w.dir+"/db.pid); "+r.App.StopScript+
 		"; while grep -qs '^State:.[^Z]' /proc/$pid/status; do sleep 0.01; done; rmdir "+w.dir+"/none")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
@@ -95,7 +97,7 @@ func TestAStopScriptThatFailsAfterItsWork(t *testing.T) {
 	}
 }
 
-// Of an application that leaves no process only its stop script knows, or a monitor.
+// If an application leaves no process, only its stop script or a monitor can tell its state.
 func TestWithoutAProcessTheStopScriptIsBelieved(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.app(t, "route", "exit 0", "echo cannot; exit 1")
@@ -117,7 +119,7 @@ func TestWithoutAProcessTheStopScriptIsBelieved(t *testing.T) {
 	}
 }
 
-// A stop script that hangs at an application that does not end: both are ended.
+// If a stop script hangs on an application that does not exit, both are killed.
 func TestAStopScriptThatHangs(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "deaf")
@@ -130,14 +132,14 @@ func TestAStopScriptThatHangs(t *testing.T) {
 	}
 }
 
-// An operator who gives what runs here into the cluster's hands (manage, resume) says that it is the group's.
+// When an operator hands a running application over to the cluster (manage, resume), it counts as the group's own.
 func TestWhatIsHandedOverIsTakenOver(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
 	r := w.app(t, "db", "touch "+w.dir+"/started", "touch "+w.dir+"/stopped")
 	given := executor.WithHandover(t.Context())
 	expect(t, w.x.Probe(given, r), executor.Running, "handed over")
-	expect(t, w.x.Probe(t.Context(), r), executor.Running, "") // it is noted
+	expect(t, w.x.Probe(t.Context(), r), executor.Running, "") // it has been recorded
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
 	if _, err := os.Stat(w.dir + "/started"); err == nil {
 		t.Error("what runs was started again")
@@ -146,7 +148,7 @@ func TestWhatIsHandedOverIsTakenOver(t *testing.T) {
 	if _, err := os.Stat(w.dir + "/stopped"); err != nil {
 		t.Error("the stop script did not run: ", err)
 	}
-	// Given and stopped in one piece of work: what a silenced monitor says afterwards makes no failure of the release.
+	// Handed over and stopped in one piece of work: a silenced monitor's later answer does not fail the release.
 	release := executor.WithHandover(t.Context())
 	if err := os.Remove(w.dir + "/stopped"); err != nil {
 		t.Fatal(err)
@@ -165,7 +167,7 @@ func TestWhatIsHandedOverIsTakenOver(t *testing.T) {
 	expect(t, w.x.Start(given, r), executor.Running, "handed over")
 }
 
-// What a machine finds after a power cut when a record was renamed and its content, or half of it, never reached the disk.
+// After a power cut, a renamed record may be empty or only half written.
 func TestARecordLostInACrash(t *testing.T) {
 	dir, state := executortest.ScriptDir(t), t.TempDir()
 	boot := func(id string) world {

@@ -1,12 +1,13 @@
-// Package script is the executor of applications: they are started and stopped by scripts of the administrator.
+// Package script is the executor of applications that an administrator's scripts start and stop.
 //
-// Whether an application is here is decided by facts: the record that this node started it in this boot, and its processes. What a
-// script starts is known by its cgroup, by a marker in its environment and by its timer slack; it survives the end of the daemon, and
-// what is left of it is ended after a failed start and after a stop.
+// Facts decide whether an application runs here: the record that this node started it in this boot, and its processes.
+// A script's processes are identified by their cgroup, a marker in their environment and their timer slack. They
+// survive the daemon, and any leftovers are killed after a failed start and after a stop.
 //
-// A monitor says whether the application is well. Only of one that this node started, and of which no process is known (it was started
-// through a service manager, or again by hand), and of one that an operator handed over, it says whether it runs: a monitor also says
-// "well" of a program of the same name, of the service on another node, or because somebody has silenced it.
+// A monitor reports whether the application is healthy. It decides whether the application is running in only two
+// cases: this node started it but knows no process of it (it was started through a service manager, or restarted by
+// hand), or an operator handed it over. That is because a monitor may also report "healthy" for a program of the same
+// name, for the service on another node, or because somebody has silenced it.
 package script
 
 import (
@@ -19,17 +20,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// DefaultTimeout is for a start or stop script that has no time of its own.
+// DefaultTimeout applies to a start or stop script without its own timeout.
 const DefaultTimeout = 60 * time.Second
 
-// A Look asks the application's monitors once whether it runs: Running, Stopped, Degraded, or Unknown when there is no
-// monitor, and then without a sentence, or none that could say. The sentence names the monitor.
+// A Look asks the application's monitors once whether it is running. It returns Running, Stopped or Degraded, or
+// Unknown if no monitor could tell. The sentence names the monitor, and is empty if there is no monitor.
 type Look func(ctx context.Context, r executor.Resource) (executor.Status, string)
 
 // Options configure the executor.
 type Options struct {
 	Runner *executor.Runner // required
-	Look   Look             // nil: there are no monitors
+	Look   Look             // nil if there are no monitors
 	Logger *slog.Logger
 }
 
@@ -38,7 +39,7 @@ type Applications struct {
 	run  *executor.Runner
 	look Look
 	log  *slog.Logger
-	// records say what the scripts were last seen to do, where processes say nothing.
+	// records holds the scripts' last known outcomes, for when processes give no answer.
 	records executor.AppRecords
 }
 
@@ -48,7 +49,7 @@ var (
 	_ executor.Attributor = (*Applications)(nil)
 )
 
-// New makes the executor of applications.
+// New returns the executor of applications.
 func New(o Options) *Applications {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -60,7 +61,7 @@ func New(o Options) *Applications {
 		records: executor.NewAppRecords(o.Runner, "applications", "")}
 }
 
-// Kind is that of applications.
+// Kind returns executor.KindApplication.
 func (x *Applications) Kind() executor.Kind { return executor.KindApplication }
 
 // Validate checks that both scripts are there and safe to run.
@@ -103,7 +104,7 @@ func (x *Applications) Probe(ctx context.Context, r executor.Resource) executor.
 	return x.judge(ctx, r, rec, x.alive(r, rec, alive))
 }
 
-// alive reports whether the application's processes live, and if none does, whether somebody has started it again by hand.
+// alive reports whether the application has live processes or, failing that, has been restarted by hand.
 func (x *Applications) alive(r executor.Resource, rec executor.AppRecord, alive bool) bool {
 	if alive || rec.State != executor.AppStarted {
 		return alive
@@ -115,7 +116,8 @@ func (x *Applications) alive(r executor.Resource, rec executor.AppRecord, alive 
 	return n > 0
 }
 
-// facts are what this node knows of the application without asking anybody. The error says why nothing can be said or done.
+// facts returns this node's own knowledge of the application, without asking any monitor. An error means that nothing
+// can be reported or done.
 func (x *Applications) facts(r executor.Resource) (rec executor.AppRecord, alive bool, err error) {
 	if r.App == nil {
 		return rec, false, errMissing
@@ -136,7 +138,8 @@ func (x *Applications) facts(r executor.Resource) (rec executor.AppRecord, alive
 	return rec, alive, nil
 }
 
-// judge says what the facts amount to, with the monitors' help where they may help. What an operator has handed over is noted as started.
+// judge interprets the facts, consulting the monitors where that is allowed. An application that an operator has handed
+// over is recorded as started.
 func (x *Applications) judge(ctx context.Context, r executor.Resource, rec executor.AppRecord, alive bool) executor.Result {
 	unmarked := rec.State == "" && !alive
 	if unmarked && !executor.HandedOverNow(ctx, r) {
@@ -160,9 +163,10 @@ func (x *Applications) judge(ctx context.Context, r executor.Resource, rec execu
 		orText(says, "it has no monitor, and no process of it is running"))}
 }
 
-// Attribute says whose a process is. What nobody here is known to have started may have been started for the application by a service
-// manager, or again by hand, if it is younger than the application's start. What ran before is not the application's; only a start script
-// that succeeded without starting anything may have found it at work, as one that calls a service manager does after a boot.
+// Attribute determines a process's owner. A process of unknown origin that is younger than the application's start may
+// have been started for it by a service manager, or by hand. An older process does not belong to the application. The
+// exception is a start script that succeeded without starting anything: it may have found the process already running,
+// as a script that calls a service manager does after a boot.
 func (x *Applications) Attribute(ctx context.Context, r executor.Resource, pid int, started uint64) executor.Owner {
 	if owner := x.run.OwnerOf(executor.ScopeOf(r), pid); owner != executor.Nobody {
 		return owner
@@ -179,7 +183,7 @@ func (x *Applications) Attribute(ctx context.Context, r executor.Resource, pid i
 	return executor.Other
 }
 
-// Living lists the application's own processes. One that was started again by hand is taken over first.
+// Living lists the application's own processes. An application that was restarted by hand is adopted first.
 func (x *Applications) Living(r executor.Resource) []int {
 	rec, alive, err := x.facts(r)
 	if err != nil || !x.alive(r, rec, alive) {
@@ -193,8 +197,8 @@ func judge(name string, rec executor.AppRecord, alive bool, seen executor.Status
 	say := func(s executor.Status, format string, args ...any) executor.Result {
 		return executor.Result{Status: s, Detail: fmt.Sprintf(format, args...)}
 	}
-	// Processes are left to live only by a start that succeeded, so a daemon that was killed before it could note the success
-	// is believed when they do.
+	// Only a successful start leaves processes running, so live processes prove success even if the daemon was killed
+	// before recording it.
 	incomplete := rec.State == executor.AppFailed || rec.State == executor.AppStarting && !alive
 	switch {
 	case seen == executor.Running:
@@ -217,8 +221,8 @@ func judge(name string, rec executor.AppRecord, alive bool, seen executor.Status
 	return say(executor.Stopped, "no process of application %s is running", name)
 }
 
-// Start runs the start script, unless this node's application runs already. In the foreground the script's end decides; in the
-// background the application counts as started when the script has been executed.
+// Start runs the start script, unless the application is already running on this node. In the foreground, the script's
+// exit decides. In the background, the application counts as started once the script has been executed.
 func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.Result {
 	rec, alive, err := x.facts(r)
 	if err != nil {
@@ -226,11 +230,11 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 	}
 	alive = x.alive(r, rec, alive)
 	switch {
-	case rec.State == executor.AppFailed && alive: // what lives now belongs to a start that did not succeed
+	case rec.State == executor.AppFailed && alive: // the live processes belong to a failed start
 		if err := x.run.EndScope(ctx, executor.ScopeOf(r), 0, 0); err != nil {
 			return unknown(err)
 		}
-	case alive: // a monitor may need a while after a start; its processes say enough here
+	case alive: // a monitor may need time after a start; live processes suffice here
 		return executor.Result{Status: executor.Running, Detail: fmt.Sprintf("processes of application %s are running", r.Name)}
 	case rec.State != executor.AppFailed:
 		if res := x.judge(ctx, r, rec, alive); res.Status == executor.Running {
@@ -240,7 +244,7 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 	return x.startScript(ctx, r)
 }
 
-// startScript runs the start script and notes how it ended.
+// startScript runs the start script and records its outcome.
 func (x *Applications) startScript(ctx context.Context, r executor.Resource) executor.Result {
 	before, err := x.records.Load(r)
 	if err != nil {
@@ -284,7 +288,7 @@ func (x *Applications) startFailed(ctx context.Context, r executor.Resource, beg
 	return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 }
 
-// Environment is what scripts and monitors of the application find in their environment, PowerHA's names among it.
+// Environment returns the variables for the application's scripts and monitors, including PowerHA's names.
 func Environment(node string, r executor.Resource) []string {
 	return []string{
 		"HOLDFAST_GROUP=" + r.Group, "HOLDFAST_NODE=" + node, "HOLDFAST_RESOURCE=" + r.Name,
@@ -310,8 +314,8 @@ func unknown(err error) executor.Result {
 	return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 }
 
-// Cleanup ends the application before it is started again on the same node: by its stop script, or the method given instead,
-// and then whatever processes of it are left.
+// Cleanup stops the application before a restart on the same node. It runs the stop script, or the method given
+// instead, and then kills any remaining processes.
 func (x *Applications) Cleanup(ctx context.Context, r executor.Resource, method string) error {
 	a := r.App
 	c := executor.Command{Scope: executor.ScopeOf(r), Op: "cleanup", Path: a.StopScript, Args: a.StopArgs,
@@ -323,7 +327,8 @@ func (x *Applications) Cleanup(ctx context.Context, r executor.Resource, method 
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("clean up application %s: %w", r.Name, context.Cause(ctx))
 	}
-	// The application has failed already, so its cleanup may find nothing to do and say so; its processes must end anyway.
+	// The application has already failed, so its cleanup may fail because there is nothing to do. Its processes must be
+	// killed anyway.
 	if err := x.run.EndScope(ctx, c.Scope, 0, 0); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func (w world) app(t *testing.T, name, start, stop string) executor.Resource {
 	return r
 }
 
-// daemon is an application with one process, whose number stands in a file.
+// daemon returns an application with one process, whose PID is in a file.
 func (w world) daemon(t *testing.T, name string) executor.Resource {
 	pid := filepath.Join(w.dir, name+".pid")
 	return w.app(t, name, "sleep 1000 & echo $! >"+pid, "kill $(cat "+pid+"); rm "+pid)
@@ -162,7 +162,7 @@ func TestCleanupAndRestart(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "app")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
-	// The stop script of an application that is dead already fails; what is left must end nevertheless.
+	// The stop script fails because the application is already dead. The remaining processes must still be killed.
 	r.App.StopScript = executortest.Script(t, w.dir, "fails", "exit 1")
 	if err := w.x.Cleanup(t.Context(), r, ""); err != nil || w.present(t, r) {
 		t.Fatalf("clean up: %v", err)

@@ -12,18 +12,19 @@ import (
 )
 
 const (
-	// endGrace is how long processes have to end by themselves whose stop script did not come back.
+	// endGrace is how long processes get to exit on their own after their stop script failed to return.
 	endGrace = 3 * time.Second
-	// lastLook bounds what monitors may say when a stop script has failed.
+	// lastLook is the timeout for asking the monitors after a stop script has failed.
 	lastLook = 10 * time.Second
 )
 
-// Stop runs the stop script, unless nothing of the application was started here, and then ends what is left of its processes. Then it
-// is stopped: no monitor is asked.
+// Stop runs the stop script, unless nothing of the application was started here, and then kills its remaining
+// processes. It is then stopped; no monitor is asked.
 //
-// When the script says that it failed, the facts decide. While processes of the application live nothing is killed, because a script may
-// refuse for a reason, and the stop has failed. When none is left there was nothing to stop, or it is done, and the script's error is
-// told. An application of which no process was ever known is stopped when a monitor says so; without one the script is all there is.
+// If the script reports failure, the facts decide. While the application has live processes, the stop fails and nothing
+// is killed, because a script may refuse for a reason. If none is left, there was nothing to stop or the stop worked,
+// and the script's error is reported. An application with no known process at any time is stopped if a monitor says so;
+// without a monitor, the script's result stands.
 func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	rec, before, err := x.facts(r)
 	if err != nil {
@@ -64,7 +65,8 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 		Detail: fmt.Sprintf("the stop script of application %s ended with 0 after %s", r.Name, out.Duration.Round(time.Millisecond))}
 }
 
-// remains says why the application is not known to be stopped after its stop script failed; nil: nothing of it is left.
+// remains explains why the application is not known to be stopped after its stop script failed. It returns nil if
+// nothing is left of it.
 func (x *Applications) remains(ctx context.Context, r executor.Resource, rec executor.AppRecord, before bool, out executor.Outcome) error {
 	failed := fmt.Errorf("stop application %s: %w", r.Name, out.Err)
 	if ctx.Err() != nil || errors.Is(out.Err, executor.ErrStuck) {
@@ -77,9 +79,9 @@ func (x *Applications) remains(ctx context.Context, r executor.Resource, rec exe
 	case alive:
 		return failed
 	case before:
-		return nil // they have ended meanwhile
+		return nil // they have exited in the meantime
 	}
-	// It may run without a process that is known here: started through a service manager, or again by hand.
+	// It may be running without a known process, if it was started through a service manager or restarted by hand.
 	ctx, cancel := stall.WithTimeout(ctx, lastLook)
 	defer cancel()
 	switch seen, says := x.look(ctx, r); {

@@ -1,9 +1,9 @@
-// Package sim is an executor of every kind that moves nothing: a resource is "held" by a node. It serves tests, simulations and
-// machines without rights.
+// Package sim is an executor for every kind that moves nothing: a resource is merely "held" by a node. It serves tests,
+// simulations and machines without privileges.
 //
-// The world says at once when two nodes hold one resource, and remembers it; like a real disk it does not prevent it. Failures
-// and delays can be injected. With a directory the world is shared by processes and outlives them; then a crash of a node
-// must be told to it (Crash), because files do not vanish with their writer.
+// The world immediately reports and records it when two nodes hold one resource; like a real disk, it does not prevent
+// it. Failures and delays can be injected. With a directory, the world is shared between processes and outlives them.
+// It must then be notified of a node's crash (Crash), because files do not vanish with their writer.
 package sim
 
 import (
@@ -33,22 +33,23 @@ const (
 
 // A Fault disturbs operations.
 type Fault struct {
-	Node     string // empty: on every node
-	Resource string // name; empty: every resource
-	Op       string // empty: every operation
-	Times    int    // how often; 0: until it is cleared
+	Node     string // empty for every node
+	Resource string // name; empty for every resource
+	Op       string // empty for every operation
+	Times    int    // how often; 0 for until it is cleared
 	Delay    time.Duration
 	Hang     bool  // until the context ends; the operation then has no effect
 	Err      error // the operation fails before it has an effect; a probe and a stop are then Unknown
 	Late     bool  // the operation fails with Err after it had its effect
 }
 
-// A World is what is held by whom. Its methods may be called by any goroutine.
+// A World tracks which node holds which resource. It is safe for concurrent use.
 type World struct {
-	// Shared says that a resource may be held by several nodes at once (a concurrent group's). Nil: none may. Set it before
-	// the first use.
+	// Shared reports whether several nodes may hold a resource at once, as in a concurrent group. If it is nil, no
+	// resource is shared. Set it before the first use.
 	Shared func(r executor.Resource) bool
-	// OnViolation is told each double holding when it begins. Set it before the first use; it must not call the world.
+	// OnViolation is called whenever a second node takes a resource. Set it before the first use; it must not call the
+	// world.
 	OnViolation func(Violation)
 
 	dir        string
@@ -58,7 +59,7 @@ type World struct {
 	violations []Violation
 }
 
-// A Violation is two nodes that held one resource at once.
+// A Violation records that two nodes held one resource at once.
 type Violation struct {
 	Kind     executor.Kind
 	Resource string
@@ -69,7 +70,7 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s %s is held by several nodes at once: %s", v.Kind, v.Resource, strings.Join(v.Nodes, ", "))
 }
 
-// NewWorld makes a world in memory, or in a directory if one is named.
+// NewWorld creates a world in memory, or in a directory if one is named.
 func NewWorld(dir string) (*World, error) {
 	if dir != "" {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -79,7 +80,7 @@ func NewWorld(dir string) (*World, error) {
 	return &World{dir: dir, held: map[string]map[string]bool{}}, nil
 }
 
-// Inject adds a fault; the returned function takes it away.
+// Inject adds a fault. The returned function removes it.
 func (w *World) Inject(f Fault) (remove func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -92,7 +93,7 @@ func (w *World) Inject(f Fault) (remove func()) {
 	}
 }
 
-// Violations lists what this process has seen so far.
+// Violations lists the violations that this process has seen so far.
 func (w *World) Violations() []Violation {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -150,7 +151,7 @@ func (w *World) holders(key string) ([]string, error) {
 	return out, nil
 }
 
-// set takes or gives back the resource, and returns who holds it then.
+// set acquires or releases the resource, and returns its holders afterwards.
 func (w *World) set(r executor.Resource, node string, hold bool) ([]string, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -203,7 +204,7 @@ func (w *World) write(k, node string, hold bool) error {
 	return nil
 }
 
-// disturb applies the first fault that fits, and returns what it asks for after its delay.
+// disturb applies the first matching fault, and returns it after its delay.
 func (w *World) disturb(ctx context.Context, node, op, name string) (Fault, error) {
 	w.mu.Lock()
 	var hit Fault
@@ -235,7 +236,7 @@ func (w *World) disturb(ctx context.Context, node, op, name string) (Fault, erro
 	return hit, nil
 }
 
-// An Executor is one node's hands for one kind.
+// An Executor handles one kind of resource on one node.
 type Executor struct {
 	world *World
 	kind  executor.Kind
@@ -250,12 +251,12 @@ var (
 	_ executor.Announcer = (*Executor)(nil)
 )
 
-// Executor makes the executor of a kind on a node.
+// Executor returns the executor of a kind on a node.
 func (w *World) Executor(kind executor.Kind, node string) *Executor {
 	return &Executor{world: w, kind: kind, node: node, announced: map[string]int{}}
 }
 
-// Registry makes the executors of all kinds for a node.
+// Registry returns the executors of all kinds for a node.
 func (w *World) Registry(node string) executor.Registry {
 	var all []executor.Executor
 	for _, k := range []executor.Kind{executor.KindServiceIP, executor.KindPersistentIP, executor.KindFileSystem, executor.KindApplication,
@@ -265,7 +266,7 @@ func (w *World) Registry(node string) executor.Registry {
 	return executor.NewRegistry(all...)
 }
 
-// Kind is the kind it was made for.
+// Kind returns the kind that the executor was created for.
 func (e *Executor) Kind() executor.Kind { return e.kind }
 
 // Validate accepts every resource of its kind that has a name.
@@ -338,7 +339,7 @@ func (e *Executor) change(ctx context.Context, r executor.Resource, op string, h
 	return res
 }
 
-// afterFailure is the truth about a start that failed, and Unknown for a stop: nobody can rely on it.
+// afterFailure returns the true state after a failed start, and Unknown after a failed stop, which cannot be relied on.
 func (e *Executor) afterFailure(r executor.Resource, starting bool, err error) executor.Result {
 	res := unknown(err)
 	if nodes, herr := e.world.Holders(r.Kind, r.Name); herr == nil && starting {
@@ -347,7 +348,7 @@ func (e *Executor) afterFailure(r executor.Resource, starting bool, err error) e
 	return res
 }
 
-// Announce counts.
+// Announce only counts the announcement.
 func (e *Executor) Announce(_ context.Context, r executor.Resource) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -355,7 +356,7 @@ func (e *Executor) Announce(_ context.Context, r executor.Resource) error {
 	return nil
 }
 
-// Announced is how often the resource was announced.
+// Announced returns how often the resource was announced.
 func (e *Executor) Announced(name string) int {
 	e.mu.Lock()
 	defer e.mu.Unlock()

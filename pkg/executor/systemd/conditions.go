@@ -15,12 +15,13 @@ var pathCondition = regexp.MustCompile(`^(?:Assert|Condition)(?:PathExists|PathI
 // conditionReset matches an empty setting, which drops the conditions or the assertions before it.
 var conditionReset = regexp.MustCompile(`^(Assert|Condition)\w+\s*=$`)
 
-// neededFiles lists the files without which systemd would not start a unit. Any instance of a template loads, so this
-// is what tells a real one from a mistyped one. systemctl show does not print conditions, so the files are read.
+// neededFiles lists the files without which systemd would not start a unit. Any instance of a template loads, so these
+// files distinguish a real instance from a mistyped one. systemctl show does not print conditions, so the unit files
+// are read.
 func (x *Units) neededFiles(u unit) []string {
-	byKind := map[bool][]string{} // true: assertions
+	byKind := map[bool][]string{} // the key is true for assertions
 	for _, file := range append([]string{u.fragment}, u.dropIns...) {
-		text, _ := os.ReadFile(filepath.Join(x.o.Root, file)) // one that cannot be read has no conditions that we know of
+		text, _ := os.ReadFile(filepath.Join(x.o.Root, file)) // an unreadable file contributes no conditions
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimSpace(line)
 			assertion := strings.HasPrefix(line, "Assert")

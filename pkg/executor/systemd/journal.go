@@ -14,7 +14,7 @@ import (
 // boilerplate marks the lines that systemd writes for every failed start.
 var boilerplate = []string{"Starting ", "Failed to start ", "Failed with result", "process exited, code=", "Consumed "}
 
-// journalCause is what the journal says of a start that has failed, as the end of a sentence; empty if it says nothing.
+// journalCause returns the journal's reason for a failed start, as the end of a sentence, or "" if there is none.
 // systemctl itself only reports that the job has failed.
 func (x *Units) journalCause(ctx context.Context, r executor.Resource, name string, since time.Time) string {
 	o := x.o.Runner.Run(context.WithoutCancel(ctx), executor.Command{Scope: executor.ScopeOf(r), Op: "journal",
@@ -30,7 +30,7 @@ func (x *Units) journalCause(ctx context.Context, r executor.Resource, name stri
 func causeIn(journal string) string {
 	var lines []string
 	for line := range strings.Lines(journal) {
-		line = executor.Outcome{Output: line}.LastLine() // which masks secrets
+		line = executor.Outcome{Output: line}.LastLine() // LastLine masks secrets
 		if line != "" && !slices.ContainsFunc(boilerplate, func(words string) bool { return strings.Contains(line, words) }) {
 			lines = append(lines, line)
 		}

@@ -16,8 +16,8 @@ var _ executor.Preflighter = (*Units)(nil)
 // maxNearNames bounds the units that are offered for a mistyped one.
 const maxNearNames = 5
 
-// Preflight finds the unit that is meant, and whatever runs or starts it besides the cluster. What systemd does not
-// answer is left out, because Validate reports that.
+// Preflight finds the intended unit, and anything besides the cluster that runs or starts it. It omits whatever systemd
+// does not answer, because Validate reports that.
 func (x *Units) Preflight(ctx context.Context, r executor.Resource) executor.Preflight {
 	name, err := unitOf(r)
 	if err != nil {
@@ -33,7 +33,7 @@ func (x *Units) Preflight(ctx context.Context, r executor.Resource) executor.Pre
 	}
 	p.Steps, p.User = x.releaseSteps(ctx, u), u.user
 	p.Files = append([]string{u.fragment}, u.programs...)
-	if pg := debianPostgreSQL.FindStringSubmatch(u.name); pg != nil { // the unit and its program are of a common package
+	if pg := debianPostgreSQL.FindStringSubmatch(u.name); pg != nil { // the unit and its program come from a shared package
 		p.User, p.Files = "postgres", []string{"/usr/lib/postgresql/" + pg[1] + "/bin/postgres"}
 	}
 	if u.oneshot && !p.Umbrella {
@@ -51,7 +51,7 @@ func (x *Units) showOne(ctx context.Context, name string) (unit, bool) {
 	return list[0], true
 }
 
-// meant says which units to use instead of the named one, if any, and returns the named one if it is installed.
+// meant suggests units to use instead of the named one, if any, and returns the named one if it is installed.
 func (x *Units) meant(ctx context.Context, name string) (executor.Preflight, unit) {
 	if strings.Contains(name, "@.") {
 		return executor.Preflight{Why: name + " is a template, and only its instances can run", Instead: x.instances(ctx, name)}, unit{}
@@ -63,7 +63,7 @@ func (x *Units) meant(ctx context.Context, name string) (executor.Preflight, uni
 	case u.load == "not-found", strings.Contains(name, "@") && slices.ContainsFunc(x.neededFiles(u), x.missing):
 		return executor.Preflight{Missing: true, Why: "the unit " + name + " is not installed", Instead: x.nearNames(ctx, name)}, unit{}
 	case u.id != "" && u.id != name:
-		// systemctl disable removes the aliases that it has made, and refuses to act on others.
+		// systemctl disable removes the aliases that it created, and refuses to act on others.
 		return executor.Preflight{Why: fmt.Sprintf("%s is only another name of %s", name, u.id), Instead: []string{u.id}}, u
 	}
 	if parts := x.partsOf(ctx, u); len(parts) > 0 {
@@ -84,7 +84,7 @@ func (x *Units) partsOf(ctx context.Context, u unit) []string {
 	return slices.Compact(parts)
 }
 
-// instances lists those of a template that systemd has loaded, or that Debian's PostgreSQL has configured.
+// instances lists the instances of a template that systemd has loaded, or that Debian's PostgreSQL has configured.
 func (x *Units) instances(ctx context.Context, template string) []string {
 	if template != "postgresql@.service" {
 		return x.list(ctx, "list-units", "--all", "--state=loaded", "--", strings.Replace(template, "@.", "@*.", 1))
@@ -115,8 +115,8 @@ func (x *Units) list(ctx context.Context, op string, args ...string) []string {
 	return names
 }
 
-// nearNames lists installed units that a name may have been meant for. It leaves out aliases, and names the parts of
-// an umbrella in its place.
+// nearNames lists installed units that a mistyped name may refer to. It omits aliases, and replaces an umbrella with
+// its parts.
 func (x *Units) nearNames(ctx context.Context, name string) []string {
 	kind := filepath.Ext(name)
 	stem, _, _ := strings.Cut(strings.TrimSuffix(name, kind), "@")
@@ -141,7 +141,7 @@ func (x *Units) nearNames(ctx context.Context, name string) []string {
 	return slices.DeleteFunc(slices.Compact(near), func(other string) bool { return other == name })
 }
 
-// releaseSteps takes a unit away from everything else that starts it, and stops it.
+// releaseSteps returns the steps that stop a unit and prevent anything else from starting it.
 func (x *Units) releaseSteps(ctx context.Context, u unit) []executor.Step {
 	var steps []executor.Step
 	for _, name := range u.triggeredBy {
@@ -154,7 +154,7 @@ func (x *Units) releaseSteps(ctx context.Context, u unit) []executor.Step {
 	if u.file == "enabled" {
 		steps = append(steps, executor.Step{Problem: fmt.Sprintf("systemd starts %s at boot, even while another node runs the group", u.name),
 			Command: "systemctl disable " + executor.ShellWord(u.name)})
-		// Look at what would still start it afterwards.
+		// Check what would still start it afterwards.
 		u.file, u.wantedBy = "disabled", slices.DeleteFunc(u.wantedBy, func(name string) bool { return strings.HasSuffix(name, ".target") })
 		if len(x.generatedLinks(u.name)) > 0 && debianPostgreSQL.MatchString(u.name) {
 			u.file = "enabled-runtime"

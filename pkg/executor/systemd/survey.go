@@ -51,8 +51,8 @@ func (x *Units) validate(r executor.Resource, u unit, related map[string]unit) e
 	return nil
 }
 
-// loaded says why systemd has no usable unit of that name. What systemd loaded earlier does not count once the file is
-// gone or masked, because a start makes it read the files again.
+// loaded returns an error if systemd has no usable unit of that name. A previously loaded unit does not count once its
+// file is gone or masked, because a start makes systemd reread the files.
 func (x *Units) loaded(r executor.Resource, u unit) error {
 	link := filepath.Join("/etc/systemd/system", u.name)
 	target, _ := os.Readlink(filepath.Join(x.o.Root, link))
@@ -63,7 +63,7 @@ func (x *Units) loaded(r executor.Resource, u unit) error {
 		return fmt.Errorf("application %s: the unit %s is masked; fix: systemctl unmask %s", r.Name, u.name, u.name)
 	case u.load == "not-found", u.outdated && u.fragment != "" && x.missing(u.fragment):
 		missing := &executor.MissingError{Err: fmt.Errorf("application %s: systemd does not know unit %s; install it on this node", r.Name, u.name)}
-		if target != "" { // made by systemctl link
+		if target != "" { // created by systemctl link
 			missing.Path = link
 		}
 		return missing
@@ -95,7 +95,7 @@ func (x *Units) Survey(ctx context.Context, list []executor.Resource) []executor
 	related := x.related(ctx, units)
 	for i, u := range units {
 		res := x.judge(list[i], u)
-		if u.active == "activating" { // it would soon run, or is being restarted again and again
+		if u.active == "activating" { // it is about to run, or is in a restart loop
 			res.Status = executor.Running
 		}
 		reports[i] = executor.Report{Err: x.validate(list[i], u, related), Status: res.Status, Detail: res.Detail,
@@ -147,7 +147,7 @@ func (x *Units) generatedLinks(name string) []string {
 	return out
 }
 
-// related asks for the units that start any of these, or that they require. It returns nil if systemd does not answer.
+// related queries the units that start any of these, or that they require. It returns nil if systemd does not answer.
 func (x *Units) related(ctx context.Context, units []unit) map[string]unit {
 	var names []string
 	for _, u := range units {
@@ -175,7 +175,7 @@ func (u unit) startsAtBoot() bool {
 // debianPostgreSQL matches the unit of one database cluster, which Debian's generator enables by its start.conf.
 var debianPostgreSQL = regexp.MustCompile(`^postgresql@([0-9.]+)-([\w.-]+)\.service$`)
 
-// startWarnings says who, besides the cluster, starts the unit.
+// startWarnings warns of anything besides the cluster that starts the unit.
 func (x *Units) startWarnings(u unit, related map[string]unit) []executor.Warning {
 	w := executor.Warning{Kind: executor.StartsAtBoot, Advice: "Disable the unit on this node", Command: "systemctl disable " + u.name}
 	if u.file == "enabled" {

@@ -1,9 +1,9 @@
-// Package systemd is the executor of applications that are units of systemd.
+// Package systemd is the executor of applications that are systemd units.
 //
-// It asks and tells systemd by systemctl(1), and believes nothing but what `systemctl show` says afterwards: a start or stop
-// that ended with 0 is looked at. While a unit is started by the cluster, a drop-in of ours keeps systemd from restarting it by
-// itself. It does not promise that the unit's own idea of being active (a service of type simple is active when it was forked)
-// is that of its clients: that is a monitor's.
+// It talks to systemd through systemctl(1), and trusts only what `systemctl show` reports afterwards, so even a start
+// or stop that exits with 0 is verified. While the cluster runs a unit, a drop-in prevents systemd from restarting it.
+// An active unit is not necessarily ready for its clients (a service of type simple is active once it is forked);
+// checking that is a monitor's job.
 package systemd
 
 import (
@@ -18,18 +18,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// DefaultTimeout is for a unit that says nothing, or that may take for ever.
+// DefaultTimeout applies to a unit whose timeout is unset or infinite.
 const DefaultTimeout = 100 * time.Second
 
 const (
 	askTimeout = 10 * time.Second
-	slack      = 5 * time.Second // beyond the unit's own timeout: systemd is to end it, not we
+	slack      = 5 * time.Second // added to the unit's own timeout, so that systemd kills it first
 	dropIn     = "50-holdfast.conf"
 )
 
-// The drop-in's text. The order makes systemd, when the machine is shut down, end the cluster's services first, which stop the
-// unit in the group's order. It must be gone when they do: systemd would hold back our own stop of the unit until cluster services have
-// stopped, and they would wait for it (job_is_runnable in systemd's src/core/job.c).
+// The drop-in's text. At machine shutdown, the ordering makes systemd stop the cluster's services first, which then
+// stop the unit in the group's order. The ordering must be removed before they do. Otherwise systemd would delay our
+// own stop of the unit until cluster services have stopped, while they wait for that stop (job_is_runnable in systemd's
+// src/core/job.c).
 const (
 	orderText   = "# Made by holdfast while the cluster runs this unit.\n[Unit]\nBefore=holdfast.service holdfast-services.service\n"
 	restartText = "[Service]\nRestart=no\n"
@@ -58,7 +59,7 @@ var (
 	_ executor.Surveyor  = (*Units)(nil)
 )
 
-// New makes the executor of systemd units.
+// New returns the executor of systemd units.
 func New(o Options) *Units {
 	if o.Systemctl == "" {
 		o.Systemctl = "/usr/bin/systemctl"
@@ -78,7 +79,7 @@ func New(o Options) *Units {
 	return &Units{o: o, log: o.Logger.With("component", "systemd unit")}
 }
 
-// Kind is that of systemd units.
+// Kind returns executor.KindSystemd.
 func (x *Units) Kind() executor.Kind { return executor.KindSystemd }
 
 func (x *Units) systemctl(ctx context.Context, r executor.Resource, op string, limit time.Duration, args ...string) executor.Outcome {
@@ -90,7 +91,7 @@ func (x *Units) command(scope executor.Scope, op string, limit time.Duration, ar
 		Timeout: limit, Trusted: true, Unrecorded: op == "show", Env: []string{"SYSTEMD_PAGER="}}
 }
 
-// Limit is what the definition says, else the unit, and a while for looking.
+// Limit returns the definition's timeout, or else the unit's, plus some time for checking.
 func (x *Units) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
 	if op == executor.OpProbe {
 		return executor.MonitorTimeout(ctx, r, askTimeout)
@@ -152,7 +153,8 @@ func (x *Units) judge(r executor.Resource, u unit) executor.Result {
 	return unknown(fmt.Errorf("application %s: unit %s is in the unknown state %q", r.Name, u.name, u.active))
 }
 
-// populated reports whether a process lives in a cgroup. What is not there, and systemd removes what is empty, has none.
+// populated reports whether a cgroup has a live process. A missing cgroup counts as empty, because systemd removes
+// empty ones.
 func populated(root, cgroup string) bool {
 	if cgroup == "" || cgroup == "/" {
 		return false
@@ -166,7 +168,7 @@ func populated(root, cgroup string) bool {
 	return false
 }
 
-// Start starts the unit, unless it is active, and looks whether it is then.
+// Start starts the unit unless it is active, and checks the result.
 func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result {
 	u, err := x.show(ctx, r)
 	if err == nil {
@@ -187,7 +189,7 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 		x.log.Warn("systemd may restart a unit by itself", "unit", u.name, "cause", err.Error())
 	}
 	start, _ := limits(r, u)
-	if u.active == "failed" { // or it may have been started too often lately
+	if u.active == "failed" { // otherwise it may hit the start rate limit
 		x.systemctl(ctx, r, "reset-failed", askTimeout, u.name)
 	}
 	began := time.Now()
@@ -195,7 +197,7 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	switch {
 	case o.Err != nil:
-		// Whatever it is now, systemd may still have a job for it: only a stop makes it certain.
+		// Whatever its state now, systemd may still have a job for it. Only a stop makes the state certain.
 		err := fmt.Errorf("start application %s: %w%s", r.Name, o.Err, x.journalCause(ctx, r, u.name, began))
 		if o.Executed && res.Status == executor.Stopped && o.Exit < 0 {
 			res.Status = executor.Unknown
@@ -209,7 +211,7 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 	return res
 }
 
-// Stop stops the unit, unless it is inactive, and looks whether it is then.
+// Stop stops the unit unless it is inactive, and checks the result.
 func (x *Units) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	u, err := x.show(ctx, r)
 	if err == nil {
@@ -271,8 +273,8 @@ func (x *Units) takeOver(ctx context.Context, r executor.Resource, name string) 
 	return x.reload(ctx, r)
 }
 
-// reload makes systemd read the unit's files again, where it has not done so by itself: it forgets an inactive unit that nobody
-// refers to. A reload reads all units of the machine, and takes its time.
+// reload makes systemd reread the unit's files, if it has not done so already by forgetting an inactive, unreferenced
+// unit. A reload reads all of the machine's units, and is slow.
 func (x *Units) reload(ctx context.Context, r executor.Resource) error {
 	if u, err := x.show(ctx, r); err != nil || !u.outdated {
 		return err
@@ -287,11 +289,11 @@ func (x *Units) giveBack(ctx context.Context, r executor.Resource, name string) 
 	if err := os.Remove(filepath.Join(x.dropInDir(name), dropIn)); err != nil {
 		return fmt.Errorf("remove the drop-in: %w", err)
 	}
-	_ = os.Remove(x.dropInDir(name)) // if nobody else has one there
+	_ = os.Remove(x.dropInDir(name)) // succeeds only if no other drop-in is there
 	return x.reload(ctx, r)
 }
 
-// Cleanup stops the unit before it is started again on the same node; the administrator's method runs before.
+// Cleanup stops the unit before a restart on the same node. The administrator's method runs first.
 func (x *Units) Cleanup(ctx context.Context, r executor.Resource, method string) error {
 	if method != "" {
 		if err := x.method(ctx, r, "cleanup", method); err != nil {
@@ -301,7 +303,7 @@ func (x *Units) Cleanup(ctx context.Context, r executor.Resource, method string)
 	return x.Stop(ctx, r).Err
 }
 
-// Restart starts the unit again after Cleanup, after the method if there is one.
+// Restart starts the unit again after Cleanup. The method, if any, runs first.
 func (x *Units) Restart(ctx context.Context, r executor.Resource, method string) error {
 	if method != "" {
 		if err := x.method(ctx, r, "restart", method); err != nil {

@@ -16,10 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/systemd"
 )
 
-// The tests run against a systemd of their own: the machine's own binary, as process 1 of namespaces of its own.
+// The tests run against a private systemd: the machine's own binary, as process 1 in separate namespaces.
 
-// boot is what that systemd's process does before it becomes systemd. It must not see the machine's units or write
-// to its disks: a single dependency on sysinit.target would empty the machine's /tmp.
+// boot is the script that runs before the process becomes systemd. It must not see the machine's units or write to its
+// disks: a single dependency on sysinit.target would empty the machine's /tmp.
 const boot = `set -e
 mount --make-rprivate /
 mount -n -o remount,bind,ro /
@@ -65,7 +65,7 @@ func newManager(t *testing.T) manager {
 		syscall.CLONE_NEWIPC | 0x02000000, /* CLONE_NEWCGROUP */ Setsid: true}
 	check(t, cmd.Start())
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // process 1 of its namespace: all of it ends
+		_ = cmd.Process.Kill() // it is process 1, so its whole namespace dies
 		_ = cmd.Wait()
 	})
 	m := manager{dir: dir, pid: cmd.Process.Pid}
@@ -80,7 +80,7 @@ exec nsenter -t %d -a systemctl "$@"`, dir, m.pid))
 			console, _ := os.ReadFile(log.Name())
 			t.Fatalf("systemd does not come up: %s %v\n%s", out, err, console)
 		}
-		<-time.After(20 * time.Millisecond) // systemd is another process: there is nothing to be told by
+		<-time.After(20 * time.Millisecond) // systemd is another process, so poll
 	}
 }
 
@@ -93,7 +93,7 @@ func check(t *testing.T, err error) {
 
 func (m manager) root(path string) string { return fmt.Sprintf("/proc/%d/root%s", m.pid, path) }
 
-// daemon is a service whose process notes its number, with more settings.
+// daemon returns a service whose process records its PID, with extra settings.
 func (m manager) daemon(t *testing.T, name, service string) executor.Resource {
 	pid := "/run/" + name + ".pid"
 	return m.unit(t, name, "Type=forking\nPIDFile="+pid+"\nExecStart=/bin/sh -c 'sleep 1000 & echo $! >"+pid+"'\n"+service, "")
@@ -199,7 +199,7 @@ func TestUnits(t *testing.T) {
 		}
 	})
 	t.Run("it stops while the cluster's services are being stopped", func(t *testing.T) {
-		// As at a shutdown: the services' stop waits for ours, and systemd has the unit stop after them.
+		// As at a shutdown, the services' stop waits for ours, and systemd orders the unit's stop after them.
 		services := m.unit(t, "holdfast-services", "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"+
 			"ExecStop=/bin/sh -c 'while [ ! -e /run/stopped ]; do sleep 0.05; done'\nTimeoutStopSec=60s", "")
 		expect(t, x.Start(t.Context(), services), executor.Running, "")

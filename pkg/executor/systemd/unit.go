@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A unit is what systemd says of one.
+// A unit holds the properties that systemd reports for a unit.
 type unit struct {
 	name        string
-	id          string   // the name of which the others are aliases
+	id          string   // the primary name; the others are aliases
 	names       []string // with its aliases
 	load, error string   // LoadState, LoadError
 	active, sub string
@@ -26,16 +26,16 @@ type unit struct {
 	dropIns     []string
 	result      string
 	cgroup      string
-	outdated    bool          // its files are not what systemd has loaded
-	start, stop time.Duration // its own timeouts; 0: none, or for ever
+	outdated    bool          // its files have changed since systemd loaded them
+	start, stop time.Duration // its own timeouts; 0 if unset or infinite
 
 	oneshot      bool
 	user         string
 	refusesStart bool
-	programs     []string // without which its start fails
+	programs     []string // programs that its start needs
 	settings     []string // the environment files without which its start fails
 	requires     []string // the services without which it does not start
-	ownRoot      bool     // it sees other files than the machine's
+	ownRoot      bool     // it has its own view of the file system
 
 	wantedBy, requiredBy, triggeredBy, boundBy, parts []string
 }
@@ -74,7 +74,7 @@ func (x *Units) show(ctx context.Context, r executor.Resource) (unit, error) {
 	return list[0], nil
 }
 
-// showAll asks systemd for several units at once. It answers in their order, with an empty line between two.
+// showAll queries several units at once. systemd answers in the same order, separated by empty lines.
 func (x *Units) showAll(ctx context.Context, scope executor.Scope, limit time.Duration, names []string) ([]unit, error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -183,7 +183,7 @@ func parseNames(s string) []string {
 	return names
 }
 
-// parseSpan reads a time as systemd prints it: "1min 30s". 0: it cannot be read, or is infinity.
+// parseSpan parses a duration as systemd prints it, such as "1min 30s". It returns 0 for infinity or invalid input.
 func parseSpan(s string) time.Duration {
 	units := map[string]time.Duration{"us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "min": time.Minute, "h": time.Hour,
 		"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}

@@ -1,5 +1,6 @@
-// Package notifytest has receivers for tests of notifications: a mail server and a web server that keep what they get, and that can be
-// away. They speak enough of their protocols for that, and no more. It links into no daemon.
+// Package notifytest provides receivers for notification tests: a mail server and a web server that store what they
+// receive, and can be taken offline. They implement only as much of their protocols as that needs. No daemon links this
+// package.
 package notifytest
 
 import (
@@ -24,7 +25,7 @@ import (
 	"time"
 )
 
-// Certificate makes a certificate for the names and addresses, signed by itself, and its key, both as PEM.
+// Certificate creates a self-signed certificate for the names and addresses, and its key, both as PEM.
 func Certificate(hosts ...string) (cert, key []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -51,7 +52,7 @@ func Certificate(hosts ...string) (cert, key []byte, err error) {
 type Letter struct {
 	From string
 	To   []string
-	User string // who was authenticated; "": nobody
+	User string // the authenticated user, if any
 	TLS  bool
 	Data string // headers and text
 	// Greeting is the name that the client gave in EHLO or HELO.
@@ -60,9 +61,9 @@ type Letter struct {
 
 // A MailServer accepts mail. Its fields are set before it serves.
 type MailServer struct {
-	TLS            *tls.Config // nil: no STARTTLS
-	User, Password string      // "": everybody may send
-	Refuse         string      // this recipient is refused for good
+	TLS            *tls.Config // nil disables STARTTLS
+	User, Password string      // if empty, anyone may send
+	Refuse         string      // this recipient is rejected permanently
 	Took           func(Letter)
 
 	mu      sync.Mutex
@@ -71,7 +72,7 @@ type MailServer struct {
 	open    map[net.Conn]bool
 }
 
-// Letters are those received so far.
+// Letters returns the mails received so far.
 func (s *MailServer) Letters() []Letter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,7 +105,7 @@ func (s *MailServer) Serve(l net.Listener) {
 	}
 }
 
-// Close ends all connections; the listener is the caller's.
+// Close closes all connections. The caller closes the listener.
 func (s *MailServer) Close() {
 	s.mu.Lock()
 	for c := range s.open {
@@ -179,7 +180,7 @@ func (t *talk) hello() {
 		lines = append(lines, "STARTTLS")
 	}
 	if t.s.User != "" && t.tls {
-		lines = append(lines, "AUTH NTLM CRAM-MD5 SCRAM-SHA-256 PLAIN") // like Cyrus SASL with saslauthd, it can check only the last
+		lines = append(lines, "AUTH NTLM CRAM-MD5 SCRAM-SHA-256 PLAIN") // like Cyrus SASL with saslauthd, it supports only the last one
 	}
 	for i, l := range lines {
 		sep := "-"
@@ -254,7 +255,7 @@ type Post struct {
 	Body   []byte
 }
 
-// A Receiver is a web server's handler. Status, where it is set, says what is answered.
+// A Receiver is a web server's handler. Status, if set, determines the response.
 type Receiver struct {
 	Status func(Post) int
 
@@ -262,7 +263,7 @@ type Receiver struct {
 	posts []Post
 }
 
-// Posts are those that were answered with 200.
+// Posts returns the requests that were answered with 200.
 func (r *Receiver) Posts() []Post {
 	r.mu.Lock()
 	defer r.mu.Unlock()

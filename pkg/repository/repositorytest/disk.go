@@ -1,6 +1,6 @@
-// Package repositorytest has what tests of the repository volume and of its users need: a disk in memory, and an identity.
+// Package repositorytest provides an in-memory disk and an identity for testing the repository volume and its users.
 //
-// It promises nothing about real disks: a block's write is atomic here, and there is no cache that could lie.
+// It does not model real disks: block writes are atomic here, and there is no cache that could lie.
 package repositorytest
 
 import (
@@ -31,7 +31,7 @@ func (d *Disk) Bytes(off, n int64) []byte {
 	return append([]byte(nil), d.data[off:off+n]...)
 }
 
-// Set changes bytes behind everybody's back.
+// Set changes bytes directly, without the disk's users noticing.
 func (d *Disk) Set(off int64, b []byte) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -41,7 +41,8 @@ func (d *Disk) Set(off int64, b []byte) {
 // A Handle is one process's access to a disk. It implements repository.Device.
 type Handle struct {
 	disk *Disk
-	// Before, if it is set, is called before every access; its error ends the access. It may block: then the access hangs.
+	// Before, if set, is called before every access. If it returns an error the access fails, and if it blocks the
+	// access hangs.
 	Before func(write bool, off int64, n int) error
 }
 
@@ -81,7 +82,7 @@ func (h *Handle) WriteAt(p []byte, off int64) (int, error) {
 // Close does nothing.
 func (h *Handle) Close() error { return nil }
 
-// Authority is the identity of a node in tests: it keeps no secret. Its value is the node's name.
+// Authority is a node identity for tests, and has no secrets. Its value is the node's name.
 type Authority string
 
 func mac(key string, m []byte) []byte {
@@ -90,7 +91,7 @@ func mac(key string, m []byte) []byte {
 	return h.Sum(nil)
 }
 
-// Card names the node.
+// Card returns a fake member certificate that names the node.
 func (a Authority) MemberCert() []byte { return []byte("card of " + string(a)) }
 
 // Sign signs as the node.
@@ -104,12 +105,12 @@ func (Authority) Verify(node string, memberCert, m, signature []byte) error {
 	return nil
 }
 
-// Seal marks the secret for the card's owner; it hides nothing.
+// Seal marks the secret as belonging to the owner of card. It does not encrypt.
 func (Authority) Seal(memberCert, secret []byte) ([]byte, error) {
 	return append(mac("seal"+string(memberCert), secret), secret...), nil
 }
 
-// Open gives what was sealed for the node.
+// Open returns the secret that was sealed for the node.
 func (a Authority) Open(sealed []byte) ([]byte, error) {
 	if len(sealed) < sha256.Size || !hmac.Equal(sealed[:sha256.Size], mac("seal"+string(a.MemberCert()), sealed[sha256.Size:])) {
 		return nil, fmt.Errorf("it is not sealed for %s", string(a))

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Answers has a function for each call of the table: the test's own, one of those below, or one that answers with
-// nothing set. A new call needs nothing here.
+// Answers returns a function for each call in the table: the test's own, one of those below, or one that returns a zero
+// value. Adding a call requires no change here.
 func (b *Backend) Answers() []api.Answer {
 	known := b.answers()
 	var out []api.Answer
@@ -108,7 +108,7 @@ func (b *Backend) answers() []api.Answer {
 			return b.OnAddClient(who, n)
 		}),
 
-		// There are no locks, only sessions that are kept. The lock "busy" is somebody else's.
+		// The fake keeps sessions but has no locks. The lock "busy" is held by someone else.
 		api.CallLocks.Of(func(context.Context, api.LocksQuery) (api.LockList, error) {
 			return api.LockList{Locks: []api.Lock{}}, nil
 		}),

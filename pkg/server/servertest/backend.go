@@ -1,6 +1,6 @@
-// Package servertest has a backend whose cluster is a value that a test changes, for tests of the server, the client
-// and the commands. It behaves as the contract says in what a caller can see (versions, waits, ids that are applied
-// once), and in nothing else: it plans nothing.
+// Package servertest provides a fake backend for tests of the server, the client and the commands. Its cluster is a
+// value that the test modifies. It follows the contract only as far as a caller can observe (versions, waits, IDs that
+// are applied once), and does no planning.
 package servertest
 
 import (
@@ -48,7 +48,7 @@ type Backend struct {
 	// forgotten is how many events before events are no longer kept.
 	forgotten uint64
 	requests  []api.Request
-	// Confirmed counts the confirmed reads; they fail with ConfirmError.
+	// Confirmed counts the confirmed reads. They fail with ConfirmError if it is set.
 	Confirmed    int
 	ConfirmError error
 	replies      map[string]api.Reply
@@ -63,7 +63,7 @@ func New(st api.Status) *Backend {
 	return &Backend{status: st, changed: make(chan struct{}), version: 1, replies: map[string]api.Reply{}}
 }
 
-// Change edits the status and wakes whoever waits.
+// Change edits the status and wakes all waiters.
 func (b *Backend) Change(edit func(*api.Status)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -75,7 +75,7 @@ func (b *Backend) Change(edit func(*api.Status)) {
 	b.changed = make(chan struct{})
 }
 
-// SetYAML sets the definition's text without counting a version.
+// SetYAML sets the definition's text without incrementing the version.
 func (b *Backend) SetYAML(y string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -99,7 +99,7 @@ func (b *Backend) YAML() (string, uint64) {
 	return b.yaml, b.version
 }
 
-// AddEvent appends to the history, gives it the next id, and wakes whoever waits.
+// AddEvent appends an event to the history with the next ID, and wakes all waiters.
 func (b *Backend) AddEvent(e api.Event) {
 	b.mu.Lock()
 	e.ID = b.forgotten + uint64(len(b.events)+1)
@@ -108,7 +108,7 @@ func (b *Backend) AddEvent(e api.Event) {
 	b.Change(func(*api.Status) {})
 }
 
-// ForgetEvents drops the oldest n of the history, as a bounded one does.
+// ForgetEvents drops the oldest n events, as a bounded history does.
 func (b *Backend) ForgetEvents(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -116,7 +116,7 @@ func (b *Backend) ForgetEvents(n int) {
 	b.forgotten += uint64(n)
 }
 
-// Requests lists what was asked, once for each id.
+// Requests lists the requests received, once for each ID.
 func (b *Backend) Requests() []api.Request {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -225,7 +225,7 @@ func (b *Backend) endStaging(r api.StagedRequest, activate bool) (api.Reply, err
 	return api.Reply{Index: index, DefinitionVersion: version}, nil
 }
 
-// snapshots lists what addSnapshot has kept, or gives one of them.
+// snapshots lists the snapshots that addSnapshot has stored, or returns one of them.
 func (b *Backend) snapshots(_ context.Context, q api.SnapshotsQuery) (any, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -243,7 +243,7 @@ func (b *Backend) snapshots(_ context.Context, q api.SnapshotsQuery) (any, error
 	return out, nil
 }
 
-// addSnapshot keeps the definition.
+// addSnapshot stores the definition as a snapshot.
 func (b *Backend) addSnapshot(_ context.Context, who api.Caller, s api.NewSnapshot) (api.SnapshotReply, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -262,7 +262,7 @@ func (b *Backend) addSnapshot(_ context.Context, who api.Caller, s api.NewSnapsh
 	return api.SnapshotReply{Nodes: []string{"node1", "node2"}}, nil
 }
 
-// deleteSnapshot forgets one.
+// deleteSnapshot removes a stored snapshot.
 func (b *Backend) deleteSnapshot(_ context.Context, s api.OldSnapshot) (api.SnapshotReply, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -273,7 +273,7 @@ func (b *Backend) deleteSnapshot(_ context.Context, s api.OldSnapshot) (api.Snap
 	return api.SnapshotReply{Nodes: []string{"node1", "node2"}}, nil
 }
 
-// beginRemote asks the hook.
+// beginRemote calls the hook.
 func (b *Backend) beginRemote(_ context.Context, who api.Caller, r api.RemoteRequest) (api.RemoteOperation, error) {
 	if b.OnRemote == nil {
 		return api.RemoteOperation{}, api.Errorf(api.CodeRefused, "free commands are off; nothing was run")
@@ -286,7 +286,7 @@ func (b *Backend) beginRemote(_ context.Context, who api.Caller, r api.RemoteReq
 	return op, err
 }
 
-// remoteState returns what the hook began.
+// remoteState returns the operation that the hook started.
 func (b *Backend) remoteState(_ context.Context, q api.RemoteQuery) (api.RemoteOperation, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -296,7 +296,7 @@ func (b *Backend) remoteState(_ context.Context, q api.RemoteQuery) (api.RemoteO
 	return b.remote, nil
 }
 
-// do asks the hook, once for each id.
+// do calls the hook once for each ID.
 func (b *Backend) do(_ context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	b.mu.Lock()
 	if old, ok := b.replies[r.ID]; ok {
@@ -318,7 +318,7 @@ func (b *Backend) do(_ context.Context, who api.Caller, r api.Request) (api.Repl
 	return reply, err
 }
 
-// setDefinition takes the text if the base is the current version and the hook, if any, agrees.
+// setDefinition accepts the text if its base is the current version and the hook, if any, agrees.
 func (b *Backend) setDefinition(_ context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
 	if b.OnDefinition != nil {
 		if r, err := b.OnDefinition(who, c); err != nil || r.Refused != "" {
@@ -360,7 +360,7 @@ func (b *Backend) replace(c api.DefinitionChange) (uint64, error) {
 // AccessNews returns no news.
 func (b *Backend) AccessNews() (api.AccessNews, string, error) { return api.AccessNews{}, "", nil }
 
-// clone copies what Change may edit in place.
+// clone copies the parts of the status that Change may edit in place.
 func clone(st api.Status) api.Status {
 	out := st
 	out.Cluster.Warnings = append([]string(nil), st.Cluster.Warnings...)

@@ -1,7 +1,7 @@
-// Package agentx serves a tree of objects through an SNMP agent that speaks AgentX (RFC 2741), as snmpd of Linux does.
+// Package agentx serves a tree of objects through an SNMP agent that speaks AgentX (RFC 2741), such as snmpd on Linux.
 //
-// It has what a tree needs that can only be read: open, register, get, getnext, getbulk and ping. Nothing that the agent sends
-// makes it panic or take more memory than a constant.
+// It implements the subset that a read-only tree needs: open, register, get, getnext, getbulk and ping. No input from
+// the agent makes it panic or use more than a constant amount of memory.
 package agentx
 
 import (
@@ -34,7 +34,7 @@ const (
 const (
 	headerSize = 20
 	maxBody    = 1 << 16          // of a message from the agent; SNMP's own messages are not longer
-	idle       = 15 * time.Second // after so long without a question we ask whether the session still exists
+	idle       = 15 * time.Second // after this long without a request, check that the session still exists
 	patience   = 5 * time.Second  // for one message to pass
 	perAnswer  = 5                // seconds that the agent gives us for an answer
 
@@ -65,8 +65,8 @@ type session struct {
 	packet uint32
 }
 
-// Serve registers the tree with the agent at the other end of the connection, calls attached, and answers with what look
-// returns until the connection ends. It returns why it ended.
+// Serve registers the tree with the agent on conn, calls attached, and answers requests from the tree that look
+// returns, until the connection ends. It returns the reason why it ended.
 func Serve(conn net.Conn, look func() tree.Tree, attached func()) error {
 	s := &session{conn: conn, in: bufio.NewReader(conn)}
 	open := appendString(appendOID([]byte{perAnswer, 0, 0, 0}, tree.Root, false), []byte("Holdfast cluster status"))
@@ -123,7 +123,7 @@ func (s *session) call(kind byte, body []byte) error {
 	return nil
 }
 
-// failure is what an answer of the agent says about our request.
+// failure returns the error in the agent's answer to our request, if any.
 func failure(m *message) error {
 	if len(m.body) < 8 {
 		return errShort

@@ -113,7 +113,7 @@ func TestRespond(t *testing.T) {
 	}
 }
 
-// master plays the agent's part of the beginning.
+// master acts as the agent during the handshake.
 func master(t *testing.T, c net.Conn, failing byte, code uint16) {
 	t.Helper()
 	s := &session{conn: c}

@@ -16,7 +16,7 @@ const (
 	errorParse       = 266
 )
 
-// Types of values, and what stands for an absent one.
+// Types of values, and the markers for an absent value.
 const (
 	valueInteger   = 2
 	valueString    = 4
@@ -30,7 +30,8 @@ const maxObjects = 1000 // in one answer
 
 var errShort = errors.New("the message is too short")
 
-// A span is where the agent looks for an object: from a name to before another (empty: no end).
+// A span is the range in which the agent looks for an object: from one name up to but excluding another. An empty end
+// means no limit.
 type span struct {
 	from, to tree.OID
 	include  bool
@@ -130,7 +131,7 @@ func appendGet(out []byte, t tree.Tree, name tree.OID) []byte {
 	return appendAbsent(out, name, noSuchInstance)
 }
 
-// appendNext adds the first object of a span, and lets the span begin behind it.
+// appendNext appends the first object of a span, and advances the span past it.
 func appendNext(out []byte, t tree.Tree, s *span) []byte {
 	o := t.Next(s.from, s.include)
 	if o == nil || len(s.to) > 0 && slices.Compare(o.Name, s.to) >= 0 {
@@ -172,7 +173,7 @@ func appendOID(out []byte, o tree.OID, include bool) []byte {
 	return out
 }
 
-// appendString fills a string up to a multiple of four bytes.
+// appendString appends a string, padded to a multiple of four bytes.
 func appendString(out, s []byte) []byte {
 	out = append(binary.BigEndian.AppendUint32(out, uint32(len(s))), s...)
 	return append(out, make([]byte, -len(s)&3)...)

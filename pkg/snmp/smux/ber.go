@@ -100,7 +100,7 @@ func parseOID(b []byte) (tree.OID, error) {
 		if x > 127 {
 			continue
 		}
-		if o == nil { // the first two numbers are in one
+		if o == nil { // the first two numbers are encoded as one
 			top := min(n/40, 2)
 			o = tree.OID{uint32(top), uint32(n - 40*top)}
 		} else {

@@ -1,7 +1,7 @@
-// Package smux serves a tree of objects through an SNMP agent that speaks SMUX (RFC 1227), as snmpd of AIX does.
+// Package smux serves a tree of objects through an SNMP agent that speaks SMUX (RFC 1227), such as snmpd on AIX.
 //
-// It has what a tree needs that can only be read: open, register, get and getnext. Nothing that the agent sends makes it panic or
-// take more memory than a constant.
+// It implements the subset that a read-only tree needs: open, register, get and getnext. No input from the agent makes
+// it panic or use more than a constant amount of memory.
 package smux
 
 import (
@@ -38,8 +38,8 @@ const (
 	maxObjects = 1000            // in one answer
 )
 
-// Serve registers the tree with the agent at the other end of the connection, calls attached, and answers with what look
-// returns until the connection ends. It returns why it ended.
+// Serve registers the tree with the agent on conn, calls attached, and answers requests from the tree that look
+// returns, until the connection ends. It returns the reason why it ended.
 func Serve(conn net.Conn, password string, look func() tree.Tree, attached func()) error {
 	open := append(integer(0), identifier(tree.Root)...)
 	open = append(open, element(tagString, []byte("Holdfast cluster status"))...)
@@ -103,13 +103,13 @@ func reason(body []byte) string {
 	return reasons[body[0]]
 }
 
-// respond makes the answer to a request. It fails if the request has no form that could be answered.
+// respond builds the answer to a request. It fails if the request is too malformed to answer.
 func respond(tag byte, body []byte, t tree.Tree) ([]byte, error) {
 	id, rest, err := takeTag(body, tagInteger)
 	if err != nil {
 		return nil, err
 	}
-	for range 2 { // in an answer these are the error and its place
+	for range 2 { // in an answer these are the error and its index
 		if _, rest, err = takeTag(rest, tagInteger); err != nil {
 			return nil, err
 		}

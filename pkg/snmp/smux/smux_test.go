@@ -30,7 +30,7 @@ func question(names ...tree.OID) []byte {
 	return slices.Concat(integer(77), integer(0), integer(0), element(tagSequence, list))
 }
 
-// show is an answer as text: the error and its place, then each object.
+// show formats an answer as text: the error and its index, then each object.
 func show(t *testing.T, b []byte) string {
 	t.Helper()
 	must := func(body, rest []byte, err error) ([]byte, []byte) {
@@ -104,7 +104,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-// A master that answers the registration with one message, and then sends another.
+// serve acts as a master that answers the registration with one message and then sends another.
 func serve(t *testing.T, messages ...[]byte) (attached bool, answer string, err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -37,7 +37,7 @@ type builder struct {
 	out   Tree
 }
 
-// Build makes the tree of a status. No state of a stale status is believed: it is unknown.
+// Build returns the tree for a status. If the status is stale, every state is reported as unknown.
 func Build(st *api.Status) Tree {
 	b := &builder{st: st, stale: st.Cluster.Stale(), nodes: map[string]int32{}}
 	for i := range st.Nodes {
@@ -78,7 +78,7 @@ func (b *builder) text(s string, ids ...uint32) {
 	b.add(Object{Kind: String, Text: []byte(s[:min(len(s), 255)])}, ids...)
 }
 
-// state translates a state; what has no number is unknown.
+// state translates a state. A state without a number is unknown.
 func (b *builder) state(numbers map[string]int32, state string) int32 {
 	if n, ok := numbers[state]; ok && !b.stale {
 		return n
@@ -86,7 +86,7 @@ func (b *builder) state(numbers map[string]int32, state string) int32 {
 	return unknown
 }
 
-// cluster adds the single values.
+// cluster adds the scalar values.
 func (b *builder) cluster() {
 	c := &b.st.Cluster
 	leader := c.Leader

@@ -1,7 +1,8 @@
-// Package tree has the status of a cluster as SNMP objects with the numbers that PowerHA's agent uses, so that monitoring
-// written for PowerHA can read them.
+// Package tree presents the status of a cluster as SNMP objects with the numbers that PowerHA's agent uses, so that
+// monitoring written for PowerHA can read them.
 //
-// It is pure: a status becomes a sorted list of objects, in which both protocols (packages agentx and smux) look up names.
+// It is pure: a status becomes a sorted list of objects, in which both protocols (packages agentx and smux) look up
+// names.
 package tree
 
 import (
@@ -54,7 +55,7 @@ func (t Tree) find(name OID) (int, bool) {
 	return slices.BinarySearchFunc(t, name, func(o Object, n OID) int { return slices.Compare(o.Name, n) })
 }
 
-// Get finds an object, nil if there is none.
+// Get returns the named object, or nil if there is none.
 func (t Tree) Get(name OID) *Object {
 	if i, ok := t.find(name); ok {
 		return &t[i]
@@ -62,7 +63,8 @@ func (t Tree) Get(name OID) *Object {
 	return nil
 }
 
-// Next is the first object behind a name, or, with include, the object of that name if there is one. Nil: there is none.
+// Next returns the first object after name or, with include, the object of that name if it exists. It returns nil if
+// there is none.
 func (t Tree) Next(name OID, include bool) *Object {
 	i, ok := t.find(name)
 	if ok && !include {

@@ -101,7 +101,7 @@ func TestBuild(t *testing.T) {
 	}
 }
 
-// An old status says nothing about the present: each state is unknown, also where the status has a good one.
+// A stale status says nothing about the present, so every state is unknown, even a healthy one.
 func TestNoStateOfAStaleStatusIsShown(t *testing.T) {
 	for name, age := range map[string]*float64{"old": new(60.0), "never heard": nil} {
 		st := example()
@@ -134,7 +134,7 @@ func TestStatesOfTheCluster(t *testing.T) {
 	}
 }
 
-// Whatever the daemon sends, names are unique and in order, and values have SNMP's size.
+// Whatever the daemon sends, names are unique and sorted, and values fit SNMP's limits.
 func TestOddStatus(t *testing.T) {
 	st := example()
 	st.Cluster.ID, st.Cluster.Name = math.MaxUint64, strings.Repeat("x", 1000)

@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// clockSteps reports whether the clock may be set back at once where the timers of Go programs follow it: on AIX. nil: it does not matter, or is not known.
+// clockSteps reports whether the clock may be stepped back on a system where Go's timers follow it, that is, on AIX. It
+// returns nil if that is irrelevant or unknown.
 func clockSteps(ctx context.Context) *bool {
 	if !host.OnAIX() {
 		return nil

@@ -23,16 +23,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// Limit is how long one subject may take.
+// Limit is the timeout for one subject.
 const Limit = 4 * time.Second
 
-// Sizes of what is read.
+// Size limits for reads.
 const (
 	maxDigest = 64 << 20 // bytes of a file that is digested
 	maxTable  = 1 << 20  // bytes of the system's tables
 )
 
-// A Place is a directory or file of the daemon's own.
+// A Place is one of the daemon's own directories or files.
 type Place struct {
 	Path    string
 	Purpose string
@@ -43,14 +43,14 @@ type Place struct {
 type Options struct {
 	Node       string
 	Definition *cluster.Definition
-	Places     []Place  // directories whose space is looked at
+	Places     []Place  // directories whose free space is checked
 	Keys       []string // files and directories that must be private
 	Units      []string
-	// Limit replaces the package's.
+	// Limit overrides the package's Limit.
 	Limit time.Duration
 }
 
-// A looker fills in facts. Each subject writes under the lock, and only while the look is on.
+// A looker fills in facts. Each subject writes under the lock, and only while the scan is running.
 type looker struct {
 	o     Options
 	mu    sync.Mutex
@@ -58,10 +58,10 @@ type looker struct {
 	facts *verify.Facts
 }
 
-// hanging are the subjects of earlier looks that have not come back yet.
+// hanging holds the subjects of earlier scans that have not returned yet.
 var hanging sync.Map
 
-// Look looks at everything. It returns within about Options.Limit.
+// Look collects all facts. It returns within about Options.Limit.
 func Look(ctx context.Context, o Options) *verify.Facts {
 	if o.Limit == 0 {
 		o.Limit = Limit
@@ -106,7 +106,7 @@ func Look(ctx context.Context, o Options) *verify.Facts {
 	return l.facts
 }
 
-// set changes the facts, unless the look is over.
+// set changes the facts, unless the scan is over.
 func (l *looker) set(f func(*verify.Facts)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -257,7 +257,7 @@ func realPoint(path string, mounted map[string]bool) string {
 	return executor.RealPath(path, func(p string) bool { return mounted[p] })
 }
 
-// FileAt looks at one path. Links are followed, as an execution would.
+// FileAt inspects one path. It follows links, as executing it would.
 func FileAt(p string) verify.File {
 	info, err := os.Stat(p)
 	switch {
@@ -298,7 +298,7 @@ func cause(err error) string {
 	return err.Error()
 }
 
-// emptyDirectory takes a file system's own lost+found for nothing.
+// emptyDirectory reports whether a directory is empty, ignoring a file system's own lost+found.
 func emptyDirectory(p string) (bool, error) {
 	d, err := os.Open(p)
 	if err != nil {
@@ -312,7 +312,7 @@ func emptyDirectory(p string) (bool, error) {
 	return len(names) == 0 || len(names) == 1 && names[0] == "lost+found", err
 }
 
-// lookInside reads a program's beginning and makes its digest.
+// lookInside reads the start of a program and computes its digest.
 func lookInside(p string, f *verify.File) {
 	if f.Mode&0o111 != 0 {
 		if err := executor.CheckScript(p); err != nil {
@@ -409,7 +409,7 @@ func lookKeys(_ context.Context, l *looker) error {
 	for _, p := range l.o.Keys {
 		info, err := os.Lstat(p)
 		if err != nil {
-			continue // what a daemon cannot do without it has said at its start
+			continue // the daemon reported missing essentials at startup
 		}
 		f := verify.File{Exists: true, Kind: "file", Mode: uint32(info.Mode().Perm())}
 		if info.IsDir() {

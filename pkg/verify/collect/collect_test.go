@@ -172,7 +172,7 @@ func TestRepairOfTheTable(t *testing.T) {
 	}
 }
 
-// A look comes back with what it has, whatever does not answer, and says what that was.
+// A scan returns its partial results even if something hangs, and reports what hung.
 func TestLook(t *testing.T) {
 	dir := t.TempDir()
 	script := write(t, dir, "start", "#!/bin/sh\n", 0o755)

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// DeviceNumber tells devices apart on this node without reading them; empty if the name leads to none.
+// DeviceNumber identifies a device on this node without reading it. It returns "" if the name is not a device.
 func DeviceNumber(name string) string {
 	info, err := os.Stat(devicePath(name))
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A node tells what a device and a mount point are there, whatever they are called.
+// A node reports the real identity of a device and a mount point, whatever their names.
 func TestLookBehindNames(t *testing.T) {
 	dir := t.TempDir()
 	image := write(t, dir, "image", "x", 0o600)
@@ -23,7 +23,7 @@ func TestLookBehindNames(t *testing.T) {
 	d := &cluster.Definition{FileSystems: []cluster.FileSystem{{Name: "a", Device: image, MountPoint: filepath.Join(dir, "none")}, {Name: "b", Device: alias, MountPoint: point}}}
 	f := Look(context.Background(), Options{Node: "n1", Definition: d})
 	for end := time.Now().Add(20 * time.Second); (f.Missed["files"] != "" || f.Missed["devices"] != "") && time.Now().Before(end); {
-		f = Look(context.Background(), Options{Node: "n1", Definition: d}) // a look of an earlier test was still at work
+		f = Look(context.Background(), Options{Node: "n1", Definition: d}) // a scan from an earlier test was still running
 	}
 	if a, b := f.Devices[image], f.Devices[alias]; a.Number == "" || a.Number != b.Number {
 		t.Errorf("one device is %+v and %+v", a, b)

@@ -16,8 +16,8 @@ import (
 // tableFile is the system's own table of what is mounted at boot. Tests have one of their own.
 var tableFile = "/etc/fstab"
 
-// Repair carries out one action, if what it is for is still so. It says what it did. Nothing is followed: a path that is, or goes
-// through, a symbolic link is refused.
+// Repair carries out one action if the problem still exists, and describes what it did. It follows no links: a path
+// that is, or goes through, a symbolic link is refused.
 func Repair(a verify.Action) (string, error) {
 	if !filepath.IsAbs(a.Path) && a.Kind != verify.ActionNoAuto || strings.ContainsAny(a.Path, "\x00\n") {
 		return "", fmt.Errorf("repair: %q is not an absolute path", a.Path)
@@ -52,7 +52,7 @@ func makeDirectory(p string, mode fs.FileMode) (string, error) {
 		return "", err
 	}
 	if _, err := os.Lstat(p); err == nil {
-		return "", nil // it is there meanwhile
+		return "", nil // it has been created meanwhile
 	}
 	if err := os.MkdirAll(p, mode); err != nil {
 		return "", err
@@ -64,7 +64,7 @@ func changeMode(p string, mode fs.FileMode) (string, error) {
 	if err := noLinks(p); err != nil {
 		return "", err
 	}
-	// By the open file: what is changed is what was looked at.
+	// Use the open file, so that the file that is changed is the one that was checked.
 	f, err := os.OpenFile(p, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return "", err

@@ -32,7 +32,7 @@ func describeSystem(s *verify.System) {
 	}
 	s.Virtual = hypervisor()
 	s.Contained = contained()
-	// The kernel's own word: whoever sets the clock clears the flag.
+	// Ask the kernel: the process that sets the clock clears the flag.
 	var t unix.Timex
 	if state, err := unix.Adjtimex(&t); err == nil {
 		ok := state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0
@@ -74,7 +74,7 @@ func hypervisor() string {
 	return ""
 }
 
-// contained reports whether this is a namespace of a machine: its first process is not the machine's.
+// contained reports whether this is a namespace within a machine, whose first process is not the machine's.
 func contained() bool {
 	self, err1 := os.Readlink("/proc/self/ns/pid")
 	// The initial namespace has a fixed number (PROC_PID_INIT_INO).
@@ -104,7 +104,7 @@ func lookMounts(_ context.Context, l *looker) error {
 	for _, m := range list {
 		mounted[m.Point] = true
 	}
-	points := map[string]string{} // as the kernel has them, without symbolic links: as the definition says it
+	points := map[string]string{} // from the kernel's path, without symbolic links, to the definition's
 	for i := range l.o.Definition.FileSystems {
 		point := l.o.Definition.FileSystems[i].MountPoint
 		points[realPoint(point, mounted)] = point
@@ -148,7 +148,7 @@ func lookDevices(_ context.Context, l *looker) error {
 	return nil
 }
 
-// devicePath is the file of a device, in all the ways in which it can be named.
+// devicePath resolves any form of a device's name to its file.
 func devicePath(name string) string {
 	for prefix, dir := range map[string]string{"UUID=": "by-uuid", "LABEL=": "by-label", "PARTUUID=": "by-partuuid", "PARTLABEL=": "by-partlabel"} {
 		if v, ok := strings.CutPrefix(name, prefix); ok {
@@ -158,7 +158,7 @@ func devicePath(name string) string {
 	return name
 }
 
-// deviceAt looks at a file system's device.
+// deviceAt inspects a file system's device.
 func deviceAt(name string) verify.Device {
 	p := devicePath(name)
 	if !filepath.IsAbs(p) {
@@ -200,7 +200,7 @@ func deviceAt(name string) verify.Device {
 	return d
 }
 
-// numberOf tells two names of one device from two devices.
+// numberOf returns an identity that is equal for two names of the same device.
 func numberOf(info fs.FileInfo) string {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	switch {
@@ -212,7 +212,7 @@ func numberOf(info fs.FileInfo) string {
 	return fmt.Sprintf("file %d of %d:%d", st.Ino, unix.Major(st.Dev), unix.Minor(st.Dev))
 }
 
-// superblock recognises the file systems that people use, and their UUIDs.
+// superblock recognises the common file systems and their UUIDs.
 func superblock(b []byte) (kind, uuid string) {
 	at := func(off, n int) []byte {
 		if off+n > len(b) {
@@ -283,7 +283,7 @@ func lookSettings(_ context.Context, l *looker) error {
 	return nil
 }
 
-// lookUnits reads what is enabled from the directories in which systemd notes it, so that a node without systemd has no units.
+// lookUnits reads the enabled units from systemd's directories, so a node without systemd has no units.
 func lookUnits(_ context.Context, l *looker) error {
 	if _, err := os.Stat("/run/systemd/system"); err != nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// What is read from Linux's own files has no counterpart here yet, and is listed as not looked at.
+// Facts that come from Linux's own files have no counterpart here yet, and are listed as not checked.
 
 func describeSystem(*verify.System) {}
 

@@ -42,8 +42,8 @@ func UsesOf(ctx context.Context, device, point string) (now, atBoot []verify.Mou
 	return now, atBoot
 }
 
-// Emptiness reads the beginning of a device. Blank says that its first MiB, where file systems and partition tables
-// begin, is all zeros. Fresh says that it has an ext or XFS file system that seems to have no files; the superblock's
+// Emptiness reads the start of a device. blank means that its first MiB, where file systems and partition tables begin,
+// is all zeros. fresh means that it has an ext or XFS file system that seems to have no files; the superblock's
 // counters may lag while it is mounted and after a crash.
 func Emptiness(device string) (blank, fresh bool) {
 	f, err := os.Open(device)
