@@ -82,7 +82,7 @@ func TestA2KillNineKeepsTheBound(t *testing.T) {
 
 // Without a second holder, the deadman's death closes the device, which pets it. The bound check must detect this, and
 // the deadman must have reported that its timeout counts twice.
-func TestA2ClosingPetsWhereNobodyElseHolds(t *testing.T) {
+func TestA2ClosePetsWithoutSecondHolder(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2ClosingPetsWhereNobodyElseHolds)
 }
@@ -166,7 +166,7 @@ func (n *node) stopsCleanly(d *process) {
 	n.alive()
 }
 
-func TestA2SuccessorSeesItsPredecessorGone(t *testing.T) {
+func TestA2SuccessorWaitsForPredecessorExit(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2SuccessorSeesItsPredecessorGone)
 }
@@ -257,7 +257,7 @@ func TestA3StoppedInsideThePet(t *testing.T) {
 }
 
 // A grant that a stopped agent delivers late is refused and does no harm.
-func TestA3GrantCarriedLate(t *testing.T) {
+func TestA3LateGrantIsRefused(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA3GrantCarriedLate)
 }
@@ -447,7 +447,7 @@ func checkHolderLostAndFound(t testing.TB) {
 	}
 }
 
-func TestC1C2ProcessIsPrepared(t *testing.T) {
+func TestC1C2ProcessSetup(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.hold()

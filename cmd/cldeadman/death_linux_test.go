@@ -55,7 +55,7 @@ func checkA2BothHoldersDieUnderALease(t testing.TB) {
 
 // Both processes die on a node that still gets grants: the new deadman opens the device with its first grant, and the
 // node survives.
-func TestA2BothHoldersDieOfAHealthyNode(t *testing.T) {
+func TestA2HealthyNodeSurvivesLossOfBothHolders(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2BothHoldersDieOfAHealthyNode)
 }
@@ -98,7 +98,7 @@ func checkA2BothHoldersDieOfAHealthyNode(t testing.TB) {
 }
 
 // A node that holds nothing is not reset because its deadman was killed.
-func TestA2BothHoldersDieOfAnIdleNode(t *testing.T) {
+func TestA2IdleNodeSurvivesLossOfBothHolders(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2BothHoldersDieOfAnIdleNode)
 }
@@ -196,7 +196,7 @@ func TestB5CleanStopWithNowayout(t *testing.T) {
 }
 
 // The process that pets in the absence of a deadman keeps doing so until the next deadman starts.
-func TestB5RestUntilTheNextDeadman(t *testing.T) {
+func TestB5RestProcessPetsUntilNextDeadman(t *testing.T) {
 	t.Parallel()
 	steady(t, checkB5RestUntilTheNextDeadman)
 }

@@ -62,7 +62,7 @@ func TestWrongCommandLines(t *testing.T) {
 	}
 }
 
-func TestSecondDeadmanOfASocket(t *testing.T) {
+func TestSecondDeadmanOnSocketIsRefused(t *testing.T) {
 	t.Parallel()
 	steady(t, checkSecondDeadmanOfASocket)
 }
@@ -158,7 +158,7 @@ func TestGarbageToAHolder(t *testing.T) {
 	}
 }
 
-func TestHolderThatIsGivenNothingEnds(t *testing.T) {
+func TestIdleHolderExits(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "h")
 	if err := holder.Run(path, 10*time.Millisecond); err == nil || !strings.Contains(err.Error(), "no deadman sent") {
@@ -274,7 +274,7 @@ func (s *notifier) await(t testing.TB, text string) {
 }
 
 // The device is handed over through a service manager's descriptor store.
-func TestA2SystemdStoreHolds(t *testing.T) {
+func TestA2HandoverThroughSystemdStore(t *testing.T) {
 	t.Parallel()
 	steady(t, checkA2SystemdStoreHolds)
 }
@@ -430,7 +430,7 @@ func socketPair(t *testing.T) [2]int {
 	return fds
 }
 
-func TestConnectToNothing(t *testing.T) {
+func TestConnectWithoutDeadman(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()

@@ -302,7 +302,7 @@ func procField(pid int, file, field string) string {
 	return ""
 }
 
-func TestHealthyNodeLivesOn(t *testing.T) {
+func TestHealthyNodeIsNotReset(t *testing.T) {
 	t.Parallel()
 	steady(t, checkHealthyNodeLivesOn)
 }

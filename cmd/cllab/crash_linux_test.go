@@ -50,7 +50,7 @@ func TestPauseStopsEverything(t *testing.T) {
 }
 
 // A process that was stopped before a pause stays stopped after it.
-func TestResumeLeavesTheStoppedAlone(t *testing.T) {
+func TestResumeKeepsStoppedProcessesStopped(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 1})
 	pid := strings.TrimSpace(must(t, l, "node1", "sh", "-c", "sleep 1000 >/dev/null 2>&1 & kill -STOP $!; echo $!"))
 	state := func() string {
@@ -64,7 +64,7 @@ func TestResumeLeavesTheStoppedAlone(t *testing.T) {
 	}
 }
 
-func TestCrashTakesEverythingAtOnce(t *testing.T) {
+func TestCrashReleasesEverythingAtOnce(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 2})
 	startApp(t, l, "node1", ":8080")
 	must(t, l, "node1", helper("addr-add", "10.77.1.100/24", "eth0")...)
@@ -146,7 +146,7 @@ func TestCrashReleasesDisks(t *testing.T) {
 }
 
 // Another process may get the number of a node's loop device between the node's crash and the check of its disks.
-func TestCrashSparesTheNextUserOfALoopDevice(t *testing.T) {
+func TestCrashSparesReusedLoopDevice(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root has loop devices")
 	}
@@ -340,7 +340,7 @@ func TestFenceAgentByItsName(t *testing.T) {
 	}
 }
 
-func TestDaemonsAreKept(t *testing.T) {
+func TestDaemonsAreRestarted(t *testing.T) {
 	l := startLab(t, lab.Options{Bare: true, Nodes: 1})
 	running := func() (agent, deadman lab.DaemonStatus) {
 		st := nodeStatus(t, l, "node1")

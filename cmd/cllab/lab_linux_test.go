@@ -19,7 +19,7 @@ import (
 
 // These tests start real labs. They run as root, and as an ordinary user if the kernel allows unprivileged namespaces.
 
-func TestNodeIsAMachineOfItsOwn(t *testing.T) {
+func TestNodeIsIsolatedFromHost(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Networks: 2})
 	for _, c := range []struct{ argv, want string }{
 		{"hostname", "node2"},
@@ -60,7 +60,7 @@ func TestNodeIsAMachineOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestBootClearsWhatABootClears(t *testing.T) {
+func TestBootClearsVolatileState(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 1})
 	must(t, l, "node1", "sh", "-c", "echo >/run/a; echo >/run/holdfast/b; echo kept >/var/lib/holdfast/c; echo >/dev/shm/d")
 	before := strings.TrimSpace(must(t, l, "node1", "cat", "/run/holdfast/boot_id"))
@@ -304,7 +304,7 @@ func TestProbeReportsOutages(t *testing.T) {
 	}
 }
 
-func TestProbeOfNobody(t *testing.T) {
+func TestProbeWithoutServer(t *testing.T) {
 	l := startLab(t, lab.Options{NoDaemons: true, Nodes: 1})
 	p, err := l.StartProbe("10.77.1.1:9", lab.ProbeOptions{})
 	check(t, err)

@@ -121,7 +121,7 @@ func TestParseAnswer(t *testing.T) {
 	}
 }
 
-func TestChangeOfCable(t *testing.T) {
+func TestCableChanges(t *testing.T) {
 	req := func(op, direction string) lab.Request { return lab.Request{Op: op, Direction: direction} }
 	for _, c := range []struct {
 		steps []lab.Request
@@ -155,7 +155,7 @@ func TestMerge(t *testing.T) {
 }
 
 // The product must be able to read the files that the lab writes for it.
-func TestFilesForTheProduct(t *testing.T) {
+func TestProductAcceptsGeneratedFiles(t *testing.T) {
 	cfg := &lab.Config{Name: "lab", Nodes: 3, Networks: 2, Subnet: "10.9", Profile: "fast", Fence: true}
 	n, err := config.DecodeNode("node.yaml", []byte(nodeFile(cfg, 3)))
 	if err != nil {
@@ -174,7 +174,7 @@ func TestFilesForTheProduct(t *testing.T) {
 	}
 }
 
-func TestDemoFileIsRight(t *testing.T) {
+func TestDemoFileIsValid(t *testing.T) {
 	b, err := os.ReadFile("../../deploy/lab/demo.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestFenceOptions(t *testing.T) {
 }
 
 // The agent reports only what the switch said: silence and nonsense are failures, never "off".
-func TestFenceBelievesOnlyClearAnswers(t *testing.T) {
+func TestFenceAgentRejectsUnclearAnswers(t *testing.T) {
 	for answer, want := range map[string]int{"on\n": fenceOK, "off\n": fenceOff, "ok\n": fenceFailed, "": fenceFailed, "of": fenceFailed,
 		"error no such node\n": fenceFailed, "OFF\n": fenceFailed} {
 		path := filepath.Join(t.TempDir(), "s")
@@ -324,7 +324,7 @@ func TestOverlapNeedsProof(t *testing.T) {
 	}
 }
 
-func TestReportOfAProbe(t *testing.T) {
+func TestProbeReport(t *testing.T) {
 	p := &prober{o: probeOptions{format: "jsonl", threshold: 50 * time.Millisecond, interval: 10 * time.Millisecond}, out: io.Discard}
 	begin := time.Now()
 	p.report = lab.ProbeReport{Begin: begin, Threshold: p.o.threshold}
@@ -368,7 +368,7 @@ func TestReportOfAProbe(t *testing.T) {
 
 // A client that was slow to read its answers has reported a working service as "silent". The next answer must be
 // reported, because a caller may be waiting for it.
-func TestSilenceOfTheClientItself(t *testing.T) {
+func TestProbeReportsAnswerAfterClientStall(t *testing.T) {
 	var out strings.Builder
 	begin := time.Now()
 	p := &prober{o: probeOptions{format: "jsonl", threshold: 50 * time.Millisecond, interval: 10 * time.Millisecond}, out: &out, last: begin, begun: begin}

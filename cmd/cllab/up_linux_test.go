@@ -19,7 +19,7 @@ import (
 )
 
 // A lab leaves nothing behind, however it ends.
-func TestNothingIsLeft(t *testing.T) {
+func TestLabLeavesNothingBehind(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		end  func(t *testing.T, l *lab.Lab, supervisor, keeper int)
@@ -91,7 +91,7 @@ func parentOf(t *testing.T, pid int) int {
 }
 
 // If two callers start a lab of the same name at once, one succeeds and the other gets the reason.
-func TestTwoStartOneLab(t *testing.T) {
+func TestConcurrentUpStartsOneLab(t *testing.T) {
 	base := t.TempDir()
 	results := make(chan error, 2)
 	for range 2 {
@@ -170,7 +170,7 @@ func TestThirtyTwoNodes(t *testing.T) {
 	}
 }
 
-func TestUpSaysWhatIsMissing(t *testing.T) {
+func TestUpReportsMissingPrerequisites(t *testing.T) {
 	alone := filepath.Join(t.TempDir(), "cllab")
 	b, err := os.ReadFile(program)
 	check(t, err)

@@ -71,7 +71,7 @@ type notes []string
 
 func (n *notes) say(format string, args ...any) { *n = append(*n, fmt.Sprintf(format, args...)) }
 
-func TestTheDaemonIsAskedOnceASecond(t *testing.T) {
+func TestStatusIsCachedForOneSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked, failure := 0, error(nil)
 		var said notes
@@ -107,7 +107,7 @@ func TestTheDaemonIsAskedOnceASecond(t *testing.T) {
 	})
 }
 
-func TestItTriesAgainAndSaysSoOnce(t *testing.T) {
+func TestRetriesAndLogsErrorOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var said notes

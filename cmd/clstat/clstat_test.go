@@ -57,7 +57,7 @@ func text(v view) string {
 	return b.String()
 }
 
-func TestPictures(t *testing.T) {
+func TestScreenLayouts(t *testing.T) {
 	st, stale, none := c1(), c1(), c1()
 	age := 12.0
 	stale.Cluster.AgeSeconds = &age
@@ -87,7 +87,7 @@ func TestPictures(t *testing.T) {
 	}
 }
 
-func TestEveryWordOfStates(t *testing.T) {
+func TestAllStateNames(t *testing.T) {
 	for state, want := range map[string]string{api.NodeNormal: "UP", api.NodeOffline: "DOWN", api.NodeSilent: api.Unknown, api.NodeIsolated: api.Unknown, api.NodeDead: "DOWN",
 		api.NodeJoining: "JOINING", api.NodeQuarantined: "DOWN", api.NodeUnmanaged: "UP", "": api.Unknown, "SOMETHING NEW": api.Unknown} {
 		if got := nodeState(&api.Node{State: state}); got != want {
@@ -283,7 +283,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-func TestLiveShowsThatTheDaemonIsGone(t *testing.T) {
+func TestLiveReportsLostDaemon(t *testing.T) {
 	r := start(t)
 	x := open(t, r, options{}, 100, 30)
 	x.until("SubState: STABLE")
@@ -308,7 +308,7 @@ func TestLiveRefreshAsksAtOnce(t *testing.T) {
 	<-x.done
 }
 
-func TestLiveEndsWithTheTerminal(t *testing.T) {
+func TestLiveExitsWhenTerminalCloses(t *testing.T) {
 	x := open(t, start(t), options{}, 80, 24)
 	if err := x.PostEvent(tcell.NewEventError(io.EOF)); err != nil {
 		t.Fatal(err)
@@ -316,7 +316,7 @@ func TestLiveEndsWithTheTerminal(t *testing.T) {
 	<-x.done
 }
 
-func TestLiveEndsForAnotherCluster(t *testing.T) {
+func TestLiveExitsOnWrongCluster(t *testing.T) {
 	x := open(t, start(t), options{name: "c2"}, 80, 24)
 	if err := <-x.done; err == nil || !strings.Contains(err.Error(), "c1") {
 		t.Errorf("got %v", err)

@@ -180,7 +180,7 @@ func (m *bareMachine) script(name, text string) {
 }
 
 // The daemon starts on AIX with a node file that has no boot or access settings, as the preceding check predicts.
-func TestTheDaemonComesUpOnAIX(t *testing.T) {
+func TestDaemonStartsOnAIX(t *testing.T) {
 	m := newMachine(t)
 	file := m.file(m.playAIX()...)
 	status, out := m.run("--check", "--config", file)
@@ -201,7 +201,7 @@ func TestTheDaemonComesUpOnAIX(t *testing.T) {
 }
 
 // Go's timers follow the wall clock on AIX.
-func TestTheCheckAsksForAClockThatIsNotSetBack(t *testing.T) {
+func TestCheckRequiresNonSteppingClock(t *testing.T) {
 	for ps, want := range map[string]string{"echo '4711 root A 10:00 xntpd /usr/sbin/xntpd'": "may set the clock back", "exit 0": "no time service runs"} {
 		m := newMachine(t)
 		file := m.file(m.playAIX()...)
@@ -213,7 +213,7 @@ func TestTheCheckAsksForAClockThatIsNotSetBack(t *testing.T) {
 }
 
 // The check reports a missing prerequisite in one sentence, and a daemon that fails to start prints the same one.
-func TestTheCheckAndTheDaemonSayTheSame(t *testing.T) {
+func TestCheckAndDaemonReportSameError(t *testing.T) {
 	m := newMachine(t)
 	aix := m.playAIX()
 	if err := os.WriteFile(m.dir+"/file", nil, 0o600); err != nil {
@@ -253,7 +253,7 @@ func TestTheCheckAndTheDaemonSayTheSame(t *testing.T) {
 }
 
 // A process that occupies the metrics port does not keep the node from working.
-func TestTheDaemonComesUpWithoutItsMetricsPort(t *testing.T) {
+func TestDaemonStartsWithMetricsPortInUse(t *testing.T) {
 	m := newMachine(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -268,7 +268,7 @@ func TestTheDaemonComesUpWithoutItsMetricsPort(t *testing.T) {
 }
 
 // The check also covers resources that the daemon needs only as a cluster member.
-func TestTheCheckTriesPortsAndWatchdog(t *testing.T) {
+func TestCheckCoversPortsAndWatchdog(t *testing.T) {
 	m := newMachine(t)
 	taken, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", m.port+1))
 	if err != nil {

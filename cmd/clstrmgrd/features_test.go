@@ -10,7 +10,7 @@ import (
 )
 
 // A daemon does not start if its server lacks a handler for a call.
-func TestEveryCallIsAnswered(t *testing.T) {
+func TestEveryCallHasHandler(t *testing.T) {
 	node := &config.Node{Name: "n1", StateDir: t.TempDir(), RunDir: t.TempDir(), LogDir: t.TempDir()}
 	a, err := agent.New(agent.Options{Node: node, BootID: "boot", Features: features})
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // Pipes that nobody reads stand in for a stalled log disk and a stalled journal.
-func TestNobodyWaitsForTheLogOrTheJournal(t *testing.T) {
+func TestStalledLogOrJournalDoesNotBlock(t *testing.T) {
 	node := &config.Node{LogDir: t.TempDir()}
 	path := filepath.Join(node.LogDir, "log", "debug")
 	if os.Mkdir(filepath.Dir(path), 0o700) != nil || syscall.Mkfifo(path, 0o600) != nil {

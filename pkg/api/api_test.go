@@ -100,7 +100,7 @@ func TestStale(t *testing.T) {
 	}
 }
 
-func TestTextOfInstances(t *testing.T) {
+func TestInstanceText(t *testing.T) {
 	for want, i := range map[string]Instance{
 		"ONLINE": {State: GroupOnline}, "OFFLINE DUE TO LACK OF NODE": {State: GroupOffline, Due: DueLackOfNode}, "TEMP ERROR": {State: GroupTempError},
 		"UNKNOWN": {}, "ERROR": {State: GroupError, Due: DueFallover},

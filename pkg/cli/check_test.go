@@ -68,7 +68,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckForPrograms(t *testing.T) {
+func TestCheckMachineReadableOutput(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(func(st *api.Status) { st.Groups[0].Suspended, st.Groups[1].Wanted = true, api.GroupOffline })
 	var out check.Checked

@@ -64,7 +64,7 @@ func (l *lab) plan(ctx context.Context, plan string, more ...string) outcome {
 	return l.call(ctx, session.Env{Name: "clmgr"}, append([]string{"-f", "test", "cluster", "PLAN=" + file}, more...)...)
 }
 
-func TestPlanPutsBackInstancesOfConcurrentGroups(t *testing.T) {
+func TestPlanRestoresConcurrentGroupInstances(t *testing.T) {
 	l := newLab(t)
 	l.backend.SetYAML(twoGroups + "  - {name: all, nodes: [node1, node2], startup: OAAN, fallover: BO, fallback: NFB}\n")
 	l.backend.Change(func(st *api.Status) {
@@ -78,7 +78,7 @@ func TestPlanPutsBackInstancesOfConcurrentGroups(t *testing.T) {
 }
 
 // A test that does nothing has not passed.
-func TestPlanStopsOnlyWhatIsThere(t *testing.T) {
+func TestPlanStepFailsWithNothingToStop(t *testing.T) {
 	l := newLab(t)
 	l.comply(nil)
 	if got := l.plan(t.Context(), "RG_OFFLINE,rg1,node2"); got.status != exit.Failed || !strings.Contains(got.out, "FAILED") || !strings.Contains(got.out, "nothing to stop") {
@@ -87,7 +87,7 @@ func TestPlanStopsOnlyWhatIsThere(t *testing.T) {
 }
 
 // A group that was briefly on two nodes fails the test, even if all is well at the end.
-func TestPlanSeesAGroupOnTwoNodes(t *testing.T) {
+func TestPlanDetectsGroupOnTwoNodes(t *testing.T) {
 	l := newLab(t)
 	var twice atomic.Bool
 	l.backend.OnWait = func(uint64) { // clmgr waits for a change, so it has seen the group on both nodes
@@ -110,7 +110,7 @@ func TestPlanSeesAGroupOnTwoNodes(t *testing.T) {
 }
 
 // Later tests still expect the groups that a failed test left offline.
-func TestPlanGoesOnWantingWhatWasThere(t *testing.T) {
+func TestPlanKeepsExpectationsAfterFailedTest(t *testing.T) {
 	l := newLab(t)
 	l.comply(func(r api.Request) (api.Reply, bool) {
 		if len(r.Groups) > 0 {
@@ -148,7 +148,7 @@ func TestPlanInterruptedWhileANodeStops(t *testing.T) {
 }
 
 // A node that stays down does not keep clmgr or the nodes from restoring the other nodes and the groups.
-func TestPlanWithANodeThatStaysAway(t *testing.T) {
+func TestPlanRestoresDespiteAbsentNode(t *testing.T) {
 	l := newLab(t)
 	l.comply(func(r api.Request) (api.Reply, bool) {
 		if r.Op == api.OpStop {
@@ -169,7 +169,7 @@ func TestPlanWithANodeThatStaysAway(t *testing.T) {
 }
 
 // Listing what would be done is not an error; being unable to ask for confirmation is.
-func TestPlanNeedsAWord(t *testing.T) {
+func TestPlanRequiresConfirmation(t *testing.T) {
 	l := newLab(t)
 	l.comply(nil)
 	if got := l.run("test", "cluster", "PLAN=nosuch"); got.status != exit.NotFound || !strings.Contains(got.errors, "PLAN=nosuch is not default, and could "+

@@ -163,7 +163,7 @@ func TestReleasedColonFieldsStayInPlace(t *testing.T) {
 	}
 }
 
-func TestOnlyAFieldAtTheEndMovesNothing(t *testing.T) {
+func TestOnlyAppendedFieldsKeepPositions(t *testing.T) {
 	for now, want := range map[string]int{"a:b:c": 0, "a:b:c:d": 0, "a:x:b:c": 2, "a:c:b": 2, "a:b": 3, "a:b:cd": 3} {
 		if got := movedField("a:b:c", now); got != want {
 			t.Errorf("a:b:c to %s: field %d has moved, want %d", now, got, want)

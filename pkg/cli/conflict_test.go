@@ -35,7 +35,7 @@ func refusedLate() (api.Reply, error) {
 }
 
 // When two administrators make changes at once, the second is told what the first changed.
-func TestTheSecondIsToldWhatTheFirstHasChanged(t *testing.T) {
+func TestConflictReportsConcurrentChange(t *testing.T) {
 	set := func(group string, priority int) func(*cluster.Definition) {
 		return func(d *cluster.Definition) { d.Group(group).Priority = priority }
 	}
@@ -76,7 +76,7 @@ func TestTheSecondIsToldWhatTheFirstHasChanged(t *testing.T) {
 }
 
 // A file replaces the whole definition, but must not silently undo a change made after its plan was shown.
-func TestApplyDoesNotUndoWhatItsPlanDidNotShow(t *testing.T) {
+func TestApplyKeepsChangesMadeAfterPlan(t *testing.T) {
 	l := newLab(t)
 	d := l.def()
 	d.Group("rg1").Priority = 3
@@ -96,7 +96,7 @@ func TestApplyDoesNotUndoWhatItsPlanDidNotShow(t *testing.T) {
 }
 
 // A conflict after a lost answer may be with the change itself, so the change is not retried.
-func TestAConflictAfterALostAnswerIsUnknown(t *testing.T) {
+func TestConflictAfterLostAnswerIsNotRetried(t *testing.T) {
 	l := newLab(t)
 	calls := 0
 	l.backend.OnDefinition = func(api.Caller, api.DefinitionChange) (api.Reply, error) {

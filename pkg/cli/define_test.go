@@ -66,7 +66,7 @@ func TestDefinitionByCommands(t *testing.T) {
 }
 
 // Bad input gives a clear message and the documented status, and changes nothing.
-func TestBadInputOfDefinitions(t *testing.T) {
+func TestInvalidDefinitionInput(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
 		status int
@@ -133,7 +133,7 @@ func TestSetPolicies(t *testing.T) {
 	}
 }
 
-func TestAnEditIsMadeAgainWhenAnotherCameFirst(t *testing.T) {
+func TestEditIsRetriedAfterConflict(t *testing.T) {
 	l := newLab(t)
 	var once sync.Once
 	l.backend.OnDefinition = func(_ api.Caller, c api.DefinitionChange) (api.Reply, error) {
@@ -155,7 +155,7 @@ func TestAnEditIsMadeAgainWhenAnotherCameFirst(t *testing.T) {
 	}
 }
 
-func TestAChangeThatChangesNothingIsNotSent(t *testing.T) {
+func TestNoOpChangeIsNotSent(t *testing.T) {
 	l := newLab(t)
 	got := l.run("modify", "rg", "rg1", "FALLBACK=nfb")
 	if _, version := l.backend.YAML(); got.status != 0 || version != 1 || !strings.Contains(got.out, "nothing had to be done") {
@@ -278,7 +278,7 @@ func TestVerify(t *testing.T) {
 }
 
 // Without a cluster, a file is verified without checking any nodes.
-func TestVerifyOfAFileWithoutACluster(t *testing.T) {
+func TestVerifyFileWithoutCluster(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnVerify = func(api.Caller, api.VerifyRequest) (api.VerifyReport, error) {
 		return api.VerifyReport{}, api.Errorf(api.CodeNotConfigured, "does not belong to a cluster")
@@ -300,7 +300,7 @@ func TestVerifyOfAFileWithoutACluster(t *testing.T) {
 	}
 }
 
-func TestHelpOfChecks(t *testing.T) {
+func TestHelpForChecks(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("help", "checks"); got.status != 0 || !strings.Contains(got.out, "V1202 ERROR") {
 		t.Errorf("%d %q", got.status, got.out)
@@ -314,7 +314,7 @@ func TestHelpOfChecks(t *testing.T) {
 }
 
 // Probing what runs on a machine may take longer than any other wait on a settled cluster.
-func TestFoundingWaitsForASlowNode(t *testing.T) {
+func TestAddClusterWaitsForSlowNode(t *testing.T) {
 	l := newLab(t)
 	known := func(incarnation uint64) {
 		l.backend.Change(func(st *api.Status) { st.Nodes[0].Incarnation = incarnation })
@@ -330,7 +330,7 @@ func TestFoundingWaitsForASlowNode(t *testing.T) {
 	}
 }
 
-func TestFoundAndJoin(t *testing.T) {
+func TestCreateAndJoinCluster(t *testing.T) {
 	l := newLab(t)
 	var asked api.CreateCluster
 	l.backend.OnCreate = func(c api.CreateCluster) (api.CreateClusterReply, error) {
@@ -477,7 +477,7 @@ func TestWithoutACluster(t *testing.T) {
 	}
 }
 
-func TestNamesThatDoNotExistAreNotSent(t *testing.T) {
+func TestUnknownNamesAreNotSent(t *testing.T) {
 	l := newLab(t)
 	for _, line := range []string{"move rg rg9 NODE=node1", "move rg rg1 NODE=node9", "online rg rg9", "offline rg rg1,rg9", "start node node9",
 		"stop cluster NODES=node9", "start cluster c2", "clear rg rg9", "clear node node9", "suspend rg rg9", "-f confirm node_down node9", "unset priority rg9",

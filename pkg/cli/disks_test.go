@@ -63,7 +63,7 @@ hdisk0          00c0000000000a02   rootvg          active         50GiB  node2
 
 // A disk given by its local name is passed on by its cluster-wide identifier. Nothing is done unless the name
 // identifies exactly one disk.
-func TestDisksByTheirShortNames(t *testing.T) {
+func TestShortDiskNamesAreResolved(t *testing.T) {
 	l, asked := diskLab(t)
 	const begin = "add file_system one MOUNT_POINT=/one VOLUME_GROUP=newvg SIZE=1G RESOURCE_GROUP=rg1 PHYSICAL_VOLUMES="
 	for disks, want := range map[string]string{"hdisk1": "hdisk1 is not the same disk on each node", "hdisk8": "no node has a disk hdisk8", "hdisk9": "chdev -l hdisk9 -a pv=yes"} {

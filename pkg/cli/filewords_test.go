@@ -65,7 +65,7 @@ func fieldsOf(t reflect.Type) func(func(reflect.StructField) bool) {
 	}
 }
 
-func TestTypedAsTheFileSpellsIt(t *testing.T) {
+func TestClusterFileSpellingIsAccepted(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{"add application_controller app START_SCRIPT=/a/start start_args='x y' STOP_SCRIPT=/a/stop", "STARTSCRIPT=/a/start x y|STOPSCRIPT=/a/stop"},
 		{"add dependency SAME_NODE=rg1,rg2", "SAME=NODE|GROUPS=rg1,rg2"},

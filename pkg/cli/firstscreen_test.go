@@ -73,7 +73,7 @@ func typed(t *testing.T, line string) (*session.Command, *grammar.Target) {
 	return cmd, tg
 }
 
-func TestHelpOfClasses(t *testing.T) {
+func TestHelpForClasses(t *testing.T) {
 	l := newLab(t)
 	for line, want := range map[string]string{
 		"help rg": "resource_group (", "help RESOURCE_GROUP": "NODES=node[,node]", "help application_c": "clmgr add application_controller db START_SCRIPT=",

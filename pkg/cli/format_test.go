@@ -10,7 +10,7 @@ import (
 )
 
 // Without a name, the next unformatted volume is formatted, and its file is created if necessary.
-func TestFormatTheVolumeThatIsDue(t *testing.T) {
+func TestFormatDefaultsToUnformattedVolume(t *testing.T) {
 	l := newLab(t)
 	yaml, _ := l.backend.YAML()
 	missing := t.TempDir() + "/repo.vol"

@@ -14,7 +14,7 @@ import (
 )
 
 // One command in PowerHA's syntax creates two nodes and their volume.
-func TestTwoNodesWithTheirVolume(t *testing.T) {
+func TestAddTwoNodeClusterWithRepository(t *testing.T) {
 	l := newLab(t)
 	var asked api.CreateCluster
 	l.backend.OnCreate = func(c api.CreateCluster) (api.CreateClusterReply, error) {
@@ -50,7 +50,7 @@ func TestTwoNodesWithTheirVolume(t *testing.T) {
 	}
 }
 
-func TestAddressesOfANewCluster(t *testing.T) {
+func TestNewClusterAddresses(t *testing.T) {
 	addrs := func(s string) (out []netip.Addr) {
 		for f := range strings.FieldsSeq(s) {
 			out = append(out, netip.MustParseAddr(f))
@@ -104,7 +104,7 @@ func TestNoTokenWithoutAnAddress(t *testing.T) {
 
 // On a terminal the token is printed unbroken on its own line, however narrow the terminal. A script gets the first
 // release's line.
-func TestTheTokenHasALineOfItsOwn(t *testing.T) {
+func TestTokenIsPrintedOnOwnLine(t *testing.T) {
 	l := newLab(t)
 	long := strings.Repeat("a-b.c_D", 60)
 	l.backend.OnToken = func(n api.NewToken) (api.JoinToken, error) { return api.JoinToken{Node: n.Node, Token: long}, nil }
@@ -118,7 +118,7 @@ func TestTheTokenHasALineOfItsOwn(t *testing.T) {
 }
 
 // Joining reads the token from standard input, and also accepts the whole printed line.
-func TestTheTokenIsRead(t *testing.T) {
+func TestJoinReadsTokenFromStdin(t *testing.T) {
 	l := newLab(t)
 	var joined api.Join
 	l.backend.OnJoin = func(j api.Join) (api.Reply, error) { joined = j; return api.Reply{}, nil }
@@ -133,7 +133,7 @@ func TestTheTokenIsRead(t *testing.T) {
 	}
 }
 
-func TestTypedProblems(t *testing.T) {
+func TestErrorsUseCommandLineTerms(t *testing.T) {
 	l := newLab(t)
 	for line, want := range map[string]string{
 		"add service_ip svc2 ADDRESS=10.9.9.9 NETWORK=net1": "ERROR: service_ip svc2: ADDRESS=10.9.9.9: 10.9.9.9 is not in the subnet",

@@ -108,7 +108,7 @@ func TestBadGrammar(t *testing.T) {
 	}
 }
 
-func TestWordsInAnyCaseAndLength(t *testing.T) {
+func TestWordsIgnoreCaseAndAcceptPrefixes(t *testing.T) {
 	for _, line := range []string{"query resource_group rg1", "QUERY RESOURCE_GROUP rg1", "q rg rg1", "ls res rg1", "Show Rg rg1", "que resource rg1", "get RG rg1"} {
 		l := newLab(t)
 		if got := l.run(strings.Fields(line)...); got.status != 0 || !strings.HasPrefix(got.out, `NAME="rg1"`) {
@@ -129,7 +129,7 @@ func TestShortMoves(t *testing.T) {
 }
 
 // No word in the table has two meanings, everything has help, and the help can be printed.
-func TestTableIsSound(t *testing.T) {
+func TestActionTableIsConsistent(t *testing.T) {
 	words := map[string]string{}
 	for i := range grammar.Actions {
 		a := &grammar.Actions[i]
@@ -182,7 +182,7 @@ func TestTableIsSound(t *testing.T) {
 }
 
 // Help can be requested for each action, class and attribute.
-func TestHelpOfEverything(t *testing.T) {
+func TestHelpForEveryActionClassAndAttribute(t *testing.T) {
 	l := newLab(t)
 	ask := func(args ...string) string {
 		got := l.run(args...)

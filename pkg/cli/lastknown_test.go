@@ -108,7 +108,7 @@ func TestToolsWithoutLeader(t *testing.T) {
 	}
 }
 
-func TestNothingIsKnownWithoutDaemon(t *testing.T) {
+func TestToolsWithoutDaemonOrStoredDefinition(t *testing.T) {
 	call, _, _, nodeFile := stoppedNode(t, "cltopinfo", nil)
 	_, away := call.Client.Status(t.Context())
 	if err := call.WithoutDaemon(away, nodeFile); err == nil || !strings.Contains(err.Error(), "no stored definition") {

@@ -108,7 +108,7 @@ func TestNIMLeavesNodesWithGroupsAlone(t *testing.T) {
 }
 
 // An unrecognised machine may be a node with another name in NIM, so the user must identify it.
-func TestNIMDoesNotGuessWhoAMachineIs(t *testing.T) {
+func TestNIMRefusesUnidentifiedMachine(t *testing.T) {
 	l, calls := nimLab(t, func(s *fake.State) { s.Hosts["aix02"] = "10.9.9.9" })
 	for _, c := range []struct {
 		more   string

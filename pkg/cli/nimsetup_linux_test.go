@@ -62,7 +62,7 @@ func TestNIMSetupChecksAndShowsFirst(t *testing.T) {
 	}
 }
 
-func TestNIMSetupGoesOnAfterFailures(t *testing.T) {
+func TestNIMSetupResumesAfterFailures(t *testing.T) {
 	l, line, changes := freshAIX(t,
 		&fake.Fault{Command: "installp", Arg: "-ag", Mode: "lie", Times: 1},
 		&fake.Fault{Command: "nimconfig", Mode: "fail", Times: 1},

@@ -40,7 +40,7 @@ func movedTo2(st *api.Status) {
 }
 
 // The four promised command lines work exactly as written.
-func TestTheFourLines(t *testing.T) {
+func TestPromisedPowerHACommandsWork(t *testing.T) {
 	stopAll := func(st *api.Status) {
 		for i := range st.Nodes {
 			st.Nodes[i].State = api.NodeOffline
@@ -84,7 +84,7 @@ func TestTheFourLines(t *testing.T) {
 	}
 }
 
-func TestModesOfStopAndStart(t *testing.T) {
+func TestStopAndStartModes(t *testing.T) {
 	for line, want := range map[string]string{
 		"stop cluster":                        api.ManageOffline,
 		"stop cluster -m takeover":            api.ManageMove,
@@ -158,7 +158,7 @@ func (l *lab) runOutOfTime(args ...string) (got outcome) {
 	return got
 }
 
-func TestMoveIsNotDoneBeforeThisNodeHasAppliedIt(t *testing.T) {
+func TestMoveWaitsForLocalApply(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(movedTo2) // the wanted state, but from before the command
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) { return api.Reply{Index: 11}, nil }
@@ -168,7 +168,7 @@ func TestMoveIsNotDoneBeforeThisNodeHasAppliedIt(t *testing.T) {
 	}
 }
 
-func TestTimeIsUpNamesWhatIsMissing(t *testing.T) {
+func TestTimeoutListsUnmetConditions(t *testing.T) {
 	l := newLab(t)
 	l.accept(func(st *api.Status) {
 		st.Cluster.State = api.ClusterUnstable
@@ -182,7 +182,7 @@ func TestTimeIsUpNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestASettledClusterWithoutTheEffectIsAFailure(t *testing.T) {
+func TestCommandFailsIfClusterSettlesWithoutEffect(t *testing.T) {
 	l := newLab(t)
 	l.accept(func(st *api.Status) {
 		st.Cluster.State = api.ClusterError
@@ -195,7 +195,7 @@ func TestASettledClusterWithoutTheEffectIsAFailure(t *testing.T) {
 	}
 }
 
-func TestStaleKnowledgeIsNoEffect(t *testing.T) {
+func TestStaleStatusDoesNotSatisfyGoal(t *testing.T) {
 	l := newLab(t)
 	age := 9.0
 	l.accept(func(st *api.Status) { movedTo2(st); st.Cluster.AgeSeconds = &age })
@@ -205,7 +205,7 @@ func TestStaleKnowledgeIsNoEffect(t *testing.T) {
 	}
 }
 
-func TestRefusalsAndErrorsOfTheCluster(t *testing.T) {
+func TestClusterRefusalsAndErrors(t *testing.T) {
 	for _, tc := range []struct {
 		reply  api.Reply
 		err    error
@@ -226,7 +226,7 @@ func TestRefusalsAndErrorsOfTheCluster(t *testing.T) {
 	}
 }
 
-func TestAnElectionIsWaitedThroughWithOneID(t *testing.T) {
+func TestRetriesDuringElectionKeepRequestID(t *testing.T) {
 	l := newLab(t)
 	ids := map[string]int{}
 	l.backend.OnDo = func(_ api.Caller, r api.Request) (api.Reply, error) {
@@ -246,7 +246,7 @@ func TestAnElectionIsWaitedThroughWithOneID(t *testing.T) {
 	}
 }
 
-func TestAnUnknownOutcomeIsSaid(t *testing.T) {
+func TestUnknownOutcomeIsReported(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) {
 		return api.Reply{}, api.Errorf(api.CodeUncertain, "the leader was lost")
@@ -257,7 +257,7 @@ func TestAnUnknownOutcomeIsSaid(t *testing.T) {
 	}
 }
 
-func TestNoWaitSaysSo(t *testing.T) {
+func TestNoWaitIsReported(t *testing.T) {
 	l := newLab(t)
 	l.accept(nil)
 	got := l.run("--no-wait", "move", "rg", "rg1", "NODE=node2")
@@ -271,7 +271,7 @@ func TestNoWaitSaysSo(t *testing.T) {
 	}
 }
 
-func TestInterruptedWaitSaysThatTheCommandGoesOn(t *testing.T) {
+func TestInterruptedWaitReportsCommandContinues(t *testing.T) {
 	l := newLab(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	l.accept(func(st *api.Status) { st.Cluster.State = api.ClusterUnstable })
@@ -282,7 +282,7 @@ func TestInterruptedWaitSaysThatTheCommandGoesOn(t *testing.T) {
 	}
 }
 
-func TestTheClustersOwnConditions(t *testing.T) {
+func TestWaitsForConditionsFromCluster(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) {
 		l.backend.Change(func(st *api.Status) { st.Cluster.AppliedIndex = 11; movedTo2(st) })
@@ -296,7 +296,7 @@ func TestTheClustersOwnConditions(t *testing.T) {
 }
 
 // The waiting line and the list of unmet conditions mention each condition once, however many sources name it.
-func TestWhatIsMissingIsSaidOnce(t *testing.T) {
+func TestUnmetConditionsAreListedOnce(t *testing.T) {
 	l := newLab(t)
 	placed := "the operator has placed it on node2"
 	l.backend.OnDo = func(api.Caller, api.Request) (api.Reply, error) {
@@ -403,7 +403,7 @@ func TestStartAtHomeFailsWhenAGroupIsElsewhere(t *testing.T) {
 }
 
 // The status briefly looks settled between a command's log entry and the first resulting decision. That must not count.
-func TestSettledForAMomentIsNotSettled(t *testing.T) {
+func TestBrieflySettledStatusDoesNotCount(t *testing.T) {
 	l := newLab(t)
 	polls := make(chan struct{}, 100)
 	l.backend.OnWait = func(uint64) { polls <- struct{}{} }
@@ -446,7 +446,7 @@ func TestConfirmAsks(t *testing.T) {
 }
 
 // Time spent at a prompt does not count against the command's timeout.
-func TestTheTimeOfAQuestionDoesNotCount(t *testing.T) {
+func TestPromptTimeIsExcludedFromTimeout(t *testing.T) {
 	for _, line := range []string{"confirm node_down node3", "modify rg rg1 PRIORITY=5"} {
 		var got outcome
 		for _, limit := range []time.Duration{300 * time.Millisecond, 2 * time.Second} { // on a busy machine the rest may need longer

@@ -62,7 +62,7 @@ func onlyDocuments(t *testing.T, line, text string) {
 }
 
 // An output form that is no longer or not yet supported is refused, not replaced by another.
-func TestFormsAreNamed(t *testing.T) {
+func TestUnsupportedOutputFormIsRefused(t *testing.T) {
 	l := newLab(t)
 	for _, bad := range []string{"json/2", "yaml/0", "JSON/x"} {
 		if got := l.run("-o", bad, "query", "cluster"); got.status != exit.Incorrect || !strings.Contains(got.errors, "form 1") || got.out != "" {
@@ -87,7 +87,7 @@ func TestManyOperationsInYAML(t *testing.T) {
 
 // YAML output matches JSON output, even for hostile text. Each scalar is parsed here by YAML's own rules, independently
 // of the package that wrote it.
-func TestYAMLSaysWhatJSONSays(t *testing.T) {
+func TestYAMLMatchesJSON(t *testing.T) {
 	l := newLab(t)
 	l.backend.Change(func(st *api.Status) {
 		st.Cluster.Warnings = hostile[:20]
@@ -120,7 +120,7 @@ func TestYAMLSaysWhatJSONSays(t *testing.T) {
 
 // TestOutputFormIsStable pins form 1: these keys of the most widely parsed output are guaranteed. Add lines, but never
 // remove any.
-func TestOutputFormIsKept(t *testing.T) {
+func TestOutputFormIsStable(t *testing.T) {
 	promised := map[string][]string{
 		"Status":       {"version", "instance", "time", "cluster", "nodes", "groups", "networks ?", "pending ?"},
 		"Cluster":      {"name", "uuid", "id ?", "state", "leader", "local_node", "quorum", "repository ?", "age_seconds", "stale_seconds", "definition_version", "unsynced ?", "warnings ?"},

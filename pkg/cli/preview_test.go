@@ -10,7 +10,7 @@ import (
 )
 
 // A user at a terminal sees a preview without a prompt. The output for scripts is unchanged.
-func TestAPersonSeesWhatWillHappen(t *testing.T) {
+func TestPreviewIsShownOnlyOnTerminal(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		env  session.Env

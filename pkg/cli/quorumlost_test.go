@@ -11,7 +11,7 @@ import (
 )
 
 // The names are typed twice, and -f does not replace that.
-func TestRecoverTypesTheNames(t *testing.T) {
+func TestRecoverRequiresRetypedNames(t *testing.T) {
 	l := newLab(t)
 	var got []api.Recover
 	l.backend.OnRecover = func(r api.Recover) (api.Reply, error) {

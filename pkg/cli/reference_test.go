@@ -92,7 +92,7 @@ func TestReferenceHasEverything(t *testing.T) {
 var overstruck = regexp.MustCompile(".\x08")
 
 // TestManualsPassLint checks the manual pages with mandoc, if it is installed, and with man.
-func TestManualsAreSound(t *testing.T) {
+func TestManualsPassLint(t *testing.T) {
 	mandoc, err := exec.LookPath("mandoc")
 	if err != nil {
 		t.Skip("mandoc is not installed")
@@ -118,7 +118,7 @@ func TestManualsAreSound(t *testing.T) {
 }
 
 // No row of the table contradicts the definition's own classes, is duplicated, or names a class that does not exist.
-func TestForeignTableIsSound(t *testing.T) {
+func TestForeignTableIsConsistent(t *testing.T) {
 	var actions []string
 	for i := range grammar.Actions {
 		actions = append(actions, grammar.Actions[i].Name)
@@ -171,7 +171,7 @@ func TestForeignTableIsSound(t *testing.T) {
 }
 
 // Words from PowerHA scripts are accepted with a notice or refused with advice, never silently ignored.
-func TestPowerHAsWords(t *testing.T) {
+func TestPowerHAWordsAreAcceptedOrRefused(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
 		status int
@@ -204,7 +204,7 @@ func TestPowerHAsWords(t *testing.T) {
 }
 
 // PowerHA's options either work or are reported as having no effect.
-func TestOptionsAreNotPassedOver(t *testing.T) {
+func TestOptionsAreNotSilentlyIgnored(t *testing.T) {
 	for _, tc := range []struct {
 		line   string
 		status int
@@ -244,7 +244,7 @@ func TestOptionsAreNotPassedOver(t *testing.T) {
 }
 
 // A class's own TIMEOUT attribute does not set the wait.
-func TestTimeoutOfAClassIsItsOwn(t *testing.T) {
+func TestClassTimeoutDoesNotSetWait(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("add", "method", "m1", "FILE=/ha/m", "TIMEOUT=7"); got.status != 0 {
 		t.Fatal(got)

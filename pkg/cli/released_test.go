@@ -93,7 +93,7 @@ func offers() []string {
 	return slices.Compact(out)
 }
 
-func TestReleasedScriptsGoOnToWork(t *testing.T) {
+func TestReleasedScriptsKeepWorking(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "released.txt"))
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 )
 
 // The advice must not be to start a node that needs to join again.
-func TestRotateCASaysWhatANodeNeeds(t *testing.T) {
+func TestRotateCAAdvisesRejoinOrStart(t *testing.T) {
 	st := &api.Status{Nodes: []api.Node{{Name: "n2", State: api.NodeDead}, {Name: "n3", State: api.NodeDead}}}
 	st.Cluster.CA = api.Authority{Step: api.AuthorityTrust, Waits: []string{"n2", "n3"}, Left: []string{"n3"}}
 	got := caMissing(st, "")

@@ -67,7 +67,7 @@ func TestOutputFitsTheTerminal(t *testing.T) {
 	}
 }
 
-func TestReportsAreBrokenOnce(t *testing.T) {
+func TestReportsAreWrappedOnce(t *testing.T) {
 	r := api.VerifyReport{Findings: []api.Finding{{Check: "V0001", Severity: api.SeverityError, Saw: "something", Why: strings.Repeat("why it matters ", 20),
 		Fix: strings.Repeat("fixing what is wrong ", 20)}}}
 	file := session.ReportText(&r, session.Shown{})
@@ -82,7 +82,7 @@ func TestReportsAreBrokenOnce(t *testing.T) {
 	}
 }
 
-func TestWhereToLookWhenNobodyAnswers(t *testing.T) {
+func TestHintWhenDaemonIsUnreachable(t *testing.T) {
 	var errs bytes.Buffer
 	status := Main(t.Context(), session.Env{Terminal: true, Stderr: &errs, LogDir: "/var/log/holdfast", Getenv: func(string) string { return "" }},
 		[]string{"--socket", "/nonexistent/s", "query", "cluster"})
@@ -119,7 +119,7 @@ func TestColoursOnTerminalsOnly(t *testing.T) {
 }
 
 // A table is written in pieces, a prompt has no newline, and a line that is updated in place is left alone.
-func TestScreenPieces(t *testing.T) {
+func TestScreenHandlesPartialWrites(t *testing.T) {
 	var to bytes.Buffer
 	out := console.NewScreen(&to, 40, false)
 	errs := console.NewScreen(&to, 40, false)

@@ -100,7 +100,7 @@ func TestIncompleteShortFormIsRefused(t *testing.T) {
 }
 
 // A change that stops something prompts on a terminal. In a script it proceeds, and prints its plan on standard error.
-func TestChangesThatStopSomethingAsk(t *testing.T) {
+func TestDisruptiveChangesPrompt(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnDiff = func(api.DefinitionText) (api.Diff, error) {
 		return api.Diff{Changes: []api.Change{{Op: "modify", Class: "resource_group", Name: "rg1", Attr: "PRIORITY", From: "0", To: "7"}},
@@ -186,7 +186,7 @@ func TestShortFormWaitsUntilTheNodesAreReady(t *testing.T) {
 	}
 }
 
-func TestLongFormTellsItsDefaults(t *testing.T) {
+func TestLongFormPrintsDefaults(t *testing.T) {
 	got := newLab(t).run("add", "rg", "web", "NODES=node2,node1", "FALLOVER=FNPN")
 	if got.out != "resource_group web is defined and active on all nodes\n" || strings.Contains(got.errors, "FALLOVER") ||
 		!strings.Contains(got.errors, "waits for its home node node2") || !strings.Contains(got.errors, "FALLBACK=FBHPN") {

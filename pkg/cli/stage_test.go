@@ -48,7 +48,7 @@ func TestStageAndSync(t *testing.T) {
 	}
 }
 
-func TestASyncThatDoesNotVerifyChangesNothing(t *testing.T) {
+func TestSyncChangesNothingIfVerificationFails(t *testing.T) {
 	l := newLab(t)
 	l.backend.OnVerify = func(api.Caller, api.VerifyRequest) (api.VerifyReport, error) {
 		return api.VerifyReport{Findings: []api.Finding{{Check: "V1201", Severity: api.SeverityError, Saw: "there is no /x"}}}, nil
@@ -91,7 +91,7 @@ func TestUndo(t *testing.T) {
 }
 
 // With CHANGES=staged all changes wait, as in PowerHA.
-func TestTheSettingStages(t *testing.T) {
+func TestStagedSettingStagesAllChanges(t *testing.T) {
 	l := newLab(t)
 	if got := l.run("modify", "cluster", "CHANGES=staged"); got.status != 0 || strings.Contains(got.out, "staged.") {
 		t.Fatalf("%d %q %q", got.status, got.out, got.errors)

@@ -119,7 +119,7 @@ func open(t *testing.T, text []byte, connect string) *Client {
 
 // The server must be a node listed in the file, with a certificate from the cluster's CA that is not outdated. At a
 // node's address it must be that node.
-func TestWhoIsTrusted(t *testing.T) {
+func TestServerIdentityIsVerified(t *testing.T) {
 	good, later := newCA(t), time.Now().Add(time.Hour)
 	node := func(n string) string { return "holdfast://" + testUUID + "/" + n }
 	server := x509.ExtKeyUsageServerAuth
@@ -156,7 +156,7 @@ func TestWhoIsTrusted(t *testing.T) {
 }
 
 // A first address that accepts connections but stays silent does not hold up the next.
-func TestASilentNodeIsPassed(t *testing.T) {
+func TestSilentNodeIsSkipped(t *testing.T) {
 	good := newCA(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -172,7 +172,7 @@ func TestASilentNodeIsPassed(t *testing.T) {
 }
 
 // Waiting fails at once if the access is permanently unusable.
-func TestWaitingWithABadAccess(t *testing.T) {
+func TestWaitFailsFastOnInvalidAccess(t *testing.T) {
 	good := newCA(t)
 	n1 := good.serve("holdfast://"+testUUID+"/n1", 5, x509.ExtKeyUsageServerAuth, tls.RequireAndVerifyClientCert)
 	for name, c := range map[string]*Client{
@@ -250,7 +250,7 @@ func keyOf(t *testing.T, c *ca) string {
 
 // Options override the environment, a socket and the network exclude each other, and a node's own daemon takes
 // precedence over a file in the home directory.
-func TestWhere(t *testing.T) {
+func TestConnectionSettingsPrecedence(t *testing.T) {
 	good := newCA(t)
 	home := t.TempDir()
 	if err := os.Mkdir(filepath.Join(home, ".holdfast"), 0o700); err != nil {

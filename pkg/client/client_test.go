@@ -65,7 +65,7 @@ func answer(status int, body string) func(net.Conn) {
 	}
 }
 
-func TestADaemonThatHangsIsAnError(t *testing.T) {
+func TestHungDaemonReturnsError(t *testing.T) {
 	c := daemon(t, func(net.Conn) {})
 	c.silence = 20 * time.Millisecond
 	_, err := c.Status(t.Context())
@@ -80,7 +80,7 @@ func TestADaemonThatHangsIsAnError(t *testing.T) {
 	}
 }
 
-func TestABrokenAnswerIsAnError(t *testing.T) {
+func TestMalformedAnswerReturnsError(t *testing.T) {
 	for name, tc := range map[string]struct {
 		answer func(net.Conn)
 		want   string
@@ -109,7 +109,7 @@ func TestErrorsArriveWhole(t *testing.T) {
 	}
 }
 
-func TestAnAnswerWithoutEndIsBounded(t *testing.T) {
+func TestEndlessAnswerIsBounded(t *testing.T) {
 	c := daemon(t, func(c net.Conn) {
 		fmt.Fprint(c, "HTTP/1.1 200 x\r\nConnection: close\r\n\r\n")
 		chunk := []byte(strings.Repeat(" ", 1<<20))
@@ -147,7 +147,7 @@ func TestSocketIsNamedByTheEnvironment(t *testing.T) {
 }
 
 // A call to a busy daemon is retried for a while, because nothing was done.
-func TestABusyDaemonIsAskedAgain(t *testing.T) {
+func TestBusyDaemonIsRetried(t *testing.T) {
 	var asked atomic.Int32
 	c := daemon(t, func(conn net.Conn) {
 		if asked.Add(1) < 3 {

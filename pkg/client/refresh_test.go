@@ -59,7 +59,7 @@ func (c *ca) newsNode(name string, shown []*x509.Certificate, news func() *api.A
 
 // An access file learns of nodes and of the CA's successor from any authenticated node, but accepts no CA that the
 // previous one has not signed. A read-only file is left unchanged, and the user is notified.
-func TestAccessFileLearns(t *testing.T) {
+func TestAccessFileFollowsNodesAndCA(t *testing.T) {
 	old, next, evil := newCA(t), newCA(t), newCA(t)
 	news := &api.AccessNews{}
 	addr := next.newsNode("n1", []*x509.Certificate{old.heir(next)}, func() *api.AccessNews { return news })

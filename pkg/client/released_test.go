@@ -19,7 +19,7 @@ var releasedFrom = flag.String("released-from", "", "write testdata/released.txt
 
 // Programs written against the first release still compile: everything that packages api and client exported is still
 // there, with the same types. New names, fields and methods are allowed.
-func TestReleasedNamesStay(t *testing.T) {
+func TestReleasedAPIIsPreserved(t *testing.T) {
 	file := filepath.Join("testdata", "released.txt")
 	if *releasedFrom != "" {
 		list := append(exported(t, *releasedFrom, "api"), exported(t, *releasedFrom, "client")...)

@@ -49,7 +49,7 @@ func TestMonitorsReuseTheirCgroup(t *testing.T) {
 
 // A program that prints more than a pipe holds can still exit, whether or not it runs long enough to get its own
 // reader.
-func TestOutputOfAFastProgramIsWhole(t *testing.T) {
+func TestFastProgramOutputIsComplete(t *testing.T) {
 	r := executortest.Runner(t, "")
 	dir := executortest.ScriptDir(t)
 	for name, body := range map[string]string{

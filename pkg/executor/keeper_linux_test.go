@@ -13,7 +13,7 @@ import (
 
 // A daemon that exits immediately because something is missing does not leave an output keeper running for ever, even
 // if it is gone before the keeper can identify its parent.
-func TestAKeeperEndsAfterADaemonThatEndedAtOnce(t *testing.T) {
+func TestKeeperExitsAfterShortLivedDaemon(t *testing.T) {
 	host.Use(host.AIX, t.TempDir()) // there it polls by the clock, which can be faked
 	defer host.Use("", "")
 	t.Setenv(executor.DaemonVariable, "4194305") // no process can have this PID

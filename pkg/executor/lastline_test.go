@@ -2,7 +2,7 @@ package executor
 
 import "testing"
 
-func TestTheLastLineSkipsPointersToOtherLogs(t *testing.T) {
+func TestLastLineSkipsPointersToOtherLogs(t *testing.T) {
 	for output, want := range map[string]string{
 		"mount: /web: wrong fs type, bad option.\n       dmesg(1) may have more information after failed mount system call.\n": "mount: /web: wrong fs type, bad option.",
 		"Job for a.service failed.\nSee \"systemctl status a.service\" and \"journalctl -xeu a.service\" for details.\n":       "Job for a.service failed.",

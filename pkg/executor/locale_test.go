@@ -29,7 +29,7 @@ func TestSiteLocale(t *testing.T) {
 	}
 }
 
-func TestParsedOutputKeepsTheCLocale(t *testing.T) {
+func TestParsedCommandsUseCLocale(t *testing.T) {
 	t.Setenv("LANG", "de_DE.UTF-8")
 	for _, c := range []Command{{Trusted: true}, {Scope: Scope{Kind: "fence"}}, {Op: "meta-data"}} {
 		if got := c.locale(); !slices.Equal(got, []string{"LC_ALL=C"}) {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
-func TestTheDebugLogHasNoSecretOfAProgram(t *testing.T) {
+func TestDebugLogContainsNoProgramSecrets(t *testing.T) {
 	for _, status := range []string{"0", "3"} {
 		var log bytes.Buffer
 		logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -73,7 +73,7 @@ func eventually(t *testing.T, what string, f func() bool) {
 
 // An application that prints endlessly at full speed neither fills the disk nor notices the limit, even with no daemon
 // running.
-func TestOutputHasALimitThatItsWriterDoesNotFeel(t *testing.T) {
+func TestOutputLimitDoesNotAffectWriter(t *testing.T) {
 	disk := smallDisk(t, 2048) // room for writes while a busy machine delays the keeper
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), OutputDir: disk, Node: "n1"})
 	if err != nil {
@@ -120,7 +120,7 @@ func TestOutputHasALimitThatItsWriterDoesNotFeel(t *testing.T) {
 }
 
 // An application starts even if its output cannot be stored.
-func TestAFullDiskOfOutputsKeepsNoApplicationFromStarting(t *testing.T) {
+func TestFullOutputDiskDoesNotBlockStart(t *testing.T) {
 	disk := smallDisk(t, 1)
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), OutputDir: disk + "/output", Node: "n1"})
 	if err != nil {
@@ -141,7 +141,7 @@ func TestAFullDiskOfOutputsKeepsNoApplicationFromStarting(t *testing.T) {
 }
 
 // The newest keeper takes over and the previous one exits. A keeper whose daemon is gone exits when no writer is left.
-func TestOneProcessKeepsTheOutputs(t *testing.T) {
+func TestOnlyNewestOutputKeeperRuns(t *testing.T) {
 	dir := t.TempDir()
 	first := keep(t, dir)
 	keep(t, dir)
@@ -186,7 +186,7 @@ func TestRetireOutputs(t *testing.T) {
 }
 
 // Applications get the system's default umask and core limit for services, not the daemon's own.
-func TestChildrenInheritNothingOfTheDaemonsService(t *testing.T) {
+func TestChildrenGetDefaultUmaskAndCoreLimit(t *testing.T) {
 	dir := executortest.ScriptDir(t)
 	script := executortest.Script(t, dir, "look", "umask >"+dir+"/seen; ulimit -c >>"+dir+"/seen; grep -h Umask /proc/$PPID/task/*/status >"+dir+"/daemon")
 	cmd := exec.Command("/bin/sh", "-c", "ulimit -c 0; umask 077; exec "+os.Args[0])

@@ -60,7 +60,7 @@ func TestChildrenRunNormally(t *testing.T) {
 	}
 }
 
-func TestRecoverEndsMonitorsOfAnEarlierDaemon(t *testing.T) {
+func TestRecoverKillsMonitorsOfEarlierDaemon(t *testing.T) {
 	modes(t, func(t *testing.T, root string) {
 		state, dir := t.TempDir(), executortest.ScriptDir(t)
 		script := executortest.Script(t, dir, "monitor", `echo $$ >`+dir+`/pid; echo >`+dir+`/fifo; sleep 1000`)

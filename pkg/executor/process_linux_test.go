@@ -16,7 +16,7 @@ import (
 
 // A process that executes one program after another is always visible, even during an exec. Otherwise a newly started
 // application could be reported as stopped.
-func TestMarkedSeesAProcessThatExecutes(t *testing.T) {
+func TestMarkedFindsProcessDuringExec(t *testing.T) {
 	script := filepath.Join(t.TempDir(), "again")
 	if err := os.WriteFile(script, []byte("#!/bin/sh\nexec \"$0\"\n"), 0o755); err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestMarkedSeesAProcessThatExecutes(t *testing.T) {
 }
 
 // Exited processes, processes without an environment and kernel threads have no owner, and cause no long wait.
-func TestEnvironmentOfThoseWithoutOne(t *testing.T) {
+func TestMissingEnvironmentCausesNoLongWait(t *testing.T) {
 	cmd := exec.Command("/usr/bin/env", "-i", "/bin/sleep", "100")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -129,7 +129,7 @@ func TestStopLeavesNothingBehindAndStartKeepsItsProcesses(t *testing.T) {
 
 // A process that a successful monitor leaves behind outside its session is gone when the run returns. A monitor that
 // leaves nothing behind leaves no cgroup either.
-func TestAMonitorLeavesNobodyBehind(t *testing.T) {
+func TestMonitorLeavesNoProcessesBehind(t *testing.T) {
 	r := executortest.Runner(t, "")
 	dir := executortest.ScriptDir(t)
 	for i, body := range []string{`setsid sleep 1000 >/dev/null 2>&1 & echo $! >` + dir + `/pid`, `(setsid sh -c "sleep 1000" >/dev/null 2>&1 &)`, `:`} {
@@ -166,7 +166,7 @@ func TestConfigTooLongIsRaisedAndRepeated(t *testing.T) {
 }
 
 // The delay before config_too_long can be changed at run time, for commands without their own.
-func TestConfigTooLongFollowsTheRunner(t *testing.T) {
+func TestConfigTooLongDelayCanChangeAtRunTime(t *testing.T) {
 	r := executortest.Runner(t, "")
 	dir := executortest.ScriptDir(t)
 	fifo := filepath.Join(dir, "fifo")
@@ -213,7 +213,7 @@ func TestPrivateOutputIsNotLogged(t *testing.T) {
 }
 
 // A failing script's last line becomes part of a public message that is also emailed, so passwords are removed from it.
-func TestAFailingScriptPublishesNoPassword(t *testing.T) {
+func TestFailingScriptLeaksNoPassword(t *testing.T) {
 	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), Node: "n1"})
 	must(t, err)
 	t.Cleanup(r.Close)
@@ -278,7 +278,7 @@ func startDaemon(t *testing.T, dir, root, script string) *exec.Cmd {
 	return cmd
 }
 
-func TestA8AnOrphanOfAKilledDaemonIsEndedBeforeItsGroupIsReported(t *testing.T) {
+func TestA8OrphanIsKilledBeforeGroupIsReported(t *testing.T) {
 	modes(t, func(t *testing.T, root string) {
 		state, dir := t.TempDir(), executortest.ScriptDir(t)
 		script := executortest.Script(t, dir, "start", `setsid sleep 1000 & echo $! >`+dir+`/child; echo $$ >`+dir+`/pid
@@ -310,7 +310,7 @@ func TestA8AnOrphanOfAKilledDaemonIsEndedBeforeItsGroupIsReported(t *testing.T) 
 	})
 }
 
-func TestAnApplicationSurvivesItsDaemon(t *testing.T) {
+func TestApplicationSurvivesDaemon(t *testing.T) {
 	modes(t, func(t *testing.T, root string) {
 		state, dir := t.TempDir(), executortest.ScriptDir(t)
 		script := executortest.Script(t, dir, "start", `sleep 1000 & echo $! >`+dir+`/pid; (echo; sleep 0.2) >`+dir+`/fifo`)
@@ -357,7 +357,7 @@ func TestOnlyAllowedProgramsRun(t *testing.T) {
 	}
 }
 
-func TestCheckScriptNamesTheComponentAndTheFix(t *testing.T) {
+func TestCheckScriptNamesComponentAndFix(t *testing.T) {
 	dir := executortest.ScriptDir(t)
 	good := executortest.Script(t, dir, "good", "")
 	plain := executortest.Script(t, dir, "plain", "")

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
-func TestACommandOutlivesItsLimitOnlyWhileDisksStall(t *testing.T) {
+func TestCommandExceedsTimeoutOnlyDuringDiskStall(t *testing.T) {
 	r, back := executortest.Runner(t, ""), filepath.Join(t.TempDir(), "back")
 	c := executor.Command{Scope: app, Op: "monitor", Path: "/bin/sh", Unrecorded: true, Trusted: true, Timeout: time.Second,
 		Args: []string{"-c", `sleep 2; echo >"$0"`, back}}

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestTombstonesKeepTheirPromise(t *testing.T) {
+func TestTombstonesBlockReleasedGenerations(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "state", "tombstones")
 	ts, err := OpenTombstones(path)
 	if err != nil {
@@ -38,7 +38,7 @@ func TestTombstonesKeepTheirPromise(t *testing.T) {
 	}
 }
 
-func TestTombstonesThatCannotBeReadOrWrittenAreErrors(t *testing.T) {
+func TestTombstoneReadAndWriteFailuresAreErrors(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tombstones")
 	ts, err := OpenTombstones(path)
 	if err != nil {
@@ -160,7 +160,7 @@ func TestHeadTailKeepsStartAndEnd(t *testing.T) {
 	})
 }
 
-func TestEscapedNamesStayApart(t *testing.T) {
+func TestEscapedNamesStayDistinct(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := rapid.String().Draw(t, "a"), rapid.String().Draw(t, "b")
 		x, y := escape(a), escape(b)
@@ -174,7 +174,7 @@ func TestEscapedNamesStayApart(t *testing.T) {
 }
 
 // The loop reads the tombstones in each pass.
-func TestTombstonesAreReadWhileAWriteWaitsForTheDisk(t *testing.T) {
+func TestTombstoneReadsDoNotBlockOnSlowWrite(t *testing.T) {
 	ts, err := OpenTombstones(filepath.Join(t.TempDir(), "tombstones"))
 	if err != nil {
 		t.Fatal(err)

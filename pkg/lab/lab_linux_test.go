@@ -89,7 +89,7 @@ func TestBaseDir(t *testing.T) {
 	}
 }
 
-func TestNobodyThere(t *testing.T) {
+func TestLabNotRunning(t *testing.T) {
 	for _, dir := range []string{filepath.Join(t.TempDir(), "none"), t.TempDir()} {
 		l := Open(dir)
 		if _, err := l.Status(t.Context()); !errors.Is(err, ErrNotRunning) {
@@ -119,7 +119,7 @@ func TestLongDirectory(t *testing.T) {
 	}
 }
 
-func TestCallTellsTheSupervisorsWord(t *testing.T) {
+func TestCallReturnsSupervisorError(t *testing.T) {
 	l := fakeLab(t, t.TempDir(), func(c *net.UnixConn, req Request) {
 		switch req.Node {
 		case "refuse":

@@ -71,7 +71,7 @@ func TestSenderPassesSecretsOnStandardInput(t *testing.T) {
 	}
 }
 
-func TestMissingWorkerIsNoRefusal(t *testing.T) {
+func TestMissingWorkerIsNotTreatedAsRefusal(t *testing.T) {
 	s := NewSender(func(_ context.Context, c executor.Command) executor.Outcome {
 		return executor.Outcome{Exit: -1, Err: &fs.PathError{Op: "fork/exec", Path: c.Path, Err: syscall.ENOENT}}
 	}, nil)

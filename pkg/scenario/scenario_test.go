@@ -139,7 +139,7 @@ func TestTextHasOneLineForEachDecision(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotHoldIsSaid(t *testing.T) {
+func TestFailedExpectationsAreReported(t *testing.T) {
 	for name, c := range map[string]struct{ from, to, want string }{
 		"a wrong state":             {"{node2: ONLINE}", "{node2: OFFLINE}", "app_rg on node2 is ONLINE, not OFFLINE"},
 		"a request that is refused": {"    refused: true\n", "", "the request was to be accepted, but it was refused: group app_rg cannot run"},
@@ -183,7 +183,7 @@ func TestExpectMatchesDueTo(t *testing.T) {
 	}
 }
 
-func TestLiveBeginsWhereTheClusterStands(t *testing.T) {
+func TestLiveStartsFromClusterState(t *testing.T) {
 	doc, err := config.DecodeScenario("test.yaml", []byte(small))
 	if err != nil {
 		t.Fatal(err)
@@ -218,7 +218,7 @@ func TestLiveBeginsWhereTheClusterStands(t *testing.T) {
 
 // In the large scenario, this test counts how often a group returned to the node that it had just left, although
 // nothing that it depends on had moved.
-func TestFieldHasNoNeedlessMove(t *testing.T) {
+func TestLargeScenarioHasNoNeedlessMoves(t *testing.T) {
 	doc, err := config.DecodeScenario("field", read(t, filepath.Join(scenarios, "field-32-nodes-60-groups.yaml")))
 	if err != nil {
 		t.Fatal(err)

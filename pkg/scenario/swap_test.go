@@ -11,7 +11,7 @@ import (
 
 // Groups that may not share a node and fall back automatically never stay in positions that a swap of two would fix,
 // whatever has happened to the nodes. The checker verifies at each start that no two share a node and none is on two.
-func TestNobodyKeepsAnothersPlace(t *testing.T) {
+func TestFallbackSwapsMutuallyExclusiveGroups(t *testing.T) {
 	exchanges := 0
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 7))

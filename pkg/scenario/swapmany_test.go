@@ -11,7 +11,7 @@ import (
 
 // Each of 32 groups has its own node, and all have the same list. No swap is possible, and the planner must not try
 // every combination to find that out: there are 2^31, and the leader plans in its loop.
-func TestManyGroupsWithOneListArePlanned(t *testing.T) {
+func TestSwapSearchScalesToManyGroups(t *testing.T) {
 	d := &cluster.Definition{Name: "c"}
 	var nodes, groups []string
 	for i := range 32 {

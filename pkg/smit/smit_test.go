@@ -169,7 +169,7 @@ func (x *terminal) script() string {
 
 // This test walks the menus. A new class or action fails it until a menu leads there, or elsewhere gives the reason why
 // none does.
-func TestEverythingHasAPlace(t *testing.T) {
+func TestMenusCoverEveryOperation(t *testing.T) {
 	reached, seen := map[string]bool{}, map[string]bool{}
 	var walk func(m *menu)
 	walk = func(m *menu) {
@@ -323,7 +323,7 @@ func TestChange(t *testing.T) {
 }
 
 // Nothing is removed without a second Enter, and a failure is shown with its status.
-func TestSure(t *testing.T) {
+func TestRemovalRequiresConfirmation(t *testing.T) {
 	x := open(t, 80, 24, "delete", "rg")
 	x.until("Remove a Resource Group")
 	x.write("rg1")
@@ -344,7 +344,7 @@ func TestSure(t *testing.T) {
 }
 
 // A prompt from clmgr itself appears on the screen, and answering No cancels the command.
-func TestTheCommandAsks(t *testing.T) {
+func TestCommandPromptIsShown(t *testing.T) {
 	for _, operation := range asks {
 		x := open(t, 80, 24, strings.Fields(operation)...)
 		switch operation {
@@ -400,7 +400,7 @@ func TestEscape(t *testing.T) {
 }
 
 // The menus exit when the terminal is gone, because nobody could leave them.
-func TestTheTerminalGoes(t *testing.T) {
+func TestMenusExitWhenTerminalCloses(t *testing.T) {
 	x := open(t, 80, 24)
 	x.until("Holdfast")
 	if err := x.PostEvent(tcell.NewEventError(io.EOF)); err != nil {

@@ -246,7 +246,7 @@ func TestServicesComeFirst(t *testing.T) {
 }
 
 // An older daemon does not report what the operator wants, so a group that runs nowhere gets only a warning.
-func TestAnOlderDaemon(t *testing.T) {
+func TestOfflineGroupOnOlderDaemonIsWarning(t *testing.T) {
 	st := well()
 	offline(&st.Groups[0])
 	st.Groups[0].Wanted = ""
@@ -287,7 +287,7 @@ WARNING: node3 is down (since 11:40:00)
 }
 
 // The daemon's warning about a missing vote is not repeated after a rule has reported it, and a command is named once.
-func TestNothingIsToldTwice(t *testing.T) {
+func TestProblemsAreNotDuplicated(t *testing.T) {
 	q := api.Quorum{Have: true, Voters: 3, Alive: 2, Needed: 2}
 	st := &api.Status{Nodes: []api.Node{{Name: "a", State: api.NodeNormal}, {Name: "b", State: api.NodeNormal}}, Cluster: api.Cluster{Name: "c", State: api.ClusterStable, Quorum: q, AgeSeconds: new(float64)}}
 	st.Cluster.Warnings = []string{q.Warning()}
@@ -315,7 +315,7 @@ func TestOneMissingStandbyIsOneProblem(t *testing.T) {
 	}
 }
 
-func TestAConcernCountsForItsGroupAndItsNode(t *testing.T) {
+func TestConcernAppliesToGroupAndNode(t *testing.T) {
 	st := well()
 	st.Concerns = []api.Problem{{Code: "not_ready", Severity: api.SeverityError, Class: "file_system", Object: "data", Group: "db_rg", Node: "node1", What: "no disk"}}
 	v := Judge(st)
@@ -329,7 +329,7 @@ func TestAConcernCountsForItsGroupAndItsNode(t *testing.T) {
 	}
 }
 
-func TestASilentNodeIsDatedByItsSilence(t *testing.T) {
+func TestSilentNodeProblemDatesFromSilence(t *testing.T) {
 	st := well()
 	silent(st)
 	st.Nodes[1].State = api.NodeOffline // it still votes, so the advice must not be about it

@@ -78,7 +78,7 @@ func facts(n string, i int) *verify.Facts {
 	}
 }
 
-func TestAHealthyClusterHasNoFindings(t *testing.T) {
+func TestHealthyClusterHasNoFindings(t *testing.T) {
 	r := verify.Run(healthy())
 	for _, f := range r.Findings {
 		t.Errorf("%s %s %s: %s", f.Check, f.Node, f.Object, f.Saw)
@@ -478,7 +478,7 @@ func space(n *verify.Facts, change func(*verify.Space)) {
 }
 
 // Every check must detect its fault, name the node, and give a reason and a fix.
-func TestEveryCheckSeesItsFault(t *testing.T) {
+func TestEveryCheckDetectsItsFault(t *testing.T) {
 	seen := map[string]bool{}
 	for _, c := range verify.Checks() {
 		if seen[c.ID] {
@@ -506,7 +506,7 @@ func TestEveryCheckSeesItsFault(t *testing.T) {
 }
 
 // Facts that a node could not collect are listed, and count as neither passed nor failed.
-func TestWhatWasMissedIsSaid(t *testing.T) {
+func TestMissedFactsAreReported(t *testing.T) {
 	in := healthy()
 	in.Nodes["n2"].Files, in.Nodes["n2"].Missed = nil, map[string]string{"files": "no answer within 4s"}
 	r := verify.Run(in)
@@ -563,7 +563,7 @@ func TestActions(t *testing.T) {
 }
 
 // A logical volume's device is there only where its volume group is active.
-func TestADeviceOfAVolumeGroup(t *testing.T) {
+func TestLogicalVolumeDeviceOnlyWhereActive(t *testing.T) {
 	in := healthy()
 	in.Definition.VolumeGroups = []cluster.VolumeGroup{{Name: "vg"}}
 	in.Definition.ResourceGroups[0].VolumeGroups = []string{"vg"}
@@ -590,7 +590,7 @@ func TestCompareIsQuietWhenNothingChanged(t *testing.T) {
 }
 
 // A node without facts or an empty definition causes neither a panic nor an invented finding about a node.
-func TestNothingIsMadeUpOfMissingFacts(t *testing.T) {
+func TestMissingFactsCauseNoFindings(t *testing.T) {
 	for name, in := range map[string]*verify.Input{"nothing at all": {}, "a definition without nodes": {Definition: &cluster.Definition{},
 		Nodes: map[string]*verify.Facts{"x": {}}}} {
 		for _, f := range verify.Run(in).Findings {
@@ -675,7 +675,7 @@ func TestSharedType(t *testing.T) {
 
 // A node's cluster address does not count as outside the cluster's networks, and a daemon that listens only on its own
 // addresses exposes nothing elsewhere.
-func TestTheClustersPortElsewhere(t *testing.T) {
+func TestClusterPortOutsideClusterNetworks(t *testing.T) {
 	in := healthy()
 	in.Only = func(id string) bool { return id == "V1604" }
 	n := in.Nodes["n2"]

@@ -69,7 +69,7 @@ func TestBrowser(t *testing.T) {
 }
 
 // A move that is started with two clicks happens once, and a node is confirmed to be off with the keyboard alone.
-func TestBrowserOperates(t *testing.T) {
+func TestBrowserRunsOperations(t *testing.T) {
 	w := chromium.Open(t, *pictures)
 	b, c := daemon(t, shop())
 	plans(b, nil)

@@ -220,7 +220,7 @@ func stopwatch(t *testing.T) (elapsed func() time.Duration) {
 }
 
 // The stream delivers changes at once: a crash is on the page within a second.
-func TestACrashShowsAtOnce(t *testing.T) {
+func TestCrashAppearsImmediately(t *testing.T) {
 	b, c := daemon(t, shop())
 	br := enter(t, <-serve(t, Config{Clusters: []Cluster{{Client: c}}}))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -321,7 +321,7 @@ func TestHostileNames(t *testing.T) {
 }
 
 // The pages are inaccessible without the printed address, both to other users of this machine and to other websites.
-func TestWhoIsLetIn(t *testing.T) {
+func TestAccessRequiresPrintedAddress(t *testing.T) {
 	_, c := daemon(t, shop())
 	addresses := serve(t, Config{Clusters: []Cluster{{Client: c}}})
 	first := <-addresses
@@ -417,7 +417,7 @@ func TestSize(t *testing.T) {
 }
 
 // A stale status is never shown as healthy.
-func TestNobodyAnswers(t *testing.T) {
+func TestStaleStatusIsNotShownAsHealthy(t *testing.T) {
 	_, well := daemon(t, shop())
 	lost := shop()
 	age := 60.0

@@ -27,7 +27,7 @@ func (c *counted) Wait(ctx context.Context, since uint64) uint64 {
 }
 
 // The work of a node does not grow with the number of open pages.
-func TestOpenPagesCostANodeNothing(t *testing.T) {
+func TestOpenPagesAddNoDaemonLoad(t *testing.T) {
 	b := &counted{Backend: servertest.New(shop())}
 	b.OnExplain = func(string, string) (api.Explanation, error) {
 		b.calls.Add(1)

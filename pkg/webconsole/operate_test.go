@@ -89,7 +89,7 @@ func (b *browser) await(path, want string) string {
 const moveIt = "1/do?op=move&n=db_rg&to=node2"
 
 // A move is previewed first and runs once, however often the form is submitted.
-func TestAMoveIsShownAndDoneOnce(t *testing.T) {
+func TestMoveIsPreviewedAndRunsOnce(t *testing.T) {
 	b, c := daemon(t, shop())
 	plans(b, nil)
 	track := func(r api.Request, _ *api.Status, _ api.Reply) func(*api.Status) Progress {
@@ -136,7 +136,7 @@ func TestAMoveIsShownAndDoneOnce(t *testing.T) {
 }
 
 // If the cluster has changed, or the operation is forbidden or unknown, the page says so and nothing is done.
-func TestNothingIsDoneUnseen(t *testing.T) {
+func TestOperationRequiresValidPreview(t *testing.T) {
 	b, c := daemon(t, shop())
 	var mu sync.Mutex
 	var say func(*api.Preview) error
@@ -199,7 +199,7 @@ func TestNothingIsDoneUnseen(t *testing.T) {
 }
 
 // Confirming that a node is off requires typing its name.
-func TestConfirmingWantsTheName(t *testing.T) {
+func TestConfirmNodeDownRequiresName(t *testing.T) {
 	b, c := daemon(t, shop())
 	plans(b, nil)
 	b.Change(crash)
@@ -226,7 +226,7 @@ func TestConfirmingWantsTheName(t *testing.T) {
 }
 
 // If the leader dies after the click, the page says what is known, and the same request can be sent again.
-func TestTheOutcomeIsNotKnown(t *testing.T) {
+func TestUnknownOutcomeAllowsResend(t *testing.T) {
 	b, c := daemon(t, shop())
 	plans(b, nil)
 	lost := make(chan struct{})
@@ -255,7 +255,7 @@ func TestTheOutcomeIsNotKnown(t *testing.T) {
 }
 
 // A read-only user gets an explanation and no links to operations.
-func TestAViewerGetsASentence(t *testing.T) {
+func TestViewerIsOfferedNoOperations(t *testing.T) {
 	b, c := daemon(t, shop())
 	b.Own = []api.Answer{api.CallHealth.Of(func(context.Context, api.Nothing) (api.Health, error) { return api.Health{Role: api.RoleView}, nil })}
 	br := enter(t, <-serve(t, Config{Clusters: []Cluster{{Client: c}}}))

@@ -19,7 +19,7 @@ import (
 )
 
 // If the cluster does not answer, nobody is let in, and strangers learn nothing about it.
-func TestTheSharedConsoleRefuses(t *testing.T) {
+func TestSharedConsoleDeniesAccessWithoutCluster(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "none")
 	shared := &Shared{Connect: func(string) *client.Client { return client.New(socket) }}
 	for _, tc := range []struct{ method, path, header, value, want string }{
@@ -50,7 +50,7 @@ func TestTheSharedConsoleRefuses(t *testing.T) {
 	}
 }
 
-func TestARenewedCertificateNeedsNoRestart(t *testing.T) {
+func TestRenewedCertificateNeedsNoRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "site.pem")
 	renew := func(name string) {
 		key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -79,7 +79,7 @@ func TestARenewedCertificateNeedsNoRestart(t *testing.T) {
 }
 
 // The cluster still accepts the login, as it does when it had no leader at the moment of the log-out.
-func TestSharedLogOutHoldsWhenTheClusterCannotEndTheLogin(t *testing.T) {
+func TestSharedLogOutWorksWithoutLeader(t *testing.T) {
 	_, cluster := daemon(t, shop())
 	nobody := client.New(filepath.Join(t.TempDir(), "none"))
 	shared := &Shared{Connect: func(secret string) *client.Client {

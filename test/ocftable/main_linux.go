@@ -2,7 +2,7 @@
 //
 //	make agents-table        (or: go run ./test/ocftable > docs/ocf-agents.md)
 //
-// An agent "runs" when pkg/executor/ocf's TestAgentsOfTheDistribution passes with it here and now; the test is run for that. It
+// An agent "runs" when pkg/executor/ocf's TestDistributionAgentsRunUnmodified passes with it here and now; the test is run for that. It
 // needs root, Debian's packages resource-agents and those of the programs that the agents run, and works in namespaces of its own. Exit
 // status 1: something is missing, and nothing is printed.
 package main
@@ -61,7 +61,7 @@ func run() int {
 
 // agentsThatRun runs the test of the agents, and lists those with which it passes.
 func agentsThatRun(ctx context.Context) ([]string, error) {
-	cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-json", "-run", "^TestAgentsOfTheDistribution$", "./pkg/executor/ocf")
+	cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-json", "-run", "^TestDistributionAgentsRunUnmodified$", "./pkg/executor/ocf")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

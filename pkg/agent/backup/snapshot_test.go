@@ -32,7 +32,7 @@ func (k keeper) EndSnapshot(_ context.Context, r executor.Resource) error {
 
 // A volume group is backed up on the node that holds it. The application waits only for the snapshot, and the snapshot
 // is always removed.
-func TestVolumeGroups(t *testing.T) {
+func TestVolumeGroupBackupUsesSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1", "n2")
 		synctest.Wait()
@@ -93,7 +93,7 @@ func TestVolumeGroups(t *testing.T) {
 	})
 }
 
-func TestTheApplicationIsNotPausedWhileAnotherBackupHasTheVolumeGroup(t *testing.T) {
+func TestApplicationIsNotPausedWhileBackupWaitsForVolumeGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "n1")
 		synctest.Wait()

@@ -59,7 +59,7 @@ func wants(t *testing.T, what, got, want string) {
 
 // A user gets one ID that is unused on every node, both in local files and in the directory service. A node that was
 // down gets the same ID and password later, and no step is repeated.
-func TestUserIsTheSameEverywhere(t *testing.T) {
+func TestUserGetsSameIDOnAllNodes(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c")
 	p := w.people()
 	run := func(node string, c api.AccountChange) {
@@ -91,7 +91,7 @@ c unreachable the node cannot be reached: nothing was done there`)
 }
 
 // If one node would refuse a change, no node applies it, and the result says where the conflict is.
-func TestUserThatCannotBe(t *testing.T) {
+func TestUserRefusedByOneNodeChangesNoNode(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	p := w.people()
 	yes := true
@@ -141,7 +141,7 @@ func TestUserThatCannotBe(t *testing.T) {
 
 // Adding a user where it is missing does not change it where it exists: it stays locked there, with a locked password
 // and a different home.
-func TestAddLeavesTheOthers(t *testing.T) {
+func TestAddUserLeavesExistingAccountsUnchanged(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c")
 	p := w.people()
 	yes := true
@@ -156,7 +156,7 @@ func TestAddLeavesTheOthers(t *testing.T) {
 }
 
 // If one node's command fails, that node is reported, the others complete, and the next attempt finishes the job.
-func TestUserChangesWhereItDiffers(t *testing.T) {
+func TestRetryCompletesPartialUserChange(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	p := w.people()
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "bob", Number: 1600, Primary: "staff", Password: hashOne})
@@ -175,7 +175,7 @@ func TestUserChangesWhereItDiffers(t *testing.T) {
 }
 
 // Each node authorises the caller independently.
-func TestUserNeedsTheRole(t *testing.T) {
+func TestUserChangeRequiresRole(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	w.people()
 	who := api.Caller{User: "op", UID: 7, Role: api.RoleOperate}
@@ -192,7 +192,7 @@ func TestUserNeedsTheRole(t *testing.T) {
 
 // A password hash leaves a node only for a node where the user is being added, and each transfer is recorded. Root's
 // hash never leaves.
-func TestPasswordHashesStayWhereTheyAre(t *testing.T) {
+func TestPasswordHashIsSharedOnlyWhenNeeded(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	w.people()
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "db", Password: hashOne, Number: 5000}, "b")

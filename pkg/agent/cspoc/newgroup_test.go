@@ -66,7 +66,7 @@ func (g *sharedGroup) ask(_ context.Context, node string, q learnGroup) (bool, e
 
 // Two nodes never have a new volume group varied on at once. A failure leaves nothing behind, and an import that may
 // still be running leaves the volume group unused.
-func TestANewVolumeGroupIsOnOneNodeAtATime(t *testing.T) {
+func TestNewVolumeGroupIsActiveOnOneNodeAtATime(t *testing.T) {
 	for _, c := range []struct{ failing, want string }{
 		{"", ""}, {"create", "create failed"}, {"learn n2", "learn n2 failed"}, {"learn n3", "learn n3 failed"}, {"start", "start failed"},
 		{"lose n3", "node n3 may have volume group newvg varied on"},

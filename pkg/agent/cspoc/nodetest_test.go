@@ -12,7 +12,7 @@ import (
 )
 
 // Each node authorises test actions itself. A reset requires an administrator, whatever another node has allowed.
-func TestNodeTestsNeedAnAdministrator(t *testing.T) {
+func TestNodeTestsRequireAdministrator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
 		var did []string
@@ -69,7 +69,7 @@ func TestNodeTestsBreakOneNodeAtATime(t *testing.T) {
 }
 
 // A request for a dependent group is refused until its parent has been requested too.
-func TestGuardAsksAgainForWhatIsRefused(t *testing.T) {
+func TestGuardRetriesRefusedRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var done []string
 		do := func(_ context.Context, _ api.Caller, r api.Request) (api.Reply, error) {
@@ -89,7 +89,7 @@ func TestGuardAsksAgainForWhatIsRefused(t *testing.T) {
 }
 
 // The nodes restart whatever a test has stopped if, and only if, the guard is not cancelled.
-func TestGuardOfATest(t *testing.T) {
+func TestGuardRestartsGroupsUnlessCancelled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a")
 		d := w.all["a"]

@@ -218,7 +218,7 @@ func TestCommandOnNodes(t *testing.T) {
 
 // Arguments reach the program exactly as typed, whatever they contain, because no shell is involved. The test uses the
 // real runner and a real process.
-func TestNoWordReachesAShell(t *testing.T) {
+func TestArgumentsNeverReachShell(t *testing.T) {
 	w := newTestNodes(t, "a")
 	dir := executortest.ScriptDir(t)
 	words := executortest.Script(t, dir, "words", `for w; do printf '[%s]' "$w"; done`)
@@ -280,7 +280,7 @@ func TestCommandRunsOnce(t *testing.T) {
 
 // A daemon that restarts after agreeing to a command does not run it. Whether its predecessor did is reported as
 // unknown.
-func TestCommandAndRestart(t *testing.T) {
+func TestRestartedDaemonRefusesAgreedCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
 		w.all["b"].check = func(string) error { // it agrees, then restarts before the next request
@@ -301,7 +301,7 @@ func TestCommandAndRestart(t *testing.T) {
 }
 
 // If a node goes silent while its command runs, its result is unknown and the operation finishes.
-func TestCommandAndSilence(t *testing.T) {
+func TestSilentNodeYieldsUnknownResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestNodes(t, "a", "b")
 		hold := make(chan struct{})
@@ -472,7 +472,7 @@ func TestFileCollection(t *testing.T) {
 
 // A node that is down is reported, a node whose directory is writable by others refuses, and the third still gets the
 // file.
-func TestFileCollectionInPart(t *testing.T) {
+func TestFileCollectionToleratesPartialFailure(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c", "d")
 	w.files()
 	w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/hosts"}, Source: "a"}}
@@ -496,7 +496,7 @@ func TestFileCollectionInPart(t *testing.T) {
 }
 
 // The state of the source file decides whether anything is sent at all.
-func TestNotSent(t *testing.T) {
+func TestUnusableSourceFileIsNotSent(t *testing.T) {
 	for name, tc := range map[string]struct {
 		make func(w *testNodes, path string)
 		want string
@@ -529,7 +529,7 @@ func TestNotSent(t *testing.T) {
 
 // A copy that is larger than any collected file is backed up and replaced without being compared. A copy that is too
 // large to back up stays in place.
-func TestLargeFormerCopy(t *testing.T) {
+func TestOversizedPreviousCopy(t *testing.T) {
 	w := newTestNodes(t, "a", "b", "c")
 	w.files()
 	w.def.FileCollections = []cluster.FileCollection{{Name: "fc", Files: []string{"/etc/f"}, Source: "a"}}
@@ -571,7 +571,7 @@ func TestLargestCollectedFile(t *testing.T) {
 }
 
 // A member cannot make another write an unlisted file, the product's own files, or content other than it announced.
-func TestPutFileIsClosed(t *testing.T) {
+func TestPutFileRejectsUnlistedFilesAndWrongContent(t *testing.T) {
 	w := newTestNodes(t, "a", "b")
 	w.files()
 	own := "/var/lib/holdfast/identity/ca-key.pem"

@@ -76,7 +76,7 @@ func writeAll(t testing.TB, dir string, files map[string]string) {
 
 // The archive of a node that is not (or no longer) in a cluster contains its logs, the tails of long logs, and system
 // information. It contains no secrets: no password, and no line of the identity's keys, even if a log has one.
-func TestLogsWithoutSecrets(t *testing.T) {
+func TestLogArchiveContainsNoSecrets(t *testing.T) {
 	dir := t.TempDir()
 	a := &Host{Node: &config.Node{Name: "n1", StateDir: filepath.Join(dir, "lib"), LogDir: filepath.Join(dir, "log")}, Version: "1.2",
 		NodeFile: filepath.Join(dir, "node.yaml"), IdentityDir: filepath.Join(dir, "lib", "identity"), Log: slog.New(slog.DiscardHandler), Metrics: http.NotFoundHandler()}

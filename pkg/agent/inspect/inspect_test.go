@@ -15,7 +15,7 @@ import (
 )
 
 // The audit log is collected from all nodes, and the answer names the nodes that did not respond.
-func TestTheRecordOfAllNodes(t *testing.T) {
+func TestAuditLogIsCollectedFromAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		nodes := map[string]*Inspection{}
@@ -39,7 +39,7 @@ func TestTheRecordOfAllNodes(t *testing.T) {
 }
 
 // All writers of the audit log share one syslog connection.
-func TestTheRecordHasOneConnectionToTheSystemsLog(t *testing.T) {
+func TestAuditLogSharesOneSyslogConnection(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "log")
 	system, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
@@ -63,7 +63,7 @@ func TestTheRecordHasOneConnectionToTheSystemsLog(t *testing.T) {
 }
 
 // The next leader knows its predecessor's findings. A node accepts a report only from the leader.
-func TestTheLeaderSharesWhatItFound(t *testing.T) {
+func TestLeaderSharesVerificationFindings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
 		n1, n2 := New(c.Member("n1"), Needs{Host: &Host{}}), New(c.Member("n2"), Needs{Host: &Host{}})

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-func TestAnErrorOfTheVerificationStandsUntilItIsRepaired(t *testing.T) {
+func TestVerificationErrorPersistsUntilRepaired(t *testing.T) {
 	report := &api.VerifyReport{Findings: []api.Finding{
 		{Check: "V0406", Severity: api.SeverityError, Node: "n2", Object: "file_system data", Saw: "/etc/fstab mounts it at boot"},
 		{Check: "V0604", Severity: api.SeverityError, Waived: "known"},

@@ -8,7 +8,7 @@ import (
 
 // An operator's verification runs no program that is only staged, or that is named in a definition supplied by the
 // operator.
-func TestOperatorsRunNothingStaged(t *testing.T) {
+func TestOperatorVerificationRunsNoStagedPrograms(t *testing.T) {
 	operator, admin := api.Caller{Role: api.RoleOperate}, api.Caller{Role: api.RoleAdmin}
 	for _, c := range []struct {
 		who    api.Caller

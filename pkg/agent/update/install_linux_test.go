@@ -96,7 +96,7 @@ func (r *rig) install(name string, dry bool) api.Reply {
 	return reply
 }
 
-func TestUpdateFromAnLPPSource(t *testing.T) {
+func TestUpdateFromLPPSource(t *testing.T) {
 	onAIX(t, "twice", func(t *testing.T, r *rig) {
 		says(t, r.install("nothing", false).Refused, "node n1", "no resource called nothing")
 		says(t, r.install(source, true).Sentence, "hdisk1 on n1, hdisk1 on n2")
@@ -121,7 +121,7 @@ func TestUpdateFromAnLPPSource(t *testing.T) {
 	})
 }
 
-func TestDisksThatGetNoCopy(t *testing.T) {
+func TestUnsuitableDisksGetNoRootvgCopy(t *testing.T) {
 	for why, change := range map[string]func(*fake.State){
 		"shared with node n1": func(s *fake.State) { // through a virtual I/O server
 			s.Disks[1].ID = "533E2A11n101IBMsas" + strings.Repeat(" ", 40) + "05VDASD03AIXvscsi"
@@ -144,7 +144,7 @@ func TestDisksThatGetNoCopy(t *testing.T) {
 	}
 }
 
-func TestDisksOfTheClusterGetNoCopy(t *testing.T) {
+func TestClusterDisksGetNoRootvgCopy(t *testing.T) {
 	d := &cluster.Definition{Repositories: []cluster.Repository{{Device: "/dev/rhdisk1"}, {Device: "/dev/hdisk2"}},
 		RawDisks:     []cluster.RawDisk{{Device: "03"}},
 		VolumeGroups: []cluster.VolumeGroup{{PhysicalVolumes: []string{"04"}}}}
@@ -203,7 +203,7 @@ func TestFailedInstallations(t *testing.T) {
 	}
 }
 
-func TestTheDiskIsCheckedAgain(t *testing.T) {
+func TestTargetDiskIsRechecked(t *testing.T) {
 	for why, change := range map[string]func(*fake.State){
 		"not blank":          func(s *fake.State) { must(t, s.WriteDisk("hdisk1", "a database")) },
 		"no longer the disk": func(s *fake.State) { s.Disks[1].ID = "another" },
@@ -220,7 +220,7 @@ func TestTheDiskIsCheckedAgain(t *testing.T) {
 }
 
 // The wrapper, the installer and the AIX commands run as real processes, as on a node.
-func TestTheInstallerAsAProcess(t *testing.T) {
+func TestInstallerRunsAsRealProcess(t *testing.T) {
 	self, err := os.Executable()
 	must(t, err)
 	dir, s := t.TempDir(), fake.ExampleClient("n1")

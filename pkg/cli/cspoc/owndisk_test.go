@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-func TestWhichDiskIsANodesOwn(t *testing.T) {
+func TestNodeOwnDiskDetection(t *testing.T) {
 	for want, seen := range map[string][2]api.Disk{
 		"":                    {{Name: "hdisk1", ID: "a"}, {Name: "hdisk1", ID: "b"}},
 		"no such disk":        {{Name: "hdisk2", ID: "a"}, {Name: "hdisk1", ID: "b"}},

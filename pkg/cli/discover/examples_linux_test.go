@@ -82,7 +82,7 @@ func installHMCAgent(t *testing.T) string {
 }
 
 // The daemon's checks, with the real agents, find nothing wrong with the page. These checks talk to no device.
-func TestFencingPageFitsTheAgents(t *testing.T) {
+func TestFencingPageMatchesAgents(t *testing.T) {
 	f := newFencer(t)
 	devices := devicesOf(t, fencingPage(t, "/opt/holdfast/sbin/fence_hmc", installHMCAgent(t),
 		"/root/.ssh/fence", install(t, "key", ""))...)
@@ -94,7 +94,7 @@ func TestFencingPageFitsTheAgents(t *testing.T) {
 	}
 }
 
-func TestDeviceExamplesFitTheirAgents(t *testing.T) {
+func TestDeviceExamplesMatchAgents(t *testing.T) {
 	f := newFencer(t)
 	for _, name := range []string{"ipmilan", "fence_virsh", "/usr/sbin/fence_scsi", installHMCAgent(t)} {
 		d, err := Local().DescribeFenceAgent(t.Context(), name)

@@ -63,7 +63,7 @@ func TestDrillObjections(t *testing.T) {
 }
 
 // A group that is not running is still listed, although a node failure costs it nothing.
-func TestDrillNamesAGroupThatRunsNowhere(t *testing.T) {
+func TestDrillListsOfflineGroup(t *testing.T) {
 	st, d := drillCluster()
 	g := st.Group("g")
 	for i := range g.Instances {
@@ -77,7 +77,7 @@ func TestDrillNamesAGroupThatRunsNowhere(t *testing.T) {
 }
 
 // If a node's death costs the majority, no group survives it, wherever it runs.
-func TestDrillKnowsTheVotes(t *testing.T) {
+func TestDrillAccountsForQuorum(t *testing.T) {
 	st, d := drillCluster()
 	st.Cluster.Quorum.Alive, st.Nodes[2].State = 2, api.NodeDead
 	r := judgeLosses(st, d, []scenario.Loss{{Group: "g", On: []string{"a"}, Node: "a", To: []string{"b"}}}, &api.VerifyReport{})
@@ -122,7 +122,7 @@ func TestPlanFaults(t *testing.T) {
 	}
 }
 
-func TestDefaultPlanIsAPlan(t *testing.T) {
+func TestDefaultPlanParses(t *testing.T) {
 	_, d := drillCluster()
 	d.Dependencies = []cluster.Dependency{{Parent: "g", Child: "h"}}
 	text := defaultPlan(d)

@@ -15,7 +15,7 @@ func status(instances ...api.Instance) (*api.Status, *api.Group) {
 }
 
 // The waiting message describes the current state, not the state when the group left the node.
-func TestComing(t *testing.T) {
+func TestWaitMessageShowsCurrentState(t *testing.T) {
 	offline := func(node, reason string) api.Instance {
 		return api.Instance{Node: node, State: api.GroupOffline, Reason: reason}
 	}
@@ -47,7 +47,7 @@ func TestComing(t *testing.T) {
 }
 
 // A failure is reported with its cause and the next command.
-func TestInError(t *testing.T) {
+func TestErrorMessageHasCauseAndCommand(t *testing.T) {
 	st, g := status(api.Instance{Node: "node1", State: api.GroupError, Reason: "its release failed: /srv is busy"})
 	if got := coming(st, g, "node1"); !strings.HasPrefix(got, "app_rg could not be stopped on node1 (/srv is busy)") || !strings.Contains(got, "clmgr") {
 		t.Errorf("%q", got)
@@ -56,7 +56,7 @@ func TestInError(t *testing.T) {
 
 // A node counts as stopped once its services are, even if a group that could not be started anywhere is in error there.
 // A group that could not be stopped keeps the node from stopping.
-func TestANodeStopsWithAFailedGroup(t *testing.T) {
+func TestStopGoalWithFailedGroup(t *testing.T) {
 	st, _ := status(api.Instance{Node: "node1", State: api.GroupError, Reason: "it could not be started"})
 	missing := func(node string) string {
 		st.Node("node1").State = node

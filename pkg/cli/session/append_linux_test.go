@@ -10,7 +10,7 @@ import (
 )
 
 // A pipe that nobody reads stands for the stalled disk. The call returns, and its line arrives later.
-func TestALogThatStallsHoldsNoCommandUp(t *testing.T) {
+func TestStalledLogDoesNotBlockCommand(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "clutils.log")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 )
 
 // The archive for AIX has bin/clmgr and sbin/clstrmgrd, and clmgr is called through a link.
-func TestTheDaemonIsFoundInTheLayoutOfAIX(t *testing.T) {
+func TestFindDaemonInAIXLayout(t *testing.T) {
 	root, err := filepath.EvalSymlinks(t.TempDir())
 	clmgr, daemon, link := filepath.Join(root, "bin/clmgr"), filepath.Join(root, "sbin/clstrmgrd"), filepath.Join(t.TempDir(), "clmgr")
 	for _, p := range []string{clmgr, daemon} {

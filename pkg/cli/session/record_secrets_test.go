@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestTheRecordOfACallHasNoSecret(t *testing.T) {
+func TestCallRecordOmitsSecrets(t *testing.T) {
 	s := &Session{Env: Env{LogDir: t.TempDir(), Location: time.UTC}, Command: &Command{Words: []string{"add", "AGE-SECRET-KEY-1MARK"}}}
 	if err := os.Mkdir(filepath.Join(s.Env.LogDir, "log"), 0o700); err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
 )
 
-func TestARefusalDoesNotRepeatASecret(t *testing.T) {
+func TestRefusalMasksSecrets(t *testing.T) {
 	const key = "AGE-SECRET-KEY-1MARK"
 	refusal := api.Errorf(api.CodeInvalid, "%q is not a public key for store vault", key)
 	refusal.Faults = []api.Fault{{Message: key + " is private"}}

@@ -64,7 +64,7 @@ func TestUserOnLinux(t *testing.T) {
 }
 
 // A command that reports success but has no effect counts as a failure.
-func TestCommandWithoutEffect(t *testing.T) {
+func TestCommandWithoutEffectFails(t *testing.T) {
 	k, u := newKeeper(t)
 	k.o.Run = func(context.Context, executor.Command) executor.Outcome { return executor.Outcome{Executed: true} }
 	if _, _, err := k.SetUser(t.Context(), "bob", Change{ID: 1005, Group: "staff", Home: "/h", Shell: "/s"}, 0); err == nil || !strings.Contains(err.Error(), "the user does not exist") {
@@ -81,7 +81,7 @@ func TestCommandWithoutEffect(t *testing.T) {
 
 // usermod writes the new ID first and changes file ownership afterwards. If it fails in between, a second attempt finds
 // nothing to do.
-func TestNumberWithoutFiles(t *testing.T) {
+func TestPartialUIDChangeIsReported(t *testing.T) {
 	k, u := newKeeper(t)
 	if _, _, err := k.SetUser(t.Context(), "bob", Change{ID: 1005, Group: "staff", Home: "/home/bob", Shell: "/bin/sh"}, 0); err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ func TestAllFileSystems(t *testing.T) {
 }
 
 // Mounts left behind by a volume group that LVM has closed are detected and unmounted.
-func TestAllFileSystemsOfAClosedGroup(t *testing.T) {
+func TestMountsOfClosedVolumeGroupAreReleased(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.nested()
 	m.must("varyonvg", "vg1")
@@ -104,7 +104,7 @@ func TestAllFileSystemsOfAClosedGroup(t *testing.T) {
 }
 
 // The verification validates each resource of a group. Before the import it objects only if the start would fail.
-func TestAGroupIsValidBeforeItsAutomaticImport(t *testing.T) {
+func TestGroupIsValidBeforeAutomaticImport(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.change(func(w *fake.World) {
 		w.Shared.Groups[w.ODM.Groups["vg1"].ID].Volumes["lv1"].Point = m.fs(1).FileSystem.MountPoint

@@ -58,7 +58,7 @@ func (m *machine) group(w *fake.World, name string) *fake.Group {
 	return nil
 }
 
-func TestALockOfADeadCommandIsCleared(t *testing.T) {
+func TestStaleLVMLockIsCleared(t *testing.T) {
 	t.Parallel()
 	m := machines(t, 1)[0]
 	m.change(func(w *fake.World) { w.ODM.Locks["vg0"] = &fake.Lock{Command: "varyonvg"} })
@@ -68,7 +68,7 @@ func TestALockOfADeadCommandIsCleared(t *testing.T) {
 	}
 }
 
-func TestALockOfALivingCommandIsRespected(t *testing.T) {
+func TestLockOfRunningCommandIsRespected(t *testing.T) {
 	t.Parallel()
 	m := machines(t, 1)[0]
 	m.change(func(w *fake.World) {
@@ -85,7 +85,7 @@ func TestALockOfALivingCommandIsRespected(t *testing.T) {
 	}
 }
 
-func TestALockThatIsGivenBackInTimeIsWaitedFor(t *testing.T) {
+func TestStartWaitsForBrieflyHeldLock(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.sys.o.LockTimeout = time.Minute
 	m.change(func(w *fake.World) {
@@ -127,7 +127,7 @@ func TestMissingDisks(t *testing.T) {
 	refused(t, x, forced, "0516-052")
 }
 
-func TestTheReserveOfALostNodeIsBroken(t *testing.T) {
+func TestReserveOfLostNodeIsBroken(t *testing.T) {
 	ms := machines(t, 2)
 	ms[0].change(func(w *fake.World) {
 		for _, d := range w.Shared.Disks {
@@ -145,7 +145,7 @@ func TestTheReserveOfALostNodeIsBroken(t *testing.T) {
 	}
 }
 
-func TestAnUnknownVolumeGroupIsImported(t *testing.T) {
+func TestUnknownVolumeGroupIsImported(t *testing.T) {
 	ms := machines(t, 2)
 	m := ms[1]
 	m.must("exportvg", "vg0")
@@ -172,7 +172,7 @@ func TestAnUnknownVolumeGroupIsImported(t *testing.T) {
 }
 
 // A file system that another node added while it held the volume group must be available when the group moves here.
-func TestChangesOfTheOtherNodeAreLearned(t *testing.T) {
+func TestTakeoverImportsOtherNodesChanges(t *testing.T) {
 	ms := machines(t, 2)
 	started(t, ms[0].sys.VolumeGroups(), vg(0))
 	ms[0].change(func(w *fake.World) {
@@ -225,7 +225,7 @@ func TestEnhancedConcurrentOnlyWithGroupServices(t *testing.T) {
 	}
 }
 
-func TestWhatKeepsAVolumeGroupOnIsNamed(t *testing.T) {
+func TestFailedVaryoffNamesOpenVolumes(t *testing.T) {
 	m := machines(t, 1)[0]
 	started(t, m.sys.VolumeGroups(), vg(0))
 	started(t, m.sys.FileSystems(), m.fs(0))
@@ -237,7 +237,7 @@ func TestWhatKeepsAVolumeGroupOnIsNamed(t *testing.T) {
 
 // This tests the emulator itself. With -O, only the cluster keeps a second node out, and the emulator reports the
 // overlap.
-func TestTheEmulatorNotesOverlaps(t *testing.T) {
+func TestEmulatorReportsOverlappingVaryon(t *testing.T) {
 	ms := machines(t, 2)
 	for _, m := range ms {
 		m.must("varyonvg", "-O", "vg0")
@@ -262,7 +262,7 @@ func crashed(t *testing.T, guard bool) []*machine {
 	return ms
 }
 
-func TestAFileSystemThatWasNotUnmounted(t *testing.T) {
+func TestUncleanFileSystemIsRecovered(t *testing.T) {
 	ms := crashed(t, false)
 	started(t, ms[1].sys.FileSystems(), ms[1].fs(0)) // the log is replayed by the mount
 	ms = crashed(t, false)
@@ -276,7 +276,7 @@ func TestAFileSystemThatWasNotUnmounted(t *testing.T) {
 	}
 }
 
-func TestMountGuardIsRespectedWithoutAProof(t *testing.T) {
+func TestMountGuardIsRespectedWithoutProof(t *testing.T) {
 	ms := crashed(t, true)
 	x, r := ms[1].sys.FileSystems(), ms[1].fs(0)
 	refused(t, x, r, "guarded", "may still be mounted")
@@ -330,7 +330,7 @@ func TestBusyFileSystem(t *testing.T) {
 }
 
 // The path to the mount point contains a link. The emulator's table shows the path that mount was given.
-func TestMountPointBehindALinkOnAIX(t *testing.T) {
+func TestMountPointBehindSymlinkOnAIX(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.master()
 	started(t, m.sys.VolumeGroups(), vg(0))
@@ -354,14 +354,14 @@ func TestMountPointBehindALinkOnAIX(t *testing.T) {
 	stopped(t, x, r)
 }
 
-func TestAnAddressOfAStrangerIsNotTaken(t *testing.T) {
+func TestAddressUsedByForeignHostIsRefused(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.change(func(w *fake.World) { w.Shared.Foreign = []string{"10.1.1.100"} })
 	refused(t, m.sys.ServiceIP(), ip(0), "in use on the network", "2:0:5e:10:0:1", "not configured")
 	started(t, m.sys.ServiceIP(), ip(1))
 }
 
-func TestTheAddressGoesWhereTheLinkIs(t *testing.T) {
+func TestAddressUsesInterfaceWithLink(t *testing.T) {
 	m := machines(t, 1)[0]
 	x := m.sys.ServiceIP()
 	set := func(f func(i []*fake.Interface)) { m.change(func(w *fake.World) { f(w.Run.Interfaces) }) }
@@ -538,7 +538,7 @@ func TestMissingCommands(t *testing.T) {
 
 // An interface's first address is the source address of its traffic. With ACS and similar preferences the service IP
 // comes first; with the others, and with NOALI, it follows the node's own address.
-func TestTheSourceStandsFirst(t *testing.T) {
+func TestSourceAddressComesFirstOnInterface(t *testing.T) {
 	m := machines(t, 1)[0]
 	x := m.sys.ServiceIP()
 	on := func() string {

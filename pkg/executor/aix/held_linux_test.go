@@ -42,7 +42,7 @@ func TestFileSystemIsReleasedAfterItsNameHasMovedOnAIX(t *testing.T) {
 	}
 }
 
-func TestRawDiskIsKeptWhenACopyHasItsPVID(t *testing.T) {
+func TestRawDiskIsKeptWhenCopyHasSamePVID(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.spare()
 	x, r := m.sys.RawDisks(), rawDisk(1)

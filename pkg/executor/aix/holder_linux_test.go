@@ -9,7 +9,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-func TestVolumeGroupOfACrashedHolder(t *testing.T) {
+func TestVolumeGroupTakeoverFromCrashedHolder(t *testing.T) {
 	for _, answer := range fake.Answers("holder-noted") {
 		for _, imported := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s,imported=%v", answer, imported), func(t *testing.T) {

@@ -206,7 +206,7 @@ func TestParseLssrc(t *testing.T) {
 	}
 }
 
-func TestParseTheRest(t *testing.T) {
+func TestParseMiscellaneousOutput(t *testing.T) {
 	state, open := parseReservation(`Device Reservation State Information
 ==================================================
 Device Name                     :  hdisk0

@@ -49,7 +49,7 @@ func held(t *testing.T, m *machine, r executor.Resource) (lives func() bool) {
 }
 
 // The wording of umount's "busy" message in the C locale is uncertain.
-func TestABusyFileSystemIsFreedWhateverUmountSays(t *testing.T) {
+func TestBusyFileSystemIsFreedRegardlessOfUmountMessage(t *testing.T) {
 	each(t, "umount-busy", func(t *testing.T, m *machine) {
 		x, r := m.sys.FileSystems(), m.fs(0)
 		r.FileSystem.StopTimeout = 3 * time.Second
@@ -65,7 +65,7 @@ func TestABusyFileSystemIsFreedWhateverUmountSays(t *testing.T) {
 
 // If umount fails although nothing is mounted any more, fuser must not run: on a plain directory it would kill the
 // users of /.
-func TestFuserIsAskedOnlyAboutWhatIsMounted(t *testing.T) {
+func TestFuserRunsOnlyOnMountedPaths(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.must("varyonvg", "vg0")
 	x, r := m.sys.FileSystems(), m.fs(0)
@@ -82,7 +82,7 @@ func TestFuserIsAskedOnlyAboutWhatIsMounted(t *testing.T) {
 
 // A file system that log replay cannot repair is checked, whether the message is in the C locale's form or has a
 // number.
-func TestADirtyFileSystemIsChecked(t *testing.T) {
+func TestDirtyFileSystemIsChecked(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.must("varyonvg", "vg0")
 	x, r := m.sys.FileSystems(), m.fs(0)
@@ -102,7 +102,7 @@ func TestADirtyFileSystemIsChecked(t *testing.T) {
 }
 
 // mount must learn the log device either from /etc/filesystems or from its arguments.
-func TestTheLogOfAFileSystem(t *testing.T) {
+func TestMountFindsLogDevice(t *testing.T) {
 	each(t, "mount-log", func(t *testing.T, m *machine) {
 		x, r := m.sys.FileSystems(), m.fs(0)
 		point := r.FileSystem.MountPoint
@@ -136,7 +136,7 @@ func TestTheLogOfAFileSystem(t *testing.T) {
 }
 
 // lsfs shows "--" when there are no options. It must not be treated as an option.
-func TestNoOptions(t *testing.T) {
+func TestEmptyOptionsPlaceholderIsIgnored(t *testing.T) {
 	each(t, "no-options", func(t *testing.T, m *machine) {
 		m.nested()
 		m.change(func(w *fake.World) {
@@ -151,7 +151,7 @@ func TestNoOptions(t *testing.T) {
 }
 
 // LVM scripts may appear under their own name or their shell's, and programs with other names do their work.
-func TestWhoHoldsALock(t *testing.T) {
+func TestLVMLockHolderIsDetected(t *testing.T) {
 	each(t, "script-name", func(t *testing.T, m *machine) {
 		m.must("varyoffvg", "vg0")
 		for _, at := range []string{"extendvg", "lsyncvg", "lmigratepp"} {
@@ -164,7 +164,7 @@ func TestWhoHoldsALock(t *testing.T) {
 }
 
 // The messages of varyonvg and importvg for disks reserved by a dead node are undocumented.
-func TestReservesAreBrokenWhateverVaryonvgSays(t *testing.T) {
+func TestReservesAreBrokenRegardlessOfVaryonvgMessage(t *testing.T) {
 	for _, a := range fake.Answers("reserved-disks") {
 		t.Run(a, func(t *testing.T) {
 			t.Parallel()
@@ -208,7 +208,7 @@ func TestVirtualAdaptersAndIPv6(t *testing.T) {
 }
 
 // The parsers accept the output formats of every AIX level.
-func TestLevels(t *testing.T) {
+func TestParsersAcceptAllAIXLevels(t *testing.T) {
 	for _, level := range []string{"7.1", "7.2", "7.3"} {
 		t.Run(level, func(t *testing.T) {
 			t.Parallel()

@@ -58,7 +58,7 @@ func rawDiskSubject(t *testing.T) executortest.Subject {
 		Blind: blind(m, rawDisk, fake.Fault{Command: "lspv"})}
 }
 
-func TestRawDiskOfAnotherNumber(t *testing.T) {
+func TestRawDiskWithDifferentHdiskNumber(t *testing.T) {
 	m := machines(t, 1)[0]
 	m.spare()
 	x, r := m.sys.RawDisks(), rawDisk(1)

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-func TestReadOnlyFileSystemIsOfNoUse(t *testing.T) {
+func TestReadOnlyFileSystemIsUnusable(t *testing.T) {
 	m := machines(t, 1)[0]
 	started(t, m.sys.VolumeGroups(), vg(0))
 	x, r := m.sys.FileSystems(), m.fs(0)

@@ -43,7 +43,7 @@ func installed(t *testing.T, agent, nodes, params string) cluster.FenceDevice {
 	return d
 }
 
-func TestFaultsByRealAgents(t *testing.T) {
+func TestFaultsWithRealAgents(t *testing.T) {
 	b := newBench(t)
 	const good = "ip=192.0.2.1 username=ha password=hunter2 "
 	for _, c := range []struct{ agent, params, want string }{
@@ -68,7 +68,7 @@ func TestFaultsByRealAgents(t *testing.T) {
 	}
 }
 
-func TestOnlyTheUsersOfAnAgentMissIt(t *testing.T) {
+func TestMissingAgentIsFaultOnlyWhereUsed(t *testing.T) {
 	f, devices := newBench(t).f, []cluster.FenceDevice{{Name: "bmc", Agent: "/nowhere/fence_x", Nodes: []string{"n2"}}}
 	if got := f.Faults(t.Context(), devices, "n1"); len(got) != 1 || got[0].Kind != fence.FaultAgent {
 		t.Errorf("n1 finds %v", got)
@@ -116,7 +116,7 @@ func TestSharedPortsOfRealAgents(t *testing.T) {
 	}
 }
 
-func TestASharedPortIsAFaultOfBothDevices(t *testing.T) {
+func TestSharedPortIsReportedForBothDevices(t *testing.T) {
 	b := newBench(t)
 	other := *b.d
 	other.Name, other.Nodes, other.Plugs = "copy", []string{"n1"}, map[string]string{"n1": "7"}
@@ -133,7 +133,7 @@ func TestASharedPortIsAFaultOfBothDevices(t *testing.T) {
 }
 
 // The fake agent's off action succeeds, and it would even report "off" afterwards.
-func TestAHeuristicProvesNothing(t *testing.T) {
+func TestHeuristicProvesNothing(t *testing.T) {
 	b := newBench(t)
 	b.write(t, "metadata", strings.NewReplacer(`<action name="status" />`, "", "fence_test", "fence_heuristics_test",
 		`"passwd"`, `"ping_targets"`).Replace(metadata))
@@ -157,7 +157,7 @@ func TestAHeuristicProvesNothing(t *testing.T) {
 }
 
 // The real fence_kdump listens on a free port, and the real sender talks to it over the loopback interface.
-func TestKdumpProvesOnlyByTheNodesMessage(t *testing.T) {
+func TestKdumpProofRequiresMessageFromNode(t *testing.T) {
 	const sender = "/usr/libexec/fence-agents/fence_kdump_send"
 	if _, err := os.Stat(sender); err != nil {
 		t.Skip(err)
@@ -188,7 +188,7 @@ func TestKdumpProvesOnlyByTheNodesMessage(t *testing.T) {
 	}
 }
 
-func TestAnErrorNamesNodeAndDevice(t *testing.T) {
+func TestErrorNamesNodeAndDevice(t *testing.T) {
 	b := newBench(t)
 	b.write(t, "broken", "")
 	if _, err := b.f.Status(t.Context(), b.d, "n2"); err == nil || !strings.Contains(err.Error(), "node n2 with device pdu") {
@@ -196,7 +196,7 @@ func TestAnErrorNamesNodeAndDevice(t *testing.T) {
 	}
 }
 
-func TestTheProofTellsThatTheNodeWasOff(t *testing.T) {
+func TestProofReportsNodeAlreadyOff(t *testing.T) {
 	b := newBench(t)
 	if proof, err := b.f.Off(t.Context(), b.d, "n2", nil); err != nil || fence.FoundOff(proof) {
 		t.Errorf("%q, %v", proof, err)

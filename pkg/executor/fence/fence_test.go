@@ -88,7 +88,7 @@ func (b bench) calls(t *testing.T) string {
 	return strings.ReplaceAll(string(text), "metadata \n", "") // its metadata is queried before its first action
 }
 
-func TestOffIsProvenByTheStatusAfterIt(t *testing.T) {
+func TestOffIsConfirmedByStatus(t *testing.T) {
 	b := newBench(t)
 	asked := 0
 	proof, err := b.f.Off(t.Context(), b.d, "n2", func() error { asked++; return nil })
@@ -123,7 +123,7 @@ func TestAlreadyOff(t *testing.T) {
 	}
 }
 
-func TestADeviceThatSwitchesOffLateIsAwaited(t *testing.T) {
+func TestOffWaitsForSlowDevice(t *testing.T) {
 	b := newBench(t)
 	if err := os.WriteFile(b.dir+"/slow", nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -136,7 +136,7 @@ func TestADeviceThatSwitchesOffLateIsAwaited(t *testing.T) {
 	}
 }
 
-func TestNothingLessIsAProof(t *testing.T) {
+func TestUnconfirmedOffGivesNoProof(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil func(t *testing.T, b *bench)
 		want  string
@@ -215,7 +215,7 @@ func FuzzParseMetadata(f *testing.F) {
 
 // A storage agent is not accepted as a power switch, whatever the definition says. Nor is an agent that does not
 // describe itself.
-func TestTheAgentSaysWhatItIs(t *testing.T) {
+func TestAgentMetadataDeterminesDeviceKind(t *testing.T) {
 	scsi := strings.Replace(metadata, `automatic="0"`, `on_target="1" automatic="1"`, 1)
 	for _, c := range []struct {
 		metadata string
@@ -243,7 +243,7 @@ func TestTheAgentSaysWhatItIs(t *testing.T) {
 }
 
 // Metadata that was fetched in advance is not fetched again during fencing.
-func TestWhatAnAgentIsIsAskedOnce(t *testing.T) {
+func TestAgentMetadataIsCached(t *testing.T) {
 	b := newBench(t)
 	if got := faultsOf(t, b.f, *b.d); got != "" {
 		t.Fatal(got)

@@ -8,7 +8,7 @@ import (
 )
 
 // A server that is switched off runs nothing. The state of a server that the console cannot reach is unknown.
-func TestPartitionOfAServerThatFailed(t *testing.T) {
+func TestPartitionOnFailedServer(t *testing.T) {
 	t.Parallel()
 	agent := agents(t)["fence_hmc in sh"]
 	for state, proven := range map[string]bool{hmc.PowerOff: true, hmc.NoConnection: false, "Power Off In Progress": false, "Error": false} {
@@ -24,7 +24,7 @@ func TestPartitionOfAServerThatFailed(t *testing.T) {
 }
 
 // The status of a silent node is polled repeatedly.
-func TestStatusOfAPartitionTakesOneCommand(t *testing.T) {
+func TestPartitionStatusTakesOneCommand(t *testing.T) {
 	t.Parallel()
 	c, f, d, _ := console(t, agents(t)["fence_hmc in sh"])
 	for state, want := range map[string]fence.Power{hmc.Running: fence.On, hmc.ShuttingDown: fence.On, hmc.NotActivated: fence.Off} {

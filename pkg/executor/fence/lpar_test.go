@@ -109,7 +109,7 @@ func TestPartitionIsSwitchedOff(t *testing.T) {
 }
 
 // A partition in these states is or may be running, although fence_lpar treats it as off.
-func TestAPartitionThatMayRunIsNotOff(t *testing.T) {
+func TestPossiblyRunningPartitionIsNotOff(t *testing.T) {
 	t.Parallel()
 	for name, agent := range agents(t) {
 		for _, state := range []string{hmc.MigratingRunning, hmc.NotAvailable} {
@@ -123,7 +123,7 @@ func TestAPartitionThatMayRunIsNotOff(t *testing.T) {
 }
 
 // An AIX node that loses its lease halts itself. fence_hmc can prove that, but fence_lpar cannot.
-func TestAPartitionThatHaltedIsOff(t *testing.T) {
+func TestHaltedPartitionIsOff(t *testing.T) {
 	t.Parallel()
 	for name, agent := range agents(t) {
 		c, f, d, _ := console(t, agent)
@@ -136,7 +136,7 @@ func TestAPartitionThatHaltedIsOff(t *testing.T) {
 }
 
 // fence_hmc refuses a console whose key is not in known_hosts. (fence_lpar accepts any key on first contact.)
-func TestConsoleThatIsNotKnown(t *testing.T) {
+func TestUnknownConsoleKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	c, f, d, _ := console(t, agents(t)["fence_hmc in sh"])
 	d.Params["ssh_options"] = "-o UserKnownHostsFile=/dev/null"
@@ -149,7 +149,7 @@ func TestConsoleThatIsNotKnown(t *testing.T) {
 }
 
 // An agent lists a required parameter under both of its names, and either is enough.
-func TestOldNamesOfParameters(t *testing.T) {
+func TestObsoleteParameterNamesAreAccepted(t *testing.T) {
 	t.Parallel()
 	_, f, d, _ := console(t, agents(t)["fence_lpar"])
 	d.Params["ipaddr"], d.Params["login"] = d.Params["ip"], d.Params["username"]

@@ -75,7 +75,7 @@ func TestAddressConformanceCatchesLiars(t *testing.T) {
 	executortest.Mutants(t, "TestAddressConformance")
 }
 
-func TestAnAddressInUseIsNotTaken(t *testing.T) {
+func TestAddressInUseIsRefused(t *testing.T) {
 	p, w := newPeer(t)
 	addAddress(t, p.h, "br0", w.ip("200")+"/24")
 	addAddress(t, p.h, "br0", fmt.Sprintf("fd09:%d::200/64", w.n))
@@ -117,7 +117,7 @@ func answers(t *testing.T, w *network, addr string) {
 
 // An answer that arrived in time counts even if it is read after the deadline, because a busy machine can delay a
 // process for that long.
-func TestLateLookAtAnAnswer(t *testing.T) {
+func TestProbeReplyReadAfterDeadlineCounts(t *testing.T) {
 	p, w := newPeer(t)
 	addAddress(t, p.h, "br0", w.ip("200")+"/24")
 	all, err := interfaces()
@@ -181,7 +181,7 @@ func TestPreparedAddress(t *testing.T) {
 	})
 }
 
-func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
+func TestAddressIsAnnouncedImmediatelyAndRepeatedly(t *testing.T) {
 	p, w := newPeer(t)
 	for _, c := range []struct {
 		addr  string
@@ -231,7 +231,7 @@ func TestAnAddressIsAnnouncedAtOnceAndAgain(t *testing.T) {
 	}
 }
 
-func TestNeighboursLearnTheNewPlace(t *testing.T) {
+func TestNeighboursLearnNewAddressLocation(t *testing.T) {
 	p, w := newPeer(t)
 	x := newIP(t)
 	r := service(w, "102")
@@ -288,7 +288,7 @@ func TestDistributionOverInterfaces(t *testing.T) {
 	}
 }
 
-func TestALostCarrierIsDegradedAndWatched(t *testing.T) {
+func TestCarrierLossDegradesAddressAndIsReported(t *testing.T) {
 	p, w := newPeer(t)
 	x := newIP(t)
 	r := service(w, "103")
@@ -362,7 +362,7 @@ func expectEvent(t *testing.T, events <-chan LinkEvent, what string, is func(Lin
 	}
 }
 
-func TestRemovingAPrimaryAddressKeepsItsSiblings(t *testing.T) {
+func TestRemovingPrimaryAddressKeepsSecondaries(t *testing.T) {
 	for _, readOnly := range []bool{false, true} { // whether the kernel can be told to keep them
 		t.Run(fmt.Sprintf("read-only sysctl %v", readOnly), func(t *testing.T) { keepsSiblings(t, readOnly) })
 	}

@@ -142,7 +142,7 @@ func TestAllFileSystemsConformance(t *testing.T) {
 
 // A release unmounts everything from the volume group, including mounts on other directories, manual mounts, and mounts
 // no longer in the table.
-func TestAllFileSystemsReleaseWhatWasMountedByHand(t *testing.T) {
+func TestAllFileSystemsReleaseManualMounts(t *testing.T) {
 	b := newVolumeBox(t)
 	r := b.group(1)
 	scratch := b.volume("vg-1", "scratch")
@@ -176,7 +176,7 @@ func TestAllFileSystemsReleaseWhatWasMountedByHand(t *testing.T) {
 }
 
 // A line that was added to the table later is no reason to stop the running file systems. The next start mounts it.
-func TestAllFileSystemsGrow(t *testing.T) {
+func TestAllFileSystemsTolerateNewFstabEntry(t *testing.T) {
 	b := newVolumeBox(t)
 	r := b.group(1)
 	b.starts(r)
@@ -193,7 +193,7 @@ func TestAllFileSystemsGrow(t *testing.T) {
 }
 
 // Each administrator's mistake is refused with advice, and nothing is mounted.
-func TestAllFileSystemsRefuse(t *testing.T) {
+func TestAllFileSystemsRejectMisconfiguration(t *testing.T) {
 	b := newVolumeBox(t)
 	refuses := func(r executor.Resource, why string) {
 		t.Helper()

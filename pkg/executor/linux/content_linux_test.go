@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestDeviceWithoutTheFileSystemIsRefused(t *testing.T) {
+func TestDeviceWithoutExpectedFileSystemIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	ext4, empty, swap := image(t, dir, "ext4"), dir+"/empty", dir+"/swap"
 	check(t, errors.Join(os.WriteFile(empty, make([]byte, 4<<20), 0o600), os.WriteFile(swap, make([]byte, 4<<20), 0o600)))

@@ -152,7 +152,7 @@ func TestExportOptions(t *testing.T) {
 }
 
 // Another process holds the table's lock.
-func TestExportThatHangs(t *testing.T) {
+func TestExportWithLockedTable(t *testing.T) {
 	x, _ := newExports(t)
 	x.ask = 300 * time.Millisecond
 	r := export(t, t.TempDir(), 0)

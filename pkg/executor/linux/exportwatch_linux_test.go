@@ -11,7 +11,7 @@ import (
 
 // exportfs writes a new table and renames it over the old one. Its lock file, in the same directory, triggers no
 // notification.
-func TestExportsAreTold(t *testing.T) {
+func TestExportChangesAreSignalled(t *testing.T) {
 	dir := t.TempDir()
 	table := filepath.Join(dir, "etab")
 	changes, err := fileChanges(t.Context(), table)
@@ -38,7 +38,7 @@ func TestExportsAreTold(t *testing.T) {
 
 // A restart or reload of the NFS server runs `exportfs -r`, which removes exports that are not in /etc/exports. The
 // loss is signalled, detected and repaired.
-func TestAReloadedServerLosesExports(t *testing.T) {
+func TestExportsLostOnServerReloadAreRestored(t *testing.T) {
 	x, _ := newExports(t)
 	r := export(t, t.TempDir(), 1, "10.1.1.0/24")
 	if res := x.Start(t.Context(), r); res.Err != nil {

@@ -110,7 +110,7 @@ func TestExtendLogicalVolume(t *testing.T) {
 	extends(t, x, r, executor.Growth{Bytes: 500 << 20}, 500, 500)
 }
 
-func TestExtendWhatCannotBe(t *testing.T) {
+func TestExtendRejectsImpossibleRequests(t *testing.T) {
 	dir, x := t.TempDir(), newFS(t)
 	needLoop(t)
 	check(t, os.Mkdir(filepath.Join(dir, "a"), 0o755))

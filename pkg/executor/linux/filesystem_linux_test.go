@@ -176,7 +176,7 @@ func holder(t *testing.T, dir string, stubborn bool) *exec.Cmd {
 	return cmd
 }
 
-func TestUsersOfAMountAreEndedBeforeItIsUnmounted(t *testing.T) {
+func TestMountUsersAreKilledBeforeUnmount(t *testing.T) {
 	for _, stubborn := range []bool{false, true} {
 		r := tmpfs(t)
 		if stubborn {
@@ -200,7 +200,7 @@ func TestUsersOfAMountAreEndedBeforeItIsUnmounted(t *testing.T) {
 
 // While this process has the mount open, so do its forks until they execute their program. A fork mistaken for a user
 // of the mount would get a signal, which could hit another file system's umount and make parallel stops fail.
-func TestAForkIsNoUserOfAMount(t *testing.T) {
+func TestOwnForkIsNotCountedAsMountUser(t *testing.T) {
 	r := tmpfs(t)
 	x := newFS(t)
 	if res := x.Start(t.Context(), r); res.Err != nil {
@@ -241,7 +241,7 @@ func TestAForkIsNoUserOfAMount(t *testing.T) {
 
 // An NFSv4 client with an open file keeps the file system busy although no process does. The kernel's server is faked
 // here; make vm VM=nfs uses a real one.
-func TestNFSClientsAreForgottenBeforeAnUnmount(t *testing.T) {
+func TestNFSClientsAreExpiredBeforeUnmount(t *testing.T) {
 	r, server := tmpfs(t), t.TempDir()
 	x := started(t, r)
 	x.nfs = server
@@ -275,7 +275,7 @@ func TestNFSClientsAreForgottenBeforeAnUnmount(t *testing.T) {
 	}
 }
 
-func TestABusyMountIsNeverReportedAsStopped(t *testing.T) {
+func TestBusyMountIsNeverReportedAsStopped(t *testing.T) {
 	r := tmpfs(t)
 	x := started(t, r)
 	f, err := os.Create(filepath.Join(r.FileSystem.MountPoint, "held by the daemon itself"))
@@ -295,7 +295,7 @@ func TestABusyMountIsNeverReportedAsStopped(t *testing.T) {
 	}
 }
 
-func TestAMountInAnotherNamespaceIsNotStopped(t *testing.T) {
+func TestMountInOtherNamespaceIsNotReportedStopped(t *testing.T) {
 	needLoop(t)
 	dir := t.TempDir()
 	r := fileSystem("fs", image(t, dir, "img"), filepath.Join(dir, "mnt"), "ext4", "loop")
@@ -393,7 +393,7 @@ func TestProbeSeesMoreThanTheMountPoint(t *testing.T) {
 	check(t, unix.Unmount(r.FileSystem.MountPoint, 0))
 }
 
-func TestADeviceThatIsNotThere(t *testing.T) {
+func TestMissingDevice(t *testing.T) {
 	x := newFS(t)
 	r := fileSystem("fs", "/dev/none-of-that-name", filepath.Join(t.TempDir(), "mnt"), "ext4", "")
 	if res := x.Probe(t.Context(), r); res.Status != executor.Stopped {
@@ -453,7 +453,7 @@ func deadServer(t *testing.T, device, fsType, point string) executor.Resource {
 }
 
 // A dead server does not block a release. A network file system on which every access blocks is detached in time.
-func TestFileSystemOfADeadServer(t *testing.T) {
+func TestDeadServerDoesNotBlockRelease(t *testing.T) {
 	for fsType, device := range map[string]string{"glusterfs": "server:/share", "cifs": "//server/share"} {
 		r := deadServer(t, device, fsType, filepath.Join(t.TempDir(), "mnt"))
 		user := exec.Command("/bin/ls", r.FileSystem.MountPoint)
@@ -473,7 +473,7 @@ func TestFileSystemOfADeadServer(t *testing.T) {
 }
 
 // A lazy unmount also detaches nested mounts, so a local file system would appear stopped while processes write to it.
-func TestLocalFileSystemInsideADeadServers(t *testing.T) {
+func TestLocalFileSystemInsideDeadNetworkMount(t *testing.T) {
 	point := filepath.Join(t.TempDir(), "mnt")
 	inside := filepath.Join(point, "in") // as the table shows it; nothing can be mounted through a server that does not answer
 	check(t, os.MkdirAll(inside, 0o755))
@@ -486,7 +486,7 @@ func TestLocalFileSystemInsideADeadServers(t *testing.T) {
 	}
 }
 
-func TestTypesAsTheKernelShowsThem(t *testing.T) {
+func TestKernelTypeNamesMatchDefinition(t *testing.T) {
 	for _, c := range []struct {
 		want, have string
 		same       bool

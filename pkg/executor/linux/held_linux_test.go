@@ -115,7 +115,7 @@ func TestFileSystemIsReleasedAfterItsNameHasMoved(t *testing.T) {
 	}
 }
 
-func TestMountOfAnOlderDaemonIsKnown(t *testing.T) {
+func TestMountByOlderDaemonIsRecognised(t *testing.T) {
 	needLoop(t)
 	for _, movedBefore := range []bool{false, true} {
 		dir := scratch(t)
@@ -139,7 +139,7 @@ func TestMountOfAnOlderDaemonIsKnown(t *testing.T) {
 	}
 }
 
-func TestRecordOfAMountDoesNotMislead(t *testing.T) {
+func TestStaleMountRecordDoesNotMislead(t *testing.T) {
 	needLoop(t)
 	t.Run("after a boot", func(t *testing.T) {
 		dir, state := scratch(t), t.TempDir()
@@ -167,7 +167,7 @@ func TestRecordOfAMountDoesNotMislead(t *testing.T) {
 }
 
 // The kernel shows this mount with a different type from the definition's.
-func TestWhatAStartHasMountedIsReleased(t *testing.T) {
+func TestMountWithUnexpectedTypeIsReleased(t *testing.T) {
 	dir := scratch(t)
 	check(t, os.Mkdir(dir+"/source", 0o755))
 	r := fileSystem("fs", dir+"/source", dir+"/mnt", "none", "rbind")
@@ -182,7 +182,7 @@ func TestWhatAStartHasMountedIsReleased(t *testing.T) {
 	}
 }
 
-func TestLazilyUnmountedFileSystemIsNotReleasedWhileItLives(t *testing.T) {
+func TestLazilyUnmountedFileSystemIsNotReleasedWhileInUse(t *testing.T) {
 	needLoop(t)
 	dir := scratch(t)
 	r, _ := linkedFileSystem(t, dir, "disk")
@@ -220,7 +220,7 @@ func TestHiddenFileSystemIsNotReleasedByItsPath(t *testing.T) {
 	expect(t, "stop", x.Stop(t.Context(), r), executor.Stopped)
 }
 
-func TestWhatUsesFilesOfAFileSystemGoesWithIt(t *testing.T) {
+func TestStopReleasesKernelUsersOfFiles(t *testing.T) {
 	needLoop(t)
 	for name, use := range map[string]func(t *testing.T, in, outside string){
 		"mounted image": func(t *testing.T, in, outside string) {
@@ -339,7 +339,7 @@ func TestVolumeGroupIsReleasedAfterItWasRenamed(t *testing.T) {
 	}
 }
 
-func TestMountIsJudgedByTheOptionsOfItsStart(t *testing.T) {
+func TestMountIsCheckedAgainstOptionsAtStart(t *testing.T) {
 	r := tmpfs(t)
 	r.FileSystem.Options = "ro"
 	x := started(t, r)

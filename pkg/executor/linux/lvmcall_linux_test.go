@@ -63,7 +63,7 @@ func (h *realLVM) lvm(args ...string) string {
 
 // A volume group is extended on the node that holds it (by clmgr or by hand), and another node must take it over. That
 // node sees the new disk, but its LVM leaves it out.
-func TestVolumeGroupThatWasExtendedElsewhere(t *testing.T) {
+func TestTakeoverOfVolumeGroupExtendedElsewhere(t *testing.T) {
 	needLoop(t)
 	only := func(disks ...string) string {
 		return fmt.Sprintf(`[ "a|^(%s)$|", "r|.*|" ]`, strings.Join(disks, "|"))
@@ -122,7 +122,7 @@ func TestVolumeGroupThatWasExtendedElsewhere(t *testing.T) {
 }
 
 // The executor must not create a devices file on a host without one, because LVM would then see only these disks.
-func TestNoDevicesFileIsMade(t *testing.T) {
+func TestNoDevicesFileIsCreated(t *testing.T) {
 	needLoop(t)
 	var disks []string
 	for i := range 2 {
@@ -146,7 +146,7 @@ func TestNoDevicesFileIsMade(t *testing.T) {
 }
 
 // Even with FORCED_VARYON set, a disk that was added elsewhere is found, and nothing is activated partially.
-func TestVolumeGroupIsNotForcedForDisksThatAreThere(t *testing.T) {
+func TestVaryonIsNotForcedForVisibleDisks(t *testing.T) {
 	h := lvmHosts(t, 2)
 	r := lvmGroup(0)
 	r.VolumeGroup.Forced = true
@@ -158,7 +158,7 @@ func TestVolumeGroupIsNotForcedForDisksThatAreThere(t *testing.T) {
 }
 
 // The fake LVM predates 2.03.12: it knows neither the field vg_autoactivation nor the option that changes it.
-func TestVolumeGroupByAnOldLVM(t *testing.T) {
+func TestVolumeGroupWithOldLVM(t *testing.T) {
 	h := lvmHosts(t, 2)
 	for _, n := range h {
 		n.change(func(w *fake.World) { w.Run.Old = true })

@@ -85,7 +85,7 @@ func TestMakeFileSystem(t *testing.T) {
 
 // A logical volume whose file system was never created is unused. The group starts without it, and the next attempt
 // reuses it.
-func TestMakeFileSystemIsBrokenOff(t *testing.T) {
+func TestInterruptedMakeFileSystemIsResumed(t *testing.T) {
 	h := lvmHosts(t, 1)[0]
 	r := lvmGroup(0)
 	h.starts(r)

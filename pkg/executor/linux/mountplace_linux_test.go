@@ -20,7 +20,7 @@ import (
 
 // If the path to a mount point contains a link, as /var/run leads to /run, the file system is found and unmounted where
 // the kernel has it.
-func TestMountPointBehindALink(t *testing.T) {
+func TestMountPointBehindSymlink(t *testing.T) {
 	needLoop(t)
 	dir := t.TempDir()
 	for _, d := range []string{"real", "source"} {
@@ -70,7 +70,7 @@ func TestRealPath(t *testing.T) {
 
 // A chroot's /proc, an image, a container's leftovers and a mount over the file system itself are all unmounted with
 // it, and their users are killed.
-func TestWhatIsMountedInsideGoesWithIt(t *testing.T) {
+func TestStopUnmountsNestedMounts(t *testing.T) {
 	r := tmpfs(t)
 	r.FileSystem.StopTimeout = 8 * time.Second // finding the users is slow on a busy machine, and they get half of this
 	x := started(t, r)
@@ -165,7 +165,7 @@ func TestOneDeviceUnderTwoNames(t *testing.T) {
 }
 
 // A container has the file system below an overlay, and no mount table shows the device any more. The kernel still writes to it.
-func TestADeviceThatTheKernelStillUsesIsNotStopped(t *testing.T) {
+func TestDeviceInUseByKernelIsNotReportedStopped(t *testing.T) {
 	needLoop(t)
 	dir := t.TempDir()
 	r := fileSystem("fs", loopDevice(t, image(t, dir, "img")), filepath.Join(dir, "mnt"), "ext4", "")
@@ -200,7 +200,7 @@ umount "$1"; echo ready; read x`, "sh", point, outside)
 }
 
 // A node's state directory may be anywhere: a file system that would hide it is not mounted.
-func TestNothingHidesTheDaemonsOwnFiles(t *testing.T) {
+func TestMountOverDaemonFilesIsRefused(t *testing.T) {
 	r := tmpfs(t)
 	check(t, os.MkdirAll(filepath.Join(r.FileSystem.MountPoint, "raft"), 0o755))
 	holdOpen(t, filepath.Join(r.FileSystem.MountPoint, "raft"))
@@ -210,7 +210,7 @@ func TestNothingHidesTheDaemonsOwnFiles(t *testing.T) {
 }
 
 // Other users' applications must be able to reach a newly created mount point, whatever the daemon's umask.
-func TestMountPointThatIsMadeCanBeReached(t *testing.T) {
+func TestCreatedMountPointIsAccessibleToAll(t *testing.T) {
 	before := unix.Umask(0o077)
 	t.Cleanup(func() { unix.Umask(before) })
 	point := filepath.Join(t.TempDir(), "a/b")

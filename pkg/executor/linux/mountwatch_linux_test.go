@@ -16,7 +16,7 @@ import (
 )
 
 // The kernel signals each mount, remount and unmount, and nothing else.
-func TestMountsAreTold(t *testing.T) {
+func TestMountChangesAreSignalled(t *testing.T) {
 	point := t.TempDir()
 	changes, err := newFS(t).Changes(t.Context())
 	check(t, err)
@@ -39,7 +39,7 @@ func TestMountsAreTold(t *testing.T) {
 }
 
 // A file system that no longer accepts writes is detected, in each way that the kernel can show it.
-func TestFileSystemTakesNoMoreWrites(t *testing.T) {
+func TestUnwritableFileSystemIsDetected(t *testing.T) {
 	for name, spoil := range map[string]func(t *testing.T, r executor.Resource){
 		"read-only file system": func(t *testing.T, r executor.Resource) {
 			tool(t, "mount", "-o", "remount,ro", r.FileSystem.MountPoint)
@@ -91,7 +91,7 @@ func TestFileSystemTakesNoMoreWrites(t *testing.T) {
 }
 
 // A foreign host that uses one of our addresses is detected by a probe that does not disturb the address.
-func TestStrangerWithOurAddress(t *testing.T) {
+func TestDuplicateAddressIsDetected(t *testing.T) {
 	p, w := newPeer(t)
 	x := NewServiceIP(AddressOptions{ProbeWait: time.Second})
 	defer x.Close()

@@ -104,7 +104,7 @@ func TestRawDiskHasItsOwner(t *testing.T) {
 
 // A release kills the disk's writers, under whatever name they opened it, and leaves readers alone. The disk is never
 // reported as stopped while it has a writer.
-func TestRawDiskReleaseEndsWriters(t *testing.T) {
+func TestRawDiskReleaseKillsWriters(t *testing.T) {
 	x, dir := rawDisks(t)
 	r := loopDisk(t, dir, "d")
 	if res := x.Start(t.Context(), r); res.Err != nil {

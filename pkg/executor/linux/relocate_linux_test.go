@@ -48,7 +48,7 @@ func (p *peer) answersTo(t *testing.T, addr string) bool {
 
 // For each way in which an interface can fail, the address and the routes move off it and the peer gets answers. After
 // the interface recovers, the address stays where it is and the routes are restored.
-func TestAnAddressLeavesAFailedInterface(t *testing.T) {
+func TestAddressMovesOffFailedInterface(t *testing.T) {
 	for _, family := range []string{"IPv4", "IPv6"} {
 		for name, fail := range map[string]func(t *testing.T, p *peer, far, near netlink.Link) (mend func()){
 			"carrier": func(t *testing.T, p *peer, far, near netlink.Link) func() {
@@ -144,7 +144,7 @@ func routesOf(t *testing.T) []string {
 }
 
 // A Steerer adopts its predecessor's routes, also redirects default routes, and leaves other routes alone.
-func TestSteerOutlivesItsProcess(t *testing.T) {
+func TestSteererAdoptsRoutesOfEarlierProcess(t *testing.T) {
 	_, w := newPeer(t)
 	a, b := w.names[0], w.names[1]
 	la, err := netlink.LinkByName(a)
@@ -224,7 +224,7 @@ func TestAsk(t *testing.T) {
 
 // A relocation that cannot take the address off the old interface does not put it on another, and one that finds no interface
 // leaves it where it is.
-func TestARelocationNeverDoubles(t *testing.T) {
+func TestRelocationNeverDuplicatesAddress(t *testing.T) {
 	p, w := newPeer(t)
 	x := newIP(t)
 	r := service(w, "160")
@@ -260,7 +260,7 @@ func TestARelocationNeverDoubles(t *testing.T) {
 }
 
 // Addresses that start concurrently take each other's placement into account.
-func TestDistributionSideBySide(t *testing.T) {
+func TestDistributionOfConcurrentStarts(t *testing.T) {
 	_, w := newPeer(t)
 	for preference, want := range map[string][]int{"AC": {4, 4}, "C": {8, 0}} {
 		x := newIP(t)

@@ -54,7 +54,7 @@ func (h *lvmHost) volumesOf(i int) string {
 
 // A snapshot holds the files as they were when it was taken. The volume group leaves the node even while the snapshot
 // is being read, and leaves nothing behind.
-func TestSnapshotLetsGo(t *testing.T) {
+func TestSnapshotDoesNotBlockRelease(t *testing.T) {
 	h := lvmHosts(t, 1)[0]
 	r, root := withFiles(t, h, 64<<20)
 	s, err := h.x.Snapshot(t.Context(), r)

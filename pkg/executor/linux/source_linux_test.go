@@ -190,7 +190,7 @@ func TestSourceOfConnections(t *testing.T) {
 
 // A process that dies leaves an address and its routes behind. Removing the address, or the next process, cleans them
 // all up.
-func TestSourceOutlivesItsProcess(t *testing.T) {
+func TestSourceRoutesOfDeadProcessAreCleanedUp(t *testing.T) {
 	p, w := newPeer(t)
 	six := netip.MustParseAddr(fmt.Sprintf("fd09:%d::9", w.n)).String()
 	before := routesOf(t)
@@ -236,7 +236,7 @@ func must[T any](v T, err error) T {
 // With NOALI the node's own address stays the source, even if the service address has become the first in its subnet
 // because an administrator removed and re-added the node's own. Without NOALI, the service address would then be the
 // source.
-func TestNeverTheSource(t *testing.T) {
+func TestNOALIKeepsNodeAddressAsSource(t *testing.T) {
 	for _, never := range []bool{false, true} {
 		p, w := newPeer(t)
 		x := newIP(t)
@@ -368,7 +368,7 @@ func TestSourcesStayOnTheirNetwork(t *testing.T) {
 
 // The source is correct as soon as Start returns, and a start with a cancelled context does not leave it half
 // configured.
-func TestSourceWithItsAddress(t *testing.T) {
+func TestStartSetsSourceTogetherWithAddress(t *testing.T) {
 	p, w := newPeer(t)
 	x := newIP(t)
 	r := sourced(w, "ACS", "150")[0]
@@ -388,7 +388,7 @@ func TestSourceWithItsAddress(t *testing.T) {
 }
 
 // The administrator changes the default route with the usual commands while a service address is the source.
-func TestDefaultRouteCanBeChangedWhileTheSourceIsChosen(t *testing.T) {
+func TestDefaultRouteCanChangeWhileSourceIsSet(t *testing.T) {
 	_, w := newPeer(t)
 	x := newIP(t)
 	rs := sourced(w, "ACS", "150", "::150")

@@ -66,7 +66,7 @@ func hangsAt(path string) bool {
 	})
 }
 
-func TestA8AKillThatDoesNotEndIsUnknown(t *testing.T) {
+func TestA8UnkillableProcessIsUnknown(t *testing.T) {
 	for _, root := range []string{"", "none"} {
 		point, thaw := frozen(t)
 		state, dir := t.TempDir(), executortest.ScriptDir(t)
@@ -112,7 +112,7 @@ func TestA8AKillThatDoesNotEndIsUnknown(t *testing.T) {
 }
 
 // A mount that hangs in the kernel may still succeed, so its absence from the mount table proves nothing.
-func TestA8AMountThatDoesNotEndIsUnknown(t *testing.T) {
+func TestA8HangingMountIsUnknown(t *testing.T) {
 	point, thaw := frozen(t)
 	dir := t.TempDir()
 	tool, err := findTool("mount")

@@ -351,7 +351,7 @@ func TestVolumeGroupBusy(t *testing.T) {
 }
 
 // The outcome of every command is verified, and no exit status is trusted.
-func TestVolumeGroupLies(t *testing.T) {
+func TestVolumeGroupDoesNotTrustExitStatus(t *testing.T) {
 	t.Run("the label", func(t *testing.T) {
 		h := lvmHosts(t, 2)
 		h[1].fault("--systemid n2", "lie", `  Volume group "vg" successfully changed`)
@@ -379,7 +379,7 @@ func TestVolumeGroupLies(t *testing.T) {
 }
 
 // If LVM hangs, fails or prints garbage, a volume group with devices is unknown, never stopped.
-func TestVolumeGroupWithoutLVM(t *testing.T) {
+func TestVolumeGroupIsUnknownWhenLVMFails(t *testing.T) {
 	for _, mode := range []string{"fail", "garbage", "hang"} {
 		t.Run(mode, func(t *testing.T) {
 			h := lvmHosts(t, 1)[0]
@@ -445,7 +445,7 @@ func TestVolumeGroupKinds(t *testing.T) {
 
 // This tests metadata handling with the real LVM on loop devices, as two hosts. Without device-mapper no logical volume
 // can be activated, and the executor must report that.
-func TestVolumeGroupByLVM(t *testing.T) {
+func TestVolumeGroupWithRealLVM(t *testing.T) {
 	needLoop(t)
 	if _, err := findTool("lvm"); err != nil {
 		t.Skip("LVM is not installed")

@@ -79,7 +79,7 @@ func (b *bench) await(t *testing.T, want string) {
 	t.Fatalf("suspended are %q, want %q", b.suspended(), want)
 }
 
-func TestSnapshotsAreOfOneMoment(t *testing.T) {
+func TestSnapshotsShareOnePointInTime(t *testing.T) {
 	b, s := newBench(t, "true")
 	out, err := s.Make(t.Context(), "vg")
 	if err != nil || out.Live+out.Apart != "" || !slices.Equal(b.still, []string{"db log", "log"}) {
@@ -87,7 +87,7 @@ func TestSnapshotsAreOfOneMoment(t *testing.T) {
 	}
 }
 
-func TestVolumesThatCannotBeSuspendedAreToldOf(t *testing.T) {
+func TestSuspendFailureIsReported(t *testing.T) {
 	b, s := newBench(t, `case $2 in *log) echo busy; exit 1;; esac`)
 	out, err := s.Make(t.Context(), "vg")
 	if err != nil || out.Live != "" || !strings.Contains(out.Apart, "busy") || !slices.Equal(b.still, []string{"", ""}) {

@@ -163,7 +163,7 @@ var specimens = []specimen{
 
 // The distribution's agents work unmodified: each is validated, started, monitored at every depth that it offers,
 // adopted and stopped.
-func TestAgentsOfTheDistribution(t *testing.T) {
+func TestDistributionAgentsRunUnmodified(t *testing.T) {
 	needAgents(t)
 	ran := 0
 	for _, s := range specimens {
@@ -239,7 +239,7 @@ func depths(t *testing.T, run *executor.Runner, agent string) []int {
 }
 
 // The meta-data of every agent in the distribution can be parsed.
-func TestMetaDataOfTheDistribution(t *testing.T) {
+func TestDistributionAgentMetaDataParses(t *testing.T) {
 	needAgents(t)
 	run := executortest.Runner(t, "")
 	entries, err := os.ReadDir(filepath.Join(ocf.DefaultRoot, "resource.d", "heartbeat"))

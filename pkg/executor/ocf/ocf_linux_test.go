@@ -157,7 +157,7 @@ func expect(t *testing.T, res executor.Result, status executor.Status, says stri
 	}
 }
 
-func TestExitStatusesOfTheMonitor(t *testing.T) {
+func TestMonitorExitStatuses(t *testing.T) {
 	for exit, want := range map[string]executor.Status{
 		"0": executor.Running, "190": executor.Running, "7": executor.Stopped, "1": executor.Degraded, "8": executor.Degraded, "9": executor.Degraded,
 		"191": executor.Degraded, "2": executor.Unknown, "3": executor.Unknown, "4": executor.Unknown, "77": executor.Unknown,
@@ -176,7 +176,7 @@ func TestExitStatusesOfTheMonitor(t *testing.T) {
 	}
 }
 
-func TestWhatAnAgentCannotSeeWhileItsApplicationRunsIsUnknown(t *testing.T) {
+func TestInconclusiveMonitorOfStartedApplicationIsUnknown(t *testing.T) {
 	for _, exit := range []string{"5", "6"} {
 		w := newWorld(t, "")
 		r := w.app(t, "app")
@@ -190,7 +190,7 @@ func TestWhatAnAgentCannotSeeWhileItsApplicationRunsIsUnknown(t *testing.T) {
 	}
 }
 
-func TestAStartWithoutEffectIsNoStart(t *testing.T) {
+func TestStartWithoutEffectFails(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=nothing")
 	res := w.x.Start(t.Context(), r)
@@ -201,7 +201,7 @@ func TestAStartWithoutEffectIsNoStart(t *testing.T) {
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "was stopped")
 }
 
-func TestAStopWithoutEffectIsNoStop(t *testing.T) {
+func TestStopWithoutEffectFails(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=liar")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
@@ -214,7 +214,7 @@ func TestAStopWithoutEffectIsNoStop(t *testing.T) {
 	}
 }
 
-func TestAFailedStartSaysWhyWithoutItsSecrets(t *testing.T) {
+func TestFailedStartReportsCauseWithoutSecrets(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=fails", "passwd=sesame42")
 	res := w.x.Start(t.Context(), r)
@@ -226,7 +226,7 @@ func TestAFailedStartSaysWhyWithoutItsSecrets(t *testing.T) {
 	expect(t, w.x.Probe(t.Context(), r), executor.Stopped, "")
 }
 
-func TestAHalfDeadApplicationIsStoppedBeforeItIsStarted(t *testing.T) {
+func TestHalfDeadApplicationIsStoppedBeforeStart(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app")
 	w.write(t, "answer", "1")
@@ -240,7 +240,7 @@ func TestAHalfDeadApplicationIsStoppedBeforeItIsStarted(t *testing.T) {
 	}
 }
 
-func TestTheAgentIsToldWhatTheInterfaceSays(t *testing.T) {
+func TestAgentGetsOCFEnvironment(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
@@ -350,7 +350,7 @@ func TestMonitorTimeout(t *testing.T) {
 	}
 }
 
-func TestAMonitorThatHangsIsUnknown(t *testing.T) {
+func TestHangingMonitorIsUnknown(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=deaf")
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
@@ -380,7 +380,7 @@ func TestCleanupAndRestart(t *testing.T) {
 
 // Two applications can have the same agent and parameters, for example if both use only defaults. An agent that ignores
 // the name then sees one when it is asked about the other.
-func TestWhatAnAgentSeesMayBeAnotherApplication(t *testing.T) {
+func TestIdenticalApplicationsAreNotConfused(t *testing.T) {
 	w := newWorld(t, "")
 	first, second := w.app(t, "first"), w.app(t, "second")
 	expect(t, w.x.Start(t.Context(), first), executor.Running, "")
@@ -398,7 +398,7 @@ func TestWhatAnAgentSeesMayBeAnotherApplication(t *testing.T) {
 
 // If an agent's stop fails but its monitor is certain that nothing runs, the application is stopped and the next node
 // can be tried.
-func TestAStopThatFindsNothingHasStopped(t *testing.T) {
+func TestFailedStopWithNothingRunningSucceeds(t *testing.T) {
 	w := newWorld(t, "")
 	r := w.app(t, "app", "mode=stubborn")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")

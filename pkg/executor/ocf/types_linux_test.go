@@ -103,7 +103,7 @@ func TestTypeConformance(t *testing.T) {
 
 func TestTypeConformanceCatchesLiars(t *testing.T) { executortest.Mutants(t, "TestTypeConformance") }
 
-func TestTheExampleCounts(t *testing.T) {
+func TestExampleCounterTypeRuns(t *testing.T) {
 	w := newTypes(t)
 	r := w.counter(t, "one")
 	if err := w.x.Validate(t.Context(), r); err != nil {
@@ -123,7 +123,7 @@ func TestTheExampleCounts(t *testing.T) {
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "(user:counter) was stopped")
 }
 
-func TestATypeThatIsWrong(t *testing.T) {
+func TestInvalidTypeIsRejected(t *testing.T) {
 	manifest := "name: counter\nparameters: [{name: directory, required: true}, {name: step, type: integer}]\n"
 	for what, c := range map[string]struct {
 		manifest string

@@ -15,7 +15,7 @@ import (
 // Text that an administrator writes after the script's path reaches the script word for word, whatever it contains, and
 // none of it is executed. The test follows clmgr's path: the attribute's text is split, stored in the definition, and
 // passed as arguments.
-func TestNoValueReachesAShell(t *testing.T) {
+func TestScriptArgumentsNeverReachShell(t *testing.T) {
 	w := newWorld(t, "", nil)
 	trap := filepath.Join(w.dir, "trap")
 	args := []string{"$(touch " + trap + ")", "`touch " + trap + "`", "; touch " + trap, "&& touch " + trap, "| touch " + trap, "> " + trap, "*", "?", "~root", "${IFS}", "$HOME",

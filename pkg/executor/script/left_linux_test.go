@@ -18,7 +18,7 @@ import (
 // On a machine with logind, su - USER -c takes processes out of our cgroup and clears their environment. The test
 // simulates that by moving the process to the root of the hierarchy, as pam_systemd moves it into a session. The
 // end-to-end tests use the real su.
-func TestAProcessThatLeavesItsCgroupAndItsEnvironmentIsStillOurs(t *testing.T) {
+func TestProcessIsTrackedAfterLeavingCgroupAndEnvironment(t *testing.T) {
 	w := newWorld(t, "", nil)
 	out := ""
 	if root := w.run.Cgroup(); root != "" {
@@ -71,7 +71,7 @@ func TestAProcessThatLeavesItsCgroupAndItsEnvironmentIsStillOurs(t *testing.T) {
 
 // A process of unknown origin may belong to the application, depending on its age and on the processes that the start
 // left.
-func TestWhoseAProcessIs(t *testing.T) {
+func TestProcessAttribution(t *testing.T) {
 	w := newWorld(t, "", nil)
 	stranger := exec.Command("sleep", "1000")
 	if err := stranger.Start(); err != nil {
@@ -100,7 +100,7 @@ func TestWhoseAProcessIs(t *testing.T) {
 
 // An administrator stops the application and restarts it from a shell, whether or not the group is unmanaged. It is not
 // started a second time, and it is stopped with its group.
-func TestAnApplicationThatWasStartedAgainByHandIsTakenOver(t *testing.T) {
+func TestManuallyRestartedApplicationIsAdopted(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r, other := w.daemon(t, "app"), w.daemon(t, "other") // both run "sleep 1000"
 	// A start waits only briefly for the shell's child to execute its program, so the script waits for that.

@@ -25,7 +25,7 @@ func (m *saying) look(context.Context, executor.Resource) (executor.Status, stri
 // A monitor may also report "healthy" because of another program with the same name, because of the service on another
 // node, or because it was silenced. An application that was not started here is not running here, so a start really
 // starts it.
-func TestAMonitorDoesNotMakeAnApplicationOurs(t *testing.T) {
+func TestHealthyMonitorDoesNotImplyOwnership(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
 	r := w.daemon(t, "db")
@@ -47,7 +47,7 @@ func TestAMonitorDoesNotMakeAnApplicationOurs(t *testing.T) {
 
 // Once the stop script has exited and no process is left, the application is stopped. A silenced or hanging check is
 // not consulted.
-func TestNoMonitorDecidesAboutAStop(t *testing.T) {
+func TestSuccessfulStopIgnoresMonitors(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
 	r := w.daemon(t, "db")
@@ -61,7 +61,7 @@ func TestNoMonitorDecidesAboutAStop(t *testing.T) {
 }
 
 // "kill $(cat PIDFILE)" fails if nothing is left to kill. That must not keep the group from moving to the next node.
-func TestAStopScriptThatFindsNothingHasStopped(t *testing.T) {
+func TestFailedStopScriptWithNothingRunningSucceeds(t *testing.T) {
 	w := newWorld(t, "", nil)
 	stop := "kill $(cat " + w.dir + "/none)"
 	failed := w.app(t, "failed", "echo no licence; exit 3", stop)
@@ -84,7 +84,7 @@ func TestAStopScriptThatFindsNothingHasStopped(t *testing.T) {
 }
 
 // If a script stops its application and then fails at something else, the application counts as stopped.
-func TestAStopScriptThatFailsAfterItsWork(t *testing.T) {
+func TestStopSucceedsIfScriptFailsAfterStopping(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "db")
 	// kill returns before the process has exited, so the script waits for that.
@@ -98,7 +98,7 @@ func TestAStopScriptThatFailsAfterItsWork(t *testing.T) {
 }
 
 // If an application leaves no process, only its stop script or a monitor can tell its state.
-func TestWithoutAProcessTheStopScriptIsBelieved(t *testing.T) {
+func TestStopScriptIsTrustedWithoutKnownProcess(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.app(t, "route", "exit 0", "echo cannot; exit 1")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
@@ -120,7 +120,7 @@ func TestWithoutAProcessTheStopScriptIsBelieved(t *testing.T) {
 }
 
 // If a stop script hangs on an application that does not exit, both are killed.
-func TestAStopScriptThatHangs(t *testing.T) {
+func TestHangingStopScriptIsKilled(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "deaf")
 	r.App.StopScript = executortest.Script(t, w.dir, "hangs", "sleep 1000")
@@ -133,7 +133,7 @@ func TestAStopScriptThatHangs(t *testing.T) {
 }
 
 // When an operator hands a running application over to the cluster (manage, resume), it counts as the group's own.
-func TestWhatIsHandedOverIsTakenOver(t *testing.T) {
+func TestHandedOverApplicationIsAdopted(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
 	r := w.app(t, "db", "touch "+w.dir+"/started", "touch "+w.dir+"/stopped")
@@ -168,7 +168,7 @@ func TestWhatIsHandedOverIsTakenOver(t *testing.T) {
 }
 
 // After a power cut, a renamed record may be empty or only half written.
-func TestARecordLostInACrash(t *testing.T) {
+func TestRecordTruncatedByCrashIsIgnored(t *testing.T) {
 	dir, state := executortest.ScriptDir(t), t.TempDir()
 	boot := func(id string) world {
 		run, err := executor.NewRunner(executor.RunnerOptions{Dir: state, Node: "n1", CgroupRoot: "none", BootID: id})
@@ -196,7 +196,7 @@ func TestARecordLostInACrash(t *testing.T) {
 }
 
 // A daemon that replaces an older one finds records without the newer fields.
-func TestAnOlderRecordIsRead(t *testing.T) {
+func TestOlderRecordFormatIsRead(t *testing.T) {
 	m := &saying{state: executor.Running}
 	w := newWorld(t, "", m.look)
 	r := w.app(t, "unit", "exit 9", "exit 0")

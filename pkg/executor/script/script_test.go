@@ -98,7 +98,7 @@ func TestConformance(t *testing.T) {
 
 func TestConformanceCatchesLiars(t *testing.T) { executortest.Mutants(t, "TestConformance") }
 
-func TestANoOpApplicationRunsUntilItIsStopped(t *testing.T) {
+func TestNoOpApplicationRunsUntilStopped(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.app(t, "noop", "exit 0", "exit 0")
 	expect(t, w.x.Probe(t.Context(), r), executor.Stopped, "")
@@ -110,7 +110,7 @@ func TestANoOpApplicationRunsUntilItIsStopped(t *testing.T) {
 	expect(t, w.x.Probe(t.Context(), r), executor.Stopped, "")
 }
 
-func TestADeadApplicationIsSeenAndItsStopScriptStillRuns(t *testing.T) {
+func TestDeadApplicationIsDetectedAndStopScriptRuns(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "app")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
@@ -125,7 +125,7 @@ func TestADeadApplicationIsSeenAndItsStopScriptStillRuns(t *testing.T) {
 	}
 }
 
-func TestAFailedStartIsUnknownUntilItsStopScriptHasRun(t *testing.T) {
+func TestFailedStartIsUnknownUntilStopScriptRuns(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.app(t, "app", "sleep 1000 & echo $! >"+w.dir+"/app.pid; echo no licence; exit 4", "exit 0")
 	res := w.x.Start(t.Context(), r)
@@ -137,7 +137,7 @@ func TestAFailedStartIsUnknownUntilItsStopScriptHasRun(t *testing.T) {
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 }
 
-func TestADaemonThatDiedBeforeItNotedASuccessAdoptsTheApplication(t *testing.T) {
+func TestApplicationIsAdoptedAfterUnrecordedStart(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "app")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")

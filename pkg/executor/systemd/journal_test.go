@@ -2,7 +2,7 @@ package systemd
 
 import "testing"
 
-func TestTheCauseIsFoundInTheJournal(t *testing.T) {
+func TestFailureCauseIsReadFromJournal(t *testing.T) {
 	const journal = `Starting nginx.service - A high performance web server and a reverse proxy server...
 nginx: [emerg] unknown directive "htp" in /etc/nginx/nginx.conf:12
 nginx: configuration file /etc/nginx/nginx.conf test failed

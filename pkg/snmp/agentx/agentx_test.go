@@ -136,7 +136,7 @@ func master(t *testing.T, c net.Conn, failing byte, code uint16) {
 	}
 }
 
-func TestASessionIsAskedForAndEndsWhenForgotten(t *testing.T) {
+func TestSessionEndsWhenPingIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()
@@ -169,7 +169,7 @@ func TestASessionIsAskedForAndEndsWhenForgotten(t *testing.T) {
 	})
 }
 
-func TestAnAgentThatFallsSilent(t *testing.T) {
+func TestSilentAgentEndsSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()

@@ -102,7 +102,7 @@ func TestBuild(t *testing.T) {
 }
 
 // A stale status says nothing about the present, so every state is unknown, even a healthy one.
-func TestNoStateOfAStaleStatusIsShown(t *testing.T) {
+func TestStaleStatusShowsUnknownStates(t *testing.T) {
 	for name, age := range map[string]*float64{"old": new(60.0), "never heard": nil} {
 		st := example()
 		st.Cluster.AgeSeconds = age
@@ -120,7 +120,7 @@ func TestNoStateOfAStaleStatusIsShown(t *testing.T) {
 	}
 }
 
-func TestStatesOfTheCluster(t *testing.T) {
+func TestClusterStates(t *testing.T) {
 	for state, want := range map[string][2]int32{api.ClusterStable: {2, 32}, api.ClusterError: {2, 64}, api.ClusterOffline: {4, 32}, api.Unknown: {8, 8}, "": {8, 8}, "NEW": {2, 8}} {
 		st := example()
 		st.Cluster.State = state
@@ -200,7 +200,7 @@ func columns(t *testing.T, lines [][3]string) map[string]string {
 }
 
 // The files that give the objects their names define each object that is served, and no others.
-func TestTheFilesWithNamesFitTheTree(t *testing.T) {
+func TestNameFilesMatchTree(t *testing.T) {
 	read := func(path string) string {
 		b, err := os.ReadFile(path)
 		if err != nil {

@@ -78,7 +78,7 @@ broken
 	}
 }
 
-func TestFilesystemsOfAIX(t *testing.T) {
+func TestAIXFilesystemsTable(t *testing.T) {
 	got := parseFilesystems("* comment\n/app:\n\tdev\t\t= /dev/applv\n\tvfs\t\t= jfs2\n\tmount\t\t= true\n\n/b:\n\tdev = \"/dev/blv\"\n\tmount = false\n")
 	want := []verify.Mount{{Source: "/dev/applv", Point: "/app", Type: "jfs2", Auto: true, Line: 2}, {Source: "/dev/blv", Point: "/b", Line: 7}}
 	if !reflect.DeepEqual(got, want) {
@@ -160,7 +160,7 @@ func TestRepair(t *testing.T) {
 	}
 }
 
-func TestRepairOfTheTable(t *testing.T) {
+func TestRepairFstab(t *testing.T) {
 	dir := t.TempDir()
 	tableFile = write(t, dir, "fstab", "/dev/a /a ext4 defaults 0 2\n", 0o644)
 	t.Cleanup(func() { tableFile = "/etc/fstab" })

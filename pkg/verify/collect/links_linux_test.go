@@ -11,7 +11,7 @@ import (
 )
 
 // A node reports the real identity of a device and a mount point, whatever their names.
-func TestLookBehindNames(t *testing.T) {
+func TestLookResolvesDevicesAndMountPoints(t *testing.T) {
 	dir := t.TempDir()
 	image := write(t, dir, "image", "x", 0o600)
 	for link, to := range map[string]string{"alias": image, "data": "/usr"} {

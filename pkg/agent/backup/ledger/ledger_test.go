@@ -25,7 +25,7 @@ func filled(t *testing.T, facts []Facts) Facts {
 	return l.Facts()
 }
 
-func TestWhichImagesNeedASignature(t *testing.T) {
+func TestSignatureRequirements(t *testing.T) {
 	f := filled(t, history)
 	for number, want := range []bool{true, false, false, true, true, false, true, true, true} {
 		if trust := f.Trust("/b", "j/n", uint64(number)); trust.Required != want || !trust.Strict || len(trust.Signers) != 2 {
@@ -37,7 +37,7 @@ func TestWhichImagesNeedASignature(t *testing.T) {
 	}
 }
 
-func TestTheOrderOfFactsDoesNotMatter(t *testing.T) {
+func TestFactsMergeInAnyOrder(t *testing.T) {
 	backward := slices.Clone(history)
 	slices.Reverse(backward)
 	if a, b := filled(t, history), filled(t, backward); !reflect.DeepEqual(a, b) {

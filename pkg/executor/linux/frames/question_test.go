@@ -8,7 +8,7 @@ import (
 )
 
 // A booting router must not mistake a request for a claim to its address.
-func TestAQuestionComesFromAnOwnAddress(t *testing.T) {
+func TestQuestionIsSentFromOwnAddress(t *testing.T) {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
 	own := []netip.Prefix{netip.MustParsePrefix("198.51.100.1/24"), netip.MustParsePrefix("192.0.2.1/24"), netip.MustParsePrefix("fe80::5/64")}
 	if _, from, _ := ARPSender(Question(mac, own, netip.MustParseAddr("192.0.2.254"))); from != own[1].Addr() {
@@ -23,7 +23,7 @@ func TestAQuestionComesFromAnOwnAddress(t *testing.T) {
 	}
 }
 
-func TestOnlyAReplyToThisInterfaceIsAnAnswer(t *testing.T) {
+func TestOnlyRepliesToThisInterfaceCount(t *testing.T) {
 	own, other, router := net.HardwareAddr{2, 0, 0, 0, 0, 1}, net.HardwareAddr{2, 0, 0, 0, 0, 2}, net.HardwareAddr{2, 0, 0, 0, 0, 9}
 	gateway, node := netip.MustParseAddr("192.0.2.254"), netip.MustParseAddr("192.0.2.1")
 	for name, c := range map[string]struct {

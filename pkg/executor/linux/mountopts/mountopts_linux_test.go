@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestTheKernelJudgesOptions(t *testing.T) {
+func TestKernelValidatesOptions(t *testing.T) {
 	fd, err := unix.Fsopen("ext4", unix.FSOPEN_CLOEXEC)
 	if err != nil {
 		t.Skip("this needs root and a kernel with ext4 and fsopen: ", err)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestParseReadsAnOverlayWithHundredsOfLayers(t *testing.T) {
+func TestParseOverlayWithHundredsOfLayers(t *testing.T) {
 	options := "rw,lowerdir=" + strings.Repeat("/var/lib/containers/"+strings.Repeat("a", 200)+":", 499) + "/data/layer"
 	got, err := Parse("21 1 8:1 / / rw - ext4 /dev/sda1 rw\n22 21 0:50 / /merged rw - overlay overlay " + options +
 		"\n23 21 8:16 / /data rw - xfs /dev/sdb rw,noquota\n")
