@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A node whose daemon stays down loses its lease, and is halted. SRC and the daemon are stand-ins.
+// A node whose daemon stays down loses its lease and is halted. SRC and the daemon are fakes.
 func TestRestartOnAIX(t *testing.T) {
 	for _, c := range []struct {
 		name, check, start, want string
@@ -32,7 +32,7 @@ func TestRestartOnAIX(t *testing.T) {
 	}
 }
 
-// installedLPAR is a node on which the archive is installed, and its install.sh.
+// installedLPAR returns a node with the archive installed, and the path of its install.sh.
 func installedLPAR(t *testing.T) (l *lpar, script string) {
 	t.Helper()
 	l = newLPAR(t, ksh(t))
@@ -41,7 +41,7 @@ func installedLPAR(t *testing.T) (l *lpar, script string) {
 	return l, filepath.Join(l.root, "opt/holdfast/install.sh")
 }
 
-// Without the programs nobody could stop a group that was started by break-glass.
+// Removal is refused while a group runs under break-glass, because the programs are needed to stop it.
 func TestRemovalFromAIXWaitsForTheEndOfBreakGlass(t *testing.T) {
 	t.Parallel()
 	l, script := installedLPAR(t)
@@ -57,7 +57,7 @@ func TestRemovalFromAIXWaitsForTheEndOfBreakGlass(t *testing.T) {
 	l.run(false, script, "remove")
 }
 
-// A limit for the size of files stands in for a full disk: a file can be emptied, but not written again.
+// A file size limit simulates a full disk: a file can be truncated, but not rewritten.
 func TestAFullDiskLeavesTheShutdownScriptWhole(t *testing.T) {
 	t.Parallel()
 	l, script := installedLPAR(t)

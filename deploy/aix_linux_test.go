@@ -17,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "keep the emulator's capture as the fixture of the parsers' tests")
 
-// The test's own program is the emulator of AIX's commands, when it is called by the name of one.
+// The test binary emulates an AIX command when it is invoked under that command's name.
 func TestMain(m *testing.M) {
 	if fake.Called(os.Args[0]) {
 		os.Exit(fake.Main(os.Args))
@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// emulator makes a node of the emulator: its commands' directory and its state.
+// emulator creates an emulated node and returns its command directory and its state.
 func emulator(t *testing.T) (dir string, cfg fake.Config) {
 	t.Helper()
 	self, err := os.Executable()
@@ -41,7 +41,7 @@ func emulator(t *testing.T) (dir string, cfg fake.Config) {
 	if err := fake.Install(dir, self, cfg); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"host", "showmount"} { // this machine's own would ask real servers
+	for _, name := range []string{"host", "showmount"} { // the host's own commands would query real servers
 		write(t, filepath.Join(dir, name), "#!/bin/sh\nexit 1\n", 0o755)
 	}
 	change(t, cfg, func(w *fake.World) {
@@ -65,8 +65,8 @@ func change(t *testing.T, cfg fake.Config, f func(w *fake.World)) {
 	}
 }
 
-// shells lists the shells with which the scripts for AIX must work: a plain POSIX one, and the Korn shells. AIX has ksh88, which
-// is not to be had here: posh stands in for it, because it shares its traps.
+// shells lists the shells that the AIX scripts must support: a plain POSIX shell and the Korn shells. AIX has ksh88,
+// which is not available here, so posh stands in for it because it has the same pitfalls.
 func shells(t *testing.T) []string {
 	t.Helper()
 	out := []string{"sh", "bash"}
@@ -178,7 +178,7 @@ func checkCapture(t *testing.T, file string) {
 	}
 }
 
-// A command that hangs is ended, recorded, and keeps nobody up.
+// A command that hangs is killed and recorded, and does not block the rest.
 func TestCaptureKitEndsWhatHangs(t *testing.T) {
 	dir, cfg := emulator(t)
 	change(t, cfg, func(w *fake.World) { w.Run.Faults = []*fake.Fault{{Command: "lspath", Mode: "slow", Millis: 600_000}} })
@@ -238,7 +238,7 @@ func TestInstallOnTheEmulator(t *testing.T) {
 				}
 				return string(out)
 			}
-			for range 2 { // again: nothing is there twice
+			for range 2 { // a second run must not duplicate anything
 				run(false, "install", bin)
 				installed(t, cfg, bin)
 			}

@@ -13,7 +13,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// An lpar is a node of the emulator with a root of its own, on which archives are unpacked and installed.
+// An lpar is an emulated node with its own root directory, on which archives are unpacked and installed.
 type lpar struct {
 	t                 *testing.T
 	shell, bin, root  string
@@ -27,7 +27,7 @@ func newLPAR(t *testing.T, shell string) *lpar {
 	return &lpar{t: t, shell: shell, bin: dir, root: t.TempDir(), cfg: cfg}
 }
 
-// pack makes archives by the script of `make packages`, from programs that say their version.
+// pack builds archives with the `make packages` script, from programs that print their version.
 func (l *lpar) pack(version string) {
 	l.t.Helper()
 	bin := l.t.TempDir()
@@ -55,7 +55,7 @@ func write(t *testing.T, path, text string, mode fs.FileMode) {
 	}
 }
 
-// unpack gives the directory of an unpacked archive.
+// unpack unpacks an archive and returns its directory.
 func (l *lpar) unpack(name string) string {
 	l.t.Helper()
 	to := l.t.TempDir()
@@ -68,7 +68,7 @@ func (l *lpar) unpack(name string) string {
 	return filepath.Join(to, name+"-"+l.version)
 }
 
-// run runs an install.sh; it fails the test when the script does otherwise than fail says.
+// run runs an install.sh and fails the test unless the outcome matches fail.
 func (l *lpar) run(fail bool, script string, args ...string) string {
 	l.t.Helper()
 	c := exec.Command(l.shell, append([]string{script}, args...)...)
@@ -80,7 +80,7 @@ func (l *lpar) run(fail bool, script string, args ...string) string {
 	return string(out)
 }
 
-// says runs an installed program by one of its names.
+// says runs an installed program under one of its names and checks its output.
 func (l *lpar) says(name, want string) {
 	l.t.Helper()
 	out, err := exec.Command(filepath.Join(l.root, name)).CombinedOutput()
@@ -105,7 +105,7 @@ func (l *lpar) files() string {
 }
 
 func TestAIXPackage(t *testing.T) {
-	for _, shell := range shells(t)[2:] { // the Korn shells: AIX has no other as /bin/ksh
+	for _, shell := range shells(t)[2:] { // Korn shells only: /bin/ksh on AIX is always one
 		t.Run(shell, func(t *testing.T) {
 			l := newLPAR(t, shell)
 			write(t, filepath.Join(l.root, "usr/sbin/lscluster"), "#!/bin/sh\necho of AIX\n", 0o755)
@@ -141,9 +141,9 @@ func TestAIXPackage(t *testing.T) {
 				t.Error("the node file is not the one of the package")
 			}
 
-			// An upgrade keeps what the administrator has written, and takes away what the new version has no more.
+			// An upgrade keeps the administrator's changes and removes files that the new version no longer has.
 			write(t, nodeFile, "log_level: debug\n", 0o644)
-			if err := os.Chmod(nodeFile, 0o664); err != nil { // whatever the umask is
+			if err := os.Chmod(nodeFile, 0o664); err != nil { // regardless of the umask
 				t.Fatal(err)
 			}
 			if os.Geteuid() == 0 {
@@ -171,7 +171,7 @@ func TestAIXPackage(t *testing.T) {
 			}
 			installed(t, l.cfg, filepath.Join(l.root, "opt/holdfast/sbin"))
 
-			// The removal, by the installed script.
+			// Uninstall with the installed script.
 			change(t, l.cfg, func(w *fake.World) { delete(w.Run.Running, "clstrmgrES") })
 			l.run(false, filepath.Join(l.root, "opt/holdfast/install.sh"), "remove")
 			if got := l.files(); got != "/etc/holdfast/node.yaml /usr/sbin/lscluster" {
@@ -212,7 +212,7 @@ func TestAIXPackageIsChecked(t *testing.T) {
 	}
 }
 
-// PowerHA's clstrmgrES is never changed, and its tools stay its own.
+// PowerHA's clstrmgrES is never changed, and its tools are not replaced.
 func TestAIXPackageBesidePowerHA(t *testing.T) {
 	for _, running := range []bool{true, false} {
 		l := newLPAR(t, "sh")
@@ -253,7 +253,7 @@ func TestAIXPackageBesidePowerHA(t *testing.T) {
 	}
 }
 
-// The node file of the package says the defaults of AIX.
+// The packaged node file shows the defaults for AIX.
 func TestTheAIXNodeFileSaysTheDefaults(t *testing.T) {
 	sameNode(t, "aix/node.yaml", "system: aix\n"+read(t, "aix/node.yaml"), "system: aix\n")
 }

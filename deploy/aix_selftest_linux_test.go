@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
-// A selftest is the script on an emulated node with a spare disk, hdisk7. Its test program is a stand-in.
+// A selftest runs the script on an emulated node with a spare disk, hdisk7. Its test program is a stub.
 type selftest struct {
 	t              *testing.T
 	dir, bin, file string
@@ -140,7 +140,7 @@ func TestSelftestRefusesADiskInUse(t *testing.T) {
 	}
 }
 
-// On a NIM master the script lists images and backups. This is the capture that the parsers' tests read.
+// On a NIM master the script lists images and backups. The parser tests read this capture.
 func TestSelftestOnANIMMaster(t *testing.T) {
 	t.Parallel()
 	s, master := newSelftest(t, "echo PASS"), t.TempDir()
@@ -173,7 +173,7 @@ func TestSelftestOnANIMMaster(t *testing.T) {
 	write(t, s.file, strings.ReplaceAll(read(t, s.file), s.dir, "/export"), 0o600)
 	records := s.records()
 	for line, want := range map[string]string{
-		"nim -o showres -a installp_flags=L media":  ":bos.rte:7.3.2.0::I:C:::::N:", // a level is not taken for an address
+		"nim -o showres -a installp_flags=L media":  ":bos.rte:7.3.2.0::I:C:::::N:", // a level is not mistaken for an address
 		"installp -L -d /export/media/installp/ppc": ":bos.rte:7.3.2.0::I:C:::::N:",
 		"lsmksysb -l -f /export/system":             "rootvg",
 		"lsmksysb -s -l -f /export/data":            "datavg",
@@ -191,11 +191,12 @@ func TestSelftestOnANIMMaster(t *testing.T) {
 	}
 }
 
-// unread are commands of which the code reads only the exit status, and perhaps a message of failure.
+// unread lists the commands whose output is not parsed: the code uses only the exit status and perhaps an error
+// message.
 var unread = []string{"alt_disk_copy", "alt_rootvg_op", "cmp", "errlogger", "loopmount", "loopumount", "mkdir", "mount -o", "restorevgfiles", "rm", "sh", "test"}
 
-// Each command whose output the code reads is in the script with the same flags, so that one file from a real machine tests every parser.
-// Of one that cannot run without a change, the script says so.
+// The script runs every command whose output the code parses, with the same flags, so that one file from a real machine
+// tests every parser. If a command cannot run without changing the system, the script says so.
 func TestSelftestCapturesWhatWeParse(t *testing.T) {
 	var captured [][]string
 	var declined []string
@@ -211,7 +212,7 @@ func TestSelftestCapturesWhatWeParse(t *testing.T) {
 	if len(asked) < 70 {
 		t.Fatalf("only %d commands were found in the code", len(asked))
 	}
-	// Their words are put together when they run.
+	// The arguments of these commands are assembled at run time.
 	for _, line := range []string{"arp -an", "ndp -an", "fuser -u", "fuser -xuc", "lsnim -l", "nimclient -l", "lssrc -t", "ps -e uid= etime=",
 		"lslpp -Lqc", "lsuser -a", "lsgroup -a", "lsmksysb -s -l -f", "mksysb", "savevg", "install_all_updates"} {
 		asked = append(asked, strings.Fields(line))
@@ -258,10 +259,11 @@ func askedCommands(t *testing.T, root string) (found [][]string) {
 
 var commandName = regexp.MustCompile(`^(/.*/)?[a-z]\w*$`)
 
-// commandRunners begin the paths of the files that run commands of AIX.
+// commandRunners are the path prefixes of the files that run AIX commands.
 var commandRunners = []string{"host", "executor/aix", "executor/account/aix", "nim", "archive/aix", "archive/busy"}
 
-// commandOf knows a call such as ask(ctx, "lsvg", "-o"), and a literal such as step{command: "netstat", args: []string{"-an"}}.
+// commandOf recognises a call such as ask(ctx, "lsvg", "-o"), and a literal such as step{command: "netstat", args:
+// []string{"-an"}}.
 func commandOf(n ast.Node) (words []string) {
 	var parts []ast.Expr
 	switch n := n.(type) {

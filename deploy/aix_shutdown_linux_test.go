@@ -10,14 +10,14 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// ksh is the shell that is most like AIX's.
+// ksh returns the shell that is closest to AIX's.
 func ksh(t *testing.T) string {
 	t.Helper()
 	all := shells(t)
 	return all[len(all)-1]
 }
 
-// shutdown shuts the node down with a stand-in for clmgr, which does the given thing when it is asked to stop cluster services.
+// shutdown shuts the node down with a fake clmgr, which runs offline when it is asked to stop cluster services.
 func (l *lpar) shutdown(offline string, env ...string) string {
 	l.t.Helper()
 	write(l.t, filepath.Join(l.root, "opt/holdfast/bin/clmgr"), `#!/bin/sh

@@ -10,7 +10,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// With -w the capture kit makes a file system, finds out what only that can tell, and leaves nothing behind.
+// With -w the capture kit creates a file system, runs the checks that need one, and leaves nothing behind.
 func TestCaptureWithAFileSystem(t *testing.T) {
 	dir, cfg := emulator(t)
 	command(t, dir, "varyonvg", "datavg")
@@ -55,7 +55,7 @@ func TestCaptureWithAFileSystem(t *testing.T) {
 		w.Shared.Groups["id1"].Volumes["hfcapturelv"] = &fake.Volume{Type: "jfs2"}
 		w.ODM.FileSystems["/theirs"] = &fake.Stanza{Dev: "/dev/hfcapturelv", Vfs: "jfs2", Mount: "false"}
 	})
-	for _, r := range run(filepath.Join(t.TempDir(), "capture.txt"), "-w", "datavg") { // a volume of that name is somebody's
+	for _, r := range run(filepath.Join(t.TempDir(), "capture.txt"), "-w", "datavg") { // a volume with that name is already in use
 		if r.Command == "rmfs" || r.Command == "mklv" {
 			t.Errorf("%s was run", r.Command)
 		}

@@ -1,5 +1,5 @@
-// Package deploy tests the files that are delivered beside the programs: examples load, rules and dashboards name metrics that
-// exist, scripts are sound, and the units keep what the deadman's safety rests on.
+// Package deploy tests the files that ship with the programs: examples load, rules and dashboards use metrics that
+// exist, scripts are sound, and the units keep the settings that the deadman's safety depends on.
 package deploy
 
 import (
@@ -60,7 +60,8 @@ func TestExampleTypesLoad(t *testing.T) {
 	}
 }
 
-// A reader learns from the example what can be said: every key of the cluster file stands in it, if only as a comment.
+// Readers learn the available settings from the example, so it contains every key of the cluster file, at least as a
+// comment.
 func TestTheExampleShowsEveryKey(t *testing.T) {
 	text := read(t, "examples/cluster.yaml")
 	for key := range strings.FieldsSeq(`name nodes addresses capacity start_on_boot platform_restart networks prefix distribution private service_ips address network
@@ -75,12 +76,12 @@ func TestTheExampleShowsEveryKey(t *testing.T) {
 	}
 }
 
-// The defaults that the commented node file gives are the defaults.
+// The defaults shown in the commented node file match the real ones.
 func TestTheNodeExampleSaysTheDefaults(t *testing.T) {
 	sameNode(t, "examples/node.yaml", read(t, "examples/node.yaml"), "name: node1")
 }
 
-// sameNode compares two node files by what the daemon makes of them.
+// sameNode compares two node files as the daemon interprets them.
 func sameNode(t *testing.T, name, text, defaults string) {
 	t.Helper()
 	shown, err := config.DecodeNode(name, []byte(text))
@@ -114,7 +115,7 @@ func TestOnlyMetricsThatExist(t *testing.T) {
 			}
 		}
 	}
-	// And the other way round: every metric is used by an alert or shown, or is known to be for other uses.
+	// Conversely, every metric is used by an alert, shown on the dashboard, or known to have another use.
 	all := read(t, "prometheus/holdfast.rules.yml") + read(t, "grafana/holdfast.json")
 	rest := strings.Fields(`holdfast_build_info holdfast_lease_age_seconds holdfast_lease_grants_total holdfast_deadman_armed holdfast_raft_confirmations_total
 		holdfast_raft_confirmation_failures_total holdfast_raft_last_index holdfast_raft_servers holdfast_raft_snapshot_index holdfast_raft_store_calls_total holdfast_raft_term
@@ -156,7 +157,7 @@ func TestDashboardIsSound(t *testing.T) {
 	}
 }
 
-// balanced is the part of an expression's syntax that slips most easily.
+// balanced checks that an expression's brackets match, which is the most common syntax mistake.
 func balanced(t *testing.T, expr string) {
 	t.Helper()
 	var open []rune
@@ -211,7 +212,7 @@ func unit(t *testing.T, path string) map[string][]string {
 	return out
 }
 
-// What the safety of a node rests on when systemd runs it (attack C8).
+// The units keep the settings that a node's safety depends on under systemd (attack C8).
 func TestUnitsKeepTheDeadmanSafe(t *testing.T) {
 	deadman, daemon := unit(t, "systemd/holdfast-deadman.service"), unit(t, "systemd/holdfast.service")
 	for _, w := range []struct {
@@ -220,7 +221,7 @@ func TestUnitsKeepTheDeadmanSafe(t *testing.T) {
 	}{
 		{deadman, "Unit.StartLimitIntervalSec", "0"}, {deadman, "Service.Restart", "always"}, {deadman, "Service.RestartSec", "50ms"},
 		{deadman, "Service.KillMode", "process"}, {deadman, "Service.Type", "notify"}, {deadman, "Service.SendSIGKILL", "no"},
-		{deadman, "Service.FileDescriptorStoreMax", "2"}, // the device, and a handle of the process that keeps it
+		{deadman, "Service.FileDescriptorStoreMax", "2"}, // the device, and a handle for the process that holds it
 		{deadman, "Service.FileDescriptorStorePreserve", "yes"}, {deadman, "Service.OOMScoreAdjust", "-1000"}, {deadman, "Service.RuntimeDirectoryPreserve", "yes"},
 		{daemon, "Unit.StartLimitIntervalSec", "0"}, {daemon, "Service.Restart", "always"}, {daemon, "Service.RestartSec", "50ms"}, {daemon, "Service.KillMode", "process"},
 		{daemon, "Service.Type", "notify"}, {daemon, "Service.RuntimeDirectoryPreserve", "yes"},
@@ -229,7 +230,7 @@ func TestUnitsKeepTheDeadmanSafe(t *testing.T) {
 			t.Errorf("%s is %v, want %s", w.key, got, w.value)
 		}
 	}
-	// The daemon must not take the deadman with it, nor have mounts of its own.
+	// Stopping the daemon must not stop the deadman, and the daemon must not have private mounts.
 	for key := range daemon {
 		name := strings.TrimPrefix(key, "Service.")
 		if key == "Unit.Requires" || key == "Unit.BindsTo" || key == "Unit.PartOf" ||
@@ -277,7 +278,8 @@ func TestScriptsParse(t *testing.T) {
 	}
 }
 
-// fakeBin makes commands that write down how they were called. bodies maps a name to what it does beside.
+// fakeBin creates commands that record how they were called. bodies maps a command's name to anything else it should
+// do.
 func fakeBin(t *testing.T, bodies map[string]string) (dir, calls string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -291,7 +293,8 @@ func fakeBin(t *testing.T, bodies map[string]string) (dir, calls string) {
 	return dir, calls
 }
 
-// The daemon refuses a node file that others than root can change, so an upgrade of the package corrects its owner and mode.
+// The daemon refuses a node file that users other than root can change, so a package upgrade corrects its owner and
+// mode.
 func TestThePackageCorrectsTheNodeFile(t *testing.T) {
 	dir, calls := fakeBin(t, map[string]string{"getent": "", "groupadd": "", "chown": "", "chmod": "", "systemctl": ""})
 	root := t.TempDir()
@@ -310,7 +313,7 @@ func TestThePackageCorrectsTheNodeFile(t *testing.T) {
 	}
 }
 
-// The installer against an emulation of AIX's commands: it has not been run on AIX.
+// The installer is tested against emulated AIX commands. It has not been run on AIX.
 func TestInstallerAgainstAnEmulationOfSRC(t *testing.T) {
 	program := map[string]string{"mkssys": "", "chssys": "", "rmssys": "", "mkitab": "", "rmitab": "", "stopsrc": "", "lssrc": "exit 1", "lsitab": "exit 1", "cldeadman": "", "clstrmgrd": "",
 		"mkdir": "", "chmod": "", "odmget": "", "odmadd": "", "holdfast_errnotify": ""}

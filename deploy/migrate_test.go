@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The test plays drmgr, and a script stands in for clmgr: neither AIX nor a cluster takes part.
+// The test acts as drmgr and a script stands in for clmgr, so neither AIX nor a cluster is involved.
 func TestTheScriptForDrmgr(t *testing.T) {
 	const member, start, stop = "-cSa STATE query cluster\n", "start migration\n", "stop migration\n"
 	for _, c := range []struct {

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// content is a line of a package's list.
+// content matches a line of a package's file list.
 var content = regexp.MustCompile(`(?m)^  - \{src: "?([^",]+)"?, dst: ([^,}]+)(, type: (\w+))?`)
 
-// installedFiles maps what the packages install to where it is in the checkout.
+// installedFiles maps each file that the packages install to its path in the checkout.
 func installedFiles(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}
@@ -49,12 +49,12 @@ var (
 	absolute = regexp.MustCompile(`/usr/share/doc/holdfast[a-z/-]*/[A-Za-z0-9/_.-]*[A-Za-z0-9]`)
 )
 
-// Whoever has the packages and no checkout finds each page that another one names.
+// Every page that an installed page refers to is installed too, so readers need no checkout.
 func TestInstalledPagesNameInstalledPages(t *testing.T) {
 	files := installedFiles(t)
 	const docs = "/usr/share/doc/holdfast/"
 	there := func(name string) bool {
-		if tree, ok := strings.CutPrefix(name, docs+"examples/types"); ok { // installed as it is
+		if tree, ok := strings.CutPrefix(name, docs+"examples/types"); ok { // installed unchanged
 			_, err := os.Stat("examples/types" + tree)
 			return err == nil
 		}
@@ -85,7 +85,7 @@ func TestInstalledPagesNameInstalledPages(t *testing.T) {
 		}
 		for _, m := range mention.FindAllStringSubmatch(text, -1) {
 			name := strings.TrimPrefix(m[1], "docs/")
-			if !strings.HasSuffix(name, ".md") || name == "README.md" { // that of the source
+			if !strings.HasSuffix(name, ".md") || name == "README.md" { // the README of the source tree
 				continue
 			}
 			if looked++; !there(docs+name) && !there(path.Join(path.Dir(at), name)) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// promtool runs Prometheus' own checker in a directory; the test is left out only where it is not installed.
+// promtool runs Prometheus' own checker in a directory. The test is skipped only if the checker is not installed.
 func promtool(t *testing.T, dir string, args ...string) (string, error) {
 	t.Helper()
 	path, err := exec.LookPath("promtool")
@@ -24,7 +24,7 @@ func promtool(t *testing.T, dir string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// rulesDir is a directory with the rules, changed by edit, and their tests.
+// rulesDir returns a directory with the rules, modified by edit, and their tests.
 func rulesDir(t *testing.T, edit func(string) string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -48,7 +48,7 @@ func TestRulesInPrometheus(t *testing.T) {
 	}
 }
 
-// TestScrapeConfigInPrometheus: Prometheus takes the configuration that docs/monitoring.md shows.
+// Prometheus accepts the configuration shown in docs/monitoring.md.
 func TestScrapeConfigInPrometheus(t *testing.T) {
 	_, text, _ := strings.Cut(read(t, "../docs/monitoring.md"), "```yaml\n")
 	text, _, _ = strings.Cut(text, "```")
@@ -64,7 +64,7 @@ func TestScrapeConfigInPrometheus(t *testing.T) {
 	}
 }
 
-// TestEachRuleIsTested: a rule that never fires, and an alert that always does, are noticed by the rules' tests.
+// The rule tests detect a rule that never fires and an alert that always fires.
 func TestEachRuleIsTested(t *testing.T) {
 	rules := read(t, "prometheus/holdfast.rules.yml")
 	found := regexp.MustCompile(`- (?:alert|record): (\S+)\n\s+expr: (.*)`).FindAllStringSubmatch(rules, -1)
@@ -90,7 +90,7 @@ func TestEachRuleIsTested(t *testing.T) {
 	}
 }
 
-// TestDashboardQueriesInPrometheus: each query of the dashboard is one that Prometheus can read.
+// Prometheus can parse every query of the dashboard.
 func TestDashboardQueriesInPrometheus(t *testing.T) {
 	var d struct {
 		Panels []struct{ Targets []struct{ Expr string } }

@@ -72,7 +72,7 @@ func TestTwoBuildsOfAReleaseAreIdentical(t *testing.T) {
 	t.Cleanup(func() { _ = exec.Command("gpgconf", "--homedir", c.keys, "--kill", "gpg-agent").Run() })
 	c.must(`gpg --batch --passphrase '' --quick-generate-key 'Release test' ed25519 sign never`)
 	c.must(`$RELEASE VERSION=1.2.3 SIGN_KEY='Release test'`)
-	// Another builder has another directory, umask, time zone and later file times, and a file that is not committed.
+	// The second build has a different directory, umask and time zone, later file times, and an uncommitted file.
 	c.must(`umask 077; git clone -q . other; cd other; echo draft >docs/draft.md; TZ=Asia/Tokyo $RELEASE VERSION=1.2.3`)
 	c.must(`diff -r -x '*.asc' dist/holdfast-1.2.3 other/dist/holdfast-1.2.3`)
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// pretendClmgr answers as the environment says.
+// pretendClmgr is a fake clmgr whose answers are set by environment variables.
 const pretendClmgr = `
 [ "$1" = offline ] && [ "$QUORUM" = no ] && while :; do sleep 1; done # as clmgr waits then
 for a; do [ "$a" = -a ] && { shift; break; }; shift; done
@@ -26,7 +26,7 @@ func TestServicesFollowTheMachine(t *testing.T) {
 	const online, offline = "clmgr online node node1 WHEN=now MANAGE=auto TIMEOUT=240", "clmgr offline node node1 WHEN=now MANAGE=move -f"
 	for _, w := range []struct {
 		name, action string
-		env          string // on top of a node that takes part
+		env          string // added to the environment of an active node
 		mark         bool   // a shutdown had stopped cluster services
 		want         string
 		marked       bool // afterwards
@@ -68,7 +68,7 @@ func TestServicesFollowTheMachine(t *testing.T) {
 			c.Env = append(os.Environ(), "CLMGR="+filepath.Join(dir, "clmgr"), "SYSTEMCTL="+filepath.Join(dir, "systemctl"),
 				"HOLDFAST_MARK="+mark, "HOLDFAST_STARTING="+filepath.Join(dir, "starting"),
 				"NODE=node1", "ONBOOT=true", "STATE=NORMAL", "QUORUM=yes", "LATE=", w.env)
-			if out, err := c.CombinedOutput(); err != nil { // what goes on in the background has the pipe too, and is waited for
+			if out, err := c.CombinedOutput(); err != nil { // background processes inherit the pipe, so this waits for them too
 				t.Fatalf("%v\n%s", err, out)
 			}
 			var did []string

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The service for SNMP has no rights, and nothing switches it on.
+// The SNMP service is unprivileged, and nothing enables it.
 func TestTheServiceForSNMPIsOffAndHasNoRights(t *testing.T) {
 	u := unit(t, "systemd/holdfast-snmp.service")
 	for key, want := range map[string]string{"Service.User": "holdfast-snmp", "Service.NoNewPrivileges": "yes", "Service.CapabilityBoundingSet": "", "Service.RestrictAddressFamilies": "AF_UNIX"} {
@@ -21,14 +21,14 @@ func TestTheServiceForSNMPIsOffAndHasNoRights(t *testing.T) {
 	}
 	for _, path := range []string{"package/postinstall", "systemd/holdfast.service"} {
 		for line := range strings.Lines(read(t, path)) {
-			if strings.Contains(line, "holdfast-snmp") && !strings.Contains(line, "try-restart") { // which starts only what runs
+			if strings.Contains(line, "holdfast-snmp") && !strings.Contains(line, "try-restart") { // try-restart only restarts running units
 				t.Errorf("%s has %s", path, line)
 			}
 		}
 	}
 }
 
-// event is what a notification program finds in its environment.
+// event is the environment that a notification program receives.
 var event = []string{"HOLDFAST_CLUSTER=demo", "HOLDFAST_EVENT=node_dead", "HOLDFAST_EVENT_NODE=node1", "HOLDFAST_SEVERITY=error", "HOLDFAST_SENTENCE=it's \"gone\"; $(reboot)"}
 
 func TestNotifySyslog(t *testing.T) {
@@ -82,7 +82,7 @@ func TestNotifySnmptrap(t *testing.T) {
 	}
 }
 
-// The subsystem for SNMP on AIX runs under a user without rights, and only where an administrator asks for it.
+// The SNMP subsystem on AIX runs as an unprivileged user, and only if an administrator asks for it.
 func TestSubsystemForSNMP(t *testing.T) {
 	dir, calls := fakeBin(t, map[string]string{"mkssys": "", "lssrc": "exit 1", "mkdir": "", "chown": "", "id": "case $2 in root) echo 0 ;; hfsnmp) echo 207 ;; *) exit 1 ;; esac"})
 	root := t.TempDir()

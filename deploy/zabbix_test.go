@@ -14,7 +14,8 @@ var (
 	zabbixSet  = regexp.MustCompile(`\{\$HOLDFAST\.[A-Z]+\}`)
 )
 
-// What is used in the Zabbix template is defined in it. Only Zabbix itself can say that it takes the template: test/zabbix.sh.
+// The Zabbix template defines everything that it uses. Only Zabbix itself can confirm that it accepts the template: see
+// test/zabbix.sh.
 func TestZabbixTemplateIsSound(t *testing.T) {
 	text := read(t, "zabbix/holdfast.yaml")
 	if !strings.HasPrefix(text, "zabbix_export:\n  version: '6.0'\n  date: '2026-01-01T00:00:00Z'\n  groups:\n") || strings.Contains(text, "\t") {

@@ -13,10 +13,11 @@ import (
 	"github.com/pkg/sftp"
 )
 
-// ErrOtherCluster is the cause when a store can only be read.
+// ErrOtherCluster means that a store is read-only because it belongs to another cluster.
 var ErrOtherCluster = errors.New("the store belongs to another cluster")
 
-// Writable refuses the store of another cluster, because both would count and delete each other's images.
+// Writable returns an error for another cluster's store, because both clusters would count and delete each other's
+// images.
 func (s *Store) Writable() error {
 	if s.record.Owner == s.user {
 		return nil
@@ -27,8 +28,8 @@ func (s *Store) Writable() error {
 
 func (s *Store) inherited() bool { return s.record.Owner != s.user || len(s.record.Former) > 0 }
 
-// Adopt takes over the store of a lost cluster. It marks the newest good image of each subject to be kept, because the
-// first images of machines that were just installed must not push it out.
+// Adopt takes over the store of a lost cluster. It marks the newest good image of each subject to be kept, so that the
+// first images of freshly installed machines do not push it out.
 func (s *Store) Adopt() error {
 	if s.Writable() == nil {
 		return nil
@@ -42,7 +43,7 @@ func (s *Store) Adopt() error {
 		if !i.State.Counts() || kept[i.Subject] {
 			continue
 		}
-		kept[i.Subject] = !i.Sudden() // the one before it may be the last useful one
+		kept[i.Subject] = !i.Sudden() // the previous image may be the last useful one
 		if _, err := s.update(i.Ref(), func(i *Image) error { i.Keep = true; return nil }); err != nil {
 			return err
 		}
@@ -59,7 +60,7 @@ func (r storeRecord) save(at place) error {
 	return at.write(storeFile, append(data, '\n'))
 }
 
-// Probe tries what a backup does in a store, or in a directory that is to become one, and leaves nothing behind.
+// Probe tries the operations of a backup in a store, or in a directory that will become one, and leaves nothing behind.
 func Probe(ctx context.Context, where, owner string, ssh ...string) error {
 	at, err := locate(ctx, where, false, ssh)
 	if err != nil {
@@ -72,7 +73,7 @@ func Probe(ctx context.Context, where, owner string, ssh ...string) error {
 		return err
 	}
 	if r, ok := at.(*remote); ok && r.climb() {
-		fresh = false // the directory will be made, and be ours alone
+		fresh = false // we will create the directory, with private access
 	}
 	dir := ".probe-" + rand.Text()
 	defer at.removeAll(dir)
@@ -88,10 +89,12 @@ func Probe(ctx context.Context, where, owner string, ssh ...string) error {
 	return nil
 }
 
-// Exposed says why other users can change the store, or nothing. Stores that were accepted once stay in use.
+// Exposed returns the reason why other users can change the store, or "" if they cannot. A store that was once accepted
+// stays in use.
 func (s *Store) Exposed() string { return exposure(s.at, ".", storeFile, 0o022) }
 
-// exposure looks at a directory. The owner of the file ours is who we are there: a server may map root to another user.
+// exposure checks a directory. The owner of the file ours shows which user we are there, because a server may map root
+// to another user.
 func exposure(at place, dir, ours string, writable fs.FileMode) string {
 	info, err := at.stat(dir)
 	own, failed := at.stat(ours)

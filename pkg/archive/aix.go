@@ -12,18 +12,18 @@ import (
 	"strings"
 )
 
-// An AIXImage is made by AIX's own programs: of the root volume group by mksysb, or of another one by savevg. Only AIX can read it. Its Write is for
-// Store.TakeFile, with Format "mksysb" or "savevg".
+// An AIXImage is written by AIX's own programs: mksysb for the root volume group, or savevg for any other. Only AIX can
+// read it. Pass its Write method to Store.TakeFile, with Format "mksysb" or "savevg".
 //
-// An exit status of 0 does not prove that such an image can be restored. So Write also wants the message of success, lists the image, and restores
-// one file from it: the description of the volume group, which is new in each backup.
+// An exit status of 0 does not prove that such an image can be restored. So Write also requires the success message,
+// lists the image, and restores one file from it: the description of the volume group, which is new in each backup.
 //
-// It follows IBM's public documentation and printed outputs, and has never run on AIX.
+// The code follows IBM's public documentation and published outputs, and has never run on AIX.
 type AIXImage struct {
-	VolumeGroup string // empty: the root volume group
-	// Shell runs a line of shell on the machine that is backed up; nil: this one.
+	VolumeGroup string // empty for the root volume group
+	// Shell runs a shell command on the machine being backed up. If nil, commands run locally.
 	Shell func(line string, judge func(int, *Output) (Report, error)) Command
-	Root  string // where the system's files are; empty: /
+	Root  string // location of the system's files; / if empty
 }
 
 const (
@@ -32,7 +32,7 @@ const (
 	aixListHead = "VOLUME GROUP:"
 )
 
-// Program is the one that writes the image.
+// Program returns the name of the program that writes the image.
 func (a AIXImage) Program() string {
 	if a.VolumeGroup == "" {
 		return "mksysb"
@@ -42,7 +42,7 @@ func (a AIXImage) Program() string {
 
 func (a AIXImage) group() string { return cmp.Or(a.VolumeGroup, "rootvg") }
 
-// Write makes the image. It leaves out what /etc/exclude.rootvg or /etc/exclude.VG names.
+// Write creates the image. It skips the files listed in /etc/exclude.rootvg or /etc/exclude.VG.
 func (a AIXImage) Write(ctx context.Context, path string) (Report, error) {
 	if err := errors.Join(a.checkLimit(ctx), a.outside(ctx, path)); err != nil {
 		return Report{}, err
@@ -74,7 +74,7 @@ func (a AIXImage) Write(ctx context.Context, path string) (Report, error) {
 	return report, a.restoreOne(ctx, path, data, kind)
 }
 
-// outside refuses an image that would contain itself, because it lies in the volume group that is backed up.
+// outside refuses an image that would contain itself, because its path is in the volume group being backed up.
 func (a AIXImage) outside(ctx context.Context, path string) error {
 	inside, err := a.output(ctx, "lsvgfs", a.group())
 	if err != nil {
@@ -109,7 +109,7 @@ func (a AIXImage) restoreOne(ctx context.Context, path, data string, kind []stri
 	return nil
 }
 
-// command runs a program without a limit for the size of files. On AIX that limit is 1 GiB by default.
+// command runs a program with no file size limit. On AIX the default limit is 1 GiB.
 func (a AIXImage) command(name string, judge func(int, *Output) (Report, error), args ...string) Command {
 	line := "ulimit -f unlimited 2>/dev/null; export LC_ALL=C PATH=$PATH:/usr/sbin; " + name
 	for _, arg := range args {
@@ -129,20 +129,20 @@ func (a AIXImage) command(name string, judge func(int, *Output) (Report, error),
 	return Command{Path: "sh", Args: []string{"-c", line}, Judge: judge}
 }
 
-// output is what a program prints.
+// output runs a program and returns its output.
 func (a AIXImage) output(ctx context.Context, name string, args ...string) (string, error) {
 	var out strings.Builder
 	_, err := a.command(name, nil, args...).Stream(ctx, &out)
 	return strings.TrimSpace(out.String()), err
 }
 
-// remove removes a directory, also after the backup was stopped. What is left goes with the next backup.
+// remove removes a directory, even if the backup was cancelled. The next backup removes any leftovers.
 func (a AIXImage) remove(ctx context.Context, dir string) {
 	_, _ = a.output(context.WithoutCancel(ctx), "rm", "-rf", dir)
 }
 
-// judgeAIX: the message counts, and the exit status too. The warning that some files were not archived comes instead
-// of the message of success, whenever a temporary file has vanished. Write then still lists the image and restores from it.
+// judgeAIX checks both the message and the exit status. Whenever a temporary file has vanished, a warning that some
+// files were not archived replaces the success message. Write then still lists the image and restores from it.
 func judgeAIX(program string) func(int, *Output) (Report, error) {
 	return func(status int, output *Output) (Report, error) {
 		_, last := output.Lines()
@@ -161,7 +161,7 @@ func judgeAIX(program string) func(int, *Output) (Report, error) {
 	}
 }
 
-// checkLimit refuses a machine on which the image would be cut off.
+// checkLimit refuses a machine on which the image would be truncated.
 func (a AIXImage) checkLimit(ctx context.Context) error {
 	limit, err := a.output(ctx, "ulimit", "-f")
 	if err == nil && limit != "unlimited" {
@@ -171,14 +171,14 @@ func (a AIXImage) checkLimit(ctx context.Context) error {
 	return err
 }
 
-// A Staged image waits on its machine for the way into a store. It is a Source.
+// A Staged image waits on its machine to be transferred to a store. It is a Source.
 type Staged struct {
 	by     AIXImage
 	dir    string
 	report Report
 }
 
-// Stage writes the image into a directory of its own. It replaces what an earlier backup has left there.
+// Stage writes the image into its own directory, replacing anything that an earlier backup left there.
 func (a AIXImage) Stage(ctx context.Context, dir string) (Staged, error) {
 	a.remove(ctx, dir)
 	if _, err := a.output(ctx, "mkdir", "-m", "700", dir); err != nil {
@@ -197,5 +197,5 @@ func (s Staged) Stream(ctx context.Context, w io.Writer) (Report, error) {
 	return s.report, err
 }
 
-// Remove frees the room on the machine.
+// Remove frees the space on the machine.
 func (s Staged) Remove(ctx context.Context) { s.by.remove(ctx, s.dir) }

@@ -8,7 +8,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// What the self-test has recorded of lsmksysb has the line by which a backup is accepted.
+// The lsmksysb output recorded by the self-test contains the line that a backup needs to be accepted.
 func TestCapturedListingsOfAIXImages(t *testing.T) {
 	captures, err := fake.ReadCaptures("../executor/aix/testdata")
 	must(t, err)

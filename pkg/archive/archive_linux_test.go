@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// Everything comes back, with each compression: through the product, and as RESTORE.txt says it.
+// Everything is restored with each compression, both by the product and by following RESTORE.txt.
 func TestEverythingComesBack(t *testing.T) {
 	source := t.TempDir()
 	makeTree(t, source)

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// BenchmarkTake compares with plain tar, which writes the same files to the same target, in turns. "of-tar" is the speed until the image is written, as a
-// part of tar's; it must be at least 0.8. "check-s" is the time that reading back takes.
+// BenchmarkTake alternates with plain tar, which writes the same files to the same target. "of-tar" is the speed until
+// the image is written, as a fraction of tar's; it must be at least 0.8. "check-s" is the time taken to read the image
+// back.
 func BenchmarkTake(b *testing.B) {
 	for _, c := range []struct {
 		name  string

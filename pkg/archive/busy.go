@@ -11,10 +11,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/tee"
 )
 
-// tar can work for long without writing: where a file system cannot report holes, it first reads the whole of a sparse
-// file. Options.Idle is meant for a source that hangs, so such work counts as progress.
+// tar can work for a long time without writing: if a file system cannot report holes, it first reads the whole of a
+// sparse file. Options.Idle is meant for a source that hangs, so such work counts as progress.
 
-// progressOf returns how to tell the reader of a stream that its source still works, and how often; 0: it need not know.
+// progressOf returns a function that tells a stream's reader that the source is still working, and how often to call
+// it. The interval is 0 if the reader does not need to know.
 func progressOf(w io.Writer) (note func(), every time.Duration) {
 	if t, ok := w.(*tee.Tee); ok {
 		return t.Progress()
@@ -39,7 +40,7 @@ func watchWork(ctx context.Context, pid int, every time.Duration, note func()) {
 	}
 }
 
-// workOf is a text that changes while a process works.
+// workOf returns a string that changes as long as a process is doing work.
 func workOf(ctx context.Context, pid string) string {
 	if counters, err := os.ReadFile("/proc/" + pid + "/io"); err == nil {
 		return string(counters)
@@ -49,10 +50,11 @@ func workOf(ctx context.Context, pid string) string {
 	return out.String()
 }
 
-// stillWorking is the line on standard error by which a program on another machine reports progress.
+// stillWorking is the line that a remote program writes to standard error to report progress.
 const stillWorking = "holdfast: still working"
 
-// Watched is a line of shell that runs one program on another machine, and reports its progress like that of a local one.
+// Watched returns a shell command that runs one program on another machine and reports its progress as for a local
+// program.
 func Watched(program string) string {
 	return program + ` & p=$!; (while sleep 20 2>/dev/null && kill -0 $p; do n=$(cat /proc/$p/io 2>/dev/null || ps -o time= -p $p); ` +
 		`[ "$n" = "$o" ] || echo '` + stillWorking + `' >&2; o=$n; done) >/dev/null & w=$!; wait $p; s=$?; kill $w 2>/dev/null; exit $s`

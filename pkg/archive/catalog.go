@@ -4,13 +4,13 @@ import "github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 
 // The types that describe images are defined in package catalog, which the daemon can import.
 type (
-	// A Subject is what images are made of.
+	// A Subject is the thing that is backed up.
 	Subject = catalog.Subject
 	// A Ref names one image.
 	Ref = catalog.Ref
-	// About is what is known before an image is made.
+	// About holds the details that are known before an image is created.
 	About = catalog.About
-	// An Image is what a store knows of an image.
+	// An Image is a store's record of an image.
 	Image = catalog.Image
 	// A Sum has the totals and checksums of an image.
 	Sum = catalog.Sum
@@ -18,17 +18,17 @@ type (
 	Report = catalog.Report
 	// A Parent is a directory above the files of an image.
 	Parent = catalog.Parent
-	// A Compression is how an image is compressed.
+	// A Compression is an image's compression method.
 	Compression = catalog.Compression
 	// Restoring says what to restore, and where.
 	Restoring = catalog.Restoring
-	// Restored is what was restored.
+	// Restored is the result of a restore.
 	Restored = catalog.Restored
 	// A Viewed is a part of an image's list.
 	Viewed = catalog.Viewed
 )
 
-// The compressions.
+// The compression methods.
 const (
 	Plain = catalog.Plain
 	Gzip  = catalog.Gzip
@@ -36,7 +36,7 @@ const (
 	Zstd  = catalog.Zstd
 )
 
-// Causes of failures that the daemon knows, too.
+// Errors that the daemon also recognises.
 var (
 	ErrNoImage = catalog.ErrNoImage
 	ErrNoStore = catalog.ErrNoStore
@@ -44,5 +44,5 @@ var (
 	ErrDamaged = catalog.ErrDamaged
 )
 
-// ParseRef reads JOB/SUBJECT/NUMBER.
+// ParseRef parses JOB/SUBJECT/NUMBER.
 func ParseRef(text string) (Ref, error) { return catalog.ParseRef(text) }

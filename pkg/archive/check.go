@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/tee"
 )
 
-// check reads an image and finds out whether it is what Pack wrote: the same bytes, and the same files in it. list is the list.gz that Pack
-// wrote. It returns the image's SHA-256 digest.
+// check reads an image and verifies that it has the same bytes and the same files that Pack wrote. list is the list.gz
+// that Pack wrote. It returns the image's SHA-256 digest.
 func check(ctx context.Context, image, list io.Reader, sum Sum, o Options) (string, error) {
 	if o.Progress == nil {
 		o.Progress = &Progress{}
@@ -36,7 +36,7 @@ func check(ctx context.Context, image, list io.Reader, sum Sum, o Options) (stri
 		size, err = t.Outs[0].WriteTo(io.MultiWriter(digest, crc, adder{&o.Progress.Checked}))
 		return err
 	})
-	var content error // what is wrong with the content. The bytes are read to their end all the same
+	var content error // a content error; the bytes are still read to the end
 	work.Go(func() error {
 		if !o.Encrypted {
 			content = compare(t.Outs[1], list, sum, o)
@@ -64,7 +64,7 @@ func check(ctx context.Context, image, list io.Reader, sum Sum, o Options) (stri
 	return hex.EncodeToString(digest.Sum(nil)), nil
 }
 
-// An adder counts what is written.
+// An adder counts the bytes written to it.
 type adder struct{ n *atomic.Int64 }
 
 func (a adder) Write(p []byte) (int, error) {
@@ -119,7 +119,7 @@ func compare(image, list io.Reader, sum Sum, o Options) error {
 	return nil
 }
 
-// nameIn is the name in a line of a list.
+// nameIn returns the name field of a list line.
 func nameIn(line []byte) string {
 	if f := bytes.Split(line, []byte("\t")); len(f) > 7 {
 		return string(f[7])

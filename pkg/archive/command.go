@@ -17,20 +17,20 @@ import (
 
 // A Source writes a stream once: the content of a backup.
 type Source interface {
-	// Stream writes everything to w and reports how it went. An error means that the stream must not count.
+	// Stream writes everything to w and reports the outcome. After an error, the stream must not be used.
 	Stream(ctx context.Context, w io.Writer) (Report, error)
 }
 
-// A Command is a source whose standard output is the stream. It gets a clean environment. If ctx ends, all its processes are
-// killed.
+// A Command is a source whose standard output is the stream. It gets a clean environment. If ctx is done, all its
+// processes are killed.
 type Command struct {
 	Path  string // looked up in the usual directories if it is only a name
 	Args  []string
 	Dir   string
 	Env   []string // NAME=value, in addition to PATH, HOME and LC_ALL=C
 	Input string   // for Stream
-	Watch bool     // its work counts as progress also while it writes nothing
-	// Judge decides what an exit status means, given what the program wrote to standard error. Without it, only 0 is good.
+	Watch bool     // count its work as progress even while it writes nothing
+	// Judge interprets an exit status, given the program's standard error. If nil, only 0 means success.
 	Judge func(status int, output *Output) (Report, error)
 }
 
@@ -51,7 +51,7 @@ func (c Command) command(ctx context.Context) (*exec.Cmd, error) {
 		return nil, fmt.Errorf("%s is not installed", c.Path)
 	}
 	cmd := exec.CommandContext(ctx, path, c.Args...)
-	cmd.Args[0] = c.Path // the name in its messages
+	cmd.Args[0] = c.Path // the name that it uses in its messages
 	cmd.Dir = c.Dir
 	cmd.Env = append([]string{"PATH=" + searchPath, "HOME=/", "LC_ALL=C"}, c.Env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -98,8 +98,8 @@ func (c Command) Stream(ctx context.Context, w io.Writer) (Report, error) {
 	return c.judge(ctx, cmd.Wait(), copied, output)
 }
 
-// Run runs the command for its effect. A failure quotes the end of all that it wrote. left reports whether it has left
-// a process behind that still has its output open.
+// Run runs the command for its side effects. An error quotes the end of its output. left reports whether it left behind
+// a process that still has the output open.
 func (c Command) Run(ctx context.Context) (left bool, err error) {
 	cmd, err := c.command(ctx)
 	if err != nil {
@@ -115,7 +115,7 @@ func (c Command) Run(ctx context.Context) (left bool, err error) {
 	return left, err
 }
 
-// run runs the command with this input, for its effect.
+// run runs the command with the given input, for its side effects.
 func (c Command) run(ctx context.Context, input io.Reader) (Report, error) {
 	cmd, err := c.command(ctx)
 	if err != nil {
@@ -132,7 +132,7 @@ func (c Command) run(ctx context.Context, input io.Reader) (Report, error) {
 	}
 	_, copied := io.CopyBuffer(struct{ io.Writer }{in}, struct{ io.Reader }{input}, make([]byte, 256<<10))
 	if in.Close(); errors.Is(copied, syscall.EPIPE) {
-		copied = nil // its exit status says why it reads no more
+		copied = nil // its exit status explains why it stopped reading
 	}
 	if copied != nil {
 		cmd.Cancel() //nolint:errcheck // it may have ended
@@ -165,10 +165,10 @@ func (c Command) judge(ctx context.Context, ended, copied error, output *Output)
 	return Report{Messages: first}, nil
 }
 
-// Quote makes one word of a shell.
+// Quote quotes s as a single shell word.
 func Quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// counted are the messages of GNU tar about files that changed or vanished while they were read.
+// counted lists GNU tar's messages about files that changed or vanished while they were read.
 var counted = []string{": file changed as we read it", ": File removed before we read it", "; padding with zeros"}
 
 const otherFileSystem = ": file is on a different filesystem; not dumped"
@@ -176,11 +176,11 @@ const otherFileSystem = ": file is on a different filesystem; not dumped"
 const (
 	keptSkipped = 10000
 	keptLines   = 10   // how many lines are kept from the beginning and from the end
-	keptText    = 300  // how much of a kept line
-	maxText     = 20e3 // how much of a line is looked at: a path may have 4096 bytes, each of them written as \303
+	keptText    = 300  // how much of each line is kept
+	maxText     = 20e3 // how much of a line is examined: a path may have 4096 bytes, each escaped like \303
 )
 
-// An Output is what a program writes to standard error. There may be a line for each file, so only some lines are kept.
+// An Output collects a program's standard error. There may be a line for each file, so only some lines are kept.
 type Output struct {
 	mu      sync.Mutex
 	partial []byte
@@ -192,7 +192,7 @@ type Output struct {
 	progress func() // may be nil
 }
 
-// Write takes more of it.
+// Write appends to the output.
 func (o *Output) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -232,7 +232,7 @@ func (o *Output) endLine() {
 	}
 }
 
-// Lines are the first and the last lines.
+// Lines returns the first and the last lines.
 func (o *Output) Lines() (first, last []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -242,13 +242,13 @@ func (o *Output) Lines() (first, last []string) {
 	return slices.Clone(o.first), slices.Clone(o.last)
 }
 
-// Changed is how many files GNU tar reported as changed or removed while it read them.
+// Changed returns how many files GNU tar reported as changed or removed while it read them.
 func (o *Output) Changed() int64 {
 	o.Lines()
 	return o.changed
 }
 
-// Tail is the end of the output, for the end of an error message.
+// Tail returns the end of the output, to be appended to an error message.
 func (o *Output) Tail() string {
 	if _, last := o.Lines(); len(last) > 0 {
 		return ": " + strings.Join(last[max(0, len(last)-3):], "; ")

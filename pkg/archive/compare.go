@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/target"
 )
 
-// ErrDifferent is the cause when restored files are not what a list says.
+// ErrDifferent means that restored files do not match a list.
 var ErrDifferent = errors.New("files differ from the image")
 
 // Compare compares the files below a directory with a list (its text): kind, owner, mode, size, time, content, links, holes, ACLs, capabilities and other
@@ -54,7 +54,7 @@ func Compare(ctx context.Context, list io.Reader, dir string) error {
 	return nil
 }
 
-// differs says what is different about a file, or nothing.
+// differs describes how a file differs from its entry, or returns "" if it matches.
 func differs(e *Entry, tree *target.Tree, buf []byte) (string, error) {
 	name := tree.Path(e.Name)
 	info, err := os.Lstat(name)
@@ -71,7 +71,7 @@ func differs(e *Entry, tree *target.Tree, buf []byte) (string, error) {
 		if err != nil || !os.SameFile(info, first) {
 			return "it is not a hard link to " + e.Link, nil
 		}
-		return "", nil // the target has a line of its own
+		return "", nil // the target has its own line
 	}
 	switch {
 	case kindOf(info) != kind:

@@ -15,7 +15,7 @@ import (
 // window bounds the memory of zstd, when an image is written and when it is read.
 const window = 4 << 20
 
-// compress compresses into w. Its Close writes the end, and does not close w.
+// compress returns a writer that compresses into w. Its Close finishes the stream, but does not close w.
 func compress(ctx context.Context, c Compression, w io.Writer) (io.WriteCloser, error) {
 	switch c {
 	case Gzip:
@@ -28,7 +28,7 @@ func compress(ctx context.Context, c Compression, w io.Writer) (io.WriteCloser, 
 	return uncompressed{w}, nil
 }
 
-// decompress undoes the compression.
+// decompress returns a reader that decompresses r.
 func decompress(c Compression, r io.Reader) (io.ReadCloser, error) {
 	switch c {
 	case Gzip:

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// BenchmarkSealing takes the same files in turns as they are, signed, and signed and encrypted. Each metric is a speed,
-// with the reading back, as a part of the first; it must be at least 0.8.
+// BenchmarkSealing backs up the same files in turn plain, signed, and signed and encrypted. Each metric is a speed,
+// including the read-back, as a fraction of the plain speed; it must be at least 0.8.
 func BenchmarkSealing(b *testing.B) {
 	_, recipients := newIdentity(b)
 	for _, c := range []struct {
@@ -51,8 +51,8 @@ func BenchmarkSealing(b *testing.B) {
 	}
 }
 
-// BenchmarkAMillionFiles reports the highest resident memory of each step, in MiB. Each must stay below 64. The archive is
-// made up, and the files are restored into a tmpfs, which needs root.
+// BenchmarkAMillionFiles reports the peak resident memory of each step, in MiB. Each must stay below 64. The archive is
+// synthetic, and the files are restored into a tmpfs, which needs root.
 func BenchmarkAMillionFiles(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // as in the daemon's process
 	million := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {

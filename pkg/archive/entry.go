@@ -7,11 +7,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
 )
 
-// What users of this package need of an image's list.
+// Aliases for the list types that users of this package need.
 type (
 	// An Entry is one line of a list.
 	Entry = listing.Entry
-	// A Kind is what an entry is.
+	// A Kind is the type of an entry.
 	Kind = listing.Kind
 )
 

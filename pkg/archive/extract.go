@@ -19,16 +19,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/target"
 )
 
-// ErrPartial is the cause when a restore has written some files and not others.
+// ErrPartial means that a restore has written only some of the files.
 var ErrPartial = errors.New("restored only in part")
 
 const (
-	namedMost  = 10      // how many warnings and failures are told one by one
-	failedMost = 100_000 // so many failures end a restore
+	namedMost  = 10      // how many warnings and failures are reported individually
+	failedMost = 100_000 // a restore aborts after this many failures
 )
 
-// An extraction writes the files of an archive. It follows the list, which is known to be right: a file gets its name only
-// if it is what the list says, so the store cannot slip anything in after the image was checked.
+// An extraction writes the files of an archive. It follows the list, which has been verified: a file gets its final
+// name only if it matches the list, so the store cannot slip anything in after the image was checked.
 type extraction struct {
 	image  Image
 	list   *catalogue
@@ -36,13 +36,13 @@ type extraction struct {
 	tree   *target.Tree
 	out    *Restored
 	empty  bool // the directory had no files
-	last   int  // the position of the last chosen entry
+	last   int  // the position of the last selected entry
 
 	at      int
-	above   []ancestor // the directories of the list that lead to the present entry
-	changed big.Int    // a bit for the position of each directory that gets its time at the end
+	above   []ancestor // the listed directories that lead to the current entry
+	changed big.Int    // one bit, by position, for each directory whose time is set at the end
 	file    *target.File
-	refusal error // why the present file cannot be written
+	refusal error // why the current file cannot be written
 
 	warnings int
 	failures []string
@@ -65,7 +65,7 @@ func (x *extraction) close() {
 	}
 }
 
-// errDone ends the reading after the last chosen entry.
+// errDone stops reading after the last selected entry.
 var errDone = errors.New("done")
 
 var errHopeless = errors.New("too many files have failed")
@@ -145,7 +145,8 @@ func (x *extraction) unpack(from io.Reader) error {
 	return l.List(content, false)
 }
 
-// WriteAt takes the content of the present file. One that cannot be written must not end the restore of the others.
+// WriteAt receives the content of the current file. A file that cannot be written must not abort the restore of the
+// others.
 func (x *extraction) WriteAt(p []byte, at int64) (int, error) {
 	if x.refusal == nil {
 		_, x.refusal = x.file.WriteAt(p, at)
@@ -157,7 +158,7 @@ func metaOf(e *Entry, attributes map[string][]byte) target.Meta {
 	return target.Meta{UID: e.UID, GID: e.GID, Mode: uint32(e.Mode), Modified: e.Modified, Attributes: attributes}
 }
 
-// place restores an entry whose content was read and is right.
+// place restores an entry whose content has been read and verified.
 func (x *extraction) place(e *Entry, m target.Meta) error {
 	if e.Kind == Directory {
 		name := rooted(e.Name)
@@ -213,7 +214,7 @@ func (x *extraction) create(e *Entry, m target.Meta) error {
 	return x.tree.Node(e.Name, nodeKinds[e.Kind], uint32(e.Size>>32), uint32(e.Size), m)
 }
 
-// fail notes an entry that could not be restored, if there is an error.
+// fail records that an entry could not be restored, if err is not nil.
 func (x *extraction) fail(e *Entry, err error) bool {
 	if err == nil {
 		return false
@@ -233,7 +234,7 @@ func (x *extraction) warn(text string) {
 	}
 }
 
-// parent says how a directory was that is missing above a chosen file.
+// parent returns the original metadata of a missing directory above a selected file.
 func (x *extraction) parent(name string) target.Meta {
 	name = rooted(name)
 	for _, a := range x.above {
@@ -253,13 +254,13 @@ func (x *extraction) parent(name string) target.Meta {
 	return m
 }
 
-// parentsMost bounds the parents in an image's record.
+// parentsMost is the maximum number of parents in an image's record.
 const parentsMost = 1000
 
-// parents collects the directories that an archive of this machine's files does not have.
+// parents collects the parent directories that are missing from an archive of local files.
 type parents struct {
 	root  string
-	top   string // the last entry that is in no directory of the archive
+	top   string // the last entry whose directory is not in the archive
 	found map[string]Parent
 }
 
@@ -278,13 +279,13 @@ func (p *parents) see(e *Entry) {
 		stat := info.Sys().(*syscall.Stat_t)
 		mode := stat.Mode & 0o7777
 		if attributes, _, _ := attributesOf(full, false); strings.Contains(attributes, "system.posix_acl_access=") {
-			mode &^= 0o070 // these bits are the ACL's mask, which the group need not have had
+			mode &^= 0o070 // these bits are the ACL's mask, which may exceed the group's rights
 		}
 		p.found[parentKey(dir)] = Parent{UID: int(stat.Uid), GID: int(stat.Gid), Mode: mode}
 	}
 }
 
-// parentKey stands for a name in the record, which is not encrypted.
+// parentKey returns a substitute for a name, because the record is not encrypted.
 func parentKey(name string) string { return fmt.Sprintf("%x", nameKey(name)) }
 
 func nameKey(name string) [8]byte {

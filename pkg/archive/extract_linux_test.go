@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tree makes files whose content is their name.
+// tree creates files that contain their own names.
 func tree(t testing.TB, dir string, names ...string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -53,7 +53,7 @@ func mountSmall(t testing.TB, dir, kind, options string) {
 	t.Cleanup(func() { must(t, syscall.Unmount(dir, 0)) })
 }
 
-// meddled does something between the checks of a restore and its writing.
+// meddled interferes between a restore's checks and its writes.
 type meddled struct {
 	*Store
 	reads   int
@@ -143,7 +143,7 @@ func entries(headers ...tar.Header) Source {
 	})
 }
 
-// The archive of a machine outside the cluster may have any names.
+// An archive from a machine outside the cluster may contain arbitrary names.
 func TestAnImageCannotLeadOutOfTheDirectory(t *testing.T) {
 	dir := t.TempDir()
 	tree(t, dir, "outside/secret")
@@ -185,7 +185,7 @@ func TestParentsGetTheirOwnerAndNoACLIsInherited(t *testing.T) {
 	}
 }
 
-// ramfs has no ACLs. The group must not get the rights of the mask.
+// ramfs has no ACLs. The group must not get the permissions of the mask.
 func TestALostACLIsSaidAndOpensNothing(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	tree(t, source, "f")
@@ -224,7 +224,7 @@ func TestPathsOfAnyLength(t *testing.T) {
 	}
 }
 
-// Room counts for each file system, and only one file needs it twice.
+// Free space is counted per file system, and only one file at a time needs it twice.
 func TestMountPointsInTheTarget(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	tree(t, source, "first", "small/a")
@@ -250,7 +250,8 @@ func TestMountPointsInTheTarget(t *testing.T) {
 	}
 }
 
-// The store fails, or gives out other bytes, after the image was checked. No file is half written, and a second restore finishes.
+// If the store fails or returns different bytes after the image was checked, no file is left half written, and a second
+// restore completes.
 func TestARestoreThatIsInterrupted(t *testing.T) {
 	source := t.TempDir()
 	tree(t, source, "a", "b", "c")

@@ -20,13 +20,13 @@ import (
 // A file that changes or vanishes while it is read is counted in the Report. One that cannot be read fails the backup, and so does a source without any
 // file.
 type Files struct {
-	Program string   // GNU tar; empty: tar
+	Program string   // GNU tar; "tar" if empty
 	Root    string   // an absolute path. The names in the image are relative to it
-	Names   []string // below Root; empty: everything. If one is a symbolic link, the directory that it points to is read, too
+	Names   []string // below Root; all if empty. For a symbolic link, the target directory is read too
 	Exclude []string // patterns: those with a slash are paths below Root, others are names in any directory
 	Without []string // absolute paths of directories that are never read, even if a link leads to them. They are empty in the image
-	OneFS   bool     // leave out what is mounted below Root and Names
-	// Skipped is told of each file system that OneFS has left out and that no pattern excludes. It may be nil.
+	OneFS   bool     // skip file systems mounted below Root and Names
+	// Skipped is called for each file system that OneFS skipped and that no pattern excludes. It may be nil.
 	Skipped func(dir string)
 }
 
@@ -57,7 +57,7 @@ func (f Files) resolved() (names, empty []string, err error) {
 		}
 		names = append(names, inArchive(below))
 	}
-	if !f.OneFS { // with it, a name below another one is another file system
+	if !f.OneFS { // with OneFS, a name below another is a separate file system
 		names = outermost(names)
 	}
 	for _, dir := range f.Without {
@@ -101,7 +101,8 @@ func outermost(names []string) []string {
 	return out
 }
 
-// excludeArgs make tar leave out what backup.Excludes does. By default, its * would match slashes.
+// excludeArgs returns the arguments that make tar exclude the same files as backup.Excludes. By default, tar's * would
+// match slashes.
 func excludeArgs(patterns []string) []string {
 	args := []string{"--no-wildcards-match-slash"}
 	for _, p := range patterns {
@@ -112,7 +113,7 @@ func excludeArgs(patterns []string) []string {
 		for _, s := range spellings {
 			if strings.Contains(s, "/") {
 				args = append(args, "--anchored", "--exclude="+inArchive(s))
-			} else { // the slash keeps .* from matching the dot with which all names begin
+			} else { // the slash keeps .* from matching the dot that starts every name
 				args = append(args, "--no-anchored", "--exclude=*/"+s)
 			}
 		}
@@ -120,7 +121,8 @@ func excludeArgs(patterns []string) []string {
 	return args
 }
 
-// excludes are the patterns, also for where named links lead: that is the name under which tar reads those files.
+// excludes returns the patterns, and repeats them for the targets of named links, because tar reads those files under
+// the target's name.
 func (f Files) excludes() []string {
 	patterns := slices.Clone(f.Exclude)
 	root, _ := filepath.EvalSymlinks(f.Root) // resolved has reported an error
@@ -142,7 +144,7 @@ func (f Files) excludes() []string {
 	return patterns
 }
 
-// noteSkipped passes on the file systems that tar has not entered.
+// noteSkipped reports the file systems that tar did not enter.
 func (f Files) noteSkipped(names, empty []string, output *Output) {
 	output.Lines()
 	for _, quoted := range output.skipped {
@@ -156,17 +158,19 @@ func (f Files) noteSkipped(names, empty []string, output *Output) {
 	}
 }
 
-// literally is a pattern that fits only this path.
+// literally returns a pattern that matches only this path.
 func literally(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
-// Command is the command line that reads the files. ACLs and security labels are among the extended attributes. With options of their own, tar would
-// store them twice, and take a third more time for small files. Times are stored in seconds, as tar does by default: fractions would need another
-// kilobyte for each file. A time before 1970 or after 2242 becomes 1970.
+// Command returns the command that reads the files. ACLs and security labels are stored as extended attributes. With
+// their own options, tar would store them twice and take a third longer for small files. Times are stored in seconds,
+// as tar does by default, because fractions would need another kilobyte for each file. A time before 1970 or after 2242
+// becomes 1970.
 func (f Files) Command() (Command, error) { return f.command(false) }
 
-// manyNames is how many names are given to tar as arguments. A pattern can match more than a command line takes.
+// manyNames is the maximum number of names passed to tar as arguments. A pattern can match more than fit on a command
+// line.
 const manyNames = 256
 
 func (f Files) command(here bool) (Command, error) {
@@ -180,7 +184,7 @@ func (f Files) command(here bool) (Command, error) {
 	args := strings.Fields("--create --file=- --no-unquote --format=posix --numeric-owner --sparse --xattrs --sort=name --blocking-factor=128 " +
 		"--pax-option=delete=atime,delete=ctime,delete=mtime --warning=no-file-ignored")
 	if f.OneFS {
-		// Only a verbose tar says what it leaves out.
+		// tar reports what it skips only in verbose mode.
 		args = append(args, "--one-file-system", "--verbose", "--index-file=/dev/null", "--warning=xdev")
 	}
 	args = append(args, excludeArgs(f.excludes())...)
@@ -201,7 +205,7 @@ func (f Files) command(here bool) (Command, error) {
 	return c, nil
 }
 
-// inArchive is how the archive names a path below the root.
+// inArchive returns the name in the archive of a path below the root.
 func inArchive(name string) string {
 	if name = path.Clean("/" + name); name == "/" {
 		return "."
@@ -209,7 +213,7 @@ func inArchive(name string) string {
 	return "." + name
 }
 
-// judgeTar: status 1 means that files changed while they were read, and the image is whole all the same.
+// judgeTar accepts status 1, which means that files changed while they were read but the image is still complete.
 func judgeTar(status int, output *Output) (Report, error) {
 	first, _ := output.Lines()
 	if status > 1 || status == 1 && output.Changed() == 0 {
@@ -227,6 +231,6 @@ func (f Files) Stream(ctx context.Context, w io.Writer) (Report, error) {
 	return c.Stream(ctx, w)
 }
 
-// extractArgs bring everything back. Without --xattrs-include, tar leaves out capabilities and ACLs. With --acls, it removes the ACLs that are stored as
-// attributes.
+// extractArgs make tar restore everything. Without --xattrs-include, tar skips capabilities and ACLs. With --acls, it
+// removes the ACLs that are stored as attributes.
 var extractArgs = []string{"--same-permissions", "--same-owner", "--numeric-owner", "--xattrs", "--xattrs-include=*"}

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// What an administrator names is in the image, also behind a link, and each file is there once. An image without anything does not count.
+// Every file that an administrator names is in the image exactly once, even if it is behind a link. An empty image is
+// not valid.
 func TestWhatIsNamedIsRead(t *testing.T) {
 	root := t.TempDir()
 	must(t, os.MkdirAll(filepath.Join(root, "disk/home/bob"), 0o755), os.MkdirAll(filepath.Join(root, `a\tb`), 0o755), os.Symlink("disk/home", filepath.Join(root, "home")),

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// A user who owns a directory cannot make root write elsewhere by a link in it. The system's own links are followed.
+// A user who owns a directory cannot make root write elsewhere by placing a link in it. The system's own links are
+// followed.
 func TestLinksOfOtherUsersAreNotFollowed(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root, for owners")
@@ -42,7 +43,7 @@ func TestLinksOfOtherUsersAreNotFollowed(t *testing.T) {
 	}
 }
 
-// Files that have no room replace nothing.
+// If there is not enough space, no file is replaced.
 func TestNoRoomToRestore(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	if err := syscall.Mount("target", to, "tmpfs", 0, "size=1m"); err != nil {
@@ -60,11 +61,11 @@ func TestNoRoomToRestore(t *testing.T) {
 	}
 }
 
-// A program that compresses is told by a signal that nobody takes its output. The cause counts.
+// A compressor gets a signal when its output is no longer read. The error must report the underlying cause.
 func TestAFullStoreWithBzip2(t *testing.T) {
 	full := writerFunc(func([]byte) (int, error) { return 0, syscall.ENOSPC })
 	random := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
-		_, err := io.CopyN(w, rand.NewChaCha8([32]byte{1}), 5<<20) // it stays as large as it is
+		_, err := io.CopyN(w, rand.NewChaCha8([32]byte{1}), 5<<20) // incompressible
 		return Report{}, err
 	})
 	_, err := Pack(t.Context(), random, full, io.Discard, Options{Compression: Bzip2, Opaque: true})
@@ -92,7 +93,8 @@ type failingReader struct{}
 
 func (failingReader) Read([]byte) (int, error) { return 0, &os.PathError{Op: "read", Err: syscall.EIO} }
 
-// An image that cannot be read is unknown. It does not count, so the one before it stays. If it can be read after all, it counts again.
+// An unreadable image has an unknown state. It does not count, so the previous image is kept. It counts again once it
+// can be read.
 func TestADiskThatCannotBeRead(t *testing.T) {
 	s := newStore(t)
 	take(t, s, 3)
@@ -113,7 +115,7 @@ func TestADiskThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// What a killed test has left is removed, and what a living one or somebody else has there stays.
+// The leftovers of a killed test are removed. The files of a running test or of anyone else are kept.
 func TestAbandonedTests(t *testing.T) {
 	scratch := t.TempDir()
 	for _, name := range []string{"holdfast-test-2147483647-1", "holdfast-test-1-1", "holdfast-test-mine"} {

@@ -13,10 +13,10 @@ import (
 
 func incompleteDir(r Ref) string { return r.String() + incomplete }
 
-// incomplete ends the directory's name until the image counts.
+// incomplete is the suffix of the directory's name until the image is valid.
 const incomplete = ".incomplete"
 
-// NoImage is the error for an image that is not in a store.
+// NoImage returns the error for an image that is not in a store.
 func NoImage(r Ref, store string) error {
 	return fmt.Errorf("%w %s in %s; clmgr query image shows the names", ErrNoImage, r, store)
 }
@@ -29,11 +29,11 @@ const (
 	lockName    = "lock"
 )
 
-// recordFormat is the newest form of image.json that this version knows. Versions ignore keys that they do not know.
-// Only encrypted images have format 2, so that an older version leaves them alone and still reads all others.
+// recordFormat is the newest format of image.json that this version knows. All versions ignore unknown keys. Only
+// encrypted images have format 2, so that an older version leaves them alone and still reads all others.
 const recordFormat = 2
 
-// errLater is the cause when this version cannot judge an image.
+// errLater means that an image is too new for this version to check.
 var errLater = errors.New("a later version of Holdfast wrote " + recordFile)
 
 type record struct {
@@ -61,7 +61,7 @@ func decodeImage(data []byte) (Image, error) {
 	return r.Image, checkFormat(r.About)
 }
 
-// checkFormat refuses what would be a path outside the image's directory.
+// checkFormat rejects a format that would yield a path outside the image's directory.
 func checkFormat(a About) error {
 	if strings.ContainsAny(a.Format, "/\x00\n") {
 		return fmt.Errorf("%q cannot be the format of an image", a.Format)
@@ -69,7 +69,7 @@ func checkFormat(a About) error {
 	return nil
 }
 
-// howToRestore writes instructions for somebody who has only the directory of an image.
+// howToRestore returns instructions for someone who has only the image's directory.
 func howToRestore(i Image) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: a backup of %s, read on %s at %s.\n\nCheck the files:\n  sha256sum -c %s\n\n", i.Ref(), i.Of, i.Node, i.Begun.UTC().Format(time.RFC3339), digestFile)

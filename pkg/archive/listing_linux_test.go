@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
 )
 
-// The two lists of an image are made from the same bytes, which arrive in different pieces: from tar, and from the
-// decompression.
+// The two lists of an image are built from the same bytes, but tar and the decompressor deliver them in different
+// chunks.
 func TestTheListDoesNotDependOnHowTheStreamIsCut(t *testing.T) {
 	dir := t.TempDir()
 	f, err := os.Create(dir + "/holes")

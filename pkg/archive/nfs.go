@@ -14,15 +14,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// exportPoints has the mount points of NFS stores. It is not below /tmp or the daemon's own directories, because those
-// are cleaned, and the cleaning would reach into a share. Tests change it, and the program.
+// exportPoints holds the mount points of NFS stores. It is not below /tmp or the daemon's own directories, because
+// cleaning those would reach into a share. Tests override it and mountProgram.
 var exportPoints, mountProgram = "/var/run/holdfast-stores", "mount"
 
-// exportOptions exist on Linux and AIX (nfs(5); IBM, "mount Command"). With soft, a server that is gone gives an error
-// instead of a process that hangs. That may lose a write, but no image counts before it was read back.
+// exportOptions exist on Linux and AIX (nfs(5); IBM, "mount Command"). With soft, a dead server causes an error instead
+// of a hung process. That may lose a write, but no image is valid until it has been read back.
 const exportOptions = "soft,timeo=150,retrans=2,nosuid,nodev"
 
-// An export is a place on an NFS server, which is mounted for as long as it is used.
+// An export is a place on an NFS server. It is mounted only while it is in use.
 type export struct {
 	directory
 	url     string
@@ -70,7 +70,7 @@ func unmountAbandoned() {
 		return
 	}
 	defer dir.Close()
-	names, _ := dir.Readdirnames(0) // only the names: a look at a mount point asks its server
+	names, _ := dir.Readdirnames(0) // names only: a stat of a mount point would contact its server
 	for _, name := range names {
 		number, _, _ := strings.Cut(name, "-")
 		if pid, err := strconv.Atoi(number); err == nil && pid > 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {

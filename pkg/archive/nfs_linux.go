@@ -8,13 +8,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mountArgs: without retry=0, mount goes on for two minutes if the server refuses the connection (nfs(5)).
+// mountArgs adds retry=0, without which mount keeps trying for two minutes if the server refuses the connection
+// (nfs(5)).
 func mountArgs(source, point string) []string {
 	return []string{"-t", "nfs", "-o", exportOptions + ",retry=0", source, point}
 }
 
-// holdExport takes the mount out of the table, and keeps it alive by an open directory (umount(2), MNT_DETACH). So it
-// ends with this process, however that ends, and no df or fuser of a failover can hang in it.
+// holdExport removes the mount from the mount table and keeps it alive through an open directory (umount(2),
+// MNT_DETACH). The mount therefore goes away however this process exits, and a failover's df or fuser cannot hang on
+// it.
 func holdExport(url, point string) (place, error) {
 	dir, err := os.Open(point)
 	if err := errors.Join(err, removeMount(point)); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A bind mount is the stand-in for NFS. make vm VM=backup has a real server.
+// A bind mount stands in for NFS. make vm VM=backup uses a real server.
 func TestAnExportIsMountedOnlyForThisProcess(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("mounting needs root")

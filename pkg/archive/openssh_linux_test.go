@@ -21,12 +21,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// An openSSH is the real server. It runs as under inetd, one process for each connection, behind a line with a delay.
+// An openSSH is the real server. It runs inetd-style, one process for each connection, behind a link with added
+// latency.
 type openSSH struct {
 	dir, url string
 }
 
-// startOpenSSH runs the shell's commands in before at each login, and gives sftp-server the options.
+// startOpenSSH starts a server that runs the shell commands in before at each login, and passes options to sftp-server.
 func startOpenSSH(t testing.TB, away time.Duration, before, options string) *openSSH {
 	t.Helper()
 	programs, _ := filepath.Glob("/usr/lib*/openssh/sftp-server")
@@ -34,7 +35,7 @@ func startOpenSSH(t testing.TB, away time.Duration, before, options string) *ope
 		t.Skip("OpenSSH's server is not installed")
 	}
 	if os.Geteuid() == 0 {
-		must(t, os.MkdirAll("/run/sshd", 0o755)) // only its service makes it
+		must(t, os.MkdirAll("/run/sshd", 0o755)) // normally created by the sshd service
 	}
 	me, err := user.Current()
 	must(t, err)
@@ -97,7 +98,7 @@ func copyLate(to io.Writer, from io.Reader, delay time.Duration) {
 	}
 }
 
-// signal reaches the sftp-server of the last login.
+// signal sends a signal to the sftp-server of the last login.
 func (o *openSSH) signal(t testing.TB, s syscall.Signal) {
 	text, err := os.ReadFile(o.dir + "/pid")
 	must(t, err)
@@ -105,10 +106,11 @@ func (o *openSSH) signal(t testing.TB, s syscall.Signal) {
 	must(t, err, syscall.Kill(pid, s))
 }
 
-// The server's disk hangs, and sshd still answers keepalives. A server that only has nothing to do is left alone.
+// A hung disk on the server is detected although sshd still answers keepalives. A server that is merely idle is left
+// alone.
 func TestAServerThatHangs(t *testing.T) {
 	defer func(old time.Duration) { sftpSilence = old }(sftpSilence)
-	sftpSilence = 6 * time.Second // the login must fit into it, also on a busy machine
+	sftpSilence = 6 * time.Second // must be long enough for a login on a busy machine
 	server := startOpenSSH(t, 0, "", "")
 	s, err := Create(t.Context(), server.url+t.TempDir(), "cluster1")
 	must(t, err)
@@ -124,7 +126,7 @@ func TestAServerThatHangs(t *testing.T) {
 	}
 }
 
-// When the connection is lost, nothing is called damaged or missing.
+// When the connection is lost, nothing is reported as damaged or missing.
 func TestUnreadableIsUnknown(t *testing.T) {
 	server, dir := startOpenSSH(t, 0, "", ""), t.TempDir()
 	s, err := Create(t.Context(), server.url+dir, "cluster1")

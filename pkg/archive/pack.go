@@ -21,21 +21,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/tee"
 )
 
-// Options say how an image is made.
+// Options control how an image is created.
 type Options struct {
 	Compression Compression
 	Opaque      bool          // the source does not write tar: the list has one entry, with the digest of everything
-	Bandwidth   int64         // bytes that are read from the source in a second, at most; 0: no limit
-	Idle        time.Duration // give up if the source writes nothing, or the store takes nothing, for so long; 0: never
-	Number      uint64        // of the image, if several stores share their numbers; 0: the next one
-	Above       uint64        // the next number is higher: the store may have lost images, and its counter with them
+	Bandwidth   int64         // maximum bytes per second read from the source; 0 for no limit
+	Idle        time.Duration // give up if the source or the store stalls for this long; 0 for never
+	Number      uint64        // the image's number, if stores share a sequence; 0 for the next one
+	Above       uint64        // the next number must be higher: the store may have lost images and its counter
 	Progress    *Progress     // may be nil
-	Recipients  []string      // public keys of age, to which image and list are encrypted
+	Recipients  []string      // public age keys to which the image and list are encrypted
 	Encrypted   bool          // for Begin: another node has encrypted them
-	Watch       func(*Entry)  // sees each entry that is read from the source; may be nil
+	Watch       func(*Entry)  // called for each entry read from the source; may be nil
 }
 
-// A Progress counts while the work goes on. Everybody may read it.
+// A Progress holds counters that are updated during the work. It is safe to read concurrently.
 type Progress struct {
 	Read    atomic.Int64 // bytes from the source
 	Files   atomic.Int64 // files from the source
@@ -45,8 +45,8 @@ type Progress struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Pack reads a source once and writes the image and its list (as list.gz). The image counts only if there was no error. Its reader must find
-// the same Sum.
+// Pack reads a source once and writes the image and its list (as list.gz). The image is valid only if there was no
+// error. Reading it back must yield the same Sum.
 func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) (Sum, error) {
 	if o.Progress == nil {
 		o.Progress = &Progress{}
@@ -62,7 +62,7 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 		work.Go(func() error {
 			err := what()
 			if err != nil {
-				stop(err) // the first error is the cause; what fails because of it is not
+				stop(err) // keep the first error; later ones are only its consequences
 			}
 			return err
 		})
@@ -84,7 +84,7 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 			err = buffer.Flush()
 		}
 		if err != nil {
-			return cmp.Or(out.failed, err) // a program that compresses tells only that its output was closed
+			return cmp.Or(out.failed, err) // a compressor reports only that its output was closed
 		}
 		sum.Size, sum.Checksum = out.n, out.sum.Sum32()
 		return nil
@@ -153,14 +153,14 @@ func (l *listWriter) close() (digest string, err error) {
 	return hex.EncodeToString(l.text.Sum(nil)), err
 }
 
-// A counter passes on what is written, and sums it up.
+// A counter forwards writes and keeps their totals.
 type counter struct {
 	w     io.Writer
 	sum   hash.Hash32
 	n     int64
 	count *atomic.Int64
 
-	failed error // the first one
+	failed error // the first error
 }
 
 func (c *counter) Write(p []byte) (int, error) {

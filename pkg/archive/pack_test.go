@@ -35,7 +35,7 @@ func newStore(t testing.TB) *Store {
 	return s
 }
 
-// A function can be a source.
+// sourceFunc adapts a function to a Source.
 type sourceFunc func(ctx context.Context, w io.Writer) (Report, error)
 
 func (f sourceFunc) Stream(ctx context.Context, w io.Writer) (Report, error) { return f(ctx, w) }
@@ -66,7 +66,7 @@ func pack(t testing.TB, source Source, o Options) (image, list []byte, sum Sum) 
 	return i.Bytes(), l.Bytes(), sum
 }
 
-// No image passes that was cut anywhere, or has one wrong byte anywhere, and neither does one with a wrong list.
+// An image fails the check if it is truncated anywhere, has one wrong byte anywhere, or has a wrong list.
 func TestDamageIsFound(t *testing.T) {
 	stride := 1
 	if testing.Short() {
@@ -98,7 +98,7 @@ func TestDamageIsFound(t *testing.T) {
 		for at := 0; at < len(image); at += len(image)/9 + 1 {
 			try(fmt.Sprint("cut at ", at), image[:at], list)
 		}
-		for at := 10; at < len(list)-8; at += 11 * stride { // 10 bytes at the beginning name the system and the time
+		for at := 10; at < len(list)-8; at += 11 * stride { // the first 10 bytes hold the system and the time
 			wrong := bytes.Clone(list)
 			wrong[at] ^= 4
 			try(fmt.Sprint("list byte ", at), image, wrong)
@@ -109,7 +109,7 @@ func TestDamageIsFound(t *testing.T) {
 	}
 }
 
-// A source that ends too early, without saying so, makes no image.
+// A source that silently ends too early does not produce an image.
 func TestStreamsThatAreNoBackup(t *testing.T) {
 	whole, _, _ := pack(t, files(5), Options{})
 	text := func(b []byte) Source {
@@ -139,7 +139,7 @@ func TestStreamsThatAreNoBackup(t *testing.T) {
 	}
 }
 
-// The list of a million files must not be in memory, nor anything else that grows with the stream.
+// Neither the list of a million files nor anything else that grows with the stream is held in memory.
 func TestMemoryIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the race detector needs memory of its own")
@@ -168,7 +168,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// withoutEnd leaves out the end of an archive: two empty blocks.
+// withoutEnd drops the two empty blocks that end an archive.
 type withoutEnd struct{ io.Writer }
 
 func (w withoutEnd) Write(p []byte) (int, error) {
@@ -206,7 +206,7 @@ func TestBandwidth(t *testing.T) {
 		start := time.Now()
 		source := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
 			_, err := w.Write(make([]byte, 20<<20))
-			time.Sleep(time.Minute) // does not allow a burst later
+			time.Sleep(time.Minute) // must not allow a burst later
 			if err == nil {
 				_, err = w.Write(make([]byte, 10<<20))
 			}

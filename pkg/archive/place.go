@@ -11,30 +11,31 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A place is where a store's files lie. Names are relative, with slashes.
+// A place is where a store keeps its files. Names are relative and slash-separated.
 type place interface {
-	// create makes a new file. It fails if the file exists.
+	// create creates a file. It fails if the file exists.
 	create(name string) (file, error)
-	// open reads what lies on the disk, not what this machine has in its cache, as far as it can.
+	// open reads from the disk, bypassing this machine's cache where possible.
 	open(name string) (io.ReadCloser, error)
-	// read returns a small file.
+	// read returns the content of a small file.
 	read(name string) ([]byte, error)
-	// write replaces a small file in one step.
+	// write atomically replaces a small file.
 	write(name string, data []byte) error
-	mkdir(name string) error // and the directories above it; it fails if the directory exists
+	mkdir(name string) error // creates parents too; fails if the directory exists
 	stat(name string) (fs.FileInfo, error)
 	list(dir string) ([]fs.FileInfo, error)
 	rename(from, to string) error
 	removeAll(name string) error
 	// sync makes the names in a directory survive a crash.
 	sync(dir string) error
-	// now is the time by the clock that sets the times of files in a directory.
+	// now returns the current time by the clock that stamps the files in a directory.
 	now(dir string) (time.Time, error)
-	// free is the room that is left, in bytes.
+	// free returns the free space in bytes.
 	free() (int64, error)
-	// lock marks an image as used until unlock is called. If somebody else uses it and exclusive is set, used is true.
+	// lock marks an image as in use until unlock is called. If exclusive is set and the image is already in use, used
+	// is true.
 	lock(name string, exclusive bool) (unlock func(), used bool)
-	// path is the file's name for programs of this machine; empty if it lies elsewhere.
+	// path returns the file's path for local programs, or "" if the file is remote.
 	path(name string) string
 	close() error
 	String() string
@@ -86,7 +87,7 @@ func (d directory) list(dir string) ([]fs.FileInfo, error) {
 	}
 	infos := make([]fs.FileInfo, 0, len(entries))
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil { // else it was removed in the meantime
+		if info, err := e.Info(); err == nil { // otherwise it has been removed meanwhile
 			infos = append(infos, info)
 		}
 	}
@@ -118,8 +119,9 @@ func (d directory) lock(name string, exclusive bool) (unlock func(), used bool) 
 	return lockFile(d.path(name), exclusive)
 }
 
-// SameFileSystem reports whether two paths lie on one file system. A path that does not exist yet counts as the directory that it will be made in.
-// A store must not share a file system with the daemon's state directory, because a full one stops the replicated log.
+// SameFileSystem reports whether two paths are on the same file system. For a path that does not exist yet, it uses the
+// directory that the path will be created in. A store must not share a file system with the daemon's state directory,
+// because the replicated log stops when that is full.
 func SameFileSystem(a, b string) (bool, error) {
 	first, err := device(a)
 	if err != nil {

@@ -20,8 +20,8 @@ type Provable interface {
 	Proven(r Ref) error
 }
 
-// Prove restores an image into a new directory below scratch, compares every file with the image's list, and removes the directory. If all is
-// the same, the image is proven.
+// Prove restores an image into a new directory below scratch, compares every file with the image's list, and removes
+// the directory. If everything matches, the image is proven.
 func Prove(ctx context.Context, s Provable, r Ref, scratch string, o Restoring) (Restored, error) {
 	tree, err := target.Open(scratch)
 	if err != nil {
@@ -54,7 +54,7 @@ func Prove(ctx context.Context, s Provable, r Ref, scratch string, o Restoring) 
 	return out, s.Proven(r)
 }
 
-// Proven notes that a test has restored the image.
+// Proven records that a test has restored the image.
 func (s *Store) Proven(r Ref) error {
 	_, err := s.update(r, func(i *Image) error {
 		if i.State == backup.Damaged {
@@ -66,10 +66,10 @@ func (s *Store) Proven(r Ref) error {
 	return err
 }
 
-// scratchName begins the name of a test's directory. The process follows.
+// scratchName is the name prefix of a test's directory. The process ID follows it.
 const scratchName = "holdfast-test-"
 
-// removeAbandoned removes what tests have left whose process was killed.
+// removeAbandoned removes the leftovers of tests whose process was killed.
 func removeAbandoned(scratch string) {
 	dirs, _ := filepath.Glob(filepath.Join(scratch, scratchName+"*")) // the pattern is valid
 	for _, dir := range dirs {

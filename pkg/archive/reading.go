@@ -19,34 +19,34 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// A Reading is an image that a store gives out. Its signature is checked, but not yet its two streams.
+// A Reading is an image opened from a store. Its signature has been checked, but its two streams have not.
 type Reading struct {
 	Image  Image
 	List   io.Reader // list.gz
-	Packed io.Reader // the image as it lies in the store
+	Packed io.Reader // the image as stored
 	close  []func()
 }
 
-// A Readable gives out images, and marks those that are damaged, as a Store does.
+// A Readable opens images and marks damaged ones, as a Store does.
 type Readable interface {
 	Read(r Ref) (*Reading, error)
 	Check(ctx context.Context, r Ref, o Options) (Image, error)
 }
 
-// OnClose adds something that Close does.
+// OnClose registers a function for Close to call.
 func (r *Reading) OnClose(f func()) { r.close = append(r.close, f) }
 
-// Close ends the reading.
+// Close releases the image.
 func (r *Reading) Close() {
 	for _, f := range r.close {
 		f()
 	}
 }
 
-// ErrMarked is the cause when an image was found damaged earlier.
+// ErrMarked means that an image was found damaged earlier.
 var ErrMarked = errors.New("is marked as damaged")
 
-// Read opens an image that is not known to be damaged. Nobody deletes it until Close.
+// Read opens an image that is not known to be damaged. The image is not deleted before Close.
 func (s *Store) Read(r Ref) (*Reading, error) {
 	if err := r.CheckName(); err != nil {
 		return nil, err
@@ -94,9 +94,9 @@ func (s *Store) fill(out *Reading, r Ref) (err error) {
 	return nil
 }
 
-// Guard makes both streams fail at their ends, instead of ending, if they are not what was written.
+// Guard makes both streams return an error instead of EOF if they differ from what was written.
 func (r *Reading) Guard() {
-	if r.Image.ListSHA256 != "" { // older versions noted only the digest of the list's text
+	if r.Image.ListSHA256 != "" { // older versions recorded only the digest of the list's text
 		r.List = &guarded{r.List, sha256.New(), r.Image.ListSHA256, r.Image.ListName()}
 	}
 	r.Packed = &guarded{r.Packed, sha256.New(), r.Image.SHA256, r.Image.File()}
@@ -117,7 +117,7 @@ func (g *guarded) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A fetch remembers why a store could not be read. Decoders above it would call that bad data.
+// A fetch remembers why a store could not be read, because the decoders above it would report that as bad data.
 type fetch struct {
 	ctx    context.Context
 	r      io.Reader
@@ -140,8 +140,8 @@ func drain(ctx context.Context, r io.Reader) error {
 	return err
 }
 
-// A catalogue is a private copy of an image's list, known to be right. A restore reads it several times. A long one
-// waits in a file, as it was in the store: so the names of an encrypted image reach no disk.
+// A catalogue is a private, verified copy of an image's list. A restore reads it several times. A long list is kept in
+// a file in its stored form, so that the names in an encrypted image never reach a disk.
 type catalogue struct {
 	*io.SectionReader
 	file *os.File
@@ -234,7 +234,7 @@ func (c *catalogue) each(f func(at int, e *Entry) error) error {
 	return nil
 }
 
-// lines gives out the lines one by one, until stop.
+// lines returns the lines one by one, until stop is called.
 func (c *catalogue) lines() (next func() ([]byte, error, bool), stop func(), err error) {
 	text, err := c.text()
 	if err != nil {
@@ -250,7 +250,7 @@ func (c *catalogue) close() {
 	}
 }
 
-// Entries lists what is in an image that is not encrypted.
+// Entries lists the contents of an unencrypted image.
 func (s *Store) Entries(r Ref, each func(Entry) error) error {
 	reading, err := s.Read(r)
 	if err != nil {

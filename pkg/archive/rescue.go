@@ -10,21 +10,21 @@ import (
 	"path"
 )
 
-// rescueDir is the directory of a store with the nodes' rescue systems.
+// rescueDir is the directory in a store that holds the nodes' rescue systems.
 const rescueDir = "rescue"
 
 // A Rescue names a file of a node's rescue system. Only the newest one is kept.
 type Rescue struct {
 	Node string `json:"node"`
-	Kind string `json:"kind"` // the end of its name: iso, kernel, ...
+	Kind string `json:"kind"` // the file extension: iso, kernel, ...
 }
 
 func (f Rescue) String() string { return rescueDir + "/" + f.Node + "." + f.Kind }
 
 func (f Rescue) check() error { return Subject{Job: f.Node, Of: f.Kind}.CheckName() }
 
-// PutRescue stores a file with its checksum beside it, and says where it is. The old file stays until the new one is
-// whole. Each call of content starts at the file's beginning.
+// PutRescue stores a file with its checksum next to it, and returns its location. The old file is kept until the new
+// one is complete. Each call of content starts at the beginning of the file.
 func (s *Store) PutRescue(f Rescue, content func() io.Reader) (where string, err error) {
 	if err := errors.Join(f.check(), s.Writable()); err != nil {
 		return "", err
@@ -49,7 +49,7 @@ func (s *Store) PutRescue(f Rescue, content func() io.Reader) (where string, err
 	return s.at.String() + "/" + name, s.at.write(name+".sha256", fmt.Appendf(nil, "%x  %s\n", sum.Sum(nil), path.Base(name)))
 }
 
-// OpenRescue reads what PutRescue has stored.
+// OpenRescue opens a file stored by PutRescue.
 func (s *Store) OpenRescue(f Rescue) (io.ReadCloser, error) {
 	if err := f.check(); err != nil {
 		return nil, err

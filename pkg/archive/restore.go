@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// Causes of a refusal, after which nothing was changed.
+// Reasons for refusing a restore. Nothing has been changed when one is returned.
 var (
 	ErrExists  = errors.New("files exist already")
 	ErrForeign = errors.New("the image belongs to another node")
@@ -23,14 +23,14 @@ var (
 	ErrLink    = target.ErrLink
 )
 
-// Restore brings files of an image back on this machine. It reads the image twice: first to know that it is whole, and
-// then to write the files. Unlike a copy that waits somewhere, that needs no more room than the largest file, and works
-// across mount points.
+// Restore restores files of an image on this machine. It reads the image twice: first to verify that it is intact, and
+// then to write the files. Unlike staging a copy, this needs no more space than the largest file, and works across
+// mount points.
 func Restore(ctx context.Context, s Readable, r Ref, o Restoring) (Restored, error) {
 	return restore(ctx, s, r, o, func(*catalogue) error { return nil })
 }
 
-// restore calls then after all files are written.
+// restore calls the function then once all files are written.
 func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*catalogue) error) (out Restored, err error) {
 	var x *extraction
 	defer func() { x.close() }()
@@ -77,8 +77,8 @@ func unchanged(err error) error { return fmt.Errorf("%w. Nothing was restored", 
 // copiesTried bounds how many copies of an image are read.
 const copiesTried = 8
 
-// withImage lets use read an image that is trusted. If that finds damage, the image is marked, and use gets another copy if
-// there is one.
+// withImage calls use with a trusted image. If use finds damage, the image is marked, and use is called again with
+// another copy if there is one.
 func withImage(ctx context.Context, o *Restoring, s Readable, r Ref, out *Restored, use func(*Reading) error) error {
 	var damage error
 	for range copiesTried {
@@ -115,10 +115,10 @@ func admit(o *Restoring, reading *Reading, out *Restored) error {
 	return err
 }
 
-// markDamaged has the store read the image once more, so that a fault on the way here condemns nothing. It reports whether
-// other copies can be tried.
+// markDamaged has the store read the image again, so that a transfer error does not get a good image marked. It reports
+// whether other copies can be tried.
 func markDamaged(ctx context.Context, o *Restoring, s Readable, r Ref) bool {
-	i, _ := s.Check(ctx, r, Options{}) // the state tells
+	i, _ := s.Check(ctx, r, Options{}) // the result is in the image's state
 	if i.State == backup.Damaged && o.OnDamage != nil {
 		o.OnDamage(i)
 	}
@@ -140,7 +140,7 @@ func readCatalogue(ctx context.Context, o *Restoring, reading *Reading) (*catalo
 	return loadCatalogue(ctx, reading, key)
 }
 
-// prepareRestore reads the list, and finds out whether its files can be restored. It changes nothing.
+// prepareRestore reads the list and checks whether its files can be restored. It changes nothing.
 func prepareRestore(ctx context.Context, o *Restoring, reading *Reading, out *Restored) (_ *extraction, err error) {
 	i, to := &reading.Image, filepath.Clean(o.To)
 	switch {
@@ -172,13 +172,13 @@ func prepareRestore(ctx context.Context, o *Restoring, reading *Reading, out *Re
 	return x, nil
 }
 
-// room follows the free space of one file system through a restore.
+// room tracks the free space of one file system during a restore.
 type room struct {
 	where            string
 	free, used, peak int64
 }
 
-// plan looks at the place of each file.
+// plan checks the destination of each file.
 func (x *extraction) plan(ctx context.Context) error {
 	taken, first, rooms := 0, "", map[uint64]*room{}
 	err := x.list.each(func(at int, e *Entry) (err error) {
@@ -212,11 +212,11 @@ func (x *extraction) plan(ctx context.Context) error {
 		if rooms[p.Device] == nil {
 			r := &room{}
 			if r.free, r.where, err = x.tree.Room(); err != nil {
-				r.free = -1 // a file that finds no room still harms nothing
+				r.free = -1 // a file that does not fit still does no harm
 			}
 			rooms[p.Device] = r
 		}
-		if r := rooms[p.Device]; e.Kind == File { // the old file goes only when the new one is whole
+		if r := rooms[p.Device]; e.Kind == File { // the old file is removed only when the new one is complete
 			r.peak = max(r.peak, r.used+e.Size)
 			r.used += e.Size - p.Frees
 		}
@@ -231,7 +231,7 @@ func (x *extraction) plan(ctx context.Context) error {
 	if taken > 0 && !x.tree.Overwrite {
 		return fmt.Errorf("%w: %s. Use another directory, or OVERWRITE=yes", ErrExists, first)
 	}
-	x.tree.Overwrite = x.tree.Overwrite || x.empty // an archive may have a name twice
+	x.tree.Overwrite = x.tree.Overwrite || x.empty // an archive may contain a name twice
 	for _, r := range rooms {
 		if r.free >= 0 && r.free < r.peak {
 			return fmt.Errorf("%s has no room for the files: %d MiB are free, and %d MiB are needed. "+

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A restore never replaces a file unless it was told to. After a refusal nothing has changed.
+// A restore never replaces a file unless asked to. A refused restore changes nothing.
 func TestRestoreOverFiles(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	makeTree(t, source)
@@ -67,7 +67,7 @@ func TestRestoreOverFiles(t *testing.T) {
 	sameTrees(t, source, to)
 }
 
-// Each property that a restored file can lose is noticed.
+// The loss of any property of a restored file is detected.
 func TestCompareSeesEachDifference(t *testing.T) {
 	source := t.TempDir()
 	makeTree(t, source)
@@ -136,7 +136,7 @@ func TestFilesThatChangeWhileTheyAreRead(t *testing.T) {
 	var once sync.Once
 	reading := sourceFunc(func(ctx context.Context, w io.Writer) (Report, error) {
 		return Files{Root: source}.Stream(ctx, writerFunc(func(p []byte) (int, error) {
-			once.Do(func() { // tar waits in the first file, because nobody takes more of it
+			once.Do(func() { // tar blocks in the first file, because its output is not being read
 				f, err := os.OpenFile(filepath.Join(source, "1 grows"), os.O_APPEND|os.O_WRONLY, 0)
 				must(t, err)
 				_, err = f.WriteString("more")

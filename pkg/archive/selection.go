@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// A selection is the files that somebody has asked for. Listing, checks and extraction all use it.
+// A selection is the set of requested files. Listing, checks and extraction all use it.
 type selection struct {
 	exact    []string // with everything below them
 	patterns []string
@@ -17,13 +17,14 @@ type selection struct {
 
 func rooted(name string) string { return path.Clean("/" + name) }
 
-// below reports whether a rooted name is dir or lies in it.
+// below reports whether a rooted name is dir or is inside it.
 func below(name, dir string) bool {
 	rest, ok := strings.CutPrefix(name, dir)
 	return ok && (rest == "" || rest[0] == '/' || dir == "/")
 }
 
-// choose refuses a name that fits nothing. A name that the image has is no pattern, so /a[1] never replaces /a1.
+// choose rejects a name that matches nothing. A name that exists in the image is not treated as a pattern, so /a[1]
+// never replaces /a1.
 func choose(c *catalogue, only []string) (selection, error) {
 	if len(only) == 0 {
 		return selection{exact: []string{"/"}}, nil

@@ -26,12 +26,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// sshCommand reaches a store's server. It never asks a question, and ends when the server has been silent for a minute. Keys, ports and known hosts
-// are taken from the user's own SSH configuration. A server whose key is not known is refused.
+// sshCommand connects to a store's server. It never prompts, and exits when the server has been silent for a minute.
+// Keys, ports and known hosts come from the user's own SSH configuration. A server with an unknown key is refused.
 var sshCommand = []string{"ssh", "-oBatchMode=yes", "-oConnectTimeout=20", "-oServerAliveInterval=15", "-oServerAliveCountMax=4", "-oClearAllForwardings=yes", "-oStrictHostKeyChecking=yes"}
 
-// A remote is a place on a server with SSH. It reads what the server has. The server's own cache cannot be avoided from here, and there are no
-// locks: an image that is deleted stays readable for those who have opened it.
+// A remote is a place on an SSH server. Reads go to the server, but cannot bypass the server's own cache. There are no
+// locks: a deleted image stays readable for processes that have it open.
 type remote struct {
 	*sftp.Client
 	url  string
@@ -91,10 +91,11 @@ func dial(ctx context.Context, where string, options []string) (*remote, error) 
 	return r, nil
 }
 
-// sftpSilence is how long a server may send nothing. Tests change it.
+// sftpSilence is how long a server may stay silent. Tests override it.
 var sftpSilence = 2 * time.Minute
 
-// A line is the connection to the server's SFTP process. That may hang in its disk while sshd still answers keepalives.
+// A line is the connection to the server's SFTP process, which may hang on its disk while sshd still answers
+// keepalives.
 type line struct {
 	from   io.ReadCloser
 	to     io.Closer
@@ -103,8 +104,8 @@ type line struct {
 	ended  chan struct{}
 }
 
-// looks is how often the line is looked at within its limit. Counting looks, a pause of this process is not held against
-// the server.
+// looks is how many times the line is checked within its timeout. Checks are counted so that a pause of this process is
+// not blamed on the server.
 const looks = 8
 
 func (l *line) Read(p []byte) (int, error) {
@@ -122,14 +123,14 @@ func (l *line) rest(limit time.Duration) bool {
 	}
 }
 
-// ping gives a server that has nothing else to do something to answer.
+// ping sends requests so that an idle server has something to answer.
 func (l *line) ping(ask func(), limit time.Duration) {
 	for l.rest(limit) {
 		ask()
 	}
 }
 
-// watch cuts the line when the server has been silent for too long. That ends all calls that wait for it.
+// watch closes the connection when the server has been silent for too long, which aborts all pending calls.
 func (l *line) watch(ssh *os.Process, limit time.Duration) {
 	for quiet, before := 0, int64(0); quiet < looks; quiet++ {
 		if !l.rest(limit) {
@@ -140,12 +141,12 @@ func (l *line) watch(ssh *os.Process, limit time.Duration) {
 		}
 	}
 	l.silent.Store(true)
-	_ = ssh.Kill() // it may have ended
+	_ = ssh.Kill() // it may have exited already
 	l.from.Close()
 	l.to.Close()
 }
 
-// sshAdvice says what to do about the usual refusals.
+// sshAdvice returns advice for the common ssh errors.
 func sshAdvice(u *url.URL, output *Output) string {
 	_, last := output.Lines()
 	text := strings.Join(last, "\n")
@@ -201,7 +202,7 @@ func (r *remote) create(name string) (file, error) {
 	return w, nil
 }
 
-// inFlight is how many packets of 32 KiB are on their way at once. One at a time would be slow if the server is far away.
+// inFlight is how many 32 KiB packets are in flight at once. Sending one at a time would be slow with a distant server.
 const inFlight = 64
 
 type remoteFile struct {
@@ -209,7 +210,7 @@ type remoteFile struct {
 	at   *remote
 	name string
 	in   *io.PipeWriter
-	done chan struct{} // everything is written, or err says why not
+	done chan struct{} // closed when all is written or err is set
 	err  error
 }
 
@@ -233,14 +234,14 @@ func (w *remoteFile) Close() error {
 	return errors.Join(w.err, w.f.Close())
 }
 
-// explain adds what SFTP does not tell: which file it was, and that the server's disk is full.
+// explain adds the details that SFTP omits: the file's name, and whether the server's disk is full.
 func (r *remote) explain(name string, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case r.line.silent.Load():
 		return fmt.Errorf("the store %s has not answered for %s", r.url, sftpSilence)
-	case errors.Is(err, io.EOF): // readers would take it for the end of a file
+	case errors.Is(err, io.EOF): // readers would mistake it for the end of a file
 		err = errors.New("the connection was lost")
 	case errors.Is(err, fs.ErrNotExist):
 	default:
@@ -261,7 +262,7 @@ func (r *remote) open(name string) (io.ReadCloser, error) {
 	go func() {
 		defer close(done)
 		_, err := f.WriteTo(in)
-		in.CloseWithError(r.explain(name, err)) // without an error, it is the end
+		in.CloseWithError(r.explain(name, err)) // a nil error means EOF
 	}()
 	return remoteReader{out, func() error { <-done; return f.Close() }}, nil
 }
@@ -283,7 +284,7 @@ func (r *remote) read(name string) ([]byte, error) {
 	}
 	defer f.Close()
 	var data bytes.Buffer
-	data.Grow(16 << 10) // each read costs the way to the server
+	data.Grow(16 << 10) // each read costs a round trip
 	_, err = data.ReadFrom(io.LimitReader(f, listing.MaxLine))
 	return data.Bytes(), r.explain(name, err)
 }
@@ -293,7 +294,7 @@ func (r *remote) stat(name string) (fs.FileInfo, error) {
 	return info, r.explain(name, err)
 }
 
-// climb goes up to the nearest directory that exists, and reports whether that is another one.
+// climb moves up to the nearest directory that exists, and reports whether it moved.
 func (r *remote) climb() (moved bool) {
 	for _, err := r.Stat(r.dir); errors.Is(err, fs.ErrNotExist) && r.dir != "/"; _, err = r.Stat(r.dir) {
 		r.dir, moved = path.Dir(r.dir), true
@@ -361,7 +362,7 @@ func (r *remote) now(dir string) (time.Time, error) {
 	return info.ModTime(), nil
 }
 
-// free is unlimited for a server that does not tell.
+// free reports unlimited space if the server does not give a figure.
 func (r *remote) free() (int64, error) {
 	if _, can := r.HasExtension("statvfs@openssh.com"); !can {
 		return math.MaxInt64, nil

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// A store on a server does the same as one in a directory.
+// A store on a server behaves like a store in a local directory.
 func TestAStoreOverSSH(t *testing.T) {
 	server, source, dir := startOpenSSH(t, 0, "", ""), t.TempDir(), filepath.Join(t.TempDir(), "export/backups")
 	makeTree(t, source)
@@ -42,7 +42,7 @@ func TestAStoreOverSSH(t *testing.T) {
 	}
 }
 
-// A connection that ends in the middle fails the backup. What is left does not count.
+// A connection that drops midway fails the backup, and the partial image does not count.
 func TestALostConnection(t *testing.T) {
 	server, dir := startOpenSSH(t, 0, "", ""), t.TempDir()
 	s, err := Create(t.Context(), server.url+dir, "cluster1")

@@ -11,10 +11,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 )
 
-// signatureFile is apart from the record, because older versions rewrite that, and drop what they do not know.
+// signatureFile is separate from the record, because older versions rewrite the record and drop the keys that they do
+// not know.
 const signatureFile = "signature.json"
 
-// A statement is what the cluster signs: all of an image that never changes.
+// A statement is the data that the cluster signs: all the immutable parts of an image.
 type statement struct {
 	About
 	Number      uint64            `json:"number"`
@@ -61,8 +62,8 @@ func (s *Store) describe(dir string, i *Image) error {
 	return nil
 }
 
-// readSignature fills in the Mark of an image. If the signature fits, what was signed replaces what the record says. The
-// error means that the store could not be read.
+// readSignature fills in the Mark of an image. If the signature matches, the signed values replace those in the record.
+// An error means that the store could not be read.
 func (s *Store) readSignature(i *Image) error {
 	i.Mark = seal.Mark{Expected: i.Signed, Inherited: s.inherited()}
 	data, err := s.at.read(i.String() + "/" + signatureFile)
@@ -91,7 +92,7 @@ func (s *Store) readSignature(i *Image) error {
 	return nil
 }
 
-// fits compares the keys that every version keeps in a record.
+// fits compares the keys that every version preserves in a record.
 func (st *statement) fits(i *Image) bool {
 	a, b := &st.Sum, &i.Sum
 	return st.Run == i.Run && st.Node == i.Node && st.Begun.Equal(i.Begun) && st.Root == i.Root && st.Format == i.Format &&
@@ -100,7 +101,7 @@ func (st *statement) fits(i *Image) bool {
 		a.List == b.List
 }
 
-// checkTexts compares the signed files that people read, and take commands from.
+// checkTexts verifies the signed files that people read and copy commands from.
 func (s *Store) checkTexts(i *Image) error {
 	if i.Mark.Fault != "" {
 		return fmt.Errorf("%w: %s", ErrDamaged, i.Mark.Fault)
@@ -120,7 +121,7 @@ func (s *Store) checkTexts(i *Image) error {
 	return nil
 }
 
-// lacking makes damage of a file that an image's directory does not have.
+// lacking reports a file that is missing from an image's directory as damage.
 func lacking(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -128,8 +129,8 @@ func lacking(err error) error {
 	return err
 }
 
-// expectSignatures marks the images that follow a signed one of their subject. That is all there is to go by in the store
-// of a lost cluster. A cluster knows better which of its own images it has signed.
+// expectSignatures marks the images that follow a signed image of the same subject. That is the only evidence in the
+// store of a lost cluster. A live cluster has better knowledge of which of its own images it signed.
 func expectSignatures(images []Image) {
 	signed := map[Subject]bool{}
 	for n := range images {

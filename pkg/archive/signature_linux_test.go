@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// newKey makes a signer whose certificate has expired.
+// newKey creates a signer whose certificate has expired.
 func newKey(t testing.TB) *seal.Key {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -60,7 +60,7 @@ func editRecord(t testing.TB, dir string, change func(map[string]any)) {
 	must(t, err, os.WriteFile(dir+"/"+recordFile, data, 0o600))
 }
 
-// asOlderVersion leaves of a record what the release before signatures keeps when it marks an image.
+// asOlderVersion reduces a record to the keys that the last release without signatures keeps when it marks an image.
 func asOlderVersion(keys map[string]any) {
 	delete(keys, "signed")
 	delete(keys, "list_sha256")
@@ -135,7 +135,7 @@ func TestSignaturesThatAreMissingOrOfOthers(t *testing.T) {
 	expect(trust, seal.Missing, true)
 	editRecord(t, dir, asOlderVersion)
 	editRecord(t, dir, func(k map[string]any) { k["mark"] = map[string]any{"signer": trust.Signers[0]} })
-	expect(trust, seal.Unsigned, false) // it is an old image now, unless the cluster knows better
+	expect(trust, seal.Unsigned, false) // it now looks like an old image, unless the cluster knows better
 	expect(seal.Trust{Required: true}, seal.Missing, true)
 	expect(seal.Trust{Required: true, Anyway: true}, seal.Missing, false)
 

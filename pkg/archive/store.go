@@ -27,12 +27,12 @@ import (
 type Store struct {
 	at     place
 	record storeRecord
-	user   string        // the cluster that has opened it
+	user   string        // the cluster that opened it
 	signer *seal.Key     // may be nil
 	heard  *atomic.Int64 // may be nil
 }
 
-// storeFile marks a directory as a store. Without it, a share that is not mounted would look like an empty store.
+// storeFile marks a directory as a store. Without it, an unmounted share would look like an empty store.
 const storeFile = "holdfast-store.json"
 
 type storeRecord struct {
@@ -42,8 +42,8 @@ type storeRecord struct {
 	Former  []string `json:"former,omitempty"` // clusters from which it was taken over
 }
 
-// Create makes a directory the store of a cluster. If it is one already, nothing changes. Other files in the directory stay as they are. where is
-// as for Open.
+// Create turns a directory into the store of a cluster. If it already is one, nothing changes. Other files in the
+// directory are left alone. See Open for the forms of where.
 func Create(ctx context.Context, where, owner string, ssh ...string) (*Store, error) {
 	at, err := locate(ctx, where, true, ssh)
 	if err != nil {
@@ -58,7 +58,7 @@ func Create(ctx context.Context, where, owner string, ssh ...string) (*Store, er
 	return s.orClose(at, err)
 }
 
-// orClose ends the connection to a store that cannot be used.
+// orClose closes the connection if the store cannot be used.
 func (s *Store) orClose(at place, err error) (*Store, error) {
 	if err != nil {
 		at.close() //nolint:errcheck // the first error counts
@@ -67,9 +67,9 @@ func (s *Store) orClose(at place, err error) (*Store, error) {
 	return s, nil
 }
 
-// Open opens the store of a cluster: an absolute path, nfs://HOST/PATH, or sftp://USER@HOST/PATH for a directory that is reached over SSH for as long as ctx lasts.
-// ssh are options for that, such as -i FILE. Another cluster's store can only be read, as can any store without an owner's id.
-// Call Close at the end.
+// Open opens the store of a cluster: an absolute path, nfs://HOST/PATH, or sftp://USER@HOST/PATH for a directory that
+// is accessed over SSH until ctx is done. ssh holds options for that connection, such as -i FILE. Another cluster's
+// store is read-only, as is any store without an owner's id. The caller must call Close.
 func Open(ctx context.Context, where, owner string, ssh ...string) (*Store, error) {
 	at, err := locate(ctx, where, false, ssh)
 	if err != nil {
@@ -79,7 +79,7 @@ func Open(ctx context.Context, where, owner string, ssh ...string) (*Store, erro
 	return s.orClose(at, err)
 }
 
-// locate finds the place of a store, and makes the directory if asked.
+// locate finds the place of a store, and creates the directory if asked to.
 func locate(ctx context.Context, where string, create bool, ssh []string) (place, error) {
 	if strings.HasPrefix(where, "nfs://") {
 		return mountExport(ctx, where)
@@ -107,7 +107,7 @@ func locate(ctx context.Context, where string, create bool, ssh []string) (place
 	return directory(where), nil
 }
 
-// Close ends the connection to the store.
+// Close closes the connection to the store.
 func (s *Store) Close() error { return s.at.close() }
 
 func open(at place, owner string) (*Store, error) {
@@ -128,16 +128,18 @@ func open(at place, owner string) (*Store, error) {
 	return &Store{at: at, record: r, user: owner}, nil
 }
 
-// CountAnswers makes the store count each answer while it lists images, so that a slow store can be told from a silent one.
+// CountAnswers makes the store count each response while it lists images, so that a slow store can be distinguished
+// from a silent one.
 func (s *Store) CountAnswers(n *atomic.Int64) { s.heard = n }
 
-// Free is how many bytes the store has left.
+// Free returns the free space in the store, in bytes.
 func (s *Store) Free() (int64, error) { return s.at.free() }
 
-// Free is how many bytes the file system of a directory has left.
+// Free returns the free space in a directory's file system, in bytes.
 func Free(dir string) (int64, error) { return freeBytes(dir) }
 
-// CheckRoom refuses a backup for which there is no room: the size of the subject's last image and a fifth. Nothing is deleted to make room.
+// CheckRoom refuses a backup unless there is space for the subject's last image plus a fifth. Nothing is deleted to
+// make room.
 func (s *Store) CheckRoom(subject Subject) error {
 	if err := s.Writable(); err != nil {
 		return err
@@ -161,10 +163,11 @@ func (s *Store) CheckRoom(subject Subject) error {
 	return nil
 }
 
-// atOnce is how many questions a store gets at the same time. One after another, each would cost the way to a far server.
+// atOnce is how many requests are sent to a store concurrently. Sent in sequence, each would cost a round trip to a
+// distant server.
 const atOnce = 128
 
-// gather asks the store about all items at once, and joins the answers in their order.
+// gather queries the store for all items concurrently, and joins the results in order.
 func gather[Q, A any](s *Store, items []Q, ask func(Q) ([]A, error)) ([]A, error) {
 	answers := make([][]A, len(items))
 	var all errgroup.Group
@@ -181,7 +184,7 @@ func gather[Q, A any](s *Store, items []Q, ask func(Q) ([]A, error)) ([]A, error
 	return slices.Concat(answers...), err
 }
 
-// Subjects lists everything that the store has images of, in the order of their names.
+// Subjects lists all subjects that have images in the store, sorted by name.
 func (s *Store) Subjects() ([]Subject, error) { return s.subjects("") }
 
 func (s *Store) subjects(only string) ([]Subject, error) {
@@ -217,8 +220,8 @@ func (s *Store) subjects(only string) ([]Subject, error) {
 	return out, cmp.Or(err, failed)
 }
 
-// othersOwn reports whether a directory cannot be read because it is another user's, as lost+found is. A store's directory
-// may have other things than images.
+// othersOwn reports whether a directory is unreadable because it belongs to another user, as lost+found does. A store's
+// directory may contain things other than images.
 func (s *Store) othersOwn(dir string, err error) bool {
 	if !errors.Is(err, fs.ErrPermission) {
 		return false
@@ -228,14 +231,15 @@ func (s *Store) othersOwn(dir string, err error) bool {
 	return err == nil && failed == nil && ownerOf(info) != ownerOf(own)
 }
 
-// List lists the images of a job, or for an empty name of all jobs. With an error come those that could be listed.
+// List lists the images of a job, or of all jobs if the name is empty. On error, it also returns the images that could
+// be listed.
 func (s *Store) List(job string) ([]Image, error) {
 	subjects, err := s.subjects(job)
 	images, failed := s.images(subjects)
 	return images, cmp.Or(err, failed)
 }
 
-// Images lists the images of a subject, oldest first, with the incomplete, damaged and unreadable ones.
+// Images lists the images of a subject, oldest first, including incomplete, damaged and unreadable ones.
 func (s *Store) Images(subject Subject) ([]Image, error) {
 	if err := subject.CheckName(); err != nil {
 		return nil, err
@@ -271,7 +275,7 @@ func (s *Store) images(subjects []Subject) ([]Image, error) {
 	return out, cmp.Or(err, failed)
 }
 
-// Find is List for one image, which needs no look at the others. It finds nothing if the image does not exist.
+// Find is like List for a single image, and does not read the others. The result is empty if the image does not exist.
 func (s *Store) Find(r Ref) ([]Image, error) {
 	i, err := s.Image(r)
 	if err == nil && i.State.Counts() {
@@ -288,15 +292,15 @@ func (s *Store) Find(r Ref) ([]Image, error) {
 	return []Image{i}, nil
 }
 
-// checkFileIsThere lists an image as damaged while its archive is gone, as after a clean-up that takes only large or
-// old files. The record stays as it is, so the image counts again when the archive is put back.
+// checkFileIsThere lists an image as damaged while its archive is missing, for example after a clean-up that removes
+// only large or old files. The record is not changed, so the image counts again when the archive is put back.
 func (s *Store) checkFileIsThere(i *Image) error {
 	if there, err := s.has(i.String() + "/" + i.File()); there || err != nil {
 		return err
 	}
 	if there, err := s.has(i.String()); err != nil {
 		return err
-	} else if !there { // it was deleted since its record was read
+	} else if !there { // deleted since its record was read
 		return NoImage(i.Ref(), s.at.String())
 	}
 	i.State, i.Reason, i.SHA256 = backup.Damaged, i.File()+" is missing from the store", ""
@@ -317,7 +321,7 @@ func (s *Store) exists(r Ref) bool {
 	return there
 }
 
-// Image is what the store knows of one image that is complete. An error is ErrDamaged only if the store has answered.
+// Image returns the store's record of a complete image. An error is ErrDamaged only if the store responded.
 func (s *Store) Image(r Ref) (Image, error) {
 	if err := r.CheckName(); err != nil {
 		return Image{}, err
@@ -346,7 +350,7 @@ func (s *Store) Image(r Ref) (Image, error) {
 	return i, err
 }
 
-// partial describes an incomplete image: for how long nobody has written to it, by the store's own clock.
+// partial describes an incomplete image, including how long it has been idle by the store's own clock.
 func (s *Store) partial(r Ref) Image {
 	i := Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Incomplete}
 	unlock, used := s.at.lock(incompleteDir(r)+"/"+lockName, true)
@@ -387,21 +391,22 @@ func (s *Store) update(r Ref, change func(*Image) error) (Image, error) {
 	return i, s.at.write(r.String()+"/"+recordFile, data)
 }
 
-// Keep marks an image, so that Prune never deletes it, or takes the mark away.
+// Keep sets or clears the mark that stops Prune from deleting an image.
 func (s *Store) Keep(r Ref, keep bool) (Image, error) {
 	return s.update(r, func(i *Image) error { i.Keep = keep; return s.Writable() })
 }
 
-// Accept notes that the changes since the image before are right, so that Prune goes on (Image.Sudden).
+// Accept records that the changes since the previous image are legitimate, so that Prune resumes (see Image.Sudden).
 func (s *Store) Accept(r Ref) (Image, error) {
 	return s.update(r, func(i *Image) error { i.Accepted = true; return s.Writable() })
 }
 
-// Check reads an image again. If it has changed since it was written, it is damaged. If its disk reports an error, it is
-// unknown, because a share that is gone reports the same. Neither counts, until a check finds the image whole.
+// Check reads an image again. If it has changed since it was written, it is marked as damaged. If its disk reports an
+// error, it is marked as unknown, because a lost share reports the same error. In both cases it does not count until a
+// check finds it intact.
 func (s *Store) Check(ctx context.Context, r Ref, o Options) (Image, error) {
 	i, err := s.Image(r)
-	if errors.Is(err, ErrDamaged) { // a record that is broken cannot be marked, and needs no mark
+	if errors.Is(err, ErrDamaged) { // a broken record cannot be marked, and does not need to be
 		i = Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
 	}
 	if err != nil {
@@ -434,7 +439,7 @@ func (s *Store) Check(ctx context.Context, r Ref, o Options) (Image, error) {
 	return i, errors.Join(err, noted)
 }
 
-// readBack reads an image from the disk, and compares it with the digests that are known. Unless it is encrypted, it also
+// readBack reads an image from the disk, and compares it with the known digests. Unless the image is encrypted, it also
 // compares each file in it with the list.
 func (s *Store) readBack(ctx context.Context, dir string, i Image, o Options) (digest string, err error) {
 	image, err := s.at.open(dir + "/" + i.File())
@@ -460,7 +465,8 @@ func (s *Store) readBack(ctx context.Context, dir string, i Image, o Options) (d
 	return digest, cmp.Or(list.failed, err)
 }
 
-// Delete removes an image, whatever its state, because an administrator has named it. An image that is in use is refused.
+// Delete removes an image in any state, because an administrator has asked for it by name. It refuses an image that is
+// in use.
 func (s *Store) Delete(r Ref) error {
 	if err := r.CheckName(); err != nil {
 		return err
@@ -475,7 +481,7 @@ func (s *Store) Delete(r Ref) error {
 	return NoImage(r, s.at.String())
 }
 
-// ErrUsed is the cause when an image is not deleted because somebody reads or writes it.
+// ErrUsed means that an image cannot be deleted because it is being read or written.
 var ErrUsed = errors.New("the image is in use")
 
 func (s *Store) remove(r Ref, dir string) error {
@@ -487,7 +493,7 @@ func (s *Store) remove(r Ref, dir string) error {
 	if used {
 		return fmt.Errorf("image %s: %w", r, ErrUsed)
 	}
-	if dir == r.String() { // so that nothing counts that is half deleted
+	if dir == r.String() { // so that a half-deleted image does not count
 		if err := s.at.rename(dir, incompleteDir(r)); err != nil {
 			return err
 		}
@@ -498,8 +504,8 @@ func (s *Store) remove(r Ref, dir string) error {
 	return s.at.removeAll(incompleteDir(r))
 }
 
-// Prune deletes the images of a subject that are not needed any more (backup.Prune). suspects are images with sudden changes: while there are
-// any, no good image is deleted, and an administrator must accept or delete them.
+// Prune deletes the images of a subject that are no longer needed (backup.Prune). suspects are images with sudden
+// changes. While there are any, no good image is deleted, and an administrator must accept or delete them.
 func (s *Store) Prune(subject Subject, keep int) (deleted, suspects []uint64, err error) {
 	images, err := s.Images(subject)
 	if err != nil {

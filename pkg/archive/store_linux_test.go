@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// names lists what is in a directory of the store.
+// names lists the entries of a directory in the store.
 func names(t testing.TB, s *Store, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(s.at.path(dir))
@@ -34,7 +34,7 @@ func take(t testing.TB, s *Store, n int) Image {
 	return i
 }
 
-// A store that becomes full tells so, keeps its images, and is left without a torso.
+// A store that fills up reports it, keeps its images, and is left with no partial image.
 func TestAFullStore(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("store", dir, "tmpfs", 0, "size=3m"); err != nil {
@@ -131,7 +131,7 @@ func TestRefusedStores(t *testing.T) {
 	}
 }
 
-// An image that rots counts no more, so the one before it stays. A number never comes twice.
+// A corrupted image no longer counts, so the previous one is kept. Numbers are never reused.
 func TestRotAndRetention(t *testing.T) {
 	s := newStore(t)
 	for range 4 {
@@ -151,7 +151,7 @@ func TestRotAndRetention(t *testing.T) {
 	if _, err := Restore(t.Context(), s, last, Restoring{To: t.TempDir()}); err == nil {
 		t.Error("a damaged image is restored as if it were good")
 	}
-	reading, err := s.Read(Ref{Subject: system.Subject, Number: 2}) // somebody restores it
+	reading, err := s.Read(Ref{Subject: system.Subject, Number: 2}) // a restore is using it
 	must(t, err)
 	prune := func(keep int, want ...uint64) {
 		t.Helper()
@@ -174,7 +174,7 @@ func TestRotAndRetention(t *testing.T) {
 	if next := take(t, s, 1); next.Number != 5 {
 		t.Errorf("after image 4 comes %d", next.Number)
 	}
-	// Of 30 files one is left: the next images push nothing out until somebody has looked.
+	// Only one of 30 files is left, so later images replace nothing until an administrator has reviewed them.
 	take(t, s, 1)
 	deleted, suspects, err := s.Prune(system.Subject, 1)
 	if err != nil || len(deleted) > 0 || !slices.Equal(suspects, []uint64{5, 6}) {
@@ -187,7 +187,8 @@ func TestRotAndRetention(t *testing.T) {
 	prune(1, 5)
 }
 
-// Two writers get two numbers. What a dead one has left goes after a day; what a living one writes stays.
+// Two writers get different numbers. A dead writer's leftovers are removed after a day, and a live writer's image is
+// kept.
 func TestIncompleteImages(t *testing.T) {
 	s := newStore(t)
 	dead, err := s.Begin(system, Options{})
@@ -218,7 +219,7 @@ func TestIncompleteImages(t *testing.T) {
 	}
 	sum, err := Pack(t.Context(), files(3), living, living.List(), Options{})
 	must(t, err)
-	sum.Checksum++ // not what the other side has sent
+	sum.Checksum++ // differs from what the other side sent
 	if _, err := living.Keep(t.Context(), sum); !errors.Is(err, ErrDamaged) {
 		t.Error(err)
 	}
@@ -228,7 +229,7 @@ func TestIncompleteImages(t *testing.T) {
 	}
 }
 
-// A copy of an image in the place of another is not that other one.
+// An image copied to the location of another is not accepted as that image.
 func TestAnImageInTheWrongPlace(t *testing.T) {
 	s := newStore(t)
 	take(t, s, 3)
@@ -275,7 +276,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// mksysb and savevg write a file by themselves.
+// mksysb and savevg write the image file themselves.
 func TestAProgramThatWritesAFile(t *testing.T) {
 	s := newStore(t)
 	about := system
@@ -296,7 +297,8 @@ func TestAProgramThatWritesAFile(t *testing.T) {
 	}
 }
 
-// A clean-up that removes large files leaves the records. They must not pass for images, and push real ones out.
+// A clean-up that removes large files leaves the records behind. They must not be mistaken for images and push real
+// ones out.
 func TestAnImageWithoutItsArchiveDoesNotCount(t *testing.T) {
 	s, err := Create(t.Context(), t.TempDir(), "cluster1")
 	must(t, err)
@@ -318,7 +320,8 @@ func TestAnImageWithoutItsArchiveDoesNotCount(t *testing.T) {
 	}
 }
 
-// A number that came twice would make the new image pass for the lost one, and be taken for older when that is put back.
+// If a number were reused, the new image would be mistaken for the lost one, and would look older once the lost one is
+// put back.
 func TestNumbersGoOnWhenAJobsDirectoryIsLost(t *testing.T) {
 	s := newStore(t)
 	lost := take(t, s, 3)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
 )
 
-// enlarge lets a pipe hold more, so that both sides wake up less often.
+// enlarge increases a pipe's capacity, so that both sides wake up less often.
 func enlarge(pipe *os.File) {
 	unix.FcntlInt(pipe.Fd(), unix.F_SETPIPE_SZ, 1<<20) //nolint:errcheck // the size is a wish
 }
@@ -32,7 +32,7 @@ func freeBytes(dir string) (int64, error) {
 func lockFile(path string, exclusive bool) (unlock func(), used bool) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return func() {}, false // a share that is mounted read-only has no lock, and nobody deletes there
+		return func() {}, false // a read-only share cannot be locked, and nothing is deleted there
 	}
 	how := unix.LOCK_SH
 	if exclusive {
@@ -46,15 +46,17 @@ func lockFile(path string, exclusive bool) (unlock func(), used bool) {
 	return func() { f.Close() }, false // some shares have no locks
 }
 
-// directAlign is what O_DIRECT needs of positions, lengths and memory on all common file systems and shares.
+// directAlign is the alignment of offsets, lengths and memory that O_DIRECT needs on all common file systems and
+// shares.
 const directAlign = 4096
 
-// An uncached file is read past the page cache: over NFS, this machine would else only hear what it has written itself.
+// An uncached file is read without the page cache. Over NFS, this machine would otherwise read back only its own cached
+// writes.
 type uncached struct {
 	f     *os.File
 	buf   []byte
 	rest  []byte
-	plain bool // the file system has no direct reads
+	plain bool // the file system does not support direct reads
 }
 
 func openUncached(path string) (io.ReadCloser, error) {
@@ -102,7 +104,7 @@ func setPlain(f *os.File) error {
 
 func (u *uncached) Close() error { return u.f.Close() }
 
-// nextData is the next piece of a file that is not a hole.
+// nextData returns the next range of a file that is not a hole.
 func nextData(f *os.File, at, size int64) (from, to int64) {
 	from, err := unix.Seek(int(f.Fd()), at, unix.SEEK_DATA)
 	if errors.Is(err, unix.ENXIO) {
@@ -117,8 +119,8 @@ func nextData(f *os.File, at, size int64) (from, to int64) {
 	return from, min(to, size)
 }
 
-// attributesOf are the extended attributes of a file, as a list has them. A security label counts only if the list has one, because the system gives
-// one to each new file.
+// attributesOf returns the extended attributes of a file in the format of a list. A security label is included only if
+// the list has one, because the system labels every new file.
 func attributesOf(name string, label bool) (text string, known bool, err error) {
 	buf := make([]byte, 64<<10)
 	n, err := unix.Llistxattr(name, buf)

@@ -23,8 +23,8 @@ func freeBytes(dir string) (int64, error) {
 	return int64(s.Bavail) * int64(s.Bsize), nil
 }
 
-// lockFile has nothing to lock with: AIX's locks belong to a process and end when it closes any descriptor of the file. An image that is deleted
-// while a process of the same machine reads it stays readable to its end.
+// lockFile does nothing, because AIX's locks belong to a process and are released when it closes any descriptor of the
+// file. An image that is deleted while a process on the same machine reads it stays readable to the end.
 func lockFile(string, bool) (unlock func(), used bool) { return func() {}, false }
 
 func openUncached(path string) (io.ReadCloser, error) { return os.Open(path) }

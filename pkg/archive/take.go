@@ -23,12 +23,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// counterFile has the highest number that was given to an image of a subject.
+// counterFile holds the highest number assigned to an image of a subject.
 const counterFile = "counter"
 
-// Take makes an image of a source. It writes the image, reads it back from the disk, and compares. If anything goes wrong, the image is removed
-// and the error says why.
-// Files never include the store itself.
+// Take creates an image of a source. It writes the image, reads it back from the disk, and compares the two. On any
+// failure it removes the image and returns the cause. A Files source never includes the store itself.
 func (s *Store) Take(ctx context.Context, about About, source Source, o Options) (Image, error) {
 	if f, ok := source.(Files); ok {
 		about.Root = f.Root
@@ -49,10 +48,11 @@ func (s *Store) Take(ctx context.Context, about About, source Source, o Options)
 	return in.Keep(ctx, sum)
 }
 
-// Mounted reports whether other programs of this machine can write into the store, as TakeFile needs.
+// Mounted reports whether other local programs can write into the store, as TakeFile requires.
 func (s *Store) Mounted() bool { return s.at.path(".") != "" }
 
-// TakeFile makes an image with a program that writes a file by itself, as mksysb and savevg do. write runs it. The image is not compressed.
+// TakeFile creates an image with a program that writes the file itself, as mksysb and savevg do. write runs the
+// program. The image is not compressed.
 func (s *Store) TakeFile(ctx context.Context, about About, write func(ctx context.Context, path string) (Report, error), o Options) (Image, error) {
 	if len(o.Recipients) > 0 {
 		return Image{}, fmt.Errorf("%s would write into the store unencrypted: name a directory with SCRATCH", about.Format)
@@ -103,16 +103,17 @@ type Incoming struct {
 	made   Image
 	dir    string
 	image  file
-	size   int64 // of what was written into it
+	size   int64 // bytes written so far
 	list   file
 	digest hash.Hash // of the list's file
-	sealed hash.Hash // of an encrypted image, which can be compared with nothing else
+	sealed hash.Hash // of an encrypted image, which cannot be verified otherwise
 	unlock func()
 	o      Options
 	done   bool
 }
 
-// Begin reserves a number and makes the files of an image. Write takes the image, as Pack writes it. Call Abandon at the end in any case.
+// Begin reserves a number and creates the files of an image. Pass the image from Pack to Write. Always call Abandon at
+// the end.
 func (s *Store) Begin(about About, o Options) (*Incoming, error) {
 	if err := errors.Join(about.CheckName(), checkFormat(about), s.Writable()); err != nil {
 		return nil, err
@@ -141,7 +142,7 @@ func (s *Store) Begin(about About, o Options) (*Incoming, error) {
 	return in, nil
 }
 
-// reserve makes the directory of a number that no image had before.
+// reserve creates the directory for a number that no image has had before.
 func (in *Incoming) reserve() error {
 	at, subject := in.store.at, in.made.Subject.String()
 	tries := 100 // others may take a number at the same time
@@ -161,7 +162,7 @@ func (in *Incoming) reserve() error {
 		if err != nil {
 			return err
 		}
-		if in.store.exists(in.made.Ref()) { // somebody took the number and was done before mkdir
+		if in.store.exists(in.made.Ref()) { // another writer took the number and finished before our mkdir
 			if err := at.removeAll(in.dir); err != nil {
 				return err
 			}
@@ -177,7 +178,7 @@ func (in *Incoming) reserve() error {
 	return fmt.Errorf("no number is free for an image of %s", subject)
 }
 
-// Count notes that another store has given a number to an image, and returns the highest number that is known here.
+// Count records that another store has assigned a number to an image, and returns the highest number known here.
 func (s *Store) Count(r Ref) (uint64, error) {
 	if err := errors.Join(r.CheckName(), s.Writable()); err != nil {
 		return 0, err
@@ -192,7 +193,7 @@ func (s *Store) Count(r Ref) (uint64, error) {
 	return r.Number, s.at.write(r.Subject.String()+"/"+counterFile, strconv.AppendUint(nil, r.Number, 10))
 }
 
-// highest is the highest number that an image of the subject had.
+// highest returns the highest number that any image of the subject has had.
 func (s *Store) highest(subject Subject) (uint64, error) {
 	number := uint64(0)
 	data, err := s.at.read(subject.String() + "/" + counterFile)
@@ -214,7 +215,7 @@ func (s *Store) highest(subject Subject) (uint64, error) {
 	return number, nil
 }
 
-// Ref is the name that the image will have.
+// Ref returns the name that the image will have.
 func (in *Incoming) Ref() Ref { return in.made.Ref() }
 
 func (in *Incoming) Write(p []byte) (int, error) {
@@ -226,10 +227,10 @@ func (in *Incoming) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// List takes the list, as Pack writes it.
+// List returns the writer for the list that Pack produces.
 func (in *Incoming) List() io.Writer { return io.MultiWriter(in.list, in.digest) }
 
-// Explain adds the figures to an error that comes from a full store.
+// Explain adds the sizes to an error that was caused by a full store.
 func (in *Incoming) Explain(err error) error {
 	if !durable.IsFull(err) {
 		return err
@@ -237,7 +238,8 @@ func (in *Incoming) Explain(err error) error {
 	return fmt.Errorf("%w: %s had no room after %d MiB of the image: %w", ErrFull, in.store.at, in.size>>20, err)
 }
 
-// Keep makes the image count: it flushes it, reads it back from the disk, compares it with the sum and the list, and gives it its final name.
+// Keep commits the image: it flushes it, reads it back from the disk, compares it with the sum and the list, and gives
+// it its final name.
 func (in *Incoming) Keep(ctx context.Context, sum Sum) (Image, error) {
 	if err := errors.Join(in.image.Sync(), in.image.Close(), in.list.Sync(), in.list.Close()); err != nil {
 		return Image{}, in.Explain(err)
@@ -246,7 +248,7 @@ func (in *Incoming) Keep(ctx context.Context, sum Sum) (Image, error) {
 	i.Written = time.Now().UTC()
 	i.Sum, i.ListSHA256 = sum, hex.EncodeToString(in.digest.Sum(nil))
 	if i.Encrypted {
-		i.SHA256, i.Sum.Report = hex.EncodeToString(in.sealed.Sum(nil)), Report{Changed: sum.Report.Changed} // the rest has names
+		i.SHA256, i.Sum.Report = hex.EncodeToString(in.sealed.Sum(nil)), Report{Changed: sum.Report.Changed} // the rest of the report contains file names
 	}
 	var err error
 	if i.SHA256, err = in.store.readBack(ctx, in.dir, *i, in.o); err != nil {
@@ -259,7 +261,7 @@ func (in *Incoming) Keep(ctx context.Context, sum Sum) (Image, error) {
 	if err := in.store.describe(in.dir, i); err != nil {
 		return Image{}, in.Explain(err)
 	}
-	if err := ctx.Err(); err != nil { // stopped: nobody expects the image any more
+	if err := ctx.Err(); err != nil { // cancelled: the image is no longer wanted
 		return Image{}, context.Cause(ctx)
 	}
 	if err := at.sync(in.dir); err != nil {
@@ -274,7 +276,7 @@ func (in *Incoming) Keep(ctx context.Context, sum Sum) (Image, error) {
 	return *i, at.sync(i.Subject.String())
 }
 
-// compareWithLast notes how much has changed since the good image before.
+// compareWithLast records how much has changed since the previous good image.
 func (in *Incoming) compareWithLast() error {
 	images, err := in.store.Images(in.made.Subject)
 	if err != nil || in.made.Opaque || in.made.Encrypted {
@@ -286,7 +288,7 @@ func (in *Incoming) compareWithLast() error {
 		}
 		older, err := in.store.openList(last.String())
 		if err != nil {
-			return nil // the check of that image will tell
+			return nil // the check of that image will report it
 		}
 		defer older.Close()
 		newer, err := in.store.openList(in.dir)
@@ -334,7 +336,7 @@ func (in *Incoming) Abandon() {
 			f.Close()
 		}
 	}
-	// Somebody who lists the store may make the lock file anew meanwhile. What is left even so goes after a day (Prune).
+	// A concurrent listing of the store may recreate the lock file. Prune removes any leftovers after a day.
 	for range 3 {
 		if in.store.at.removeAll(in.dir) == nil {
 			break

@@ -23,7 +23,7 @@ func write(t testing.TB, path, content string) {
 	must(t, os.WriteFile(path, []byte(content), 0o644))
 }
 
-// acl is the kernel's form of an ACL: tag, permissions, and user or group.
+// acl encodes an ACL in the kernel's format: tag, permissions, and user or group.
 func acl(entries ...[3]uint32) []byte {
 	b := binary.LittleEndian.AppendUint32(nil, 2)
 	for _, e := range entries {
@@ -36,7 +36,7 @@ func acl(entries ...[3]uint32) []byte {
 
 const nobody = 1<<32 - 1
 
-// makeTree makes everything that a backup must bring back.
+// makeTree creates every kind of file that a backup must restore.
 func makeTree(t testing.TB, dir string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -93,7 +93,7 @@ func makeTree(t testing.TB, dir string) {
 	)
 }
 
-// sameTrees compares two trees by system calls only.
+// sameTrees compares two trees using only system calls.
 func sameTrees(t testing.TB, want, have string) {
 	t.Helper()
 	count := func(dir string) (names []string) {
@@ -162,7 +162,7 @@ func describe(t testing.TB, path string) described {
 	return described{out, s.Ino, s.Blocks}
 }
 
-// content is what a file has where it is not zero.
+// content returns the non-zero parts of a file.
 func content(t testing.TB, path string) string {
 	f, err := os.Open(path)
 	must(t, err)

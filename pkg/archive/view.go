@@ -10,7 +10,7 @@ import (
 // viewLimit is how many files of an image are listed at once.
 const viewLimit = 5000
 
-// View lists the first of the entries that a restore would bring back.
+// View lists the first entries that a restore would write.
 func View(ctx context.Context, s Readable, r Ref, o Restoring) (out Viewed, err error) {
 	err = withImage(ctx, &o, s, r, &out.Restored, func(reading *Reading) error {
 		c, err := readCatalogue(ctx, &o, reading)
@@ -36,7 +36,7 @@ func View(ctx context.Context, s Readable, r Ref, o Restoring) (out Viewed, err 
 	return out, err
 }
 
-// Verify checks the signature and all digests of an image. That needs no private key; one that is given must fit.
+// Verify checks the signature and all digests of an image. It needs no private key, but if one is given it must match.
 func Verify(ctx context.Context, s Readable, r Ref, o Restoring) (out Restored, err error) {
 	unknown := false
 	verify := func(reading *Reading) error {
@@ -51,7 +51,7 @@ func Verify(ctx context.Context, s Readable, r Ref, o Restoring) (out Restored, 
 	return out, err
 }
 
-// Examine reads an image that a member sends, to find out whether Extract will succeed with it.
+// Examine reads an image that a member sends, to check whether Extract will succeed with it.
 func Examine(ctx context.Context, reading *Reading, o Restoring) error {
 	if _, err := identityFor(&o, &reading.Image); err != nil {
 		return err

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	flushStep = 4 << 20 // the disk begins to write after so many bytes
+	flushStep = 4 << 20 // writeback starts after this many bytes
 	flushLag  = 8 * flushStep
 )
 
-// A steadyFile goes to its disk while it is written (sync_file_range(2)). Otherwise gigabytes would wait in the cache,
-// push the application's pages out of it, and in the end hold up the cluster's log if that is on the same disk.
+// A steadyFile is flushed to disk while it is written (sync_file_range(2)). Otherwise gigabytes would pile up in the
+// cache, evict the application's pages, and finally stall the cluster's log if that is on the same disk.
 type steadyFile struct {
 	*os.File
 	written, begun int64
@@ -39,5 +39,5 @@ func (f *steadyFile) flush() error {
 	if err == nil || errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
-	return &os.PathError{Op: "write", Path: f.Name(), Err: err} // the kernel tells it once, so Sync would not
+	return &os.PathError{Op: "write", Path: f.Name(), Err: err} // the kernel reports it only once, so Sync would miss it
 }

@@ -11,9 +11,10 @@ import (
 	"github.com/insomniacslk/dhcp/iana"
 )
 
-// Nobody can know beforehand whether the network has a DHCP server of its own, nor whose address the firmware takes. So
-// firmware gets two offers: one with an address, and one as a proxy, which has only the boot file and goes with the
-// address of any server. TestRealFirmwareBoots tries this with iPXE and UEFI beside dnsmasq.
+// There is no way to know in advance whether the network has its own DHCP server, or which server's address the
+// firmware will take. So the firmware gets two offers: one with an address, and a proxy offer, which has only the boot
+// file and works with an address from any server. TestRealFirmwareBoots checks this with iPXE and UEFI alongside
+// dnsmasq.
 
 const (
 	leaseTime = time.Hour
@@ -21,12 +22,12 @@ const (
 	pxeClass  = "PXEClient"
 )
 
-// loaders are iPXE's files, by the architecture that the firmware says it has.
+// loaders maps the architecture that the firmware reports to an iPXE file.
 var loaders = map[iana.Arch]string{
 	iana.INTEL_X86PC: "undionly.kpxe", iana.EFI_X86_64: "ipxe.efi", iana.EFI_BC: "ipxe.efi",
 }
 
-// dhcp answers the machine, and nobody else.
+// dhcp answers the machine and ignores all other clients.
 func (s *server) dhcp(conn net.PacketConn, peer net.Addr, m *dhcpv4.DHCPv4) {
 	if !s.fromMachine(m) {
 		return
@@ -49,7 +50,7 @@ func (s *server) dhcp(conn net.PacketConn, peer net.Addr, m *dhcpv4.DHCPv4) {
 	}
 }
 
-// proxy answers firmware that has an address, and asks the proxy for its boot file once more.
+// proxy answers firmware that already has an address and asks the proxy for its boot file again.
 func (s *server) proxy(conn net.PacketConn, peer net.Addr, m *dhcpv4.DHCPv4) {
 	if !s.fromMachine(m) || m.MessageType() != dhcpv4.MessageTypeRequest || s.bootFile(m) == "" {
 		return
@@ -62,7 +63,7 @@ func (s *server) fromMachine(m *dhcpv4.DHCPv4) bool {
 	return m.OpCode == dhcpv4.OpcodeBootRequest && slices.Equal(m.ClientHWAddr, s.MAC)
 }
 
-// noteLent lets the machine load its files from an address that another server has given to it.
+// noteLent lets the machine load its files from an address that another server has assigned to it.
 func (s *server) noteLent(ip net.IP) {
 	a, ok := netip.AddrFromSlice(ip.To4())
 	if ok && !a.IsUnspecified() && !s.isMachine(a) {
@@ -71,7 +72,7 @@ func (s *server) noteLent(ip net.IP) {
 	}
 }
 
-// asProxy marks an answer as that of a boot server.
+// asProxy marks a reply as coming from a boot server.
 func asProxy(m *dhcpv4.DHCPv4) []dhcpv4.Modifier {
 	return []dhcpv4.Modifier{dhcpv4.WithOption(dhcpv4.OptClassIdentifier(pxeClass)),
 		dhcpv4.WithOptionCopied(m, dhcpv4.OptionClientMachineIdentifier)}
@@ -93,11 +94,11 @@ func (s *server) answer(conn net.PacketConn, peer net.Addr, m *dhcpv4.DHCPv4, ki
 			s.say("the machine boots over the network: it is to load " + file)
 		}
 	}
-	_, _ = conn.WriteTo(r.ToBytes(), peer) // it asks again
+	_, _ = conn.WriteTo(r.ToBytes(), peer) // the client retries
 }
 
-// bootFile is what the machine loads next. iPXE is known by its user class: else it would load itself for ever. A
-// system that only wants an address gets no file.
+// bootFile returns the file that the machine loads next. iPXE is recognised by its user class, because it would
+// otherwise load itself for ever. A system that only wants an address gets no file.
 func (s *server) bootFile(m *dhcpv4.DHCPv4) string {
 	if slices.Contains(m.UserClass(), "iPXE") {
 		return s.url + script

@@ -18,7 +18,8 @@ var firmware = flag.Bool("firmware", false, "boot emulated machines with real fi
 
 const ipxeDir = "/usr/lib/ipxe"
 
-// Real firmware gets as far as the initial RAM disk, also beside a DHCP server that has addresses and no boot file.
+// Real firmware gets as far as the initial RAM disk, even alongside a DHCP server that offers addresses but no boot
+// file.
 func TestRealFirmwareBoots(t *testing.T) {
 	if !*firmware {
 		t.Skip("it needs QEMU and some minutes: make vm VM=netboot")

@@ -27,15 +27,15 @@ import (
 	"github.com/pin/tftp/v3"
 )
 
-// A Machine is the one that is to boot, and what it boots.
+// A Machine describes the machine to boot and the system that it boots.
 type Machine struct {
 	MAC       net.HardwareAddr
-	Address   netip.Prefix // that it gets, with the length of its network
-	Interface string       // of this node, on the same network
-	Own       netip.Addr   // of this node, there
-	Kernel    string       // file
-	Initrd    string       // file
-	Words     string       // for the kernel
+	Address   netip.Prefix // assigned to it, with the network's prefix length
+	Interface string       // this node's interface on the same network
+	Own       netip.Addr   // this node's address on that network
+	Kernel    string       // path of the file
+	Initrd    string       // path of the file
+	Words     string       // the kernel command line
 	IPXE      string       // directory with undionly.kpxe and ipxe.efi
 }
 
@@ -44,7 +44,7 @@ const (
 	httpGrace = 2 * time.Second
 )
 
-// Serve answers the machine until ctx ends. say gets a line when the machine takes a step.
+// Serve answers the machine until ctx is done. It calls say with a line for each step that the machine takes.
 func Serve(ctx context.Context, m Machine, say func(string)) error {
 	for _, file := range []string{m.Kernel, m.Initrd} {
 		if _, err := os.Stat(file); err != nil {
@@ -109,7 +109,7 @@ type server struct {
 	Machine
 	url  string
 	say  func(string)
-	lent atomic.Pointer[netip.Addr] // the address that the machine has from another DHCP server
+	lent atomic.Pointer[netip.Addr] // the address that the machine got from another DHCP server
 }
 
 // isMachine reports whether the machine has this address.
@@ -136,7 +136,7 @@ func (s *server) tftp(name string, to io.ReaderFrom) error {
 	return errors.New("there is no such file")
 }
 
-// otherNames are those that loaders have in Red Hat's and SUSE's package ipxe-bootimgs.
+// otherNames maps loaders to their names in Red Hat's and SUSE's package ipxe-bootimgs.
 var otherNames = map[string]string{"ipxe.efi": "ipxe-x86_64.efi"}
 
 func openLoader(dir, file string) (*os.File, error) {
@@ -162,7 +162,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// only passes on what comes from the machine.
+// only forwards packets from the machine and drops all others.
 type only struct {
 	*net.UDPConn
 	from func(netip.Addr) bool
@@ -177,7 +177,7 @@ func (o only) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// A door lets in connections from the machine.
+// A door accepts connections only from the machine.
 type door struct {
 	net.Listener
 	from func(netip.Addr) bool

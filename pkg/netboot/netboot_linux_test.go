@@ -24,7 +24,7 @@ import (
 	"github.com/pin/tftp/v3"
 )
 
-// The test runs itself again in network namespaces: once as the server, and as one client or the other.
+// The test binary re-executes itself in network namespaces, once as the server and then as each client.
 func TestMain(m *testing.M) {
 	switch os.Getenv("NETBOOT") {
 	case "serve":
@@ -46,9 +46,9 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// boot does what firmware and iPXE do, and says what it got.
+// boot imitates firmware and iPXE, and prints what it received.
 func boot(address string, out io.Writer) {
-	// A client that expects silence gives up soon. One that expects answers gives a busy machine time.
+	// A client that expects silence gives up soon. A client that expects answers allows time for a busy machine.
 	const soon = 700 * time.Millisecond
 	patience, webPatience := soon, 2*time.Second
 	if os.Getenv("NETBOOT_PATIENT") != "" {
@@ -60,7 +60,7 @@ func boot(address string, out io.Writer) {
 			return err.Error()
 		}
 		defer c.Close()
-		// Like firmware, it tells the offer of an address from that of a proxy.
+		// Like firmware, it distinguishes an address offer from a proxy offer.
 		lent := os.Getenv("NETBOOT_LENT") != "" && as != "system"
 		discover, _ := dhcpv4.NewDiscovery(c.InterfaceAddr(), options...)
 		offer, err := c.SendAndRead(context.Background(), c.RemoteAddr(), discover,
@@ -68,7 +68,7 @@ func boot(address string, out io.Writer) {
 		if err != nil {
 			return "silence"
 		}
-		if lent { // a stand-in for the offer of the network's own server, which need not answer
+		if lent { // simulates an offer from the network's own server, which need not answer
 			offer.YourIPAddr = net.ParseIP(address)
 			offer.UpdateOption(dhcpv4.OptServerIdentifier(net.ParseIP("10.9.9.2")))
 			ctx, cancel := context.WithTimeout(context.Background(), soon)
@@ -95,7 +95,7 @@ func boot(address string, out io.Writer) {
 	if o, err := exec.Command("ip", "address", "add", address+"/24", "dev", "eth0").CombinedOutput(); err != nil {
 		fmt.Fprintln(out, string(o))
 	}
-	if loader == "silence" { // it knows from elsewhere where the others get their files
+	if loader == "silence" { // this client already knows where the others get their files
 		loader, url = "ipxe.efi", os.Getenv("NETBOOT_URL")
 	}
 	t, err := tftp.NewClient("10.9.9.1:69")
@@ -125,7 +125,8 @@ func boot(address string, out io.Writer) {
 	}
 }
 
-// One machine boots. A second one on the same network hears nothing, also when it knows where the files are. Afterwards nobody answers.
+// One machine boots. A second machine on the same network gets no answer, even if it knows where the files are.
+// Afterwards the server answers nobody.
 func TestOneMachineBoots(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces need root")

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Disks are named in stanzas of a bosinst_data (IBM: bosinst.data target_disk_data). What is left empty, the installer chooses, and with PROMPT=no it
-// asks nobody: "you can lose data". Only with a PVID alone, or a SAN_DISKID alone, that no disk has, it stops and asks.
+// Disks are named in stanzas of a bosinst_data (IBM: bosinst.data target_disk_data). The installer chooses any value
+// that is left empty, and with PROMPT=no it does not ask: "you can lose data". It stops and asks only if the stanza has
+// just a PVID, or just a SAN_DISKID, that matches no disk.
 const (
 	diskStanza = "target_disk_data"
 	flowStanza = "control_flow"
@@ -16,7 +17,7 @@ const (
 
 var hardNames = []string{"PVID", "SAN_DISKID"}
 
-// A stanza is a name with a colon, and lines with KEY = value below it.
+// A stanza is a name with a colon, followed by lines of KEY = value.
 type stanza struct {
 	name string
 	set  map[string]string
@@ -35,9 +36,9 @@ func stanzas(text string) []stanza {
 	return out
 }
 
-// namesItsDisk refuses answers with which the installer could choose a disk by itself, and so one that others share.
+// namesItsDisk rejects answers that would let the installer choose a disk itself, because it might choose a shared one.
 func namesItsDisk(text string) error {
-	asks, disks := true, 0 // PROMPT is yes if nothing is said
+	asks, disks := true, 0 // PROMPT defaults to yes
 	for _, s := range stanzas(text) {
 		switch s.name {
 		case flowStanza:
@@ -78,7 +79,8 @@ func namesItsDisk(text string) error {
 	return nil
 }
 
-// safeAnswers is namesItsDisk for a resource. Without one the image's own answers count, which nobody has looked at.
+// safeAnswers applies namesItsDisk to a resource. Without a resource the image's own answers apply, and nobody has
+// checked those.
 func safeAnswers(o *Object, foreign []string) error {
 	const advice = "On a machine that shares disks with others, the installer must not choose the disk. Use a bosinst_data with PROMPT=no, and with either PVID or SAN_DISKID as the only entry of " +
 		diskStanza + "; or with PROMPT=yes, and choose the disk on the console"
@@ -102,7 +104,7 @@ func safeAnswers(o *Object, foreign []string) error {
 	return nil
 }
 
-// samePVID compares the 16 digits that lspv shows. A longer form with the same beginning is refused too.
+// samePVID compares the 16 digits that lspv shows. A longer form with the same prefix is refused too.
 func samePVID(a, b string) bool {
 	const digits = 16
 	return len(a) >= digits && len(b) >= digits && strings.EqualFold(a[:digits], b[:digits])

@@ -19,14 +19,14 @@ func (r replay) Run(context.Context, executor.Command) executor.Outcome {
 	return executor.Outcome{Output: string(r)}
 }
 
-// What the self-test has recorded, on AIX or on the emulators, goes through this package's parsers.
+// This package's parsers accept the output that the self-test recorded on AIX or on the emulators.
 func TestCaptures(t *testing.T) {
 	captures, err := aix.ReadCaptures("../executor/aix/testdata")
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, dir := t.Context(), t.TempDir()
-	for _, name := range []string{"nim", "lsnim", "lspv", "df", "host", "emgr"} { // they are only looked for
+	for _, name := range []string{"nim", "lsnim", "lspv", "df", "host", "emgr"} { // they only need to exist
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -62,7 +62,7 @@ func TestCaptures(t *testing.T) {
 		}
 	}
 	for start := range readers {
-		if !read[start] && start != "nimclient -l -l" { // the emulator's capture is of a master
+		if !read[start] && start != "nimclient -l -l" { // the emulator's capture comes from a master
 			t.Errorf("no capture has %s", start)
 		}
 	}

@@ -23,7 +23,7 @@ func (m *Machine) Client(ctx context.Context, name string) (*Object, error) {
 	return o, nil
 }
 
-// Addresses are those of a client's host name, for whoever wants to know which machine it is.
+// Addresses returns the addresses of a client's host name, so that callers can identify the machine.
 func (m *Machine) Addresses(ctx context.Context, c *Object) (string, error) {
 	n := m.resolve(ctx, c.Host())
 	return n.Address, n.Err
@@ -42,7 +42,7 @@ func (m *Machine) AddClient(ctx context.Context, name, host, mac string) error {
 	if mac == "" {
 		mac = "0" // IBM: the address is needed only where a client is found by broadcast
 	}
-	// IBM: defining clients; the same words in public notes (rbvppc).
+	// IBM: defining clients; public notes use the same arguments (rbvppc).
 	err := m.operate(ctx, append(append([]string{"-o", "define", "-t", TypeStandalone}, words([]Attr{{"platform", "chrp"}, {"netboot_kernel", "64"},
 		{"if1", "find_net " + host + " " + mac}, {"cable_type1", "N/A"}, {"connect", "nimsh"}})...), name)...)
 	if err == nil {
@@ -62,19 +62,20 @@ func (m *Machine) DeleteClient(ctx context.Context, name string) error {
 	return m.operate(ctx, "-o", "remove", name)
 }
 
-// An Installation says what a client gets: an image, or a new system from an lpp_source.
+// An Installation describes what to install on a client: an image, or a new system from an lpp_source.
 type Installation struct {
 	Client        string
-	Image, Source string   // one of them
-	SPOT          string   // empty: one that fits is chosen
-	Configuration []Attr   // further resources by their types: bosinst_data, resolv_conf, script, ...
-	Disk          string   // an image goes to this disk of the running client instead
-	Shares        bool     // the client shares disks with others: the installer must be told which disk is its own
+	Image, Source string   // set one of the two
+	SPOT          string   // if empty, a suitable one is chosen
+	Configuration []Attr   // further resources by type: bosinst_data, resolv_conf, script, ...
+	Disk          string   // restore the image to this disk of the running client instead
+	Shares        bool     // the client shares disks, so the installer must be told which is its own
 	Foreign       []string // PVIDs of the disks that are not its own
 }
 
-// Install prepares an installation from the network, and returns the SPOT that it uses. The client installs itself when it next boots from the
-// network. It is not rebooted: nim would do that to a running machine at once (IBM: the boot_client attribute).
+// Install prepares a network installation, and returns the SPOT that it uses. The client installs itself when it next
+// boots from the network. Install does not reboot it, although nim would by default reboot a running machine at once
+// (IBM: the boot_client attribute).
 func (m *Machine) Install(ctx context.Context, i Installation) (spot string, err error) {
 	args, spot, err := m.installation(ctx, &i)
 	if err != nil {
@@ -87,7 +88,7 @@ func (m *Machine) Install(ctx context.Context, i Installation) (spot string, err
 		return "", m.await(ctx, i.Client)
 	}
 	c, err := m.Client(ctx, i.Client)
-	if err == nil && c.Ready() { // it would say that the installation is enabled (powercampus)
+	if err == nil && c.Ready() { // a prepared client would show that the installation is enabled (powercampus)
 		err = fmt.Errorf("nim reported success, but no installation is prepared for %s. Read /var/adm/ras/nim.log", i.Client)
 	}
 	if err != nil {
@@ -96,7 +97,7 @@ func (m *Machine) Install(ctx context.Context, i Installation) (spot string, err
 	return spot, nil
 }
 
-// installation checks everything, and makes the command.
+// installation checks everything and builds the command.
 func (m *Machine) installation(ctx context.Context, i *Installation) (args []string, spot string, err error) {
 	c, err := m.Client(ctx, i.Client)
 	if err == nil && !c.Ready() {
@@ -160,7 +161,8 @@ func (m *Machine) installation(ctx context.Context, i *Installation) (args []str
 	return append([]string{"-o", "bos_inst"}, words(attrs)...), s.Name, nil
 }
 
-// chooseSPOT takes the SPOT that was named, or the oldest one that is new enough: it is the nearest to what is installed.
+// chooseSPOT returns the named SPOT, or else the oldest one that is new enough, because that is closest to the level
+// being installed.
 func (m *Machine) chooseSPOT(ctx context.Context, name string, level Level, from string) (*Object, error) {
 	if name != "" {
 		s, err := m.Resource(ctx, name, TypeSPOT)
@@ -188,22 +190,22 @@ func (m *Machine) chooseSPOT(ctx context.Context, name string, level Level, from
 	return best, nil
 }
 
-// sourceLevel is the level of the base system in an lpp_source.
+// sourceLevel returns the level of the base system in an lpp_source.
 func (m *Machine) sourceLevel(ctx context.Context, name string) (Level, error) {
-	text, err := m.look(ctx, "nim", "-o", "showres", "-a", "installp_flags=L", name) // a list with colons (ansible-power-aix)
+	text, err := m.look(ctx, "nim", "-o", "showres", "-a", "installp_flags=L", name) // a colon-separated list (ansible-power-aix)
 	if err != nil {
 		return Level{}, err
 	}
 	return baseLevel(text), nil
 }
 
-// An Update says what a running client gets.
+// An Update describes what to install on a running client.
 type Update struct {
 	Client, Source, Filesets string
 	Disk                     string // a copy of the system on this disk is updated instead
 }
 
-// Update updates a client, or a copy of its system on another disk, and waits for the end.
+// Update updates a client, or a copy of its system on another disk, and waits for it to finish.
 func (m *Machine) Update(ctx context.Context, u Update) error {
 	c, err := m.Client(ctx, u.Client)
 	if err == nil && !c.Ready() {
@@ -230,8 +232,8 @@ func (m *Machine) Update(ctx context.Context, u Update) error {
 	return m.await(ctx, u.Client)
 }
 
-// await waits until NIM has ended an operation on a client, and says how. It does not end an operation that takes too long: the client may be
-// half way.
+// await waits until NIM has finished an operation on a client, and reports the outcome. It does not abort an operation
+// that takes too long, because the client may be halfway through.
 func (m *Machine) await(ctx context.Context, client string) error {
 	said := ""
 	for {
@@ -261,8 +263,8 @@ func firstOf(list ...string) string {
 	return list[slices.IndexFunc(list, func(s string) bool { return s != "" })]
 }
 
-// release frees a client after a failure, so that nothing is left prepared for it. What another operation has is not touched, nor, unless the
-// client is idle, what may still run there.
+// release frees a client after a failure, so that nothing stays prepared for it. It does not touch a client that
+// another operation holds, nor anything that may still be running there unless the client is idle.
 func (m *Machine) release(ctx context.Context, client string, idle bool, cause error) error {
 	if t, ok := errors.AsType[*Trouble](cause); ok && t.busy() {
 		return cause
@@ -285,7 +287,8 @@ func (m *Machine) release(ctx context.Context, client string, idle bool, cause e
 	return cause
 }
 
-// Reset ends what NIM believes to run on a client, and frees its resources: a reset alone does not (IBM: reset).
+// Reset ends the operation that NIM believes is running on a client. It also frees the client's resources, which a
+// reset alone does not do (IBM: reset).
 func (m *Machine) Reset(ctx context.Context, client string) error {
 	if _, err := m.Client(ctx, client); err != nil {
 		return err

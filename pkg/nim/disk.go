@@ -15,8 +15,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/update"
 )
 
-// diskLine is a line of lspv -u: name, PVID, volume group, its state if it is varied on, the unique id, and a UUID. The
-// id may have spaces, and may touch the UUID (terminals on blog.gregorymussich.com and theunixguide.blogspot.com).
+// diskLine matches a line of lspv -u: name, PVID, volume group, its state if it is varied on, the unique id, and a
+// UUID. The id may contain spaces, and may run into the UUID (terminal output on blog.gregorymussich.com and
+// theunixguide.blogspot.com).
 var diskLine = regexp.MustCompile(`^(\w+)\s+(none|[0-9a-f]{16})\s+(\S+)(?:\s+(?:active|concurrent|locked))?` +
 	`(.*?)(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})?$`)
 
@@ -29,7 +30,7 @@ func (m System) Disks(ctx context.Context) ([]update.Disk, error) {
 	var out []update.Disk
 	for line := range strings.Lines(strings.TrimSpace(text)) {
 		f := diskLine.FindStringSubmatch(strings.TrimSpace(line))
-		if f == nil { // if it were skipped, another node could take a shared disk for its own
+		if f == nil { // skipping it could make another node mistake a shared disk for its own
 			return nil, fmt.Errorf("lspv -u prints a line that is not a disk: %q", strings.TrimSpace(line))
 		}
 		d := update.Disk{Name: f[1], ID: strings.Join(strings.Fields(f[4]), "")}
@@ -44,8 +45,9 @@ func (m System) Disks(ctx context.Context) ([]update.Disk, error) {
 	return out, nil
 }
 
-// FreeDisk chooses the first of the disks that holds no data and has room for rootvg, or says why there is none. last
-// is the copy that an earlier update has made. It opens the disks, which can reserve them, so none may be shared.
+// FreeDisk chooses the first disk that holds no data and has room for rootvg, or explains why there is none. last is
+// the copy made by an earlier update. None of the disks may be shared, because FreeDisk opens them, which can reserve
+// them.
 func (m System) FreeDisk(ctx context.Context, own []update.Disk, last Copy) (free update.Disk, whyNot []string) {
 	if len(own) == 0 {
 		return free, nil
@@ -69,7 +71,7 @@ func (m System) FreeDisk(ctx context.Context, own []update.Disk, last Copy) (fre
 
 var usedMiB = regexp.MustCompile(`USED PPs:\s+\d+ \((\d+) megabytes\)`)
 
-// copySize is how many MiB a copy of rootvg needs, if it can be made on one disk (IBM: lsvg).
+// copySize returns how many MiB a copy of rootvg needs, if it can be made on one disk (IBM: lsvg).
 func (m System) copySize(ctx context.Context) (int64, error) {
 	if m.find("alt_disk_copy") == "" {
 		return 0, bad("the fileset bos.alt_disk_install.rte is not installed")
@@ -104,8 +106,8 @@ func (m System) hasRoom(ctx context.Context, d update.Disk, need int64) error {
 	return nil
 }
 
-// holdsNoData accepts a blank disk, and one that still has what the last update wrote. lspv alone cannot tell: an
-// exported volume group shows only a PVID, and the raw disk of a database not even that.
+// holdsNoData accepts a blank disk, or one that is unchanged since the last update wrote to it. lspv alone cannot tell:
+// an exported volume group shows only a PVID, and a database's raw disk does not even show that.
 func (m System) holdsNoData(ctx context.Context, d update.Disk, last Copy) error {
 	ours := last.Disk.ID == d.ID
 	if d.PVID != "" && !ours {

@@ -16,7 +16,8 @@ import (
 	"time"
 )
 
-// Facts are what one machine sees of a NIM master. What could not be seen is in Missed, and never taken for good or bad.
+// Facts are one machine's observations of a NIM master. Anything that could not be checked is in Missed, and never
+// counts as good or bad.
 type Facts struct {
 	Master  string // its host name
 	Here    bool   // this machine is the master
@@ -29,20 +30,20 @@ type Facts struct {
 	Mounts  map[string]error  // by directory: a mount over NFS
 	Free    map[string]int64  // MiB, by location
 	Boots   []string          // hosts in /etc/bootptab, if it was seen
-	Missed  map[string]string // by subject: why it was not seen
+	Missed  map[string]string // by subject: why it could not be checked
 
 	SawBoots bool
 }
 
-// A Name is what a host name resolves to, and what its address resolves to.
+// A Name holds the forward and reverse lookup of a host name.
 type Name struct {
 	Address string
 	Back    []string // the address's name and aliases
 	Err     error
 }
 
-// daemons are what an installation needs on the master (IBM: NIM troubleshooting; ports and daemons in its firewall notes). Those of inetd
-// are begun by it when a request comes.
+// daemons lists the daemons that an installation needs on the master (IBM: NIM troubleshooting; ports and daemons in
+// its firewall notes). inetd starts its own daemons when a request arrives.
 var (
 	daemons    = []string{"nimesis", "inetd", "portmap", "nfsd", "rpc.mountd"}
 	subservers = []string{"bootps", "tftp"}
@@ -63,7 +64,7 @@ func newFacts() *Facts {
 		Reads: map[string]error{}, Mounts: map[string]error{}, Free: map[string]int64{}, Missed: map[string]string{}}
 }
 
-// Look sees all that it can in about a minute.
+// Look gathers all the facts that it can in about a minute.
 func (m *Machine) Look(ctx context.Context) (*Facts, error) {
 	f := newFacts()
 	f.Here = m.IsMaster()
@@ -87,7 +88,7 @@ func (m *Machine) Look(ctx context.Context) (*Facts, error) {
 	return f, nil
 }
 
-// lookHere sees what only the master's own commands and files say.
+// lookHere gathers the facts that only the master's own commands and files can provide.
 func (m *Machine) lookHere(ctx context.Context, f *Facts) {
 	if !f.Here {
 		for _, what := range []string{"the daemons of the master", "the level of AIX on the master", "free room on the master", "old entries in the master's /etc/bootptab"} {
@@ -133,7 +134,8 @@ func (m *Machine) lookHere(ctx context.Context, f *Facts) {
 	}
 }
 
-// daemon asks the SRC. Its answer has one line for the daemon, whose last word is its state. Any other answer is none.
+// daemon queries the SRC. The answer has one line for the daemon, whose last word is its state. Any other output counts
+// as no answer.
 func (m *Machine) daemon(ctx context.Context, f *Facts, name string, args ...string) {
 	text, err := m.look(ctx, "lssrc", args...)
 	for line := range strings.Lines(text) {
@@ -156,7 +158,7 @@ func (m *Machine) daemon(ctx context.Context, f *Facts, name string, args ...str
 	f.Missed["the daemon "+name] = err.Error()
 }
 
-// free is the free room of a file system in MiB, by df in the form of POSIX.
+// free returns the free space of a file system in MiB, using df in POSIX format.
 func (m *Machine) free(ctx context.Context, dir string) (int64, error) {
 	text, err := m.look(ctx, "df", "-P", "-k", dir)
 	if err != nil {
@@ -171,10 +173,10 @@ func (m *Machine) free(ctx context.Context, dir string) (int64, error) {
 	return kib / 1024, err
 }
 
-// resolved is what host prints: "NAME is ADDRESS,  Aliases:  A, B" (IBM: host).
+// resolved matches the output of host: "NAME is ADDRESS, Aliases: A, B" (IBM: host).
 var resolved = regexp.MustCompile(`^(\S+) is ([0-9a-fA-F.:]+?),?(?:\s+Aliases:\s*(.*))?$`)
 
-// resolve asks the system's own command, which follows the system's order of name services.
+// resolve uses the system's own command, which follows the system's order of name services.
 func (m *Machine) resolve(ctx context.Context, name string) Name {
 	text, err := m.look(ctx, "host", name)
 	if err != nil {
@@ -192,7 +194,7 @@ func (m *Machine) resolve(ctx context.Context, name string) Name {
 	return n
 }
 
-// Clients are the machines that NIM can install.
+// Clients returns the machines that NIM can install.
 func (f *Facts) Clients() []*Object {
 	var out []*Object
 	for i := range f.Objects {
@@ -212,7 +214,7 @@ func (m *Machine) lookNames(ctx context.Context, f *Facts) {
 	}
 }
 
-// lookPorts knocks at all ports at once: one that a firewall swallows takes the whole time.
+// lookPorts probes all ports concurrently, because a port that a firewall drops takes the whole timeout.
 func (m *Machine) lookPorts(ctx context.Context, f *Facts) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -244,8 +246,9 @@ func (m *Machine) lookPorts(ctx context.Context, f *Facts) {
 	all.Wait()
 }
 
-// lookBootImages reads the beginning of each SPOT's boot image. Its name is /tftpboot/SPOT.PLATFORM.NETWORK, as in spot_5200-08.chrp.mp.ent
-// (aix4admins.blogspot.com, a terminal); NIM shows the end of it as if_supported (powercampus).
+// lookBootImages reads the beginning of each SPOT's boot image. Its name is /tftpboot/SPOT.PLATFORM.NETWORK, as in
+// spot_5200-08.chrp.mp.ent (terminal output on aix4admins.blogspot.com); NIM shows the suffix as if_supported
+// (powercampus).
 func (m *Machine) lookBootImages(ctx context.Context, f *Facts) {
 	spots := 0
 	for i := range f.Objects {
@@ -296,7 +299,7 @@ func (m *Machine) tryMount(ctx context.Context, source string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(dir) // fails, and harms nothing, if it is still mounted
+	defer os.Remove(dir) // fails harmlessly if it is still mounted
 	if _, err := m.look(ctx, "mount", "-o", "ro,soft,retry=1", source, dir); err != nil {
 		return err
 	}

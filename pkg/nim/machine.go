@@ -15,19 +15,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// Kinds of errors. Where nothing else is said, something was tried and has failed.
+// Kinds of errors. Unless noted otherwise, an operation was attempted and failed.
 var (
-	// ErrNoNIM says that this machine has no NIM commands.
+	// ErrNoNIM means that this machine has no NIM commands.
 	ErrNoNIM = errors.New("this machine is neither a NIM master nor a NIM client. Run the command on the NIM master")
-	// ErrNotMaster says that only the master can do it.
+	// ErrNotMaster means that only the master can perform the operation.
 	ErrNotMaster = errors.New("this machine is a NIM client. Run the command on the NIM master")
 
 	ErrInput    = errors.New("bad input")      // nothing was done
-	ErrNotFound = errors.New("no such object") // the same
-	ErrInUse    = errors.New("in use")         // the same
+	ErrNotFound = errors.New("no such object") // nothing was done
+	ErrInUse    = errors.New("in use")         // nothing was done
 )
 
-// A refusal is an error of one of these kinds. Its text says all.
+// A refusal is an error of one of these kinds. Its text is the complete message.
 type refusal struct {
 	text string
 	kind error
@@ -42,7 +42,7 @@ func because(kind error, format string, args ...any) error {
 
 func bad(format string, args ...any) error { return because(ErrInput, format, args...) }
 
-// commandDirs are where AIX has its commands.
+// commandDirs are the directories that hold AIX's commands.
 var commandDirs = []string{"/usr/sbin", "/usr/bin", "/sbin"}
 
 // Options say how commands are run. Runner is required.
@@ -50,21 +50,22 @@ type Options struct {
 	Runner interface {
 		Run(ctx context.Context, c executor.Command) executor.Outcome
 	}
-	CommandDir string // the only directory in which commands are looked for; empty: where AIX has them
-	Root       string // stands before /dev, /etc and /tftpboot; empty: nothing
-	// Patience is how long an object that another operation uses is waited for (2 minutes), and Pace how often it is tried again (5 s).
+	CommandDir string // the only directory searched for commands; AIX's own if empty
+	Root       string // optional prefix for /dev, /etc and /tftpboot
+	// Patience is how long to wait for an object that another operation is using (2 minutes), and Pace is the retry
+	// interval (5 s).
 	Patience, Pace time.Duration
-	Answer         time.Duration // how long an answer by TFTP is waited for, three times (2 s)
-	// Reach is the address of a port of a host; nil: the port itself.
+	Answer         time.Duration // timeout for each of three TFTP attempts (2 s)
+	// Reach returns the address for a port on a host. If nil, the port is used directly.
 	Reach func(host string, port int) string
-	// Tell hears what is waited for. Nil: nobody does.
+	// Tell is called with a description of what is being waited for. It may be nil.
 	Tell func(sentence string)
 }
 
-// A Machine is this machine, as NIM sees it. Its methods may be called by any goroutine.
+// A Machine is this machine, as NIM sees it. It is safe for concurrent use.
 type Machine struct{ o Options }
 
-// New makes a Machine.
+// New returns a Machine.
 func New(o Options) *Machine {
 	if o.Patience == 0 {
 		o.Patience = 2 * time.Minute
@@ -84,7 +85,7 @@ func New(o Options) *Machine {
 	return &Machine{o}
 }
 
-// find looks a command up; "": it is not on this machine.
+// find looks up a command. It returns "" if the command is not on this machine.
 func (m *Machine) find(name string) string {
 	dirs := commandDirs
 	if m.o.CommandDir != "" {
@@ -103,7 +104,7 @@ func (m *Machine) find(name string) string {
 // has nimclient).
 func (m *Machine) IsMaster() bool { return m.find("nim") != "" && m.find("lsnim") != "" }
 
-// NeedMaster refuses what only a master can do.
+// NeedMaster returns an error unless this machine is a master.
 func (m *Machine) NeedMaster() error {
 	switch {
 	case m.IsMaster():
@@ -114,7 +115,7 @@ func (m *Machine) NeedMaster() error {
 	return ErrNoNIM
 }
 
-// Limits of commands that only look, and of those that work. A SPOT takes an hour on a slow disk.
+// Timeouts for read-only commands and for commands that make changes. Building a SPOT takes an hour on a slow disk.
 const (
 	lookTimeout = time.Minute
 	workTimeout = 6 * time.Hour
@@ -130,12 +131,12 @@ func (m *Machine) run(ctx context.Context, timeout time.Duration, name string, a
 		Env: []string{"LANG=C", "LC_ALL=C", "PATH=/usr/bin:/etc:/usr/sbin:/usr/ucb:/sbin:/bin"}})
 }
 
-// look runs a command that changes nothing, and gives what it prints.
+// look runs a read-only command and returns its output.
 func (m *Machine) look(ctx context.Context, name string, args ...string) (string, error) {
 	return m.output(ctx, lookTimeout, name, args)
 }
 
-// work runs a command that may take hours, and gives what it prints.
+// work runs a command that may take hours, and returns its output.
 func (m *Machine) work(ctx context.Context, name string, args ...string) (string, error) {
 	return m.output(ctx, workTimeout, name, args)
 }
@@ -148,7 +149,7 @@ func (m *Machine) output(ctx context.Context, timeout time.Duration, name string
 	return o.Output, nil
 }
 
-// typed is a command as one types it.
+// typed formats a command as a user would type it.
 func typed(name string, args []string) string {
 	out := name
 	for _, a := range args {
@@ -160,8 +161,8 @@ func typed(name string, args []string) string {
 	return out
 }
 
-// Objects are all objects of the master, or those named. On a client, the master is asked through nimclient -l, which takes lsnim's options
-// (IBM: nimclient).
+// Objects returns the named objects of the master, or all of them. On a client, it queries the master through nimclient
+// -l, which takes lsnim's options (IBM: nimclient).
 func (m *Machine) Objects(ctx context.Context, names ...string) ([]Object, error) {
 	command, args := "lsnim", append([]string{"-l"}, names...)
 	if !m.IsMaster() {
@@ -170,8 +171,8 @@ func (m *Machine) Objects(ctx context.Context, names ...string) ([]Object, error
 		}
 		command, args = "nimclient", append([]string{"-l", "-l"}, names...)
 	}
-	// A listing quotes old errors, such as a client's err_info. So with status 0 only one that begins with a message
-	// has failed.
+	// A listing quotes old errors, such as a client's err_info. So with status 0, a listing has failed only if it
+	// starts with an error message.
 	o := m.run(ctx, lookTimeout, command, args...)
 	if first, _, _ := strings.Cut(strings.TrimSpace(o.Output), "\n"); o.Err != nil || !objectLine.MatchString(first) {
 		if t := troubleOf(typed(command, args), o); t != nil {
@@ -181,7 +182,7 @@ func (m *Machine) Objects(ctx context.Context, names ...string) ([]Object, error
 	return Parse(o.Output)
 }
 
-// object is one object; nil: there is none of this name.
+// object returns the named object, or nil if there is none.
 func (m *Machine) object(ctx context.Context, name string) (*Object, error) {
 	list, err := m.Objects(ctx, name)
 	var t *Trouble
@@ -194,7 +195,7 @@ func (m *Machine) object(ctx context.Context, name string) (*Object, error) {
 	return &list[0], nil
 }
 
-// operate runs nim, and tries again for a while if another operation uses the object.
+// operate runs nim, and retries for a while if another operation is using the object.
 func (m *Machine) operate(ctx context.Context, args ...string) error {
 	return m.patiently(ctx, "nim", args...)
 }
@@ -217,7 +218,7 @@ func (m *Machine) patiently(ctx context.Context, name string, args ...string) er
 	}
 }
 
-// words are attributes as nim takes them.
+// words formats attributes as arguments for nim.
 func words(attrs []Attr) []string {
 	var out []string
 	for _, a := range attrs {
@@ -228,7 +229,7 @@ func words(attrs []Attr) []string {
 	return out
 }
 
-// cleanup is the time for taking back what was made when the caller's own time may be over.
+// cleanup returns a context for undoing changes, because the caller's context may have expired.
 func cleanup(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), 10*time.Minute)
 }

@@ -38,8 +38,8 @@ func (m *Machine) Verify(ctx context.Context) (api.VerifyReport, error) {
 	return Judge(f, began), nil
 }
 
-// VerifyWay adds to a master's own report what only another machine can find out: whether the network lets it through.
-// node is this machine's name, and objects are the master's.
+// VerifyWay adds to a master's own report the check that only another machine can make: whether the master is reachable
+// over the network. node is this machine's name, and objects are the master's.
 func (m *Machine) VerifyWay(ctx context.Context, r *api.VerifyReport, node string, objects []Object) error {
 	if len(r.Nodes) == 0 {
 		return errors.New("the master's report does not have its host name. Run clmgr verify nim on the master")
@@ -48,7 +48,7 @@ func (m *Machine) VerifyWay(ctx context.Context, r *api.VerifyReport, node strin
 	f.Master, f.Objects = r.Nodes[0], objects
 	m.lookPorts(ctx, f)
 	m.lookBootImages(ctx, f)
-	clear(f.Missed) // the master has seen it, or has said why not
+	clear(f.Missed) // the master has checked these, or has said why not
 	if m.find("nimclient") == "" {
 		f.Missed["names and a mount over NFS"] = "it is not a NIM client"
 	} else {

@@ -16,7 +16,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
-// The test's own program plays NIM's commands when it is called by their names.
+// The test binary emulates NIM's commands when it is invoked under their names.
 func TestMain(m *testing.M) {
 	if fake.Called(os.Args[0]) {
 		os.Exit(fake.Main(os.Args))
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A master is an emulated one, with resources below a directory of the test.
+// A master is an emulated NIM master, with its resources below a test directory.
 type master struct {
 	*Machine
 	t    *testing.T
@@ -41,7 +41,7 @@ func newMaster(t *testing.T, change func(*fake.State)) *master {
 	}
 	m := &master{t: t, dir: t.TempDir(), root: t.TempDir()}
 	s := fake.Example()
-	for _, o := range s.Objects { // its places are below the test's directory
+	for _, o := range s.Objects { // its locations are below the test's directory
 		if l := o.Get("location"); l != "" {
 			o.Set("location", filepath.Join(m.root, l))
 		}
@@ -57,7 +57,7 @@ func newMaster(t *testing.T, change func(*fake.State)) *master {
 	return m
 }
 
-// nowhere is a port of this test where nobody listens: it was bound a moment ago.
+// nowhere returns a port on which nothing listens: this test bound it a moment ago.
 func nowhere(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -74,7 +74,7 @@ func (m *master) change(f func(*fake.State)) {
 	}
 }
 
-// state is a copy of what NIM has, without the calls.
+// state returns a copy of NIM's state, and the calls separately.
 func (m *master) state() (text string, calls []string) {
 	m.t.Helper()
 	m.change(func(s *fake.State) {
@@ -99,7 +99,7 @@ func (m *master) file(name, text string) string {
 	return path
 }
 
-// iso is an emulated installation medium with this level of the base system.
+// iso creates an emulated installation medium with the given level of the base system.
 func (m *master) iso(level string) string {
 	return m.file("AIX.iso", `{"installp/ppc/bos": "`+level+`", "installp/ppc/bos.64bit": "`+level+`"}`)
 }
@@ -113,7 +113,7 @@ func (m *master) files() []string {
 	return out
 }
 
-// This one runs the commands as programs, as clmgr does.
+// This test runs the commands as real processes, as clmgr does.
 func TestImportMakesALppSourceAndASPOT(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, nil)
@@ -132,7 +132,8 @@ func TestImportMakesALppSourceAndASPOT(t *testing.T) {
 	})
 }
 
-// faults are what NIM does to an operation: each ends in a sentence that says what to do, and leaves nothing behind.
+// faults are the ways in which NIM can fail an operation. Each must produce an error that says what to do, and leave
+// nothing behind.
 var faults = []struct {
 	name  string
 	fault fake.Fault
@@ -179,7 +180,7 @@ func TestDefineLeavesNothingHalf(t *testing.T) {
 	}
 }
 
-// check wants an error with these words.
+// check expects an error that contains the given words.
 func (m *master) check(err error, says []string) {
 	m.t.Helper()
 	if err == nil {
@@ -195,7 +196,7 @@ func (m *master) check(err error, says []string) {
 func TestImportLeavesNothingHalf(t *testing.T) {
 	t.Parallel()
 	for i, c := range faults {
-		for _, step := range []string{"-t spot", "-t lpp_source"}[:1+i%2] { // the second is as the first, but for one place
+		for _, step := range []string{"-t spot", "-t lpp_source"}[:1+i%2] { // the second step differs from the first in only one place
 			t.Run(step+", "+c.name, func(t *testing.T) {
 				t.Parallel()
 				m := newMaster(t, nil)
@@ -216,7 +217,7 @@ func TestImportLeavesNothingHalf(t *testing.T) {
 	}
 }
 
-// An object that is locked for a while is waited for, and the user hears why.
+// An operation waits for a temporarily locked object, and tells the user why.
 func TestLockedForAWhile(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, nil)
@@ -232,7 +233,7 @@ func TestLockedForAWhile(t *testing.T) {
 	}
 }
 
-// What NIM would find out late, or not at all, is refused before anything is done.
+// Mistakes that NIM would detect late, or not at all, are refused before anything is done.
 func TestRefusals(t *testing.T) {
 	t.Parallel()
 	set := func(name, attr, value string) func(*fake.State) {
@@ -333,7 +334,7 @@ func TestInstallPreparesAndDoesNotBoot(t *testing.T) {
 	})
 }
 
-// A failed installation frees the client, but not from what somebody else does with it.
+// A failed installation frees the client, unless another operation is using it.
 func TestFailedInstallationFreesTheClient(t *testing.T) {
 	t.Parallel()
 	for _, c := range faults {
@@ -380,13 +381,13 @@ func TestUpdateWaitsForTheEnd(t *testing.T) {
 	}
 }
 
-// An operation whose state never ends is not broken off: the user hears how to look, and how to end it.
+// An operation that never finishes is not aborted. The user is told how to check on it and how to end it.
 func TestStateThatNeverEnds(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, func(s *fake.State) { s.Busy = map[string]int{"aix02": -1} })
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	m.o.Tell = func(string) { time.AfterFunc(500*time.Millisecond, cancel) } // only when the waiting has begun
+	m.o.Tell = func(string) { time.AfterFunc(500*time.Millisecond, cancel) } // only once the wait has started
 	m.check(m.Update(ctx, Update{Client: "aix02", Source: "aix730202lpp"}), []string{"not ready yet", "clmgr query nim_client aix02", "clmgr clear nim_client aix02"})
 	if _, calls := m.state(); len(calls) != 1 {
 		t.Errorf("%q", calls)
@@ -404,7 +405,7 @@ func TestAResetIsNotASuccess(t *testing.T) {
 	m.check(m.Update(t.Context(), Update{Client: "aix02", Source: "aix730202lpp"}), []string{"was reset"})
 }
 
-// Whoever interrupts clmgr finds nothing half defined.
+// Interrupting clmgr leaves nothing half defined.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, nil)

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// An Object is one of NIM's: a machine, a resource, a network.
+// An Object is a NIM object, such as a machine, a resource or a network.
 type Object struct {
 	Name  string
 	Attrs []Attr // in the order in which NIM prints them
@@ -19,7 +19,7 @@ type Object struct {
 // An Attr is one attribute of an object or of an operation.
 type Attr struct{ Name, Value string }
 
-// Get is an attribute's value, "" where there is none.
+// Get returns an attribute's value, or "" if there is none.
 func (o *Object) Get(name string) string {
 	i := slices.IndexFunc(o.Attrs, func(a Attr) bool { return a.Name == name })
 	if i < 0 {
@@ -39,7 +39,7 @@ const (
 	TypeImage      = "mksysb"
 )
 
-// ready are the states in which something can be used (powercampus: lsnim -l of a spot and of a machine).
+// The states in which an object can be used (powercampus: lsnim -l of a spot and of a machine).
 const (
 	readyResource = "ready for use"
 	readyMachine  = "ready for a NIM operation"
@@ -53,7 +53,8 @@ func (o *Object) Ready() bool {
 	return o.Get("Rstate") == readyResource
 }
 
-// Host is the host name of a machine: the second word of its first interface, as in "net1 aix01.example.com 0" (powercampus).
+// Host returns the host name of a machine: the second word of its first interface, as in "net1 aix01.example.com 0"
+// (powercampus).
 func (o *Object) Host() string {
 	if f := strings.Fields(o.Get("if1")); len(f) > 1 {
 		return f[1]
@@ -61,7 +62,7 @@ func (o *Object) Host() string {
 	return ""
 }
 
-// Level is the level of AIX in a SPOT or an image; zero: NIM does not say.
+// Level returns the level of AIX in a SPOT or an image, or the zero Level if NIM does not report one.
 func (o *Object) Level() Level {
 	l, _ := ParseLevel(cmp.Or(o.Get("oslevel_s"), o.Get("oslevel_r")))
 	return l
@@ -72,14 +73,14 @@ var (
 	attrLine   = regexp.MustCompile(`^\s+(\S+)\s+=\s?(.*)$`)
 )
 
-// Parse reads what lsnim -l prints: a line with the name and a colon, and below it one indented line for each attribute. A value
-// may have line ends in it (info); such a line belongs to the attribute above it.
+// Parse parses the output of lsnim -l: a line with the name and a colon, followed by one indented line for each
+// attribute. A value may contain newlines (info); a continuation line belongs to the attribute above it.
 func Parse(text string) ([]Object, error) {
 	var out []Object
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		line = strings.TrimRight(line, " \t\r")
-		// A line of a value may look like a name ("Usage:"), but no attribute class follows it.
+		// A continuation line may look like a name ("Usage:"), but it is not followed by a class attribute.
 		if m := objectLine.FindStringSubmatch(line); m != nil && (len(out) == 0 || beginsObject(lines[i+1:])) {
 			out = append(out, Object{Name: m[1]})
 			continue
@@ -102,7 +103,7 @@ func Parse(text string) ([]Object, error) {
 	return out, nil
 }
 
-// beginsObject reports whether the lines up to the next name have a class, as those of every object do.
+// beginsObject reports whether the lines up to the next name include a class, as every object's do.
 func beginsObject(lines []string) bool {
 	for _, line := range lines {
 		if objectLine.MatchString(line) {
@@ -115,7 +116,7 @@ func beginsObject(lines []string) bool {
 	return false
 }
 
-// A Level is a level of AIX: version and release, technology level, service pack. What is not known is -1.
+// A Level is a level of AIX: version and release, technology level, service pack. Unknown parts are -1.
 type Level struct {
 	Release, Technology, Service int
 	known                        bool
@@ -123,8 +124,9 @@ type Level struct {
 
 var errLevel = errors.New("is not a level of AIX, such as 7300-02-02-2420")
 
-// ParseLevel reads a level as oslevel prints it (7300-02-02-2420, 7300-02), or the level of the fileset bos.rte (7.3.2.1). There the third
-// number is the technology level (IBM: AIX service strategy), and the last one is no service pack.
+// ParseLevel parses a level as oslevel prints it (7300-02-02-2420, 7300-02), or the level of the fileset bos.rte
+// (7.3.2.1). In the latter, the third number is the technology level (IBM: AIX service strategy), and the last is not a
+// service pack.
 func ParseLevel(text string) (Level, error) {
 	text = strings.TrimSpace(text)
 	l := Level{Technology: -1, Service: -1}
@@ -146,10 +148,11 @@ func ParseLevel(text string) (Level, error) {
 	return l, nil
 }
 
-// Known reports whether the level is one.
+// Known reports whether the level is set.
 func (l Level) Known() bool { return l.known }
 
-// Newer reports whether the level is certainly newer than the other. What one of them does not say is no difference.
+// Newer reports whether the level is certainly newer than the other. A part that is unknown in either level does not
+// count as a difference.
 func (l Level) Newer(than Level) bool {
 	if !l.known || !than.known {
 		return false

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Printed outputs of real masters, from public pages.
+// The samples are output of real masters, taken from public pages.
 func TestParseRealOutput(t *testing.T) {
 	const text = `7100-03-05-1524-lpp_source:
    class       = resources
@@ -99,7 +99,7 @@ func TestTroubles(t *testing.T) {
 	}{
 		{failed(52, "0042-001 nim: processing error encountered on \"master\":\n   0042-052 m_rmmac: unable to remove \"aix05\" because resources\n        have been allocated to it\n"),
 			"0042-052", `unable to remove "aix05" because resources have been allocated to it`},
-		{failed(53, "nothing with a number"), "0042-053", "nothing with a number"}, // the status is the number
+		{failed(53, "nothing with a number"), "0042-053", "nothing with a number"}, // the exit status gives the message number
 		{failed(1, ""), "", "exit status"},
 		{failed(175, "EFIX MANAGER LOCKS\n* * * ATTENTION * * *\nThe following selected filesets are locked by EFIX manager:\nopenssh.base.server\nbos.net\n\ninstallp has halted this operation\n"), "",
 			"interim fixes lock filesets: openssh.base.server, bos.net"},
@@ -110,7 +110,7 @@ func TestTroubles(t *testing.T) {
 			t.Errorf("%+v, want %s %s", got, c.id, c.text)
 		}
 	}
-	// A warning, with all that belongs to it, is no error (powercampus: fix_query).
+	// A warning, including its nested messages, is not an error (powercampus: fix_query).
 	warning := "Interim fix 'IJ54779m3a' is installed.\nwarning: warning: 0042-001 m_fixquery: processing error encountered on \"aix01\":\n0042-175 c_ckspot: An unexpected result was returned by the\n\"/usr/sbin/instfix\" command:\n"
 	if got := troubleOf("nim", executor.Outcome{Executed: true, Output: warning}); got != nil {
 		t.Errorf("%+v", got)

@@ -12,17 +12,18 @@ import (
 	"strings"
 )
 
-// FileTypes are the resources that are one file: an image, a configuration or a script (powercampus: lsnim -P -c resources).
+// FileTypes are the resource types that consist of one file: an image, a configuration or a script (powercampus: lsnim
+// -P -c resources).
 var FileTypes = []string{TypeImage, "bosinst_data", "image_data", "installp_bundle", "exclude_files", "resolv_conf", "script", "fb_script"}
 
-// DefaultDir is where resources go if nobody says otherwise. IBM's own modules use it too (ansible-power-aix).
+// DefaultDir is the default directory for resources. IBM's own modules use it too (ansible-power-aix).
 const DefaultDir = "/export/nim"
 
-// objectName is what NIM takes: at most 39 characters, and none that a shell, a file system or a pattern gives a meaning (IBM: SMIT's help for NIM).
-// Public examples have hyphens and underlines in them.
+// objectName matches the names that NIM accepts: at most 39 characters, none of which is special to a shell, a file
+// system or a pattern (IBM: SMIT's help for NIM). Public examples contain hyphens and underscores.
 var objectName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$`)
 
-// newName refuses a name that NIM would not take, or that something has already.
+// newName rejects a name that NIM would not accept, or that is already in use.
 func (m *Machine) newName(ctx context.Context, name string) error {
 	if !objectName.MatchString(name) {
 		return bad("%q cannot be the name of a NIM object. Use at most 39 letters, digits, hyphens and underlines", name)
@@ -34,7 +35,7 @@ func (m *Machine) newName(ctx context.Context, name string) error {
 	return err
 }
 
-// Resource finds a resource of one of the types; no types: of any.
+// Resource finds a resource of one of the given types, or of any type if none is given.
 func (m *Machine) Resource(ctx context.Context, name string, types ...string) (*Object, error) {
 	o, err := m.object(ctx, name)
 	switch {
@@ -56,7 +57,8 @@ func usable(o *Object) error {
 	return nil
 }
 
-// unused refuses to change what clients use at this moment. NIM does so too, in words that do not say who it is (IBM: allocate).
+// unused refuses to change a resource that clients are using. NIM refuses too, but does not name the clients (IBM:
+// allocate).
 func (m *Machine) unused(ctx context.Context, o *Object) error {
 	if n := o.Get("alloc_count"); n == "" || n == "0" {
 		return nil
@@ -86,12 +88,12 @@ func (m *Machine) unused(ctx context.Context, o *Object) error {
 // A NewResource says what to define on the master.
 type NewResource struct {
 	Name, Type string
-	Location   string // the file, or the directory of an lpp_source, or that in which the SPOT gets its own
-	Source     string // of an lpp_source: a directory or ISO file whose images are copied; of a SPOT: an lpp_source or an image
+	Location   string // the file, the lpp_source's directory, or the parent of the SPOT's directory
+	Source     string // for an lpp_source, a directory or ISO file to copy; for a SPOT, an lpp_source or image
 	Comments   string
 }
 
-// Define makes a resource and returns it as NIM has it then. After an error there is none.
+// Define creates a resource and returns it as NIM then reports it. After an error the resource does not exist.
 func (m *Machine) Define(ctx context.Context, r NewResource) (*Object, error) {
 	if err := m.newName(ctx, r.Name); err != nil {
 		return nil, err
@@ -111,7 +113,7 @@ func (m *Machine) Define(ctx context.Context, r NewResource) (*Object, error) {
 		err = define(r.Source, "")
 	}
 	var o *Object
-	if err == nil { // a status of 0 is no proof
+	if err == nil { // exit status 0 does not prove success
 		if o, err = m.object(ctx, r.Name); err == nil && o == nil {
 			err = fmt.Errorf("nim reported success, but there is no %s %s. Read /var/adm/ras/nim.log", r.Type, r.Name)
 		} else if err == nil {
@@ -124,7 +126,7 @@ func (m *Machine) Define(ctx context.Context, r NewResource) (*Object, error) {
 	return o, nil
 }
 
-// prepare checks what NIM finds out late. made is the directory that the definition will create.
+// prepare checks for mistakes that NIM would detect late. made is the directory that the definition will create.
 func (m *Machine) prepare(ctx context.Context, r *NewResource) (made string, err error) {
 	info, serr := os.Stat(r.Location)
 	switch {
@@ -157,7 +159,7 @@ func (m *Machine) prepare(ctx context.Context, r *NewResource) (made string, err
 		if err != nil {
 			return "", err
 		}
-		if _, err := os.Stat(filepath.Join(r.Location, r.Name)); err == nil { // NIM makes it there, under the SPOT's name (powercampus)
+		if _, err := os.Stat(filepath.Join(r.Location, r.Name)); err == nil { // NIM creates it there, under the SPOT's name (powercampus)
 			return "", bad("%s exists already. Remove it, or choose another name or LOCATION", filepath.Join(r.Location, r.Name))
 		}
 		made = filepath.Join(r.Location, r.Name)
@@ -180,7 +182,7 @@ func (m *Machine) servable(ctx context.Context, l Level, what string) error {
 	return err
 }
 
-// takeBack removes what an operation that has failed has left: the object, and the directory that it made.
+// takeBack removes the leftovers of a failed operation: the object, and the directory that it created.
 func (m *Machine) takeBack(ctx context.Context, name, made string) error {
 	ctx, cancel := cleanup(ctx)
 	defer cancel()
@@ -199,15 +201,15 @@ func (m *Machine) takeBack(ctx context.Context, name, made string) error {
 	return nil
 }
 
-// An Import makes an lpp_source and a SPOT of installation media.
+// An Import describes an lpp_source and a SPOT to create from installation media.
 type Import struct {
 	Name   string   // of the lpp_source; the SPOT is called NAME_spot
 	Images []string // ISO files, the first volume first
-	Dir    string   // below which both get their directories; empty: DefaultDir
+	Dir    string   // parent of both their directories; DefaultDir if empty
 }
 
-// Import mounts the media, checks that this master can serve their level and has room for them, copies them, and builds the SPOT. After an error
-// nothing of it is left.
+// Import mounts the media, checks that this master can serve their level and has room for them, copies them, and builds
+// the SPOT. After an error nothing is left behind.
 func (m *Machine) Import(ctx context.Context, i Import) (source, spot *Object, err error) {
 	i.Dir = cmp.Or(i.Dir, DefaultDir)
 	spotName := i.Name + "_spot"
@@ -224,7 +226,7 @@ func (m *Machine) Import(ctx context.Context, i Import) (source, spot *Object, e
 	}
 	for k, image := range i.Images {
 		err := m.mounted(ctx, image, func(dir string) error {
-			if k > 0 { // a further volume of the same media
+			if k > 0 { // another volume of the same media
 				m.o.Tell("copying " + image)
 				return m.operate(ctx, "-o", "update", "-a", "packages=all", "-a", "source="+dir, i.Name)
 			}
@@ -240,7 +242,7 @@ func (m *Machine) Import(ctx context.Context, i Import) (source, spot *Object, e
 			return nil, nil, m.dropSource(ctx, source, err)
 		}
 	}
-	if len(i.Images) > 1 { // NIM looks at the whole only then
+	if len(i.Images) > 1 { // only then does NIM check the complete set
 		if err = m.operate(ctx, "-o", "check", i.Name); err == nil {
 			source, err = m.Resource(ctx, i.Name)
 		}
@@ -262,10 +264,10 @@ func (m *Machine) dropSource(ctx context.Context, source *Object, err error) err
 	return errors.Join(err, m.takeBack(ctx, source.Name, source.Get("location")))
 }
 
-// spotMiB is what a SPOT takes: 1 to 2 GB (powercampus).
+// spotMiB is the space that a SPOT needs: 1 to 2 GB (powercampus).
 const spotMiB = 2 << 10
 
-// roomFor refuses to begin what would fill the file system.
+// roomFor refuses an import that would fill the file system.
 func (m *Machine) roomFor(ctx context.Context, i Import) error {
 	need := int64(spotMiB)
 	for _, image := range i.Images {
@@ -292,13 +294,13 @@ func (m *Machine) roomFor(ctx context.Context, i Import) error {
 	return nil
 }
 
-// mounted gives f an ISO file's content in a directory (IBM: loopmount, loopumount).
+// mounted mounts an ISO file and calls f with the directory (IBM: loopmount, loopumount).
 func (m *Machine) mounted(ctx context.Context, image string, f func(dir string) error) (err error) {
 	dir, err := os.MkdirTemp("", "clmgr-iso-")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(dir) // only a directory that is empty goes
+	defer os.Remove(dir) // removes the directory only if it is empty
 	if _, err := m.look(ctx, "loopmount", "-i", image, "-o", "-V cdrfs -o ro", "-m", dir); err != nil {
 		return fmt.Errorf("mount %s: %w", image, err)
 	}
@@ -312,7 +314,8 @@ func (m *Machine) mounted(ctx context.Context, image string, f func(dir string) 
 	return f(dir)
 }
 
-// withImages gives f a source of installation images as NIM takes it: an ISO file is mounted meanwhile.
+// withImages calls f with a source of installation images in a form that NIM accepts. An ISO file is mounted during the
+// call.
 func (m *Machine) withImages(ctx context.Context, source string, f func(dir string) error) error {
 	if isFile(source) {
 		return m.mounted(ctx, source, f)
@@ -350,13 +353,13 @@ func baseLevel(list string) Level {
 
 // A Change says what to do with a resource.
 type Change struct {
-	Add      string // a directory or ISO file whose images an lpp_source gets
-	From     string // an lpp_source whose updates a SPOT gets
-	Filesets string // only these of them
+	Add      string // a directory or ISO file with images to add to an lpp_source
+	From     string // an lpp_source with updates to apply to a SPOT
+	Filesets string // apply only these filesets
 	Comments *string
 }
 
-// Modify changes a resource that no client uses. A SPOT gets fixes of an lpp_source.
+// Modify changes a resource that no client is using. A SPOT gets its fixes from an lpp_source.
 func (m *Machine) Modify(ctx context.Context, name string, c Change) error {
 	o, err := m.Resource(ctx, name)
 	if err != nil {
@@ -371,7 +374,7 @@ func (m *Machine) Modify(ctx context.Context, name string, c Change) error {
 	return m.operate(ctx, "-o", "change", "-a", "comments="+*c.Comments, name)
 }
 
-// addTo gives an lpp_source more images, or a SPOT updates.
+// addTo adds images to an lpp_source, or updates to a SPOT.
 func (m *Machine) addTo(ctx context.Context, o *Object, c Change) (err error) {
 	name := o.Name
 	if err := m.unused(ctx, o); err != nil {
@@ -408,7 +411,7 @@ func (m *Machine) addTo(ctx context.Context, o *Object, c Change) (err error) {
 	return usable(o)
 }
 
-// fixes are the attributes of an update: all updates of a source, or single filesets (IBM: the cust operation).
+// fixes returns the attributes of an update: all updates of a source, or single filesets (IBM: the cust operation).
 func fixes(source, filesets string) []Attr {
 	if filesets != "" {
 		return []Attr{{"lpp_source", source}, {"filesets", filesets}}
@@ -419,11 +422,11 @@ func fixes(source, filesets string) []Attr {
 // licences accepts the licences of new filesets in the cust operation.
 var licences = Attr{"accept_licenses", "yes"}
 
-// licencesOnCopy does so in alt_disk_install, to which IBM's ansible-power-aix does not give accept_licenses either.
-// installp applies, commits, takes requisites, enlarges file systems, and with Y accepts the licences.
+// licencesOnCopy accepts them in alt_disk_install, where IBM's ansible-power-aix does not use accept_licenses either.
+// The flags make installp apply, commit, install requisites, enlarge file systems, and (Y) accept the licences.
 var licencesOnCopy = Attr{"installp_flags", "-acgXY"}
 
-// Deletable refuses to delete a resource that is in use, or without which an image could not be restored.
+// Deletable returns an error for a resource that is in use, or that is needed to restore an image.
 func (m *Machine) Deletable(ctx context.Context, name string) (*Object, error) {
 	o, err := m.Resource(ctx, name)
 	if err != nil {
@@ -451,7 +454,8 @@ func restorable(image *Object, all []Object, but string) bool {
 	})
 }
 
-// Delete removes a resource that Deletable has allowed. Its files stay, but for those of a SPOT, unless files is set.
+// Delete removes a resource that Deletable has allowed. Its files are kept unless files is set or the resource is a
+// SPOT.
 func (m *Machine) Delete(ctx context.Context, o *Object, files bool) error {
 	args := []string{"-o", "remove", o.Name}
 	if files && o.Get("type") == TypeImage { // powercampus: remove

@@ -16,7 +16,7 @@ const copyGroup = "altinst_rootvg"
 // A Copy is a copy of rootvg that an update has made, or has tried to make.
 type Copy struct {
 	Disk     update.Disk `json:"disk"`
-	Head     string      `json:"head"` // digest of the disk's beginning afterwards
+	Head     string      `json:"head"` // digest of the start of the disk after the copy
 	Complete bool        `json:"complete"`
 }
 
@@ -26,7 +26,8 @@ func (c Copy) Among(disks []update.Disk) bool {
 		slices.ContainsFunc(disks, func(d update.Disk) bool { return d.ID == c.Disk.ID && d.Group == copyGroup })
 }
 
-// NoOlderCopy refuses if there is a copy of rootvg already. Only the administrator knows whether it is still needed.
+// NoOlderCopy returns an error if a copy of rootvg already exists. Only the administrator knows whether it is still
+// needed.
 func NoOlderCopy(disks []update.Disk) error {
 	for _, d := range disks {
 		if d.Group == copyGroup {
@@ -41,12 +42,12 @@ func NoOlderCopy(disks []update.Disk) error {
 type CopyOrder struct {
 	Disk     update.Disk // as it was when it was chosen
 	Reserved []string    // devices and PVIDs of the cluster
-	Without  string      // a directory that is left out
+	Without  string      // a directory to exclude
 	Last     Copy
 }
 
-// CopyRoot copies rootvg to a disk that is still free. The boot list stays as it is. The result names the disk if it
-// may have been written to, also after an error.
+// CopyRoot copies rootvg to a disk that is still free. It does not change the boot list. The result names the disk if
+// it may have been written to, even after an error.
 func (m System) CopyRoot(ctx context.Context, o CopyOrder) (Copy, error) {
 	if err := m.stillFree(ctx, o); err != nil {
 		return Copy{}, err
@@ -68,7 +69,7 @@ func (m System) CopyRoot(ctx context.Context, o CopyOrder) (Copy, error) {
 
 const readCopyLog = "Read /var/adm/ras/alt_disk_inst.log"
 
-// finishCopy looks at what alt_disk_copy has left, and removes half a copy, so that nobody boots from it.
+// finishCopy checks the result of alt_disk_copy, and removes an incomplete copy so that nobody boots from it.
 func (m System) finishCopy(ctx context.Context, d update.Disk, failure error) (Copy, error) {
 	ctx, cancel := cleanup(ctx)
 	defer cancel()
@@ -90,7 +91,7 @@ func (m System) finishCopy(ctx context.Context, d update.Disk, failure error) (C
 	return c, err
 }
 
-// stillFree looks at the disk again, because hours may have passed since it was chosen.
+// stillFree checks the disk again, because hours may have passed since it was chosen.
 func (m System) stillFree(ctx context.Context, o CopyOrder) error {
 	disks, err := m.Disks(ctx)
 	if err == nil {

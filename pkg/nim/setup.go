@@ -12,30 +12,30 @@ import (
 	"slices"
 )
 
-// A Candidate is this machine while it becomes a NIM master.
+// A Candidate is this machine while it is being set up as a NIM master.
 type Candidate struct{ *Machine }
 
-// NewCandidate makes a Candidate.
+// NewCandidate returns a Candidate.
 func NewCandidate(o Options) Candidate { return Candidate{New(o)} }
 
 // A Setup says how this machine becomes a NIM master.
 type Setup struct {
 	Media     Import // has the master's filesets, and becomes its first lpp_source and SPOT
-	Interface string // through which it reaches its clients
+	Interface string // the interface through which it reaches its clients
 	Network   string // NIM's name for the network of that interface
 }
 
 // A SetupStep is one step of a Setup.
 type SetupStep struct {
 	Title   string
-	Command string // that does the same by hand
+	Command string // the equivalent manual command
 	Done    bool
 
 	isDone func(context.Context) (bool, error)
 	do     func(context.Context) error
 }
 
-// PlanSetup checks what it can, and lists the steps. It only mounts the media for a moment.
+// PlanSetup checks what it can, and lists the steps. Its only side effect is to mount the media briefly.
 func (m Candidate) PlanSetup(ctx context.Context, s Setup) ([]SetupStep, error) {
 	s.Media.Dir = cmp.Or(s.Media.Dir, DefaultDir)
 	if err := m.checkSetup(ctx, s); err != nil {
@@ -61,7 +61,8 @@ func (m Candidate) PlanSetup(ctx context.Context, s Setup) ([]SetupStep, error) 
 	return steps, nil
 }
 
-// SetUp does the steps that are missing. Earlier steps stay after a failure, so that the next try goes on there.
+// SetUp runs the steps that are not done yet. Completed steps are kept after a failure, so that the next attempt
+// resumes there.
 func (m Candidate) SetUp(ctx context.Context, steps []SetupStep) error {
 	for i := range steps {
 		s := &steps[i]
@@ -118,7 +119,7 @@ func (m Candidate) checkSetup(ctx context.Context, s Setup) error {
 	return m.checkInterface(ctx, s.Interface)
 }
 
-// checkInterface wants a host name for the interface, because NIM knows machines by their names.
+// checkInterface requires a host name for the interface, because NIM identifies machines by name.
 func (m Candidate) checkInterface(ctx context.Context, name string) error {
 	text, err := m.look(ctx, "ifconfig", name)
 	address := firstAddress.FindStringSubmatch(text)
@@ -132,7 +133,7 @@ func (m Candidate) checkInterface(ctx context.Context, name string) error {
 	return nil
 }
 
-// role is what this machine is configured as: master, standalone, or nothing.
+// role returns this machine's configured role: master, standalone, or "".
 func (m Candidate) role() (string, error) {
 	text, err := os.ReadFile(filepath.Join(m.o.Root, "/etc/niminfo"))
 	if line := roleLine.FindSubmatch(text); line != nil {

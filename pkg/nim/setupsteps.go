@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// setupSteps follow public notes of administrators, and xCAT's manual, on configuring a master from the command line.
+// setupSteps follows administrators' public notes and xCAT's manual on configuring a master from the command line.
 func (m Candidate) setupSteps(s Setup) []SetupStep {
 	steps := []SetupStep{m.filesetsStep(s.Media.Images[0]), m.tftpStep(), m.configureStep(s)}
 	for _, d := range daemons {
@@ -46,7 +46,7 @@ func (m Candidate) filesetsStep(image string) SetupStep {
 	return step
 }
 
-// tftpStep comes before tftpd starts, which without this file serves all that everybody may read (IBM: tftpd).
+// tftpStep must run before tftpd starts, because without this file tftpd serves every world-readable file (IBM: tftpd).
 func (m Candidate) tftpStep() SetupStep {
 	const file, line = "/etc/tftpaccess.ctl", "allow:/tftpboot"
 	path := filepath.Join(m.o.Root, file)
@@ -62,7 +62,7 @@ func (m Candidate) tftpStep() SetupStep {
 			if err := os.WriteFile(path, []byte(line+"\n"), 0o644); err != nil {
 				return err
 			}
-			return os.Chmod(path, 0o644) // whatever the umask is: tftpd runs as nobody
+			return os.Chmod(path, 0o644) // regardless of the umask: tftpd runs as nobody
 		}}
 }
 

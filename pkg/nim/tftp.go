@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// errNoFile says that the server answered, and does not have the file or does not give it.
+// errNoFile means that the server answered, but does not have the file or refuses to serve it.
 var errNoFile = errors.New("the TFTP server does not give the file")
 
 const tftpTries = 3
 
-// readFirstBlock reads the first block of a file by TFTP (RFC 1350), as a machine's firmware begins to do, and breaks off then. The server
-// answers from a port of its own, which firewalls often forget.
+// readFirstBlock reads the first block of a file by TFTP (RFC 1350), as a machine's firmware would, and then aborts.
+// The server answers from a different port, which firewall rules often overlook.
 func readFirstBlock(ctx context.Context, server, file string, wait time.Duration) error {
 	to, err := net.ResolveUDPAddr("udp", server)
 	if err != nil {
@@ -38,13 +38,13 @@ func readFirstBlock(ctx context.Context, server, file string, wait time.Duration
 		for ctx.Err() == nil {
 			n, from, err := c.ReadFromUDP(buf)
 			if err != nil {
-				break // the next try
+				break // try again
 			}
 			if n < 4 || !from.IP.Equal(to.IP) {
 				continue
 			}
 			switch binary.BigEndian.Uint16(buf) {
-			case 3: // data: it is enough, and the server need not go on
+			case 3: // data: one block is enough, so stop the transfer
 				_, _ = c.WriteToUDP([]byte{0, 5, 0, 0, 'e', 'n', 'o', 'u', 'g', 'h', 0}, from)
 				return nil
 			case 5:

@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A Trouble is what a command said when it refused or failed, in one sentence.
+// A Trouble is a one-sentence summary of why a command refused or failed.
 type Trouble struct {
-	Command string // as one would type it
-	ID      string // of the message that names the cause; "": it has none
+	Command string // as a user would type it
+	ID      string // of the message that names the cause; empty if it has none
 	Text    string // that message
 	Advice  string // what to do
-	err     error  // why it did not end by itself, if it did not
+	err     error  // why the command did not exit normally, if it did not
 }
 
 func (t *Trouble) Unwrap() error { return t.err }
@@ -28,18 +28,19 @@ func (t *Trouble) Error() string {
 	return strings.TrimSuffix(s, ".") + ". " + t.Advice + ". The command was: " + t.Command
 }
 
-// message begins with an id, perhaps behind the label of a warning or a command's name: "0042-001 nim: ...", "mount: 1831-011 access
-// denied ..." (kristijan's notes on PowerHA and NIM, public).
+// message matches a line that starts with an id, possibly after a warning label or a command's name: "0042-001 nim:
+// ...", "mount: 1831-011 access denied ..." (kristijan's public notes on PowerHA and NIM).
 var message = regexp.MustCompile(`^\s*((?:warning:\s+)*)(?:[\w./-]+:\s+)?(\d{4}-\d{3})\s+(.*)$`)
 
-// program begins many texts: the name of the part of NIM that says it.
+// program matches the prefix of many messages: the name of the NIM component that printed it.
 var program = regexp.MustCompile(`^[a-z_]+:\s+`)
 
-// wrappers only say that something further down has failed. IBM's NIM guide (error messages) calls 0042-175 an unexpected result of a command.
+// wrappers are the messages that only report that something further down has failed. IBM's NIM guide (error messages)
+// calls 0042-175 an unexpected result of a command.
 var wrappers = map[string]bool{"0042-001": true, "0042-175": true}
 
-// advices are by message. The texts of 0042-032, -053 and -081 are from IBM's ansible-power-aix, those of -052 and -061 from powercampus, that of
-// -207 from ansible-power-aix, which tries again.
+// advices maps message ids to advice. The texts of 0042-032, -053 and -081 come from IBM's ansible-power-aix, -052 and
+// -061 from powercampus, and -207 from ansible-power-aix, which retries on it.
 var advices = map[string]string{
 	"0042-032": "Choose another name, or delete the object that has it",
 	"0042-052": "End what runs on the client with clmgr clear nim_client, then try again",
@@ -55,7 +56,7 @@ const (
 	defaultAdvice = tryAgain + ". The master's log is /var/adm/ras/nim.log"
 )
 
-// advised gives the error of a command better advice than to read the master's log.
+// advised replaces the default advice in a command's error, which is to read the master's log.
 func advised(err error, advice string) error {
 	if t, ok := errors.AsType[*Trouble](err); ok && t.Advice == defaultAdvice {
 		t.Advice = advice
@@ -63,8 +64,9 @@ func advised(err error, advice string) error {
 	return err
 }
 
-// troubleOf finds out what went wrong; nil: nothing did. Not only the status counts: a message of NIM that is no warning is an error
-// also with status 0 (IBM's NIM guide: warnings are labelled as such). The first message says what those below it are (powercampus: fix_query).
+// troubleOf returns what went wrong, or nil on success. The exit status is not enough: a NIM message that is not a
+// warning is an error even with status 0 (IBM's NIM guide: warnings are labelled as such). The first message determines
+// the severity of those below it (powercampus: fix_query).
 func troubleOf(command string, o executor.Outcome) *Trouble {
 	type said struct {
 		warning  bool
@@ -89,11 +91,11 @@ func troubleOf(command string, o executor.Outcome) *Trouble {
 	if t.Text == "" && o.Err != nil {
 		t.Text = o.Err.Error()
 	}
-	if o.Exit < 0 && o.Err != nil { // it did not end by itself, or did not begin
+	if o.Exit < 0 && o.Err != nil { // it was killed, or did not start
 		t.Text, t.Advice, t.err = o.Err.Error(), "It was ended before it was done", o.Err
 		return t
 	}
-	// The outermost message comes first and knows least; the first that is no wrapper names the cause.
+	// The outermost message comes first and is the least specific. The first one that is not a wrapper names the cause.
 	for _, s := range all {
 		if t.ID == "" || wrappers[t.ID] {
 			t.ID, t.Text = s.id, program.ReplaceAllString(s.text, "")
@@ -115,7 +117,8 @@ func troubleOf(command string, o executor.Outcome) *Trouble {
 	return t
 }
 
-// lockedByFixes finds the filesets that installp does not touch because of interim fixes (powercampus: a terminal of 7.2).
+// lockedByFixes finds the filesets that installp skips because of interim fixes (powercampus: terminal output from
+// 7.2).
 func lockedByFixes(text string) (filesets string, ok bool) {
 	_, below, ok := strings.Cut(text, "filesets are locked by EFIX manager:")
 	if !ok {
@@ -131,8 +134,8 @@ func lockedByFixes(text string) (filesets string, ok bool) {
 	return strings.Join(list, ", "), true
 }
 
-// busy reports whether it may go better in a moment: another operation has the object. Of a lock only the attribute "locked" is known,
-// not the message.
+// busy reports whether a retry may succeed because another operation is using the object. For a lock we know only the
+// attribute "locked", not the message.
 func (t *Trouble) busy() bool {
 	return t.ID == "0042-207" || strings.Contains(t.Text, " is locked")
 }

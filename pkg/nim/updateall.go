@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// A System is the AIX of this machine, which is to be copied and updated.
+// A System is this machine's AIX installation, which is to be copied and updated.
 type System struct{ *Machine }
 
-// NewSystem makes a System.
+// NewSystem returns a System.
 func NewSystem(o Options) System { return System{New(o)} }
 
 // CheckSource reports whether this machine can be updated from an lpp_source, or from a directory (an absolute path).
@@ -21,7 +21,7 @@ func (m System) CheckSource(ctx context.Context, source string) error {
 	return err
 }
 
-// locate finds the directory with the updates, and the host that serves it; no host: it is on this machine.
+// locate finds the directory with the updates, and the host that serves it. host is empty if the directory is local.
 func (m System) locate(ctx context.Context, source string) (host, dir string, err error) {
 	if m.find("install_all_updates") == "" {
 		return "", "", bad("LPP_SOURCE= needs AIX and its command install_all_updates. Use COMMAND= instead")
@@ -59,7 +59,8 @@ func (m System) locate(ctx context.Context, source string) (host, dir string, er
 	return s.Host(), o.Get("location"), nil
 }
 
-// withSource gives f the updates in a directory. NIM exports a resource while it is allocated (IBM: allocate).
+// withSource calls f with a directory that holds the updates. NIM exports a resource while it is allocated (IBM:
+// allocate).
 func (m System) withSource(ctx context.Context, source string, f func(dir string) error) error {
 	host, dir, err := m.locate(ctx, source)
 	if err != nil {
@@ -68,7 +69,7 @@ func (m System) withSource(ctx context.Context, source string, f func(dir string
 	if host == "" {
 		return f(dir)
 	}
-	undo := func(name string, args ...string) { // an update that is installed has not failed because of this
+	undo := func(name string, args ...string) { // a failure here does not fail an installed update
 		end, cancel := cleanup(ctx)
 		defer cancel()
 		if _, err := m.look(end, name, args...); err != nil {
@@ -84,7 +85,7 @@ func (m System) withSource(ctx context.Context, source string, f func(dir string
 	if err != nil {
 		return err
 	}
-	defer os.Remove(point) // only a directory that is empty goes
+	defer os.Remove(point) // removes the directory only if it is empty
 	if _, err := m.look(ctx, "mount", "-o", "ro", host+":"+dir, point); err != nil {
 		return err
 	}
@@ -92,8 +93,8 @@ func (m System) withSource(ctx context.Context, source string, f func(dir string
 	return f(point)
 }
 
-// UpdateAll installs all updates of a source on this machine. They are applied and not committed, so that they can be
-// rejected (IBM: install_all_updates). before is called after a good preview, while nothing is installed yet.
+// UpdateAll installs all updates of a source on this machine. They are applied but not committed, so that they can be
+// rejected (IBM: install_all_updates). before is called after a successful preview, before anything is installed.
 func (m System) UpdateAll(ctx context.Context, source string, before func() error) error {
 	return m.withSource(ctx, source, func(dir string) error {
 		m.o.Tell("previewing the updates")
@@ -112,7 +113,7 @@ func (m System) UpdateAll(ctx context.Context, source string, before func() erro
 	})
 }
 
-// installAll wants the line that reports success, not only a status of 0 (powercampus: preview of the update).
+// installAll requires the line that reports success, not only a status of 0 (powercampus: preview of the update).
 func (m System) installAll(ctx context.Context, args ...string) error {
 	const name, advice = "install_all_updates", "Read /var/adm/ras/install_all_updates.log"
 	text, err := m.work(ctx, name, args...)
@@ -122,8 +123,8 @@ func (m System) installAll(ctx context.Context, args ...string) error {
 	return advised(err, advice)
 }
 
-// InterimFixes are the labels of the interim fixes on this machine. emgr -l has the columns ID, STATE, LABEL and more
-// (powercampus).
+// InterimFixes returns the labels of the interim fixes on this machine. emgr -l has the columns ID, STATE, LABEL and
+// more (powercampus).
 func (m System) InterimFixes(ctx context.Context) ([]string, error) {
 	text, err := m.look(ctx, "emgr", "-l")
 	var labels []string

@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A Check is one row of the table of what an installation over the network needs.
+// A Check is one requirement of a network installation.
 type Check struct {
 	ID, Title, Why, Fix string
 	run                 func(f *Facts, h *found)
 }
 
-// Checks are all of them. docs/nim.md lists them.
+// Checks lists all checks. They are documented in docs/nim.md.
 var Checks = []Check{
 	{"N01", "the master's daemons run", "without them no client can boot from the network, or mount what it needs",
 		"start it: startsrc -s NAME. bootps and tftp are lines in /etc/inetd.conf; remove the # and run refresh -s inetd", checkDaemons},
@@ -35,7 +35,7 @@ var Checks = []Check{
 	{"N10", "no old entries in /etc/bootptab", "a machine that boots from the network by mistake would be installed again", "clmgr clear nim_client NAME", checkBoots},
 }
 
-// notSeen is what no machine but the one that is installed can find out.
+// notSeen lists the things that only the machine being installed could check.
 var notSeen = []string{"BOOTP between the master and each client's network (routers must forward it)", "levels of the images in each lpp_source",
 	"the boot list and the network adapter of each client"}
 
@@ -53,11 +53,11 @@ func (h *found) add(s api.Severity, object, format string, args ...any) {
 	h.list = append(h.list, api.Finding{Check: h.check.ID, Title: h.check.Title, Severity: s, Object: object, Saw: fmt.Sprintf(format, args...), Why: h.check.Why, Fix: h.check.Fix})
 }
 
-// Judge makes a report of what was seen. It does no I/O.
+// Judge builds a report from the facts. It does no I/O.
 func Judge(f *Facts, now time.Time) api.VerifyReport {
 	r := api.VerifyReport{Time: now, Subject: "the NIM master " + f.Master, Nodes: []string{f.Master}, Findings: []api.Finding{}}
 	for i := range Checks {
-		if f.sees(Checks[i].ID) { // else Missed says why
+		if f.sees(Checks[i].ID) { // otherwise Missed says why
 			Checks[i].report(f, &r, "")
 		}
 	}
@@ -68,7 +68,8 @@ func Judge(f *Facts, now time.Time) api.VerifyReport {
 	return r
 }
 
-// report runs the check, and adds what it finds. node has seen the facts; empty: the report has only one.
+// report runs the check and adds its findings. node is the node that gathered the facts, or empty if the report covers
+// only one.
 func (c *Check) report(f *Facts, r *api.VerifyReport, node string) {
 	h := &found{check: c}
 	c.run(f, h)
@@ -81,7 +82,7 @@ func (c *Check) report(f *Facts, r *api.VerifyReport, node string) {
 	r.Findings = append(r.Findings, h.list...)
 }
 
-// sees reports whether there is anything that a check can judge. A check that saw nothing has not passed.
+// sees reports whether a check has any facts to judge. A check without facts has not passed.
 func (f *Facts) sees(check string) bool {
 	switch check {
 	case "N01":
@@ -110,7 +111,7 @@ func checkPorts(f *Facts, h *found) {
 	for _, what := range slices.Sorted(maps.Keys(f.Ports)) {
 		if err := f.Ports[what]; err != nil {
 			s := api.SeverityError
-			if strings.HasPrefix(what, "nimsh") { // a client that is to be installed anew need not answer
+			if strings.HasPrefix(what, "nimsh") { // a client that is to be reinstalled need not answer
 				s = api.SeverityWarning
 			}
 			h.add(s, "", "%s does not answer: %v", what, err)
@@ -152,7 +153,7 @@ func checkNames(f *Facts, h *found) {
 	}
 }
 
-// causeOf leaves out the advice and the command, where the finding has its own.
+// causeOf returns an error's text without the advice and the command, for findings that have their own.
 func causeOf(err error) string {
 	if t, ok := errors.AsType[*Trouble](err); ok {
 		return t.Text
@@ -160,7 +161,8 @@ func causeOf(err error) string {
 	return err.Error()
 }
 
-// checkLevels: level of the master >= SPOT >= image. A master cannot have clients or SPOTs newer than itself (IBM support 1137322).
+// checkLevels checks that the levels satisfy master >= SPOT >= image. A master cannot have clients or SPOTs newer than
+// itself (IBM support 1137322).
 func checkLevels(f *Facts, h *found) {
 	newest := Level{}
 	for i := range f.Objects {

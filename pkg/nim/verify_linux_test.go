@@ -12,7 +12,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
-// serve answers on TCP ports, and gives the example's boot image by TFTP, from a port of its own for each transfer.
+// serve answers on TCP ports, and serves the example's boot image by TFTP, from a separate port for each transfer.
 func (m *master) serve() {
 	t := m.t
 	t.Helper()
@@ -69,7 +69,7 @@ func (m *master) report() api.VerifyReport {
 	return Judge(f, time.Unix(0, 0))
 }
 
-// A master that is ready has no findings; each thing that is wrong is found by its check, and by no other.
+// A healthy master has no findings. Each fault is found by its own check and by no other.
 func TestVerify(t *testing.T) {
 	set := func(name, attr, value string) func(*fake.State) {
 		return func(s *fake.State) { s.Object(name).Set(attr, value) }
@@ -133,7 +133,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// What cannot be seen is said, and neither good nor bad.
+// Anything that cannot be checked is reported as such, and counts as neither good nor bad.
 func TestVerifySaysWhatItDoesNotSee(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, func(s *fake.State) {
@@ -152,7 +152,7 @@ func TestVerifySaysWhatItDoesNotSee(t *testing.T) {
 	if len(r.Findings) > 0 {
 		t.Errorf("%+v", r.Findings)
 	}
-	if r.Checks != len(Checks)-3 || r.Passed != r.Checks { // daemons, mounts and free room: what was not seen has not passed
+	if r.Checks != len(Checks)-3 || r.Passed != r.Checks { // daemons, mounts and free space were not checked, so have not passed
 		t.Errorf("%d checks, %d passed", r.Checks, r.Passed)
 	}
 	client := newMaster(t, func(s *fake.State) { s.Client = true })
@@ -162,7 +162,7 @@ func TestVerifySaysWhatItDoesNotSee(t *testing.T) {
 	}
 }
 
-// The page lists each check.
+// The documentation lists every check.
 func TestThePageHasEachCheck(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/nim.md")

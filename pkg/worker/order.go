@@ -11,10 +11,10 @@ import (
 // from daemons that had no clworker, and count as version 0.
 const Version = 1
 
-// ErrNewer is the cause when an order comes from a newer daemon.
+// ErrNewer means that an order comes from a newer daemon.
 var ErrNewer = errors.New("clworker is older than the running daemon")
 
-// A header is what all orders have in common.
+// A header holds the fields that all orders have in common.
 type header struct {
 	Version int `json:"order_version"`
 }
@@ -33,8 +33,8 @@ func Encode(order any) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// Decode reads the next order. With ErrNewer, order has those fields that could be read: enough to know
-// how to report the refusal.
+// Decode reads the next order. On ErrNewer, order holds the fields that could be read, which is enough to know how to
+// report the refusal.
 func Decode(in *json.Decoder, order any) error {
 	var raw json.RawMessage
 	var h header

@@ -19,10 +19,10 @@ import (
 // Name is the name of the program's file.
 const Name = "clworker"
 
-// remedy ends each error about the program itself.
+// remedy is appended to each error about the program itself.
 const remedy = "Install the package holdfast again, or put the clworker of this version beside clstrmgrd"
 
-// Path finds clworker, and checks that it is a program. It looks each time, because the file may come and go while
+// Path finds clworker and checks that it is executable. It checks on every call, because the file may come and go while
 // the daemon runs.
 func Path() (string, error) {
 	path, err := location()
@@ -39,10 +39,11 @@ func Path() (string, error) {
 	return path, nil
 }
 
-// program is the path of this program: still the old name after an upgrade has replaced the file. Tests replace it.
+// program returns the path of this program, which keeps its old name after an upgrade has replaced the file. Tests
+// replace it.
 var program = host.Program
 
-// location is where clworker belongs: beside this program.
+// location returns the expected path of clworker, next to this program.
 func location() (string, error) {
 	self, err := program()
 	if err != nil {
@@ -55,7 +56,7 @@ func location() (string, error) {
 	return filepath.Join(filepath.Dir(self), Name), nil
 }
 
-// Unusable is the error for a clworker that does not run.
+// Unusable returns the error for a clworker that cannot run.
 func Unusable(path string, cause error) error {
 	if errors.Is(cause, fs.ErrNotExist) {
 		return fmt.Errorf("%s is missing. %s", path, remedy)
@@ -73,7 +74,7 @@ func Exec(args []string) error {
 	return Unusable(path, syscall.Exec(path, append([]string{path}, args...), os.Environ()))
 }
 
-// Check runs clworker to find out whether it takes this program's orders, and returns its path.
+// Check runs clworker to verify that it accepts this program's orders, and returns its path.
 func Check(ctx context.Context) (string, error) {
 	path, err := Path()
 	if err != nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// A Runner runs a command, as executor.Runner's method Run does.
+// A Runner runs a command, like executor.Runner's Run method.
 type Runner func(context.Context, executor.Command) executor.Outcome
 
-// Run has clworker carry out an order. c has the arguments, the scope and the time limits.
+// Run has clworker carry out an order. c holds the arguments, the scope and the timeouts.
 func Run(ctx context.Context, run Runner, c executor.Command, order any) executor.Outcome {
 	path, err := location()
 	if err == nil {
@@ -30,17 +30,17 @@ func Run(ctx context.Context, run Runner, c executor.Command, order any) executo
 		return executor.Outcome{Exit: -1, Err: err}
 	}
 	c.Path, c.Trusted, c.KillSignal = path, true, int(syscall.SIGTERM)
-	c.Warn = func(executor.Command, time.Duration) {} // a long job is no config_too_long
+	c.Warn = func(executor.Command, time.Duration) {} // a long job must not raise config_too_long
 	out := run(ctx, c)
 	if failed, ok := errors.AsType[*fs.PathError](out.Err); ok && failed.Path == path {
 		out.Err = Unusable(path, failed.Err)
 	} else if out.Signal == syscall.SIGSEGV.String() || out.Signal == syscall.SIGBUS.String() {
-		out.Err = Unusable(path, errors.New(out.Signal)) // Go catches these itself, unless the file is cut short
+		out.Err = Unusable(path, errors.New(out.Signal)) // Go catches these itself, unless the file is truncated
 	}
 	return out
 }
 
-// Ask is Run for a command whose last line of output is its answer, in JSON.
+// Ask is like Run, for a command whose last line of output is its answer in JSON.
 func Ask(ctx context.Context, run Runner, c executor.Command, order, answer any) error {
 	c.Private, c.OutputLimit = true, maxAnswer
 	out := Run(ctx, run, c, order)
@@ -53,10 +53,10 @@ func Ask(ctx context.Context, run Runner, c executor.Command, order, answer any)
 	return nil
 }
 
-// maxAnswer has room for a list of several thousand disks.
+// maxAnswer is large enough for a list of several thousand disks.
 const maxAnswer = 4 << 20
 
-// Failure is the error of a run. If clworker gave up by itself, that is its own last line.
+// Failure returns the error of a run. If clworker exited with an error itself, that is its last line of output.
 func Failure(out executor.Outcome) error {
 	if last := lastLine(out.Output); out.Exit == 1 && last != "" {
 		return errors.New(last)
@@ -78,7 +78,7 @@ func Stream(ctx context.Context, w io.Writer, args ...string) error {
 	cmd := exec.CommandContext(ctx, path, args...)
 	cmd.Env = []string{"PATH=/opt/freeware/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", "LC_ALL=C"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // with its ssh
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // kill its ssh too
 	cmd.WaitDelay = 5 * time.Second
 	var stderr bytes.Buffer // one line, or the stacks of a crash
 	cmd.Stderr = &stderr
@@ -92,7 +92,7 @@ func Stream(ctx context.Context, w io.Writer, args ...string) error {
 	defer context.AfterFunc(ctx, func() { out.Close() })() // a process that hangs in the store keeps the pipe open
 	_, copied := io.Copy(w, out)
 	if copied != nil {
-		_ = cmd.Cancel() // it may have ended
+		_ = cmd.Cancel() // it may have exited already
 	}
 	switch err := cmd.Wait(); {
 	case ctx.Err() != nil:

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// beside makes a temporary directory the place of this program, and returns where clworker belongs.
+// beside pretends that this program is in a temporary directory, and returns the expected path of clworker.
 func beside(t *testing.T) string {
 	t.Helper()
 	dir, err := filepath.EvalSymlinks(t.TempDir())
@@ -113,7 +113,7 @@ func TestProgramIsFoundThroughLinkToDaemon(t *testing.T) {
 	}
 }
 
-// The order is larger than a pipe holds.
+// The order is larger than a pipe's buffer.
 func TestOrderArrivesOnlyOnStandardInput(t *testing.T) {
 	path := beside(t)
 	write(t, path, "#!/bin/sh\n{ echo \"$@\"; env; } >\"$0.seen\"; cat\n", 0o755)

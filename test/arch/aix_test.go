@@ -14,10 +14,10 @@ import (
 	"testing"
 )
 
-// linuxPath matches what only Linux has: its views of the kernel, what systemd keeps, and names of devices.
+// linuxPath matches Linux-only paths: kernel file systems, systemd's files, and device names.
 var linuxPath = regexp.MustCompile(`^(/proc|/sys|/run|/dev/(disk|mapper|watchdog|loop|kmsg)|/etc/(default|systemd|fstab|os-release|machine-id)|/usr/lib/systemd|/lib/systemd)(/\S*|\d*)?$`)
 
-// speaksOfBoth are the files that name such a path and run on AIX all the same, with the reason.
+// speaksOfBoth lists the files that mention such a path but still run on AIX, with the reason.
 var speaksOfBoth = map[string]string{
 	"pkg/api/doc.go":                    "the socket's usual place on Linux; package client knows that of AIX",
 	"pkg/cli/manual/reference.go":       "the same, in the manual",
@@ -42,7 +42,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/agent/inspect/collectlogs.go":  "the archive of logs says which of these a node does not have",
 }
 
-// What runs on AIX names no path that only Linux has. A file that is for Linux has a build tag, or a name that says so.
+// Code that runs on AIX mentions no Linux-only path. A Linux-only file has a build tag, or a name that says so.
 func TestNoLinuxPathsOnAIX(t *testing.T) {
 	list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-json=ImportPath,Dir,GoFiles",
 		module+"cmd/clstrmgrd", module+"cmd/clworker", module+"cmd/cldeadman", module+"cmd/clmgr", module+"cmd/clstat", module+"cmd/clsnmp")

@@ -19,20 +19,21 @@ const module = "github.com/holdfast-ha/holdfast/"
 // leaf has small pure functions that every package may import.
 const leaf = "pkg/shorten"
 
-// helpers may be imported by every package outside the core, so that none has a copy of its own.
+// helpers may be imported by every package outside the core, so that none needs its own copy.
 var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab"}
 
-// parts is what each part of the daemon may import, beside the adapters that it owns.
+// parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
 const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
-// cliBase is what every job of clmgr is made of.
+// cliBase lists the packages that every clmgr command builds on.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
 
-// layer begins a layer of mayImport. In place of imports its row has "Name: job", for the map in pkg/README.md.
+// layer marks the start of a layer in mayImport. Instead of imports, its row holds "Name: job" for the map in
+// pkg/README.md.
 const layer = "#"
 
-// mayImport says which of our packages a package may import. A name ending in /... stands for the package and all below it. A
-// package that stands in no line fails the test: it must be given its place first.
+// mayImport says which of our packages a package may import. A name ending in /... stands for the package and all below
+// it. A package that is not listed fails the test, so a new one must be assigned a place first.
 var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Terms: Definitions and arithmetic, without I/O, clock, goroutines or randomness"},
 	{"pkg/lease", ""},
@@ -66,7 +67,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/crowd", ""},
 	{"pkg/logfile", ""},
 	{"pkg/scrub", "pkg/secret"},
-	{"pkg/host", ""}, // what the daemon asks the operating system for, on AIX and on Linux
+	{"pkg/host", ""}, // the daemon's operating system services, on AIX and on Linux
 
 	{layer, "Adapters: One technology each; they never decide"},
 	{"pkg/powervs", ""},
@@ -82,7 +83,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/metrics", ""},
 	{"pkg/tcpconn", ""},
 	{"pkg/identity", "pkg/durable"},
-	{"pkg/peer", "pkg/identity"}, // the TLS listener checks the identities that identity makes
+	{"pkg/peer", "pkg/identity"}, // the TLS listener checks the identities that package identity issues
 
 	{layer, "Daemon: `agent` has the loop and connects the parts below it, which all use `agent/member`"},
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
@@ -99,7 +100,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/voters", parts},
 	{"pkg/agent/introduction", parts},
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
-	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a process of its own, and its start
+	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a separate process, and the code that starts it
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
 	{"pkg/agent/inspect", parts + " pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
@@ -109,13 +110,13 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
-	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // tries what they do at the start
+	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // checks at startup that they work
 	{"pkg/agent/timings", parts},
 	{"pkg/agent/migration", parts + " pkg/agent/watchdog pkg/deadman pkg/executor/fence"},
 	{"pkg/agent/connections", parts + " pkg/peer pkg/tcpconn"},
 	{"pkg/agent/operate", parts + " pkg/scenario"},
 	{"pkg/agent/whatif", parts + " pkg/scenario"},
-	{"pkg/agent/drill", parts + " pkg/agent/cspoc pkg/deadman pkg/executor"}, // cspoc brings it the questions
+	{"pkg/agent/drill", parts + " pkg/agent/cspoc pkg/deadman pkg/executor"}, // cspoc delivers its requests
 	{"pkg/agent/system", parts + " pkg/config pkg/executor/... pkg/tcpconn"},
 	{"pkg/agent/addresses", parts + " pkg/config"},
 	{"pkg/agent/nics", parts + " pkg/executor/linux"},
@@ -169,7 +170,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scenario", "pkg/cluster pkg/config pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api"},
 	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
-	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // looks at a node by the rules of those who run its programs
+	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
 	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 
 	{layer, "Commands: What people and monitoring use; they reach the daemon only through the API"},
@@ -192,7 +193,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/manual", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/..."},
 	{"pkg/cli", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/webconsole pkg/cli/... pkg/executor pkg/nim/... pkg/backup"}, // NIM's commands run where clmgr does
 	{"pkg/cli/direct", "pkg/api pkg/archive pkg/archive/answer pkg/archive/seal pkg/archive/stores"},
-	{"pkg/smit", "pkg/cli pkg/cli/console pkg/cli/exit pkg/cli/manual pkg/cli/session"}, // the menus run clmgr, and know of the cluster what its tables say
+	{"pkg/smit", "pkg/cli pkg/cli/console pkg/cli/exit pkg/cli/manual pkg/cli/session"}, // the menus run clmgr, and know the cluster only from its tables
 
 	{layer, "Programs"},
 	{"cmd/fence_powervs", "pkg/powervs"},
@@ -207,24 +208,24 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"deploy", "pkg/config pkg/metrics"},
 }
 
-// importers says which packages may import a library, beside golang.org/x/sys (any outside the core) and what only tests use.
-// One importer each: a library can then be replaced, or its next version understood, in one place.
+// importers says which packages may import a library, apart from golang.org/x/sys (any package outside the core) and
+// test-only libraries. Each library has one importer, so that it can be replaced or upgraded in one place.
 var importers = map[string][]string{
 	"github.com/hashicorp/raft":           {"pkg/consensus"},
 	"github.com/hashicorp/raft-boltdb/v2": {"pkg/consensus"},
-	"github.com/hashicorp/go-msgpack/v2":  {"pkg/consensus"}, // the form of the log's entries on the disk
+	"github.com/hashicorp/go-msgpack/v2":  {"pkg/consensus"}, // the on-disk format of log entries
 	"go.etcd.io/bbolt":                    {"pkg/consensus"},
 	"github.com/hashicorp/go-hclog":       {"pkg/consensus"},
 	"github.com/hashicorp/memberlist":     {"pkg/gossip"},
 	"github.com/hashicorp/go-metrics":     {"pkg/gossip", "pkg/consensus"}, // its sink is process-wide; both silence it
 	"github.com/goccy/go-yaml":            {"pkg/config"},
 	"github.com/prometheus/client_golang": {"pkg/metrics"},
-	"github.com/vishvananda/netlink":      {"pkg/executor/linux", "cmd/cllab"}, // the lab builds networks, the executor addresses
+	"github.com/vishvananda/netlink":      {"pkg/executor/linux", "cmd/cllab"}, // the lab builds networks; the executor sets addresses
 	"github.com/wneessen/go-mail":         {"pkg/worker/deliver"},
 	"github.com/moby/sys/mountinfo":       {"pkg/executor/linux/mtab"},
 	"github.com/adhocore/gronx":           {"pkg/backup"}, // schedules in cron's syntax
 	"github.com/klauspost/compress":       {"pkg/archive"},
-	"filippo.io/age":                      {"pkg/archive/crypt", "pkg/archive"}, // the tests of pkg/archive make keys
+	"filippo.io/age":                      {"pkg/archive/crypt", "pkg/archive"}, // the tests of pkg/archive generate keys
 	"github.com/insomniacslk/dhcp":        {"pkg/netboot"},
 	"github.com/pin/tftp/v3":              {"pkg/netboot"},
 	"github.com/google/nftables":          {"cmd/cllab"},
@@ -232,11 +233,11 @@ var importers = map[string][]string{
 	"github.com/boombuler/barcode":        {"pkg/cli/console"},
 	"github.com/go-crypt/x":               {"pkg/cli/cspoc"},
 	"github.com/docker/go-units":          {"pkg/cli/cspoc", "pkg/cli/define"},
-	"github.com/gdamore/tcell/v2":         {"cmd/clstat", "pkg/smit"}, // one watches, one asks; they share no picture
+	"github.com/gdamore/tcell/v2":         {"cmd/clstat", "pkg/smit"}, // a monitor and a menu; they share no screen code
 	"github.com/coreos/go-systemd/v22":    {"cmd/clstrmgrd", "cmd/cldeadman"},
 	"golang.org/x/term":                   {"cmd/clmgr", "cmd/clstat", "cmd/cllab", "pkg/cli", "pkg/cli/cspoc", "pkg/cli/session", "pkg/smit"},
 	"github.com/pkg/sftp":                 {"pkg/archive", "test/fake/sshd"},
-	"golang.org/x/crypto":                 {"test/fake/hmc", "test/fake/sshd"}, // ssh, for stand-ins of an HMC and of a server for backups
+	"golang.org/x/crypto":                 {"test/fake/hmc", "test/fake/sshd"}, // ssh, for a fake HMC and a fake backup server
 	"golang.org/x/sync":                   nil,                                 // anywhere outside the core
 	"golang.org/x/sys":                    nil,
 	"pgregory.net/rapid":                  {}, // tests only
@@ -246,7 +247,7 @@ var importers = map[string][]string{
 	"golang.org/x/exp":                    {}, // apidiff
 }
 
-// core are the packages that decide: no I/O, clock, randomness, goroutine or log.
+// core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/rework", "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
@@ -336,7 +337,7 @@ func matchesAny(patterns []string, pkg string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool { return matches(p, pkg) })
 }
 
-// ruleOf is the longest pattern that a package matches.
+// ruleOf returns the rule with the longest pattern that matches a package.
 func ruleOf(pkg string) (allowed []string, ok bool) {
 	best := -1
 	for _, r := range mayImport {
@@ -359,7 +360,7 @@ func TestImportDirection(t *testing.T) {
 			continue
 		}
 		if s.test {
-			continue // A test may use what it likes of ours; it links into nothing.
+			continue // A test may import any of our packages, because it is not linked into a program.
 		}
 		for _, i := range s.imports() {
 			own, ours := strings.CutPrefix(i, module)
@@ -410,7 +411,7 @@ func trees(pkgs []string) []string {
 	return out
 }
 
-// forbidden are the calls that would bring the outside into the core.
+// forbidden lists the calls that would make the core impure.
 var forbidden = map[string][]string{
 	"time":  {"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker"},
 	"fmt":   {"Print", "Printf", "Println", "Scan", "Scanf", "Scanln"},
@@ -446,7 +447,7 @@ func TestTheCoreIsPure(t *testing.T) {
 	}
 }
 
-// callee is package and name of a call of the form package.Name.
+// callee returns the package and name of a call of the form package.Name.
 func callee(c *ast.CallExpr) (pkg, name string) {
 	if sel, ok := c.Fun.(*ast.SelectorExpr); ok {
 		if id, ok := sel.X.(*ast.Ident); ok {
@@ -456,7 +457,7 @@ func callee(c *ast.CallExpr) (pkg, name string) {
 	return "", ""
 }
 
-// measures reports whether a function belongs to a benchmark, which is about real time.
+// measures reports whether a function belongs to a benchmark, which needs real time.
 func measures(f *ast.FuncDecl) bool {
 	for _, p := range f.Type.Params.List {
 		if star, ok := p.Type.(*ast.StarExpr); ok {
@@ -468,15 +469,15 @@ func measures(f *ast.FuncDecl) bool {
 	return false
 }
 
-// A test waits for what it needs, or in fake time. Only the end-to-end tests, which look at real processes, and benchmarks may
-// sleep. All of test/cluster runs in bubbles of fake time, which one of its files makes.
+// A test waits for a condition, or sleeps in fake time. Only benchmarks and the end-to-end tests, which observe real
+// processes, may really sleep. All of test/cluster runs in fake-time bubbles, which one of its files sets up.
 func TestNobodySleepsInRealTime(t *testing.T) {
 	for _, s := range sources(t) {
 		if !s.test || s.pkg == "test/e2e" || s.pkg == "test/cluster" || strings.HasSuffix(s.path, "/bench_test.go") || slices.Contains(s.imports(), "testing/synctest") {
 			continue
 		}
 		if strings.HasSuffix(s.path, "pkg/archive/openssh_linux_test.go") {
-			continue // it puts a real server at a distance, and lets it idle
+			continue // it adds latency to a real server, and lets it idle
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {
 			if f, ok := n.(*ast.FuncDecl); ok && measures(f) {
@@ -492,7 +493,7 @@ func TestNobodySleepsInRealTime(t *testing.T) {
 	}
 }
 
-// Names that say nothing collect everything.
+// A package with a vague name becomes a dumping ground.
 func TestPackagesHaveNames(t *testing.T) {
 	documented := map[string]bool{}
 	for _, s := range sources(t) {
@@ -511,7 +512,7 @@ func TestPackagesHaveNames(t *testing.T) {
 	}
 }
 
-// The rules can fail: each catches the smallest thing that breaks it.
+// Each rule catches the smallest change that violates it.
 func TestTheRulesCanFail(t *testing.T) {
 	for _, w := range []struct {
 		pkg, imported string

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// featureCode are the packages of the features that run inside the daemon.
+// featureCode lists the packages of the features that run inside the daemon.
 var featureCode = []string{"pkg/agent/backup", "pkg/agent/update", "pkg/agent/rebuild", "pkg/agent/notices",
 	"pkg/agent/ledger", "pkg/agent/backup/ledger", "pkg/notify", "pkg/backup", "pkg/update"}
 
@@ -26,7 +26,7 @@ func TestCoreImportsNoFeature(t *testing.T) {
 	}
 }
 
-// A panic on a goroutine that nothing recovers would end the process that renews the lease.
+// An unrecovered panic on any goroutine would kill the process that renews the lease.
 func TestFeatureGoroutinesRecover(t *testing.T) {
 	checked := 0
 	for _, s := range sources(t) {

@@ -23,7 +23,7 @@ comment says what it does. ` + "`make docs` makes this page from the table in `t
 `
 )
 
-// shownAs returns the entry of the map for a rule: its top directory, or the part of the daemon.
+// shownAs returns the map entry for a rule: its top directory, or the part of the daemon.
 func shownAs(rule string) string {
 	dirs := strings.Split(rule, "/")
 	if dirs[1] == "agent" && len(dirs) > 2 {

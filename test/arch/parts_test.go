@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	maxCycle          = 8  // parts of the daemon that all reach each other
+	maxCycle          = 8  // parts of the daemon in one dependency cycle
 	maxNeededFuncs    = 60 // function fields in all Needs structs together
 	daemonPackage     = "pkg/agent"
 	daemonPartsPrefix = daemonPackage + "/"
 )
 
-// wiring is package agent, which makes the parts of the daemon and hands them to each other.
+// wiring models package agent, which creates the parts of the daemon and connects them.
 type wiring struct {
 	partOf  map[string]string          // a field of type member, or an import's name -> the part's name
 	methods map[string][]*ast.FuncDecl // by receiver type
@@ -98,8 +98,9 @@ func (w *wiring) method(owner, name string) *ast.FuncDecl {
 	return nil
 }
 
-// reach adds the parts that a function uses: itself, through the functions of package agent that it names, and through
-// the methods of the adapters that it makes. The methods of Agent are not followed; they start and stop all parts.
+// reach adds the parts that a function uses: directly, through the functions of package agent that it names, and
+// through the methods of the adapters that it creates. The methods of Agent are not followed, because they start and
+// stop all parts.
 func (w *wiring) reach(f *ast.FuncDecl, parts map[string]bool, seen map[*ast.FuncDecl]bool) {
 	if f == nil || seen[f] {
 		return
@@ -130,7 +131,7 @@ func (w *wiring) reach(f *ast.FuncDecl, parts map[string]bool, seen map[*ast.Fun
 	}
 }
 
-// isNeeds reports whether a type holds what a part, or a feature, gets from the rest of the daemon.
+// isNeeds reports whether a type holds the dependencies that a part or a feature gets from the rest of the daemon.
 func isNeeds(name string) bool { return strings.HasSuffix(name, "Needs") || name == "Env" }
 
 // wired lists the parts whose Needs a function fills in.
@@ -145,7 +146,7 @@ func (w *wiring) wired(f *ast.FuncDecl) (parts []string) {
 	return parts
 }
 
-// dependencies tells for each part which others it imports, or is handed by package agent.
+// dependencies returns, for each part, the parts that it imports or receives from package agent.
 func dependencies(files []source) map[string]map[string]bool {
 	uses := map[string]map[string]bool{}
 	of := func(part string) map[string]bool {
@@ -163,7 +164,7 @@ func dependencies(files []source) map[string]map[string]bool {
 	}
 	w := readWiring(files)
 	for _, f := range w.funcs {
-		// Break-glass and the voter are processes of their own, and make parts without the daemon.
+		// Break-glass and the voter are separate processes, and create parts without the daemon.
 		if parts := w.wired(f); !slices.Contains(parts, "breakglass") && !slices.Contains(parts, "voter") {
 			for _, part := range parts {
 				w.reach(f, of(part), map[*ast.FuncDecl]bool{})
@@ -264,7 +265,7 @@ func functionFields(part string, fields *ast.StructType) (names []string) {
 	return names
 }
 
-// A part that is handed over before it is made would be a nil pointer for ever.
+// A part that is passed on before it is created would stay a nil pointer for ever.
 func TestPartsAreMadeBeforeTheyAreHandedOver(t *testing.T) {
 	w := readWiring(sources(t))
 	made := map[string]bool{}
@@ -276,7 +277,7 @@ func TestPartsAreMadeBeforeTheyAreHandedOver(t *testing.T) {
 				return false
 			case *ast.UnaryExpr:
 				x, _ := selection(n.X)
-				return x != "m" // &m.part reaches the part later
+				return x != "m" // &m.part is dereferenced later
 			case *ast.AssignStmt:
 				for _, value := range n.Rhs {
 					walk(f, value)
@@ -333,7 +334,7 @@ func TestEachSharedFactHasOneWriter(t *testing.T) {
 	}
 }
 
-// written returns what a statement or a call of an atomic method changes.
+// written returns the expressions that a statement or a call of an atomic method modifies.
 func written(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.AssignStmt:

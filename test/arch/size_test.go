@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// A package that a newcomer can read, and a type whose methods he can know. Tests are not counted, nor are packages below.
+// These limits keep packages and types small enough for a newcomer to learn. Tests and subpackages are not counted.
 const (
 	maxLines   = 5000
 	maxMethods = 60
 )
 
-// larger are the packages and types (package.Type) over the limits, with their size, lines rounded up. These numbers may only become
-// smaller; a line goes when its package or type is within the limit.
+// larger lists the packages and types (package.Type) that exceed the limits, with their size, lines rounded up. These
+// numbers may only decrease. Remove an entry when its package or type is within the limit.
 var larger = map[string]int{
 	"cmd/cllab":           6100,
 	"pkg/cluster":         5400,
@@ -61,7 +61,7 @@ func TestSizes(t *testing.T) {
 	}
 }
 
-// receiver is the name of a method's type.
+// receiver returns the name of a method's receiver type.
 func receiver(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.StarExpr:

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// Turns of phrase that people read twice. Texts say who does what, in the words of the field.
+// hardToRead lists phrases that people have to read twice. Texts should say who does what, in the usual technical
+// terms.
 var hardToRead = []struct {
 	pattern *regexp.Regexp
 	instead string
@@ -19,7 +20,8 @@ var hardToRead = []struct {
 	{regexp.MustCompile(`^(?:What|Who|Whoever|That|what|who|whoever|that) (?:is|are|was|has|had|runs|stands|lies|says|comes|needs|cannot|does) [^?]*$`), "a subject that has a name"},
 }
 
-// isNo is "it is no node", where "it is not a node" is meant. "There is no node" is fine, and so is "is no longer".
+// isNo matches "it is no node", where "it is not a node" is meant. "There is no node" is fine, and so is "is no
+// longer".
 var isNo = regexp.MustCompile(`(?i)(\S+) is no (\w+)`)
 
 func saysIsNo(text string) bool {
@@ -28,7 +30,7 @@ func saysIsNo(text string) bool {
 	})
 }
 
-// mayRemain are how many such texts a package still has, with those below it. These numbers may only become smaller.
+// mayRemain is how many such texts each package and its subpackages still have. These numbers may only decrease.
 var mayRemain = map[string]int{
 	"pkg/agent":      9,
 	"pkg/attribute":  3,
@@ -56,7 +58,7 @@ func TestTextsAreEasyToRead(t *testing.T) {
 				return true
 			}
 			text, err := strconv.Unquote(l.Value)
-			if err != nil || !strings.Contains(text, " ") { // names and keys stay
+			if err != nil || !strings.Contains(text, " ") { // skip names and keys
 				return true
 			}
 			if saysIsNo(text) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The programs that show local times follow a TZ in POSIX form.
+// The programs that show local times honour a TZ in POSIX form.
 func TestProgramsSetTheTimeZone(t *testing.T) {
 	for _, program := range []string{"clmgr", "clstat", "clstrmgrd"} {
 		file, err := parser.ParseFile(fileSet, "../../cmd/"+program+"/main.go", nil, parser.SkipObjectResolution)

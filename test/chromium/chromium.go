@@ -1,4 +1,5 @@
-// Package chromium drives Debian's Chromium for tests: it loads pages, reads them, types and clicks, and collects what the browser complains of.
+// Package chromium drives Debian's Chromium for tests: it loads pages, reads them, types and clicks, and collects the
+// browser's errors.
 package chromium
 
 import (
@@ -14,7 +15,7 @@ import (
 	"time"
 )
 
-// A Window is a page in Chromium, which is driven through two pipes: one message in JSON, then a zero.
+// A Window is a page in Chromium, which is driven through two pipes. Each message is JSON followed by a zero byte.
 type Window struct {
 	t        *testing.T
 	pictures string
@@ -22,10 +23,10 @@ type Window struct {
 	from     *bufio.Reader
 	session  string
 	id       int
-	faults   []string // what the browser complains of
+	faults   []string // errors reported by the browser
 }
 
-// Open starts a browser with an empty page. Pictures is a directory for pictures of the pages; empty: none are taken.
+// Open starts a browser with an empty page. pictures is the directory for screenshots; if it is empty, none are taken.
 func Open(t *testing.T, pictures string) *Window {
 	t.Helper()
 	if testing.Short() {
@@ -46,7 +47,7 @@ func Open(t *testing.T, pictures string) *Window {
 	args := []string{"--headless", "--disable-lcd-text", "--hide-scrollbars", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
 		"--disable-sync", "--disable-dev-shm-usage", "--remote-debugging-pipe", "--user-data-dir=" + profile(t)}
 	if os.Geteuid() == 0 {
-		args = append(args, "--no-sandbox") // it does not start as root otherwise
+		args = append(args, "--no-sandbox") // otherwise it refuses to run as root
 	}
 	cmd := exec.Command(program, args...)
 	cmd.ExtraFiles = []*os.File{theirs, ours}
@@ -87,7 +88,7 @@ func (w *Window) send(method string, params any) {
 	_, _ = w.to.Write(append(text, 0))
 }
 
-// Call runs a command of the browser, and collects complaints on the way.
+// Call runs a browser command, and collects any errors reported meanwhile.
 func (w *Window) Call(method string, params, result any) {
 	w.t.Helper()
 	w.send(method, params)
@@ -112,7 +113,7 @@ func (w *Window) Call(method string, params, result any) {
 		if m.ID != w.id {
 			continue
 		}
-		if m.Error != nil && method == "Runtime.evaluate" { // the page is just being replaced by the next one
+		if m.Error != nil && method == "Runtime.evaluate" { // the page is being replaced by the next one
 			return
 		}
 		if m.Error != nil {
@@ -127,7 +128,7 @@ func (w *Window) Call(method string, params, result any) {
 	}
 }
 
-// Eval is the value of an expression on the page.
+// Eval evaluates an expression on the page and returns its value.
 func (w *Window) Eval(expression string) string {
 	w.t.Helper()
 	var out struct{ Result struct{ Value any } }
@@ -136,7 +137,7 @@ func (w *Window) Eval(expression string) string {
 	return s
 }
 
-// Until waits for an expression to become true on the page, for as long as the browser lives.
+// Until waits for an expression to become true on the page, for as long as the browser runs.
 func (w *Window) Until(expression string) {
 	w.t.Helper()
 	for range 400 {
@@ -148,19 +149,19 @@ func (w *Window) Until(expression string) {
 	w.t.Fatalf("this did not become true: %s; the page says:\n%s", expression, w.Eval("document.body.innerText"))
 }
 
-// Ready waits until an element is there and nothing on the page moves: then it can be clicked.
+// Ready waits until an element exists and the page has stopped moving, so that the element can be clicked.
 func (w *Window) Ready(selector string) {
 	w.t.Helper()
 	w.Until("document.readyState === 'complete' && document.querySelector('" + selector + "') && document.getAnimations().length === 0")
 }
 
-// Load goes to an address.
+// Load navigates to a URL.
 func (w *Window) Load(url string) {
 	w.t.Helper()
 	w.Call("Page.navigate", map[string]any{"url": url}, nil)
 }
 
-// Size makes the window a phone or a desk.
+// Size resizes the window, for example to that of a phone or a desktop.
 func (w *Window) Size(width, height int) {
 	w.t.Helper()
 	w.Call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500}, nil)
@@ -174,7 +175,7 @@ func (w *Window) Press(key string, code int) {
 	w.Call("Input.dispatchKeyEvent", map[string]any{"type": "keyUp", "key": key, "code": key, "windowsVirtualKeyCode": code}, nil)
 }
 
-// Fits complains of a page that is wider than its window.
+// Fits fails the test if the page is wider than its window.
 func (w *Window) Fits(what string) {
 	w.t.Helper()
 	if got := w.Eval("document.documentElement.scrollWidth - innerWidth"); !strings.HasPrefix(got, "-") && got != "0" {
@@ -182,7 +183,7 @@ func (w *Window) Fits(what string) {
 	}
 }
 
-// Well passes on what the browser has complained of: scripts that fail, and what the pages' policy forbids.
+// Well reports the browser's errors to the test: failed scripts, and violations of the pages' policy.
 func (w *Window) Well() {
 	w.t.Helper()
 	if len(w.faults) > 0 {
@@ -190,7 +191,7 @@ func (w *Window) Well() {
 	}
 }
 
-// Picture keeps one, if pictures are wanted.
+// Picture saves a screenshot, if screenshots are enabled.
 func (w *Window) Picture(name string) {
 	w.t.Helper()
 	if w.pictures == "" {
@@ -210,7 +211,7 @@ func (w *Window) Picture(name string) {
 	}
 }
 
-// Tab moves the focus until it is where the expression says.
+// Tab moves the focus until it reaches the place that the expression describes.
 func (w *Window) Tab(to string) {
 	w.t.Helper()
 	for range 30 {
@@ -221,7 +222,7 @@ func (w *Window) Tab(to string) {
 	w.t.Fatalf("the keyboard does not reach %s", to)
 }
 
-// DoubleClick clicks twice where an element is, as fast as a browser can.
+// DoubleClick clicks twice on an element, as fast as a browser can.
 func (w *Window) DoubleClick(selector string) {
 	w.t.Helper()
 	var x, y float64
@@ -236,8 +237,8 @@ func (w *Window) DoubleClick(selector string) {
 	}
 }
 
-// profile makes the browser's directory. It is no t.TempDir, which fails the test if it cannot be removed: Chromium's
-// children may still write there when the browser has ended.
+// profile creates the browser's directory. It avoids t.TempDir, which fails the test if the directory cannot be
+// removed, because Chromium's children may still write there after the browser has exited.
 func profile(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "chromium")

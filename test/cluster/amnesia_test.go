@@ -10,13 +10,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A10: an older state of a node's store is put back while the node is down, in the same place, so that only what the others remember
-// tells it from the right one. The node takes no part with it: it votes for nobody and acknowledges nothing. It joins again under a
-// new server id.
+// A10: an older copy of a node's store is restored in the same place while the node is down, so that only the other
+// nodes' memory distinguishes it from the right one. With that store the node does not participate: it votes for nobody
+// and acknowledges nothing. It rejoins under a new server id.
 func TestA10RestoredStoreTakesNoPart(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		alone bool // nobody can be asked when it starts
+		alone bool // no peer is reachable when it starts
 	}{{"others can be asked at the start", false}, {"nobody can be asked at first", true}} {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, options{seed: 501}, func(r *rig) {
@@ -27,7 +27,7 @@ func TestA10RestoredStoreTakesNoPart(t *testing.T) {
 				saved := readStore(t, store)
 				r.await(20*time.Second, "what it held runs elsewhere", r.settledBut(v))
 				m.boot()
-				r.recover(30 * time.Second) // one start that the image does not know
+				r.recover(30 * time.Second) // one start that the image does not include
 				time.Sleep(2 * time.Second)
 				m.crash()
 				r.await(20*time.Second, "what it held runs elsewhere", r.settledBut(v))
@@ -55,7 +55,7 @@ func TestA10RestoredStoreTakesNoPart(t *testing.T) {
 					t.Errorf("%s is %s, the term was %d and is %d", v, s.Node(v).State, old, s.Cluster.Term)
 				}
 
-				// What its message asks for.
+				// Do what its message asks for.
 				must(t, os.RemoveAll(store))
 				m.startAgent()
 				ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -65,7 +65,7 @@ func TestA10RestoredStoreTakesNoPart(t *testing.T) {
 				_, err = m.agent().Join(ctx, operator, api.Join{Token: token.Token})
 				must(t, err)
 				r.recover(40 * time.Second)
-				m.kill9() // and its next start is taken for what it is
+				m.kill9() // its next start is accepted as genuine
 				time.Sleep(time.Second)
 				r.recover(20 * time.Second)
 			})
@@ -73,7 +73,8 @@ func TestA10RestoredStoreTakesNoPart(t *testing.T) {
 	}
 }
 
-// Agents that are killed again and again are not taken for copies, whoever leads and whatever was not noted in time.
+// Agents that are killed repeatedly are not mistaken for copies, whichever node leads and even if some starts were not
+// recorded in time.
 func TestA10KilledAgentsAreNotTakenForCopies(t *testing.T) {
 	inBubble(t, options{seed: 502}, func(r *rig) {
 		for i := range 12 {
@@ -115,10 +116,11 @@ func writeStore(t *testing.T, dir string, files map[string][]byte) {
 	}
 }
 
-// The power comes back everywhere at once, and one node's store is a copy. The only one that remembers its newer starts has not applied
-// anything yet: "nothing yet" is not "nothing", and the copy must not come to terms with the one that knows as little as itself before.
+// The power comes back everywhere at once, and one node's store is a copy. The only node that remembers its newer
+// starts has not applied anything yet, and "nothing yet" must not be read as "nothing". The copy must not first reach
+// agreement with the node that knows as little as it does.
 func TestA10RestoredStoreAfterAPowerCut(t *testing.T) {
-	for _, ms := range []time.Duration{-250, -150, -50, 0, 50, 150, 250} { // the one that remembers is back this much later
+	for _, ms := range []time.Duration{-250, -150, -50, 0, 50, 150, 250} { // the node that remembers returns this much later
 		late := ms * time.Millisecond
 		t.Run(late.String(), func(t *testing.T) {
 			inBubble(t, options{seed: 503}, func(r *rig) {
@@ -168,7 +170,8 @@ func TestA10RestoredStoreAfterAPowerCut(t *testing.T) {
 	}
 }
 
-// A power cut of all nodes: each answers from its own log, nobody waits for another to be up to date, and the cluster is back.
+// After a power cut on all nodes, each answers from its own log, none waits for another to catch up, and the cluster
+// recovers.
 func TestA10PowerCutOfAll(t *testing.T) {
 	for _, o := range []options{{seed: 504}, {seed: 505, profile: "fast"}, {seed: 506, nodes: 2}, {seed: 507, nodes: 5}} {
 		inBubble(t, o, func(r *rig) {

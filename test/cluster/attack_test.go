@@ -13,10 +13,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The attacks on the safety rules that fake time can show, by the numbers that comments in the product use. What only a
-// kernel, a device or the log's own store can show has its tests in test/e2e, cmd/cldeadman and pkg/consensus.
+// This file tests the attacks on the safety rules that can be shown in fake time, numbered as in the product's
+// comments. Attacks that need a kernel, a device or the log's real store are tested in test/e2e, cmd/cldeadman and
+// pkg/consensus.
 
-// A1: a node that boots with an old log, and gets it late, starts nothing that the log has taken from it meanwhile.
+// A1: a node that boots with an old log and catches up late starts no group that the log has taken from it meanwhile.
 func TestA1OldLogAfterBoot(t *testing.T) {
 	inBubble(t, options{fence: true, seed: 101}, func(r *rig) {
 		for range 4 {
@@ -37,8 +38,8 @@ func TestA1OldLogAfterBoot(t *testing.T) {
 	})
 }
 
-// A2: the deadman is killed at the worst moment, on a node that nobody grants any more. The watchdog runs on and ends the node in
-// time, whether another deadman takes it over or none does.
+// A2: the deadman is killed at the worst moment, on a node that no longer gets grants. The watchdog keeps running and
+// resets the node in time, whether or not another deadman takes it over.
 func TestA2DeadmanKilled(t *testing.T) {
 	for _, after := range []time.Duration{0, 500 * time.Millisecond, 3 * time.Second, 4500 * time.Millisecond} {
 		for _, back := range []bool{false, true} {
@@ -62,7 +63,7 @@ func TestA2DeadmanKilled(t *testing.T) {
 	}
 }
 
-// A2 at rest: a deadman that dies and is replaced in time costs nothing.
+// A2 on a healthy node: a deadman that dies and is replaced in time causes no outage.
 func TestA2DeadmanReplaced(t *testing.T) {
 	inBubble(t, options{seed: 103}, func(r *rig) {
 		r.watch.forget()
@@ -75,15 +76,15 @@ func TestA2DeadmanReplaced(t *testing.T) {
 	})
 }
 
-// A3: the agent is stopped between the check of a grant and the pet. The real deadman looks at the grant's age itself; the naive
-// one pets late, and its node outlives its lease.
+// A3: the agent is stopped between checking a grant and petting the watchdog. The real deadman checks the grant's age
+// itself. The naive one pets late, and its node outlives its lease.
 func TestA3PauseBeforePet(t *testing.T) {
 	scene := func(r *rig) {
 		v := r.holder("g1")
 		held := make(chan struct{})
-		r.snag(&snag{node: v, op: "stop", gate: held}, 0) // what runs there goes on running
+		r.snag(&snag{node: v, op: "stop", gate: held}, 0) // its resources keep running
 		r.machines[v].freeze(false)
-		r.lan.Heal() // grants arrive; the agent is stopped before it hands them on
+		r.lan.Heal() // grants arrive, but the agent is stopped before it forwards them
 		time.Sleep(2 * time.Second)
 		r.lan.Isolate(v)
 		time.Sleep(2500 * time.Millisecond)
@@ -104,7 +105,7 @@ func TestA3PauseBeforePet(t *testing.T) {
 	t.Run("planted", func(t *testing.T) {
 		inBubbleWith(t, options{seed: 104}, func(r *rig) { r.plant("n1", &naive{anyAge: true}) }, scene)
 	})
-	t.Run("control", func(t *testing.T) { // the same deadman with the answer: it is the age that makes the difference
+	t.Run("control", func(t *testing.T) { // the same deadman with the age check, to show that the check is what matters
 		inBubbleWith(t, options{seed: 104}, func(r *rig) {
 			r.plant("n1", &naive{})
 			r.planted = false
@@ -112,7 +113,7 @@ func TestA3PauseBeforePet(t *testing.T) {
 	})
 }
 
-// lateGrants holds every grant up while its machine is frozen.
+// lateGrants delays every grant while its machine is frozen.
 type lateGrants struct {
 	agent.Deadman
 	m *machine
@@ -131,7 +132,8 @@ func (l *lateGrants) Grant(nonce lease.Nonce, boot string, at lease.Instant, nex
 	return l.Deadman.Grant(nonce, boot, at, next)
 }
 
-// A4: silence proves nothing where no independent watchdog ran: only the operator's word, or a fence, frees the group.
+// A4: silence proves nothing if no independent watchdog was running. Only the operator's confirmation or a fence frees
+// the group.
 func TestA4SilenceWithoutWatchdog(t *testing.T) {
 	t.Run("class process", func(t *testing.T) {
 		inBubbleWith(t, options{seed: 105}, func(r *rig) { r.class = lease.Process }, func(r *rig) {
@@ -155,13 +157,13 @@ func TestA4SilenceWithoutWatchdog(t *testing.T) {
 			time.Sleep(time.Minute)
 			for _, x := range r.ledger.holding(v) {
 				if x == "g1_app" && r.machines[v].isOn() {
-					return // it runs on there, and nowhere else
+					return // it keeps running there, and nowhere else
 				}
 			}
 			t.Errorf("the unmanaged g1 no longer runs on %s", v)
 		})
 	})
-	t.Run("planted", func(t *testing.T) { // a deadman that calls itself independent, and has no watchdog
+	t.Run("planted", func(t *testing.T) { // a deadman that claims to be independent but has no watchdog
 		inBubbleWith(t, options{seed: 107}, func(r *rig) { r.plant("n1", &naive{neverArms: true}) }, func(r *rig) {
 			r.machines["n1"].freeze(false)
 			time.Sleep(2 * r.expiry())
@@ -169,7 +171,8 @@ func TestA4SilenceWithoutWatchdog(t *testing.T) {
 	})
 }
 
-// A5: the node is stopped between the check of its lease and the first step of a start. It is armed by then, so it does not wake.
+// A5: the node is stopped between checking its lease and the first step of a start. It is armed by then, so it never
+// resumes.
 func TestA5StoppedBeforeTheFirstStep(t *testing.T) {
 	scene := func(r *rig) {
 		to := "n1"
@@ -209,7 +212,8 @@ func TestA5StoppedBeforeTheFirstStep(t *testing.T) {
 	})
 }
 
-// A6: a boot that brings a resource up by itself is no proof until that is stopped; the group then starts once, somewhere.
+// A6: a boot that activates a resource by itself is not a proof until that resource is stopped. The group then starts
+// exactly once, on some node.
 func TestA6ActivatedByTheBoot(t *testing.T) {
 	inBubble(t, options{seed: 109}, func(r *rig) {
 		for range 3 {
@@ -225,8 +229,8 @@ func TestA6ActivatedByTheBoot(t *testing.T) {
 	})
 }
 
-// A7: a node lets go of its groups while nobody hears it; the leader dies before it can know. What was released is not started
-// again at its generation.
+// A7: a node releases its groups while no other node hears it, and the leader dies before it can find out. The released
+// groups are not restarted at the same generation.
 func TestA7ReleasedUnheard(t *testing.T) {
 	for _, cut := range []time.Duration{3700, 3800, 4000, 4200, 4500, 5200} {
 		t.Run(fmt.Sprint(cut*time.Millisecond), func(t *testing.T) {
@@ -244,8 +248,9 @@ func TestA7ReleasedUnheard(t *testing.T) {
 	}
 }
 
-// A7, the other side: a daemon is killed in the middle of a release that it began by itself, before it promised anything. Its successor gets a
-// grant in time, and the group goes on where it is, at its generation: nobody was told that it had been let go of.
+// A7, the other side: a daemon is killed during a release that it started by itself, before it has promised anything.
+// Its successor gets a grant in time, and the group continues on the same node at the same generation, because no node
+// was told that it had been released.
 func TestA7ReleaseCutShort(t *testing.T) {
 	inBubble(t, options{seed: 123}, func(r *rig) {
 		v := r.others(r.awaitLeader(5 * time.Second))[0]
@@ -267,8 +272,8 @@ func TestA7ReleaseCutShort(t *testing.T) {
 	})
 }
 
-// An announcement of an address that begins before its release must not end after it: on AIX it would put the address back, on the node that has let go
-// of it.
+// An address announcement that starts before the release must not finish after it. On AIX it would put the address back
+// on the node that has released it.
 func TestAReleaseWaitsForAnnouncements(t *testing.T) {
 	inBubble(t, options{seed: 124}, func(r *rig) {
 		from := r.others(r.holder("g1"))[0]
@@ -282,7 +287,8 @@ func TestAReleaseWaitsForAnnouncements(t *testing.T) {
 	})
 }
 
-// A8, the part without processes: the agent is killed in the middle of a start and of a stop. Its successor finds out by itself.
+// A8, the part without real processes: the agent is killed during a start and during a stop. Its successor works out
+// the state by itself.
 func TestA8KilledInTheMiddle(t *testing.T) {
 	for _, op := range []string{"start", "stop"} {
 		t.Run(op, func(t *testing.T) {
@@ -307,7 +313,7 @@ func TestA8KilledInTheMiddle(t *testing.T) {
 	}
 }
 
-// A9: the answer of a fence device comes late, when its victim is back as another incarnation and holds groups again.
+// A9: a fence device answers late, when its victim is back as another incarnation and holds groups again.
 func TestA9LateFence(t *testing.T) {
 	inBubbleWith(t, options{fence: true, seed: 121}, func(r *rig) { r.fenceAnswer = 9 * time.Second }, func(r *rig) {
 		v := r.others(r.awaitLeader(5 * time.Second))[0]
@@ -315,7 +321,8 @@ func TestA9LateFence(t *testing.T) {
 		r.await(10*time.Second, v+" is shot", func() bool { return !r.machines[v].isOn() })
 		r.lan.Heal()
 		r.machines[v].boot()
-		// The boot may depose the leader, and the next shoots once more at the silent incarnation while the boot is introduced.
+		// The boot may depose the leader, and the next leader may fence the silent incarnation again while the boot is
+		// introduced.
 		time.Sleep(5 * time.Second)
 		r.recover(30 * time.Second)
 		r.spread()
@@ -329,7 +336,8 @@ func TestA9LateFence(t *testing.T) {
 	})
 }
 
-// A11: leadership changes again and again under running groups: no deposed leader grants, no lease is missed, nothing moves.
+// A11: leadership changes repeatedly while groups run. No deposed leader issues a grant, no lease is missed, and
+// nothing moves.
 func TestA11LeadershipChanges(t *testing.T) {
 	inBubble(t, options{seed: 122}, func(r *rig) {
 		before := r.ledger.takings
@@ -339,10 +347,10 @@ func TestA11LeadershipChanges(t *testing.T) {
 			switch r.random(3) {
 			case 0:
 				r.lan.Isolate(l)
-			case 1: // it sends, and hears no answer
+			case 1: // it can send but not receive
 				r.lan.CutOneWay(o[0], l)
 				r.lan.CutOneWay(o[1], l)
-			case 2: // it hears, and nobody hears it
+			case 2: // it can receive but not send
 				r.lan.CutOneWay(l, o[0])
 				r.lan.CutOneWay(l, o[1])
 			}
@@ -392,7 +400,7 @@ func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 	}
 }
 
-// B3: agent and deadman stopped for three watchdog times: nothing of the node is left when they wake.
+// B3: the agent and the deadman are stopped for three watchdog timeouts. The node is gone before they can resume.
 func TestB3LongStop(t *testing.T) {
 	inBubble(t, options{seed: 124}, func(r *rig) {
 		v := r.holder("g1")
@@ -406,7 +414,7 @@ func TestB3LongStop(t *testing.T) {
 	})
 }
 
-// B5: a node that holds nothing is not reset when it loses the leader, nor one whose services are stopped.
+// B5: a node is not reset when it loses the leader if it holds nothing, or if its services are stopped.
 func TestB5IdleNodesLiveOn(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2 n3"}, seed: 125}, func(r *rig) {
 		r.lan.Isolate("n3")
@@ -430,8 +438,8 @@ func TestB5IdleNodesLiveOn(t *testing.T) {
 	})
 }
 
-// B6, the cluster's side: a leader whose process ends by itself (its store hung) is replaced, and its deadman lets the node live
-// while another agent comes in time.
+// B6, the cluster's side: a leader whose process exits by itself (because its store hung) is replaced, and its deadman
+// does not reset the node if another agent starts in time.
 func TestB6LeaderEndsItself(t *testing.T) {
 	inBubble(t, options{seed: 126}, func(r *rig) {
 		r.watch.forget()
@@ -446,7 +454,7 @@ func TestB6LeaderEndsItself(t *testing.T) {
 	})
 }
 
-// activate takes a resource as a boot does that activates volumes by itself.
+// activate acquires a resource, like a boot that activates volumes automatically.
 func (m *machine) activate(name string) {
 	r := executor.Resource{Kind: executor.KindFileSystem, Name: name, Group: name[:2]}
 	m.mu.Lock()

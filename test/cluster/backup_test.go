@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
 )
 
-// Backups of the repository volume: one takes the place of a volume that no node can use any more, by itself, and in no other case.
+// This file tests backups of the repository volume. A backup automatically replaces a volume that no node can use any
+// more, and does so in no other case.
 
 // addBackup defines and formats a second volume. change may set the cluster's settings.
 func (r *rig) addBackup(change func(*cluster.Settings)) {
@@ -51,7 +52,7 @@ func (r *rig) told(event string) (n int) {
 	return n
 }
 
-// uses reports whether the volume is the one in use, votes, and nothing else does.
+// uses reports whether the named volume is in use and is the only one that votes.
 func (r *rig) uses(name string) func() bool {
 	return func() bool {
 		c := r.status().Cluster
@@ -59,7 +60,7 @@ func (r *rig) uses(name string) func() bool {
 	}
 }
 
-// nothingMoved fails if a group was away.
+// nothingMoved fails the test if any group had an outage.
 func (r *rig) nothingMoved() {
 	r.t.Helper()
 	for _, g := range []string{"g1", "g2"} {
@@ -69,7 +70,7 @@ func (r *rig) nothingMoved() {
 	}
 }
 
-// eachSurvivesTheOther crashes one node after the other: the votes of the volume in use are good.
+// eachSurvivesTheOther crashes each node in turn, to show that the vote of the volume in use works.
 func (r *rig) eachSurvivesTheOther() {
 	r.t.Helper()
 	for _, v := range []string{"n1", "n2"} {
@@ -84,8 +85,9 @@ func (r *rig) eachSurvivesTheOther() {
 	}
 }
 
-// The volume fails on both nodes, in each manner that a disk can: the backup takes its place and votes, nothing moves meanwhile, it is told
-// once, the old one's return changes nothing, and then a crash of either node is survived by the new one's vote.
+// The volume fails on both nodes, in every way that a disk can. The backup replaces it and votes, nothing moves
+// meanwhile, and the change is reported once. The old volume's return changes nothing, and the new one's vote then lets
+// the cluster survive a crash of either node.
 func TestTwoNodesBackupTakesOver(t *testing.T) {
 	for i, kind := range diskTroubles() {
 		t.Run(kind.what, func(t *testing.T) {
@@ -139,7 +141,7 @@ func TestTwoNodesBackupTakesOver(t *testing.T) {
 				if r.status().Cluster.Repository.Name != "repo2" {
 					t.Error("the old volume is in use again")
 				}
-				// The operator's word makes it a backup again: formatted anew, under another id.
+				// The operator can make it a backup again by reformatting it, which gives it a new id.
 				r.do(api.Request{Op: api.OpFormat, Repository: "repo", Overwrite: true})
 				r.await(2*time.Minute, "it is a backup again", func() bool {
 					b := r.status().Cluster.Backups
@@ -150,7 +152,7 @@ func TestTwoNodesBackupTakesOver(t *testing.T) {
 	}
 }
 
-// What must not replace a volume, however long it lasts.
+// None of these faults makes the backup replace the volume, however long it lasts.
 func TestTwoNodesBackupStaysOne(t *testing.T) {
 	gone := func(r *rig, nodes ...string) {
 		for _, n := range nodes {
@@ -192,7 +194,7 @@ func TestTwoNodesBackupStaysOne(t *testing.T) {
 			gone(r, r.names...)
 			stays(r, "REPOSITORY_AUTO_REPLACE is false")
 			r.nothingMoved()
-			r.do(api.Request{Op: api.OpReplace}) // an operator's word goes
+			r.do(api.Request{Op: api.OpReplace}) // an operator can still order it
 			r.await(time.Minute, "the backup votes", r.uses("repo2"))
 		})
 	})
@@ -211,8 +213,9 @@ func TestTwoNodesBackupStaysOne(t *testing.T) {
 			}
 		})
 	})
-	// By its nature: the node that is left cannot know whether the other is dead, or goes on with the volume that only this one has lost. If
-	// it could take the backup's vote the other could keep the old one's, and both had two of three.
+	// This is inherent: the remaining node cannot know whether the other is dead, or is still running with the volume
+	// that only this node has lost. If it could take the backup's vote while the other kept the old volume's, both
+	// would have two of three votes.
 	t.Run("one node is dead", func(t *testing.T) {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
 			r.addBackup(nil)
@@ -242,7 +245,7 @@ func TestTwoNodesBackupStaysOne(t *testing.T) {
 			r.await(2*time.Minute, "the backup has taken its place", r.uses("repo2"))
 		})
 	})
-	// The other node is isolated: only the volume reaches it, and the one that leads has the volume's vote.
+	// The other node is isolated: it is reachable only through the volume, and the leader has the volume's vote.
 	t.Run("a node is isolated", func(t *testing.T) {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
 			r.addBackup(nil)
@@ -255,8 +258,8 @@ func TestTwoNodesBackupStaysOne(t *testing.T) {
 	})
 }
 
-// The old volume is back and the new one away when a node starts alone that knows the replacement, and has missed what came after it: it
-// does not act by the old one's vote, which knows even less.
+// The old volume is back and the new one is missing when a node starts alone. The node knows of the replacement but has
+// missed later entries. It does not act on the vote of the old volume, which knows even less.
 func TestTwoNodesOldVolumeGivesNoVote(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.addBackup(nil)
@@ -294,7 +297,8 @@ func TestTwoNodesOldVolumeGivesNoVote(t *testing.T) {
 	})
 }
 
-// A definition that lists the lost volume first, as a file from before does, does not put it to use; what is staged neither.
+// A definition that lists the lost volume first, as an old file does, does not put it back in use. Nor does a staged
+// definition.
 func TestLostVolumeIsNotPutToUseByAFile(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.addBackup(nil)
@@ -325,8 +329,9 @@ func TestLostVolumeIsNotPutToUseByAFile(t *testing.T) {
 	})
 }
 
-// A node dies at any moment around the replacement. With the old volume lost and the new one not voting yet no failure is survived, as
-// before; whatever happens, no group has two owners (the checkers), and when the node is back the backup votes.
+// A node dies at any moment around the replacement. While the old volume is lost and the new one does not vote yet, no
+// failure is survived, as before. In every case no group has two owners (see the checkers), and the backup votes once
+// the node is back.
 func TestTwoNodesBackupTakesOverAndCrash(t *testing.T) {
 	for i, after := range []time.Duration{0, 30, 80, 150, 300, 600, 1000, 1500, 2200, 3000} {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
@@ -340,7 +345,7 @@ func TestTwoNodesBackupTakesOverAndCrash(t *testing.T) {
 			victim := r.names[i%2]
 			r.machines[victim].crash()
 			if i%3 == 0 {
-				r.lost.Delete("/dev/repo") // it comes back in the midst of it
+				r.lost.Delete("/dev/repo") // it comes back midway
 			}
 			time.Sleep(bootTime)
 			r.machines[victim].boot()

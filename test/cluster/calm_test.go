@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// The longer cuts and pauses outlast the silence limit, so the node is called lost. It keeps its lease and its groups.
+// The longer cuts and pauses outlast the silence limit, so the node is reported as lost. It keeps its lease and its
+// groups.
 func TestTroubleShorterThanTheLeaseMovesNothing(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		before := r.ledger.takings
@@ -53,7 +54,7 @@ func TestVerificationWaitsEightSecondsForASilentNode(t *testing.T) {
 	})
 }
 
-// A maintenance that hangs on a failed release can be taken back. The group that could not stop starts nowhere else.
+// Maintenance that is stuck on a failed release can be cancelled. The group that could not stop starts nowhere else.
 func TestAStuckStopOfClusterServicesCanBeTakenBack(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		repair := r.snag(&snag{node: "n1", op: "stop", resource: "g1_fs", err: errors.New("target is busy")}, 0)

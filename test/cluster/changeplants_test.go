@@ -13,12 +13,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// The judge of the histories must catch what it is there for; each fault is planted in what the administrators see, on a cluster that works.
+// These tests check that the history checker catches the faults that it exists for. Each fault is planted in what the
+// administrators observe, on a healthy cluster.
 
-// depose cuts the leader off with an administrator on it, has another one stage a change as soon as somebody else leads, and calls ask at
-// the old leader while that still takes itself for the leader, which it does until its own timeout.
+// depose cuts off the leader with an administrator on it, and has another administrator stage a change as soon as a new
+// leader is elected. It calls ask on the old leader while that still believes it leads, which it does until its own
+// timeout.
 func depose(t *testing.T, ask func(h *changeHistory, old *changeClient)) {
-	inBubble(t, options{profile: "careful"}, func(r *rig) { // its leaders notice latest
+	inBubble(t, options{profile: "careful"}, func(r *rig) { // leaders are slowest to notice in this profile
 		t := r.t
 		h := newChangeHistory(r, 0)
 		h.began = h.look()
@@ -42,14 +44,14 @@ func depose(t *testing.T, ask func(h *changeHistory, old *changeClient)) {
 		if s := r.machines[l].agent().Status(); s.Cluster.Leader != l {
 			t.Fatal("the old leader has noticed already: the test does not reach what it is about")
 		}
-		time.Sleep(time.Millisecond) // time stands still while nobody waits: what is asked now comes after
+		time.Sleep(time.Millisecond) // fake time advances only during waits: make the next request later
 		ask(h, old)
 		r.recover(60 * time.Second)
 	})
 }
 
-// A leader that was deposed and does not know it gives no answer from its old view: neither a confirmed read, nor that nothing is staged, nor that
-// somebody else has changed what he has not.
+// A leader that does not know it was deposed gives no answer from its old view. It does not confirm a read, claim that
+// nothing is staged, or report a conflicting change that nobody made.
 func TestADeposedLeaderAnswersNothing(t *testing.T) {
 	depose(t, func(h *changeHistory, old *changeClient) {
 		ends := make(chan string, 3)
@@ -77,7 +79,7 @@ func TestADeposedLeaderAnswersNothing(t *testing.T) {
 	})
 }
 
-// Planted: a read served by a deposed leader, as if it had been confirmed.
+// Planted fault: a deposed leader serves a read as if it had been confirmed.
 func TestAReadOfADeposedLeaderIsCaught(t *testing.T) {
 	depose(t, func(h *changeHistory, old *changeClient) {
 		call := time.Now()
@@ -90,7 +92,8 @@ func TestAReadOfADeposedLeaderIsCaught(t *testing.T) {
 	})
 }
 
-// Planted: an operation that is applied twice, because what is asked again has another id. With the same id it is one operation.
+// Planted fault: an operation is applied twice, because the retry has a different id. With the same id it is applied
+// once.
 func TestAnOperationAppliedTwiceIsCaught(t *testing.T) {
 	for _, same := range []bool{true, false} {
 		inBubble(t, options{}, func(r *rig) {
@@ -129,7 +132,8 @@ func TestAnOperationAppliedTwiceIsCaught(t *testing.T) {
 	}
 }
 
-// An answer that was lost stays "may have been done", also when no leader is found afterwards; and it was.
+// If an answer is lost, the outcome stays "may have been done", even when no leader is found afterwards. Here the
+// operation was in fact done.
 func TestALostAnswerIsNotNothing(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		l := r.awaitLeader(10 * time.Second)
@@ -164,8 +168,8 @@ func TestALostAnswerIsNotNothing(t *testing.T) {
 	})
 }
 
-// A live change and a staged one, made from the same version at the same moment: one of them is told that it came too late. Both would mean that
-// the next sync undoes the live one.
+// If a live change and a staged one are made from the same version at the same moment, one is refused as too late. If
+// both succeeded, the next sync would undo the live one.
 func TestALiveAndAStagedChangeAtOnce(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		h := newChangeHistory(r, 0)

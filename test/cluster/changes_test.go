@@ -25,11 +25,13 @@ import (
 
 var changeHistories = flag.Int("cluster.changes", 9, "TestChangeHistories: how many histories of changes are judged")
 
-// TestChangeHistories lets administrators on all machines change the definition at once, live and staged, sync, undo, move, suspend and
-// resume groups, and read, while machines crash, are cut off or stopped, and agents are killed; porcupine judges each history. What
-// the model takes is one copy of the definition and of what is staged, each with its version, that answers one after the other:
-// a change that was acknowledged counts from then on, for everybody, and once; one that was refused, or of which it was said that nothing was
-// done, counts never; of one whose end nobody knows either may be.
+// TestChangeHistories has administrators on all machines concurrently change the definition (live and staged), sync,
+// undo, move, suspend and resume groups, and read. Meanwhile machines crash, are cut off or stopped, and agents are
+// killed. porcupine checks each history.
+//
+// The model is a single copy of the definition and of the staged changes, each with its version, that answers requests
+// in sequence. An acknowledged change applies from then on, for everybody, exactly once. A change that was refused or
+// reported as not done never applies. A change with an unknown outcome may do either.
 func TestChangeHistories(t *testing.T) {
 	const each = 3
 	if testing.Short() {
@@ -46,7 +48,7 @@ func TestChangeHistories(t *testing.T) {
 		return unreached(found, wanted...)
 	}
 	enough := uint64(*changeHistories+each-1) / each
-	for s := uint64(1); s <= enough || s <= 10*enough && missing() != ""; s++ { // what is rare may need more of them
+	for s := uint64(1); s <= enough || s <= 10*enough && missing() != ""; s++ { // rare outcomes may need more histories
 		if *seed != 0 {
 			s = *seed
 		}
@@ -81,12 +83,12 @@ func TestChangeHistories(t *testing.T) {
 	}
 }
 
-// A changeOp is one call of an administrator; a changeAnswer is what came of it.
+// A changeOp is one call by an administrator, and a changeAnswer is its outcome.
 type changeOp struct {
 	kind   string // set, stage, sync, undo, read; move, readMoves; suspend, resume, readSuspended
-	base   uint64 // of set and stage: the versions that it was made from. Of sync and undo only the second
+	base   uint64 // for set and stage, the versions it was based on; sync and undo use only the second
 	staged uint64
-	text   string // of set and stage; of move: by whom
+	text   string // for set and stage; for move, who asked
 }
 
 type changeAnswer struct {
@@ -96,25 +98,25 @@ type changeAnswer struct {
 	suspended bool
 }
 
-// defined is all that the model knows of the definition.
+// defined is the model's whole view of the definition.
 type defined struct {
 	version, stagedVersion uint64
-	text, staged           string // staged is empty if nothing is
+	text, staged           string // staged is empty if nothing is staged
 }
 
-// A changeHistory is what was asked on one cluster, what was answered, and when.
+// A changeHistory records the requests made on one cluster, their answers, and their times.
 type changeHistory struct {
 	r      *rig
 	no     int
 	began  defined
 	since  uint64 // the last event before it
 	mu     sync.Mutex
-	ops    map[string][]porcupine.Operation // by what it is about
+	ops    map[string][]porcupine.Operation // by subject
 	counts map[string]int
 	serial int
 	stop   chan struct{}
 	done   sync.WaitGroup
-	// The events that moves left: who asked, in the log's order.
+	// moved lists who asked for each move, from the events, in the log's order.
 	moved []string
 }
 
@@ -152,10 +154,10 @@ func (h *changeHistory) add(client int, op changeOp, call time.Time, out changeA
 	h.ops[about] = append(h.ops[about], porcupine.Operation{ClientId: client, Input: op, Call: call.UnixNano(), Output: out, Return: end})
 }
 
-// run has a storm with clients in it, and then looks at what there is.
+// run injects a storm of faults while clients work, and then reads the final state.
 func (h *changeHistory) run(d time.Duration) {
 	r := h.r
-	time.Sleep(10 * time.Second) // what the storm before had not ended is decided now
+	time.Sleep(10 * time.Second) // let operations left over from the previous storm settle
 	h.began = h.look()
 	h.since = r.eventsSeen()
 	begin := time.Now()
@@ -187,7 +189,7 @@ func (h *changeHistory) run(d time.Duration) {
 	})
 }
 
-// look reads what there is while nothing is asked.
+// look reads the current state while no request is in progress.
 func (h *changeHistory) look() defined {
 	var d defined
 	h.r.await(30*time.Second, "the first look is confirmed", func() bool {
@@ -262,7 +264,7 @@ func (r *rig) eventsSeen() uint64 {
 
 const movedBy = ": asked by "
 
-// movesSince are those who had g1 moved, in the log's order.
+// movesSince returns the users who moved g1, in the log's order.
 func (r *rig) movesSince(since uint64) []string {
 	list, err := movesOf(r.anyAgent(), since)
 	must(r.t, err)
@@ -288,7 +290,7 @@ func firstWord(s string) string {
 	return word
 }
 
-// definedAt is the definition and what is staged as one agent has it, read at once.
+// definedAt returns a consistent view of one agent's definition and staged changes.
 func definedAt(a *agent.Agent) (defined, error) {
 	for {
 		live, err1 := ask(context.Background(), a, api.CallDefinition, operator, api.DefinitionQuery{})
@@ -297,7 +299,7 @@ func definedAt(a *agent.Agent) (defined, error) {
 			return defined{}, err
 		}
 		if live.Version != staged.Version || live.StagedVersion != staged.StagedVersion {
-			continue // a change came between
+			continue // a change came in between
 		}
 		d := defined{version: live.Version, stagedVersion: live.StagedVersion, text: live.YAML}
 		if staged.Staged {
@@ -307,13 +309,13 @@ func definedAt(a *agent.Agent) (defined, error) {
 	}
 }
 
-// A changeClient is an administrator at a machine, who uses clmgr: what it asks again, and when it gives up, is as there.
+// A changeClient is an administrator who uses clmgr on a machine. It retries and gives up as clmgr does.
 type changeClient struct {
 	h     *changeHistory
 	id    int
 	node  string
 	rng   *rand.Rand
-	hasty bool // does not ask again
+	hasty bool // does not retry
 }
 
 func (c *changeClient) run() {
@@ -351,7 +353,7 @@ func (c *changeClient) over() bool {
 	}
 }
 
-// call calls the present agent, and no longer than that one lives.
+// call calls the current agent, and gives up when that agent dies.
 func (c *changeClient) call(limit time.Duration, f func(context.Context, *agent.Agent) error) error {
 	p := c.h.r.machines[c.node].process()
 	if p == nil {
@@ -364,7 +366,7 @@ func (c *changeClient) call(limit time.Duration, f func(context.Context, *agent.
 	select {
 	case err := <-got:
 		if p.ended.Load() {
-			return errEnded // what a killed daemon still says reaches nobody
+			return errEnded // a killed daemon's answer reaches nobody
 		}
 		return err
 	case <-p.ctx.Done():
@@ -374,7 +376,8 @@ func (c *changeClient) call(limit time.Duration, f func(context.Context, *agent.
 	}
 }
 
-// write sends a change as clmgr does: again with the same id while it may help. unknown: it may have been done.
+// write sends a change as clmgr does, retrying with the same id while that may help. The outcome unknown means that it
+// may have been done.
 func (c *changeClient) write(f func(context.Context, *agent.Agent) (api.Reply, error)) (r api.Reply, end string) {
 	unknown := false
 	patience := time.Duration(c.rng.IntN(8)) * time.Second
@@ -421,7 +424,7 @@ func (c *changeClient) write(f func(context.Context, *agent.Agent) (api.Reply, e
 	}
 }
 
-// refusal tells a change that came too late from one that cannot be.
+// refusal distinguishes a change that came too late from an invalid one.
 func refusal(why string) string {
 	for _, late := range []string{"in the meantime", "changes are staged since", "nothing is staged", "meanwhile"} {
 		if strings.Contains(why, late) {
@@ -466,12 +469,13 @@ func (c *changeClient) edit(stage bool) {
 
 func (c *changeClient) ended(op changeOp, call time.Time, r api.Reply, end string) {
 	c.h.count(op.kind + " " + end)
-	if end != "none" && end != "refused" { // nothing was done, it is said; the reads find it out if that is a lie
+	if end != "none" && end != "refused" { // reported as not done; the reads detect it if that is false
 		c.h.add(c.id, op, call, changeAnswer{end: end, defined: defined{version: r.DefinitionVersion}})
 	}
 }
 
-// changed makes one of the changes that an administrator makes: an attribute, a resource group that comes or goes, an address.
+// changed makes a typical administrator's change: to an attribute, to an address, or by adding or removing a resource
+// group.
 func (c *changeClient) changed(text string, serial int) (string, error) {
 	d, err := config.DecodeCluster("test.yaml", []byte(text))
 	if err != nil {
@@ -495,7 +499,7 @@ func (c *changeClient) changed(text string, serial int) (string, error) {
 	return string(b), err
 }
 
-// staged syncs or undoes what this machine knows to be staged.
+// staged syncs or undoes the staged changes that this machine knows of.
 func (c *changeClient) staged(kind string) {
 	serial := c.h.next()
 	now, err := c.local()
@@ -521,9 +525,9 @@ func (c *changeClient) local() (d defined, err error) {
 	return d, err
 }
 
-// read looks at the definition. One that is not confirmed may be older: as of any moment of the history before.
+// read reads the definition. An unconfirmed read may be stale, and reflect any earlier moment of the history.
 func (c *changeClient) read(confirmed bool) bool {
-	time.Sleep(time.Millisecond) // as there
+	time.Sleep(time.Millisecond) // so that fake time advances
 	call := time.Now()
 	var d defined
 	err := c.call(10*time.Second, func(ctx context.Context, a *agent.Agent) error {
@@ -572,9 +576,9 @@ func (c *changeClient) suspend() {
 	c.ended(changeOp{kind: kind}, call, reply, end)
 }
 
-// readGroups has it confirmed who had g1 moved, and whether g2 is suspended.
+// readGroups makes a confirmed read of who moved g1 and whether g2 is suspended.
 func (c *changeClient) readGroups() bool {
-	time.Sleep(time.Millisecond) // time stands still while nobody waits: what comes now comes after all that has ended
+	time.Sleep(time.Millisecond) // fake time advances only during waits: order this after all finished calls
 	call := time.Now()
 	var moves []string
 	var suspended bool
@@ -603,7 +607,7 @@ func (c *changeClient) readGroups() bool {
 	return true
 }
 
-// judge has each part of the history judged.
+// judge checks each part of the history.
 func (h *changeHistory) judge() {
 	h.r.t.Helper()
 	h.settleMoves()
@@ -630,8 +634,9 @@ func judgeChanges(ops []porcupine.Operation, began defined, name string) (path, 
 	return path, string(result)
 }
 
-// settleMoves uses what the history of events says at the end: a move whose end nobody knows and that left no event was not done; one that was
-// acknowledged and left none found the group where it was to be (two asked for the same at once).
+// settleMoves resolves moves from the final event history. A move with an unknown outcome that left no event was not
+// done. An acknowledged move that left no event found the group already at its target (two clients asked for the same
+// move at once).
 func (h *changeHistory) settleMoves() {
 	ops := h.ops["g1"][:0]
 	for _, o := range h.ops["g1"] {
@@ -648,7 +653,7 @@ func (h *changeHistory) settleMoves() {
 	h.ops["g1"] = ops
 }
 
-// changeModel is a definition with what is staged, and two groups, in a few lines that know nothing of ours.
+// changeModel is a small, independent model of a definition, its staged changes, and two groups.
 func changeModel(began defined) porcupine.Model {
 	type model struct {
 		defined
@@ -660,7 +665,7 @@ func changeModel(began defined) porcupine.Model {
 		Step: func(before, input, output any) (bool, any) {
 			s, op, out := before.(model), input.(changeOp), output.(changeAnswer)
 			unknown := out.end == "unknown"
-			can := false // it is taken
+			can := false // whether the change is accepted
 			next := s
 			switch op.kind {
 			case "read":
@@ -701,9 +706,9 @@ func changeModel(began defined) porcupine.Model {
 			}
 			switch {
 			case out.end == "done" && op.kind == "set" && out.version != next.version, out.end == "done" && out.version < next.version:
-				return false, s // it says that another version is active
+				return false, s // it reports that another version is active
 			case unknown && !can:
-				return true, s // what is unknown, and was not done, comes after all else
+				return true, s // an unknown operation that was not done is ordered last
 			case out.end == "conflict":
 				return !can, s
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// What a change of the definition is said to move moves, and what it is not said to move stays.
+// A change of the definition moves exactly the groups that its plan says will move.
 func TestThePlanOfAChangeTellsWhatMoves(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2 n3", "g2 n2 n3 n1"}}, func(r *rig) {
 		r.settle(time.Minute)
@@ -40,7 +40,7 @@ func TestThePlanOfAChangeTellsWhatMoves(t *testing.T) {
 			if err != nil || reply.Refused != "" {
 				r.fatal("%v %s", err, reply.Refused)
 			}
-			time.Sleep(5 * time.Second) // of the bubble: whoever moves has begun
+			time.Sleep(5 * time.Second) // fake time; any move has started by then
 			r.settle(time.Minute)
 			return plan
 		}

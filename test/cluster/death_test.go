@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent"
 )
 
-// An ender lets an agent reset its machine without the deadman, as the system's own means do.
+// An ender lets an agent reset its machine without the deadman, as the operating system's own tools can.
 type ender struct {
 	agent.Deadman
 	m *machine
@@ -18,9 +18,10 @@ func (e *ender) ResetNode(string) error {
 	return nil
 }
 
-// A2: the deadman of a node that is cut off dies, and with it whatever held its watchdog's descriptor: that pets once more. The next deadman opens the
-// watchdog, knows nothing of what runs here, and pets freely; or none comes. The release of the node's group takes longer than its lease. The others
-// know nothing of all this, and take the group over when its lease has certainly run out.
+// A2: the deadman of a cut-off node dies together with the process that held its watchdog's descriptor, which pets the
+// watchdog once more. Either the next deadman opens the watchdog and pets freely, unaware of what runs here, or no
+// deadman follows. Releasing the node's group takes longer than its lease. The other nodes know none of this, and take
+// the group over when its lease has certainly run out.
 func TestA2DeadmanAndHolderDieTogether(t *testing.T) {
 	for name, comes := range map[string]bool{"a new deadman comes": true, "none comes": false} {
 		for _, profile := range []string{"default", "fast", "careful"} {
@@ -31,7 +32,7 @@ func TestA2DeadmanAndHolderDieTogether(t *testing.T) {
 					v := r.holder("g1")
 					m := r.machines[v]
 					held := make(chan struct{})
-					r.snag(&snag{node: v, op: "stop", gate: held}, 0) // what runs there goes on running
+					r.snag(&snag{node: v, op: "stop", gate: held}, 0) // its resources keep running
 					r.lan.Isolate(v)
 					time.Sleep(r.params.Hard * 4 / 5)
 					m.mu.Lock()

@@ -8,14 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// extends begins to extend the file system of a group, from the given node.
+// extends starts extending the file system of a group, from the given node.
 func (r *rig) extends(from, group, id string) {
 	r.t.Helper()
 	_, err := ask(r.t.Context(), r.machines[from].agent(), api.CallRemote, operator, api.RemoteRequest{ID: id, Storage: &api.StorageChange{FileSystem: group + "_fs", Bytes: 1 << 30, More: true}})
 	must(r.t, err)
 }
 
-// extended waits for the end of it.
+// extended waits for the extension to finish.
 func (r *rig) extended(from, id string, limit time.Duration) api.RemoteResult {
 	r.t.Helper()
 	var op api.RemoteOperation
@@ -28,7 +28,8 @@ func (r *rig) extended(from, id string, limit time.Duration) api.RemoteResult {
 	return op.Nodes[0]
 }
 
-// A file system is extended on the node that has it, whoever asks, and while nothing else is done with the group.
+// A file system is extended on the node that holds it, whichever node is asked, and only while no other operation runs
+// on the group.
 func TestExtension(t *testing.T) {
 	inBubble(t, options{seed: 971}, func(r *rig) {
 		r.extends("n2", "g1", "extend-0000000001")
@@ -46,8 +47,8 @@ func TestExtension(t *testing.T) {
 	})
 }
 
-// An extension that does not end holds up nothing: a move of the group breaks it off, and no command of it is at work when the next node starts
-// the group. The ledger would note one that is.
+// An extension that hangs blocks nothing. A move of the group aborts it, and none of its commands is still running when
+// the next node starts the group. The ledger would detect one.
 func TestAnExtensionGivesWayToAMove(t *testing.T) {
 	inBubble(t, options{seed: 972}, func(r *rig) {
 		r.snag(&snag{node: "n1", op: "extend", delay: time.Hour}, 1)
@@ -62,7 +63,8 @@ func TestAnExtensionGivesWayToAMove(t *testing.T) {
 	})
 }
 
-// The node that extends is cut off: it ends with the command in it, and the group goes on elsewhere.
+// A node is cut off while it extends a file system. It is reset with the command still running, and the group continues
+// elsewhere.
 func TestANodeThatExtendsIsCutOff(t *testing.T) {
 	inBubble(t, options{seed: 973, fence: true}, func(r *rig) {
 		r.snag(&snag{node: "n1", op: "extend", delay: time.Hour}, 1)

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// The published bounds, in fake time: what the machine's own slowness adds is not in them.
+// The published bounds, in fake time. They exclude any delay from a slow machine.
 const (
 	boundFenced = 3 * time.Second
 	boundHang   = 6 * time.Second // with a fence device, and the power still on
@@ -25,7 +25,7 @@ const (
 	boundMove   = 300 * time.Millisecond
 )
 
-// victim is the leader, or the first machine that is not.
+// victim returns the leader, or the first machine that is not the leader.
 func (r *rig) victim(leader bool) string {
 	l := r.awaitLeader(5 * time.Second)
 	if leader {
@@ -41,7 +41,7 @@ func who(leader bool) string {
 	return "another node"
 }
 
-// A crash is survived within the bound, whoever it is, with a fence device and without.
+// The cluster survives a crash of any node within the bound, with and without a fence device.
 func TestCrash(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -73,7 +73,7 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// settledBut reports whether all groups are online somewhere, one machine being away.
+// settledBut reports whether all groups are online somewhere while one machine is down.
 func (r *rig) settledBut(string) func() bool {
 	return func() bool {
 		for g := range r.groups {
@@ -86,7 +86,7 @@ func (r *rig) settledBut(string) func() bool {
 	}
 }
 
-// spread brings every group home, so that each machine has something to lose.
+// spread moves every group to its home node, so that each machine has something to lose.
 func (r *rig) spread() {
 	r.t.Helper()
 	for _, g := range r.options.groups {
@@ -145,7 +145,7 @@ func TestAgentRestart(t *testing.T) {
 	})
 }
 
-// An agent that does not come back: its deadman ends the machine in time, and the groups go on elsewhere.
+// If an agent does not come back, its deadman resets the machine in time, and the groups continue elsewhere.
 func TestAgentStaysAway(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		for i := range 2 {
@@ -161,7 +161,7 @@ func TestAgentStaysAway(t *testing.T) {
 	})
 }
 
-// All machines fail at once, and boot again in any order: everything is served again, at home.
+// All machines fail at once and reboot in any order. Every group is served again on its home node.
 func TestAllCrash(t *testing.T) {
 	inBubble(t, options{seed: 3}, func(r *rig) {
 		for range 3 {
@@ -179,7 +179,8 @@ func TestAllCrash(t *testing.T) {
 	})
 }
 
-// A cold start of all at once serves its first group within the bound: every node's boot is its own proof.
+// A simultaneous cold start of all nodes serves its first group within the bound, because every node's boot is its own
+// proof.
 func TestColdStart(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		for _, n := range r.names {
@@ -199,7 +200,8 @@ func TestColdStart(t *testing.T) {
 	})
 }
 
-// Two machines of three come back after all have failed: what the log shows on the third starts only after its lease.
+// Two of three machines come back after all have failed. Groups that the log shows on the third start only after its
+// lease has run out.
 func TestColdStartWithoutOne(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		for _, n := range r.names {
@@ -213,7 +215,8 @@ func TestColdStartWithoutOne(t *testing.T) {
 	})
 }
 
-// The operator's moves meet failures: each is done, or refused, or ends with its node; nothing is left behind.
+// Failures occur during the operator's moves. Each move completes, is refused, or ends with its node, and nothing is
+// left behind.
 func TestMovesDuringFailures(t *testing.T) {
 	inBubble(t, options{fence: true, seed: 5}, func(r *rig) {
 		for i := range 6 {
@@ -243,8 +246,8 @@ func TestMovesDuringFailures(t *testing.T) {
 	})
 }
 
-// The timings change under running groups, and the node that holds one is stopped at any moment of the change: what its deadman
-// does and what the log says of it never part in the unsafe direction.
+// The timings change while groups run, and a node that holds a group is stopped at any moment of the change. Its
+// deadman's behaviour and the log's record of it never diverge in the unsafe direction.
 func TestTimingsChange(t *testing.T) {
 	for _, c := range [][2]string{{"default", "fast"}, {"fast", "default"}, {"fast", "careful"}} {
 		t.Run(c[0]+" to "+c[1], func(t *testing.T) {
@@ -262,7 +265,7 @@ func TestTimingsChange(t *testing.T) {
 					time.Sleep(time.Duration(r.random(1500)) * time.Millisecond)
 					v := r.victim(i%2 == 0)
 					r.machines[v].freeze(i%3 == 0)
-					// Until the device has answered a new timeout, the log allows for one that is rounded up by a minute.
+					// Until the device has confirmed a new timeout, the log allows for it to be rounded up by a minute.
 					r.await(2*time.Minute+3*slow.Watchdog, "the survivors serve everything ("+from+" to "+to+")", r.settledBut(v))
 					r.ends(v, 3*slow.Watchdog)
 					r.recover(60 * time.Second)
@@ -273,8 +276,8 @@ func TestTimingsChange(t *testing.T) {
 	}
 }
 
-// A definition with an application that a node of its group could never run is refused, whichever node is told: all are asked. A node
-// that is down refuses nothing.
+// A definition is refused if a node of a group could never run one of its applications. All nodes are asked, whichever
+// receives the request. A node that is down refuses nothing.
 func TestUnfitApplicationIsRefusedByTheNodeThatHasItsAgent(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		set := func(on string) error {
@@ -300,9 +303,9 @@ func TestUnfitApplicationIsRefusedByTheNodeThatHasItsAgent(t *testing.T) {
 	})
 }
 
-// What changes on a node while the leader dies is told by the next leader, once.
+// A change that happens on a node while the leader dies is reported once by the next leader.
 func TestDriftIsSeenAcrossAChangeOfLeaders(t *testing.T) {
-	var changed sync.Map // node -> its start script is another one
+	var changed sync.Map // node -> its start script has changed
 	look := func(f *verify.Facts) {
 		digest := "aa"
 		if _, other := changed.Load(f.Node); other {
@@ -312,7 +315,7 @@ func TestDriftIsSeenAcrossAChangeOfLeaders(t *testing.T) {
 			"/opt/stop": {Exists: true, Kind: "file", Mode: 0o755, Size: 10, Digest: "cc", Script: "/bin/sh", Runner: true}}
 	}
 	inBubbleWith(t, options{settings: "  verification_interval: 10s\n"}, func(r *rig) { r.facts = look }, func(r *rig) {
-		time.Sleep(time.Minute) // the leader has looked
+		time.Sleep(time.Minute) // the leader has run its check
 		told := func() map[string]int {
 			h, err := r.anyAgent().Events(0, 1000)
 			must(t, err)
@@ -338,8 +341,8 @@ func TestDriftIsSeenAcrossAChangeOfLeaders(t *testing.T) {
 	})
 }
 
-// A release that fails is an error, and nothing starts elsewhere; the node looks now and then whether the group has stopped after
-// all, and the operator's word tries again.
+// A failed release is an error, and nothing starts elsewhere. The node periodically checks whether the group has
+// stopped after all, and the operator can order a retry.
 func TestReleaseFails(t *testing.T) {
 	inBubble(t, options{seed: 37}, func(r *rig) {
 		remove := r.snag(&snag{node: "n1", op: "stop", resource: "g1_fs", err: errors.New("target is busy")}, 0)
@@ -359,7 +362,8 @@ func TestReleaseFails(t *testing.T) {
 	})
 }
 
-// A group without resources is there to be a parent or a member of a set. The death of the daemon touches neither it nor its child.
+// A group without resources serves as a parent or a member of a set. The death of the daemon affects neither it nor its
+// child.
 func TestAnEmptyGroupOutlivesTheDaemon(t *testing.T) {
 	inBubble(t, options{seed: 39}, func(r *rig) {
 		_, err := r.edit(func(d *cluster.Definition) {
@@ -383,8 +387,9 @@ func TestAnEmptyGroupOutlivesTheDaemon(t *testing.T) {
 	})
 }
 
-// A machine is patched with its groups left running: its daemon is away for longer than any lease, and the cluster takes the node for dead.
-// The groups run on all the time, nobody else starts them, and the node has them again when its services start.
+// A machine is patched with its groups left running. Its daemon is down for longer than any lease, and the cluster
+// considers the node dead. The groups keep running throughout, no other node starts them, and the node manages them
+// again when its services start.
 func TestUnmanagedGroupsOutliveTheDaemon(t *testing.T) {
 	for name, away := range map[string]func(m *machine){
 		"frozen": func(m *machine) { m.freeze(false); time.Sleep(time.Minute); m.thaw() },

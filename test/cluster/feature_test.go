@@ -22,10 +22,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// realFeatures is the list of cmd/clstrmgrd. A daemon that lacks one does not start, because its calls have no answer.
+// realFeatures is the list from cmd/clstrmgrd. A daemon that lacks one does not start, because that feature's calls
+// would have no handler.
 var realFeatures = []feature.Feature{notices.Feature{}, backup.Feature{}, update.Feature{}, rebuild.Feature{}}
 
-// features returns what the daemon of a node runs.
+// features returns the features that a node's daemon runs.
 func (r *rig) features(node string) []feature.Feature {
 	if r.options.features != nil {
 		return r.options.features(node)
@@ -33,7 +34,7 @@ func (r *rig) features(node string) []feature.Feature {
 	return realFeatures
 }
 
-// traps plant panics in the real features. They replace the runner with a stand-in that runs nothing, and make the
+// traps plant panics in the real features. They replace the runner with a fake that runs nothing, and make the
 // features' calls to the core panic on demand.
 type traps struct {
 	mu        sync.Mutex
@@ -53,7 +54,7 @@ func (t *traps) features(node string) (out []feature.Feature) {
 	return out
 }
 
-// arm makes the next visit of the place panic.
+// arm makes the next call at the given place panic.
 func (t *traps) arm(node, name, place string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -131,7 +132,7 @@ func show[A any](r *rig, node string, call api.TypedCall[api.Nothing, A]) (A, er
 	return ask(context.Background(), r.machines[node].agent(), call, operator, api.Nothing{})
 }
 
-// featureErrors asks each feature of a node one question, and returns the errors by feature.
+// featureErrors sends one query to each feature of a node, and returns the errors by feature.
 func (r *rig) featureErrors(node string) map[string]error {
 	errs := map[string]error{}
 	_, errs["backup"] = show(r, node, api.CallBackups)
@@ -212,7 +213,7 @@ func TestPanicStopsOnlyItsFeature(t *testing.T) {
 		{"backup", "call from another node", false, func(r *rig, traps *traps, leader string) string {
 			node := r.others(leader)[0]
 			traps.arm(node, "backup", "CheckScript")
-			_, _ = r.edit(func(d *cluster.Definition) { // refused, because the stand-in runner cannot look at a store
+			_, _ = r.edit(func(d *cluster.Definition) { // refused, because the fake runner cannot check a store
 				d.Stores = []cluster.Store{{Name: "vault", Directory: "/backup"}}
 				d.Backups = []cluster.Backup{{Name: "system", Store: "vault", Before: "/pause"}}
 			})
@@ -250,7 +251,7 @@ func TestPanicStopsOnlyItsFeature(t *testing.T) {
 				if r.exits.Load() != 0 || !r.machines[node].isOn() || !c.restarts && r.leader() != leader {
 					r.fatal("%d daemons have exited, and %s leads after %s", r.exits.Load(), r.leader(), leader)
 				}
-				// The core still takes the requests that pass through a feature's checks.
+				// The core still accepts the requests that pass through a feature's checks.
 				r.do(api.Request{Op: api.OpStart})
 				_, err := r.edit(func(d *cluster.Definition) { d.Settings.MaxEventTime += time.Second })
 				must(r.t, err)
@@ -286,7 +287,7 @@ func TestStoppedUpdateKeepsNodeOutOfServiceAndContinuesAfterRestart(t *testing.T
 
 		tries, err := filepath.Glob(filepath.Join(r.machines[updated].dir, "state", "update", "*"))
 		must(r.t, err)
-		must(r.t, os.WriteFile(filepath.Join(tries[0], "status"), []byte("0"), 0o600)) // the program ends
+		must(r.t, os.WriteFile(filepath.Join(tries[0], "status"), []byte("0"), 0o600)) // the program exits
 		time.Sleep(time.Minute)
 		if r.allUp() || len(traps.ran()) != 1 {
 			r.fatal("the stopped update went on: %v", traps.ran())

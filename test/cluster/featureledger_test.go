@@ -69,7 +69,7 @@ func TestLedgerSavesSharesAndGathers(t *testing.T) {
 					r.fatal("a follower reads %+v, %v", got, err)
 				}
 
-				// Node a lives but does not answer, and b has a newer copy.
+				// Node a is up but does not answer, and b has a newer copy.
 				of(a).member.Fail(os.ErrInvalid)
 				if err := own.ledger.Publish(ctx); strict != (err != nil) || strict && !strings.Contains(err.Error(), "node "+a) {
 					r.fatal("publishing without %s: %v", a, err)
@@ -80,7 +80,7 @@ func TestLedgerSavesSharesAndGathers(t *testing.T) {
 					r.fatal("gathering without %s: may act %v, with %d", a, mayAct, own.value.Load())
 				}
 
-				// It comes back with its file, and is asked again in the same term. After that, nobody is.
+				// It comes back with its file, and is asked again in the same term. After that, no node is asked.
 				must(t, os.WriteFile(file(a), []byte("4"), 0o600))
 				r.restartGracefully(a)
 				r.await(time.Minute, "the late copy arrives", func() bool { return own.ledger.Gather(ctx, term) && own.value.Load() == 4 })
@@ -94,7 +94,7 @@ func TestLedgerSavesSharesAndGathers(t *testing.T) {
 				r.restartGracefully(a)
 				r.await(time.Minute, "the file is repaired", func() bool { return own.ledger.Publish(ctx) == nil && stored(a) == "4" })
 
-				// A dead node holds nobody up, and the next leader has the newest copy.
+				// A dead node blocks nothing, and the next leader has the newest copy.
 				r.machines[leader].crash()
 				r.await(time.Minute, "the others serve everything", r.settledBut(leader))
 				next := of(r.awaitLeader(time.Minute))

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A fence order that takes long is called off when the node that it is meant for has come back by itself: the new boot is not shot,
-// and what the old one held is freed by the boot's own proof.
+// A slow fence order is cancelled when its target has come back by itself. The new boot is not fenced, and the groups
+// of the old one are freed by the boot's own proof.
 func TestSlowFenceSparesTheNewBoot(t *testing.T) {
 	for _, at := range []time.Duration{1700 * time.Millisecond, 3 * time.Second, 5 * time.Second, 8 * time.Second} {
 		t.Run(at.String(), func(t *testing.T) {
@@ -33,7 +33,8 @@ func TestSlowFenceSparesTheNewBoot(t *testing.T) {
 	}
 }
 
-// A node that was cut off and comes back as it was, while a slow order against it is under way, is not shot either.
+// A node that was cut off and reconnects without a reboot, while a slow order against it is under way, is not fenced
+// either.
 func TestSlowFenceSparesTheNodeThatIsHeardAgain(t *testing.T) {
 	inBubbleWith(t, options{fence: true, seed: 302}, func(r *rig) { r.fenceTime = 9 * time.Second }, func(r *rig) {
 		v := r.others(r.leader())[0]
@@ -48,8 +49,8 @@ func TestSlowFenceSparesTheNodeThatIsHeardAgain(t *testing.T) {
 	})
 }
 
-// The leader that ordered the shot dies, and the node is back when the next one is elected: what the log says of its silence is the
-// old leader's word. The new one does not shoot what it has just heard itself.
+// The leader that ordered the fence dies, and the node is back when the next leader is elected. The log's record of its
+// silence comes from the old leader. The new leader does not fence a node that it has just heard from.
 func TestFenceAfterAnElectionSparesTheNewBoot(t *testing.T) {
 	var first atomic.Value
 	inBubbleWith(t, options{fence: true, seed: 303}, func(r *rig) {
@@ -80,7 +81,7 @@ func TestFenceAfterAnElectionSparesTheNewBoot(t *testing.T) {
 	})
 }
 
-// A node that says its hello and dies before it is introduced is fenced after all.
+// A node that sends its hello and dies before it is introduced is still fenced.
 func TestFenceOfANodeThatDiesAfterItsHello(t *testing.T) {
 	inBubble(t, options{fence: true, seed: 304}, func(r *rig) {
 		r.fenceBroken.Store(true)
@@ -90,7 +91,7 @@ func TestFenceOfANodeThatDiesAfterItsHello(t *testing.T) {
 		defer close(gate)
 		m.crash()
 		time.Sleep(1800 * time.Millisecond)
-		r.snag(&snag{node: v, op: "probe", gate: gate}, 0) // it never gets to its introduction
+		r.snag(&snag{node: v, op: "probe", gate: gate}, 0) // it never reaches its introduction
 		m.boot()
 		time.Sleep(time.Second)
 		m.crash()
@@ -122,7 +123,7 @@ func (s *supplies) hand(device, node string) (string, error) {
 	return device + " says that " + node + " is off", nil
 }
 
-// Levels: the first is tried, then the two devices of the second together. One supply that is off is no proof.
+// The first level is tried, then the two devices of the second together. Switching off only one supply is not a proof.
 func TestFenceLevels(t *testing.T) {
 	const devices = `fence_devices:
   - {name: pdu1, agent: /opt/fence, nodes: [n1, n2, n3], levels: [2]}
@@ -134,7 +135,7 @@ func TestFenceLevels(t *testing.T) {
 			inBubbleWith(t, options{seed: 305, more: devices}, func(r *rig) { s.r, r.fenceHand = r, s.hand }, func(r *rig) {
 				v := r.others(r.leader())[0]
 				r.lan.Isolate(v)
-				time.Sleep(8 * time.Second) // the tolerance, and some more
+				time.Sleep(8 * time.Second) // a little longer than the tolerance
 				s.mu.Lock()
 				calls := strings.Join(s.calls, " ")
 				s.mu.Unlock()
@@ -163,7 +164,7 @@ func TestFenceLevels(t *testing.T) {
 	}
 }
 
-// deathOf is the newest sentence of the history about the node's death.
+// deathOf returns the newest message in the history about the node's death.
 func (r *rig) deathOf(node string) string {
 	h, err := r.anyAgent().Events(0, 1000)
 	must(r.t, err)
@@ -176,14 +177,14 @@ func (r *rig) deathOf(node string) string {
 	return text
 }
 
-// reservations are a device for each node that takes its disks from it.
+// reservations defines a device for each node that fences it from its disks.
 const reservations = `fence_devices:
   - {name: pr1, agent: /opt/fence_scsi, nodes: [n1], storage: true}
   - {name: pr2, agent: /opt/fence_scsi, nodes: [n2], storage: true}
   - {name: pr3, agent: /opt/fence_scsi, nodes: [n3], storage: true}`
 
-// Each node registers with its disks before it starts anything. A silent node's disks are taken from it when its lease has run out, and only
-// then do its groups start elsewhere; when it is back it registers again.
+// Each node registers with its disks before it starts anything. A silent node is fenced from its disks when its lease
+// has run out, and only then do its groups start elsewhere. It registers again when it comes back.
 func TestDisksAreTakenFromASilentNode(t *testing.T) {
 	inBubble(t, options{seed: 306, more: reservations}, func(r *rig) {
 		for _, n := range r.names {
@@ -211,7 +212,8 @@ func TestDisksAreTakenFromASilentNode(t *testing.T) {
 	})
 }
 
-// A daemon that is started again under its groups does not register, and they run on; a node that cannot register takes no group.
+// A daemon that restarts while its groups run does not register, and they keep running. A node that cannot register
+// takes no group.
 func TestRegistrationUnderRunningGroups(t *testing.T) {
 	inBubble(t, options{seed: 307, more: reservations}, func(r *rig) {
 		v, other := r.others(r.leader())[0], "g"+r.leader()[1:]
@@ -238,8 +240,8 @@ func TestRegistrationUnderRunningGroups(t *testing.T) {
 	})
 }
 
-// Disks that have forgotten a node that lives, as an array does that keeps no registrations over a loss of power: nothing could be taken from
-// another by that node, and it could not write. This is told before it matters.
+// The disks lose the registration of a live node, as happens on an array that does not keep registrations across a
+// power loss. That node could neither fence another nor write. This is reported before it matters.
 func TestDisksThatForgetANode(t *testing.T) {
 	inBubble(t, options{seed: 309, more: strings.ReplaceAll(reservations, "}", ", check_interval: 10s}")}, func(r *rig) {
 		is := func(want string) func() bool {
@@ -258,7 +260,8 @@ func TestDisksThatForgetANode(t *testing.T) {
 	})
 }
 
-// A device that stops answering is told once, seen on every node, and so is its return. Nothing moves for it.
+// A device that stops answering is reported once and shown on every node, and so is its return. No group moves because
+// of it.
 func TestAFenceDeviceStopsAnswering(t *testing.T) {
 	const device = "fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [n1, n2, n3], timeout: 5s, check_interval: 10s}"
 	inBubble(t, options{seed: 308, more: device}, func(r *rig) {
@@ -291,11 +294,11 @@ func TestAFenceDeviceStopsAnswering(t *testing.T) {
 	})
 }
 
-// A node that hangs again and again is switched on three times, and then stays off. The rig's ledger checks all the
-// while that no group is held twice.
+// A node that hangs repeatedly is switched on three times, and then stays off. The rig's ledger checks throughout that
+// no group is held twice.
 func TestPowerOnIsBounded(t *testing.T) {
 	const device = "fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [n1, n2, n3], power_on: true}"
-	for _, took := range []time.Duration{100 * time.Millisecond, 15 * time.Second} { // the lease runs out before the second
+	for _, took := range []time.Duration{100 * time.Millisecond, 15 * time.Second} { // the lease runs out before the longer delay
 		t.Run(fmt.Sprintf("the switch takes %v", took), func(t *testing.T) {
 			inBubbleWith(t, options{seed: 311, more: device}, func(r *rig) { r.fenceTime = took }, func(r *rig) {
 				v := r.others(r.leader())[0]

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/aixkernel"
 )
 
-// A cluster forms, takes snapshots, and its nodes come back, where the kernel flushes no directory, as on AIX: neither our own code nor a library
-// takes that for a failure.
+// A cluster forms, takes snapshots and restarts its nodes on a kernel that cannot flush directories, as on AIX. Neither
+// our own code nor a library treats that as a failure.
 func TestAClusterWhereNoDirectoryIsFlushed(t *testing.T) {
 	aixkernel.Run(t, func(t *testing.T) {
 		inBubble(t, options{snapshots: true, volume: true}, func(r *rig) {

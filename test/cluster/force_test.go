@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// forceOn gives the operator's word on one machine.
+// forceOn sends the operator's confirmation to one machine.
 func (r *rig) forceOn(node string, q api.Recover) (api.Reply, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -30,7 +30,7 @@ func (r *rig) mustForceOn(node string, q api.Recover) {
 	}
 }
 
-// refusesForce wants a refusal that says so, and that has changed nothing.
+// refusesForce expects a refusal with the given reason, and checks that nothing has changed.
 func (r *rig) refusesForce(node, why string, q api.Recover) {
 	r.t.Helper()
 	before := r.machines[node].agent().Status().Cluster
@@ -58,7 +58,7 @@ func armed(s api.Status, node string) bool {
 	return n != nil && (n.Lease == nil || n.Lease.Armed)
 }
 
-// rejoin lets a machine that was left behind come back as an operator brings it back.
+// rejoin brings back a machine that was left behind, as an operator would.
 func (r *rig) rejoin(on string, names ...string) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
@@ -77,8 +77,9 @@ func (r *rig) rejoin(on string, names ...string) {
 	}
 }
 
-// A12: two of three are lost for good, one by one all that can be wrong with the operator's word is refused, and the right word brings the
-// service back on the third. The dead come back, both at once and with their old majority, and take no part until they join again.
+// A12: two of three nodes are lost for good. Each kind of wrong confirmation by the operator is refused, and the right
+// one brings the service back on the third node. The dead nodes return together with their old majority, and do not
+// participate until they rejoin.
 func TestA12ForcedConfiguration(t *testing.T) {
 	inBubble(t, options{seed: 1201, settings: "  settling_time: 0s\n"}, func(r *rig) {
 		r.refusesForce("n1", "leads", api.Recover{Dead: []string{"n2", "n3"}})
@@ -94,7 +95,7 @@ func TestA12ForcedConfiguration(t *testing.T) {
 		r.refusesForce("n1", "majority", api.Recover{Dead: []string{"n2"}})
 		r.refusesForce("n1", "no repository", api.Recover{Dead: []string{"n2", "n3"}, Lost: []string{"repo"}})
 
-		r.lan.Isolate("n2") // it lives, and with it a majority could be had
+		r.lan.Isolate("n2") // it is alive, and a majority could be formed with it
 		r.machines["n2"].boot()
 		time.Sleep(time.Second)
 		r.lan.Heal("n2")
@@ -125,14 +126,15 @@ func TestA12ForcedConfiguration(t *testing.T) {
 			return r.allUp() && s.Cluster.Quorum.Voters == 3
 		})
 		r.settle(30 * time.Second)
-		r.machines["n1"].crash() // the new epoch is a cluster like any other
+		r.machines["n1"].crash() // the new epoch behaves like any other cluster
 		r.await(40*time.Second, "the others serve without n1", r.settledBut("n1"))
 		r.recover(60 * time.Second)
 	})
 }
 
-// The old majority lives, out of this node's sight: the word about those that vote is wrong, but they hold nothing. What n4 holds, about which
-// no word was given, is not freed by any time; and when the networks are back all of the old epoch lets go before anything of it counts.
+// The old majority is alive but unreachable from this node. The operator's confirmation about the voters is wrong, but
+// they hold nothing. n4 was not named, so no amount of time frees its groups. When the networks are back, the whole old
+// epoch releases its groups before anything from it counts.
 func aliveBehindTheCut(t *testing.T, naive bool) {
 	o := options{seed: 1202, nodes: 4, groups: []string{"g1 n4 n1"}, settings: "  settling_time: 0s\n"}
 	inBubble(t, o, func(r *rig) {
@@ -147,7 +149,7 @@ func aliveBehindTheCut(t *testing.T, naive bool) {
 			time.Sleep(2 * time.Second)
 			r.mustForceOn("n1", api.Recover{Dead: []string{"n2", "n3"}})
 		}
-		time.Sleep(3 * r.expiry()) // whatever could be proven by time
+		time.Sleep(3 * r.expiry()) // long enough for any proof by time
 		if naive {
 			return // both hold g1 by now
 		}
@@ -169,10 +171,11 @@ func aliveBehindTheCut(t *testing.T, naive bool) {
 
 func TestA12OldMajorityLivesOutOfSight(t *testing.T) { aliveBehindTheCut(t, false) }
 
-// Without the epoch, which makes what the unnamed hold unknown and keeps the old members out, the new leader takes their leases for expired.
+// The epoch marks the groups of unnamed nodes as unknown and keeps the old members out. Without it, the new leader
+// treats their leases as expired.
 func TestA12NaiveForceIsCaught(t *testing.T) { aliveBehindTheCut(t, true) }
 
-// naiveForce does what raft's own means would do: the configuration is changed, and nobody is told.
+// naiveForce does what raft's own recovery would do: it changes the configuration and notifies nobody.
 func (r *rig) naiveForce(node string) {
 	r.t.Helper()
 	m := r.machines[node]
@@ -190,11 +193,12 @@ func (r *rig) naiveForce(node string) {
 	m.startAgent()
 }
 
-// Two nodes, and the volume is lost with one of them. A volume that can be read is no lost one; the right word brings the service back, the
-// old disk is of no use to anybody afterwards, and a new one is formatted when the other node is back.
+// One of two nodes is lost together with the volume. A readable volume cannot be declared lost. The right confirmation
+// brings the service back, nobody can use the old disk afterwards, and a new one is formatted when the other node is
+// back.
 func TestA12NodeAndVolumeLost(t *testing.T) {
 	inBubble(t, options{seed: 1203, nodes: 2}, func(r *rig) {
-		if r.host() != "n2" { // it goes with its host
+		if r.host() != "n2" { // the volume is lost with its host
 			t.Logf("the voter is on %s", r.host())
 		}
 		r.lost.Store("/dev/repo", true)
@@ -207,7 +211,7 @@ func TestA12NodeAndVolumeLost(t *testing.T) {
 		r.refusesForce("n1", "majority", api.Recover{Lost: []string{"repo"}})
 		r.mustForceOn("n1", api.Recover{Dead: []string{"n2"}, Lost: []string{"repo"}})
 		r.await(30*time.Second, "n1 serves everything", func() bool { return r.holder("g1") == "n1" && r.holder("g2") == "n1" })
-		r.lost.Delete("/dev/repo") // the old disk is found again, and the other node with it
+		r.lost.Delete("/dev/repo") // the old disk comes back, and so does the other node
 		r.machines["n2"].boot()
 		r.rejoin("n1", "n2")
 		r.await(60*time.Second, "n2 is back", r.allUp)
@@ -219,7 +223,8 @@ func TestA12NodeAndVolumeLost(t *testing.T) {
 	})
 }
 
-// Three nodes with a volume that has no vote: it is given up with the old configuration, once its voter has said that it has nothing newer.
+// With three nodes the volume has no vote. It is abandoned with the old configuration, once its voter has confirmed
+// that it has nothing newer.
 func TestA12VolumeWithoutAVote(t *testing.T) {
 	inBubble(t, options{seed: 1206, volume: true, settings: "  settling_time: 0s\n"}, func(r *rig) {
 		time.Sleep(3 * time.Second)
@@ -241,7 +246,7 @@ func TestA12VolumeWithoutAVote(t *testing.T) {
 	})
 }
 
-// The volume works: it is not lost, whatever is said, and its vote is the majority's.
+// A working volume is not treated as lost, whatever the operator says, and its vote makes the majority.
 func TestA12VolumeThatWorksIsNotLost(t *testing.T) {
 	inBubble(t, options{seed: 1204, nodes: 2}, func(r *rig) {
 		r.machines["n2"].crash()
@@ -261,8 +266,8 @@ func TestA12VolumeThatWorksIsNotLost(t *testing.T) {
 	})
 }
 
-// The daemon is killed while it forces the configuration: before the write nothing has happened, after it all has, whatever the file of the
-// epoch says; and a refusal of another kind leaves no trace.
+// The daemon is killed while it forces the configuration. Before the write nothing has happened, and after it
+// everything has, whatever the epoch file says. A refusal of another kind leaves no trace.
 func TestA12KilledWhileForcing(t *testing.T) {
 	inBubble(t, options{seed: 1205, settings: "  settling_time: 0s\n"}, func(r *rig) {
 		time.Sleep(2 * time.Second) // n1 has all of it in its log
@@ -278,7 +283,7 @@ func TestA12KilledWhileForcing(t *testing.T) {
 			b, err := os.ReadFile(file)
 			return err == nil && strings.TrimSpace(string(b)) == `{"format":1,"epoch":1}` && m.agent() != nil
 		})
-		m.crash() // it knows nothing but its log, of which nobody says what is committed
+		m.crash() // it has only its log, and nobody tells it what is committed
 		m.boot()
 		time.Sleep(3 * time.Second)
 		r.mustForceOn("n1", api.Recover{Dead: []string{"n2", "n3"}})
@@ -289,7 +294,8 @@ func TestA12KilledWhileForcing(t *testing.T) {
 			b, err := os.ReadFile(file)
 			return err == nil && strings.TrimSpace(string(b)) == `{"format":1,"epoch":2}`
 		})
-		// All nodes were down: it is a cold start, and g2 and g3 start on their home nodes only until the operator says otherwise.
+		// All nodes were down, so this is a cold start: g2 and g3 start only on their home nodes until the operator
+		// says otherwise.
 		r.await(30*time.Second, "n1 serves what is at home there", func() bool { return r.holder("g1") == "n1" })
 		for _, g := range []string{"g2", "g3"} {
 			ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
@@ -304,7 +310,7 @@ func TestA12KilledWhileForcing(t *testing.T) {
 		})
 		exits := r.exits.Load()
 		m.kill9()
-		must(t, os.Remove(file)) // the log knows better
+		must(t, os.Remove(file)) // the log takes precedence
 		m.startAgent()
 		r.await(20*time.Second, "it ends, and begins in its log's epoch", func() bool {
 			r.reconcile()
@@ -313,7 +319,7 @@ func TestA12KilledWhileForcing(t *testing.T) {
 		})
 		r.await(20*time.Second, "n1 leads again", func() bool { return m.agent() != nil && m.agent().Status().Cluster.Leader == "n1" })
 		m.kill9()
-		must(t, os.WriteFile(file, []byte(`{"epoch":`), 0o600)) // a file that is damaged is no epoch
+		must(t, os.WriteFile(file, []byte(`{"epoch":`), 0o600)) // a damaged file is not a valid epoch
 		m.startAgent()
 		time.Sleep(time.Second)
 		if a := m.agent(); a != nil && a.Status().Cluster.State != api.ClusterNotConfigured {

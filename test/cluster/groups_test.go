@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// After a power failure of all machines one group cannot be seen on the node that had it. The other one is served all the same; and the first as soon as
-// it is seen stopped, or when the operator gives his word.
+// After a power failure on all machines, one group cannot be probed on the node that had it. The other group is still
+// served. The first is served as soon as it is seen to be stopped, or when the operator confirms that.
 func TestOneGroupKeepsNoOther(t *testing.T) {
 	for name, end := range map[string]func(r *rig, remove func()){
 		"it is seen stopped": func(_ *rig, remove func()) { remove() },
@@ -49,7 +49,8 @@ func TestOneGroupKeepsNoOther(t *testing.T) {
 	}
 }
 
-// All machines boot, and the disk of a group comes 40 s later. Nobody has to say anything: the group is served soon after.
+// All machines boot, and a group's disk appears 40 s later. The group is served soon after, without any operator
+// action.
 func TestADiskThatComesLate(t *testing.T) {
 	inBubble(t, options{seed: 131}, func(r *rig) {
 		for _, n := range r.names {
@@ -68,8 +69,8 @@ func TestADiskThatComesLate(t *testing.T) {
 	})
 }
 
-// A boot mounts a file system of one group by itself, and it cannot be unmounted for minutes. The node takes part all the same, and the others of
-// its groups are served.
+// A boot automatically mounts a file system of one group, and it cannot be unmounted for minutes. The node still
+// participates, and its other groups are served.
 func TestABootWaitsForNoStop(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1", "g2 n1 n2 n3"}, seed: 132}, func(r *rig) {
 		r.machines["n1"].crash()

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 )
 
-// A hand is one process's executor of one kind: it takes its time, can be held up, and moves nothing once its process has ended.
+// A hand is a fake executor of one kind for one process. It takes time, can be blocked, and has no effect once its
+// process has exited.
 type hand struct {
 	inner executor.Executor
 	p     *process
@@ -36,7 +37,7 @@ func (h *hand) Validate(ctx context.Context, r executor.Resource) error {
 	return h.inner.Validate(ctx, r)
 }
 
-// Fit refuses by a snag of that name.
+// Fit refuses the resource if a snag with that name is set.
 func (h *hand) Fit(_ context.Context, r executor.Resource) error {
 	if s := h.p.m.r.snagFor(h.p.m.name, "fit", r.Name); s != nil {
 		return s.err
@@ -57,7 +58,7 @@ func (h *hand) Start(ctx context.Context, r executor.Resource) executor.Result {
 		return h.failed(ctx, r, err)
 	}
 	m := h.p.m
-	m.mu.Lock() // the machine's end and this effect come one after the other
+	m.mu.Lock() // serialises this effect with the machine's death
 	if h.p.ended.Load() || !m.on {
 		m.mu.Unlock()
 		_ = h.p.dead()
@@ -74,7 +75,7 @@ func (h *hand) Start(ctx context.Context, r executor.Resource) executor.Result {
 	return res
 }
 
-// failed is the truth after a start that had no effect.
+// failed returns the real state after a start that had no effect.
 func (h *hand) failed(ctx context.Context, r executor.Resource, err error) executor.Result {
 	res := executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	if !h.p.ended.Load() {
@@ -100,7 +101,7 @@ func (h *hand) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	return res
 }
 
-// Extend makes a file system of 1 GiB larger. It writes to the disk all the while: nobody else may have it.
+// Extend enlarges a file system of 1 GiB. It writes to the disk throughout, so no other node may hold it.
 func (h *hand) Extend(ctx context.Context, r executor.Resource, g executor.Growth) (executor.Extension, error) {
 	ledger := h.p.m.r.ledger
 	if at := ledger.server([]string{r.Name}); at != h.p.m.name {
@@ -115,11 +116,11 @@ func (h *hand) Extend(ctx context.Context, r executor.Resource, g executor.Growt
 	return executor.Extension{Before: 1 << 30, After: 1<<30 + g.Bytes}, nil
 }
 
-// Announce takes its time, and needs the resource until its end.
+// Announce takes time, and needs the resource until it finishes.
 func (h *hand) Announce(ctx context.Context, r executor.Resource) error {
 	h.p.m.announcing.Add(1)
 	defer h.p.m.announcing.Add(-1)
-	if res := h.inner.Probe(ctx, r); res.Status != executor.Running { // as all executors look first
+	if res := h.inner.Probe(ctx, r); res.Status != executor.Running { // all executors probe first
 		return errors.New(res.Detail)
 	}
 	if err := h.pass(ctx, "announce", r); err != nil {
@@ -137,16 +138,17 @@ func (h *hand) Announce(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-// A snag holds up or fails what the hands of a node do.
+// A snag blocks or fails the operations of a node's hands.
 type snag struct {
-	node, op, resource string // empty: any
+	node, op, resource string // empty matches any
 	delay              time.Duration
 	err                error
-	gate               chan struct{} // until it is closed
-	times              atomic.Int32  // how often; negative: for ever
+	gate               chan struct{} // blocks until it is closed
+	times              atomic.Int32  // how many times; negative for ever
 }
 
-// pass is the way to the effect: some time, what holds it up, and the freeze of the machine, which ends no wait early.
+// pass runs before each effect. It waits for a delay, for any snag, and for a freeze of the machine, which never cuts a
+// wait short.
 func (h *hand) pass(ctx context.Context, op string, r executor.Resource) error {
 	p, rig := h.p, h.p.m.r
 	delay := time.Duration(1+rig.random(20)) * time.Millisecond
@@ -202,13 +204,14 @@ func (p *process) sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// dead holds a hand of an ended process until nothing that the process says or writes of it counts.
+// dead blocks a hand of an exited process until nothing that the process reports or writes about it can have any
+// effect.
 func (p *process) dead() error {
 	<-p.buried
 	return errEnded
 }
 
-// A fencer is the power switch of all machines, reached over the LAN that a dead process no longer has.
+// A fencer is the power switch of all machines. It is reached over the LAN, which a dead process can no longer use.
 type fencer struct{ p *process }
 
 var errNoPower = errors.New("the power switch does not answer")
@@ -274,7 +277,8 @@ func (f *fencer) On(ctx context.Context, d *cluster.FenceDevice, node string) er
 	return nil
 }
 
-// keys are the registrations with the disks, as an array with SCSI-3 reservations keeps them. Until the first all may write.
+// keys are the disk registrations, as kept by an array with SCSI-3 reservations. All nodes may write until the first
+// registration.
 type keys struct {
 	mu     sync.Mutex
 	in     map[string]bool

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
 
-// A node that was removed hears nothing of it, because the others close its connections. It can leave all the same, and join again; a node
-// that is still a member cannot, nor can one that reaches nobody who would know.
+// A removed node is not notified, because the others close its connections. It can still leave and rejoin. A node that
+// is still a member cannot leave, nor can one that reaches no node that would know.
 func TestARemovedNodeLeavesAndJoinsAgain(t *testing.T) {
 	inBubble(t, options{seed: 1201, nodes: 4}, func(r *rig) {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
@@ -57,11 +57,11 @@ func TestARemovedNodeLeavesAndJoinsAgain(t *testing.T) {
 		must(t, err)
 		for range 3 {
 			define(true)
-			time.Sleep(time.Second) // each member has to hear of it
+			time.Sleep(time.Second) // each member has to learn of it
 			if why := leave(); why != "" {
 				t.Fatalf("a removed node cannot leave: %s", why)
 			}
-			define(false) // the name is a member's again
+			define(false) // the name belongs to a member again
 			time.Sleep(2 * time.Second)
 			for _, member := range []string{"n1", "n2", "n3"} {
 				for _, id := range []*identity.Identity{disk.id, forged} {
@@ -71,7 +71,7 @@ func TestARemovedNodeLeavesAndJoinsAgain(t *testing.T) {
 				}
 			}
 			index := r.status().Cluster.AppliedIndex
-			for range 20 { // tokens that nobody has made: each is refused, and costs no entry of the log
+			for range 20 { // forged tokens: each is refused, and adds no log entry
 				text, _ := identity.NewToken(disk.id.ClusterName, disk.id.ClusterUUID, disk.id.CAFingerprint(), []string{address("n1", peerPort)}, "n4")
 				if _, err := r.machines["n4"].agent().Join(ctx, operator, api.Join{Token: text}); err == nil || !strings.Contains(err.Error(), "not known") {
 					r.fatal("a made-up token: %v", err)

@@ -9,21 +9,22 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A ledger is told of every taking and giving up of a resource as it happens, and checks by itself what must never be: two
-// holders at once, a start of a generation that is over, one generation on two nodes. It knows nothing of the agents' state.
+// A ledger is notified of every acquisition and release of a resource as it happens. It independently checks for the
+// forbidden cases: two holders at once, a start of a generation that is over, and one generation on two nodes. It knows
+// nothing of the agents' state.
 type ledger struct {
 	began time.Time
 
 	mu       sync.Mutex
 	held     map[string]map[string]bool // resource -> machines
 	group    map[string]string          // resource -> group
-	newest   map[string]uint64          // group -> highest generation that has taken anything
+	newest   map[string]uint64          // group -> highest generation that has acquired anything
 	taker    map[string]string          // group/generation -> machine
-	ended    map[string]bool            // machine/group/generation that has been given up, see unpromised
-	gen      map[string]uint64          // machine/resource -> generation under which it was taken
-	edited   bool                       // groups lose and gain things while they run: a generation ends when all of it is given up
+	ended    map[string]bool            // machine/group/generation that has been released, see unpromised
+	gen      map[string]uint64          // machine/resource -> generation under which it was acquired
+	edited   bool                       // running groups lose and gain resources, so a generation ends only when all are released
 	broken   []string
-	journal  []string // newest last, bounded, for the message of a failure
+	journal  []string // newest last, bounded, for failure messages
 	started  map[string]int
 	takings  int
 	watching func(format string, args ...any)
@@ -34,7 +35,7 @@ func newLedger() *ledger {
 		taker: map[string]string{}, ended: map[string]bool{}, gen: map[string]uint64{}, started: map[string]int{}}
 }
 
-// note writes one line into the journal. It is called with the lock.
+// note appends one line to the journal. The lock must be held.
 func (l *ledger) note(format string, args ...any) {
 	line := fmt.Sprintf("%9.3f ", time.Since(l.began).Seconds()) + fmt.Sprintf(format, args...)
 	if l.watching != nil {
@@ -58,7 +59,7 @@ func (l *ledger) breach(format string, args ...any) {
 	l.broken = append(l.broken, text)
 }
 
-// take is called when the machine has taken the resource, under a generation.
+// take is called when the machine has acquired the resource, under a generation.
 func (l *ledger) take(machine string, r executor.Resource, generation uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -90,7 +91,7 @@ func (l *ledger) take(machine string, r executor.Resource, generation uint64) {
 	l.gen[machine+" "+r.Name] = generation
 }
 
-// found says that a boot has activated the resource by itself.
+// found records that a boot has activated the resource by itself.
 func (l *ledger) found(machine string, r executor.Resource) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -101,7 +102,7 @@ func (l *ledger) found(machine string, r executor.Resource) {
 	}
 }
 
-// keeps reports whether the machine holds anything else of the resource's group.
+// keeps reports whether the machine holds any other resource of the same group.
 func (l *ledger) keeps(machine string, r executor.Resource) bool {
 	for name, at := range l.held {
 		if name != r.Name && l.group[name] == r.Group && at[machine] {
@@ -123,8 +124,8 @@ func (l *ledger) give(machine string, r executor.Resource) {
 	delete(l.held[r.Name], machine)
 }
 
-// unpromised is called when a daemon begins on a machine, with the tombstones on its disk. What its predecessor began to give up and was killed
-// over, before it wrote that promise, nobody has been told: such a generation may go on here.
+// unpromised is called when a daemon starts on a machine, with the tombstones on its disk. If the previous daemon was
+// killed during a release, before it wrote that promise, no node has been told, so that generation may continue here.
 func (l *ledger) unpromised(machine string, tombstones map[string]uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,7 +136,7 @@ func (l *ledger) unpromised(machine string, tombstones map[string]uint64) {
 	}
 }
 
-// gone says that all of the machine has ended.
+// gone records that everything on the machine has stopped.
 func (l *ledger) gone(machine, why string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -145,7 +146,7 @@ func (l *ledger) gone(machine, why string) {
 	}
 }
 
-// holders is called with the lock.
+// holders must be called with the lock held.
 func (l *ledger) holders(resource string) []string {
 	var out []string
 	for m := range l.held[resource] {
@@ -155,7 +156,7 @@ func (l *ledger) holders(resource string) []string {
 	return out
 }
 
-// holding lists what the machine holds.
+// holding lists the resources that the machine holds.
 func (l *ledger) holding(machine string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -169,7 +170,7 @@ func (l *ledger) holding(machine string) []string {
 	return out
 }
 
-// server is the machine that holds all resources of the group, "" for none.
+// server returns the machine that holds all resources of the group, or "" if there is none.
 func (l *ledger) server(resources []string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -184,7 +185,7 @@ func (l *ledger) server(resources []string) string {
 	return who
 }
 
-// starts is how many generations of the group have begun.
+// starts returns how many generations of the group have started.
 func (l *ledger) starts(group string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()

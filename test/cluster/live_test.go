@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// A running group gains a resource and loses another, on whichever node it runs: what the node has done gets into the log, and nothing of the change
-// stays open.
+// A running group gains one resource and loses another, on each node in turn. The node's actions are recorded in the
+// log, and no part of the change stays pending.
 func TestLiveChangeOnEveryNode(t *testing.T) {
 	inBubble(t, options{seed: 981}, func(r *rig) {
 		r.ledger.mu.Lock()

@@ -20,11 +20,12 @@ import (
 
 var histories = flag.Int("cluster.histories", 50, "TestLockHistories: how many histories of locks are judged")
 
-// TestLockHistories lets clients on all machines compete for locks while machines crash, are cut off, and agents are killed, and has
-// porcupine judge each history: it must be one of a lock with one holder and tokens that grow. What a client loses counts as free from
-// the moment at which the client is told, or its machine ends, and not before: so a lock that goes to another sooner is found.
+// TestLockHistories has clients on all machines compete for locks while machines crash or are cut off and agents are
+// killed. porcupine checks that each history fits a lock with one holder and increasing tokens. A lost lock counts as
+// free only from the moment that its client is notified or its machine dies, so a lock that is handed on sooner is
+// detected.
 func TestLockHistories(t *testing.T) {
-	const each = 5       // histories of one cluster
+	const each = 5       // histories per cluster
 	if testing.Short() { // under the race detector each takes several times as long
 		*histories = min(*histories, 15)
 	}
@@ -33,13 +34,13 @@ func TestLockHistories(t *testing.T) {
 		return unreached(found, "acquired", "busy", "released", "told lost", "died", "without an answer", "taken up again")
 	}
 	enough := uint64(*histories+each-1) / each
-	for s := uint64(1); s <= enough || s <= 10*enough && missing() != ""; s++ { // what is rare may need more of them
+	for s := uint64(1); s <= enough || s <= 10*enough && missing() != ""; s++ { // rare outcomes may need more histories
 		if *seed != 0 {
 			s = *seed
 		}
 		o := options{seed: s, fence: s%3 == 0, snapshots: s%2 == 0}
 		if s%2 == 1 {
-			o.groups = []string{"g1 n1"} // the others are not armed: they are proven dead while their programs run on
+			o.groups = []string{"g1 n1"} // the others are not armed, so they are proven dead while their programs keep running
 		}
 		if s%4 == 2 {
 			o.profile = "fast"
@@ -66,7 +67,7 @@ func TestLockHistories(t *testing.T) {
 	}
 }
 
-// unreached is the first of the outcomes that was never found, "" if all were.
+// unreached returns the first outcome that never occurred, or "" if all did.
 func unreached(found map[string]int, outcomes ...string) string {
 	for _, k := range outcomes {
 		if found[k] == 0 {
@@ -76,7 +77,7 @@ func unreached(found map[string]int, outcomes ...string) string {
 	return ""
 }
 
-// A lockHistory is what clients have done with one lock, and when.
+// A lockHistory records the clients' operations on one lock, and their times.
 type lockHistory struct {
 	r      *rig
 	name   string
@@ -94,7 +95,7 @@ type lockOp struct {
 
 type lockAnswer struct {
 	token uint64
-	late  bool // nobody has seen when it happened: at any time after the call
+	late  bool // its time was not observed: any time after the call
 }
 
 func newLockHistory(r *rig, name string) *lockHistory {
@@ -122,7 +123,7 @@ func (h *lockHistory) add(client int, op lockOp, call time.Time, out lockAnswer)
 	h.ops = append(h.ops, porcupine.Operation{ClientId: client, Input: op, Call: call.UnixNano(), Output: out, Return: end})
 }
 
-// grant numbers an acquisition.
+// grant assigns a number to an acquisition.
 func (h *lockHistory) grant() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -130,7 +131,7 @@ func (h *lockHistory) grant() int {
 	return h.counts["attempts"]
 }
 
-// disturb breaks things for a while, ends all clients, and heals.
+// disturb injects faults for a while, stops all clients, and heals the cluster.
 func (h *lockHistory) disturb(d time.Duration) {
 	r := h.r
 	for end := time.Now().Add(d); time.Now().Before(end); {
@@ -182,8 +183,8 @@ type lockModelState struct {
 	token  uint64
 }
 
-// lockModel is a lock, in a few lines that know nothing of ours. What nobody knew to be held is not in a history: a request that was
-// given up may hold the lock for a moment, which harms nobody.
+// lockModel is a small, independent model of a lock. A history omits acquisitions that no client knew of: an abandoned
+// request may hold the lock for a moment, which is harmless.
 var lockModel = porcupine.Model{
 	Init: func() any { return lockModelState{} },
 	Step: func(state, input, output any) (bool, any) {
@@ -196,7 +197,7 @@ var lockModel = porcupine.Model{
 	DescribeOperation: func(in, out any) string { return fmt.Sprintf("%+v -> %+v", in, out) },
 }
 
-// A lockClient is a program on a machine that uses a lock by the rules that package api gives.
+// A lockClient is a program on a machine that uses a lock according to the rules in package api.
 type lockClient struct {
 	h    *lockHistory
 	id   int
@@ -237,7 +238,7 @@ func (c *lockClient) pause(ms int) { time.Sleep(time.Duration(1+c.rng.IntN(ms)) 
 
 func (c *lockClient) agent() *agent.Agent { return c.h.r.machines[c.node].agent() }
 
-// boot says which boot of the machine runs, and when it ended if it does not.
+// boot returns the machine's current boot, and when it ended if the machine is down.
 func (c *lockClient) boot() (boot int, on bool, died time.Time) {
 	m := c.h.r.machines[c.node]
 	m.mu.Lock()
@@ -245,7 +246,7 @@ func (c *lockClient) boot() (boot int, on bool, died time.Time) {
 	return m.boots, m.on, m.died
 }
 
-// session uses a session until it is lost, the machine ends, or it has had enough.
+// session uses a session until it is lost, the machine dies, or the client is done.
 func (c *lockClient) session(id string, known time.Time) {
 	boot, on, _ := c.boot()
 	if !on {
@@ -314,7 +315,7 @@ func (c *lockClient) session(id string, known time.Time) {
 	}
 }
 
-// call calls the present agent, and no longer than that one lives: a killed one's connections break.
+// call calls the current agent, and gives up when that agent dies, because a killed agent's connections break.
 func (c *lockClient) call(ctx context.Context, f func(context.Context, *agent.Agent) error) error {
 	p := c.h.r.machines[c.node].process()
 	if p == nil {
@@ -330,8 +331,8 @@ func (c *lockClient) call(ctx context.Context, f func(context.Context, *agent.Ag
 	case err := <-got:
 		return err
 	case <-p.ctx.Done():
-		// What ends here is the daemon. The rig's needs a moment for it, in which it must not see a client that hangs up: that would end the
-		// session at once, while the client, rightly, believes it open.
+		// It is the daemon that is dying here. The rig's daemon takes a moment to do so, and must not see the client
+		// hang up meanwhile. That would end the session at once, while the client rightly believes that it is open.
 		hangUp(server.ErrClosed)
 		return errEnded
 	}
@@ -362,7 +363,8 @@ func (c *lockClient) acquire(ctx context.Context, id string) (grant int, held bo
 	return 0, false
 }
 
-// keep keeps the session as package api asks it: one call hangs at any time, and without an answer for the TTL the session is lost.
+// keep keeps the session alive as package api requires: one call is always pending, and the session is lost if there is
+// no answer within the TTL.
 func (c *lockClient) keep(ctx context.Context, id string, known time.Time, end func(time.Time, string)) {
 	for ctx.Err() == nil {
 		left := time.Until(known.Add(clientTTL))
@@ -372,7 +374,7 @@ func (c *lockClient) keep(ctx context.Context, id string, known time.Time, end f
 		}
 		asked := time.Now()
 		var kept api.LockKept
-		// The call hangs on when this client gives up: it hangs up only when it has stopped what it did.
+		// The call stays pending when this client gives up. The client hangs up only once it has stopped its work.
 		answered := time.AfterFunc(left, func() { end(time.Now(), "without an answer") })
 		err := c.call(ctx, func(ctx context.Context, a *agent.Agent) error {
 			r, err := ask(ctx, a, api.CallLockKeep, operator, api.LockKeep{Session: id})

@@ -13,12 +13,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// lose takes a resource away from a machine behind the back of its daemon: the kernel, systemd-networkd or an administrator has done it.
+// lose removes a resource from a machine without its daemon's knowledge, as the kernel, systemd-networkd or an
+// administrator might.
 func (r *rig) lose(node string, kind executor.Kind, name string) {
 	r.t.Helper()
 	m := r.machines[node]
 	m.mu.Lock()
-	for m.announcing.Load() > 0 { // its checker would take that for a release under an announcement
+	for m.announcing.Load() > 0 { // its checker would mistake that for a release during an announcement
 		m.mu.Unlock()
 		time.Sleep(time.Millisecond)
 		m.mu.Lock()
@@ -29,7 +30,7 @@ func (r *rig) lose(node string, kind executor.Kind, name string) {
 	}
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()
-	r.ledger.edited = true // a part that went by itself ends no generation
+	r.ledger.edited = true // losing one resource does not end a generation
 	r.ledger.note("%s loses %s", node, name)
 	delete(r.ledger.held[name], node)
 }
@@ -41,7 +42,7 @@ func (r *rig) has(node string, kind executor.Kind, name string) func() bool {
 	}
 }
 
-// sentences are those of an event since one.
+// sentences returns the messages of the events of one kind after since.
 func (r *rig) sentences(since uint64, event string) []string {
 	h, err := r.anyAgent().Events(since, 0)
 	must(r.t, err)
@@ -54,7 +55,7 @@ func (r *rig) sentences(since uint64, event string) []string {
 	return out
 }
 
-// restoredOnce expects one event that something is back, and no move.
+// restoredOnce expects exactly one event that a resource was restored, and no move.
 func (r *rig) restoredOnce(since uint64, what string) {
 	r.t.Helper()
 	r.await(5*time.Second, "it is told", func() bool { return len(r.sentences(since, "resource_restored")) > 0 })
@@ -67,10 +68,11 @@ func (r *rig) restoredOnce(since uint64, what string) {
 	}
 }
 
-// The system of these machines tells of no change, as AIX: all is found by looking now and then.
+// These machines, like AIX, send no change notifications, so everything is found by polling.
 const looks = 25 * time.Second
 
-// What a group or a node has lost is put back where it was, with one event; the address alone does not touch the application.
+// A resource that a group or a node has lost is restored in place, with one event. Restoring only the address does not
+// affect the application.
 func TestLostResourcesArePutBack(t *testing.T) {
 	o := options{seed: 61, more: "persistent_ips:\n  - {name: adm, address: 10.1.0.201, node: n1, network: net1}\n"}
 	inBubble(t, o, func(r *rig) {
@@ -88,7 +90,7 @@ func TestLostResourcesArePutBack(t *testing.T) {
 		r.await(looks, "the persistent address is back", r.has("n1", executor.KindPersistentIP, "adm"))
 		r.restoredOnce(since, "persistent ip adm")
 
-		// Under a file system that is mounted again the application must not go on.
+		// The application must not keep running when its file system is remounted.
 		since = r.eventsSeen()
 		r.lose("n1", executor.KindFileSystem, "g1_fs")
 		r.await(looks, "the application is stopped for it", func() bool { return !r.has("n1", executor.KindApplication, "g1_app")() })
@@ -98,7 +100,7 @@ func TestLostResourcesArePutBack(t *testing.T) {
 		r.await(5*time.Second, "the group is whole", func() bool { return r.holder("g1") == "n1" })
 		r.restoredOnce(since, "file system g1_fs")
 
-		// Once more on the same node: it moves.
+		// A second loss on the same node moves the group.
 		since = r.eventsSeen()
 		r.lose("n1", executor.KindFileSystem, "g1_fs")
 		r.await(looks+5*time.Second, "the group moves", func() bool { return r.holder("g1") == "n2" })
@@ -108,7 +110,8 @@ func TestLostResourcesArePutBack(t *testing.T) {
 	})
 }
 
-// What cannot be put back moves the group, and until then the status says what is missing. A suspended group is not touched.
+// If a resource cannot be restored, the group moves, and until then the status shows what is missing. A suspended group
+// is not touched.
 func TestLostResourceThatCannotBePutBack(t *testing.T) {
 	inBubble(t, options{seed: 62}, func(r *rig) {
 		r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g2"}})
@@ -139,7 +142,7 @@ func TestLostResourceThatCannotBePutBack(t *testing.T) {
 	})
 }
 
-// An address or a mount that somebody gives by hand to a node that does not have the group is removed there, and only there.
+// An address or a mount that is added by hand on a node that does not hold the group is removed there, and only there.
 func TestForeignResourcesAreRemoved(t *testing.T) {
 	for kind, name := range map[executor.Kind]string{executor.KindServiceIP: "g1_ip", executor.KindFileSystem: "g1_fs"} {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +164,8 @@ func TestForeignResourcesAreRemoved(t *testing.T) {
 	}
 }
 
-// Whatever else happens while something is put back - a crash, a cut, a move, a killed daemon - no two nodes have it, and all is whole in the end.
+// A crash, a cut, a move or a killed daemon while a resource is being restored never leaves it on two nodes, and
+// everything recovers in the end.
 func TestLossesUnderFaults(t *testing.T) {
 	seeds := []uint64{64, 65}
 	if *seed != 0 {

@@ -34,14 +34,15 @@ const (
 	voterPort  = 6194
 )
 
-// A driftClock is a machine's boot-time clock: with an origin and a rate of its own. It stands still while a hypervisor has paused the machine.
+// A driftClock is a machine's boot-time clock, with its own origin and rate. It stops while a hypervisor has paused the
+// machine.
 type driftClock struct {
 	base lease.Instant
 	rate float64
 
 	mu    sync.Mutex
 	zero  time.Time
-	stood time.Time // since when it stands still; zero: it goes
+	stood time.Time // when it stopped; zero while it runs
 }
 
 func (c *driftClock) Now() lease.Instant {
@@ -67,7 +68,7 @@ func (c *driftClock) stand(still bool) {
 
 // A machine is a host on the LAN with a disk, a watchdog with its deadman, and an agent.
 type machine struct {
-	announcing atomic.Int32 // how many of its hands announce something
+	announcing atomic.Int32 // how many of its hands are announcing something
 
 	r    *rig
 	name string
@@ -77,7 +78,7 @@ type machine struct {
 	mu     sync.Mutex
 	on     bool
 	boots  int
-	why    string // of the last end
+	why    string // why it last went down
 	died   time.Time
 	clock  *driftClock
 	bootID string
@@ -88,23 +89,23 @@ type machine struct {
 	deads  []*deadmantest.Deadman
 
 	stalled          atomic.Pointer[chan struct{}] // closed when the disk with its store answers again
-	trouble          atomic.Pointer[diskTrouble]   // with its way to the repository volume
-	blind            atomic.Bool                   // its agent does not reach the repository volume
+	trouble          atomic.Pointer[diskTrouble]   // a fault on its path to the repository volume
+	blind            atomic.Bool                   // its agent cannot reach the repository volume
 	agentIO, voterIO ioCount                       // on the repository volume
-	mute             atomic.Bool                   // its agent reaches the volume, but not the mail on it
-	automount        string                        // a file system that the next boot activates by itself
+	mute             atomic.Bool                   // its agent reaches the volume, but not the mailboxes
+	automount        string                        // a file system that the next boot mounts automatically
 }
 
 // A process is one run of an agent.
 type process struct {
 	m       *machine
 	agent   *agent.Agent
-	metrics *metrics.Metrics // nil, unless the options ask for them
+	metrics *metrics.Metrics // nil unless enabled in the options
 	ctx     context.Context
 	cancel  context.CancelFunc
 	done    chan struct{}
 	ended   atomic.Bool
-	buried  chan struct{} // closed when what it still does can reach nothing any more
+	buried  chan struct{} // closed once its remaining work can have no effect
 
 	mu     sync.Mutex
 	conns  []net.Conn // to the deadman
@@ -195,7 +196,7 @@ func (p *process) options() agent.Options {
 		StartVoter: p.startVoter, FormatVolume: m.r.formatVolume, OpenVolume: p.openVolume,
 		ListenLocal: func() (net.Listener, error) { return p.listen(":1") },
 		Inspect: func(_ context.Context, o collect.Options) *verify.Facts {
-			f := &verify.Facts{Node: o.Node, Time: time.Now()} // the machines here have no system of their own to look at
+			f := &verify.Facts{Node: o.Node, Time: time.Now()} // these machines have no real system to inspect
 			if m.r.facts != nil {
 				m.r.facts(f)
 			}
@@ -216,8 +217,8 @@ func (p *process) options() agent.Options {
 	}
 }
 
-// stallStore holds up every call of the store of the machine's log, reads included, until resume is called. An agent
-// cannot open its store meanwhile, so resume before one is started. Other files in the state directory are not affected.
+// stallStore blocks every call to the machine's log store, including reads, until resume is called. An agent cannot
+// open its store meanwhile, so resume before starting one. Other files in the state directory are not affected.
 func (m *machine) stallStore() (resume func()) {
 	gate := make(chan struct{})
 	m.stalled.Store(&gate)
@@ -229,7 +230,7 @@ func (m *machine) stallStore() (resume func()) {
 	})
 }
 
-// awaitStore waits for the end of a stall. What a process that has ended meanwhile still writes must reach no successor.
+// awaitStore waits until a stall is over. If the process has died meanwhile, its writes must not reach a successor.
 func (p *process) awaitStore() {
 	gate := p.m.stalled.Load()
 	if gate == nil {
@@ -299,7 +300,7 @@ func (p *process) connectDeadman(ctx context.Context, s deadman.Settings) (agent
 	return client, nil
 }
 
-// end ends the process as SIGKILL does: what it does from then on reaches nobody. It returns at once.
+// end kills the process as SIGKILL would: nothing that it does afterwards has any effect. It returns at once.
 func (p *process) end() {
 	if p.ended.Swap(true) {
 		return
@@ -312,7 +313,7 @@ func (p *process) end() {
 	on := p.m.on
 	p.m.mu.Unlock()
 	if on {
-		p.m.host.CloseAll() // before anything in it learns of its end: it must not have last words
+		p.m.host.CloseAll() // before the process notices, so that it cannot send any last messages
 	}
 	p.mu.Lock()
 	for _, c := range p.conns {
@@ -326,7 +327,7 @@ func (p *process) end() {
 	p.cancel()
 }
 
-// end switches the machine off with all that runs on it. Any goroutine.
+// end switches off the machine and everything on it. It is safe for concurrent use.
 func (m *machine) end(why string) {
 	m.mu.Lock()
 	if !m.on {
@@ -338,7 +339,7 @@ func (m *machine) end(why string) {
 	m.deads = append(m.deads, m.dead)
 	m.dead = nil
 	if p != nil {
-		p.ended.Store(true) // before the resources are dropped: no hand of it moves after
+		p.ended.Store(true) // before the resources are dropped, so that no hand acts afterwards
 	}
 	m.r.ledger.gone(m.name, why)
 	if err := m.r.world.Crash(m.name); err != nil {
@@ -353,14 +354,15 @@ func (m *machine) end(why string) {
 	}
 }
 
-// crash is a power failure.
+// crash simulates a power failure.
 func (m *machine) crash() {
 	m.end("power failure")
 	m.release()
 }
 
-// release takes what ended processes still hold away from them: their store's file is replaced by a copy of what it was at
-// their end, so that the next process finds it unlocked, as after a real end. Only the test's own goroutine calls it.
+// release frees the resources that dead processes still hold. It replaces their store's file with a copy from the time
+// of their death, so that the next process finds it unlocked, as after a real exit. Call it only from the test's own
+// goroutine.
 func (m *machine) release() {
 	m.mu.Lock()
 	deads, old := m.deads, m.old
@@ -404,7 +406,7 @@ func replaceByCopy(path string) error {
 	return err
 }
 
-// kill9 ends the agent alone.
+// kill9 kills only the agent.
 func (m *machine) kill9() {
 	if p := m.process(); p != nil {
 		m.r.ledger.say("the agent of %s is killed", m.name)
@@ -412,7 +414,7 @@ func (m *machine) kill9() {
 	}
 }
 
-// replaceDeadman kills the deadman; another takes its watchdog over after a while.
+// replaceDeadman kills the deadman. Another one takes over its watchdog after a delay.
 func (m *machine) replaceDeadman(after time.Duration) {
 	m.mu.Lock()
 	d := m.dead
@@ -442,7 +444,7 @@ func (m *machine) isOn() bool {
 	return m.on
 }
 
-// agent is the running agent, nil if there is none.
+// agent returns the running agent, or nil if there is none.
 func (m *machine) agent() *agent.Agent {
 	if p := m.process(); p != nil {
 		return p.agent
@@ -450,8 +452,8 @@ func (m *machine) agent() *agent.Agent {
 	return nil
 }
 
-// freeze stops the agent (and the deadman too, if said so): it sends and hears nothing, and its hands do not move. What it
-// was about to do it does after the thaw.
+// freeze stops the agent, and the deadman too if requested. The agent sends and receives nothing, and its hands do
+// nothing. It resumes its pending work after the thaw.
 func (m *machine) freeze(deadmanToo bool) {
 	m.mu.Lock()
 	if m.on && m.frozen == nil {
@@ -466,8 +468,9 @@ func (m *machine) freeze(deadmanToo bool) {
 	}
 }
 
-// pause is what a hypervisor does to a virtual machine: nothing in it moves, and its clocks and its watchdog stand still with it. (The agent's own
-// timers, which are the bubble's, go on, and it finds itself alone; but by its clock no time has passed.)
+// pause simulates a hypervisor pausing a virtual machine: nothing in it runs, and its clocks and its watchdog stop too.
+// (The agent's own timers belong to the bubble and keep running, so it finds itself alone, but by its clock no time has
+// passed.)
 func (m *machine) pause(d time.Duration) {
 	m.mu.Lock()
 	dead := m.dead

@@ -37,7 +37,7 @@ func (r *rig) noteFedSeries(fed map[string]bool) {
 	}
 }
 
-// Each series leaves 0 when what it counts happens.
+// Each series becomes non-zero when the thing that it counts happens.
 func TestAClusterFeedsItsSeries(t *testing.T) {
 	fed := map[string]bool{}
 	observe := func(r *rig, d time.Duration) {
@@ -57,7 +57,7 @@ func TestAClusterFeedsItsSeries(t *testing.T) {
 		r.machines[r.victim(true)].crash()
 		observe(r, 5*time.Second)
 	})
-	inBubble(t, options{metrics: true}, func(r *rig) { // without a fence device, so that silent nodes live on
+	inBubble(t, options{metrics: true}, func(r *rig) { // no fence device, so that silent nodes stay up
 		r.machines[r.victim(false)].pause(500 * time.Millisecond)
 		observe(r, 2*time.Second)
 		leader := r.victim(true)

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// TestTheLeaderDiesInASync has the leader lose its power at every moment of a sync, of the restoring of a definition and of an undo, which another
-// node was asked for. Afterwards all of the change is there or none of it, on every node, and the command has said which: one that was acknowledged is
-// there, one of which it was said that nothing was done is not.
+// The leader loses power at every point of a sync, a restore of a definition and an undo, each requested through
+// another node. Afterwards every node has all of the change or none of it, and the command's result agrees: an
+// acknowledged change is there, and a change reported as not done is absent.
 func TestTheLeaderDiesInASync(t *testing.T) {
 	ends := map[string]int{}
 	for _, kind := range []string{"sync", "restore", "undo"} {
@@ -79,7 +79,7 @@ func TestTheLeaderDiesInASync(t *testing.T) {
 	t.Logf("%v", ends)
 }
 
-// severalThings changes several things at once: all groups, and an address that comes or goes.
+// severalThings changes several things at once: it modifies all groups, and adds or removes an address.
 func severalThings(t *testing.T, text string, i int) string {
 	t.Helper()
 	d, err := config.DecodeCluster("test.yaml", []byte(text))
@@ -98,7 +98,8 @@ func severalThings(t *testing.T, text string, i int) string {
 	return string(b)
 }
 
-// The operator changes their mind while a group is being released: it is started when that has ended, and not before.
+// The operator changes their mind while a group is being released. The group starts only after the release has
+// finished.
 func TestOnlineWhileItIsReleased(t *testing.T) {
 	for to, want := range map[string]string{"": "n1", "n3": "n3"} {
 		t.Run("to "+to, func(t *testing.T) {
@@ -109,7 +110,7 @@ func TestOnlineWhileItIsReleased(t *testing.T) {
 				r.do(api.Request{Op: api.OpOnline, Groups: []string{"g1"}, Node: to})
 				r.await(20*time.Second, "g1 is online", func() bool { return r.settled() && r.holder("g1") == want })
 				r.snag(&snag{node: want, op: "stop", resource: "g1_app", delay: 8 * time.Second}, 1)
-				for _, op := range []api.Op{api.OpOffline, api.OpOnline, api.OpOffline} { // the last word counts
+				for _, op := range []api.Op{api.OpOffline, api.OpOnline, api.OpOffline} { // the last command wins
 					r.do(api.Request{Op: op, Groups: []string{"g1"}})
 				}
 				time.Sleep(20 * time.Second)

@@ -9,8 +9,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Operators change their minds about groups and nodes, command upon command, while the hands are slow; the last word of each wants the group online,
-// or the services. It is said once, and then all is as it was asked for. (Package sim does the same with the core alone, far oftener.)
+// Operators send one conflicting command after another about groups and nodes while the hands are slow. The last
+// command for each asks for the group or the services to be online. It is sent only once, and the cluster ends up as
+// requested. (Package sim does the same with only the core, far more often.)
 func TestOperatorsChangeTheirMinds(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() { // under the race detector one of them takes ten seconds
@@ -73,7 +74,7 @@ func TestOperatorsChangeTheirMinds(t *testing.T) {
 	}
 }
 
-// toggle takes the file system or the application from a group, or gives it back.
+// toggle removes the file system or the application from a group, or adds it back.
 func (r *rig) toggle(g *cluster.ResourceGroup) {
 	list, name := &g.FileSystems, g.Name+"_fs"
 	if r.random(2) == 0 {
@@ -86,7 +87,7 @@ func (r *rig) toggle(g *cluster.ResourceGroup) {
 	}
 }
 
-// insists says it until it is not refused.
+// insists repeats a request until it is accepted.
 func (r *rig) insists(q api.Request) {
 	r.t.Helper()
 	r.await(60*time.Second, string(q.Op)+" is taken", func() bool {
@@ -95,7 +96,8 @@ func (r *rig) insists(q api.Request) {
 	})
 }
 
-// Groups that stand on each other are brought online and offline in one request, in whatever order they are named; where one of them cannot be, none is.
+// Groups that depend on each other are brought online and offline in one request, in whatever order they are named. If
+// that is impossible for one of them, none is changed.
 func TestGroupsThatDependInOneRequest(t *testing.T) {
 	inBubble(t, options{seed: 975, more: "dependencies:\n  - {parent: g1, child: g2}\n  - {start: g3, after: g2}\n  - {stop: g2, after: g3}"}, func(r *rig) {
 		for _, list := range [][]string{{"g1", "g2", "g3"}, {"g3", "g1", "g2"}} {

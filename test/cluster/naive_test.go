@@ -11,13 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// A naive deadman lacks an answer to an attack: tests that plant it show that the checkers catch what it lets through. One that lacks something takes no
-// orders to reset its machine either, or the agent's own guard would make up for it.
+// A naive deadman lacks the defence against one attack. Tests plant it to show that the checkers catch the resulting
+// violation. It also ignores orders to reset its machine, because the agent's own guard would otherwise make up for the
+// flaw.
 type naive struct {
 	m *machine
-	// anyAge: it pets on every grant, however late; it knows no kill timer, and nothing at L_hard.
+	// anyAge makes it pet on every grant, however late. It has no kill timer, and does nothing at L_hard.
 	anyAge bool
-	// neverArms: its watchdog is never started, whatever it says.
+	// neverArms keeps its watchdog from ever starting, whatever it reports.
 	neverArms bool
 
 	mu       sync.Mutex
@@ -30,7 +31,7 @@ type naive struct {
 	watchdog time.Duration
 }
 
-// plant gives a machine a naive deadman, from its next connection on.
+// plant gives a machine a naive deadman, starting with its next connection.
 func (r *rig) plant(name string, n *naive) {
 	n.m, n.watchdog = r.machines[name], r.params.Watchdog
 	n.requests, n.renewed, n.asked = make(chan deadman.Request, 16), make(chan struct{}, 1), map[lease.Nonce]lease.Instant{}
@@ -95,7 +96,7 @@ func (c *naiveConn) Renew() {
 	}
 }
 
-// Grant is where the agent is stopped between check and pet, when its machine is frozen.
+// Grant blocks between the check and the pet while the agent's machine is frozen.
 func (c *naiveConn) Grant(nonce lease.Nonce, _ string, _ lease.Instant, _ time.Duration) error {
 	c.m.mu.Lock()
 	frozen := c.m.frozen

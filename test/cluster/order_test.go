@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// did is what the machine has taken and given up of a group since the mark, in order: "+fs -fs".
+// did returns the group's resources that the machine has acquired and released since the mark, in order: "+fs -fs".
 func (l *ledger) did(machine, group string, mark int) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,8 +38,8 @@ func (l *ledger) mark() int {
 	return len(l.journal)
 }
 
-// A group acquires in its own order and releases in the reverse, by command and after a crash; what a step that fails leaves behind is
-// undone in the reverse order too, and the group goes on to the next node.
+// A group acquires its resources in its configured order and releases them in reverse, both on command and after a
+// crash. If a step fails, the earlier steps are undone in reverse order too, and the group moves to the next node.
 func TestOrderInsideAGroup(t *testing.T) {
 	for order, want := range map[string]string{
 		"": "+ip +fs +app", ", after: {GROUP_ip: [GROUP_app]}": "+fs +app +ip", ", serial: [GROUP_app, GROUP_ip, GROUP_fs]": "+app +ip +fs",
@@ -63,7 +63,7 @@ func TestOrderInsideAGroup(t *testing.T) {
 				t.Errorf("%q: moved as %q, wanted %q", order, got, want)
 			}
 
-			// The last step fails on n1: undone there, and the group goes on to n3.
+			// The last step fails on n1, so the start is undone there and the group moves to n3.
 			last := strings.TrimPrefix(steps[2], "+")
 			r.snag(&snag{node: "n1", op: "start", resource: "g1_" + last, err: errors.New("it does not want to")}, 0)
 			mark = r.ledger.mark()

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
-// A silent cut of one machine: what it holds ends there before it begins elsewhere, within the bound, and after the heal
-// the machine takes part again.
+// When one machine is silently cut off, its groups stop there before they start elsewhere, within the bound. The
+// machine rejoins after the cut heals.
 func TestSilentCut(t *testing.T) {
 	for _, fence := range []bool{false, true} {
 		t.Run(fmt.Sprintf("fence=%v", fence), func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestSilentCut(t *testing.T) {
 	}
 }
 
-// A cut shorter than the detector's limit moves nothing.
+// A cut shorter than the detector's timeout moves nothing.
 func TestShortCut(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		before := r.ledger.takings
@@ -59,7 +59,7 @@ func TestShortCut(t *testing.T) {
 	})
 }
 
-// What one machine sends is lost, or what it should hear; to all, or between it and the leader only.
+// One machine loses either its outgoing or its incoming messages, with all nodes or only with the leader.
 func TestOneWayCuts(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -97,7 +97,8 @@ func TestOneWayCuts(t *testing.T) {
 	}
 }
 
-// Every pair cut but one link of a chain: whoever leads, no group is held twice, and the heal brings all back.
+// All links are cut except those that form a chain. Whichever node leads, no group is held twice, and everything
+// recovers after the heal.
 func TestChain(t *testing.T) {
 	inBubble(t, options{nodes: 5, seed: 19}, func(r *rig) {
 		for i := range r.names {
@@ -110,7 +111,7 @@ func TestChain(t *testing.T) {
 	})
 }
 
-// A link that fails for ten seconds every ten seconds: one move for the first failure, and then nothing more (P11).
+// A link that fails for ten seconds every ten seconds causes one move for the first failure, and no more (P11).
 func TestFlapping(t *testing.T) {
 	inBubble(t, options{seed: 23}, func(r *rig) {
 		v := r.others(r.awaitLeader(5 * time.Second))[0]
@@ -136,8 +137,8 @@ func TestFlapping(t *testing.T) {
 	})
 }
 
-// A frozen agent, for a moment and for long, with its deadman and without: nothing of it survives its lease, and nothing that it
-// was about to do is done after.
+// An agent is frozen briefly or for a long time, with or without its deadman. Nothing on its node outlives the lease,
+// and none of its pending work is done afterwards.
 func TestFreeze(t *testing.T) {
 	for _, deadmanToo := range []bool{false, true} {
 		t.Run(fmt.Sprintf("deadman=%v", deadmanToo), func(t *testing.T) {
@@ -157,8 +158,8 @@ func TestFreeze(t *testing.T) {
 	}
 }
 
-// The leader and one other machine cannot reach each other; the third reaches both. The leader is well and goes on to lead, and no group
-// moves. Changes can be asked for on the machine that does not reach it.
+// The leader and one other machine cannot reach each other, while the third reaches both. The leader is healthy and
+// keeps leading, and no group moves. Changes can be requested on the machine that cannot reach the leader.
 func TestPartialCut(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		t.Run(fmt.Sprintf("nodes=%d", nodes), func(t *testing.T) {
@@ -194,8 +195,9 @@ func TestPartialCut(t *testing.T) {
 	}
 }
 
-// Large messages to and from the leader, which serves, vanish and small ones pass, as behind a port with too small an MTU. Changes are asked for
-// on each machine. Whether they are done or not: every group is served all the time, and somebody can commit something again soon.
+// Large messages to and from the leader, which serves a group, are dropped while small ones pass, as behind a port
+// whose MTU is too small. Changes are requested on each machine. Whether or not they succeed, every group is served
+// throughout, and some node can soon commit again.
 func TestLargeMessagesVanish(t *testing.T) {
 	for _, profile := range []string{"default", "fast"} {
 		t.Run(profile, func(t *testing.T) {
@@ -225,7 +227,7 @@ func TestLargeMessagesVanish(t *testing.T) {
 	}
 }
 
-// define changes the definition on a certain machine.
+// define changes the definition through the given machine.
 func (r *rig) define(name, text string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -241,7 +243,7 @@ func (r *rig) define(name, text string) error {
 	return err
 }
 
-// ask gives a command on a certain machine.
+// ask sends a command to the given machine.
 func (r *rig) ask(name string, q api.Request) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// With fence devices a blackout of 30 s costs nothing, and the old leader's port may come back after the others.
+// With fence devices, a blackout of 30 s causes no outage, even if the old leader's port comes back after the others.
 func TestNobodyIsShotWhenABlackoutEnds(t *testing.T) {
 	for _, c := range []struct{ blackout, late time.Duration }{{30 * time.Second, 0}, {20 * time.Second, 4 * time.Second}} {
 		inBubble(t, options{fence: true, seed: 311}, func(r *rig) {
@@ -65,7 +65,7 @@ func TestAFenceProofOutlastsAStalledLog(t *testing.T) {
 	})
 }
 
-// A check has found that the switch calls a running node off. Its word must not free that node's groups afterwards.
+// A check has found that the switch reports a running node as off. Its answers must no longer free that node's groups.
 func TestASwitchThatHasLiedProvesNothing(t *testing.T) {
 	inBubble(t, options{fence: true, seed: 314}, func(r *rig) {
 		r.fenceLies.Store(true)

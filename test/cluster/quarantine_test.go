@@ -8,24 +8,24 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Three resets within half an hour, and the node starts without groups until the operator clears it. However the reset came about,
-// the next boot knows: the watchdog device tells that it has fired, or the daemon left a note before the deadman reset the node. A
-// loss of power and a fence device's shot do not count.
+// After three resets within half an hour, the node starts without groups until the operator clears it. The next boot
+// learns of a reset either from the watchdog device, which reports that it fired, or from a note that the daemon left
+// before the deadman reset the node. Power losses and fencing do not count.
 func TestThreeResetsQuarantineANode(t *testing.T) {
 	hang := func(r *rig, v string) (release func()) {
 		gate := make(chan struct{})
-		undo := r.snag(&snag{node: v, op: "stop", gate: gate}, 0) // so that it cannot let go in order
+		undo := r.snag(&snag{node: v, op: "stop", gate: gate}, 0) // so that it cannot release its groups cleanly
 		return func() { undo(); closeOnce(gate) }
 	}
 	for _, c := range []struct {
 		name   string
 		fence  bool
 		counts bool
-		why    string // in the history, of each boot
+		why    string // the reason in the history for each boot
 		end    func(r *rig, v string)
 	}{
 		{"the watchdog fires", false, true, "after a reset: its watchdog device says that it has fired", func(r *rig, v string) {
-			r.machines[v].kill9() // so that nobody is there to leave a note
+			r.machines[v].kill9() // so that no daemon can leave a note
 			r.machines[v].freeze(true)
 			r.ends(v, 10*time.Second)
 		}},
@@ -93,8 +93,8 @@ func TestThreeResetsQuarantineANode(t *testing.T) {
 	}
 }
 
-// quarantined checks that the node gets nothing, not even by a move or as the last one, keeps that over a boot, and is clear when
-// the operator says so.
+// quarantined checks that the node gets no group, even by a move or as the last node, that this survives a boot, and
+// that the operator can clear it.
 func quarantined(r *rig, v string) {
 	r.t.Helper()
 	if reply, err := r.try(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: v}); err == nil && reply.Refused == "" {
@@ -116,7 +116,7 @@ func quarantined(r *rig, v string) {
 	r.await(10*time.Second, "g1 runs there", func() bool { return r.holder("g1") == v })
 }
 
-// A note about a reset that did not come is taken back: the next loss of power does not count.
+// The note about an expected reset is withdrawn if the reset does not happen, so the next power loss does not count.
 func TestANoteAboutAResetThatDidNotComeIsTakenBack(t *testing.T) {
 	inBubble(t, options{seed: 402}, func(r *rig) {
 		v := r.others(r.leader())[0]
@@ -125,7 +125,7 @@ func TestANoteAboutAResetThatDidNotComeIsTakenBack(t *testing.T) {
 				r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: v})
 				r.settle(20 * time.Second)
 			}
-			r.lan.Isolate(v) // it lets go in order, and comes back within its boot
+			r.lan.Isolate(v) // it releases cleanly, and comes back without a reboot
 			time.Sleep(12 * time.Second)
 			r.lan.Heal(v)
 			r.recover(30 * time.Second)

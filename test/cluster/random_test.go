@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Random schedules of faults. After each few the world heals, and the cluster must serve everything again; all the while the
-// ledger looks. The seeds are fixed; -cluster.seed and -cluster.rounds run others.
+// The test injects random schedules of faults. After every few faults everything heals, and the cluster must serve all
+// groups again. The ledger checks throughout. The seeds are fixed; use -cluster.seed and -cluster.rounds to run others.
 func TestRandomFaults(t *testing.T) {
 	seeds := []uint64{1, 2, 3, 4, 5, 6}
 	if *seed != 0 {
@@ -51,8 +51,9 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-// The same with a repository volume, for two nodes and for three: whoever is cut off, is cut off from the networks only, and hands over by
-// the mailbox; or its agent does not reach the volume either, or the whole node does not, or only after a second, or never.
+// Random faults hit two and three nodes with a repository volume. A cut-off node may lose only the networks, and hand
+// over through the mailbox. Or its agent, or the whole node, loses the volume too, or accesses to the volume take a
+// second or never finish.
 func TestRandomFaultsWithVolume(t *testing.T) {
 	seeds := []uint64{11, 12, 13, 14}
 	if *seed != 0 {
@@ -95,7 +96,7 @@ func TestRandomFaultsWithVolume(t *testing.T) {
 	}
 }
 
-// One fault at a time, of any kind: no group is away for longer than the bound (P4).
+// With one fault of any kind at a time, no group is down for longer than the bound (P4).
 func TestSingleFaults(t *testing.T) {
 	seeds := []uint64{41, 42}
 	if *seed != 0 {
@@ -117,7 +118,7 @@ func TestSingleFaults(t *testing.T) {
 	}
 }
 
-// fault does one thing to the cluster, and says what.
+// fault injects one fault into the cluster, and returns a description of it.
 func (r *rig) fault() string {
 	v := r.names[r.random(len(r.names))]
 	o := r.others(v)[r.random(len(r.names)-1)]

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A daemon that starts without a quorum has an old state or none, and must still judge rightly whether it may leave.
+// A daemon that starts without a quorum has an old state or none, and must still decide correctly whether it may leave.
 func TestLeaveWithoutCurrentState(t *testing.T) {
 	for _, snapshots := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshots %v", snapshots), func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/sim"
 )
 
-// redefine changes the definition, gives the cluster time, and returns what the plan said would stop.
+// redefine changes the definition, gives the cluster time to act, and returns the stops that the plan predicted.
 func (r *rig) redefine(edit func(*cluster.Definition)) (stops string, err error) {
 	r.t.Helper()
 	now, err := ask(context.Background(), r.anyAgent(), api.CallDefinition, operator, api.DefinitionQuery{})
@@ -75,7 +75,7 @@ func (r *rig) expectSteps(steps func() string, want string) {
 	}
 }
 
-// failedChange is why a change of the group has failed on n1, and how its application is shown.
+// failedChange returns why a change of the group failed on n1, and the displayed state of its application.
 func (r *rig) failedChange(group string) (why, application string) {
 	st := r.status()
 	g := st.Group(group)
@@ -150,7 +150,7 @@ func TestAChangeOfASuspendedGroupWaitsForResume(t *testing.T) {
 		if plan := r.mustRedefine(newDevice); !strings.Contains(plan, "not before the group is resumed") {
 			t.Errorf("the plan: %s", plan)
 		}
-		r.lose("n1", executor.KindApplication, "g1_app") // the administrator is at work
+		r.lose("n1", executor.KindApplication, "g1_app") // the administrator is working on it
 		r.restartDaemon("n1")
 		r.expectSteps(steps, "")
 		r.do(api.Request{Op: api.OpResume, Groups: []string{"g1"}})
@@ -172,7 +172,7 @@ func TestAChangeThatCannotWorkIsRefusedBeforeAnythingStops(t *testing.T) {
 		if _, err := r.redefine(newDevice); err == nil || !strings.Contains(err.Error(), "group g1 on node n1: no such device") {
 			t.Errorf("the answer: %v", err)
 		}
-		// The node looks again, for a change that nobody could check when it was made.
+		// The node checks again, in case a change could not be checked when it was made.
 		r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g1"}})
 		r.mustRedefine(newDevice)
 		r.do(api.Request{Op: api.OpResume, Groups: []string{"g1"}})
@@ -206,7 +206,7 @@ func TestAFailedChangeIsShownAndCanBeFinished(t *testing.T) {
 				repair := r.snag(&snag{op: c.op, resource: c.resource, err: errors.New("it is broken")}, -1)
 				r.mustRedefine(newDevice)
 				repair()
-				time.Sleep(2 * time.Minute) // nothing is tried again without the operator
+				time.Sleep(2 * time.Minute) // nothing is retried without the operator
 				if why, app := r.failedChange("g1"); !strings.Contains(why, "it is broken") || (app == api.AppFailed) != c.down {
 					t.Errorf("the change: %q, the application: %s", why, app)
 				}

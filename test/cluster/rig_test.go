@@ -55,15 +55,15 @@ type rig struct {
 	snags  []*snag
 
 	wrapDeadman func(node string, d agent.Deadman) agent.Deadman
-	naive       func(p *process) agent.Deadman // instead of the deadman of a machine
+	naive       func(p *process) agent.Deadman // replaces a machine's deadman
 	fenceTime   time.Duration
-	fenceBy     func(shooter string) time.Duration                  // instead of fenceTime
-	fenceHand   func(device, node string) (proof string, err error) // what the devices do, instead
-	keys        keys                                                // who is registered with the disks
-	facts       func(*verify.Facts)                                 // what a node sees when it looks at itself
-	fenceAnswer time.Duration                                       // from the shot to the device's answer
+	fenceBy     func(shooter string) time.Duration                  // overrides fenceTime
+	fenceHand   func(device, node string) (proof string, err error) // overrides the devices' behaviour
+	keys        keys                                                // the nodes registered with the disks
+	facts       func(*verify.Facts)                                 // the facts that a node collects about itself
+	fenceAnswer time.Duration                                       // from the fence action to the device's answer
 	fenceBroken atomic.Bool
-	fenceLies   atomic.Bool // the switch looks at other machines, which are off
+	fenceLies   atomic.Bool // the switch reports on other machines, which are off
 	shots       atomic.Int32
 	probes      atomic.Int32
 	exits       atomic.Int32
@@ -72,14 +72,14 @@ type rig struct {
 
 	disk *repositorytest.Disk // the repository volume of two nodes; nil without one
 
-	headersLocked atomic.Bool          // no list of members can be written on it
-	spare         *repositorytest.Disk // another one, at spareDevice
-	lost          sync.Map             // devices that nobody reaches
+	headersLocked atomic.Bool          // the member list cannot be written to it
+	spare         *repositorytest.Disk // a second volume, at spareDevice
+	lost          sync.Map             // devices that no node can reach
 	formats       atomic.Int32
 	slowFormat    time.Duration
 	unformatted   bool // the cluster is formed without formatting the volume
 
-	router *router // nil: the machines have no interfaces to probe with
+	router *router // nil if the machines have no interfaces to probe with
 
 	watch     *watch
 	stopWatch context.CancelFunc
@@ -88,28 +88,29 @@ type rig struct {
 type options struct {
 	nodes    int
 	groups   []string // each "name home ..." ; default g1 on n1, g2 on n2, g3 on n3
-	order    string   // further keys of each group
+	order    string   // extra keys for each group
 	profile  string
 	fence    bool
-	settings string // further lines of the definition's settings
-	more     string // further lines of the definition
+	settings string // extra lines for the definition's settings
+	more     string // extra lines for the definition
 	seed     uint64
-	volume   bool // a repository volume for more than two nodes, too
-	// snapshots are taken after a few entries and not after 2048: a daemon that is started again begins with a state of some time ago, and not
-	// with none.
+	volume   bool // use a repository volume even with more than two nodes
+	// snapshots makes nodes take a snapshot after a few entries instead of 2048, so that a restarted daemon begins with
+	// a somewhat old state instead of none.
 	snapshots bool
 	metrics   bool // the daemons keep metrics
 
-	features func(node string) []feature.Feature // nil: the real ones
+	features func(node string) []feature.Feature // nil for the real ones
 }
 
-// inBubble runs a test of a cluster in fake time. A cluster that is made by newRig is closed, and its checkers asked, at the end.
+// inBubble runs a cluster test in fake time. At the end it closes the cluster that newRig created, and runs its
+// checkers.
 func inBubble(t *testing.T, o options, test func(r *rig)) {
 	t.Helper()
 	inBubbleWith(t, o, func(*rig) {}, test)
 }
 
-// inBubbleWith lets the rig be changed before the cluster is formed.
+// inBubbleWith is like inBubble, but lets the caller change the rig before the cluster is formed.
 func inBubbleWith(t *testing.T, o options, change, test func(r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -176,7 +177,8 @@ func newRig(t testing.TB, o options) *rig {
 	return r
 }
 
-// scratch is a directory for the machines' disks: in memory where that can be had, because time stands still while a disk writes.
+// scratch returns a directory for the machines' disks. It is in memory if possible, because fake time stops while a
+// disk writes.
 func scratch(t testing.TB) string {
 	dir, err := os.MkdirTemp("/dev/shm", "cluster-test-")
 	if err != nil {
@@ -197,14 +199,14 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// random is a number below n, from the rig's seed.
+// random returns a number below n, derived from the rig's seed.
 func (r *rig) random(n int) int {
 	r.rngMu.Lock()
 	defer r.rngMu.Unlock()
 	return r.rng.IntN(n)
 }
 
-// definition is the cluster file.
+// definition returns the cluster file.
 func (r *rig) definition() string {
 	var b strings.Builder
 	p := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
@@ -241,7 +243,8 @@ func (r *rig) definition() string {
 
 var operator = api.Caller{User: "operator", Role: api.RoleAdmin}
 
-// form founds the cluster on the first node, joins the others, starts the services, and waits until all is online at home.
+// form creates the cluster on the first node, joins the others, starts the services, and waits until every group is
+// online on its home node.
 func (r *rig) form() {
 	r.t.Helper()
 	for _, n := range r.names {
@@ -276,7 +279,7 @@ func (r *rig) form() {
 	r.watch.forget()
 }
 
-// close ends everything and asks the checkers.
+// close stops everything and runs the checkers.
 func (r *rig) close() {
 	r.t.Helper()
 	if r.closed {
@@ -372,7 +375,7 @@ func summary(s *api.Status) string {
 	return b.String()
 }
 
-// await waits until the condition holds; it looks every 10 ms.
+// await polls every 10 ms until the condition holds.
 func (r *rig) await(limit time.Duration, what string, ok func() bool) {
 	r.t.Helper()
 	for deadline := time.Now().Add(limit); !ok(); time.Sleep(10 * time.Millisecond) {
@@ -382,7 +385,7 @@ func (r *rig) await(limit time.Duration, what string, ok func() bool) {
 	}
 }
 
-// connected reports whether the machine runs and has a majority of the others.
+// connected reports whether the machine is running and reaches a majority.
 func (r *rig) connected(name string) bool {
 	m := r.machines[name]
 	m.mu.Lock()
@@ -392,7 +395,7 @@ func (r *rig) connected(name string) bool {
 		return false
 	}
 	if r.disk != nil {
-		return true // with the volume it may have one alone
+		return true // with the volume, it may have a majority on its own
 	}
 	n := 1
 	for _, o := range r.names {
@@ -403,7 +406,7 @@ func (r *rig) connected(name string) bool {
 	return n > len(r.names)/2
 }
 
-// leader is the machine that leads, "" if none does, as seen by itself and with a majority.
+// leader returns the machine that considers itself the leader and has a majority, or "" if there is none.
 func (r *rig) leader() string {
 	best, term := "", uint64(0)
 	for _, n := range r.names {
@@ -439,7 +442,7 @@ func ask[Q, A any](ctx context.Context, a *agent.Agent, call api.TypedCall[Q, A]
 	return none, fmt.Errorf("nobody answers %s %s", call.Method, call.Path)
 }
 
-// anyAgent is an agent to ask: the leader's, or one with a majority, or any.
+// anyAgent returns an agent to query: the leader's, or else one with a majority, or else any.
 func (r *rig) anyAgent() *agent.Agent {
 	if l := r.leader(); l != "" {
 		if a := r.machines[l].agent(); a != nil {
@@ -464,7 +467,7 @@ func (r *rig) status() api.Status {
 
 var requests atomic.Uint64
 
-// do gives a command, which must not fail.
+// do sends a command, which must succeed.
 func (r *rig) do(q api.Request) api.Reply {
 	r.t.Helper()
 	reply, err := r.try(q)
@@ -485,7 +488,7 @@ func (r *rig) try(q api.Request) (api.Reply, error) {
 	return ask(ctx, a, api.CallRequest, operator, q)
 }
 
-// settled reports whether every group is online on exactly one machine, by the leader's word and by the ledger's.
+// settled reports whether every group is online on exactly one machine, according to both the leader and the ledger.
 func (r *rig) settled() bool {
 	l := r.leader()
 	if l == "" {
@@ -514,10 +517,10 @@ func (r *rig) settle(limit time.Duration) {
 	r.await(limit, "every group is online and the cluster is stable", r.settled)
 }
 
-// holder is the machine that serves the group, "" for none.
+// holder returns the machine that serves the group, or "" if there is none.
 func (r *rig) holder(group string) string { return r.ledger.server(r.groups[group]) }
 
-// others lists the machines but the given ones.
+// others lists all machines except the given ones.
 func (r *rig) others(but ...string) []string {
 	var out []string
 next:
@@ -532,7 +535,7 @@ next:
 	return out
 }
 
-// snag adds one; the returned function takes it away.
+// snag adds a snag, and returns a function that removes it.
 func (r *rig) snag(s *snag, times int) (remove func()) {
 	s.times.Store(int32(times))
 	if times == 0 {
@@ -559,13 +562,13 @@ func (r *rig) snagFor(node, op, resource string) *snag {
 	return nil
 }
 
-// expiry is how long after the last grant a silent node's resources may be started elsewhere.
+// expiry returns how long after the last grant a silent node's resources may be started elsewhere.
 func (r *rig) expiry() time.Duration {
 	p := r.params
 	return lease.Armed{Watchdog: p.Watchdog, MaxAge: p.MaxAge, Residue: p.Residue, Margin: p.Margin}.Expiry()
 }
 
-// tend does what the world around the cluster does: machines that were reset boot again, agents that ended are started again.
+// tend simulates the cluster's environment: it reboots machines that were reset, and restarts agents that have exited.
 func (r *rig) reconcile() {
 	for _, n := range r.names {
 		m := r.machines[n]
@@ -581,7 +584,7 @@ func (r *rig) reconcile() {
 	}
 }
 
-// bootTime is how long a machine takes from its end until its agent runs again.
+// bootTime is the time from a machine going down until its agent runs again.
 const bootTime = 3 * time.Second
 
 // recover ends all faults and waits until the cluster serves everything again.
@@ -600,7 +603,7 @@ func (r *rig) recover(limit time.Duration) {
 	})
 }
 
-// startStopped starts the services of nodes that are there and have them stopped.
+// startStopped starts the services on running nodes where they are stopped.
 func (r *rig) startStopped() {
 	if r.leader() == "" {
 		return
@@ -612,7 +615,7 @@ func (r *rig) startStopped() {
 	}
 }
 
-// clearQuarantined does what an operator does with a node that was reset too often, by design.
+// clearQuarantined acts as the operator, and clears the nodes that are quarantined, by design, after too many resets.
 func (r *rig) clearQuarantined() {
 	if r.leader() == "" {
 		return
@@ -648,7 +651,7 @@ func (r *rig) within(bound time.Duration, what string) {
 	}
 }
 
-// ends waits until the machine is off, for its watchdog or its deadman has ended it.
+// ends waits until the machine is off because its watchdog or its deadman has reset it.
 func (r *rig) ends(name string, limit time.Duration) {
 	r.t.Helper()
 	r.await(limit, name+" is reset", func() bool { return !r.machines[name].isOn() })

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// rotated reports whether no node has a certificate to renew and one gossip key is left, another one than before.
+// rotated reports whether no node has a certificate to renew, and only one gossip key is left, which is a new one.
 func (r *rig) rotated(before api.Status) bool {
 	if r.leader() == "" {
 		return false
@@ -24,7 +24,8 @@ func (r *rig) rotated(before api.Status) bool {
 	return len(s.Cluster.GossipKeys) == 1 && s.Cluster.GossipKeys[0] != before.Cluster.GossipKeys[0]
 }
 
-// Both rotations on a whole cluster, several times: nothing else happens. No election, no node silent, no group touched.
+// Running both rotations several times on a healthy cluster causes no election, makes no node silent, and touches no
+// group.
 func TestRotationDisturbsNothing(t *testing.T) {
 	for _, o := range []options{{nodes: 3}, {nodes: 3, profile: "fast"}, {nodes: 2, groups: []string{"g1 n1", "g2 n2"}}} {
 		t.Run(fmt.Sprintf("%d nodes %s", o.nodes, o.profile), func(t *testing.T) {
@@ -59,8 +60,9 @@ func TestRotationDisturbsNothing(t *testing.T) {
 	}
 }
 
-// Machines crash, agents are killed, and networks are cut while the keys are rotated: no group is ever held twice, and when the faults
-// are over all nodes, those that missed the rotation among them, have new certificates, one gossip key, and serve.
+// Machines crash, agents are killed, and networks are cut while the keys are rotated. No group is ever held twice. Once
+// the faults are over, all nodes have new certificates, share one gossip key and serve, including those that missed the
+// rotation.
 func TestRotationUnderFaults(t *testing.T) {
 	seeds := uint64(4)
 	if testing.Short() {
@@ -106,7 +108,7 @@ func TestRotationUnderFaults(t *testing.T) {
 	t.Logf("faults: %v", counts)
 }
 
-// fault stands among the steps for what no operator asks for.
+// fault marks the step at which a fault is injected instead of an operator's command.
 const fault = api.Op("")
 
 func (r *rig) rotationFault() string {

@@ -18,12 +18,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// address is where a node listens.
+// address returns the address on which a node listens.
 func address(node string, port int) string {
 	return fmt.Sprintf("10.1.0.%s:%d", strings.TrimPrefix(node, "n"), port)
 }
 
-// caRotated reports whether another CA than before is in force, alone, and everybody goes by it.
+// caRotated reports whether a new CA is the only one in force, and all nodes use it.
 func (r *rig) caRotated(before string) func() bool {
 	return func() bool {
 		if r.leader() == "" {
@@ -40,7 +40,7 @@ func (r *rig) caRotated(before string) func() bool {
 	}
 }
 
-// A thief has copied a node's identity, the CA's key with it.
+// A thief has copied a node's identity, including the CA's key.
 type thief struct {
 	r  *rig
 	id *identity.Identity
@@ -58,29 +58,29 @@ func (r *rig) steal(node string) *thief {
 	}
 	id, err := identity.Load(dir)
 	must(r.t, err)
-	must(r.t, id.Renew(1<<40)) // no number of a certificate keeps a thief out
+	must(r.t, id.Renew(1<<40)) // a certificate's number cannot keep a thief out
 	return &thief{r, id}
 }
 
-// opens reports whether the thief is let in as a node at the address.
+// opens reports whether the thief is accepted as a node at the address.
 func (s *thief) opens(from, address string) bool {
 	s.r.t.Helper()
 	raw, err := s.r.machines[from].process().dial(context.Background(), address)
 	must(s.r.t, err)
 	defer raw.Close()
 	cfg := s.id.ClientTLS("whoever")
-	cfg.VerifyConnection = nil // a thief does not care whom he speaks to
+	cfg.VerifyConnection = nil // a thief does not verify the server
 	cfg.NextProtos = []string{peer.ProtoPeer}
 	c := tls.Client(raw, cfg)
 	must(s.r.t, c.SetDeadline(time.Now().Add(100*time.Millisecond)))
-	// The server's refusal comes after the client's end of the handshake.
+	// The server's refusal arrives after the client has finished the handshake.
 	_, err = c.Read(make([]byte, 1))
 	var late net.Error
 	return err == nil || errors.As(err, &late) && late.Timeout()
 }
 
-// The CA is replaced on a whole cluster, twice: nothing else happens, no election and no node silent; who has kept the old key is shut
-// out at every node and at the repository voter, and after a restart of everything all are there again.
+// Replacing the CA twice on a healthy cluster causes no election and makes no node silent. Every node and the
+// repository voter reject a holder of the old key, and all nodes come back after a full restart.
 func TestCARotationDisturbsNothing(t *testing.T) {
 	for _, o := range []options{{nodes: 3}, {nodes: 2}} {
 		t.Run(fmt.Sprintf("%d nodes", o.nodes), func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestCARotationDisturbsNothing(t *testing.T) {
 					r.machines[n].crash()
 				}
 				r.recover(time.Minute)
-				if o.nodes == 3 { // who joins now reads in the log of CAs whose keys nobody has
+				if o.nodes == 3 { // a node that joins now finds CAs in the log whose keys nobody has
 					r.machines["n3"].crash()
 					time.Sleep(bootTime)
 					r.rebuild("n3")
@@ -151,8 +151,8 @@ func TestCARotationDisturbsNothing(t *testing.T) {
 	}
 }
 
-// Machines crash, agents are killed and networks are cut in the middle of it, the leader's among them: no group is ever held twice, and when
-// the faults are over the rotation comes to its end by itself, with all nodes.
+// Machines crash, agents are killed and networks are cut during the rotation, including the leader's. No group is ever
+// held twice. Once the faults are over, the rotation completes by itself on all nodes.
 func TestCARotationUnderFaults(t *testing.T) {
 	seeds := uint64(3)
 	if testing.Short() {
@@ -166,7 +166,7 @@ func TestCARotationUnderFaults(t *testing.T) {
 					before := r.status().Cluster.CA.Name
 					r.do(api.Request{Op: api.OpRotateCA})
 					time.Sleep(time.Duration(r.random(8000)) * time.Millisecond)
-					if i%2 == 0 { // whoever has the key, or is about to propose the next step
+					if i%2 == 0 { // the node that has the key, or is about to propose the next step
 						r.machines[r.awaitLeader(20*time.Second)].crash()
 					} else {
 						r.rotationFault()
@@ -180,8 +180,8 @@ func TestCARotationUnderFaults(t *testing.T) {
 	}
 }
 
-// A node is down the whole time: the rotation waits for it, and goes on without it only at the operator's word. It is shut out then, and
-// comes back by joining anew.
+// A node is down the whole time. The rotation waits for it, and continues without it only if the operator says so. The
+// node is then locked out, and must rejoin.
 func TestCARotationWithoutANode(t *testing.T) {
 	inBubble(t, options{nodes: 3}, func(r *rig) {
 		r.settle(20 * time.Second)
@@ -213,7 +213,8 @@ func TestCARotationWithoutANode(t *testing.T) {
 	})
 }
 
-// A node that was left out is back while the rotation still waits for another one: it takes part, and nobody shuts it out.
+// A node that was left out returns while the rotation is still waiting for another node. It takes part, and is not
+// locked out.
 func TestCARotationTakesBackWhoIsInTime(t *testing.T) {
 	inBubble(t, options{nodes: 5}, func(r *rig) {
 		r.settle(20 * time.Second)

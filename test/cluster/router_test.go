@@ -14,11 +14,11 @@ import (
 
 var routerAddress = netip.MustParseAddr("10.1.0.254")
 
-// A router stands in for the default gateway of the machines, and for their interfaces, which ask it by ARP.
+// A router simulates the machines' default gateway, and their interfaces, which probe it by ARP.
 type router struct {
 	mu       sync.Mutex
 	ignored  map[string]bool // the machines that get no answer
-	gap      time.Duration   // it gives one answer in this time at most
+	gap      time.Duration   // minimum time between answers
 	answered time.Time
 	asked    int
 }
@@ -56,8 +56,8 @@ func (g *router) answers(machine string) bool {
 	return true
 }
 
-// connect gives a machine an interface from which it can ask the router and the other machines. Without a router it
-// has none.
+// connect gives a machine an interface from which it can probe the router and the other machines. Without a router the
+// machine has none.
 func (g *router) connect(m *machine, o agent.Options) agent.Options {
 	if g == nil {
 		return o

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Two nodes that lose each other, and nodes that lose their router. The ledger checks throughout that no group runs twice.
+// This file tests two nodes that lose each other, and nodes that lose their router. The ledger checks throughout that
+// no group runs twice.
 
 // withRouter runs a test of a cluster whose default gateway answers.
 func withRouter(t *testing.T, o options, test func(r *rig)) {
@@ -18,8 +19,8 @@ func withRouter(t *testing.T, o options, test func(r *rig)) {
 	inBubbleWith(t, o, func(r *rig) { r.router = &router{} }, test)
 }
 
-// inEachRole runs a test of two nodes and one group four times: the holder of the group hosts the vote or not, and leads
-// or not.
+// inEachRole runs a test of two nodes and one group four times, for each combination of the group's holder hosting the
+// vote and leading.
 func inEachRole(t *testing.T, o options, test func(r *rig, holder, standby string)) {
 	t.Helper()
 	o.nodes, o.groups = 2, []string{"g1 n1 n2"}
@@ -73,7 +74,7 @@ func (r *rig) repairPorts() {
 	r.lan.Heal()
 }
 
-// costsNothing fails the test if the trouble stops a group or resets a machine, then or soon afterwards.
+// costsNothing fails the test if the fault stops a group or resets a machine, immediately or soon afterwards.
 func (r *rig) costsNothing(what string, trouble func()) {
 	r.t.Helper()
 	count := func() map[string]int {
@@ -156,7 +157,7 @@ func TestTwoNodesStandbyWithASilentPort(t *testing.T) {
 	inEachRole(t, options{}, func(r *rig, holder, standby string) {
 		r.costsNothing("the standby's silent port", func() {
 			r.silencePorts(standby)
-			time.Sleep(150 * time.Second) // longer than any patience
+			time.Sleep(150 * time.Second) // longer than any grace period
 			if r.host() != holder || r.machines[holder].agent().Status().Cluster.Leader != holder {
 				r.fatal("%s reaches the router, but does not host the vote and lead", holder)
 			}
@@ -180,7 +181,7 @@ func TestTwoNodesHolderWithASilentPort(t *testing.T) {
 	})
 }
 
-// Neither node reaches the gateway, but that is no blackout: the holder must not get the vote for it.
+// Neither node reaches the gateway, but that is not a blackout, so the holder must not get the vote because of it.
 func TestTwoNodesGatewayThatNeverAnswers(t *testing.T) {
 	inBubbleWith(t, options{nodes: 2, groups: []string{"g1 n1 n2"}}, func(r *rig) {
 		r.router = &router{}
@@ -192,8 +193,8 @@ func TestTwoNodesGatewayThatNeverAnswers(t *testing.T) {
 	})
 }
 
-// A node that keeps its groups under grants by mail has a lease like any other. When the volume goes too, it lets go
-// before the other node takes over: the ledger would show it if such a grant were not counted.
+// A node that keeps its groups through grants in the mailbox has a normal lease. When the volume is lost too, it
+// releases them before the other node takes over. The ledger would detect it if such a grant were not counted.
 func TestTwoNodesRenewalsByMailEndWithTheVolume(t *testing.T) {
 	withRouter(t, options{nodes: 2}, func(r *rig) {
 		time.Sleep(5 * time.Second)
@@ -244,7 +245,7 @@ func TestGroupsLeaveANodeThatLostItsProbeTargets(t *testing.T) {
 			r.router.ignore("n1")
 			r.await(9*time.Second, "g1 is on n2", func() bool { return r.holder("g1") == "n2" })
 
-			// A node without its targets is better than none.
+			// A node without its targets is better than no node.
 			if nodes == 2 {
 				r.machines["n2"].crash()
 				r.await(20*time.Second, "n1 serves everything", r.settledBut("n2"))
@@ -279,7 +280,7 @@ func TestTroublesOfTheRouterCostNothing(t *testing.T) {
 	})
 }
 
-// The repository volume stalls for two minutes, alone or with the state disks. Its backup is not taken.
+// The repository volume stalls for two minutes, alone or with the state disks. Its backup does not replace it.
 func TestTwoNodesBearAStalledVolume(t *testing.T) {
 	for _, stores := range []bool{false, true} {
 		inBubble(t, options{nodes: 2}, func(r *rig) {

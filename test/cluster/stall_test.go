@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// unharmed notes what runs, and returns a check that all of it has run on: no start, no boot, no shot, no daemon's end.
+// unharmed records what is running, and returns a check that nothing was disturbed: no start, boot, fence or daemon
+// exit.
 func (r *rig) unharmed() (check func()) {
 	picture := func() string {
 		s := fmt.Sprintf("%d shots, %d exits", r.shots.Load(), r.exits.Load())
@@ -43,7 +44,7 @@ func (r *rig) showsEverywhere(code string) {
 	}
 }
 
-// refusesMove fails unless a move to the node is refused with the name of that node's disk.
+// refusesMove fails unless a move to the node is refused with a message that names that node's disk.
 func (r *rig) refusesMove(to string) {
 	r.t.Helper()
 	group := map[bool]string{true: "g2", false: "g1"}[to == "n1"]
@@ -62,7 +63,7 @@ func (r *rig) explains(node, group, text string) {
 	}
 }
 
-// worksAgain fails unless a command is carried out, and no node shows a stall any more.
+// worksAgain fails unless a command succeeds and no node shows a stall any more.
 func (r *rig) worksAgain() {
 	r.t.Helper()
 	r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: "n2"})
@@ -76,7 +77,7 @@ func (r *rig) worksAgain() {
 	}
 }
 
-// stallVolume lets every access to the repository volume hang, if there is one.
+// stallVolume makes every access to the repository volume hang, if there is one.
 func (r *rig) stallVolume() (resume func()) {
 	var better []func()
 	if r.disk != nil {
@@ -92,7 +93,7 @@ func (r *rig) stallVolume() (resume func()) {
 	}
 }
 
-// All disks stall for two minutes, at once or beginning with the leader's, and come back one after another.
+// All disks stall for two minutes, together or starting with the leader's, and recover one after another.
 func TestAllDisksStall(t *testing.T) {
 	for _, o := range []options{{nodes: 3, fence: true}, {nodes: 2}, {nodes: 3}, {nodes: 2, fence: true}, {nodes: 3, profile: "fast"}} {
 		for _, gap := range []time.Duration{0, 10 * time.Second} {
@@ -130,7 +131,8 @@ func TestAllDisksStall(t *testing.T) {
 	}
 }
 
-// The store of one node with a group stalls for a minute. The others go on deciding, and all show the stall.
+// The store of a node that holds a group stalls for a minute. The others keep making decisions, and all nodes show the
+// stall.
 func TestOneStoreStalls(t *testing.T) {
 	for _, nodes := range []int{2, 3} {
 		for _, leads := range []bool{true, false} {
@@ -164,7 +166,7 @@ func TestOneStoreStalls(t *testing.T) {
 	}
 }
 
-// A store that stalls for good ends its daemon, and the node's group moves by a proof of its death.
+// A permanent stall of the store makes its daemon exit, and the node's group moves once its death is proven.
 func TestAStoreThatStallsForGood(t *testing.T) {
 	for _, nodes := range []int{2, 3} {
 		inBubble(t, options{nodes: nodes}, func(r *rig) {
@@ -187,7 +189,7 @@ func TestAStalledLeaderThatIsCutOffLosesItsLease(t *testing.T) {
 		group := "g" + old[1:]
 		resume := r.machines[old].stallStore()
 		defer resume()
-		time.Sleep(1200 * time.Millisecond) // raft sits in a write, and has not handed over yet
+		time.Sleep(1200 * time.Millisecond) // raft is blocked in a write, and has not handed over yet
 		r.lan.Isolate(old)
 		r.await(time.Minute, group+" runs elsewhere", func() bool { h := r.holder(group); return h != "" && h != old })
 		resume()

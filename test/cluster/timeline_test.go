@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// timeline is what a node says of a group's past, and the same in a line. A gap is a question mark.
+// timeline returns a node's view of a group's history, and a one-line summary in which a gap is a question mark.
 func (r *rig) timeline(node, group string) (spans []api.Span, line string) {
 	r.t.Helper()
 	answer, err := ask(context.Background(), r.machines[node].agent(), api.CallTimeline, operator, api.Nothing{})
@@ -56,10 +56,10 @@ func TestTimelineSurvivesCrashesAndTheEndOfTheEvents(t *testing.T) {
 		}
 		r.recover(time.Minute)
 		time.Sleep(10 * time.Second)
-		r.timelineEnds("g1", "n1 outage n2", r.names...) // n1 has that from the others
+		r.timelineEnds("g1", "n1 outage n2", r.names...) // n1 learns that from the others
 		r.timelineEnds("g3", "n3", r.names...)
 
-		// So many events that those of the crash are gone.
+		// Generate enough events to push out those of the crash.
 		for i := range 1100 {
 			r.do(api.Request{Op: []api.Op{api.OpSuspend, api.OpResume}[i%2], Groups: []string{"g3"}})
 		}

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// awaitByTime waits until silence frees the groups of the slowest node after so many whole seconds.
+// awaitByTime waits until the time after which silence frees the slowest node's groups is the given number of whole
+// seconds.
 func (r *rig) awaitByTime(seconds int) {
 	r.t.Helper()
 	r.await(30*time.Second, "the timings are in force", func() bool {
@@ -20,7 +21,7 @@ func (r *rig) awaitByTime(seconds int) {
 	})
 }
 
-// untouched returns a check that no machine has booted and no group was started again since this call.
+// untouched returns a check that no machine has booted and no group has restarted since this call.
 func (r *rig) untouched() (check func(after string)) {
 	starts := func() (n int) {
 		for _, g := range r.status().Groups {
@@ -88,7 +89,7 @@ func TestATroubleOfExactlyTheToleranceIsSurvived(t *testing.T) {
 	})
 }
 
-// standStill is pause for a machine whose clocks and watchdog go on.
+// standStill is like pause, but the machine's clocks and watchdog keep running.
 func (m *machine) standStill(d time.Duration) {
 	m.freeze(true)
 	if m.r.disk != nil {

@@ -20,19 +20,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
 
-// Two nodes and a repository volume, in fake time: the real agents, voters and volume code on a disk in memory. A voter's process is
-// a goroutine here that dies with its agent's.
+// This file tests two nodes and a repository volume in fake time, with the real agents, voters and volume code on an
+// in-memory disk. A voter's process is a goroutine here, which dies with its agent's process.
 
 // voterProc is one run of a voter.
 type voterProc struct {
 	cancel  context.CancelFunc
 	orders  io.WriteCloser
 	reports chan agent.VoterReport
-	pen     chan struct{} // whoever has it may write reports, or close them: the store's last word may come when all is over
-	over    bool          // they are closed
+	pen     chan struct{} // held to write or close reports; the store may still report after everything has stopped
+	over    bool          // reports is closed
 	ctx     context.Context
 	done    chan struct{}
-	dead    atomic.Bool // nothing of it reaches the disk any more
+	dead    atomic.Bool // its writes no longer reach the disk
 	once    sync.Once
 }
 
@@ -50,14 +50,14 @@ func (v *voterProc) Stop(limit time.Duration) {
 	}
 }
 
-// kill ends it as SIGKILL does.
+// kill stops the voter as SIGKILL would.
 func (v *voterProc) kill() {
 	v.dead.Store(true)
 	v.cancel()
 	v.once.Do(func() { v.orders.Close() })
 }
 
-// Write takes its reports.
+// Write receives the voter's reports.
 func (v *voterProc) Write(b []byte) (int, error) {
 	v.pen <- struct{}{}
 	defer func() { <-v.pen }()
@@ -65,7 +65,7 @@ func (v *voterProc) Write(b []byte) (int, error) {
 		var r agent.VoterReport
 		if err := json.Unmarshal(line, &r); err == nil && !v.dead.Load() && !v.over {
 			select {
-			case v.reports <- r: // also when it is being stopped: its end is what counts
+			case v.reports <- r: // even while it is being stopped, because only its exit counts
 			default:
 				select {
 				case v.reports <- r:
@@ -125,7 +125,8 @@ func (p *process) startVoter(_ context.Context, o agent.VoterOptions) (agent.Vot
 	return v, nil
 }
 
-// openVolume is the agent's own way to the volume. It ends with its process, or when the test takes it away.
+// openVolume opens the agent's own path to the volume. The path fails when the process dies, or when the test removes
+// it.
 func (p *process) openVolume(o repository.Options) (*repository.Volume, error) {
 	if p.ended.Load() {
 		return nil, errEnded
@@ -155,7 +156,7 @@ func (p *process) openVolume(o repository.Options) (*repository.Volume, error) {
 	return repository.Open(o)
 }
 
-// Where the mailboxes lie on a volume for four nodes, which the smallest one is made for.
+// The position of the mailboxes on a volume for four nodes, which is the capacity of the smallest volume.
 const (
 	mailFrom = (1 + 4*4) * repository.BlockSize
 	mailEnd  = mailFrom + 4*4*repository.BlockSize
@@ -179,7 +180,7 @@ func (r *rig) allVote() bool {
 	return q.Have && q.Voters == 3 && q.Alive == 3
 }
 
-// incarnation is the newest number of a node's boot, 0 if it is not known.
+// incarnation returns the number of a node's latest boot, or 0 if it is not known.
 func (r *rig) incarnation(node string) uint64 {
 	s := r.status()
 	if n := s.Node(node); n != nil {
@@ -188,7 +189,7 @@ func (r *rig) incarnation(node string) uint64 {
 	return 0
 }
 
-// host is the machine that runs the repository voter, by its own word.
+// host returns the machine that reports that it runs the repository voter.
 func (r *rig) host() string {
 	for _, n := range r.names {
 		if a := r.machines[n].agent(); a != nil {
@@ -200,7 +201,7 @@ func (r *rig) host() string {
 	return ""
 }
 
-// A crash of either node is survived, whoever leads and whoever hosts the voter.
+// The cluster survives a crash of either node, whichever leads and whichever hosts the voter.
 func TestTwoNodesCrash(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -238,7 +239,7 @@ func TestTwoNodesCrash(t *testing.T) {
 	}
 }
 
-// The nodes lose each other while both see the volume: one goes on, the host of the voter.
+// The nodes lose each other while both see the volume. Only the voter's host continues.
 func TestTwoNodesCutApart(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		for range 4 {
@@ -267,7 +268,8 @@ func (c *ioCount) add(write bool) {
 
 func (c *ioCount) take() (reads, writes int64) { return c.reads.Swap(0), c.writes.Swap(0) }
 
-// The volume of a cluster of two nodes in which nothing happens is asked rarely (attack B8): agents, and the voter with a real log.
+// An idle two-node cluster rarely accesses its volume (attack B8). The test counts the agents, and the voter with a
+// real log.
 func TestB8DiskLoadOfTwoIdleNodes(t *testing.T) {
 	for profile, most := range map[string]float64{"default": 16, "fast": 22, "careful": 12} {
 		inBubble(t, options{nodes: 2, profile: profile}, func(r *rig) {
@@ -292,17 +294,17 @@ func TestB8DiskLoadOfTwoIdleNodes(t *testing.T) {
 	}
 }
 
-// A diskTrouble is a fault of the way from one machine to the volume.
+// A diskTrouble is a fault on the path from one machine to the volume.
 type diskTrouble struct {
 	what  string
-	delay time.Duration // of each access
-	path  string        // of the volume; "": of all
-	hang  chan struct{} // accesses end when it is closed
-	err   error         // of each access
-	write error         // of each write
+	delay time.Duration // applies to each access
+	path  string        // the affected volume; all if empty
+	hang  chan struct{} // accesses block until it is closed
+	err   error         // applies to each access
+	write error         // applies to each write
 }
 
-// diskFault lets an access suffer what is wrong with the machine's way to the volume.
+// diskFault applies the fault on the machine's path to the volume to one access.
 func (m *machine) diskFault(write bool, path string) error {
 	f := m.trouble.Load()
 	if f == nil || f.path != "" && f.path != path {
@@ -318,7 +320,7 @@ func (m *machine) diskFault(write bool, path string) error {
 	return f.err
 }
 
-// disturb lets the machine's way to the volume suffer, until better is called.
+// disturb injects a fault on the machine's path to the volume, until better is called.
 func (m *machine) disturb(f *diskTrouble) (better func()) {
 	m.r.ledger.say("fault: for %s the volume is %s", m.name, f.what)
 	m.trouble.Store(f)
@@ -330,14 +332,14 @@ func (m *machine) disturb(f *diskTrouble) (better func()) {
 	}
 }
 
-// diskTroubles are made anew for each use.
+// diskTroubles returns a fresh list of faults for each use.
 func diskTroubles() []*diskTrouble {
 	return []*diskTrouble{{what: "gone", err: syscall.EIO}, {what: "read-only", write: syscall.EROFS}, {what: "slow", delay: time.Second},
 		{what: "hung", hang: make(chan struct{})}}
 }
 
-// The way to the volume fails on one node or on both, in each manner: no group moves or stops, nobody is called dead or reset, the status
-// says so, and when the disk works again all is as before.
+// The path to the volume fails on one node or on both, in every possible way. No group moves or stops, no node is
+// declared dead or reset, and the status shows the fault. Everything returns to normal when the disk works again.
 func TestTwoNodesDiskTroubles(t *testing.T) {
 	for i, kind := range diskTroubles() {
 		for _, where := range []string{"host", "other", "both"} {
@@ -345,7 +347,7 @@ func TestTwoNodesDiskTroubles(t *testing.T) {
 				host := r.host()
 				nodes := map[string][]string{"host": {host}, "other": r.others(host), "both": r.names}[where]
 				f := diskTroubles()[i]
-				defer func() { // before the rig ends
+				defer func() { // before the rig is closed
 					for _, n := range r.names {
 						r.machines[n].trouble.Store(nil)
 					}
@@ -392,10 +394,10 @@ func TestTwoNodesDiskTroubles(t *testing.T) {
 	}
 }
 
-// Blocks of the volume are filled with garbage: one alone of each kind, and all in turn. Some of them are written anew, some never; in the
-// end nobody may be able to use the volume. Nothing moves, whatever happens to it.
+// Blocks of the volume are filled with garbage: one of each kind alone, and then all in turn. Some are rewritten and
+// some never are, so the volume may end up unusable. Whatever happens to it, nothing moves.
 func TestTwoNodesGarbageOnTheVolume(t *testing.T) {
-	const nodes = 4 // for which the smallest volume has room
+	const nodes = 4 // the capacity of the smallest volume
 	var all []int64
 	for block := range int64(mailEnd/repository.BlockSize + 64) {
 		all = append(all, block)
@@ -427,8 +429,9 @@ func TestTwoNodesGarbageOnTheVolume(t *testing.T) {
 	}
 }
 
-// The network is cut while the way to the volume is ill on the voter's host, on the other node, or on both. Whoever goes on, no group has
-// two owners (the checkers), and all is served again when both are healed.
+// The network is cut while the path to the volume is faulty on the voter's host, on the other node, or on both.
+// Whichever node continues, no group has two owners (see the checkers), and everything is served again once both faults
+// are healed.
 func TestTwoNodesCutApartWithDiskTroubles(t *testing.T) {
 	for i, kind := range diskTroubles() {
 		for _, where := range []string{"host", "other", "both"} {
@@ -461,8 +464,9 @@ func TestTwoNodesCutApartWithDiskTroubles(t *testing.T) {
 	}
 }
 
-// The nodes lose each other while both see the volume. The one that does not go on is isolated, not lost: it hands its groups over in
-// order, under grants that come by the volume, and is neither reset nor called dead, however long the cut lasts.
+// The nodes lose each other while both see the volume. The losing node is isolated, not lost. It hands its groups over
+// cleanly, under grants that come through the volume, and is neither reset nor declared dead, however long the cut
+// lasts.
 func TestTwoNodesIsolatedHandsOver(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		for i := range 2 {
@@ -477,7 +481,7 @@ func TestTwoNodesIsolatedHandsOver(t *testing.T) {
 			r.await(20*time.Second, "the host of the voter serves everything", func() bool {
 				return r.holder("g1") == host && r.holder("g2") == host
 			})
-			time.Sleep(15 * time.Second) // longer than any lease: what keeps the node from being reset is not that nobody looked
+			time.Sleep(15 * time.Second) // longer than any lease, so that a reset would have happened by now
 			m := r.machines[loser]
 			if !m.isOn() || m.boots != boots {
 				t.Errorf("cut %d: %s was reset: %s", i, loser, m.why)
@@ -496,8 +500,8 @@ func TestTwoNodesIsolatedHandsOver(t *testing.T) {
 	})
 }
 
-// A group is given to a node after the cut, but before anybody has noticed it. The node's log never gets that entry. It learns of the
-// group from the grant by the volume and gives it back, whether it has another group or none.
+// A group is assigned to a node after the cut, but before the cut is noticed, so the node's log never gets that entry.
+// The node learns of the group from the grant on the volume and gives it back, whether or not it has another group.
 func TestTwoNodesIsolatedGivesBackWhatItNeverGot(t *testing.T) {
 	for _, idle := range []bool{false, true} {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
@@ -529,8 +533,9 @@ func TestTwoNodesIsolatedGivesBackWhatItNeverGot(t *testing.T) {
 	}
 }
 
-// A stop that takes longer than any lease is waited for: the grants by the volume go on, nobody resets and nobody shoots. The group
-// starts elsewhere only after it was seen stopped (the ledger checks that), and not by the lapse of a lease (attack B2).
+// The cluster waits for a stop that takes longer than any lease. Grants continue through the volume, and no node is
+// reset or fenced. The group starts elsewhere only after it was seen to be stopped (the ledger checks that), and not
+// because a lease expired (attack B2).
 func TestTwoNodesIsolatedStopsSlowly(t *testing.T) {
 	for i, profile := range []string{"default", "default", "fast", "careful"} {
 		fence := i > 0
@@ -561,8 +566,8 @@ func TestTwoNodesIsolatedStopsSlowly(t *testing.T) {
 	}
 }
 
-// Three nodes have the volume too, though it has no vote there: the one that is cut off from both others hands over by it, whether it led
-// or not.
+// Three nodes can have a volume too, although it has no vote. A node that is cut off from both others hands over
+// through it, whether or not it was the leader.
 func TestThreeNodesIsolatedHandsOver(t *testing.T) {
 	inBubble(t, options{nodes: 3, volume: true, fence: true}, func(r *rig) {
 		leader := r.leader()
@@ -593,8 +598,9 @@ func TestThreeNodesIsolatedHandsOver(t *testing.T) {
 	})
 }
 
-// The leader's agent ends while the other node hands over to it, by crash or by the machine's, and comes back. Whoever leads then, and
-// whatever old mail lies on the volume, no group has two owners (the checkers) and all is served again.
+// The leader's agent or its machine crashes while the other node hands over to it, and then comes back. Whichever node
+// leads then, and whatever old mail is on the volume, no group has two owners (see the checkers) and everything is
+// served again.
 func TestTwoNodesIsolatedAndTheLeaderEnds(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		for _, after := range []time.Duration{500 * time.Millisecond, 2 * time.Second, 4 * time.Second, 8 * time.Second} {
@@ -623,7 +629,7 @@ func TestTwoNodesIsolatedAndTheLeaderEnds(t *testing.T) {
 	}
 }
 
-// The node that is cut off dies in the midst of handing over: its heartbeat ends with it, and its lease or the fence device decides.
+// The cut-off node dies during the handover. Its heartbeat stops with it, and its lease or the fence device decides.
 func TestTwoNodesIsolatedDies(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		host := r.host()
@@ -647,9 +653,10 @@ func TestTwoNodesIsolatedDies(t *testing.T) {
 	})
 }
 
-// The operator says that the isolated node is down, and is wrong: it is still stopping. It learns so by the volume, where it says what it
-// holds, and resets at once, long before its lease would have run out. (The starts on the other node are held up: nothing can make the
-// operator's word true for the moment in between.) After its boot the letter still lies there, and is about an earlier incarnation.
+// The operator wrongly confirms that the isolated node is down, while it is still stopping. The node learns this
+// through the volume, where it reports what it holds, and resets at once, long before its lease would run out. (The
+// starts on the other node are held up, because nothing can make the confirmation true in the meantime.) After the
+// node's boot the message is still there, but refers to an earlier incarnation.
 func TestTwoNodesPoison(t *testing.T) {
 	inBubble(t, options{nodes: 2, profile: "careful"}, func(r *rig) {
 		host := r.host()
@@ -686,8 +693,9 @@ func TestTwoNodesPoison(t *testing.T) {
 	})
 }
 
-// The node that is cut off writes heartbeats and can neither read nor write mail: it takes no grants and reports nothing. It lets go at
-// L_soft, is not reset, and its heartbeat does not keep its groups from being served: after the patience its lease is proven to be over.
+// The cut-off node writes heartbeats but can neither read nor write mail, so it gets no grants and reports nothing. It
+// releases its groups at L_soft and is not reset. Its heartbeat does not keep its groups from being served, because its
+// lease is proven to be over after the grace period.
 func TestTwoNodesIsolatedWithoutMail(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		host := r.host()
@@ -710,7 +718,7 @@ func TestTwoNodesIsolatedWithoutMail(t *testing.T) {
 	})
 }
 
-// The same, and the agent that is cut off does not reach the volume either: it is lost, and its lease runs out.
+// The cut-off agent cannot reach the volume either, so it is lost and its lease runs out.
 func TestTwoNodesBlindAndCutOff(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		host := r.host()
@@ -733,7 +741,7 @@ func TestTwoNodesBlindAndCutOff(t *testing.T) {
 	})
 }
 
-// A partition in time: what one node alone was told is known to the other when that starts alone.
+// A partition in time: a change that one node received while alone is known to the other when that starts alone.
 func TestTwoNodesPartitionInTime(t *testing.T) {
 	for i, first := range []string{"n1", "n2"} {
 		second := []string{"n2", "n1"}[i]

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
 )
 
-// spareDevice is where the second volume is.
+// spareDevice is the path of the second volume.
 const spareDevice = "/dev/repo2"
 
 func (r *rig) diskAt(path string) *repositorytest.Disk {
@@ -52,7 +52,7 @@ func (r *rig) edit(change func(*cluster.Definition)) (api.Reply, error) {
 	return ask(ctx, r.anyAgent(), api.CallSetDefinition, operator, api.DefinitionChange{ID: client.NewID(), YAML: string(out), BaseVersion: text.Version})
 }
 
-// rebuild gives a machine that is off an empty disk, boots it, and lets it join again.
+// rebuild gives a powered-off machine an empty disk, boots it, and has it rejoin.
 func (r *rig) rebuild(name string) {
 	r.t.Helper()
 	m := r.machines[name]
@@ -69,7 +69,7 @@ func (r *rig) rebuild(name string) {
 	r.await(30*time.Second, "all vote", r.allVote)
 }
 
-// voterWaits is whether the machine's voter reaches the volume: it says who hosts.
+// voterWaits reports whether the machine's voter reaches the volume, which it shows by naming the current host.
 func (r *rig) voterWaits(name string) func() bool {
 	return func() bool {
 		a := r.machines[name].agent()
@@ -81,8 +81,8 @@ func (r *rig) voterWaits(name string) func() bool {
 	}
 }
 
-// A node whose disk was lost joins again, with a new identity: it can host the repository voter, so that it survives the other. Each in
-// turn, so that also a node that was rebuilt itself has to let the other one in.
+// A node whose disk was lost rejoins with a new identity. It can host the repository voter, so it survives the loss of
+// the other node. Each node is rebuilt in turn, so that a rebuilt node also has to admit the other.
 func TestTwoNodesRebuilt(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		for _, v := range []string{"n2", "n1", "n2"} {
@@ -101,7 +101,7 @@ func TestTwoNodesRebuilt(t *testing.T) {
 	})
 }
 
-// The node that was rebuilt leads before it has a place on the volume: the other one makes it one.
+// The rebuilt node becomes the leader before it has a slot on the volume. The other node creates one for it.
 func TestTwoNodesRebuiltLeader(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.machines["n2"].crash()
@@ -127,8 +127,8 @@ func TestTwoNodesRebuiltLeader(t *testing.T) {
 	})
 }
 
-// A volume is replaced while the cluster runs, in place of one that works and of one that is lost: nothing moves, no vote is missing that
-// was there before, and the new one decides from then on. The old disk, when it comes back, is used by nobody.
+// A working volume and a lost one are each replaced while the cluster runs. Nothing moves, no existing vote goes
+// missing, and the new volume decides from then on. No node uses the old disk when it comes back.
 func TestTwoNodesReplaceVolume(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		t.Run(map[bool]string{false: "it works", true: "it is lost"}[lost], func(t *testing.T) {
@@ -180,7 +180,7 @@ func TestTwoNodesReplaceVolume(t *testing.T) {
 	}
 }
 
-// While the old volume still votes and the new one does too, each failure of one is survived: both voters run.
+// While both the old and the new volume vote, the cluster survives any single failure, because both voters run.
 func TestTwoNodesReplaceVolumeAndCrash(t *testing.T) {
 	for _, v := range []string{"n1", "n2"} {
 		t.Run(v, func(t *testing.T) {
@@ -208,7 +208,7 @@ func TestTwoNodesReplaceVolumeAndCrash(t *testing.T) {
 	}
 }
 
-// Formatting is asked for several times at once, and again after it: the volume is formatted once, and votes.
+// Formatting is requested several times concurrently, and again afterwards. The volume is formatted once, and votes.
 func TestFormatIsExclusive(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.spare = repositorytest.NewDisk(repository.MinLabSize)
@@ -247,7 +247,7 @@ func TestFormatIsExclusive(t *testing.T) {
 	})
 }
 
-// The id of a volume comes from formatting and from nowhere else.
+// Only formatting can set the id of a volume.
 func TestVolumeIDsCannotBeSet(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		const made = "11111111-2222-4333-8444-555555555555"
@@ -262,7 +262,7 @@ func TestVolumeIDsCannotBeSet(t *testing.T) {
 				t.Errorf("%s was taken: %+v", name, reply)
 			}
 		}
-		// A file that leaves it out means the volume that is there.
+		// A file that omits the id refers to the existing volume.
 		_, err := r.edit(func(d *cluster.Definition) { d.Repositories[0].UUID = "" })
 		must(t, err)
 		time.Sleep(3 * time.Second)
@@ -272,12 +272,12 @@ func TestVolumeIDsCannotBeSet(t *testing.T) {
 	})
 }
 
-// A vote that is missing though nothing is broken for the groups is said aloud: in the status, and in the history; and its return.
+// A missing vote is reported in the status and in the history even if no group is affected, and so is its return.
 func TestTwoNodesMissingVoteIsTold(t *testing.T) {
 	inBubbleWith(t, options{nodes: 2}, func(r *rig) { r.unformatted = true }, func(r *rig) {
 		warns := func(words ...string) func() bool {
 			return func() bool {
-				for _, n := range r.names { // each node says so
+				for _, n := range r.names { // each node reports it
 					c := r.machines[n].agent().Status().Cluster
 					if c.Quorum.Risk == "" || !slices.Contains(c.Warnings, c.Quorum.Risk) {
 						return false
@@ -319,7 +319,7 @@ func TestTwoNodesMissingVoteIsTold(t *testing.T) {
 		r.await(15*time.Second, "it is in the history", func() bool { return told("quorum_at_risk") == 2 })
 		r.lost.Delete("/dev/repo")
 		r.await(30*time.Second, "all is well", calm)
-		r.machines["n2"].crash() // a node that is down is told elsewhere
+		r.machines["n2"].crash() // a node that is down is reported separately
 		r.await(20*time.Second, "n1 serves everything", r.settledBut("n2"))
 		time.Sleep(20 * time.Second)
 		if n := told("quorum_at_risk"); n != 2 {

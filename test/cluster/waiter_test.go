@@ -8,14 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A waiter is a client that waits for a lock in a session that it keeps.
+// A waiter is a client that keeps a session alive while it waits for a lock.
 type waiter struct {
 	r       *rig
 	node    string
 	session string
-	lost    chan string // why the session is
+	lost    chan string // why the session was lost
 	got     chan api.LockTaken
-	err     error // after got is closed
+	err     error // valid after got is closed
 }
 
 func (r *rig) openWaiter(ctx context.Context, node string) *waiter {
@@ -49,7 +49,7 @@ func (w *waiter) take(ctx context.Context) {
 	}()
 }
 
-// line is who holds the lock and who waits for it, as the leader knows it.
+// line returns the lock's holder and waiters, as the leader knows them.
 func (r *rig) line() (holder, waiting string) {
 	l := r.leader()
 	if l == "" {
@@ -66,7 +66,8 @@ func (r *rig) line() (holder, waiting string) {
 	return holder, waiting
 }
 
-// While no node has a leader, who holds a lock is told that it is lost. Who only waits for one keeps his place.
+// While there is no leader, the holder of a lock is notified that it has lost it. A client that is only waiting keeps
+// its place.
 func TestWaiterOutlivesTheQuorum(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1"}}, func(r *rig) {
 		ctx, cancel := context.WithCancel(context.Background())
@@ -103,8 +104,8 @@ func TestWaiterOutlivesTheQuorum(t *testing.T) {
 	})
 }
 
-// A node that is cut off may not say that its client's turn has come. The leader has proven it dead, and gives the lock to the next when the
-// session's time is over; after the cut the client learns that its place is gone.
+// A cut-off node must not tell its client that its turn has come. The leader has proven the node dead, and gives the
+// lock to the next waiter when the session expires. After the cut, the client learns that it has lost its place.
 func TestWaiterIsCutOff(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1"}}, func(r *rig) {
 		ctx, cancel := context.WithCancel(context.Background())

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A watch is the client on the majority's side: it looks every 10 ms whether each group is served by a machine that a
-// majority of the others reaches, and notes the outages.
+// A watch acts as a client on the majority's side. Every 10 ms it checks whether each group is served by a machine that
+// a majority can reach, and records the outages.
 type watch struct {
 	r    *rig
 	mu   sync.Mutex
@@ -56,7 +56,7 @@ func (w *watch) look() {
 	}
 }
 
-// forget begins anew.
+// forget discards the recorded outages.
 func (w *watch) forget() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -64,7 +64,7 @@ func (w *watch) forget() {
 	clear(w.down)
 }
 
-// outages lists those of the group (all groups if empty) since the last forget, one that goes on among them.
+// outages lists the group's outages since the last forget, including an ongoing one. An empty name means all groups.
 func (w *watch) outages(group string) []outage {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -24,10 +24,10 @@ import (
 
 const module = "github.com/holdfast-ha/holdfast/"
 
-// promised are the packages that other people's programs import.
+// promised lists the public packages that other people's programs import.
 var promised = []string{module + "pkg/api", module + "pkg/client"}
 
-// namedBreaks are the differences between the releases themselves. CHANGELOG.md names each.
+// namedBreaks lists the known breaking changes between the releases themselves. Each is in CHANGELOG.md.
 var namedBreaks = map[Release][]string{
 	First: {"api: Quorum: old is comparable, new is not"},
 }
@@ -93,7 +93,7 @@ func incompatible(t *testing.T, old, now *tree) []string {
 	return out
 }
 
-// foreignTypes lists the types that a program reaches through the promised packages, and that belong neither to them
+// foreignTypes lists the types that a program can reach through the promised packages, and that belong neither to them
 // nor to the standard library.
 func foreignTypes(t *testing.T, in *tree) []string {
 	var out []string
@@ -217,7 +217,7 @@ func (tr *tree) Import(path string) (*types.Package, error) {
 	return tr.loaded[path], err
 }
 
-// unpack writes the programs' Go files of a tar archive into a new directory.
+// unpack extracts the programs' Go files from a tar archive into a new directory.
 func unpack(t *testing.T, archive []byte) string {
 	dir := t.TempDir()
 	for r := tar.NewReader(bytes.NewReader(archive)); ; {

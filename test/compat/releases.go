@@ -10,7 +10,7 @@ import (
 // A Release is a commit whose programs and data are in use.
 type Release struct {
 	Commit string
-	Format int // the newest format of the log that it understands
+	Format int // the newest log format that it understands
 }
 
 // The releases.
@@ -19,13 +19,13 @@ var (
 	Second = Release{"c3489ebf7ff605aea722d09009b4c4748b626452", 9}
 )
 
-// Releases lists them, oldest first.
+// Releases lists all releases, oldest first.
 var Releases = []Release{First, Second}
 
-// String is the name by which the documentation knows the release.
+// String returns the name that the documentation uses for the release.
 func (r Release) String() string { return r.Commit[:7] }
 
-// Missing is empty if the checkout has the release's commit, and otherwise the line that says what is left out. The test
+// Missing returns "" if the checkout has the release's commit, and otherwise a line that says what is skipped. The test
 // must run two directories below the root of the checkout.
 func (r Release) Missing(t *testing.T) string {
 	if _, err := git(t, "cat-file", "-e", r.Commit+"^{commit}"); err != nil {
@@ -34,8 +34,8 @@ func (r Release) Missing(t *testing.T) string {
 	return ""
 }
 
-// Archive is a tar archive of the release's sources: all of them, or those below the given paths. It skips the test if
-// the release is Missing.
+// Archive returns a tar archive of the release's sources: all of them, or those below the given paths. It skips the
+// test if the release is Missing.
 func (r Release) Archive(t *testing.T, paths ...string) []byte {
 	t.Helper()
 	if why := r.Missing(t); why != "" {

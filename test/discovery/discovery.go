@@ -1,9 +1,9 @@
-// Package discovery reads a cluster from the output of PowerHA's tools, as two programs do that many sites have: the
-// discovery of ServiceNow and the agent of openITCOCKPIT. Both were written for PowerHA on AIX and know nothing of us.
-// Tests run these readers on our output, so that a change of it which would hide a cluster from them fails.
+// Package discovery reads a cluster from the output of PowerHA's tools, as two widely used programs do: ServiceNow's
+// discovery and the openITCOCKPIT agent. Both were written for PowerHA on AIX and know nothing of Holdfast. Tests run
+// these readers on our output, to catch any change that would hide a cluster from them.
 //
-// What each command is asked for, and which columns count, is what ServiceNow documents ("IBM PowerHA SystemMirror for
-// AIX discovery") and what the agent does (its check "powerha"). The code is ours.
+// The commands and the columns used follow ServiceNow's documentation ("IBM PowerHA SystemMirror for AIX discovery")
+// and the agent's behaviour (its check "powerha"). The code is our own.
 package discovery
 
 import "strings"
@@ -11,7 +11,7 @@ import "strings"
 // Run runs one command and returns its standard output.
 type Run func(command string, args ...string) (string, error)
 
-// A Cluster is what was found.
+// A Cluster is the result of a discovery.
 type Cluster struct {
 	Name, ID, State, Version string
 	Nodes                    []Node
@@ -20,7 +20,7 @@ type Cluster struct {
 	Failed                   []string // the commands that did not answer
 }
 
-// A Node is one of the cluster's.
+// A Node is a member of the cluster.
 type Node struct {
 	Name, State string
 	Addresses   []string
@@ -31,7 +31,7 @@ type Group struct {
 	Name, Kind                  string
 	Startup, Fallover, Fallback string
 	On                          map[string]string // its state on each node
-	Order                       []string          // the nodes as they were listed
+	Order                       []string          // the nodes in the order listed
 	Applications                map[string]string // their states
 	VolumeGroups                []string
 }
@@ -39,7 +39,7 @@ type Group struct {
 // A Disk is a repository disk as one node sees it.
 type Disk struct{ Node, Name, State, Type string }
 
-// Group finds a group; nil: it was not found.
+// Group returns the named group, or nil if it was not found.
 func (c *Cluster) Group(name string) *Group {
 	for i := range c.Groups {
 		if c.Groups[i].Name == name {
@@ -58,8 +58,8 @@ func (c *Cluster) ask(run Run, command string, args ...string) string {
 	return out
 }
 
-// colons reads the groups of clRGinfo -s. Both programs take the kind and the policies from the fourth to the seventh
-// field.
+// colons parses the groups in the output of clRGinfo -s. Both programs take the kind and the policies from the fourth
+// to the seventh field.
 func (c *Cluster) colons(text string) {
 	for line := range strings.Lines(text) {
 		f := strings.Split(strings.TrimSpace(line), ":")
@@ -76,7 +76,7 @@ func (c *Cluster) colons(text string) {
 	}
 }
 
-// after is what follows a label at the beginning of a line; empty: no line has it.
+// after returns the text that follows a label at the start of a line, or "" if no line has the label.
 func after(text, label string) string {
 	for line := range strings.Lines(text) {
 		if v, ok := strings.CutPrefix(strings.TrimSpace(line), label); ok {

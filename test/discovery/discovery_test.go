@@ -53,8 +53,8 @@ func status() api.Status {
 	}
 }
 
-// tools runs ours against a daemon that knows a cluster. clstat is a program of its own and not there; test/e2e asks
-// it.
+// tools runs our tools against a daemon that has a cluster. clstat is a separate program and is not included; test/e2e
+// covers it.
 func tools(t *testing.T) Run {
 	t.Helper()
 	backend := servertest.New(status())
@@ -92,7 +92,7 @@ func tools(t *testing.T) Run {
 	}
 }
 
-// The fields are what both programs show of a cluster.
+// The test checks the fields that both programs show for a cluster.
 func TestClusterIsFound(t *testing.T) {
 	run := tools(t)
 	for name, read := range map[string]func(Run) *Cluster{"openITCOCKPIT": ITCockpit, "ServiceNow": ServiceNow} {

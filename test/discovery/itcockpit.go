@@ -2,7 +2,7 @@ package discovery
 
 import "strings"
 
-// ITCockpit reads as the agent of openITCOCKPIT does.
+// ITCockpit discovers a cluster as the openITCOCKPIT agent does.
 func ITCockpit(run Run) *Cluster {
 	c := &Cluster{}
 	manager := after(c.ask(run, "lssrc", "-ls", "clstrmgrES"), "Current state:")
@@ -27,8 +27,8 @@ func ITCockpit(run Run) *Cluster {
 	return c
 }
 
-// applications: a group's line begins at the margin, that of an application with one blank or two, and all else further
-// in.
+// applications parses by indentation: a group's line has none, an application's has one or two spaces, and all other
+// lines have more.
 func (c *Cluster) applications(text string) {
 	var g *Group
 	for line := range strings.Lines(text) {
@@ -44,7 +44,7 @@ func (c *Cluster) applications(text string) {
 	}
 }
 
-// services: the values stand in quotation marks behind a label.
+// services parses values that follow a label in quotation marks.
 func (c *Cluster) services(text string) {
 	for line := range strings.Lines(text) {
 		label, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
@@ -59,7 +59,7 @@ func (c *Cluster) services(text string) {
 	}
 }
 
-// repositoryDisks: a word with a colon at its end is a disk, and its values follow.
+// repositoryDisks treats a word that ends in a colon as a disk, followed by its values.
 func (c *Cluster) repositoryDisks(text string) {
 	node := ""
 	for line := range strings.Lines(text) {

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// ServiceNow reads as the discovery pattern "IBM PowerHA Cluster (HACMP)" does. For several things it has a second
-// command, which is asked when the first says nothing.
+// ServiceNow discovers a cluster as the discovery pattern "IBM PowerHA Cluster (HACMP)" does. For several facts it
+// falls back to a second command if the first prints nothing.
 func ServiceNow(run Run) *Cluster {
 	c := &Cluster{}
 	if !strings.Contains(c.ask(run, "lssrc", "-s", "clstrmgrES"), "active") {
-		return c // not a node of a cluster: it looks no further
+		return c // not a cluster node, so discovery stops here
 	}
 	c.Name = after(c.ask(run, "cltopinfo", "-c"), "Cluster Name:")
 	if c.Name == "" {
@@ -23,7 +23,7 @@ func ServiceNow(run Run) *Cluster {
 	}
 	if c.ID == "" {
 		for _, f := range rows(c.ask(run, "cllsclstr"), "") {
-			c.ID = f[0] // the last line's
+			c.ID = f[0] // the last line wins
 		}
 	}
 	for _, f := range rows(c.ask(run, "cltopinfo", "-n"), "NODE ") {
@@ -66,8 +66,8 @@ func (c *Cluster) nodeStates(run Run, stat string) {
 	}
 }
 
-// volumeGroups: of the lines with a group's name or its volume groups those are left out that say "Concurrent" or
-// "Automatically"; the rest comes in pairs.
+// volumeGroups takes the lines with a group's name or its volume groups, drops those that contain "Concurrent" or
+// "Automatically", and reads the rest in pairs.
 func (c *Cluster) volumeGroups(text string) {
 	var pairs []string
 	for line := range strings.Lines(without(text)) {
@@ -84,7 +84,7 @@ func (c *Cluster) volumeGroups(text string) {
 	}
 }
 
-// without leaves out what looks like a complaint.
+// without drops the lines that look like error messages.
 func without(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -95,7 +95,7 @@ func without(text string) string {
 	return b.String()
 }
 
-// rows are the words of the lines that begin with a word.
+// rows returns the fields of each line that starts with the given word.
 func rows(text, begin string) [][]string {
 	var out [][]string
 	for line := range strings.Lines(without(text)) {

@@ -43,7 +43,7 @@ func citedAttacks(source string) []string {
 	var ids []string
 	for line := range strings.Lines(strings.ReplaceAll(source, "attack\n", "attack ")) {
 		if !attackID.MatchString(line) {
-			continue // the full pattern is too slow for every line of the repository
+			continue // the full pattern is too slow to run on every line of the repository
 		}
 		for _, text := range citation.FindAllString(line, -1) {
 			ids = append(ids, attackID.FindAllString(text, -1)...)

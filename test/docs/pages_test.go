@@ -1,4 +1,4 @@
-// Package docs tests the pages: links that lead somewhere, a short README, and a row for each key of the cluster file.
+// Package docs tests the documentation: links resolve, the README is short, and each key of the cluster file has a row.
 package docs
 
 import (
@@ -53,7 +53,7 @@ var (
 	noWord  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// anchors are the ends of links to the headings of a page, as GitHub makes them.
+// anchors returns the link fragments of a page's headings, as GitHub generates them.
 func anchors(text string) []string {
 	var all []string
 	for _, m := range heading.FindAllStringSubmatch(text, -1) {
@@ -89,10 +89,11 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-// repositoryPath is a file or directory of the repository, named from its root. A star stands for any text.
+// repositoryPath matches the path of a file or directory, relative to the repository's root. A star stands for any
+// text.
 var repositoryPath = regexp.MustCompile("`((?:cmd|deploy|docs|pkg|test)/[^`\\s]*)`")
 
-// missingPaths are the files and directories that a text names and the repository does not have.
+// missingPaths returns the files and directories that a text mentions but the repository does not have.
 func missingPaths(text string) (missing []string, looked int) {
 	for _, m := range repositoryPath.FindAllStringSubmatch(text, -1) {
 		looked++
@@ -170,7 +171,7 @@ func TestShortPagesStayShort(t *testing.T) {
 	}
 }
 
-// keysOf are the keys that a cluster file can have for a type.
+// keysOf returns the keys that a cluster file can have for a type.
 func keysOf(t reflect.Type) []string {
 	var keys []string
 	for i := range t.NumField() {
@@ -228,12 +229,13 @@ func TestClusterFileIsComplete(t *testing.T) {
 	same("timings", lease.Keys())
 }
 
-// The guides begin alike. A test types the one with two nodes and compares what is printed; the other one must show the same.
+// The two guides start the same way. A test runs the two-node guide and compares its output, and the other guide must
+// show the same output.
 func TestGuidesShowTheSame(t *testing.T) {
 	const page = "docs/getting-started.md"
 	all := pages(t)
 	text := all[page]
-	// output is where a page shows what a command prints.
+	// output finds where a page shows a command's output.
 	output := func(path, begin string) (from, to int) {
 		from = strings.Index(all[path], "\n"+begin)
 		if from < 0 {
@@ -259,7 +261,7 @@ func TestGuidesShowTheSame(t *testing.T) {
 	write(t, page, all[page], text)
 }
 
-// write compares a page with what it should be, and with -update writes it.
+// write compares a page with its expected content, and rewrites it if -update is set.
 func write(t *testing.T, page, is, want string) {
 	t.Helper()
 	if is == want {
@@ -276,7 +278,7 @@ func write(t *testing.T, page, is, want string) {
 
 var update = flag.Bool("update", false, "write the texts of the program into the pages")
 
-// The findings that verification.md shows have the reason and the advice of their checks.
+// The findings shown in verification.md match the reason and the advice of their checks.
 func TestVerificationShowsRealFindings(t *testing.T) {
 	const page = "docs/verification.md"
 	text, looked := pages(t)[page], 0

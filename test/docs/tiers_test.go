@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// go test says nothing about a name that matches no test, so a renamed test would silently leave its tier.
+// go test silently ignores a name that matches no test, so a renamed test would drop out of its tier unnoticed.
 func TestChosenTestsExist(t *testing.T) {
 	for _, list := range []string{"../e2e/ci.txt", "../cluster/quick.txt"} {
 		files, err := filepath.Glob(filepath.Join(filepath.Dir(list), "*_test.go"))

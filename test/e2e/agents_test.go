@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// need skips a test on a machine without the programs or files of a distribution's packages; CI installs them.
+// need skips a test if the machine lacks the given programs or files from distribution packages. CI installs them.
 func need(t *testing.T, paths ...string) {
 	t.Helper()
 	if os.Getuid() != 0 {
@@ -24,8 +24,8 @@ func need(t *testing.T, paths ...string) {
 
 const agentDir = "/usr/lib/ocf/resource.d/heartbeat/"
 
-// ocfGroup is a group of which everything is run by agents: the file system, the address, a web server whose configuration lies
-// on that file system, and the application that the client asks.
+// ocfGroup is a group that is run entirely by agents: the file system, the address, a web server whose configuration is
+// on that file system, and the application that the client queries.
 const ocfGroup = `application_controllers:
   - {name: fs, agent: ocf:heartbeat:Filesystem, params: {device: /shared/app.img, directory: /app, fstype: ext4, options: loop}}
   - {name: vip, agent: ocf:heartbeat:IPaddr2, params: {ip: 10.77.1.100, cidr_netmask: 24, arp_count: 1}}
@@ -45,7 +45,8 @@ http { access_log off; client_body_temp_path /run/b; proxy_temp_path /run/p; fas
 scgi_temp_path /run/s; server { listen 10.77.1.100:8099; location / { return 200 "$hostname\n"; } } }
 `
 
-// A group that OCF agents run alone: moved, its application killed, its node crashed, and refused what could never run.
+// A group that is run only by OCF agents survives a move, a killed application and a node crash. A definition that
+// could never run is refused.
 func TestOCFAgents(t *testing.T) {
 	long(t)
 	t.Parallel()

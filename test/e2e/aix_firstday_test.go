@@ -18,13 +18,14 @@ import (
 )
 
 const (
-	// lparRoot stands for / where the lab's nodes share the machine's directories (/opt, /usr), or lose them at a boot (/etc).
+	// lparRoot replaces / for directories that the lab's nodes share with the machine (/opt, /usr) or lose at a boot
+	// (/etc).
 	lparRoot       = "/var/lib/holdfast/lpar"
 	repositoryPVID = "00f6f42a8bd9ee10"
 	hmcAddress     = "10.77.1.3"
 )
 
-// manualStart is what administrators of PowerHA keep for the day on which the cluster does not start.
+// manualStart is the script that PowerHA administrators keep in case the cluster does not start.
 const manualStart = `set -e
 tools=$HOLDFAST_ROOT/usr/es/sbin/cluster/utilities
 $tools/cltopinfo | grep ` + service + `
@@ -43,8 +44,9 @@ type site struct {
 	hmc *hmc.Console
 }
 
-// The first day of a cluster on AIX. Stand-ins: the emulator of AIX's commands, posh for ksh88, the HMC, and Linux's programs in
-// the archive. As on AIX, the deadman is only a process, so nothing but the HMC can prove that a node is dead.
+// The test covers the first day of a cluster on AIX. It substitutes the emulator for AIX's commands, posh for ksh88, a
+// fake for the HMC, and Linux programs in the archive. As on AIX, the deadman is only a process, so only the HMC can
+// prove that a node is dead.
 func TestAIXFirstDay(t *testing.T) {
 	long(t)
 	s := beginSite(t)
@@ -78,7 +80,7 @@ func TestAIXFirstDay(t *testing.T) {
 	check(t, s.Crash(s.ctx(), "node1"))
 	check(t, s.Boot(s.ctx(), "node1"))
 	s.boot("node1")
-	s.nodesAre(api.NodeNormal) // by itself
+	s.nodesAre(api.NodeNormal) // without intervention
 	if e := s.find(since, "node_fence", "node1"); e != nil {
 		t.Errorf("the shutdown was taken for a crash: %s", e.Sentence)
 	}
@@ -158,14 +160,15 @@ func (s *site) try(node, line string) lab.Result {
 	return s.run(node, "env", "HOLDFAST_ROOT="+lparRoot, "PATH="+lparRoot+"/usr/bin:/shared/aix/bin:/usr/bin:/bin", "/bin/sh", "-c", line)
 }
 
-// powerUp does what AIX does before it reads the inittab. The link /bin is the node's own, and is made anew at each boot.
+// powerUp does what AIX does before it reads the inittab. The link /bin is private to the node, and is recreated at
+// each boot.
 func (s *site) powerUp(node string) {
 	s.t.Helper()
 	s.must(node, "/usr/bin/posh", "-c", "test -h /bin && mkdir /ksh88 && ln -s /usr/bin/* /ksh88 && ln -sf /usr/bin/posh /ksh88/sh && ln -sfn /ksh88 /bin")
 	s.emulated(node, "cfgmgr")
 }
 
-// inittab runs its entries, as init does.
+// inittab runs the entries of the node's inittab, as init does.
 func (s *site) inittab(node string) {
 	s.t.Helper()
 	for entry := range strings.Lines(s.emulated(node, "lsitab", "-a")) {
@@ -201,7 +204,7 @@ func (s *site) stopSubsystem(node, name string) {
 	})
 }
 
-// found makes the cluster on hdisk3 of node1, and brings its group online there.
+// found creates the cluster on hdisk3 of node1, and brings its group online there.
 func (s *site) found() {
 	t := s.t
 	t.Helper()
@@ -247,7 +250,7 @@ func (s *site) found() {
 	}
 }
 
-// startByHand runs the manual script over the note that node2's crash has left, and undoes it.
+// startByHand runs the manual script despite the note that node2's crash has left, and then undoes it.
 func (s *site) startByHand(node, warning string) {
 	s.t.Helper()
 	s.storage(node, func(x *fake.World) {

@@ -14,13 +14,13 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// asOnLinux tells the installed node file what only a Linux machine needs to be told.
+// asOnLinux adds the settings that only a Linux machine needs to the installed node file.
 const asOnLinux = "sed -i '/^deadman:/,$d' /etc/holdfast/node.yaml && " +
 	"echo 'system: aix\ncommand_dir: /shared/aix/bin\ndeadman: {backend: lab, device: /var/run/holdfast/watchdog.sock}' >>/etc/holdfast/node.yaml"
 
-// An administrator unpacks the archive for AIX on an LPAR, runs install.sh, types what it says, and has a node. The programs are those of Linux, and
-// three things are stand-ins: the emulator of AIX's commands, a root below /shared for what the machine's nodes share (/opt, /usr), and the lab's
-// reset in place of AIX's halt.
+// An administrator unpacks the AIX archive on an LPAR, runs install.sh, follows its instructions, and gets a working
+// node. The programs are built for Linux, and there are three substitutes: the emulator of AIX's commands, a root below
+// /shared for the directories that the machine's nodes share (/opt, /usr), and the lab's reset in place of AIX's halt.
 func TestAIXNodeFromItsPackage(t *testing.T) {
 	shell := "sh"
 	for _, ksh := range []string{"mksh", "ksh93", "posh"} {
@@ -76,7 +76,7 @@ func TestAIXNodeFromItsPackage(t *testing.T) {
 		t.Errorf("an ordinary user: %s", out)
 	}
 
-	// An upgrade, while the group runs.
+	// Upgrade while the group runs.
 	online := func() string {
 		if out := w.run(node, "clRGinfo", "-s").Stdout; !strings.Contains(out, "rg:ONLINE:") {
 			return out
@@ -96,7 +96,7 @@ func TestAIXNodeFromItsPackage(t *testing.T) {
 		t.Errorf("the application was %s and is %s; the daemon was %s and is %s", app, running("app"), daemon, running("clstrmgrES"))
 	}
 
-	// The removal, which a node that works refuses.
+	// An active node refuses to be uninstalled.
 	if out := at("! " + shell + " /shared/lpar/opt/holdfast/install.sh remove"); !strings.Contains(out, "clmgr offline node node1") {
 		t.Errorf("the removal of a node that works: %s", out)
 	}
@@ -107,7 +107,7 @@ func TestAIXNodeFromItsPackage(t *testing.T) {
 	}
 }
 
-// aixArchive makes the archives of the programs under test, as `make packages FORMATS=aix` does of those for AIX.
+// aixArchive builds archives of the programs under test, as `make packages FORMATS=aix` does for the AIX programs.
 func aixArchive(t *testing.T) string {
 	t.Helper()
 	bin, out := t.TempDir(), filepath.Join(t.TempDir(), "packages")

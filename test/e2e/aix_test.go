@@ -20,10 +20,10 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// A cluster whose agents use the executors of AIX, on an emulator of AIX's commands (test/fake/aix). Addresses and mounts are
-// real ones of the lab; volume groups, ODM and SRC are the emulator's. With -O nothing keeps two nodes off a volume group:
-// every varyon and mount is compared, under the storage's own lock, with who has it, and what the lab says about who lived then
-// decides whether it was an overlap.
+// This file tests a cluster whose agents use the AIX executors, on an emulator of AIX's commands (test/fake/aix).
+// Addresses and mounts are real ones in the lab, while volume groups, ODM and SRC are emulated. With -O nothing keeps
+// two nodes off a volume group. So every varyon and mount is compared with the current holder, under the storage's own
+// lock, and the lab's record of which nodes were alive then decides whether it was an overlap.
 
 // An aixWorld is a world with the emulator.
 type aixWorld struct {
@@ -69,7 +69,8 @@ func beginAIX(t *testing.T, s setup) *aixWorld {
 	return w
 }
 
-// emulator makes the directory that the nodes see as /shared/aix. It is there before the daemons are: they ask it which boot this is.
+// emulator creates the directory that the nodes see as /shared/aix. It must exist before the daemons start, because
+// they ask it for the current boot.
 func emulator(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "aix")
@@ -94,7 +95,7 @@ func (w *aixWorld) furnish(x *fake.World, shift int) {
 	for d := range 2 {
 		pvid := fmt.Sprintf("00f6f42a8bd9ee%02x", d)
 		x.Shared.Disks[pvid] = &fake.Disk{Group: id, Policy: "no_reserve"}
-		x.ODM.Disks[fmt.Sprintf("hdisk%d", 1+shift+d)] = pvid // another number on each node
+		x.ODM.Disks[fmt.Sprintf("hdisk%d", 1+shift+d)] = pvid // a different number on each node
 	}
 	if shift != 1 { // the second node does not know it yet
 		x.ODM.Groups[aixVG] = &fake.Known{ID: id, Timestamp: "61a5f0c81c2e7f3a", Major: 40, Volumes: []string{"datalv", "loglv"}}
@@ -111,18 +112,18 @@ func (w *aixWorld) furnish(x *fake.World, shift int) {
 		Args: "app run --data /app/data --pid-file /var/run/app.pid --log /var/run/app.log --listen " + target, Stdout: "/var/run/holdfast/app.out", Stderr: "/var/run/holdfast/app.out"}
 }
 
-// nurse keeps the master of the subsystems running on a node, over its boots.
+// nurse keeps the subsystem master running on a node, across its reboots.
 func (w *aixWorld) nurse(ctx context.Context, node string) {
 	for ctx.Err() == nil {
 		_, _ = w.Exec(ctx, node, []string{"/shared/aix/aixemu", "srcmstr", "/shared/aix/bin"}, lab.ExecOptions{})
 		select {
 		case <-ctx.Done():
-		case <-time.After(50 * time.Millisecond): // the node is down, or just booting
+		case <-time.After(50 * time.Millisecond): // the node is down or still booting
 		}
 	}
 }
 
-// watchStorage looks at what the storage says, many times a second: no volume group may be on in two living boots.
+// watchStorage polls the storage many times a second, and checks that no volume group is varied on in two live boots.
 func (w *aixWorld) watchStorage(ctx context.Context) {
 	for ctx.Err() == nil {
 		st, err := w.Lab.Status(ctx)
@@ -161,7 +162,7 @@ func (w *aixWorld) watchStorage(ctx context.Context) {
 	}
 }
 
-// formAIX founds the cluster and brings its group online.
+// formAIX creates the cluster and brings its group online.
 func (w *aixWorld) formAIX() {
 	t := w.t
 	t.Helper()
@@ -237,7 +238,7 @@ func (w *aixWorld) emulated(node, name string, args ...string) string {
 	return w.must(node, append([]string{"/shared/aix/bin/" + name}, args...)...)
 }
 
-// complete looks that everything of the group is on the node, in the emulator's eyes.
+// complete checks that the emulator sees all of the group's resources on the node.
 func (w *aixWorld) complete(node string) {
 	w.t.Helper()
 	for _, c := range []struct{ name, args, want string }{{"lsvg", "-o", aixVG}, {"mount", "", aixDev}, {"exportfs", "", "/app -rw,access=10.77.1.50"},
@@ -255,7 +256,8 @@ func (w *aixWorld) complete(node string) {
 	}
 }
 
-// ownBootID is the id that a node's daemon has for this boot: the lab's, or on AIX, which has none, one that the daemon has made.
+// ownBootID returns the id that a node's daemon uses for this boot. That is the lab's id, or on AIX, which has none,
+// one that the daemon has generated.
 func (w *world) ownBootID(n lab.NodeStatus) string {
 	if w.setup.system != "aix" {
 		return n.BootID
@@ -268,7 +270,7 @@ func (w *world) ownBootID(n lab.NodeStatus) string {
 	return made.ID
 }
 
-// judgeStorage takes what the storage noted itself, and asks the lab's events who lived then.
+// judgeStorage checks the storage's own notes against the lab's events, which show which nodes were alive at the time.
 func (w *aixWorld) judgeStorage() {
 	w.t.Helper()
 	w.stop()
@@ -295,7 +297,8 @@ func (w *aixWorld) judgeStorage() {
 	}
 }
 
-// stillLived: "TIME volume group datavg is varied on by node2 (boot B) while node1 (boot A) has it".
+// stillLived reports whether the earlier holder was still alive, given a line such as "TIME volume group datavg is
+// varied on by node2 (boot B) while node1 (boot A) has it".
 func (w *aixWorld) stillLived(line string, events []lab.Event) bool {
 	f := strings.Fields(line)
 	at, err := time.Parse(time.RFC3339Nano, f[0])
@@ -320,7 +323,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 	w := beginAIX(t, setup{networks: 2, fence: true, profile: "default"})
 	w.complete("node1")
 	w.ask()
-	// Planned moves: to a node that must import the volume group first, and on.
+	// Make planned moves, starting with a node that must first import the volume group.
 	for _, to := range []string{"node2", "node3", "node1"} {
 		w.place(to)
 		w.complete(to)
@@ -332,7 +335,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 		t.Errorf("the persistent address is not on node2:\n%s", out)
 	}
 
-	t.Run("new file system", func(t *testing.T) { // asked for anywhere, made where the volume group is, and known to the next node
+	t.Run("new file system", func(t *testing.T) { // requested anywhere, created where the volume group is, and known to the next node
 		from := w.online(group)
 		to := w.other(from)
 		w.expect("a new file system", w.run(to, "clmgr", "add", "file_system", "/new", "VOLUME_GROUP="+aixVG, "SIZE=1G"), 0,
@@ -358,9 +361,9 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 			}
 			return v
 		}
-		w.storage("node1", func(x *fake.World) { volume(x).Unclean = true }) // the crash leaves a file system that its log alone does not mend
+		w.storage("node1", func(x *fake.World) { volume(x).Unclean = true }) // the crash leaves a file system that replaying its log does not repair
 		clients := w.startClients(target + "*100")
-		w.await("the next nodes know the connections", func() string { // netstat takes its time on a busy machine, and then it is run less often
+		w.await("the next nodes know the connections", func() string { // netstat is slow on a busy machine, and then runs less often
 			for _, n := range w.nodes {
 				if known := w.metric(n, "holdfast_connections_known"); n != "node1" && known < 100 {
 					return fmt.Sprintf("%s knows %v", n, known)
@@ -388,7 +391,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 		w.storage(to, func(x *fake.World) { x.ODM.Locks[aixVG] = &fake.Lock{Command: "varyonvg"} })
 		w.place(to) // the lock of a dead command is cleared
 		w.complete(to)
-		// One that is held by a command at work is not: the group goes on to the third node.
+		// A lock held by a running command is not cleared, so the group moves to the third node.
 		third := w.other(to)
 		w.storage(third, func(x *fake.World) {
 			x.ODM.Locks[aixVG] = &fake.Lock{Command: "reorgvg"}
@@ -428,7 +431,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 		<-done // it was killed
 	})
 
-	t.Run("lost volume group", func(t *testing.T) { // closed by LVM, for the loss of its quorum
+	t.Run("lost volume group", func(t *testing.T) { // closed by LVM after losing its quorum
 		w.whole()
 		from := w.online(group)
 		since := w.lastEvent()
@@ -454,15 +457,15 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 		w.answersFrom(to)
 		w.complete(to)
 		check(t, w.Heal(w.ctx(), from))
-		w.happened(since, "network_up", from) // interfaces are looked at every 2 s only
+		w.happened(since, "network_up", from) // interfaces are checked only every 2 s
 		w.whole()
 	})
 
-	t.Run("lost network", func(t *testing.T) { // of all nodes: nobody can do better, so nothing moves
+	t.Run("lost network", func(t *testing.T) { // on all nodes: no node is better, so nothing moves
 		w.whole()
 		on := w.online(group)
 		since := w.lastEvent()
-		for _, n := range w.nodes { // the holder last, or it would rightly move while another still has the network
+		for _, n := range w.nodes { // the holder last, or the group would rightly move to a node that still has the network
 			if n != on {
 				check(t, w.Unplug(w.ctx(), n, "net1"))
 				w.happened(since, "network_down", n)
@@ -470,7 +473,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 		}
 		check(t, w.Unplug(w.ctx(), on, "net1"))
 		w.happened(since, "network_down", on)
-		time.Sleep(5 * time.Second) // in which nothing is to happen
+		time.Sleep(5 * time.Second) // nothing must happen in this time
 		if now := w.online(group); now != on {
 			t.Errorf("the group moved from %s to %s although no node has the network", on, now)
 		}
@@ -493,7 +496,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 		w.answersFrom(to)
 		check(t, w.Heal(w.ctx(), from))
 		w.complete(to)
-		check(t, w.PowerOn(w.ctx(), from)) // it was switched off for its silence
+		check(t, w.PowerOn(w.ctx(), from)) // it was switched off because it was silent
 	})
 
 	t.Run("new volume group", w.newVolumeGroup)
@@ -505,17 +508,17 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 	w.judgeStorage()
 }
 
-// The judge of the storage's notes can tell a living holder from one that had ended.
-// A group with all file systems of its volume group moves with them; what was mounted by hand is released too, and what had them crashes without a
-// second mount. The storage notes each mount of what somebody else has.
+// A group that has all file systems of its volume group moves with them. File systems mounted by hand are released too,
+// and a crash of their holder causes no double mount. The storage records each mount of a file system that another node
+// has.
 func TestAllFileSystemsOnTheEmulator(t *testing.T) {
 	t.Parallel()
 	long(t)
 	w := beginAIX(t, setup{networks: 1, fence: true, allFileSystems: true})
 	w.complete("node1")
 	w.must("node1", "/bin/mkdir", "-p", "/app/hand")
-	w.emulated("node1", "mount", "-o", "log=/dev/loglv", "/dev/handlv", "/app/hand") // which mount asks for where /etc/filesystems has no entry
-	w.place("node2")                                                                 // which does not know the volume group yet
+	w.emulated("node1", "mount", "-o", "log=/dev/loglv", "/dev/handlv", "/app/hand") // mount needs this option if /etc/filesystems has no entry
+	w.place("node2")                                                                 // node2 does not know the volume group yet
 	w.complete("node2")
 	if out := w.emulated("node1", "mount"); strings.Contains(out, "/app") {
 		t.Errorf("node1 has still mounted:\n%s", out)
@@ -525,7 +528,7 @@ func TestAllFileSystemsOnTheEmulator(t *testing.T) {
 	w.judgeStorage()
 }
 
-// Two nodes with AIX and a repository volume: the one that is left has the volume's vote, and takes over.
+// With two AIX nodes and a repository volume, the surviving node has the volume's vote and takes over.
 func TestTwoAIXNodesOnTheEmulator(t *testing.T) {
 	long(t)
 	file := filepath.Join(t.TempDir(), filepath.Base(volume))

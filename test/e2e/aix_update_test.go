@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Real daemons check an lpp_source, start the installer, and tell why it has failed. Scripts play the commands that
-// install; the tests of pkg/agent/update have the emulated ones, and the disks.
+// Real daemons check an lpp_source, start the installer, and report why it failed. Scripts stand in for the install
+// commands. The tests of pkg/agent/update use the emulated commands and disks.
 func TestAIXUpdateFromADirectory(t *testing.T) {
 	t.Parallel()
 	long(t)

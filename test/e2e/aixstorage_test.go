@@ -9,7 +9,8 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
-// A new volume group on AIX: every node learns of it before it is used, no two have it varied on (watchStorage looks), and it moves with its group.
+// newVolumeGroup adds a volume group on AIX. Every node learns of it before it is used, no two nodes have it varied on
+// (checked by watchStorage), and it moves with its group.
 func (w *aixWorld) newVolumeGroup(t *testing.T) {
 	w.whole()
 	const first, second = "00f6f42a8bd9ee70", "00f6f42a8bd9ee71"

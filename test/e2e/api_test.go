@@ -25,8 +25,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// The outside world's interfaces on a cluster that lives: its answers are as its own description says, its metrics are those that the
-// alerts and the dashboard name, and a stream of events goes on over the daemon's death with no event lost or told twice.
+// On a live cluster, API responses match the API's own description, the metrics are those that the alerts and the
+// dashboard use, and an event stream survives the daemon's death with no event lost or repeated.
 func TestOutsideWorld(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{fence: true})
@@ -72,10 +72,11 @@ func (w *world) answersAsDescribed() {
 
 func (w *world) metricsAreThere() {
 	script := `exec 3<>/dev/tcp/10.77.1.1/6193 && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && cat <&3`
-	w.clmgr("node1", "move", "resource_group", group, "NODE=node2") // what only shows after something was done
+	w.clmgr("node1", "move", "resource_group", group, "NODE=node2") // some metrics appear only after an operation
 	w.clmgr("node1", "move", "resource_group", group, "NODE=node1")
 	var text string
-	// Failures have no series before the first one, and this cluster has no repository volume, tells nobody and makes no backups.
+	// Failure series appear only after the first failure, and this cluster has no repository volume, notifications or
+	// backups.
 	rare := regexp.MustCompile(`^holdfast_executor_failures_total$|^holdfast_(repository|notifications|backup)_`)
 	w.await("the metrics are there", func() string {
 		r, err := w.Run(w.ctx(), lab.ClientNode, "timeout", "5", "bash", "-c", script)
@@ -148,7 +149,7 @@ func (w *world) streamGoesOn() {
 	if len(told) == 0 {
 		w.t.Error("the daemon died, and nobody was told that the stream broke")
 	}
-	// The command prints one event a line, and ends as it is told to.
+	// The command prints one event per line, and exits when it is interrupted.
 	r := w.run("node3", "timeout", "--signal=INT", "2", "clmgr", "-o", "json", "query", "event", "FOLLOW=yes", "TAIL=2")
 	lines := strings.Split(strings.TrimSpace(r.Stdout), "\n")
 	var e api.Event
@@ -157,7 +158,7 @@ func (w *world) streamGoesOn() {
 	}
 }
 
-// command runs a tool at a node's socket, from outside of the lab: without the time that it takes to enter a node.
+// command runs a tool against a node's socket from outside the lab, to exclude the time that it takes to enter a node.
 func (w *world) command(node string, argv ...string) (time.Duration, string) {
 	cmd := exec.CommandContext(w.ctx(), filepath.Join(*binDir, argv[0]), argv[1:]...)
 	cmd.Env = append(os.Environ(), api.SocketEnv+"="+w.NodePath(node, "run", "clstrmgrd.sock"))
@@ -187,7 +188,7 @@ func measureQueries(b *testing.B, w *world, what string) {
 	}
 }
 
-// How long the administrator waits for an answer, from the start of the command to its end.
+// BenchmarkQueries measures how long an administrator waits for an answer, from the start of the command to its exit.
 func BenchmarkQueries(b *testing.B) {
 	sayLoad()
 	w := begin(b, setup{noWatch: true})
@@ -195,7 +196,7 @@ func BenchmarkQueries(b *testing.B) {
 	measureQueries(b, w, "three nodes")
 }
 
-// The same in a large cluster: 32 nodes, 256 groups.
+// BenchmarkQueriesLarge measures the same in a large cluster: 32 nodes, 256 groups.
 func BenchmarkQueriesLarge(b *testing.B) {
 	sayLoad()
 	var body strings.Builder
@@ -226,7 +227,7 @@ func BenchmarkQueriesLarge(b *testing.B) {
 	measureQueries(b, w, "32 nodes with 256 groups")
 }
 
-// What 500 clients cost a node who all watch the status; each run is ten seconds.
+// BenchmarkWatchers measures the cost to a node of 500 clients that all watch the status. Each run takes ten seconds.
 func BenchmarkWatchers(b *testing.B) {
 	sayLoad()
 	w := begin(b, setup{noWatch: true})

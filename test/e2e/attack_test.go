@@ -18,9 +18,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// The attacks on the safety rules that a lab of real processes can make happen, by the numbers that comments in the product
-// use. A2 and A3 are in cut_test.go, B1 in crash_test.go. What needs a clock of its own per node or a step between two
-// instructions (A11 to A13, B3) is shown in packages consensus, deadman and lease, in fake time.
+// This file tests the attacks on the safety rules that a lab of real processes can reproduce, numbered as in the
+// product's comments. A2 and A3 are in cut_test.go, and B1 is in crash_test.go. Attacks that need a separate clock per
+// node or a pause between two instructions (A11 to A13, B3) are tested in fake time, in packages consensus, deadman and
+// lease.
 
 // copyTree copies a node's directory, as a backup or an image would.
 func copyTree(t testing.TB, from, to string) {
@@ -31,8 +32,9 @@ func copyTree(t testing.TB, from, to string) {
 	}
 }
 
-// copyServing copies a directory of the node on which the group runs, while its daemon is stopped for a moment: a copy of what is
-// not being written. On a busy machine the moment may be too long, and the node is fenced for it; then it is done again.
+// copyServing copies a directory of the node that runs the group. It briefly stops the node's daemon, so that nothing
+// is written during the copy. On a busy machine the pause may be long enough to get the node fenced, in which case it
+// tries again.
 func (w *world) copyServing(node, from, to string) {
 	w.t.Helper()
 	for range 5 {
@@ -40,7 +42,7 @@ func (w *world) copyServing(node, from, to string) {
 		check(w.t, w.Pause(w.ctx(), node, "agent"))
 		copyTree(w.t, from, to)
 		err := w.Resume(w.ctx(), node, "agent")
-		time.Sleep(2 * time.Second) // a fence order that is under way
+		time.Sleep(2 * time.Second) // let any pending fence order finish
 		if now := w.lookAt(node); err == nil && now.Boots == boots && now.State == lab.StateUp {
 			w.whole()
 			w.place(node)
@@ -67,18 +69,18 @@ func (w *world) quiet(node string, d time.Duration) {
 	}
 }
 
-// A1: a node whose disk says that the group is its own, and who cannot know better, starts nothing.
+// A1: a node whose disk says that it owns the group, and that cannot learn otherwise, starts nothing.
 func TestA1OldLogStartsNothing(t *testing.T) {
 	long(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name string
-		save string // what is put back
+		save string // the directory that is restored
 		boot bool   // the node boots once more after the copy
-		out  bool   // the copy is known for one (A10), and the daemon refuses to take part
+		out  bool   // the copy is recognised as one (A10), and the daemon refuses to participate
 	}{
 		{"restored store", "raft", false, false},
-		{"restored store of an earlier boot", "raft", true, true}, // only the others' memory tells it from the right one
+		{"restored store of an earlier boot", "raft", true, true}, // only the other nodes' memory distinguishes it from the right one
 		{"restored state directory", "", false, true},
 		{"restored state directory of an earlier boot", "", true, true},
 	} {
@@ -102,7 +104,7 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 			check(t, w.Crash(w.ctx(), "node1"))
 			next := w.elsewhere("node1")
 			w.answersFrom(next)
-			w.clmgr(next, "modify", "resource_group", group, "FALLBACK=NFB", "PRIORITY=7") // the log goes on
+			w.clmgr(next, "modify", "resource_group", group, "FALLBACK=NFB", "PRIORITY=7") // the log advances
 			restore(t, saved, state)
 			check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
 			check(t, w.PowerOn(w.ctx(), "node1"))
@@ -141,7 +143,7 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 	}
 }
 
-// serverOf is the server id that a node's own record of its membership names.
+// serverOf returns the server id in a node's own membership record.
 func (w *world) serverOf(node string) string {
 	w.t.Helper()
 	var r struct {
@@ -164,7 +166,7 @@ func (w *world) rejoin(node, member string) {
 	w.join(node, member)
 }
 
-// join lets a node that belongs to no cluster join, with a token that a member makes.
+// join has a node that belongs to no cluster join, with a token from a member.
 func (w *world) join(node, member string) {
 	w.t.Helper()
 	w.await("the daemon of "+node+" answers", func() string {
@@ -179,7 +181,8 @@ func (w *world) join(node, member string) {
 	w.clmgr(node, "join", "cluster", "TOKEN="+t.Token)
 }
 
-// restore puts a saved directory back in place of what is there, keeping the directory itself, which is bound into the node.
+// restore replaces a directory's contents with a saved copy. It keeps the directory itself, which is bind-mounted into
+// the node.
 func restore(t *testing.T, saved, to string) {
 	t.Helper()
 	entries, err := os.ReadDir(to)
@@ -192,7 +195,8 @@ func restore(t *testing.T, saved, to string) {
 	}
 }
 
-// A4: silence of a node that runs something unmanaged proves nothing, however long it lasts; the operator's word does.
+// A4: the silence of a node that runs something unmanaged proves nothing, however long it lasts. The operator's
+// confirmation does.
 func TestA4UnmanagedAndSilent(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -213,7 +217,7 @@ func TestA4UnmanagedAndSilent(t *testing.T) {
 	if e := w.find(since, "rg_move_acquire", ""); e != nil {
 		t.Errorf("the operator's wish was taken for a proof: %s", e.Sentence)
 	}
-	// The operator switches it off, as he must before he gives his word.
+	// The operator switches it off, as is required before confirming that it is down.
 	check(t, w.PowerOff(w.ctx(), "node1"))
 	w.clmgr("node2", "-f", "confirm", "node_down", "node1")
 	w.clmgr("node2", "online", "resource_group", group, "NODE=node2")
@@ -226,7 +230,7 @@ func TestA4UnmanagedAndSilent(t *testing.T) {
 	w.served(1)
 }
 
-// slowStart is a start script that takes its time and notes each step beside the application's data.
+// slowStart is a slow start script that records each step next to the application's data.
 const slowStart = `echo "begin $(hostname) $$" >>/shared/starts
 sleep 2
 /holdfast/bin/cllab app start --data /app/data --listen ` + target + ` || exit 1
@@ -282,7 +286,8 @@ func TestA5PausedBeforeTheFirstStep(t *testing.T) {
 	w.loserFirst()
 }
 
-// A6: a boot brings the resources up by itself, before the agent speaks. They are stopped before the boot proves anything.
+// A6: a boot activates the resources by itself, before the agent reports. They are stopped before the boot proves
+// anything.
 func TestA6ResourceUpAtBoot(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -308,9 +313,9 @@ func TestA6ResourceUpAtBoot(t *testing.T) {
 		return "not yet"
 	})
 	check(t, w.Resume(w.ctx(), "node1", "agent"))
-	w.whole() // until the log knows this boot, the group is online there for it
+	w.whole() // until the log knows this boot, it shows the group as online there
 	w.answersFrom(w.online(group))
-	// The address that the boot brought was taken away before anybody was told to start.
+	// The address that the boot configured was removed before any node was told to start.
 	lost := time.Time{}
 	for _, e := range w.holders() {
 		if e.Node == "node1" && e.Event == "lost" && e.Time.After(up) {
@@ -324,7 +329,7 @@ func TestA6ResourceUpAtBoot(t *testing.T) {
 		t.Error("the address that came up at boot was never stopped")
 	case e == nil:
 		t.Error("the group was not acquired again")
-	case e.Time.Before(lost.Add(-50 * time.Millisecond)): // the watcher sees it a look later
+	case e.Time.Before(lost.Add(-50 * time.Millisecond)): // the watcher sees it one poll later
 		t.Errorf("the group was given away at %s, the address from the boot was there until %s", e.Time.Format("15:04:05.000"), lost.Format("15:04:05.000"))
 	}
 	w.timeline(since)
@@ -335,7 +340,7 @@ func TestA6ResourceUpAtBoot(t *testing.T) {
 const slowStop = `sleep 1
 exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 
-// A7: a release that was promised is kept, though the leader dies before it is written and the network comes back.
+// A7: a promised release is kept, even if the leader dies before it is written and the network comes back.
 func TestA7ReleasePromisedWhileTheLeaderDies(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -350,7 +355,7 @@ func TestA7ReleasePromisedWhileTheLeaderDies(t *testing.T) {
 			w.place(holder)
 			pid, boots, since, before := w.appPID(holder), w.boots(holder), w.lastEvent(), len(w.holders())
 			check(t, w.Cut(w.ctx(), holder, "", lab.Both))
-			time.Sleep(6 * time.Second) // L_soft is past: the release is on its way
+			time.Sleep(6 * time.Second) // L_soft has passed, so the release is under way
 			check(t, w.Crash(w.ctx(), leader))
 			time.Sleep(time.Duration(i) * 800 * time.Millisecond)
 			check(t, w.Heal(w.ctx(), holder))
@@ -362,7 +367,7 @@ func TestA7ReleasePromisedWhileTheLeaderDies(t *testing.T) {
 			})
 			on := w.online(group)
 			w.answersFrom(on)
-			if on == holder && w.boots(holder) == boots && w.appPID(holder) == pid { // each boot numbers its processes anew
+			if on == holder && w.boots(holder) == boots && w.appPID(holder) == pid { // process IDs restart at each boot
 				t.Errorf("a release that had begun was taken back on %s: process %s", holder, pid)
 			}
 			check(t, w.PowerOn(w.ctx(), leader))
@@ -376,7 +381,7 @@ func TestA7ReleasePromisedWhileTheLeaderDies(t *testing.T) {
 	w.loserFirst()
 }
 
-// A8: the daemon dies while a start script runs. The script is ended before anything is reported, and never ends up as a
+// A8: the daemon dies while a start script runs. The script is killed before anything is reported, and never produces a
 // second copy.
 func TestA8OrphanedStartScript(t *testing.T) {
 	long(t)
@@ -406,7 +411,7 @@ func TestA8OrphanedStartScript(t *testing.T) {
 			r := <-moved
 			t.Logf("clmgr move: exit status %d: %s", r.Code, firstLines(r.Stderr, 20))
 			on := w.online(group)
-			time.Sleep(2500 * time.Millisecond) // the orphan would be through by then
+			time.Sleep(2500 * time.Millisecond) // the orphan would have finished by then
 			if now := w.online(group); now != on {
 				t.Errorf("the group was on %s, is on %s", on, now)
 			}
@@ -427,7 +432,7 @@ func TestA8OrphanedStartScript(t *testing.T) {
 	w.loserFirst()
 }
 
-// starts are the notes of slowStart that begin so.
+// starts returns the lines written by slowStart that have the given prefix.
 func (w *world) starts(prefix string) []string {
 	b, _ := os.ReadFile(w.SharedPath("starts"))
 	var out []string
@@ -439,7 +444,7 @@ func (w *world) starts(prefix string) []string {
 	return out
 }
 
-// A9: a shot at one incarnation that lands on the next frees nothing that the next one holds.
+// A9: a fence that is aimed at one incarnation and hits the next frees nothing that the next one holds.
 func TestA9LateFence(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -452,7 +457,7 @@ func TestA9LateFence(t *testing.T) {
 		w.place(victim)
 		before := w.lastEvent()
 		check(t, w.Crash(w.ctx(), victim))
-		w.happened(before, "node_fence", victim) // the order is given, and the switch takes its time
+		w.happened(before, "node_fence", victim) // the order has been sent, and the switch is slow
 		check(t, w.Boot(w.ctx(), victim))        // this fails if the switch has acted already
 		boots := w.boots(victim)
 		w.await("the order hits the new boot", func() string {
@@ -471,7 +476,7 @@ func TestA9LateFence(t *testing.T) {
 	w.served(6) // in each round a move, the crash, and at worst a start that the late order hits
 }
 
-// B6: a leader whose store hangs does not go on leading.
+// B6: a leader whose store hangs stops leading.
 func TestB6LeaderWithAHungStore(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -481,7 +486,7 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 	}
 	w := begin(t, setup{profile: "fast"})
 	w.ask()
-	leader := w.other(w.leader()) // it will be
+	leader := w.other(w.leader()) // it becomes the leader below
 	check(t, w.Crash(w.ctx(), leader))
 	w.elsewhere(leader)
 	freeze, err := w.ownStateFileSystem(leader)
@@ -493,7 +498,7 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 	w.join(leader, w.other(leader)) // its disk is new
 	w.whole()
 	moves := 2                              // the crash, and the move to the holder below
-	for i := 0; w.leader() != leader; i++ { // the others are silent by turns, until it leads
+	for i := 0; w.leader() != leader; i++ { // pause the others in turn until it leads
 		if i > 12 {
 			t.Fatalf("%s does not get to lead", leader)
 		}
@@ -543,8 +548,9 @@ func TestB6LeaderWithAHungStore(t *testing.T) {
 	w.served(moves)
 }
 
-// ownStateFileSystem puts the state directory of a node that is down onto an empty file system of its own, and returns how to
-// freeze and thaw it. The mount is made where the lab's supervisor sees it, from which the node inherits it at its boot.
+// ownStateFileSystem moves the state directory of a stopped node to its own empty file system, and returns a function
+// that freezes and thaws it. The mount is made in the view of the lab's supervisor, from which the node inherits it at
+// boot.
 func (w *world) ownStateFileSystem(node string) (func(bool) error, error) {
 	st, err := w.Lab.Status(w.ctx())
 	check(w.t, err)

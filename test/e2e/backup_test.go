@@ -12,8 +12,9 @@ import (
 // backup is the file of the second volume.
 const backup = "/shared/backup.vol"
 
-// The volume in use becomes unusable for all processes of both nodes: its backup takes its place by itself, and no group moves. The old one's
-// return changes nothing. Then a node is switched off, and the other goes on by the new one's vote.
+// The volume in use becomes unusable for all processes of both nodes. Its backup replaces it automatically, and no
+// group moves. The old volume's return changes nothing. Then a node is switched off, and the other continues with the
+// new volume's vote.
 func TestTwoNodesBackupTakesOver(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -37,7 +38,7 @@ func TestTwoNodesBackupTakesOver(t *testing.T) {
 	pid := w.appPID(on)
 	since := w.lastEvent()
 
-	// What lies there is overwritten: open files and new ones find no volume any more.
+	// Overwrite the contents, so that neither open nor new descriptors find a volume.
 	w.must("node1", "sh", "-c", "cp "+volume+" /shared/kept && dd if=/dev/urandom of="+volume+" bs=1M count=$(($(stat -c %s "+volume+") / 1048576)) conv=notrunc 2>/dev/null")
 	w.await("the backup has taken its place", func() string {
 		st := w.view()
@@ -56,7 +57,7 @@ func TestTwoNodesBackupTakesOver(t *testing.T) {
 	if n := strings.Count(told, "repository_replaced"); n != 1 {
 		t.Errorf("the history tells %d times of it:\n%s", n, told)
 	}
-	w.must("node2", "sh", "-c", "cat /shared/kept > "+volume) // it comes back as it was
+	w.must("node2", "sh", "-c", "cat /shared/kept > "+volume) // it comes back unchanged
 	for _, n := range w.nodes {
 		w.reachesVolume(n)
 		t.Logf("%s: %s", n, w.clmgr(n, "query", "cluster", "-a", "REPOSITORY,REPOSITORY_BACKUPS,WARNINGS"))

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// share mounts one file system below /run on all nodes, as a share is.
+// share mounts one file system below /run on all nodes, like a network share.
 func (w *world) share(name string, mib int) {
 	w.t.Helper()
 	device := strings.TrimSpace(w.must("node1", "sh", "-ec", fmt.Sprintf(`mkdir /run/%[1]s
@@ -27,16 +27,17 @@ findmnt -no SOURCE /run/%[1]s`, name, mib)))
 	}
 }
 
-// backups is what a node says of the backups.
+// backups returns a node's list of backups.
 func (w *world) backups(node string) (list api.BackupList) {
 	w.t.Helper()
 	if _, err := w.status(node); err == nil {
-		list, _ = w.clients[node].Backups(w.ctx()) // while the leader changes there is no answer
+		list, _ = w.clients[node].Backups(w.ctx()) // there is no answer during a leader change
 	}
 	return list
 }
 
-// startBackup starts a backup from a node, waits until all its parts read files, and returns where its result will come.
+// startBackup starts a backup from a node, waits until all its parts are reading files, and returns a channel for its
+// result.
 func (w *world) startBackup(node, job string) <-chan lab.Result {
 	w.t.Helper()
 	since, result := time.Now().Add(-time.Second), make(chan lab.Result, 1)
@@ -62,7 +63,8 @@ func (w *world) startBackup(node, job string) <-chan lab.Result {
 	return result
 }
 
-// Three nodes back up files into one store. One of them goes down: the backup says so, and another node gives its files back.
+// Three nodes back up files into one store. When one of them goes down, the backup reports it, and another node
+// restores its files.
 func TestBackups(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
@@ -84,7 +86,7 @@ func TestBackups(t *testing.T) {
 		t.Errorf("the first backup: %s", out)
 	}
 	since := w.lastEvent()
-	w.must("node3", "umount", "/run/vault") // the lab cannot end a node whose loop device others use
+	w.must("node3", "umount", "/run/vault") // the lab cannot stop a node whose loop device others are using
 	check(t, w.Crash(w.ctx(), "node3"))
 	w.happened(since, "node_dead", "node3")
 	r := w.run("node1", "clmgr", "start", "backup", "conf")
@@ -109,14 +111,14 @@ func TestBackups(t *testing.T) {
 	w.refused("node1", 1, []string{"exist"}, "restore", "image", "conf/node3/1", "TO=/run/back")
 }
 
-// The group moves, the leader's daemon is killed, a store is full and one hangs: each time the backup says what has become of it, and neither the
-// group nor a lease waits for it.
+// The group moves, the leader's daemon is killed, one store fills up and one hangs. Each time the backup reports its
+// outcome, and neither the group nor a lease waits for it.
 func TestBackupsAndFaults(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("mounting file systems needs root")
 	}
-	w := begin(t, setup{noWatch: true}) // the watcher takes a share for a disk that two nodes have
+	w := begin(t, setup{noWatch: true}) // the watcher would mistake a share for a disk that two nodes hold
 	w.share("vault", 128)
 	w.share("small", 4)
 	for _, n := range w.nodes {
@@ -132,14 +134,14 @@ func TestBackupsAndFaults(t *testing.T) {
 	w.must(home, "sh", "-ec", "head -c 4M /dev/urandom >/app/data/blob")
 	w.ask()
 	home = w.other(home)
-	w.place(home) // a move without a backup, to compare with
+	w.place(home) // a move without a backup, for comparison
 	result := w.startBackup("node1", "app")
 	w.place(w.other(home))
 	w.expect("a backup whose group moves", <-result, 0, "SUCCESS "+group, "at try 2")
 	planned := 0
 	for _, o := range w.outages() {
 		switch {
-		case !interrupted(o): // an answer that was late
+		case !interrupted(o): // a late answer
 		case planned == 0:
 			planned = o.Asked
 		case o.Asked > planned+asksPerSecond:
@@ -172,7 +174,7 @@ func TestBackupsAndFaults(t *testing.T) {
 
 	w.clmgr("node1", "modify", "backup", "conf", "TIMEOUT=4", "RETRY=0")
 	result = w.startBackup("node1", "conf")
-	w.must("node1", "fsfreeze", "--freeze", "/run/vault") // who writes there now hangs in the kernel, as with a share whose server is gone
+	w.must("node1", "fsfreeze", "--freeze", "/run/vault") // writers now hang in the kernel, as on a share whose server is gone
 	r = <-result
 	w.must("node1", "fsfreeze", "--unfreeze", "/run/vault")
 	w.expect("a store that hangs", r, 1, "not done for 3 of 3", "took longer than 4s")

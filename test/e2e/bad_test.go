@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Bad input and faults: each gives a clear message with the place and the documented exit status, and changes nothing.
+// Each bad input or fault gives a clear message with its location and the documented exit status, and changes nothing.
 
 const wrongYAML = `name: e2e
 nodes:
@@ -71,7 +71,7 @@ func TestBadCommands(t *testing.T) {
 	}
 }
 
-// Founding and joining with what cannot be used.
+// Creating and joining a cluster is refused if the input is unusable.
 func TestBadMembership(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 4, bare: true, noWatch: true})
@@ -83,7 +83,7 @@ func TestBadMembership(t *testing.T) {
 		w.expect(strings.Join(c, " ")+" without a cluster", w.run("node1", c...), 5, "cluster")
 	}
 	w.refused("node1", 1, []string{"two nodes", "repository volume", "three or more"}, "add", "cluster", "FILE=/shared/two.yaml")
-	w.refused("node1", 5, []string{"cluster"}, "query", "cluster") // nothing half done
+	w.refused("node1", 5, []string{"cluster"}, "query", "cluster") // nothing is left half done
 	w.refused("node1", 2, []string{"/shared/none.yaml"}, "add", "cluster", "FILE=/shared/none.yaml")
 
 	tokens := func(node, file string) map[string]string {
@@ -100,12 +100,12 @@ func TestBadMembership(t *testing.T) {
 	tok := tokens("node1", "/shared/three.yaml")
 	w.refused("node2", 4, []string{"token"}, "join", "cluster", "TOKEN=garbage")
 	w.refused("node2", 4, []string{"token"}, "join", "cluster", "TOKEN="+tok["node2"]+"x")
-	w.refused("node3", 4, []string{"node2"}, "join", "cluster", "TOKEN="+tok["node2"]) // a name that another node has
+	w.refused("node3", 4, []string{"node2"}, "join", "cluster", "TOKEN="+tok["node2"]) // a name that another node already has
 	w.refused("node2", 3, nil, "join", "cluster")
 	w.clmgr("node2", "join", "cluster", "TOKEN="+tok["node2"])
 	w.refused("node2", 1, []string{"belongs to cluster"}, "join", "cluster", "TOKEN="+tok["node2"])
 
-	// A used token: node3 takes the name of node2, with the token that node2 has used.
+	// Try a used token: node3 claims the name of node2, with the token that node2 has used.
 	r := w.run("node3", "clmgr", "join", "cluster", "TOKEN="+tok["node2"], "NODE=node2")
 	if r.Code == 0 {
 		t.Error("a used token was taken")
@@ -115,12 +115,13 @@ func TestBadMembership(t *testing.T) {
 	w.clmgr("node1", "online", "cluster")
 	w.whole()
 
-	// A second cluster on the same wire, with a CA of its own: neither disturbs the other.
+	// A second cluster on the same network has its own CA, and neither disturbs the other.
 	own := "name: second\nnodes:\n  - {name: node4, addresses: {net1: 10.77.1.4/24}}\nnetworks: [net1]\n"
 	check(t, os.WriteFile(w.SharedPath("second.yaml"), []byte(own), 0o644))
 	w.clmgr("node4", "add", "cluster", "FILE=/shared/second.yaml")
 	w.clmgr("node4", "online", "cluster")
-	// Its token of the first cluster's CA, changed by hand to point at the second's node, is refused by the fingerprint.
+	// A token from the first cluster's CA that is edited to point at the second cluster's node fails the fingerprint
+	// check.
 	w.clmgr("node1", "add", "node", "node4", "ADDRESS=net1:10.77.1.4/24")
 	var joins struct{ Token string }
 	check(t, json.Unmarshal([]byte(w.clmgr("node1", "-o", "json", "add", "token", "node4")), &joins))
@@ -143,7 +144,7 @@ func TestBadMembership(t *testing.T) {
 	}
 }
 
-// Scripts that must not be run, each with its reason, and the group nowhere.
+// Each unsafe script is refused with its reason, and the group starts nowhere.
 func TestBadScripts(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -181,7 +182,7 @@ func TestBadScripts(t *testing.T) {
 	w.online(group)
 }
 
-// Somebody else has the service address: it is not taken, and the message names who answers for it.
+// If another host has the service address, the address is not taken, and the message identifies that host.
 func TestAddressInUse(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -200,7 +201,7 @@ func TestAddressInUse(t *testing.T) {
 	w.online(group)
 }
 
-// A network in the definition that a node does not have: the group goes where it can.
+// A group on a network that is defined but that no node has does not come online.
 func TestNetworkThatNoNodeHas(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -222,7 +223,7 @@ func TestNetworkThatNoNodeHas(t *testing.T) {
 	}
 }
 
-// What a daemon meets at its start: it says so and ends with a status, and when the fault is gone it is back.
+// A daemon that meets a fault at startup reports it and exits with a status, and comes back once the fault is gone.
 func TestBadMachine(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -243,8 +244,8 @@ func TestBadMachine(t *testing.T) {
 		})
 		w.t.Logf("it says: %s", tail(w.NodePath(node, "log", "clstrmgrd.out"), 1))
 	}
-	// One fault at a time: the node boots into it or gets it while it runs, says so, and is whole when it is mended. It is mended
-	// whatever happened, so that one failed case does not fail those after it.
+	// fault tests one fault. The node boots into it or gets it while running, reports it, and recovers once it is
+	// repaired. The repair always runs, so that one failed case does not fail the later ones.
 	fault := func(name string, break_, mend func(w *world), words ...string) {
 		t.Run(name, func(t *testing.T) {
 			w := w.sub(t)
@@ -269,14 +270,14 @@ func TestBadMachine(t *testing.T) {
 			w.whole()
 		})
 	}
-	// running boots the node and waits until its daemon runs and takes part: a daemon that has just been forked may not have read
-	// its files yet, or may not be there yet to be killed.
+	// running boots the node and waits until its daemon runs and participates. A daemon that has just been forked may
+	// not have read its files yet, or may not exist yet to be killed.
 	running := func(w *world) {
 		w.t.Helper()
 		check(w.t, w.PowerOn(w.ctx(), node))
 		w.whole()
 	}
-	// restart ends the daemon, which then is started again and again; one that the fault has ended already need not be killed.
+	// restart kills the daemon, which is then restarted repeatedly. The fault may have stopped it already.
 	restart := func(w *world) {
 		w.t.Helper()
 		err := w.Kill(w.ctx(), node, "agent")
@@ -313,7 +314,7 @@ func TestBadMachine(t *testing.T) {
 	uncolour := func(w *world) { check(w.t, os.WriteFile(nodeFile, saved, 0o644)) }
 	fault("wrong node file", colour, uncolour, "node.yaml", "colour")
 	fault("port in use", func(w *world) {
-		colour(w) // a daemon that cannot start leaves its port to the thief
+		colour(w) // a daemon that cannot start leaves its port to the other listener
 		says(w, "colour")
 		w.must(node, "cllab", "app", "start", "--app", "thief", "--listen", ":6191", "--data", "/run/thief")
 		uncolour(w)
@@ -329,8 +330,8 @@ func TestBadMachine(t *testing.T) {
 	w.served(0)
 }
 
-// writeInPlace puts a file's old content back without making another file of it, which the daemon would take for a copy. The
-// content comes in one write over what is there: a daemon that is being started all the while never sees an empty file.
+// writeInPlace restores a file's old content without replacing the file, which the daemon would mistake for a copy. It
+// overwrites the content in a single write, so that a daemon that keeps restarting never sees an empty file.
 func writeInPlace(w *world, path string, content []byte) {
 	w.t.Helper()
 	f, err := os.OpenFile(path, os.O_WRONLY, 0o600)

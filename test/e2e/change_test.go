@@ -19,8 +19,9 @@ resource_groups:
   - {name: second, nodes: [node2, node3], startup: OHN, failover: FNPN, fallback: NFB}
 `
 
-// A file system is taken out of a group whose holder is cut off, and given to a group on the other side: the definition changes there with
-// the majority's leave, and the old holder has not heard of it. The watcher must never see it mounted on two nodes.
+// A file system is removed from a group whose holder is cut off, and added to a group on the other side. The majority
+// accepts the change, but the old holder has not heard of it. The watcher must never see the file system mounted on two
+// nodes.
 func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 	t.Parallel()
 	need(t, "mkfs.ext4")
@@ -28,14 +29,14 @@ func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 	w.onlineOn("first", "node1")
 	w.onlineOn("second", "node2")
 
-	// What could not be done is said by the command itself, by explain, and by the next query.
+	// The failure is reported by the command itself, by explain, and by the next query.
 	w.refused("node3", 1, []string{"application ghost could not be acquired on node node1", "/ha/none"}, "modify", "resource_group", "first", "APPLICATIONS=ghost")
 	if out := w.clmgr("node2", "explain", "first"); !strings.Contains(out, "application ghost could not be acquired on node node1") {
 		t.Errorf("explain: %s", out)
 	}
 	w.clmgr("node3", "modify", "resource_group", "first", "APPLICATIONS=")
 
-	// In one step, on a healthy cluster.
+	// Do it in one step, on a healthy cluster.
 	w.clmgr("node2", "--stage", "modify", "resource_group", "first", "FILESYSTEM=")
 	w.clmgr("node2", "--stage", "modify", "resource_group", "second", "FILESYSTEM=data")
 	w.refused("node2", 1, []string{"node node1 holds it with group first", "take it out of group first first"}, "sync", "cluster", "FORCE=yes")
@@ -46,7 +47,7 @@ func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 		r := w.run("node2", "clmgr", "modify", "resource_group", "first", "FILESYSTEM=", "--no-wait")
 		return r.Stderr
 	})
-	if v := w.run("node1", "mount").Stdout; strings.Contains(v, "/data") { // else it was slow here, and node1 has let go of it by itself
+	if v := w.run("node1", "mount").Stdout; strings.Contains(v, "/data") { // otherwise this machine was slow, and node1 has released it by itself
 		r := w.run("node2", "clmgr", "modify", "resource_group", "second", "FILESYSTEM=data")
 		if r.Code != 0 {
 			w.expect("giving it away", r, 1, "group first has lost it", "node node1 has not said yet")
@@ -65,7 +66,7 @@ func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 	w.whole()
 	w.onlineOn("second", "node2")
 
-	// The last step as most will do it: out of the one, and into the other when it is released.
+	// Finally, do it the usual way: remove it from one group, and add it to the other once it is released.
 	w.clmgr("node1", "modify", "resource_group", "second", "FILESYSTEM=")
 	if strings.Contains(w.must("node2", "mount"), "/data") {
 		t.Error("the command has ended, and the file system is still mounted")
@@ -73,8 +74,8 @@ func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 	w.clmgr("node1", "modify", "resource_group", "first", "FILESYSTEM=data")
 }
 
-// The application is stopped for a new device and started on it. If its start fails, the same command finishes the change later, and the
-// monitor watches again.
+// A device change stops the application and starts it on the new device. If the start fails, repeating the command
+// later completes the change, and monitoring resumes.
 func TestAFailedChangeIsFinishedByRepeatingIt(t *testing.T) {
 	t.Parallel()
 	need(t, "mkfs.ext4")
@@ -103,7 +104,7 @@ resource_groups:
 	}
 	change := []string{"modify", "file_system", "data", "DEVICE=/shared/new.img"}
 	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)
-	w.must("node1", "truncate", "-s", "32M", "/shared/new.img") // it is there, but has no file system
+	w.must("node1", "truncate", "-s", "32M", "/shared/new.img") // it exists, but has no file system
 	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)
 	calls("start")
 

@@ -27,8 +27,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// A machine that is no node works with a certificate that the cluster has made for it: what its role allows, recorded under its name,
-// also when a node is down. A deleted, an expired, a foreign certificate and a node's are refused, and counted.
+// A machine outside the cluster can use a certificate that the cluster has issued for it. It can do what its role
+// allows, even when a node is down, and its actions are recorded under its name. Deleted, expired, foreign and node
+// certificates are refused and counted.
 func TestWorkstation(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 3, fence: true, noAutoBoot: true})
@@ -69,7 +70,7 @@ func TestWorkstation(t *testing.T) {
 		return lacks(strings.Contains(out, "move app_rg on node2: done at") && strings.Contains(out, "CN=otto,OU=operate") && strings.Contains(out, "from 10.77.1."), out)
 	})
 
-	t.Run("Prometheus", func(t *testing.T) { // as docs/monitoring.md has it, with curl in the place of Prometheus
+	t.Run("Prometheus", func(t *testing.T) { // as in docs/monitoring.md, with curl in place of Prometheus
 		w.expect("made", w.run("node1", "clmgr", "add", "client", "prometheus", "ROLE=view", "FILE=/shared/shop.pem"), 0, "for Prometheus, curl and other programs")
 		curl := func(file, path string) lab.Result {
 			t.Helper()
@@ -156,13 +157,13 @@ func TestWorkstation(t *testing.T) {
 	w.expect("the logs", clmgr("alice.json", "manage", "logs", "collect", "DIRECTORY="+dir), 1, "does not contain the logs of 1 of 3 nodes", "node1: ", "node2: ", "node3: ")
 	list, err := filepath.Glob(filepath.Join(dir, "*"))
 	check(t, err)
-	if len(list) != 1 { // the operator has made none
+	if len(list) != 1 { // the operator has created none
 		t.Fatalf("archives: %v", list)
 	}
 	collected(t, list[0], secrets)
 }
 
-// plantSecrets writes into a node's logs what must never leave it, and returns that with all nodes' keys.
+// plantSecrets writes secrets that must never leave a node into its logs, and returns them along with all nodes' keys.
 func (w *world) plantSecrets(node string) []string {
 	w.t.Helper()
 	token := w.clmgr(node, "add", "token", "node3")
@@ -182,7 +183,7 @@ func (w *world) plantSecrets(node string) []string {
 	return secrets
 }
 
-// collected looks into an archive of logs: what must be there, and what must not.
+// collected checks that a log archive has the required files and none of the secrets.
 func collected(t *testing.T, path string, secrets []string) {
 	t.Helper()
 	f, err := os.Open(path)
@@ -222,7 +223,7 @@ func collected(t *testing.T, path string, secrets []string) {
 	t.Logf("%d files, %d secrets looked for", len(files), len(secrets))
 }
 
-// selfMade is a certificate that nobody but itself has signed, as PEM, with its key.
+// selfMade returns a self-signed certificate and its key, as PEM.
 func selfMade(t testing.TB, name string) (cert, key string) {
 	t.Helper()
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

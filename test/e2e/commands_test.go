@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// run runs a command in a node, whatever its exit status.
+// run runs a command on a node, and accepts any exit status.
 func (w *world) run(node string, argv ...string) lab.Result {
 	w.t.Helper()
 	r, err := w.Lab.Run(w.ctx(), node, argv...)
@@ -18,7 +18,7 @@ func (w *world) run(node string, argv ...string) lab.Result {
 	return r
 }
 
-// must runs a command that must succeed, and returns what it wrote.
+// must runs a command that must succeed, and returns its output.
 func (w *world) must(node string, argv ...string) string {
 	w.t.Helper()
 	r := w.run(node, argv...)
@@ -33,7 +33,7 @@ func (w *world) clmgr(node string, args ...string) string {
 	return w.must(node, append([]string{"clmgr"}, args...)...)
 }
 
-// refused runs clmgr with something that must be refused: with this exit status, and all these words in its message.
+// refused runs clmgr and expects a refusal with the given exit status and all the given words in its message.
 func (w *world) refused(node string, code int, words []string, args ...string) {
 	w.t.Helper()
 	r := w.run(node, append([]string{"clmgr"}, args...)...)

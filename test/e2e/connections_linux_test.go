@@ -20,13 +20,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// clientsEnv makes this program a number of clients, each of which waits on a connection, or with "serve" a server that
-// never answers.
+// clientsEnv makes this program act as several clients that each wait on a connection or, with "serve", as a server
+// that never answers.
 const clientsEnv = "HOLDFAST_TEST_CLIENTS"
 
 const (
 	plainService = "10.77.1.101" // with RESET_CONNECTIONS=false
-	strayPort    = "9000"        // of a server that is not the cluster's
+	strayPort    = "9000"        // of a server that the cluster does not manage
 	manyClients  = 1000
 )
 
@@ -50,9 +50,9 @@ file_systems:
   - {name: db_fs, device: /shared/pg.img, mount_point: /pgdata, type: ext4, options: loop}
 `
 
-// Clients that wait for an answer are told when it cannot come any more: after a crash by the node that takes the
-// address over, and before a planned move by the node that gives it up. Those of an address with
-// RESET_CONNECTIONS=false wait on.
+// Clients that wait for an answer get a reset when it can no longer come: after a crash from the node that takes the
+// address over, and before a planned move from the node that gives it up. Clients of an address with
+// RESET_CONNECTIONS=false keep waiting.
 func TestOldConnectionsAreReset(t *testing.T) {
 	t.Parallel()
 	s := setup{fence: true, body: connectionsGroup}
@@ -102,13 +102,13 @@ func TestOldConnectionsAreReset(t *testing.T) {
 	d.ended(t, service+":"+strayPort, 50)
 	t.Logf("after the move to %s: the last client of the application ended %v, that of a server which was not stopped %v after the address was there", next,
 		d.last(service+":8080").Sub(w.gained(next)).Round(time.Millisecond), d.last(service+":"+strayPort).Sub(w.gained(next)).Round(time.Millisecond))
-	time.Sleep(time.Second) // the last of those who wait would have been reset by now
+	time.Sleep(time.Second) // the last waiting client would have been reset by now
 	if n, m := c.count(plainService+":8080"), d.count(plainService+":"+strayPort); n+m > 0 {
 		t.Errorf("with RESET_CONNECTIONS=false %d clients ended after the crash, %d after the move", n, m)
 	}
 }
 
-// gained is when the node got the service address, as the watcher saw it.
+// gained returns when the node got the service address, as the watcher saw it.
 func (w *world) gained(node string) (at time.Time) {
 	w.t.Helper()
 	for _, e := range w.holders() {
@@ -129,8 +129,8 @@ func (w *world) strayServer(node string) {
 	<-ready
 }
 
-// helper runs this program in a node until the test ends. The channel is closed when it says that it is ready; it
-// passes on the other lines.
+// helper runs this program on a node until the test ends. The channel is closed when the program reports that it is
+// ready. All other output goes to line.
 func (w *world) helper(node, order string, line func(string)) <-chan struct{} {
 	w.t.Helper()
 	exe, err := os.Executable()
@@ -166,7 +166,7 @@ type waiters struct {
 	ends map[string][]time.Time // by the address that they use, in order
 }
 
-// startClients starts clients, as ADDRESS*NUMBER, and returns when all wait.
+// startClients starts clients, given as ADDRESS*NUMBER, and returns when all of them are waiting.
 func (w *world) startClients(order string) *waiters {
 	w.t.Helper()
 	c := &waiters{ends: map[string][]time.Time{}}
@@ -209,7 +209,7 @@ func (c *waiters) last(address string) time.Time {
 	return c.ends[address][len(c.ends[address])-1]
 }
 
-// ended waits until all clients of an address have ended.
+// ended waits until all clients of an address have finished.
 func (c *waiters) ended(t *testing.T, address string, want int) {
 	t.Helper()
 	for end := time.Now().Add(15 * time.Second); c.count(address) < want; time.Sleep(10 * time.Millisecond) {
@@ -219,7 +219,7 @@ func (c *waiters) ended(t *testing.T, address string, want int) {
 	}
 }
 
-// wait is the process with the clients.
+// wait is the main function of the client process.
 func wait(order string) int {
 	if order == "serve" {
 		return accept()
@@ -233,7 +233,7 @@ func wait(order string) int {
 			return 1
 		}
 		for range n {
-			c, err := (&net.Dialer{KeepAlive: -1}).Dial("tcp", address) // else Go would find out after 15 seconds
+			c, err := (&net.Dialer{KeepAlive: -1}).Dial("tcp", address) // otherwise Go's keepalive would notice after 15 seconds
 			if err == nil && !strings.HasSuffix(address, ":"+strayPort) {
 				_, err = io.WriteString(c, "hello\n")
 				if err == nil {
@@ -258,7 +258,7 @@ func wait(order string) int {
 	return 0
 }
 
-// accept is the server that keeps its connections and says nothing.
+// accept is a server that keeps its connections open and never answers.
 func accept() int {
 	l, err := net.Listen("tcp", ":"+strayPort)
 	if err != nil {

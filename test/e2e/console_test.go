@@ -35,7 +35,7 @@ func (w *world) console(node string) string {
 	return line[strings.Index(line, "http://") : len(line)-1]
 }
 
-// In a real browser a move happens once although it was clicked twice, and a crash is on the page within a second.
+// In a real browser, a double click causes only one move, and a crash appears on the page within a second.
 func TestConsoleInABrowser(t *testing.T) {
 	t.Parallel()
 	page := chromium.Open(t, "")

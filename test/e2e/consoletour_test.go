@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/chromium"
 )
 
-// A tour leads a browser through the personal console of a lab.
+// A tour drives a browser through the personal console of a lab.
 type tour struct {
 	*chromium.Window
 	w    *world
@@ -40,7 +40,7 @@ func (c *tour) says(texts ...string) {
 	})
 }
 
-// visit loads a page, and looks at it on a desk and on a phone.
+// visit loads a page, and checks it at desktop and phone size.
 func (c *tour) visit(path, picture string, texts ...string) {
 	c.w.t.Helper()
 	c.Load(c.home + path)
@@ -61,7 +61,8 @@ func (c *tour) operate(query, picture string, plan ...string) {
 	c.says("Done")
 }
 
-// The console of two nodes when all is well, during a crash and on an isolated node. make pictures keeps what it sees.
+// The test visits the console of two nodes when all is well, during a crash and on an isolated node. make pictures
+// saves the screenshots.
 func TestConsoleTour(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("the store of the backup needs root")
@@ -93,7 +94,7 @@ func TestConsoleTour(t *testing.T) {
 
 	w.clmgr("node1", "delete", "backup", "conf")
 	w.clmgr("node1", "delete", "store", "vault")
-	w.must("node2", "umount", "/run/vault") // the lab cannot end a node whose loop device others use
+	w.must("node2", "umount", "/run/vault") // the lab cannot stop a node whose loop device others are using
 	w.must("node1", "umount", "/run/vault")
 	check(t, w.Crash(w.ctx(), "node1"))
 	c.Load(c.home)
@@ -110,7 +111,7 @@ func TestConsoleTour(t *testing.T) {
 
 	check(t, w.Boot(w.ctx(), "node1"))
 	w.whole()
-	c.open("node1") // it was down, and has the past from node2
+	c.open("node1") // it was down, and gets the history from node2
 	c.visit("timeline?last=hour", "timeline", "outage for", "node1 stopped answering")
 	check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
 	c.visit("", "isolated", "The state is not known")

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Crash after crash, the leader and another node in turn; each victim serves when it dies, and joins again.
+// The leader and another node crash in turn, many times. Each victim is serving when it dies, and rejoins afterwards.
 func TestHundredCrashes(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -42,7 +42,7 @@ func TestHundredCrashes(t *testing.T) {
 	w.loserFirst()
 }
 
-// lastOutage is the newest time without answers that began with an answer from the node.
+// lastOutage returns the length of the latest outage that followed an answer from the node.
 func (w *world) lastOutage(from string) time.Duration {
 	events := w.probe.Events()
 	for _, event := range slices.Backward(events) {
@@ -63,7 +63,7 @@ func spread(list []time.Duration) string {
 	return fmt.Sprintf("min %.3f s, median %.3f s, p95 %.3f s, p99 %.3f s, max %.3f s", s[0].Seconds(), at(50), at(95), at(99), s[len(s)-1].Seconds())
 }
 
-// The daemon dies again and again under a running application, at any moment; the application never notices.
+// The daemon is killed repeatedly, at arbitrary moments, and the running application is never affected.
 func TestAgentKilledFiftyTimes(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -78,7 +78,7 @@ func TestAgentKilledFiftyTimes(t *testing.T) {
 		if i%4 == 3 {
 			w.grantedAgain("node1") // several deaths in a row could together be longer than the lease
 		}
-		time.Sleep(time.Duration(i*37%400) * time.Millisecond) // some hit a daemon that has not adopted yet
+		time.Sleep(time.Duration(i*37%400) * time.Millisecond) // some kills hit a daemon that has not adopted the group yet
 		check(t, w.Kill(w.ctx(), "node1", "agent"))
 		w.await("the daemon is back", func() string {
 			if now := w.instance("node1"); now == "" || now == before {
@@ -141,7 +141,7 @@ func TestAllNodesCrashAtOnce(t *testing.T) {
 	}
 }
 
-// A cold start without the node that had the group last: what the log shows there is free only by a proof.
+// After a cold start without the group's last holder, only a proof frees the groups that the log shows on that node.
 func TestColdStartWithoutTheHolder(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -165,7 +165,7 @@ func TestColdStartWithoutTheHolder(t *testing.T) {
 	}
 }
 
-// Two of three are lost: the third lets go of what it has, nothing starts anywhere, and it says why.
+// When two of three nodes are lost, the third releases its groups and reports why, and nothing starts anywhere.
 func TestLossOfQuorum(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -210,7 +210,7 @@ func TestLossOfQuorum(t *testing.T) {
 	w.loserFirst()
 }
 
-// B1: the leader dies; the survivors keep what they have.
+// B1: when the leader dies, the survivors keep their groups.
 func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -233,7 +233,7 @@ func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 				check(t, w.PowerOn(w.ctx(), leader))
 				w.whole()
 				if leader = w.leader(); leader == holder {
-					break // the next crash would take the holder
+					break // the next crash would hit the holder
 				}
 			}
 			if now := w.appPID(holder); now != pid {
@@ -247,7 +247,7 @@ func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 	}
 }
 
-// A power switch that does not answer: the lease proves the death instead, later.
+// If a power switch does not answer, the lease proves the death instead, but later.
 func TestPowerSwitchOutOfReach(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -266,17 +266,18 @@ func TestPowerSwitchOutOfReach(t *testing.T) {
 	w.served(1)
 }
 
-// A node that was switched off by the operator while it held a group it cannot prove: the operator's word frees it.
+// The operator switches off a node that holds a group, and the cluster cannot prove its death. The operator's
+// confirmation frees the group.
 func TestConfirmNodeDown(t *testing.T) {
 	long(t)
 	t.Parallel()
-	// Mode e gives no proof by time, and there is no fence: only the operator can know.
+	// Mode e gives no proof by time, and there is no fence, so only the operator can know.
 	w := begin(t, setup{profile: "fast", settings: "deadman_mode: e"})
 	w.ask()
 	since := w.lastEvent()
 	check(t, w.Crash(w.ctx(), "node1"))
 	w.happened(since, "node_lost", "node1")
-	time.Sleep(5 * time.Second) // well over the expiry of the profile
+	time.Sleep(5 * time.Second) // well past the profile's expiry
 	if st := w.seen(); len(servedOn(st)) != 0 || st.Group(group).On("node1").State != api.Unknown {
 		t.Errorf("the group of a silent, unproven node: %s", groupStates(st))
 	}
@@ -292,7 +293,7 @@ func TestConfirmNodeDown(t *testing.T) {
 	w.served(1)
 }
 
-// Without a daemon to restart it, an application that dies moves when its restarts are used up.
+// An application that keeps dying is moved once its restarts are used up.
 func TestApplicationFailsTooOften(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -311,7 +312,7 @@ func TestApplicationFailsTooOften(t *testing.T) {
 			}
 			return ""
 		})
-		time.Sleep(1200 * time.Millisecond) // past the stabilisation
+		time.Sleep(1200 * time.Millisecond) // past the stabilisation interval
 	}
 	w.answersFrom(w.elsewhere("node1"))
 	w.timeline(since)

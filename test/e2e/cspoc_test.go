@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Free commands and file collections on four nodes, of which one is down and one refuses: the others are done, those two are named for
-// what they are, and the exit status says that not all is well. No word that is typed reaches a shell.
+// Arbitrary commands and file collections run on four nodes, of which one is down and one refuses. The others complete,
+// those two are reported with their reasons, and the exit status shows the partial failure. No typed argument reaches a
+// shell.
 func TestOperationsOnAllNodes(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 4, noGroup: true, noAutoBoot: true})
@@ -21,7 +22,7 @@ func TestOperationsOnAllNodes(t *testing.T) {
 		w.must(n, "sh", "-c", fmt.Sprintf(`mkdir -p /ha && printf '#!/bin/sh\necho "$HOLDFAST_NODE"\nfor w; do printf "[%%%%s]" "$w"; done\n' > /ha/words && chmod 755 /ha/words`+
 			` && echo 'copy %d' > /ha/conf && chmod 640 /ha/conf`, i+1))
 	}
-	w.must("node3", "chmod", "777", "/ha") // whoever may write there would be root
+	w.must("node3", "chmod", "777", "/ha") // anyone who can write there could become root
 	w.expect("off by default", w.run("node1", "clcmd", "touch", "/shared/ran"), 1, "free commands are off", "nothing was run")
 	w.clmgr("node1", "modify", "cluster", "FREE_COMMANDS=yes")
 	w.clmgr("node1", "add", "file_collection", "conf", "FILES=/ha/conf")

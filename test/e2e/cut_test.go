@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Every way to lose a node without its death: each time the loser stops before the winner starts.
+// The test covers every way to lose a node that is still alive. Each time the loser stops before the winner starts.
 func TestCuts(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -17,7 +17,7 @@ func TestCuts(t *testing.T) {
 	w.ask()
 	for _, c := range []struct {
 		name   string
-		leader bool // the node that is cut off leads
+		leader bool // the cut-off node is the leader
 		cut    func(node string) error
 	}{
 		{"silent, leader", true, func(n string) error { return w.Cut(w.ctx(), n, "", lab.Both) }},
@@ -68,14 +68,14 @@ func (w *world) reset(node string, boots int) {
 	})
 }
 
-// sub is the world as a subtest sees it.
+// sub returns the world for a subtest.
 func (w *world) sub(t *testing.T) *world {
 	s := *w
 	s.t = t
 	return &s
 }
 
-// A link that goes up and down for long costs at most one move for each failure, and never two owners.
+// A link that flaps for a long time causes at most one move for each failure, and never two owners.
 func TestFlappingCut(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -99,7 +99,7 @@ func TestFlappingCut(t *testing.T) {
 	w.served(cuts)
 }
 
-// grantedAgain waits until the node has a grant that it asked for after this call.
+// grantedAgain waits until the node has a grant that it requested after this call.
 func (w *world) grantedAgain(node string) {
 	w.t.Helper()
 	since := time.Now()
@@ -116,8 +116,8 @@ func (w *world) grantedAgain(node string) {
 	})
 }
 
-// A cut that is shorter than the lease costs nothing but itself, even if the node is called lost meanwhile. The longest
-// cut here is half a lease of the careful profile. test/cluster has the tight cases, in fake time.
+// A cut that is shorter than the lease has no further effect, even if the node is reported as lost meanwhile. The
+// longest cut here is half a lease of the careful profile. test/cluster covers the tight cases, in fake time.
 func TestShortCuts(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -138,7 +138,7 @@ func TestShortCuts(t *testing.T) {
 	w.served(0)
 }
 
-// A3: stopped daemons. Whatever is stopped, in whatever order, the node dies before another starts.
+// A3: whichever daemons are stopped, in whatever order, the node dies before another node starts the group.
 func TestA3StoppedDaemons(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -149,7 +149,7 @@ func TestA3StoppedDaemons(t *testing.T) {
 		daemons []string
 	}{
 		{"agent", []string{"agent"}},
-		{"deadman", []string{"deadman"}}, // the agent releases in order, because it gets no request to carry; then the watchdog fires
+		{"deadman", []string{"deadman"}}, // the agent gets no request to forward, so it releases cleanly; then the watchdog fires
 		{"agent and deadman", []string{"agent", "deadman"}},
 		{"deadman and agent", []string{"deadman", "agent"}},
 		{"whole node", nil},
@@ -164,7 +164,7 @@ func TestA3StoppedDaemons(t *testing.T) {
 			next := w.elsewhere(victim)
 			w.answersFrom(next)
 			time.Sleep(time.Second)
-			_ = w.Resume(w.ctx(), victim, c.daemons...) // what was reset meanwhile is not stopped any more
+			_ = w.Resume(w.ctx(), victim, c.daemons...) // after a reset there is nothing to resume
 			w.reset(victim, boots)
 			t.Logf("%s stopped on %s, %s took over, outage %.3f s", c.name, victim, next, w.lastOutage(victim).Seconds())
 			w.whole()
@@ -177,7 +177,7 @@ func TestA3StoppedDaemons(t *testing.T) {
 	w.loserFirst()
 }
 
-// A short stop of everything, shorter than the lease, is survived without a restart.
+// Pausing everything for less than the lease causes no restart.
 func TestShortPause(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -195,8 +195,9 @@ func TestShortPause(t *testing.T) {
 	}
 }
 
-// A2: the deadman is killed at any phase while the node is cut off. With the agent at work the groups are released in order; with
-// the agent stopped only the watchdog is left. Both end the node, or what it has, before another starts.
+// A2: the deadman is killed at any phase while the node is cut off. If the agent is running, the groups are released
+// cleanly. If the agent is stopped, only the watchdog is left. Either way the node or its groups stop before another
+// node starts them.
 func TestA2DeadmanKilledAtAnyPhase(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -206,7 +207,7 @@ func TestA2DeadmanKilledAtAnyPhase(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		after time.Duration
-		agent bool // it goes on
+		agent bool // the agent keeps running
 	}{
 		{"at once", 0, true},
 		{"just before L_soft", soft - 100*time.Millisecond, true},
@@ -245,7 +246,7 @@ func TestA2DeadmanKilledAtAnyPhase(t *testing.T) {
 	w.loserFirst()
 }
 
-// The deadman is killed under a running group, again and again, with nothing else wrong: nothing happens to the group.
+// Killing the deadman repeatedly on an otherwise healthy node does not affect its running group.
 func TestDeadmanKilledInPeace(t *testing.T) {
 	long(t)
 	t.Parallel()

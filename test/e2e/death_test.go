@@ -20,8 +20,9 @@ func (w *world) killDeadmen(node string) {
 	w.must(node, append([]string{"kill", "-9"}, pids...)...)
 }
 
-// A2: the deadman dies together with whoever holds its watchdog's descriptor. Of a node that serves and is heard nothing is lost. A node that is cut off,
-// and whose application takes longer to stop than its lease lasts, ends before another one starts.
+// A2: the deadman dies together with the process that holds its watchdog's descriptor. A serving node that is still
+// connected loses nothing. A cut-off node whose application takes longer to stop than its lease lasts is reset before
+// another node starts the group.
 func TestA2DeadmanAndHolderKilled(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "default", stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": "sleep 20\nexec /holdfast/bin/cllab app stop --data /app/data --listen " + target + "\n"}})
@@ -30,13 +31,13 @@ func TestA2DeadmanAndHolderKilled(t *testing.T) {
 	pid, boots := w.appPID(victim), w.boots(victim)
 	w.killDeadmen(victim)
 	w.grantedAgain(victim)
-	time.Sleep(7 * time.Second) // W: the watchdog was not petted by the old deadman any more
+	time.Sleep(7 * time.Second) // W has passed since the old deadman last petted the watchdog
 	if now := w.appPID(victim); now != pid || w.boots(victim) != boots {
 		t.Errorf("the death of both cost a restart: process %s, then %s; boots %d, then %d", pid, now, boots, w.boots(victim))
 	}
 
 	check(t, w.Cut(w.ctx(), victim, "", lab.Both))
-	time.Sleep(5900 * time.Millisecond) // L_soft: the release has begun, or is about to
+	time.Sleep(5900 * time.Millisecond) // L_soft: the release has started, or is about to
 	w.killDeadmen(victim)
 	next := w.elsewhere(victim)
 	w.answersFrom(next)

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// program is the path of one of the product's programs as the nodes see it, wherever the checkout is.
+// program returns the path of one of the product's programs as the nodes see it, wherever the checkout is.
 func program(name string) string { return "/holdfast/bin/" + name }
 
 func flow(list []string) string {
@@ -21,7 +21,7 @@ func flow(list []string) string {
 	return "[" + strings.Join(out, ", ") + "]"
 }
 
-// definition is the cluster file of a setup.
+// definition returns the cluster file for a setup.
 func (w *world) definition(image bool) string {
 	s := w.setup
 	var b strings.Builder
@@ -53,7 +53,7 @@ func (w *world) definition(image bool) string {
 	return b.String()
 }
 
-// interfaces is what the file says of a node's interfaces, where there are several on a network.
+// interfaces returns the cluster file's lines for a node's interfaces, if it has several on a network.
 func (w *world) interfaces() string {
 	if w.setup.links < 2 {
 		return ""

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A cluster makes signed and encrypted images, and is lost. The commands of docs/recovery.md bring the files back: those on
-// node2 are typed before the loss, and those on node1 after it.
+// A cluster makes signed and encrypted images, and is then lost. The commands in docs/recovery.md restore the files.
+// Those for node2 are run before the loss, and those for node1 after it.
 func TestAllNodesAreLost(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("age-keygen"); err != nil || os.Geteuid() != 0 {

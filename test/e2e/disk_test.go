@@ -17,22 +17,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Bad disks for real: the repository volume is a loop device over a file in a small file system of its own, and the kernel makes it hang,
-// crawl and refuse writes. What the product's processes get is what an ill disk array gives them.
+// This file tests real disk faults. The repository volume is a loop device over a file in its own small file system,
+// and the kernel makes it hang, crawl and refuse writes. The product's processes see the same errors as from a faulty
+// disk array.
 
-// ioControl is where version 1 of the kernel's I/O controller is mounted, where there is one.
+// ioControl is the mount point of version 1 of the kernel's I/O controller, if the machine has it.
 const ioControl = "/sys/fs/cgroup/blkio"
 
-// A badDisk is a raw device that a test can make ill.
+// A badDisk is a raw device into which a test can inject faults.
 type badDisk struct {
 	t      testing.TB
 	device string // the loop device, the same on all nodes
-	dir    string // the file system that carries its file
-	groups string // beginning of the names of the nodes' I/O cgroups
+	dir    string // the file system that holds its file
+	groups string // name prefix of the nodes' I/O cgroups
 	number string // major:minor of the device
 }
 
-// wellAgain undoes all that a test does to the disk: device, file system, cgroups, number.
+// wellAgain undoes everything that a test does to the disk. Its arguments are device, file system, cgroups and number.
 const wellAgain = `well() {
   fsfreeze -u "$2" 2>/dev/null
   blockdev --setrw "$1"
@@ -41,9 +42,9 @@ const wellAgain = `well() {
 }
 `
 
-// guardian makes the disk, says its device and number, and waits for the end of its standard input, which comes with the end of the test,
-// however that ends: a process whose access hangs could not even be killed. Then it makes the disk well, and takes it away when nobody has it
-// open any more.
+// guardian creates the disk, prints its device and number, and waits for EOF on its standard input, which comes however
+// the test ends. It then repairs the disk, because a process whose access hangs could not even be killed, and removes
+// it once nobody has it open.
 const guardian = wellAgain + `gone() {
   ! mountpoint -q "$2" || umount "$2" || return
   for g in "$3"*/; do [ ! -d "$g" ] || rmdir "$g" || return; done
@@ -63,11 +64,12 @@ until gone "$@" 2>/dev/null; do
   sleep 0.1
 done`
 
-// newBadDisk makes the disk. Its end is that of the test; the lab must be begun after it, so that it is down by then.
+// newBadDisk creates the disk, which is removed when the test ends. Start the lab after it, so that the lab is down by
+// then.
 func newBadDisk(t *testing.T) *badDisk {
 	t.Helper()
 	d := &badDisk{t: t, dir: filepath.Join(t.TempDir(), "carrier"), groups: filepath.Join(ioControl, fmt.Sprintf("%s-%d-", *labPrefix, os.Getpid()))}
-	memory := t.TempDir() // the machine's own disk may be busy with other tests, and is not to be what hangs
+	memory := t.TempDir() // other tests may keep the machine's own disk busy, and it must not cause the hangs
 	if _, err := os.Stat("/dev/shm"); err == nil {
 		memory = "/dev/shm"
 	}
@@ -93,7 +95,7 @@ func newBadDisk(t *testing.T) *badDisk {
 	return d
 }
 
-// sh runs a script on this machine, which must succeed, and returns what it wrote.
+// sh runs a script on this machine, which must succeed, and returns its output.
 func (d *badDisk) sh(script string, args ...string) string {
 	d.t.Helper()
 	cmd := exec.Command("sh", append([]string{"-c", script, "sh"}, args...)...)
@@ -106,10 +108,11 @@ func (d *badDisk) sh(script string, args ...string) string {
 	return string(out)
 }
 
-// well makes the disk as it was.
+// well removes all faults from the disk.
 func (d *badDisk) well() { d.sh(wellAgain+`well "$@"`, d.device, d.dir, d.groups, d.number) }
 
-// limit bounds what all processes of each of the nodes may read and write, in bytes a second. An access waits for its turn in the kernel.
+// limit throttles the reads and writes of all processes on each of the nodes, in bytes per second. Accesses queue in
+// the kernel.
 func (d *badDisk) limit(w *world, nodes []string, rate int) {
 	d.t.Helper()
 	for _, node := range nodes {
@@ -120,12 +123,12 @@ func (d *badDisk) limit(w *world, nodes []string, rate int) {
 		for _, way := range []string{"read", "write"} {
 			check(d.t, os.WriteFile(filepath.Join(group, "blkio.throttle."+way+"_bps_device"), []byte(d.number+" "+strconv.Itoa(rate)), 0))
 		}
-		for moveAll(w.lookAt(node).PID, group) { // one that began meanwhile may have been missed
+		for moveAll(w.lookAt(node).PID, group) { // a process that started meanwhile may have been missed
 		}
 	}
 }
 
-// moveAll puts the processes of a node, which is told by its init, into a cgroup, and says whether there was any outside.
+// moveAll moves the processes of a node, identified by its init, into a cgroup, and reports whether any was outside it.
 func moveAll(init int, group string) (moved bool) {
 	node, _ := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", init))
 	all, _ := filepath.Glob("/proc/[0-9]*")
@@ -141,18 +144,18 @@ func moveAll(init int, group string) (moved bool) {
 	return moved
 }
 
-// Two nodes with a running group get an ill repository disk: it hangs, crawls or refuses writes, on both or on the one that hosts the
-// voter. No group moves, nothing starts twice, the state says what is wrong, and all is well when the disk is. Then a node dies, and the other
-// takes over by that disk.
+// The repository disk of two nodes with a running group hangs, crawls or refuses writes, on both nodes or on the
+// voter's host. No group moves, nothing starts twice, the status shows the fault, and all is well once the disk
+// recovers. Then a node dies, and the other takes over using that disk.
 func TestTwoNodesBadDisk(t *testing.T) {
 	if _, err := os.Stat("/dev/loop-control"); os.Getuid() != 0 || err != nil {
 		t.Skip("only root may make a loop device")
 	}
 	t.Parallel()
 	disk := newBadDisk(t)
-	// Not the fast profile: a loop device on a busy machine takes half a second now and then, which is all that it allows.
+	// Avoid the fast profile: it allows only half a second, which a loop device on a busy machine sometimes takes.
 	w := begin(t, setup{profile: "default", nodes: 2, fence: true, disk: disk.device})
-	t.Cleanup(disk.well) // before the lab ends: its processes could not
+	t.Cleanup(disk.well) // before the lab stops, or its processes could not exit
 	w.clmgr("node1", "-f", "format", "repository", "repo")
 	w.ask()
 	w.whole()
@@ -160,7 +163,7 @@ func TestTwoNodesBadDisk(t *testing.T) {
 	pid, boots := w.appPID(on), w.boots("node1")+w.boots("node2")
 	for _, c := range []struct {
 		name    string
-		one     bool // only the voter's host suffers
+		one     bool // only the voter's host is affected
 		control bool // it needs the I/O controller
 		ill     func(nodes []string)
 	}{
@@ -199,7 +202,7 @@ func TestTwoNodesBadDisk(t *testing.T) {
 			w.timeline(since)
 		})
 	}
-	for _, o := range w.outages() { // a busy machine may answer late; another process may not answer
+	for _, o := range w.outages() { // a late answer is fine on a busy machine, but not one from another process
 		if o.Before.Node != o.After.Node || o.Before.PID != o.After.PID {
 			t.Errorf("the application was started again: %+v", o)
 		}
@@ -211,7 +214,7 @@ func TestTwoNodesBadDisk(t *testing.T) {
 	t.Logf("%s has crashed, %s serves after %.1f s", on, next, w.lastOutage(on).Seconds())
 }
 
-// tellsOfDisk waits until these nodes say that the volume is ill there, and the cluster counts on no vote that is not there.
+// tellsOfDisk waits until these nodes report the volume as faulty, and the cluster does not count on a missing vote.
 func (w *world) tellsOfDisk(suffer []string) {
 	w.t.Helper()
 	w.await("the ill disk is told of", func() string {
@@ -227,7 +230,8 @@ func (w *world) tellsOfDisk(suffer []string) {
 			if !ill && st.Cluster.Repository.Host != n {
 				return n + " does not run the repository voter yet"
 			}
-			// Only the leader hears the voter itself: another node that does not reach the volume counts its vote as missing.
+			// Only the leader hears from the voter directly. Any other node that cannot reach the volume counts its
+			// vote as missing.
 			if q := st.Cluster.Quorum; st.Cluster.State != api.ClusterStable || !q.Have || n == st.Cluster.Leader && (q.Alive == q.Voters) != (len(suffer) < len(w.nodes)) {
 				return fmt.Sprintf("%s: the cluster is %s, %+v", n, st.Cluster.State, q)
 			}

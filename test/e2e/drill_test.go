@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// The fire drill: on paper it touches nothing and knows when a second failure would be the end; by a plan it really breaks things, and puts
-// everything back.
+// On paper, the fire drill touches nothing and knows when a second failure would be fatal. With a plan, it really
+// breaks things and then restores everything.
 func TestDrill(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{fence: true, share: map[string]string{
@@ -18,7 +18,7 @@ func TestDrill(t *testing.T) {
 		"bad":  "NODE_UP,node1\nVG_DOWN,x\nWAIT,soon\n"}})
 	w.onlineOn(group, "node1")
 	for _, node := range w.nodes {
-		w.happened(0, "node_up_complete", node) // the last that a start writes into the history
+		w.happened(0, "node_up_complete", node) // the last event of a start
 	}
 	since := w.lastEvent()
 	if out := w.clmgr("node2", "test", "cluster"); !strings.Contains(out, "Every group survives the loss of any one node") {

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// dump shows what is needed to understand a failure: the history, the lab's own events, and the ends of the logs.
+// dump prints the data needed to understand a failure: the history, the lab's own events, and the ends of the logs.
 func (w *world) dump() {
 	if w.dumps++; w.dumps > 1 {
 		return
 	}
 	here, err := w.Lab.Status(w.ctx())
-	if err != nil { // a lab that never came up: there is nobody to ask, and the logs may say why
+	if err != nil { // the lab never came up, so no node can be asked, but the logs may say why
 		w.t.Logf("lab: %v", err)
 	} else if st := w.view(); st != nil {
 		w.t.Logf("state: cluster %s, leader %s; %s", st.Cluster.State, st.Cluster.Leader, groupStates(st))

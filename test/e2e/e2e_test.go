@@ -37,7 +37,7 @@ const (
 	target  = service + ":8080"
 )
 
-// patience is how long anything may take before it counts as not happening. It bounds waits; it is no promise.
+// patience is the timeout for all waits. It is not a promise of the product.
 const patience = 90 * time.Second
 
 func TestMain(m *testing.M) {
@@ -79,7 +79,7 @@ func runAll(m *testing.M) int {
 	return m.Run()
 }
 
-// long marks a test that -short leaves out.
+// long marks a test that -short skips.
 func long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -87,7 +87,7 @@ func long(t *testing.T) {
 	}
 }
 
-// A setup says what cluster a test wants.
+// A setup describes the cluster that a test needs.
 type setup struct {
 	nodes    int      // default 3
 	networks int      // default 1
@@ -99,32 +99,33 @@ type setup struct {
 	profile string
 	subnet  string // the first two octets; default 10.77
 	fence   bool
-	// app adds keys to the application controller, monitor and rg to theirs, more to the whole file, settings to the settings.
-	// They are YAML in flow form ("key: value, key: value"), more is a block at the left margin.
+	// app, monitor and rg add keys to the application controller, the monitor and the group, settings adds to the
+	// settings, and more to the whole file. They are YAML in flow style ("key: value, key: value"), except for more,
+	// which is an unindented block.
 	app, monitor, rg, more, settings string
 	units                            []unit   // more groups
-	start, stop                      []string // other programs of the application, with arguments
+	start, stop                      []string // replace the application's programs, with arguments
 	nodeOrder                        []string // of the group; default all
 	fenceDelay                       time.Duration
 	share                            map[string]string // files below /shared, by name
 	content                          map[string]string // files in the group's file system, by name
 	files                            []string          // more files and directories for /shared
-	body                             string            // what the file says of resources and groups, instead of the group that most tests run
+	body                             string            // resources and groups for the file, replacing the usual group
 	bare                             bool              // nodes and daemons, but no cluster
-	disk                             string            // the repository volume of two nodes; default a file that both share, formatted
+	disk                             string            // the repository volume of two nodes; default a shared, formatted file
 	noGroup                          bool
 	noWatch                          bool
 	noAutoBoot                       bool
 	noDaemons                        bool   // nodes only
 	system, commandDir               string // of the executors
-	// notExclusive begins the names of what several nodes may hold: the lock of an emulator's state, of which the watcher sees
-	// those who wait too.
+	// notExclusive is the name prefix of things that several nodes may hold, such as the lock on an emulator's state,
+	// whose waiters the watcher sees too.
 	notExclusive string
-	// allFileSystems: the group has all file systems of its volume group, on the emulator of AIX.
+	// allFileSystems gives the group all file systems of its volume group, on the AIX emulator.
 	allFileSystems bool
 }
 
-// A world is one lab with its watcher, and what a test knows of it.
+// A world is one lab with its watcher and the test's state.
 type world struct {
 	*lab.Lab
 	t     testing.TB
@@ -139,7 +140,7 @@ type world struct {
 
 var labs atomic.Int64
 
-// begin starts a lab for a test, and ends it with the test.
+// begin starts a lab for a test, and stops it when the test ends.
 func begin(t testing.TB, s setup) *world {
 	t.Helper()
 	if s.nodes == 0 {
@@ -199,7 +200,7 @@ func begin(t testing.TB, s setup) *world {
 	return w
 }
 
-// end judges what the watcher saw, shows what happened if the test failed, and takes the lab down whatever happened.
+// end checks the watcher's observations, dumps the logs if the test failed, and always shuts the lab down.
 func (w *world) end() {
 	if w.probe != nil {
 		_, _ = w.probe.Stop()
@@ -238,7 +239,7 @@ func (w *world) judge() {
 	}
 	w.t.Logf("watcher: %d looks in %.0f s, at worst %v apart, %d overlaps", report.Samples, report.End.Sub(report.Begin).Seconds(),
 		report.WorstGap.Round(time.Millisecond), len(overlaps))
-	// A node sends a sign of life a few times within the silence limit, so half of the limit can already lose it.
+	// A node sends only a few heartbeats within the silence limit, so a gap of half the limit can already lose it.
 	if timings, err := lease.Profile(w.setup.profile); err == nil && report.WorstGap > timings.Silence/2 {
 		w.t.Logf(marks.Stalled+": the watcher did not run for %v; the %s profile loses a node after %v",
 			report.WorstGap.Round(time.Millisecond), w.setup.profile, timings.Silence)
@@ -249,7 +250,8 @@ func (w *world) judge() {
 	}
 }
 
-// makeImage makes the file system of the group when this machine can mount one; otherwise a directory is bound into place.
+// makeImage creates the group's file system if this machine can mount one. Otherwise a directory is bind-mounted
+// instead.
 func makeImage(t testing.TB, dir string) string {
 	mkfs, err := exec.LookPath("mkfs.ext4")
 	if _, e := os.Stat("/dev/loop-control"); os.Getuid() != 0 || err != nil || e != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// noteScript writes down that it ran; hangScript does not end.
+// noteScript records that it ran. hangScript never exits.
 const noteScript = `#!/bin/sh
 echo "$HOLDFAST_NODE: $HOLDFAST_EVENT $HOLDFAST_PHASE $HOLDFAST_EVENT_NODE $HOLDFAST_GROUP $HOLDFAST_RESOURCE $HOLDFAST_STATUS" >>/shared/commands.log
 echo "$HOLDFAST_PHASE of $HOLDFAST_EVENT"
@@ -32,13 +32,13 @@ const eventCommands = `events:
   - {name: rg_move_complete, post: [/run/note.sh]}
 `
 
-// Commands around events: a crash runs them on each node in PowerHA's order, with two notify commands that hang; hacmp.out says so;
-// and a node whose lease runs out while a pre-command of its release hangs lets go all the same.
+// A crash runs the event commands on each node in PowerHA's order, although two notify commands hang, and hacmp.out
+// records this. A node whose lease runs out while a pre-command of its release hangs still releases the group.
 func TestEventCommands(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{more: eventCommands, share: map[string]string{"note.sh": noteScript, "hang.sh": hangScript}})
-	install := func(n string) { // a program must lie where only root can write
+	install := func(n string) { // a program must be where only root can write
 		w.must(n, "install", "-m", "755", "/shared/note.sh", "/shared/hang.sh", "/run/")
 	}
 	for _, n := range w.nodes {
@@ -85,7 +85,8 @@ func TestEventCommands(t *testing.T) {
 	w.loserFirst()
 }
 
-// ranInOrder waits until the commands have written these records on the node, in this order; others may stand between.
+// ranInOrder waits until the commands have written these records on the node, in this order. Other records may come in
+// between.
 func (w *world) ranInOrder(node string, want ...string) {
 	w.t.Helper()
 	w.await("the commands run on "+node, func() string {
@@ -104,7 +105,7 @@ func (w *world) ranInOrder(node string, want ...string) {
 	})
 }
 
-// says waits until hacmp.out of the node has these words, in this order.
+// says waits until the node's hacmp.out contains these words, in this order.
 func (w *world) says(node string, want ...string) {
 	w.t.Helper()
 	w.await("hacmp.out of "+node, func() string {
@@ -124,7 +125,8 @@ func (w *world) says(node string, want ...string) {
 	})
 }
 
-// An event of one's own: it happens when its condition begins to hold, and not while it goes on holding; its program runs on the node, or on all.
+// A user-defined event fires when its condition becomes true, and not again while it stays true. Its program runs on
+// that node, or on all nodes.
 func TestUserEvents(t *testing.T) {
 	t.Parallel()
 	const condition = "#!/bin/sh\n[ ! -e /shared/full ] || { echo \"the spool is full\"; exit 3; }\n"

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A file system that an application uses becomes larger by one command given on another node, and has its size wherever the group goes.
+// One command on another node enlarges a file system that an application is using, and it keeps its size wherever the
+// group moves.
 func TestExtendFileSystem(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root may mount an image")

@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Fence devices that take disks away: each node registers before it serves; a crashed node's disks are taken from it before its group starts
-// elsewhere; when it is back it registers again. A device that stops answering is told, and shown, and so is its return.
+// With storage fence devices, each node registers before it serves. A crashed node is fenced from its disks before its
+// group starts elsewhere, and registers again when it is back. A device that stops answering is reported and shown, and
+// so is its return.
 func TestStorageFence(t *testing.T) {
 	t.Parallel()
 	devices := "fence_devices:\n"
@@ -59,7 +60,8 @@ func TestStorageFence(t *testing.T) {
 	w.served(1)
 }
 
-// A device that does not fit its agent, or gives two nodes one plug, is refused. A fenced node is switched on again.
+// A device that does not match its agent, or that gives two nodes the same plug, is refused. A fenced node is switched
+// on again.
 func TestFenceDeviceIsCheckedAndSwitchesOn(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{fence: true})

@@ -13,9 +13,9 @@ import (
 	"time"
 )
 
-// The page of two nodes, typed as it stands on two machines on which the packages were installed: five commands, on a terminal where they
-// ask something, give a service that survives the death of its process and the crash of its machine. In between the cluster goes through
-// the daily work of docs/operations.md. What is printed is what the pages show.
+// The test follows the two-node guide verbatim on two machines with the packages installed, using a terminal where a
+// command prompts. Five commands give a service that survives the death of its process and the crash of its machine. In
+// between, the cluster goes through the daily tasks of docs/operations.md. The output must match the pages.
 func TestTwoNodesInFiveCommands(t *testing.T) {
 	t.Parallel()
 	all := machines(t, 2)
@@ -23,7 +23,7 @@ func TestTwoNodesInFiveCommands(t *testing.T) {
 	newPackages(t, all...)
 	prepare(all...)
 	together(all, func(m *machine) {
-		// As Debian installs a machine: its own name leads to itself.
+		// As in a Debian installation, the machine's own name resolves to a loopback address.
 		m.must("sh", "-c", fmt.Sprintf("echo '127.0.0.1 localhost\n127.0.1.1 %s\n10.78.1.%d node%d' >/etc/hosts", m.name, 3-m.index, 3-m.index))
 		m.install(newVersion)
 		m.must("systemctl", "enable", "--now", "holdfast-deadman", "holdfast")
@@ -82,7 +82,7 @@ func TestTwoNodesInFiveCommands(t *testing.T) {
 	}
 }
 
-// sharedDisk is a block device that all machines see, by a stable name, as a disk of a storage network has one.
+// sharedDisk returns a block device that all machines see under a stable name, like a SAN disk.
 func sharedDisk(t *testing.T) string {
 	t.Helper()
 	image := filepath.Join(inMemory(t), "disk")
@@ -100,7 +100,7 @@ func sharedDisk(t *testing.T) string {
 	number, err := strconv.Atoi(strings.TrimPrefix(loop, "/dev/loop"))
 	check(t, err)
 	name := fmt.Sprintf("/dev/disk/by-id/holdfast-test-%08d", number) // as long as the name in the pages, so that lines break at the same words
-	_ = os.Remove(name)                                               // of a run that was killed
+	_ = os.Remove(name)                                               // left over from a killed run
 	check(t, os.Symlink(loop, name))
 	t.Cleanup(func() { _ = os.Remove(name) })
 	return name

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Two of three nodes are lost for good. The third serves nothing until the operator names them; wrong names change nothing. They come back,
-// both at once, with the majority that they were, and serve nothing until they join again.
+// Two of three nodes are lost for good. The third serves nothing until the operator names them, and wrong names change
+// nothing. Both come back at once with their old majority, and serve nothing until they rejoin.
 func TestForcedConfiguration(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -40,7 +40,7 @@ func TestForcedConfiguration(t *testing.T) {
 		t.Fatalf("after what was refused: %+v %v", st, err)
 	}
 
-	// One of the dead lives: node1 and it are a majority again.
+	// One of the dead nodes comes back, and forms a majority with node1 again.
 	check(t, w.Boot(w.ctx(), "node3"))
 	w.await("there is a leader again", func() string {
 		if st, err := w.status("node1"); err != nil || st.Cluster.Leader == "" {
@@ -80,7 +80,7 @@ func TestForcedConfiguration(t *testing.T) {
 	if on := w.online(group); on != "node1" {
 		t.Errorf("the group is on %s", on)
 	}
-	check(t, w.Crash(w.ctx(), "node1")) // the new epoch is a cluster like any other
+	check(t, w.Crash(w.ctx(), "node1")) // the new epoch behaves like any other cluster
 	w.elsewhere("node1")
 	w.loserFirst()
 }

@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// Nodes with one small disk for state and logs. An application that prints without end costs nobody anything, and neither does a disk that
-// hangs for moments. Then the disk of the node that serves is filled: the group moves in order, the node stays, also when its daemon is killed just then, and comes back when there is room.
+// The nodes have one small disk for state and logs. Neither an application that prints endlessly nor a disk that hangs
+// briefly does any harm. When the serving node's disk fills up, the group moves cleanly and the node stays up, even if
+// its daemon is killed just then. The node comes back when there is space.
 func TestFullStateDisks(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("mounting file systems needs root")
@@ -48,13 +49,13 @@ resource_groups:
 	w.await("the application has printed more than is kept", func() string {
 		return w.run("node2", "ls", "/var/log/holdfast/output/loud_rg.application.loud.log.old").Stderr
 	})
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) { // 400 MB on a disk of 200
+	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) { // 400 MB of output on a 200 MB disk
 		if free := w.freeOn("node2"); free < 40<<20 {
 			t.Fatalf("%d bytes are left on the disk of node2", free)
 		}
 	}
 
-	// A disk that hangs for a moment, again and again, under the node that leads and serves: nothing moves.
+	// Nothing moves when the disk of the node that leads and serves hangs briefly and repeatedly.
 	w.must("node1", "sh", "-ec", "for i in 1 2 3 4 5 6 7 8; do fsfreeze -f /run/small; sleep 0.7; fsfreeze -u /run/small; sleep 0.4; done")
 	w.onlineOn("calm_rg", "node1")
 
@@ -99,7 +100,8 @@ resource_groups:
 	}
 }
 
-// smallDisk gives a node that belongs to no cluster yet one file system of some MiB for its state and its logs. It is gone when the node boots.
+// smallDisk gives a node that is not yet in a cluster one file system of mib MiB for its state and its logs. It is lost
+// when the node reboots.
 func (w *world) smallDisk(node string, mib int) {
 	w.t.Helper()
 	before := w.instance(node)
@@ -117,7 +119,7 @@ for d in lib log; do mkdir /run/small/$d; mount --bind /run/small/$d /var/$d/hol
 	})
 }
 
-// freeOn is how many bytes are free where the node's state is.
+// freeOn returns the free bytes in the file system of the node's state.
 func (w *world) freeOn(node string) int64 {
 	w.t.Helper()
 	blocks, err := strconv.ParseInt(strings.TrimSpace(w.must(node, "stat", "-f", "-c", "%a", "/var/lib/holdfast")), 10, 64)
@@ -125,7 +127,7 @@ func (w *world) freeOn(node string) int64 {
 	return blocks * 4096
 }
 
-// found makes the cluster of a bare lab from its definition in /shared/cluster.yaml, and starts its services.
+// found creates the cluster in a bare lab from the definition in /shared/cluster.yaml, and starts its services.
 func (w *world) found() {
 	w.t.Helper()
 	var founded struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// halt stops the daemon and the deadman of a node as an administrator stops the two services, and keeps them from being started again.
+// halt stops a node's daemon and deadman as an administrator would, and keeps them from being restarted.
 func (w *world) halt(node string) {
 	w.t.Helper()
 	w.must(node, "sh", "-c", "touch /run/holdfast/hold.agent /run/holdfast/hold.deadman")
@@ -29,9 +29,9 @@ func (w *world) resume(node string) {
 	w.must(node, "rm", "-f", "/run/holdfast/hold.agent", "/run/holdfast/hold.deadman")
 }
 
-// A node whose cluster does not run starts the group by hand: not while the other node lives, not with another word than the one that
-// is asked for, and then neither its own daemon nor the other node, when it is back, starts it beside. After the release the cluster
-// takes over again.
+// A node whose cluster is down starts the group by hand. That is refused while the other node is alive, or without the
+// exact confirmation. Afterwards neither its own daemon nor the returning node starts a second copy. After the release
+// the cluster takes over again.
 func TestBreakGlass(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -66,7 +66,7 @@ func TestBreakGlass(t *testing.T) {
 	w.answersFrom("node1")
 	w.refused("node1", 1, []string{"already"}, glass("start", word)...)
 
-	// The daemon of node1 does not start beside it, and says why.
+	// The daemon of node1 refuses to start during break-glass, and says why.
 	w.must("node1", "rm", "/run/holdfast/hold.agent")
 	w.await("clstrmgrd of node1 refuses to start", func() string {
 		out := w.must("node1", "sh", "-c", "tail -n 3 /var/log/holdfast/clstrmgrd.out")
@@ -77,7 +77,8 @@ func TestBreakGlass(t *testing.T) {
 	})
 	w.must("node1", "touch", "/run/holdfast/hold.agent")
 
-	// node2 is back, and has a majority with the volume. It finds there who holds the group, and does not start it.
+	// node2 is back, and has a majority with the volume. It learns from the volume who holds the group, and does not
+	// start it.
 	check(t, w.Boot(w.ctx(), "node2"))
 	w.await("node2 leads, and its group is free", func() string {
 		if w.find(0, "rg_freed", "node2") == nil {

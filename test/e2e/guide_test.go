@@ -14,13 +14,14 @@ import (
 
 var updateGuides = flag.Bool("update-guides", false, "write what the commands of README.md and docs print into the pages, where it differs")
 
-// A guide is a page that shows commands with what they print, as `node1# COMMAND` in a block of code. A test types them.
+// A guide is a page that shows commands and their output, as `node1# COMMAND` in a code block. A test runs the
+// commands.
 type guide struct {
 	t     *testing.T
 	path  string
 	text  string
 	typed int // how many commands
-	// names are replaced in what is printed, such as a disk of the test by that of the page.
+	// names replaces names in the output, such as the test's disk with the page's.
 	names *strings.Replacer
 }
 
@@ -35,7 +36,7 @@ var (
 	prompted  = regexp.MustCompile(`(?m)^(node\d)# (.*?)(?:\s{2,}# .*)?$`)
 	controls  = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 	longToken = regexp.MustCompile(`(holdfast-join-1\.\S{24})\S+`)
-	// What another run prints otherwise.
+	// Output that differs from run to run.
 	changing = []struct {
 		what *regexp.Regexp
 		as   string
@@ -56,7 +57,7 @@ func unchanging(line string) string {
 	return strings.TrimSpace(line)
 }
 
-// prompts are the commands of the page, in order, as node and command.
+// prompts returns the page's commands in order, as pairs of node and command.
 func (g *guide) prompts() [][2]string {
 	var all [][2]string
 	for _, m := range prompted.FindAllStringSubmatch(g.text, -1) {
@@ -65,8 +66,8 @@ func (g *guide) prompts() [][2]string {
 	return all
 }
 
-// printed compares what a command printed on a node with what the page shows. A line `...` of the page stands for any lines. A
-// command without output in the page is only looked for.
+// printed compares a command's output on a node with the page. A line `...` in the page matches any lines. If the page
+// shows no output for a command, only the command's presence is checked.
 func (g *guide) printed(node, command, answer, out string) {
 	g.t.Helper()
 	g.typed++
@@ -98,7 +99,7 @@ func (g *guide) printed(node, command, answer, out string) {
 		return
 	}
 	if last := len(shown) - 1; strings.TrimSpace(shown[last]) == "..." && len(is) > last {
-		is = append(is[:last:last], "...") // the page shows as many lines as before
+		is = append(is[:last:last], "...") // keep the number of lines that the page shows
 	}
 	g.text = g.text[:begin] + strings.Join(is, "\n") + "\n" + g.text[end:]
 	check(g.t, os.WriteFile(filepath.Join("../..", g.path), []byte(g.text), 0o644)) //nolint:gosec // a page
@@ -116,8 +117,8 @@ func (g *guide) typeAll(all ...*machine) {
 	}
 }
 
-// screen is what remains on a terminal: the last of the lines that were written over each other, a question with its answer, and no
-// long tokens. The test's machines cannot protect their deadman, and say so: that is left out.
+// screen returns the text that remains on a terminal: the last of any overwritten lines, a question with its answer,
+// and no long tokens. It omits the warning that the test's machines cannot protect their deadman.
 func screen(out, answer string) []string {
 	out = controls.ReplaceAllString(strings.ReplaceAll(out, "\r\n", "\n"), "")
 	if answer != "" {
@@ -156,7 +157,7 @@ func agree(shown, is []string) bool {
 	return len(is) > 0 && unchanging(shown[0]) == unchanging(is[0]) && agree(shown[1:], is[1:])
 }
 
-// terminal runs a command on the machine as somebody at a terminal does who answers its question.
+// terminal runs a command on a terminal of the machine, and answers its question.
 func (m *machine) terminal(command, answer string) string {
 	m.t.Helper()
 	out, err := m.try("sh", "-c", fmt.Sprintf("printf '%%s\\n' '%s' | script -qec 'stty columns 120 rows 40; %s' /dev/null",

@@ -24,7 +24,7 @@ var (
 // tolerance is that of the default profile.
 const tolerance = 5 * time.Second
 
-// A trouble begins on the serving node, or on all, and returns what ends it.
+// A trouble starts a fault on the serving node or on all nodes, and returns a function that ends it.
 type trouble func(w *world, serving string) (end func())
 
 func pauseNode(w *world, serving string) func() {
@@ -48,13 +48,14 @@ func cutAll(w *world, _ string) func() {
 	}
 }
 
-// stalledRepository is where the repository volume lies when it has a file system of its own.
+// stalledRepository is the location of the repository volume when it has its own file system.
 const stalledRepository = "/run/repository"
 
-// freeze stands in for a stalled disk. It is kinder than one, because reads go on; `make vm VM=stall` stalls those too.
+// freeze simulates a stalled disk. It is milder than a real stall because reads continue; `make vm VM=stall` stalls
+// those too.
 func (w *world) freeze(node, path string) (thaw func()) {
 	w.must(node, "fsfreeze", "-f", path)
-	thaw = func() { _, _ = w.Lab.Run(w.ctx(), node, "fsfreeze", "-u", path) } // it fails when it is thawed already
+	thaw = func() { _, _ = w.Lab.Run(w.ctx(), node, "fsfreeze", "-u", path) } // fails if it is already thawed
 	w.t.Cleanup(thaw)
 	return thaw
 }
@@ -113,7 +114,8 @@ func (w *world) victim(round int) string {
 	return node
 }
 
-// bears reports what a trouble of that length has cost; nothing if the application lives on and no node was reset.
+// bears returns the harm done by a fault of the given length. The result is empty if the application kept running and
+// no node was reset.
 func (w *world) bears(serving string, t trouble, length time.Duration) (harm []string) {
 	pid, since, boots := w.appPID(serving), w.lastEvent(), map[string]int{}
 	for _, n := range w.nodes {
@@ -123,11 +125,11 @@ func (w *world) bears(serving string, t trouble, length time.Duration) (harm []s
 	end := t(w, serving)
 	time.Sleep(length - time.Since(began))
 	end()
-	time.Sleep(3 * time.Second) // what the trouble has set off may come after its end
+	time.Sleep(3 * time.Second) // the fault's effects may come after it has ended
 	for _, n := range w.nodes {
 		if now := w.lookAt(n); now.Boots != boots[n] || now.State != lab.StateUp {
 			harm = append(harm, n+" was reset or switched off")
-			_ = w.PowerOn(w.ctx(), n) // it fails if the node is on again
+			_ = w.PowerOn(w.ctx(), n) // fails if the node is already on
 		}
 	}
 	w.whole()
@@ -140,7 +142,7 @@ func (w *world) bears(serving string, t trouble, length time.Duration) (harm []s
 	return harm
 }
 
-// hiccups are the troubles that a cluster with default settings bears.
+// hiccups lists the faults that a cluster with default settings tolerates.
 var hiccups = []struct {
 	name    string
 	setup   setup
@@ -162,12 +164,12 @@ var hiccups = []struct {
 	{name: "migration", setup: setup{fence: true}, trouble: migrate, length: 100 * time.Second},
 }
 
-// BenchmarkBears counts how often each trouble is survived.
+// BenchmarkBears counts how often each fault is survived.
 func BenchmarkBears(b *testing.B) {
 	for _, h := range hiccups {
 		b.Run(h.name, func(b *testing.B) {
 			sayLoad()
-			h.setup.noWatch = true // all of these run side by side, and the watcher needs most of the processor
+			h.setup.noWatch = true // these all run in parallel, and the watcher would use most of the CPU
 			start := begin
 			if h.disks {
 				start = beginOnOwnDisks
@@ -192,7 +194,7 @@ func BenchmarkBears(b *testing.B) {
 	}
 }
 
-// BenchmarkHang measures the takeover from a node that stands still with its power on.
+// BenchmarkHang measures the takeover from a node that hangs with its power on.
 func BenchmarkHang(b *testing.B) {
 	for _, nodes := range []int{3, 2} {
 		b.Run(fmt.Sprintf("nodes=%d", nodes), func(b *testing.B) {
@@ -213,8 +215,8 @@ func BenchmarkTwoNodesCrash(b *testing.B) {
 	}
 }
 
-// A node that pauses or is cut off for a few seconds is not switched off, and one whose power is lost is replaced before
-// its tolerance is over. The tolerance is long here, so that a busy machine cannot use it up.
+// A node that pauses or is cut off for a few seconds is not switched off, but a node that loses power is replaced
+// before its tolerance is over. The tolerance is long here, so that a busy machine cannot use it up.
 func TestAHiccupIsBorneAndALossOfPowerIsNot(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "default", fence: true, settings: "tolerance: 100s"})
@@ -230,7 +232,7 @@ func TestAHiccupIsBorneAndALossOfPowerIsNot(t *testing.T) {
 	w.served(1)
 }
 
-// Crashes and cuts that end shortly before or after the tolerance does: whether the node keeps its group or loses it, the
+// Crashes and cuts end shortly before or after the tolerance does. Whether the node keeps its group or loses it, the
 // group never runs twice.
 func TestTroublesAroundTheTolerance(t *testing.T) {
 	long(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/marks"
 )
 
-// events is the history as the newest node tells it.
+// events returns the history from the most up-to-date node.
 func (w *world) events(since uint64) []api.Event {
 	st := w.view()
 	if st == nil {
@@ -37,7 +37,8 @@ func (w *world) lastEvent() uint64 {
 	return last
 }
 
-// find is the first event of the kind, about the node if one is named, after since; nil if there is none.
+// find returns the first event of the kind after since, about the node if one is given. It returns nil if there is
+// none.
 func (w *world) find(since uint64, kind, node string) *api.Event {
 	for _, e := range w.events(since) {
 		if e.ID > since && e.Kind == kind && (node == "" || e.Node == node) {
@@ -47,7 +48,7 @@ func (w *world) find(since uint64, kind, node string) *api.Event {
 	return nil
 }
 
-// happened waits for such an event.
+// happened waits for an event that find would return.
 func (w *world) happened(since uint64, kind, node string) *api.Event {
 	w.t.Helper()
 	var e *api.Event
@@ -60,13 +61,13 @@ func (w *world) happened(since uint64, kind, node string) *api.Event {
 	return e
 }
 
-// timeline prints the history since an event, with what the watcher saw of the service address beside it.
+// timeline prints the history since an event, alongside the watcher's observations of the service address.
 func (w *world) timeline(since uint64) {
 	w.t.Helper()
 	w.timelineFrom(since, 0)
 }
 
-// timelineFrom leaves out the first sightings of the watcher, of earlier parts of the test.
+// timelineFrom is like timeline, but skips the watcher's observations from earlier parts of the test.
 func (w *world) timelineFrom(since uint64, sightings int) {
 	w.t.Helper()
 	var lines []string
@@ -84,7 +85,7 @@ func (w *world) timelineFrom(since uint64, sightings int) {
 	w.t.Logf("timeline:\n  %s", strings.Join(lines, "\n  "))
 }
 
-// holders is who had the service address, in order, as the watcher saw it.
+// holders returns the holders of the service address in order, as the watcher saw them.
 func (w *world) holders() []lab.WatchEvent {
 	var out []lab.WatchEvent
 	for _, e := range w.watch.Events() {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Three nodes keep each other's images, each on a disk of its own. A keeper's daemon is killed, its disk is full, and it
-// crashes: each backup says where its image is, and the files of the crashed node come back.
+// Three nodes keep each other's images, each on its own disk. A keeper's daemon is killed, its disk fills up, and it
+// crashes. Each backup reports where its image is, and the files of the crashed node are restored.
 func TestNodesKeepEachOthersImages(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
@@ -35,7 +35,7 @@ hostname >/run/conf/name; head -c 3M /dev/urandom >/run/conf/data; head -c 100M 
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_, _ = w.Lab.Run(w.ctx(), "node1", "clmgr", "start", "backup", "much") // the query tells
+		_, _ = w.Lab.Run(w.ctx(), "node1", "clmgr", "start", "backup", "much") // the query shows the result
 	}()
 	if leases := w.leases(patience, done); leases.late > 0 || leases.looks == 0 {
 		t.Errorf("leases while all nodes send images at full speed: %s", leases)
@@ -44,7 +44,7 @@ hostname >/run/conf/name; head -c 3M /dev/urandom >/run/conf/data; head -c 100M 
 	clmgr(0, "query backup much", "kept on node2 and node3", "kept on node3 and node1", "kept on node1 and node2")
 	clmgr(1, "start backup much", "no node can keep the image", "the store is full")
 
-	// node2 has no image of this job yet, so it finds out only while it writes that it has no room.
+	// node2 has no image of this job yet, so it discovers the lack of space only while writing.
 	clmgr(0, "add backup tight FILES=/run/conf NODES=node1")
 	w.must("node2", "sh", "-c", "head -c 300M /dev/zero >/run/vault/filler; truncate -s -1M /run/vault/filler")
 	clmgr(0, "start backup tight", "kept on node3")

@@ -26,22 +26,23 @@ import (
 var loadFor = flag.Duration("load", 15*time.Second, "TestLocalUsersDelayNoLease: how long the users keep the daemons busy")
 
 const (
-	loadEnv     = "HOLDFAST_TEST_LOAD" // makes this program the user's: how long, and the cluster's ports
-	loadUser    = 1234                 // without a name, a group or a role
+	loadEnv     = "HOLDFAST_TEST_LOAD" // makes this program the load generator; holds the duration and the cluster's ports
+	loadUser    = 1234                 // has no name, group or role
 	loadCallers = 8                    // of each kind of call
 	loadSilent  = 512                  // connections to the socket, and as many to the cluster's ports
-	// loadAgain is the pause before a silent connection that was closed is opened again: 2,000 a second of each user.
+	// loadAgain is the delay before a closed idle connection is reopened, which gives 2,000 a second for each user.
 	loadAgain = 250 * time.Millisecond
 )
 
-// A user without rights on each node keeps the daemons as busy as they can, by calls that are refused, by calls that are much work, and by
-// connections that say nothing. The daemons go on renewing their leases, the group stays, and the record of an earlier change is not pushed out.
+// An unprivileged user on each node keeps the daemons as busy as possible, with refused calls, expensive calls and idle
+// connections. The daemons keep renewing their leases, the group stays, and the record of an earlier change is not
+// pushed out.
 func TestLocalUsersDelayNoLease(t *testing.T) {
 	long(t)
 	if os.Getuid() != 0 {
 		t.Skip("left out: only root can become another user")
 	}
-	w := begin(t, setup{profile: "default"}) // not beside other tests: this one takes what processors there are
+	w := begin(t, setup{profile: "default"}) // not in parallel with other tests, because it uses all the CPUs
 	w.ask()
 	w.whole()
 	on := w.online(group)
@@ -101,7 +102,7 @@ func TestLocalUsersDelayNoLease(t *testing.T) {
 	}
 }
 
-// changes are the administrators' records in the audit logs of all nodes.
+// changes returns the administrators' records from the audit logs of all nodes.
 func (w *world) changes() (out []string) {
 	w.t.Helper()
 	_, err := w.status("node1")
@@ -119,11 +120,11 @@ func (w *world) changes() (out []string) {
 	return out
 }
 
-// leaseLooks is how old the nodes' leases were each time the leader was asked.
+// leaseLooks records the age of the nodes' leases each time the leader was asked.
 type leaseLooks struct {
 	looks, late int
 	ages        []float64
-	least       float64 // of what was left until a soft limit
+	least       float64 // the smallest margin before a soft limit
 	unanswered  int
 }
 
@@ -136,7 +137,7 @@ func (l leaseLooks) String() string {
 		l.looks, ages[len(ages)/2], ages[len(ages)*99/100], ages[len(ages)-1], l.least, l.unanswered)
 }
 
-// leases looks at all leases, until the time is over or done is closed.
+// leases polls all leases until the time is up or done is closed.
 func (w *world) leases(limit time.Duration, done <-chan struct{}) (l leaseLooks) {
 	end := time.After(limit)
 	tick := time.NewTicker(50 * time.Millisecond)
@@ -175,7 +176,7 @@ func (w *world) leases(limit time.Duration, done <-chan struct{}) (l leaseLooks)
 	}
 }
 
-// A loader is one user's program. It counts what it was answered.
+// A loader is one user's program. It counts the responses that it gets.
 type loader struct {
 	mu     sync.Mutex
 	counts map[string]int
@@ -187,7 +188,7 @@ func (l *loader) count(what string) {
 	l.counts[what]++
 }
 
-// load is the user's process on a node: it gives up root's rights first.
+// load is the user's process on a node. It drops root privileges first.
 func load(order string) int {
 	words := strings.Fields(order)
 	d, err := time.ParseDuration(words[0])
@@ -243,7 +244,7 @@ func (l *loader) ask(ctx context.Context, web *http.Client, name string, call *a
 	if err != nil {
 		if ctx.Err() == nil {
 			l.count(name + " without an answer")
-			time.Sleep(10 * time.Millisecond) // the socket has no place for the connection
+			time.Sleep(10 * time.Millisecond) // the socket's backlog is full
 		}
 		return
 	}
@@ -252,7 +253,7 @@ func (l *loader) ask(ctx context.Context, web *http.Client, name string, call *a
 	l.count(fmt.Sprintf("%s, status %d", name, answer.StatusCode))
 }
 
-// silent keeps a connection open on which nothing is said, and opens another one when it is closed.
+// silent keeps an idle connection open, and opens a new one whenever it is closed.
 func (l *loader) silent(ctx context.Context, network, address string) {
 	for ctx.Err() == nil {
 		c, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, network, address)
@@ -272,7 +273,8 @@ func (l *loader) silent(ctx context.Context, network, address string) {
 	}
 }
 
-// largeDefinition has about as many service addresses as a definition may have, so it is much work to read and to compare.
+// largeDefinition returns a definition with nearly the maximum number of service addresses, which is expensive to parse
+// and compare.
 func largeDefinition() string {
 	var b strings.Builder
 	b.WriteString("name: e2e\nnodes: [node1, node2, node3]\nnetworks: [net1]\nservice_ips:\n")

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// lockRun starts a command under a lock, beside the test.
+// lockRun starts a command under a lock, in the background.
 func (w *world) lockRun(node, name string, argv ...string) <-chan lab.Result {
 	done := make(chan lab.Result, 1)
 	go func() {
@@ -27,7 +27,7 @@ func (w *world) lockRun(node, name string, argv ...string) <-chan lab.Result {
 	return done
 }
 
-// lockOf is the lock as a node knows it.
+// lockOf returns a node's view of the lock.
 func (w *world) lockOf(node, name string) api.Lock {
 	r := w.run(node, "clmgr", "-o", "json", "query", "lock", name)
 	var list []api.Lock
@@ -50,8 +50,8 @@ func (w *world) heldBy(asked, name, holder string) (share api.LockShare) {
 	return share
 }
 
-// Two nodes compete for a lock: daemon, leader and holder are lost one after another, and the lock goes to the next only when the
-// holder is certainly gone, or has been told.
+// Two nodes compete for a lock while the daemon, the leader and the holder are lost in turn. The lock is handed on only
+// when the holder is certainly gone, or has been notified.
 func TestLocks(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "fast"})
@@ -91,7 +91,7 @@ func TestLocks(t *testing.T) {
 			t.Errorf("after the leader's crash the lock is held by %+v, it was %+v", now, first)
 		}
 		check(t, w.Boot(w.ctx(), leader))
-		w.happened(since, "node_up", leader) // nobody may have noticed yet that it was gone, and the next crash would leave no majority
+		w.happened(since, "node_up", leader) // its absence may not have been noticed yet, and the next crash would leave no majority
 		w.whole()
 	}
 
@@ -108,7 +108,7 @@ func TestLocks(t *testing.T) {
 	w.whole()
 
 	t.Log("the new holder is cut off: its command is ended, then the next has the lock")
-	w.place(holder) // with the group, the cut-off node would be reset just when the command is told
+	w.place(holder) // with the group, the cut-off node would be reset just as the command is notified
 	w.lockRun(holder, "db", "sleep", "600")
 	w.await("the next is in line", func() string {
 		if l := w.lockOf(holder, "db"); len(l.Waiters) != 1 {
@@ -144,7 +144,7 @@ func TestLocks(t *testing.T) {
 	}
 }
 
-// BenchmarkLocks prints how many operations a cluster of three takes: each a lock that is taken, or given back.
+// BenchmarkLocks prints the throughput of a three-node cluster. Each operation acquires or releases a lock.
 func BenchmarkLocks(t *testing.B) {
 	w := begin(t, setup{noWatch: true})
 	w.whole()

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// status asks one node's daemon at its own socket.
+// status queries one node's daemon through its own socket.
 func (w *world) status(node string) (*api.Status, error) {
 	c := w.clients[node]
 	if c == nil {
@@ -31,7 +31,7 @@ func (w *world) status(node string) (*api.Status, error) {
 	return &st, nil
 }
 
-// up lists the nodes that run.
+// up lists the running nodes.
 func (w *world) up() []string {
 	st, err := w.Status(w.ctx())
 	check(w.t, err)
@@ -44,7 +44,7 @@ func (w *world) up() []string {
 	return out
 }
 
-// view is the newest picture that any of the nodes gives whose knowledge is not stale; nil if none does.
+// view returns the newest status from any node whose knowledge is not stale, or nil if there is none.
 func (w *world) view() *api.Status {
 	var best *api.Status
 	for _, n := range w.up() {
@@ -60,7 +60,7 @@ func (w *world) view() *api.Status {
 	return best
 }
 
-// seen is the view, when there is one: between two leaders there may be none for a moment.
+// seen waits for a view, because there may briefly be none between two leaders.
 func (w *world) seen() *api.Status {
 	w.t.Helper()
 	var st *api.Status
@@ -73,7 +73,7 @@ func (w *world) seen() *api.Status {
 	return st
 }
 
-// await looks until missing returns "", which says what is not as it should be yet.
+// await polls until missing returns "". Until then, missing describes what is still wrong.
 func (w *world) await(what string, missing func() string) {
 	w.t.Helper()
 	if lacks := w.waitFor(patience, missing); lacks != "" {
@@ -162,8 +162,8 @@ func (w *world) nodesAre(state string, nodes ...string) *api.Status {
 	return st
 }
 
-// whole waits until all nodes take part and three vote, so that the next fault is survived. A node that was reset too often is
-// quarantined by design; the operator clears it.
+// whole waits until all nodes participate and there are three voters, so that the next fault can be survived. A node
+// that was reset too often is quarantined by design, so whole clears it as an operator would.
 func (w *world) whole() {
 	w.t.Helper()
 	w.await("all nodes take part", func() string {
@@ -196,7 +196,8 @@ func (w *world) whole() {
 	})
 }
 
-// unheard are the nodes whose present boot the log does not know yet, as one node has it: a crash that nobody was called lost for leaves no other trace.
+// unheard returns the nodes whose current boot is not yet in the asked node's log. A crash that was never reported as a
+// loss leaves no other trace.
 func (w *world) unheard(asked string) (not []string) {
 	raw, err := w.clients[asked].State(w.ctx())
 	if err != nil {
@@ -214,7 +215,7 @@ func (w *world) unheard(asked string) (not []string) {
 	return not
 }
 
-// place makes the group run on the node, if it does not, and waits until the client is answered from there.
+// place moves the group to the node if necessary, and waits until the client gets answers from there.
 func (w *world) place(node string) {
 	w.t.Helper()
 	if w.online(group) != node {
@@ -226,7 +227,8 @@ func (w *world) place(node string) {
 	}
 }
 
-// servedOn is where the group is online; nowhere, if a daemon that has just started does not know it yet.
+// servedOn returns the nodes where the group is online. It returns none if a newly started daemon does not know the
+// group yet.
 func servedOn(st *api.Status) []string {
 	if g := st.Group(group); g != nil {
 		return g.OnlineOn()
@@ -234,7 +236,7 @@ func servedOn(st *api.Status) []string {
 	return nil
 }
 
-// elsewhere waits until the group is online on another node than this one, and returns which.
+// elsewhere waits until the group is online on a node other than the given one, and returns that node.
 func (w *world) elsewhere(not string) (node string) {
 	w.t.Helper()
 	w.await(group+" is online on another node than "+not, func() string {
@@ -252,13 +254,13 @@ func (w *world) elsewhere(not string) (node string) {
 	return node
 }
 
-// leader is the node that leads.
+// leader returns the leading node.
 func (w *world) leader() string {
 	w.t.Helper()
 	return w.seen().Cluster.Leader
 }
 
-// other is a node that is none of these.
+// other returns a node other than the given ones.
 func (w *world) other(not ...string) string {
 	for _, n := range w.nodes {
 		if !slices.Contains(not, n) {
@@ -269,7 +271,7 @@ func (w *world) other(not ...string) string {
 	return ""
 }
 
-// appPID is the application's process on a node, 0 if there is none.
+// appPID returns the application's process ID on a node, or 0 if there is none.
 func (w *world) appPID(node string) string {
 	w.t.Helper()
 	return strings.TrimSpace(w.run(node, "cat", "/run/app.pid").Stdout)

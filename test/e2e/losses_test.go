@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// What a running group and its node have may be taken away by others: the network's configuration, an administrator, the kernel. One lab
-// sees it all in turn; each loss is seen, told once, and made good.
+// The network configuration, an administrator or the kernel may remove resources from a running group or its node. One
+// lab goes through each case in turn. Each loss is detected, reported once, and repaired.
 func TestResourcesAreTakenAway(t *testing.T) {
 	t.Parallel()
 	const persistent = "10.77.1.201"
-	w := begin(t, setup{networks: 2, noWatch: true, // two nodes have the address for a moment: a step of the test gives it to them
+	w := begin(t, setup{networks: 2, noWatch: true, // one step of the test briefly gives the address to two nodes
 		more: "persistent_ips:\n  - {name: adm, address: " + persistent + ", node: node1, network: net1}\n"})
 	w.ask()
 	const home = "node1"
@@ -40,7 +40,7 @@ func TestResourcesAreTakenAway(t *testing.T) {
 	once := func(since uint64, kind, node string) {
 		t.Helper()
 		w.happened(since, kind, node)
-		time.Sleep(time.Second) // a second one would come by now
+		time.Sleep(time.Second) // a second event would have come by now
 		var said []string
 		for _, e := range w.events(since) {
 			if e.Kind == kind {
@@ -69,7 +69,8 @@ func TestResourcesAreTakenAway(t *testing.T) {
 	once(since, "resource_restored", home)
 	unmoved(since)
 
-	// What a reload of systemd-networkd does: the node's own address goes and comes, and the kernel takes its secondaries with it.
+	// Imitate a reload of systemd-networkd: the node's own address is removed and added again, and the kernel drops its
+	// secondaries.
 	since = w.lastEvent()
 	w.must(home, "sh", "-c", "ip address del 10.77.1.1/24 dev eth0; ip address add 10.77.1.1/24 dev eth0")
 	soon("both addresses are back after the network was configured anew", func() string { return has(home, service)() + has(home, persistent)() })
@@ -81,7 +82,7 @@ func TestResourcesAreTakenAway(t *testing.T) {
 	soon("the persistent address is back", has(home, persistent))
 	once(since, "resource_restored", home)
 
-	// By hand, on a node that does not have the group.
+	// Add it by hand, on a node that does not hold the group.
 	since = w.lastEvent()
 	w.must("node2", "ip", "address", "add", service+"/24", "dev", "eth0")
 	soon("the address is gone from the other node", func() string {
@@ -93,7 +94,7 @@ func TestResourcesAreTakenAway(t *testing.T) {
 	once(since, "foreign_resource", "node2")
 	unmoved(since)
 
-	// The application has files open: the mount goes, and its process goes on.
+	// The application has files open, so its process keeps running when the mount is removed.
 	since = w.lastEvent()
 	w.must(home, "umount", "-l", "/app")
 	soon("the application was started anew on its file system", func() string {
@@ -107,8 +108,8 @@ func TestResourcesAreTakenAway(t *testing.T) {
 	pid = w.appPID(home)
 	unmoved(since)
 
-	// The kernel finds an error in the file system, and takes no more writes. That alone is told by nobody: the look now and
-	// then finds it, or the one after the next mount, as here.
+	// The kernel finds an error in the file system, and refuses further writes. Nothing signals that, so it is found by
+	// the periodic check or, as here, by the check after the next mount.
 	w.must(home, "mount", "-o", "remount,errors=remount-ro", "/app")
 	source := w.must(home, "sh", "-c", "readlink /sys/dev/block/$(mountpoint -d /app)")
 	trigger := filepath.Join("/sys/fs/ext4", filepath.Base(strings.TrimSpace(source)), "trigger_fs_error")
@@ -124,7 +125,8 @@ func TestResourcesAreTakenAway(t *testing.T) {
 	if e := w.happened(since, "server_down", home); !strings.Contains(e.Sentence, "file system app_fs on /app") {
 		t.Errorf("the reason of the move: %s", e.Sentence)
 	}
-	// `nmcli connection down` and up: the whole network is gone for a while, and comes back without what the cluster had put there.
+	// Imitate `nmcli connection down` and up: the whole network is gone for a while, and comes back without the
+	// cluster's addresses.
 	w.must(home, "ip", "address", "flush", "dev", "eth0")
 	w.happened(since, "network_down", home)
 	w.must(home, "ip", "address", "add", "10.77.1.1/24", "dev", "eth0")

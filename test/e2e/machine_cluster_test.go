@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Clusters of machines: what an administrator does to make one, and what a client sees of it.
+// This file has helpers for clusters of machines: the administrator's steps to create one, and a client's view of it.
 
 // The address and port of the service in docs/getting-started.md, as shopApp serves it.
 const shopTarget = "10.78.1.100:8080"
 
-// page is docs/getting-started.md: what is typed here must stand there.
+// page returns docs/getting-started.md, which must contain every command that is typed here.
 func page(t *testing.T) (text, clusterFile string) {
 	t.Helper()
 	b, err := os.ReadFile("../../docs/getting-started.md")
@@ -32,14 +32,14 @@ func page(t *testing.T) (text, clusterFile string) {
 	if !ok {
 		t.Fatal("docs/getting-started.md has no cluster file")
 	}
-	// The group of the page stays where it is when a machine is back. That of the tests returns, which is more to look at.
+	// The page's group stays where it is when a machine comes back. The tests' group falls back, which exercises more.
 	return string(b), strings.Replace(clusterFile, "fallback: NFB, ", "", 1)
 }
 
 var tokenLine = regexp.MustCompile(`TOKEN=(\S+)`)
 
-// prepare gives the machines what docs/getting-started.md takes for granted: a watchdog, for which the test's own stands in, and an
-// application, which counts in a directory that all share and would notice a second copy of itself.
+// prepare gives the machines the prerequisites of docs/getting-started.md: a watchdog, which the test simulates, and an
+// application, which keeps a counter in a shared directory and would detect a second copy of itself.
 func prepare(all ...*machine) {
 	for _, m := range all {
 		m.t.Helper()
@@ -52,8 +52,8 @@ func prepare(all ...*machine) {
 	}
 }
 
-// founded makes a cluster of n machines with all the units that the documentation recommends, and starts it. The cluster file is that
-// of docs/getting-started.md when it is empty; its nodes are node1 and so on, on the network lan.
+// founded creates and starts a cluster of n machines with all the units that the documentation recommends. If file is
+// empty, it uses the cluster file of docs/getting-started.md. The nodes are node1 and so on, on the network lan.
 func founded(t *testing.T, n int, file string) []*machine {
 	t.Helper()
 	all := machines(t, n)
@@ -61,7 +61,7 @@ func founded(t *testing.T, n int, file string) []*machine {
 	return all
 }
 
-// found makes a cluster of machines that are there.
+// found creates a cluster from existing machines.
 func found(t *testing.T, all []*machine, file string) {
 	t.Helper()
 	newPackages(t, all...)
@@ -90,7 +90,7 @@ func (m *machine) install(version string) string {
 	return m.must("sh", "-c", "cd /mnt/outside/"+version+" && dpkg -i holdfast-client_*.deb holdfast_*.deb")
 }
 
-// takesPart says that the machine is a node whose cluster services run, or what it is instead.
+// takesPart returns "" if the machine's cluster services are running, and otherwise its state.
 func (m *machine) takesPart() string {
 	out, err := m.try("clmgr", "-c", "-S", "-a", "STATE", "query", "node", m.name)
 	if err != nil || strings.TrimSpace(out) != "NORMAL" {
@@ -99,7 +99,7 @@ func (m *machine) takesPart() string {
 	return ""
 }
 
-// runs says that the group shop_rg is online on this machine, or what is missing.
+// runs returns "" if the group shop_rg is online on this machine, and otherwise what is missing.
 func (m *machine) runs() string {
 	out, err := m.try("clRGinfo", "-s")
 	if err != nil || !strings.Contains(out, ":ONLINE:"+m.name+":") {
@@ -111,7 +111,7 @@ func (m *machine) runs() string {
 	return ""
 }
 
-// changes are the groups' events so far.
+// changes returns the groups' events so far.
 func (m *machine) changes() string {
 	m.t.Helper()
 	out := m.must("clmgr", "query", "events")
@@ -124,7 +124,7 @@ func (m *machine) changes() string {
 	return strings.Join(rg, "\n")
 }
 
-// twice says whether the application was ever started while another copy ran, on whatever machine.
+// twice reports any start of the application while another copy was running on any machine.
 func (m *machine) twice() string {
 	m.t.Helper()
 	text, err := os.ReadFile(filepath.Join(m.dir, "shared", "shop", "double-start"))
@@ -134,7 +134,7 @@ func (m *machine) twice() string {
 	return string(text)
 }
 
-// A shopper is a client on the machines' network that asks the service without a pause.
+// A shopper is a client on the machines' network that queries the service continuously.
 type shopper struct {
 	t   testing.TB
 	cmd *exec.Cmd
@@ -142,7 +142,7 @@ type shopper struct {
 	err *strings.Builder
 }
 
-// ask begins to ask the service at ADDRESS:PORT.
+// ask starts querying the service at ADDRESS:PORT.
 func ask(m *machine, target string) *shopper {
 	m.t.Helper()
 	s := &shopper{t: m.t, out: &strings.Builder{}, err: &strings.Builder{}}
@@ -154,11 +154,11 @@ func ask(m *machine, target string) *shopper {
 	return s
 }
 
-// report ends the client and says what it saw.
+// report stops the client and returns its observations.
 func (s *shopper) report() *lab.ProbeReport {
 	s.t.Helper()
 	_ = s.cmd.Process.Signal(os.Interrupt)
-	_ = s.cmd.Wait() // 1: nobody ever answered; the report says it too
+	_ = s.cmd.Wait() // status 1 means no answer at all, which the report shows too
 	r := &lab.ProbeReport{}
 	if err := json.Unmarshal([]byte(s.out.String()), r); err != nil {
 		s.t.Fatalf("the client's report: %v: %q %s", err, s.out, s.err)

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// The packages that machines install: those of the programs under test, and those of the releases from which people upgrade.
+// This file builds the packages that machines install: those of the programs under test, and those of the releases that
+// people upgrade from.
 
 // The versions that the packages are given here, and the directories below /mnt/outside in which the machines find them.
 const (
@@ -22,13 +23,13 @@ const (
 
 var nfpm sync.Once
 
-// haveNFPM installs what makes packages, once for all tests.
+// haveNFPM installs the packaging tool, once for all tests.
 func haveNFPM(t testing.TB) {
 	t.Helper()
 	nfpm.Do(func() { must(t, "make", "-s", "-C", "../..", "nfpm") })
 }
 
-// newPackages makes the packages of the programs under test, and hands them to the machines.
+// newPackages builds the packages of the programs under test, and hands them to the machines.
 func newPackages(t testing.TB, all ...*machine) {
 	t.Helper()
 	haveNFPM(t)
@@ -44,8 +45,8 @@ func handOver(t testing.TB, dir, version string, all []*machine) {
 	}
 }
 
-// oldPackages hands the packages of a release to the machines. They are built once for a checkout, with the installed
-// Go. It reports false, and hands the new packages over under the old number, if the checkout lacks the release.
+// oldPackages hands the packages of a release to the machines. They are built once per checkout, with the installed Go.
+// If the checkout lacks the release, it hands over the new packages under the old version number and returns false.
 func oldPackages(t *testing.T, r compat.Release, all ...*machine) (genuine bool) {
 	t.Helper()
 	haveNFPM(t)
@@ -72,7 +73,7 @@ func oldPackages(t *testing.T, r compat.Release, all ...*machine) (genuine bool)
 	must(t, "tar", "-x", "-f", filepath.Join(work, "source.tar"), "-C", work)
 	must(t, "make", append([]string{"-s", "-C", work, "packages", "CACHE=" + work + "/.cache", "NFPM=" + nfpms[0], "VERSION=" + r.String(),
 		"RELEASE_GO=local"}, packages...)...)
-	ready := dist + ".new" // another test binary may do the same: only whole directories get the name
+	ready := dist + ".new" // another test binary may do the same, so only complete directories get the name
 	must(t, "sh", "-c", `rm -rf "$1.$$" && cp -a "$2" "$1.$$" && { mv -T "$1.$$" "$3" 2>/dev/null || rm -rf "$1.$$"; }`, "sh", ready, work+"/dist", dist)
 	handOver(t, dist, oldVersion, all)
 	return true

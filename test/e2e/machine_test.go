@@ -18,27 +18,27 @@ import (
 	hardware "github.com/holdfast-ha/holdfast/test/machines"
 )
 
-// A machine is one of package machines, with methods that fail the test. Nothing of Holdfast is on it.
+// A machine wraps a machine of package machines with methods that fail the test. Holdfast is not installed on it.
 type machine struct {
 	hw    *hardware.Machine
 	t     testing.TB
 	name  string
 	index int
-	dir   string          // outside: the machine's root is below it
-	hub   int             // the process in whose network namespace the bridge is
-	gone  <-chan struct{} // closed when it has ended after its latest boot
+	dir   string          // on the host; the machine's root is below it
+	hub   int             // the process whose network namespace has the bridge
+	gone  <-chan struct{} // closed when its latest boot has ended
 }
 
 const sharedDir = hardware.SharedDir
 
-// machines makes n of them and boots them.
+// machines creates n machines and boots them.
 func machines(t *testing.T, n int) []*machine {
 	t.Helper()
 	_, all := bootRoom(t, hardware.Options{Machines: n})
 	return all
 }
 
-// bootRoom makes machines in the subnet of the documentation, and boots them.
+// bootRoom creates machines in the subnet that the documentation uses, and boots them.
 func bootRoom(t testing.TB, o hardware.Options) (*hardware.Room, []*machine) {
 	t.Helper()
 	if err := hardware.Unavailable(); err != nil {
@@ -64,7 +64,7 @@ func bootRoom(t testing.TB, o hardware.Options) (*hardware.Room, []*machine) {
 	return room, all
 }
 
-// together does the same on several machines at once.
+// together runs a function on several machines concurrently.
 func together(all []*machine, do func(*machine)) {
 	var wg sync.WaitGroup
 	for _, m := range all {
@@ -72,7 +72,7 @@ func together(all []*machine, do func(*machine)) {
 	}
 	wg.Wait()
 	if len(all) > 0 && all[0].t.Failed() {
-		all[0].t.FailNow() // FailNow in another goroutine ends only that one
+		all[0].t.FailNow() // FailNow in another goroutine stops only that goroutine
 	}
 }
 
@@ -98,7 +98,7 @@ func must(t testing.TB, name string, args ...string) string {
 	return string(out)
 }
 
-// boot switches the machine on and waits until its systemd has started what it wants to, and its network is there.
+// boot switches the machine on, and waits until its systemd has finished starting and its network is up.
 func (m *machine) boot() {
 	m.t.Helper()
 	m.start()
@@ -132,10 +132,11 @@ func (m *machine) useNetworkd() {
 	m.hw.Networkd = true
 }
 
-// errReset says that a machine did not come to the end of its shutdown.
+// errReset means that a machine did not complete its shutdown.
 var errReset = errors.New("the machine was reset during its shutdown")
 
-// down does what somebody does who types `systemctl poweroff` or `systemctl reboot`, and waits until the machine is off. It does not boot it.
+// down runs `systemctl poweroff` or `systemctl reboot` as a user would, and waits until the machine is off. It does not
+// boot it again.
 func (m *machine) down(how string) error {
 	m.t.Helper()
 	if out, err := m.try("systemctl", "--no-block", how); err != nil {
@@ -155,7 +156,7 @@ func (m *machine) down(how string) error {
 	return nil
 }
 
-// try runs a command on the machine, as somebody who has logged in.
+// try runs a command on the machine, as a logged-in user.
 func (m *machine) try(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
@@ -182,7 +183,7 @@ func (m *machine) await(what string, missing func() string) {
 	}
 }
 
-// write makes a file on the machine.
+// write creates a file on the machine.
 func (m *machine) write(path, text string) {
 	m.t.Helper()
 	check(m.t, os.WriteFile(filepath.Join(m.dir, "outside", "file"), []byte(text), 0o644))

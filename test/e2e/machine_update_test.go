@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// The update's program installs Holdfast's own packages, which restarts the daemon, and then systemd reboots the machine.
-// A client asks all the time.
+// The update's program installs Holdfast's own packages, which restarts the daemon, and then systemd reboots the
+// machine. A client queries the service throughout.
 func TestUpdateOfSystemdMachines(t *testing.T) {
 	long(t)
 	all := founded(t, 3, "")
@@ -65,8 +65,8 @@ func TestUpdateOfSystemdMachines(t *testing.T) {
 	}
 }
 
-// bootNext is the firmware of the machine whose systemd has ended. It runs nothing on the others: a process that
-// has entered a machine from outside can keep it from ending.
+// bootNext acts as the firmware of the machine whose systemd has exited. It runs nothing on the others, because a
+// process that has entered a machine from outside can keep it from stopping.
 func bootNext(all []*machine) string {
 	for _, m := range all {
 		select {

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Twenty addresses and twenty file systems come up side by side; one file system lies inside another. The times of both ways are
-// printed.
+// Twenty addresses and twenty file systems come up in parallel, with one file system nested in another. The test prints
+// the times for both ways.
 func TestManyResourcesAtOnce(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -30,7 +30,7 @@ func TestManyResourcesAtOnce(t *testing.T) {
 		files = append(files, image)
 		point := fmt.Sprintf("/data/fs%d", i)
 		if i == 0 {
-			point = "/data/fs1/inside" // listed first, and mounted after the one that it lies in
+			point = "/data/fs1/inside" // listed first, but mounted after its parent
 		}
 		ips = append(ips, fmt.Sprintf("  - {name: ip%d, address: 10.77.1.%d, network: net1}\n", i, 150+i))
 		fss = append(fss, fmt.Sprintf("  - {name: fs%d, device: /shared/fs%d.img, mount_point: %s, type: ext4, options: loop}\n", i, i, point))
@@ -58,19 +58,19 @@ func TestManyResourcesAtOnce(t *testing.T) {
 	}
 }
 
-// manyNodes is as large a cluster as one machine takes; its group may run on three of the nodes.
+// manyNodes is the largest cluster that fits on one machine. Its group may run on three of the nodes.
 var manyNodes = setup{nodes: 32, noWatch: true, nodeOrder: []string{"node1", "node2", "node3"}, fence: true}
 
-// Thirty-two nodes form one cluster on one machine, stay together, and a failover and a rejoin work.
+// Thirty-two nodes form a stable cluster on one machine, and a failover and a rejoin work.
 func TestThirtyTwoNodes(t *testing.T) {
 	long(t)
 	s := manyNodes
-	s.profile = "careful" // 32 daemons on two cores: what is tried is that they work together, not how soon they despair of each other
+	s.profile = "careful" // 32 daemons on two cores: this tests that they cooperate, not their timeouts
 	w := begin(t, s)
 	w.ask()
 	w.whole()
 	since := w.lastEvent()
-	time.Sleep(5 * time.Second) // nothing is to happen now: there is no condition to wait for
+	time.Sleep(5 * time.Second) // nothing should happen now, so there is no condition to wait for
 	for _, e := range w.events(since) {
 		if e.ID > since && (e.Kind == "node_dead" || e.Kind == "rg_move_acquire") {
 			t.Errorf("nobody has done anything, and yet: %s %s", e.Kind, e.Sentence)

@@ -19,12 +19,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// The benchmarks print figures; test/measure makes the table of docs/measurements.md of them. They assert that the cluster behaves, never how
-// fast. -benchtime 10x is ten runs of each.
+// The benchmarks print figures, from which test/measure builds the table in docs/measurements.md. They assert that the
+// cluster behaves correctly, never how fast it is. -benchtime 10x runs each ten times.
 
 var dumpAbove = flag.Duration("dump-above", 0, "BenchmarkCrash and BenchmarkSilentIsolation: show the logs of each run whose outage was longer")
 
-// figure prints at once, and all: of what a benchmark logs go test keeps ten lines.
+// figure prints directly, because go test keeps only ten lines of a benchmark's log.
 func figure(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
 func sayLoad() {
@@ -32,12 +32,12 @@ func sayLoad() {
 	figure("machine: %d cores, load at the beginning %s", runtime.NumCPU(), strings.TrimSpace(string(b)))
 }
 
-// report makes the runs' median and extremes the benchmark's figures, besides printing how they spread.
+// report reports the runs' median and extremes as the benchmark's metrics, and prints their distribution.
 func report(b *testing.B, what string, took []time.Duration) {
 	b.Helper()
 	figure("%s, %d runs: %s", what, len(took), spread(took))
 	if s := slices.Sorted(slices.Values(took)); len(s) > 0 {
-		b.ReportMetric(0, "ns/op") // leaves it out
+		b.ReportMetric(0, "ns/op") // suppresses this metric
 		b.ReportMetric(s[0].Seconds(), "s-min")
 		b.ReportMetric(s[len(s)/2].Seconds(), "s-median")
 		b.ReportMetric(s[len(s)-1].Seconds(), "s-max")
@@ -49,7 +49,7 @@ type run struct {
 	outage, lost, dead, acquire, complete, elect time.Duration
 }
 
-// A series is the runs of one kind of victim.
+// A series holds the runs for one kind of victim.
 type series []run
 
 func (s series) show(what string) {
@@ -74,7 +74,7 @@ func (s series) show(what string) {
 		median(func(r run) time.Duration { return r.outage - r.acquire }), median(func(r run) time.Duration { return r.complete - r.acquire }))
 }
 
-// failover breaks the victim, waits until the client is answered by another node, and takes the run's times.
+// failover breaks the victim, waits until another node answers the client, and records the run's times.
 func (w *world) failover(victim string, break_ func()) run {
 	w.t.Helper()
 	since, elected := w.lastEvent(), w.phase("elect", victim)
@@ -100,7 +100,7 @@ func (w *world) failover(victim string, break_ func()) run {
 		complete: at("rg_move_complete", ""), elect: w.phase("elect", victim) - elected}
 }
 
-// phase is the time that all nodes but one have spent in a phase so far, from their metrics.
+// phase returns the time that all nodes but one have spent in a phase so far, from their metrics.
 func (w *world) phase(name, not string) time.Duration {
 	var sum float64
 	for i, n := range w.nodes {
@@ -122,7 +122,7 @@ func (w *world) phase(name, not string) time.Duration {
 	return time.Duration(sum * float64(time.Second))
 }
 
-// measureFailover breaks nodes and mends them: in turn one that leads, and one that does not.
+// measureFailover breaks and repairs nodes, alternating between the leader and a follower.
 func measureFailover(b *testing.B, s setup, break_, mend func(w *world, victim string)) {
 	sayLoad()
 	w := begin(b, s)
@@ -199,7 +199,7 @@ func BenchmarkPlannedMove(b *testing.B) {
 
 func BenchmarkApplicationKilled(b *testing.B) {
 	sayLoad()
-	// For a hundred runs at most. With fallover, restarts may follow each other after one second.
+	// This allows at most a hundred runs. With fallover, restarts may follow each other after one second.
 	w := begin(b, setup{monitor: "failure_action: fallover, restart_count: 100, stabilization: 1s"})
 	w.ask()
 	var took []time.Duration
@@ -207,7 +207,7 @@ func BenchmarkApplicationKilled(b *testing.B) {
 		pid := w.appPID("node1")
 		before := len(w.probe.Events())
 		w.run("node1", "kill", "-9", pid)
-		var outage time.Duration // 0: too short for the client to call it one
+		var outage time.Duration // 0 if it was too short for the client to count
 		check(b, w.probe.Await(w.ctx(), func(events []lab.ProbeEvent) bool {
 			for _, e := range events[before:] {
 				if e.Outage != nil {
@@ -225,7 +225,7 @@ func BenchmarkApplicationKilled(b *testing.B) {
 	report(b, "application killed, restarted in place", took)
 }
 
-// The time from the boot of three nodes, which all had died, to the first answer.
+// BenchmarkColdStart measures the time from booting three dead nodes to the first answer.
 func BenchmarkColdStart(b *testing.B) {
 	sayLoad()
 	w := begin(b, setup{})
@@ -261,14 +261,14 @@ func BenchmarkColdStart(b *testing.B) {
 	report(b, "cold start of three nodes to the first answer", took)
 }
 
-// usage is what the product's processes of a node have used.
+// usage is the resource usage of the product's processes on a node.
 type usage struct {
 	cpu         time.Duration
 	pss, locked int64 // KiB
 	procs       []string
 }
 
-// use adds up the product's processes of one node: daemon, deadman, holder of the watchdog.
+// use sums the usage of the product's processes on one node: daemon, deadman, and holder of the watchdog.
 func (w *world) use(node string) usage {
 	w.t.Helper()
 	ns, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", w.lookAt(node).PID))
@@ -315,7 +315,7 @@ func field(path, name string) int64 {
 	return 0
 }
 
-// What three nodes use that have nothing to do; each run is six seconds.
+// BenchmarkIdle measures the resource usage of three idle nodes. Each run takes six seconds.
 func BenchmarkIdle(b *testing.B) {
 	sayLoad()
 	w := begin(b, setup{noWatch: true})
@@ -345,14 +345,15 @@ func BenchmarkIdle(b *testing.B) {
 	b.ReportMetric(pss, "MiB-PSS")
 }
 
-// Every core is busy eightfold: nothing fails over. Each run is twenty seconds.
+// BenchmarkSaturation overloads every core eightfold, and checks that nothing fails over. Each run takes twenty
+// seconds.
 func BenchmarkSaturation(b *testing.B) {
 	sayLoad()
 	w := begin(b, setup{})
 	w.ask()
 	since := w.lastEvent()
 	for range 8 * runtime.NumCPU() {
-		burn := exec.Command("sh", "-c", "while kill -0 $PPID; do :; done") // it ends by itself, should this process not live to end it
+		burn := exec.Command("sh", "-c", "while kill -0 $PPID; do :; done") // it exits by itself if this process dies first
 		check(b, burn.Start())
 		defer func() { _ = burn.Process.Kill(); _ = burn.Wait() }()
 	}
@@ -374,7 +375,7 @@ func BenchmarkSaturation(b *testing.B) {
 	w.outages()
 }
 
-// What the leader of 32 nodes uses; each run is two seconds.
+// BenchmarkThirtyTwoNodes measures the resource usage of the leader of 32 nodes. Each run takes two seconds.
 func BenchmarkThirtyTwoNodes(b *testing.B) {
 	sayLoad()
 	w := begin(b, manyNodes)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The name of a mounted disk comes to lead to another one, and then the daemon dies. The application is left alone,
+// The name of a mounted disk changes to point to another disk, and then the daemon dies. The application is left alone,
 // every node warns, and the release unmounts the real disk.
 func TestNameOfAMountedDiskMoves(t *testing.T) {
 	t.Parallel()

@@ -13,10 +13,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Two networks, and on each two interfaces of every node: eth0 and eth2 on net1, eth1 and eth3 on net2.
+// There are two networks, and every node has two interfaces on each: eth0 and eth2 on net1, eth1 and eth3 on net2.
 const service6 = "fd77:1::100"
 
-// interfaceOf is the interface of a node that carries an address; empty: none.
+// interfaceOf returns the node's interface that has an address, or "" if there is none.
 func (w *world) interfaceOf(node, address string) string {
 	w.t.Helper()
 	var on []string
@@ -29,7 +29,7 @@ func (w *world) interfaceOf(node, address string) string {
 	return strings.Join(on, " ")
 }
 
-// outageSince is the longest time without an answer that the client had after the fault, in words.
+// outageSince describes the client's longest outage after the fault.
 func (w *world) outageSince(p *lab.Probe, fault time.Time) string {
 	w.t.Helper()
 	var longest time.Duration
@@ -47,13 +47,13 @@ func (w *world) outageSince(p *lab.Probe, fault time.Time) string {
 	w.waitFor(time.Second, look)
 	check(w.t, p.AwaitAnswer(w.ctx(), ""))
 	if look() != "" {
-		return "below 0.05 s" // the least that the client counts
+		return "below 0.05 s" // the shortest outage that the client counts
 	}
 	return fmt.Sprintf("%.3f s", longest.Seconds())
 }
 
-// source is the address from which a connection of the node to another node's daemon really comes. The connections of the node's own
-// daemon must never come from an address that moves.
+// source returns the real source address of a connection from the node to another node's daemon. The connections of the
+// node's own daemon must never come from an address that moves.
 func (w *world) source(node, to string) string {
 	w.t.Helper()
 	const script = `exec 3<>/dev/tcp/$0/6191 || exit; s=$(readlink /proc/$$/fd/3); echo "mine ${s//[^0-9]/}"; cat /proc/net/tcp`
@@ -73,15 +73,16 @@ func (w *world) source(node, to string) string {
 		switch local := fmt.Sprintf("%d.%d.%d.%d", a, b, c, d); {
 		case f[9] == mine:
 			from = local
-		case local == service && f[9] != "0": // 0: it is over, and was mine
+		case local == service && f[9] != "0": // inode 0: the test's own connection, now closed
 			w.t.Errorf("a connection of the daemon of %s comes from the service IP: %s", node, line)
 		}
 	}
 	return from
 }
 
-// Two NICs, two networks: each fails in each way in turn; the addresses go to the other interface of the same node, and the group
-// stays as it is until no interface is left. A network that is lost everywhere costs neither the quorum nor a move.
+// With two NICs and two networks, each fails in each way in turn. The addresses move to the other interface of the same
+// node, and the group stays until no interface is left. A network that is lost on all nodes causes neither a loss of
+// quorum nor a move.
 func TestInterfaces(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "default", networks: 2, links: 2, prefer: "CS", ips: []string{service6},
@@ -107,7 +108,7 @@ func TestInterfaces(t *testing.T) {
 			t.Errorf("a needless move: %s", e.Sentence)
 		}
 	}
-	// What the holder sends comes from the service IP (CS), what another node sends from its own address.
+	// The holder sends from the service IP (CS), and other nodes from their own address.
 	sends := func(node, want string) {
 		t.Helper()
 		w.await("what "+node+" sends comes from "+want, func() string {
@@ -161,13 +162,14 @@ func TestInterfaces(t *testing.T) {
 		unmoved()
 	}
 
-	// Network 1 is silent everywhere: nobody knows whose fault it is, nobody has failed, and the cluster goes on over network 2.
+	// Network 1 goes silent everywhere. No node can be blamed, so none has failed, and the cluster continues over
+	// network 2.
 	w.settledNICs(home)
 	since := w.lastEvent()
 	for _, n := range w.nodes {
 		check(t, w.Cut(w.ctx(), n, "net1", lab.Both))
 	}
-	time.Sleep(6 * time.Second) // longer than any limit of the profile
+	time.Sleep(6 * time.Second) // longer than any timeout of the profile
 	w.nodesAre("NORMAL")
 	w.whole()
 	if e := w.find(since, "node_lost", ""); e != nil {
@@ -177,7 +179,7 @@ func TestInterfaces(t *testing.T) {
 		check(t, w.Heal(w.ctx(), n))
 	}
 	check(t, w.probe.AwaitAnswer(w.ctx(), home))
-	time.Sleep(3 * time.Second) // until each interface has been answered again
+	time.Sleep(3 * time.Second) // until each interface has had an answer again
 	for _, kind := range []string{"fail_interface", "network_down", "swap_adapter"} {
 		if e := w.find(since, kind, ""); e != nil {
 			t.Errorf("with network 1 cut everywhere, and healed: %s: %s", kind, e.Sentence)
@@ -185,7 +187,8 @@ func TestInterfaces(t *testing.T) {
 	}
 	unmoved()
 
-	// Its cables are pulled out everywhere, the holder's last: lost on all nodes, and no move, because nowhere would be better.
+	// Pull its cables everywhere, the holder's last. It is lost on all nodes, and nothing moves because no node would
+	// be better.
 	since = w.lastEvent()
 	everywhere := append(slices.DeleteFunc(slices.Clone(w.nodes), func(n string) bool { return n == home }), home)
 	for _, n := range everywhere {
@@ -202,7 +205,8 @@ func TestInterfaces(t *testing.T) {
 	check(t, w.probe.AwaitAnswer(w.ctx(), home))
 	unmoved()
 
-	// Both interfaces of the holder: only now the group moves. First silently, then with their cables.
+	// The group moves only when both of the holder's interfaces fail. They fail silently first, and then by losing
+	// their cables.
 	for _, c := range []struct {
 		what string
 		fail func(node string) error
@@ -241,7 +245,7 @@ func TestInterfaces(t *testing.T) {
 	w.loserFirst()
 }
 
-// nodeAddress is a node's own on net1, and elsewhereThan another node.
+// nodeAddress returns a node's own address on net1, and elsewhereThan returns another node.
 func (w *world) nodeAddress(node string) string {
 	return fmt.Sprintf("10.77.1.%d", slices.Index(w.nodes, node)+1)
 }
@@ -250,7 +254,7 @@ func (w *world) elsewhereThan(node string) string {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n string) bool { return n != node })]
 }
 
-// clusterWide waits for an event of a network that names no node.
+// clusterWide waits for a network event that names no node.
 func (w *world) clusterWide(since uint64, kind string) {
 	w.t.Helper()
 	w.await(kind+" of the whole cluster", func() string {
@@ -263,7 +267,7 @@ func (w *world) clusterWide(since uint64, kind string) {
 	})
 }
 
-// settledNICs waits until nothing of the node's networks is failed, by its own routes and by the log.
+// settledNICs waits until neither the node's own routes nor the log show a failure on its networks.
 func (w *world) settledNICs(node string) {
 	w.t.Helper()
 	w.await("all networks of "+node+" work", func() string {

@@ -22,7 +22,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/notify/notifytest"
 )
 
-// The receivers run as a process beside the nodes: this same test program, with the certificate and its key in the environment.
+// The receivers run as a separate process next to the nodes. It is this test binary, with the certificate and its key
+// in the environment.
 const (
 	receiverEnv    = "HOLDFAST_TEST_RECEIVER"
 	receiverKeyEnv = "HOLDFAST_TEST_RECEIVER_KEY"
@@ -30,14 +31,14 @@ const (
 	hookKey        = "s3cret-of-the-webhook"
 )
 
-// received is what the receivers write: one JSON line each.
+// received is one record that the receivers write, as a line of JSON.
 type received struct {
 	Letter *notifytest.Letter `json:"letter,omitempty"`
 	Post   *notifytest.Post   `json:"post,omitempty"`
 	Ready  bool               `json:"ready,omitempty"`
 }
 
-// receive is the receivers' process: a mail server with STARTTLS on 2525, a web server with TLS on 8443.
+// receive runs the receivers' process: a mail server with STARTTLS on 2525, and a web server with TLS on 8443.
 func receive() int {
 	pair, err := tls.X509KeyPair([]byte(os.Getenv(receiverEnv)), []byte(os.Getenv(receiverKeyEnv)))
 	if err != nil {
@@ -73,7 +74,7 @@ func receive() int {
 	return 1
 }
 
-// receivers are the process and what it has written.
+// receivers holds the process and its output.
 type receivers struct {
 	w         *world
 	cert, key []byte
@@ -130,7 +131,7 @@ func (r *receivers) begin() {
 	}
 }
 
-// told finds what was told of an event by mail and by the webhook.
+// told finds the mail and the webhook call for an event.
 func (r *receivers) told(event, node string) (mail *notifytest.Letter, post *notify.Message, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -158,12 +159,12 @@ const tellScript = `#!/bin/sh
 echo "$HOLDFAST_NODE tells $HOLDFAST_EVENT $HOLDFAST_EVENT_NODE $HOLDFAST_GROUP $HOLDFAST_SEVERITY" >>/shared/told.log
 `
 
-// Notifications: a test reaches a mail server and a webhook. Then both are away, something happens, and the node that tells dies: the next
-// one tells of all of it when they are back. No secret is shown anywhere.
+// A test notification reaches a mail server and a webhook. Then both go down, an event occurs, and the sending node
+// dies. The next sender delivers everything once they are back. No secret is shown anywhere.
 func TestNotifications(t *testing.T) {
 	long(t)
 	t.Parallel()
-	const host = "10.77.1.254" // the client's
+	const host = "10.77.1.254" // the client's address
 	cert, key, err := notifytest.Certificate(host)
 	check(t, err)
 	w := begin(t, setup{fence: true, share: map[string]string{"ca.pem": string(cert), "password": mailPassword + "\n", "hook.key": hookKey + "\n", "tell.sh": tellScript},
@@ -188,7 +189,7 @@ func TestNotifications(t *testing.T) {
 	}
 	w.refused("node1", 2, []string{"did you mean", "hook"}, "test", "method", "hooks")
 
-	r.stop() // both are away
+	r.stop() // both receivers go down
 	since := w.lastEvent()
 	at := w.online(group)
 	teller := w.leader()

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// What an administrator does to a cluster in a week, one thing after another in one cluster.
+// The test runs a week's worth of an administrator's commands, one after another, in one cluster.
 func TestOperatorCommands(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -35,7 +35,7 @@ func TestOperatorCommands(t *testing.T) {
 	step("move there and back", func(w *world) {
 		w.clmgr("node2", "move", "resource_group", group, "NODE=node3")
 		w.answersFrom("node3")
-		w.clmgr("node3", "move", "resource_group", group, "NODE=node3") // already so: succeeds
+		w.clmgr("node3", "move", "resource_group", group, "NODE=node3") // succeeds although it is already there
 		w.clmgr("node2", "move", "resource_group", group, "NODE=node1")
 		w.answersFrom("node1")
 		w.clmgr("node1", "unset", "priority", group)
@@ -129,7 +129,7 @@ func TestOperatorCommands(t *testing.T) {
 		if r.Code != 0 || w.appPID("node1") != pid {
 			w.t.Errorf("apply of the own export: exit status %d\n%s%s", r.Code, r.Stdout, r.Stderr)
 		}
-		w.refused("node1", 1, []string{group, "node1"}, "delete", "resource_group", group) // it runs
+		w.refused("node1", 1, []string{group, "node1"}, "delete", "resource_group", group) // refused because it is running
 	})
 	step("queries", func(w *world) {
 		for _, c := range [][]string{{"clRGinfo"}, {"clRGinfo", "-v"}, {"clRGinfo", "-s"}, {"clRGinfo", "-p"}, {"clRGinfo", "-t"}, {"clRGinfo", "-m"},
@@ -145,7 +145,8 @@ func TestOperatorCommands(t *testing.T) {
 	w.served(8) // one for each command that stops the group
 }
 
-// A start script that fails on one node sends the group on; one that fails everywhere ends in ERROR, until the operator clears it.
+// A start script that fails on one node sends the group to the next. If it fails everywhere, the group stays in ERROR
+// until the operator clears it.
 func TestStartScriptFails(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -183,8 +184,8 @@ exec /holdfast/bin/cllab app start --data /app/data --listen ` + target + "\n"
 	w.served(2)
 }
 
-// A stop script that fails: with error, nothing starts elsewhere and the operator must look; with reset, the node gives up its
-// lease and is reset, and the group goes on elsewhere.
+// If a stop script fails under the policy error, nothing starts elsewhere and the operator must step in. Under reset,
+// the node gives up its lease and is reset, and the group continues elsewhere.
 func TestStopScriptFails(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// ask starts the client that never stops asking, and waits for its first answer.
+// ask starts the client that queries continuously, and waits for its first answer.
 func (w *world) ask() {
 	w.t.Helper()
 	p, err := w.StartProbe(target, lab.ProbeOptions{})
@@ -15,13 +15,13 @@ func (w *world) ask() {
 	check(w.t, p.AwaitAnswer(w.ctx(), ""))
 }
 
-// answersFrom waits until the client is answered by the node.
+// answersFrom waits until the node answers the client.
 func (w *world) answersFrom(node string) {
 	w.t.Helper()
 	check(w.t, w.probe.AwaitAnswer(w.ctx(), node))
 }
 
-// outages ends the client and returns what it suffered.
+// outages stops the client and returns the outages that it saw.
 func (w *world) outages() []lab.Outage {
 	w.t.Helper()
 	report, err := w.probe.Stop()
@@ -34,8 +34,8 @@ func (w *world) outages() []lab.Outage {
 	return report.Outages
 }
 
-// served ends the client. The service must answer at the end, its process must have changed at most that often, and
-// its counter, which lives on the group's file system, must never have gone back.
+// served stops the client. The service must answer at the end, its process must have changed at most changes times, and
+// its counter, which is on the group's file system, must never have decreased.
 func (w *world) served(changes int) {
 	w.t.Helper()
 	w.answersFrom("")
@@ -61,9 +61,9 @@ func changedProcess(o lab.Outage) bool {
 	return o.Before.Node != o.After.Node || o.Before.PID != o.After.PID
 }
 
-// asksPerSecond is the pace of the client. Tests count its unanswered requests instead of reading a clock, because a
+// asksPerSecond is the client's request rate. Tests count its unanswered requests instead of reading a clock, because a
 // machine that stalls stops the client too.
 const asksPerSecond = 100
 
-// interrupted tells a service that was stopped or hung from one process that answered late, as on a busy machine.
+// interrupted distinguishes a service that was stopped or hung from a process that answered late, as on a busy machine.
 func interrupted(o lab.Outage) bool { return !o.Open && changedProcess(o) || o.Asked > asksPerSecond }

@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// What a program inherits from whoever starts it, as far as applications care: umask, limits, the scheduler's priority, the OOM killer's score.
+// inherited prints the settings that a program inherits from its parent and that matter to applications: umask, limits,
+// scheduling priority, and OOM score.
 const inherited = `umask; ulimit -c; ulimit -n; ulimit -l; cut -d' ' -f18,19 /proc/self/stat; cat /proc/self/oom_score_adj; grep Seccomp: /proc/self/status`
 
-// What administrators do to a cluster in its life, on three machines, with the packages and the units that docs/getting-started.md
-// recommends: install the first release, found, upgrade, reboot, power off, reload the network, lose a machine, remove. A client asks
-// the service all the time.
+// The test covers a cluster's life cycle on three machines, with the packages and the units that
+// docs/getting-started.md recommends: install the first release, create the cluster, upgrade, reboot, power off, reload
+// the network, lose a machine, and remove. A client queries the service throughout.
 func TestPackages(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -62,24 +63,24 @@ func TestPackages(t *testing.T) {
 	reloadNetwork(t, n1)
 	phase("the network was reloaded")
 
-	// In use it cannot be removed.
+	// The package cannot be removed while it is in use.
 	if out, err := n2.try("dpkg", "-r", "holdfast"); err == nil || !strings.Contains(out, "clmgr offline node node2") {
 		t.Errorf("the removal of a running node: %v: %s", err, out)
 	}
 
-	// A crash, and the machine boots again into the cluster by its units alone.
+	// After a crash, the machine's units alone bring it back into the cluster.
 	n1.off()
 	n2.await("the group is online on the next node", n2.runs)
 	n1.boot()
 	n1.await("the machine is a node again after its boot", n1.takesPart)
 
-	// The end of a node.
+	// Remove a node.
 	n3.must("clmgr", "offline", "node", "node3")
 	out := n3.must("dpkg", "-r", "holdfast")
 	if running, _ := n3.try("sh", "-c", "ps -e -o comm= | grep -x -e clstrmgrd -e cldeadman"); strings.TrimSpace(running) != "" {
 		t.Errorf("after the removal there are processes %s: %s", running, out)
 	}
-	n3.must("test", "-d", "/var/lib/holdfast/identity") // what it promised is not forgotten
+	n3.must("test", "-d", "/var/lib/holdfast/identity") // its promises are not forgotten
 	n2.must("sh", "-c", "clRGinfo | grep -q ONLINE")
 	if twice := n1.twice(); twice != "" {
 		t.Errorf("the application ran twice: %s", twice)
@@ -87,7 +88,7 @@ func TestPackages(t *testing.T) {
 	phase("a machine was lost, another has left")
 }
 
-// typePage makes the cluster of docs/getting-started.md by what is typed there, and nothing else.
+// typePage creates the cluster of docs/getting-started.md with only the commands shown there.
 func typePage(t *testing.T, all []*machine) {
 	t.Helper()
 	text, clusterFile := page(t)
@@ -123,24 +124,24 @@ func typePage(t *testing.T, all []*machine) {
 	do(all[2], "clmgr", "join", "cluster", "TOKEN="+tokens[1][1])
 	do(all[0], "clmgr", "online", "cluster")
 	for _, m := range all {
-		m.must("systemctl", "enable", "--now", "holdfast-services") // optional, and the hardest case of an upgrade
+		m.must("systemctl", "enable", "--now", "holdfast-services") // optional, and the hardest case for an upgrade
 	}
 	t.Logf("%d commands and %d lines of configuration for three nodes", commands, strings.Count(clusterFile, "\n"))
 }
 
-// shutdowns reboots each machine, then switches all off together and on again: the groups move in order, no machine is reset on its way
-// down, and the service returns without an operator.
+// shutdowns reboots each machine, then switches all off together and on again. The groups move cleanly, no machine is
+// reset during its shutdown, and the service returns without an operator.
 func shutdowns(t *testing.T, all []*machine) {
 	t.Helper()
 	n1, n2 := all[0], all[1]
-	n2.must("systemctl", "disable", "holdfast-services") // nobody needs it for this
+	n2.must("systemctl", "disable", "holdfast-services") // this works without it
 	n2.await("the unit is online", func() string {
 		out, _ := n2.try("systemctl", "is-active", "demo.service")
 		return strings.TrimPrefix(strings.TrimSpace(out), "active")
 	})
 	client := ask(n1, shopTarget)
 
-	// What was started through su lives in a login session, and must not be ended before the group is stopped.
+	// A process started through su runs in a login session, and must not be killed before the group is stopped.
 	shared := filepath.Join(n1.dir, "shared")
 	check(t, os.WriteFile(filepath.Join(shared, "order"), nil, 0o600))
 	check(t, os.Chmod(filepath.Join(shared, "order"), 0o666)) //nolint:gosec // an ordinary user writes to it
@@ -173,7 +174,7 @@ func shutdowns(t *testing.T, all []*machine) {
 		t.Errorf("an application inherits\n%sand another service\n%s", app, service)
 	}
 
-	// With holdfast-services.service, which node1 has, a stop of the daemon is one of cluster services, too.
+	// With holdfast-services.service, which node1 has, stopping the daemon stops cluster services too.
 	n1.must("systemctl", "stop", "holdfast")
 	n2.await("the group has moved", n2.runs)
 	n1.must("systemctl", "start", "holdfast", "holdfast-services")
@@ -198,8 +199,8 @@ func shutdowns(t *testing.T, all []*machine) {
 	})
 }
 
-// reloadNetwork makes systemd-networkd configure the interface anew: it removes the addresses that it did not make, and Holdfast puts the
-// service address back.
+// reloadNetwork makes systemd-networkd reconfigure the interface. That removes the addresses that it did not add, and
+// Holdfast restores the service address.
 func reloadNetwork(t *testing.T, m *machine) {
 	t.Helper()
 	m.must("touch", "/etc/systemd/network/10-eth0.network")

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// lose makes a node's interface lose packets in silence, by a program of the kernel's packet filter (classic BPF, tc-bpf(8)) that sees the
-// whole frame.
+// lose makes a node's interface drop packets silently, using a kernel packet filter program (classic BPF, tc-bpf(8))
+// that sees the whole frame.
 func (w *world) lose(node, direction, program string) {
 	w.t.Helper()
 	if out := w.run(node, "tc", "qdisc", "show", "dev", "eth0"); !strings.Contains(out.Stdout, "clsact") {
@@ -28,19 +28,19 @@ func (w *world) loseNothing(nodes ...string) {
 	}
 }
 
-// fromHost loses what comes from an IPv4 address: at 12 stands the protocol, at 26 the sender.
+// fromHost drops packets from an IPv4 address. The protocol is at offset 12, and the sender at 26.
 func fromHost(address string) string {
 	ip := netip.MustParseAddr(address).As4()
 	return fmt.Sprintf("6,40 0 0 12,21 0 3 2048,32 0 0 26,21 0 1 %d,6 0 0 2,6 0 0 0", binary.BigEndian.Uint32(ip[:]))
 }
 
-// longerThan loses longer frames.
+// longerThan drops frames longer than size.
 func longerThan(size int) string {
 	return fmt.Sprintf("4,128 0 0 0,37 0 1 %d,6 0 0 2,6 0 0 0", size)
 }
 
-// Networks that work for some: two nodes that do not reach each other, and a port that loses large frames. The node concerned leads and serves.
-// Nothing moves, the client notices nothing, and changes can be made on every node.
+// The network fails partially: two nodes cannot reach each other, or a port drops large frames. The affected node leads
+// and serves. Nothing moves, the client notices nothing, and changes can be made on every node.
 func TestHalfBrokenNetworks(t *testing.T) {
 	w := begin(t, setup{profile: "default"})
 	w.ask()
@@ -50,7 +50,7 @@ func TestHalfBrokenNetworks(t *testing.T) {
 	since, pid := w.lastEvent(), w.appPID(leader)
 	others := []string{w.other(leader)}
 	others = append(others, w.other(leader, others[0]))
-	// The nodes' kernels leave it to the hardware to make packets of what is sent, and this wire has none.
+	// The nodes' kernels offload segmentation to the hardware, and this virtual wire has none.
 	for _, n := range append(others, leader) {
 		w.must(n, "ip", "link", "set", "dev", "eth0", "gso_max_segs", "1")
 	}

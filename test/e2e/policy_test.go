@@ -11,11 +11,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A unit is a group whose application is nothing but a file, /run/NAME.up on the node where it runs.
+// A unit is a group whose application is just a file, /run/NAME.up, on the node where it runs.
 type unit struct {
 	name     string
 	nodes    []string
-	policies string // YAML in flow form
+	policies string // YAML in flow style
 }
 
 const unitScript = `case $1 in
@@ -24,14 +24,15 @@ stop) echo "$(hostname) stop $2" >>/shared/units.log; rm -f /run/$2.up ;;
 esac
 `
 
-// answerScript is a dynamic node priority of the user's own: each node answers what stands beside its name.
+// answerScript is a user-defined dynamic node priority. Each node answers with the value listed for its name.
 const answerScript = `#!/bin/sh
 while read -r node answer; do [ "$node" = "$(hostname)" ] && echo "$answer"; done </shared/answers
 exit 0
 `
 
-// Policies at work in one cluster, one after another, each with what explain says of it: a settling time that runs out and one that
-// the home node ends; a displacement and a dynamic node priority when a node dies; a delayed fallback that outlives its leader.
+// The test exercises policies one after another in one cluster, and checks what explain says about each: a settling
+// time that runs out and one that the home node ends, a displacement and a dynamic node priority when a node dies, and
+// a delayed fallback that outlives its leader.
 func TestPolicies(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -48,7 +49,7 @@ func TestPolicies(t *testing.T) {
 		},
 		more: "dependencies:\n  - {different_nodes: {high: [high_rg], low: [low_rg]}}\n"})
 	w.ask()
-	for _, n := range w.nodes { // a program must lie where only root can write
+	for _, n := range w.nodes { // a program must be where only root can write
 		w.must(n, "install", "-m", "755", "/shared/answer.sh", "/run/answer.sh")
 	}
 	since := w.lastEvent()
@@ -68,7 +69,7 @@ func TestPolicies(t *testing.T) {
 	w.served(4)
 }
 
-// explains waits until explain, asked on the node, says all these words of the group, and shows what it says.
+// explains waits until the node's explain output for the group contains all these words, and prints it.
 func (w *world) explains(node, name string, words ...string) {
 	w.t.Helper()
 	out := ""
@@ -87,7 +88,8 @@ func (w *world) explains(node, name string, words ...string) {
 	w.t.Logf("clmgr explain %s\n%s", name, out)
 }
 
-// runs waits until the cluster says that the unit is online on the node, and looks whether its application is there and nowhere else.
+// runs waits until the cluster shows the unit as online on the node, and checks that its application is there and
+// nowhere else.
 func (w *world) runs(name, node string) {
 	w.t.Helper()
 	w.onlineOn(name, node)
@@ -98,7 +100,7 @@ func (w *world) runs(name, node string) {
 	}
 }
 
-// only starts cluster services anew, on these nodes alone.
+// only restarts cluster services on only these nodes.
 func (w *world) only(nodes ...string) {
 	w.t.Helper()
 	w.clmgr("node1", "offline", "cluster")
@@ -107,7 +109,7 @@ func (w *world) only(nodes ...string) {
 	}
 }
 
-// acquired is the first event after since that says the group is to start on the node.
+// acquired returns the first event after since that orders the group to start on the node.
 func (w *world) acquired(since uint64, name, node string) *api.Event {
 	for _, e := range w.events(since) {
 		if e.ID > since && e.Kind == "rg_move_acquire" && e.Group == name && e.Node == node {
@@ -117,7 +119,8 @@ func (w *world) acquired(since uint64, name, node string) *api.Event {
 	return nil
 }
 
-// The home node does not come: the group waits, says so, and starts on the other node when the time is over, not before.
+// settlingRunsOut leaves the home node down. The group waits, says so, and starts on the other node only when the time
+// is up.
 func (w *world) settlingRunsOut() {
 	w.only()
 	since := w.lastEvent()
@@ -135,7 +138,7 @@ func (w *world) settlingRunsOut() {
 	w.explains("node2", "settle_rg", "settle_rg is ONLINE on node1: node1 is the first available node")
 }
 
-// The home node comes: it starts there at once, whatever is left of the settling time.
+// settlingEnds brings the home node up. The group starts there at once, however much settling time is left.
 func (w *world) settlingEnds() {
 	w.clmgr("node1", "modify", "cluster", "RG_SETTLING_TIME=3600")
 	w.only("node1")
@@ -147,8 +150,8 @@ func (w *world) settlingEnds() {
 	w.whole()
 }
 
-// node1 dies with the group of the high tier: it takes node2 from the one of the low tier, which goes to node3. The group with a
-// dynamic node priority passes node2 by, whose script answers zero.
+// displacementAndPriority crashes node1 with the high-tier group, which displaces the low-tier group from node2 to
+// node3. The group with a dynamic node priority skips node2, whose script answers zero.
 func (w *world) displacementAndPriority() {
 	w.runs("high_rg", "node1")
 	w.runs("low_rg", "node2")
@@ -171,8 +174,9 @@ func (w *world) displacementAndPriority() {
 	w.runs("dnp_rg", "node3")
 }
 
-// Two groups away from home wait for a timer; the leader dies before it fires. The group that was not on the leader waits on, and
-// falls back when the timer fires: not before, and although nobody who heard of the timer's beginning leads any more.
+// delayedFallback has two groups wait for a timer away from home, and kills the leader before it fires. The group that
+// was not on the leader keeps waiting, and falls back only when the timer fires, although the node that led when the
+// timer started no longer leads.
 func (w *world) delayedFallback() {
 	far := time.Now().UTC().Add(12 * time.Hour)
 	w.clmgr("node2", "add", "fallback_timer", "soon", "REPEATS=daily", fmt.Sprintf("HOUR=%d", far.Hour()), "MINUTE=0")
@@ -200,7 +204,7 @@ func (w *world) delayedFallback() {
 		}
 		return ""
 	})
-	w.happened(since, "node_dead", leader) // else the shot at it could meet its next boot, which would stay off
+	w.happened(since, "node_dead", leader) // otherwise the fence could hit its next boot, which would stay off
 	w.t.Logf("%s led and died, %s leads; %v are left until the timer fires", leader, w.leader(), time.Until(fires).Round(time.Second))
 	check(w.t, w.Boot(w.ctx(), leader))
 	lacks := w.waitFor(time.Until(fires)+patience, func() string {

@@ -24,7 +24,7 @@ import (
 
 var handovers = flag.Int("handovers", 3, "TestPostgres: how many planned moves, and as many crashes")
 
-// postgresGroup is a database as it is usually run: a service IP, a file system of its own, the server by its OCF agent.
+// postgresGroup is a typical database group: a service IP, its own file system, and the server run by its OCF agent.
 const postgresGroup = `service_ips:
   - {name: db_svc, address: 10.77.1.100, network: net1}
 file_systems:
@@ -40,7 +40,8 @@ resource_groups:
   - {name: app_rg, nodes: [node1, node2, node3], startup: OHN, fallover: FNPN, fallback: NFB, service_ips: [db_svc], file_systems: [db_fs], applications: [db]}
 `
 
-// writer is the client's program: one row, one transaction, one connection at a time, for ever. It says what was acknowledged.
+// writer is the client's program. It loops for ever, writing one row per transaction and connection, and prints the
+// acknowledged rows.
 const writer = `n=0
 export PGCONNECT_TIMEOUT=2
 while :; do
@@ -53,7 +54,7 @@ while :; do
   fi
 done`
 
-// A database is moved and its nodes crash under a client that writes all the time: what was acknowledged is there.
+// A database is moved and its nodes crash while a client writes continuously. No acknowledged row is lost.
 func TestPostgres(t *testing.T) {
 	t.Parallel()
 	long(t)
@@ -111,7 +112,7 @@ func TestPostgres(t *testing.T) {
 	}
 }
 
-// databaseImage makes an ext4 file system with a new database in it.
+// databaseImage creates an ext4 file system with a new database in it.
 func databaseImage(t *testing.T, bin string) string {
 	t.Helper()
 	image := filepath.Join(t.TempDir(), "pg.img")
@@ -148,7 +149,7 @@ type ack struct {
 	at time.Time
 }
 
-// write starts the client beside the nodes.
+// write starts the client outside the nodes.
 func (w *world) write(script string) *writing {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -180,7 +181,7 @@ func (c *writing) read(r io.Reader) {
 	}
 }
 
-// await waits for so many more acknowledged rows, and returns how many there are.
+// await waits for the given number of additional acknowledged rows, and returns the total.
 func (c *writing) await(t testing.TB, more int) int {
 	t.Helper()
 	count := func() int {
@@ -197,7 +198,7 @@ func (c *writing) await(t testing.TB, more int) int {
 	return count()
 }
 
-// longestSince is the longest time between two acknowledged rows since the nth.
+// longestSince returns the longest gap between two acknowledged rows since the nth.
 func (c *writing) longestSince(n int) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -208,7 +209,7 @@ func (c *writing) longestSince(n int) time.Duration {
 	return longest
 }
 
-// stop ends the client and returns what it was told.
+// stop stops the client and returns its acknowledgements.
 func (c *writing) stop() (acknowledged []ack, asked int) {
 	c.cancel()
 	<-c.done

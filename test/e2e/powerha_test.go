@@ -18,15 +18,15 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/hmc"
 )
 
-// A cluster as sites with Power servers have it: nodes are switched off by the HMC (a stand-in that listens on node3),
-// discovery finds the cluster by PowerHA's tools, and a node whose daemon does not run still tells root what is
-// defined.
+// The test runs a typical cluster on Power servers. The HMC (a fake that listens on node3) switches nodes off,
+// discovery finds the cluster through PowerHA's tools, and a node whose daemon is down still shows the definition to
+// root.
 func TestPowerSite(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/usr/sbin/fence_lpar"); err != nil {
 		t.Skipf("fence-agents is not installed: %v", err)
 	}
-	const address, port = "10.77.1.3", "2222" // of node3, in a network of the lab's own
+	const address, port = "10.77.1.3", "2222" // node3's, on one of the lab's own networks
 	w := begin(t, setup{profile: "careful", more: fmt.Sprintf(`fence_devices:
   - name: hmc1
     agent: /usr/sbin/fence_lpar
@@ -110,11 +110,11 @@ func TestPowerSite(t *testing.T) {
 	w.loserFirst()
 }
 
-// inNetworkOf runs f in the network namespace of a process. What f listens on stays there.
+// inNetworkOf runs f in the network namespace of a process. Listeners that f opens stay in that namespace.
 func inNetworkOf(pid int, f func() error) error {
 	done := make(chan error, 1)
 	go func() {
-		runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		ns, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 		if err == nil {
 			defer ns.Close()

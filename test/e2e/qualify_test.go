@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
 )
 
-// The acceptance test, with the shortest plan that moves a group there and back: real disks, packets and failovers, a client on the service
-// address, and one report. Then the same where a node is away: it says so, and touches nothing.
+// The acceptance test runs with the shortest plan that moves a group there and back. It uses real disks, packets and
+// failovers and a client on the service address, and produces one report. If a node is down, it says so and touches
+// nothing.
 func TestQualify(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{share: map[string]string{"plan": "RG_MOVE," + group + ",ANY\nRG_MOVE," + group + ",RESTORE\n"}})

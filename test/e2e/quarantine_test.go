@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// A stop that hangs on a node where /run/hang is.
+// hangingStop is a stop script that hangs on a node where /run/hang exists.
 const hangingStop = `if [ -e /run/hang ]; then sleep 600; fi
 exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 
-// bootsOf is how often the lab has booted a node.
+// bootsOf returns how many times the lab has booted a node.
 func bootsOf(w *world, node string) int {
 	w.t.Helper()
 	st, err := w.Lab.Status(w.ctx())
@@ -26,7 +26,8 @@ func bootsOf(w *world, node string) int {
 	return 0
 }
 
-// Three resets, by the watchdog and by the deadman, and the node comes back without groups: whatever else fails, until it is cleared.
+// After three resets by the watchdog and the deadman, the node comes back without groups. It gets none until it is
+// cleared, whatever else fails.
 func TestQuarantine(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -34,8 +35,8 @@ func TestQuarantine(t *testing.T) {
 	const node = "node1"
 	since := w.lastEvent()
 	for i, end := range []func(){
-		func() { check(t, w.Pause(w.ctx(), node, "agent", "deadman")) }, // nobody pets and nobody notes it: the watchdog fires
-		func() { // the lease runs out and the group does not stop in time: the deadman resets the node
+		func() { check(t, w.Pause(w.ctx(), node, "agent", "deadman")) }, // nothing pets the watchdog or leaves a note, so it fires
+		func() { // the lease runs out and the group does not stop in time, so the deadman resets the node
 			w.must(node, "touch", "/run/hang")
 			check(t, w.Cut(w.ctx(), node, "", ""))
 		},
@@ -87,7 +88,7 @@ func TestQuarantine(t *testing.T) {
 	has("clstat", w.must("node2", "clstat", "-o"), "Node: node1", "DOWN (quarantined: the node was reset three times")
 	w.refused("node2", 1, []string{"node1 is quarantined"}, "move", "resource_group", group, "NODE="+node)
 
-	// The other two nodes come and go: it gets nothing.
+	// The node gets no group while the other two come and go.
 	on := w.elsewhere(node)
 	check(t, w.Crash(w.ctx(), on))
 	next := w.elsewhere(on)

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// A node that serves dies; a power switch proves it, the next node serves, and the first comes back without a fuss.
+// A serving node dies, and a power switch proves it. The next node serves, and the first rejoins cleanly.
 func TestFailoverWithFence(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{fence: true})
@@ -36,7 +36,7 @@ func TestFailoverWithFence(t *testing.T) {
 	}
 }
 
-// The same without a fence device: time alone proves the death, and says with which values.
+// Without a fence device, time alone proves the death, and the proof states the values used.
 func TestFailoverByLease(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "fast"})
@@ -65,7 +65,8 @@ func TestFailoverByLease(t *testing.T) {
 	w.served(2) // perhaps a move to the leader, then the crash
 }
 
-// The operator's day: move, a killed application, a killed daemon, and the four lines every administrator knows by heart.
+// The test covers an operator's day: a move, a killed application, a killed daemon, and the four commands that every
+// administrator knows by heart.
 func TestOperatorsDay(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{fence: true})
@@ -172,7 +173,7 @@ func (w *world) boots(node string) int {
 	return w.lookAt(node).Boots
 }
 
-// lookAt is the lab's picture of a node.
+// lookAt returns the lab's status of a node.
 func (w *world) lookAt(node string) lab.NodeStatus {
 	w.t.Helper()
 	st, err := w.Lab.Status(w.ctx())
@@ -186,7 +187,7 @@ func (w *world) lookAt(node string) lab.NodeStatus {
 	return lab.NodeStatus{}
 }
 
-// instance names the run of the daemon that answers on a node, if one does.
+// instance identifies the run of the daemon that answers on a node, if there is one.
 func (w *world) instance(node string) string {
 	if st, err := w.status(node); err == nil {
 		return st.Instance
@@ -194,7 +195,7 @@ func (w *world) instance(node string) string {
 	return ""
 }
 
-// A node that is cut off in silence stops what it has before another starts it, whether it leads or not.
+// A node that is silently cut off stops its groups before another node starts them, whether or not it is the leader.
 func TestSilentCut(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "fast"})

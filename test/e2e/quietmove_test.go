@@ -14,13 +14,13 @@ dependencies:
   - {start: web_rg, after: db_rg}
 `
 
-// A planned move wakes nobody: at no moment is it an error, neither of the group nor of one that waits for it.
+// During a planned move, neither the group nor a group that waits for it is ever shown as an error.
 func TestAPlannedMoveIsNoAlarm(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, body: withFollower, share: map[string]string{"db.sh": slowScript}})
 	w.online("web_rg")
 	w.whole()
-	// until asks without a pause, because the moment between stop and start lasts some milliseconds.
+	// until polls continuously, because the gap between stop and start lasts only milliseconds.
 	until := func(what string, reached func(*api.Status) bool) {
 		t.Helper()
 		for ctx := w.ctx(); ctx.Err() == nil; {

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/rebuild"
 )
 
-// A node has lost everything. Its rescue system, here without ReaR, finds the disk, is admitted by its code, gets the image from a member, and the node
-// joins by itself. The leader is killed at each step.
+// A node has lost everything. Its rescue system, here without ReaR, finds the disk, is admitted by its code, and gets
+// the image from a member. The node then joins by itself. The leader is killed at each step.
 func TestRebuild(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
@@ -31,7 +31,7 @@ mount -o loop /shared/vault.img /run/vault
 findmnt -no SOURCE /run/vault`))
 	for _, n := range w.nodes {
 		if n != "node1" {
-			w.must(n, "sh", "-ec", "mkdir /run/vault; mount "+device+" /run/vault") // the same file system, as a share is
+			w.must(n, "sh", "-ec", "mkdir /run/vault; mount "+device+" /run/vault") // the same file system, like a share
 		}
 		w.must(n, "sh", "-ec", "mkdir /run/conf; echo this is $(hostname) >/run/conf/name; cd /run/conf; touch $(seq 1000)")
 	}
@@ -39,11 +39,12 @@ findmnt -no SOURCE /run/vault`))
 	w.clmgr("node1", "start", "backup", "conf")
 	w.refused("node1", 1, []string{"node3 is up"}, "rebuild", "node", "node3", "CODE=0000-0000")
 	since := w.lastEvent()
-	w.must("node3", "umount", "/run/vault") // the lab cannot end a node whose loop device others use
+	w.must("node3", "umount", "/run/vault") // the lab cannot stop a node whose loop device others are using
 	check(t, w.Crash(w.ctx(), "node3"))
 	w.happened(since, "node_dead", "node3")
 	w.refused("node1", 1, []string{"does not read whole nodes"}, "rebuild", "node", "node3", "IMAGE=conf/node3/1")
-	// A lab's node has no system disk of its own. So this image stands in for a whole one, and its job is made to say so.
+	// A lab node has no system disk of its own. So this image stands in for a whole-node image, and its job is changed
+	// to match.
 	w.clmgr("node1", "modify", "backup", "conf", "FILES=")
 	w.refused("node1", 3, []string{"CODE= is missing", "conf/node3/1"}, "rebuild", "node", "node3", "IMAGE=conf/node3/1")
 
@@ -140,7 +141,7 @@ func (w *world) replaceLeader() {
 	})
 }
 
-// said is what a program says while it runs.
+// said holds the output of a running program.
 type said struct{ *os.File }
 
 func (s said) String() string {
@@ -148,7 +149,8 @@ func (s said) String() string {
 	return string(text)
 }
 
-// rescueSystem is the root of the rescue system of a node. Its system disk was vda, which is the name of a shared disk of the same size now.
+// rescueSystem returns the root of a node's rescue system. Its system disk was vda, a name that now belongs to a shared
+// disk of the same size.
 func (w *world) rescueSystem(node string) string {
 	w.t.Helper()
 	root := w.t.TempDir()
@@ -173,7 +175,7 @@ func (w *world) rescueSystem(node string) string {
 	return root
 }
 
-// address is where a node's daemon listens for others.
+// address returns the address on which a node's daemon listens for peers.
 func (w *world) address(node string) string {
 	return "10.77.1." + strings.TrimPrefix(node, "node") + ":6191"
 }

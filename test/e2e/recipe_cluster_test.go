@@ -13,7 +13,7 @@ import (
 	hardware "github.com/holdfast-ha/holdfast/test/machines"
 )
 
-// The address and the disks that the pages name.
+// The address and the disks that the pages use.
 const (
 	recipeAddress    = "10.78.1.100"
 	recipeRepository = "0x5000c500a1b2c3d4"
@@ -41,7 +41,7 @@ var (
 	postgresMajor = regexp.MustCompile(`\b15\b`)
 )
 
-// followRecipe makes a cluster with this profile, types the page until the service is added, and starts the client.
+// followRecipe creates a cluster with this profile, follows the page until the service is added, and starts the client.
 func followRecipe(t testing.TB, r recipe, profile string) *recipeCluster {
 	t.Helper()
 	for _, program := range []string{r.program, "mkfs.xfs", "dpkg", "curl"} {
@@ -57,7 +57,7 @@ func followRecipe(t testing.TB, r recipe, profile string) *recipeCluster {
 	newPackages(t, s.nodes...)
 	prepare(s.nodes...)
 	together(s.nodes, func(m *machine) {
-		m.must("rm", "-f", "/usr/sbin/policy-rc.d") // a container's, which keeps packages from starting and stopping services
+		m.must("rm", "-f", "/usr/sbin/policy-rc.d") // a container's file, which keeps packages from starting and stopping services
 		m.shell(r.fresh)
 		m.shell(r.settings)
 		m.install(newVersion)
@@ -89,7 +89,7 @@ func (s *recipeCluster) readPage() {
 	if before, _, _ := strings.Cut(s.text, "Test the failover"); strings.Count(before, "# clmgr ") != 1 {
 		s.t.Errorf("%s must need exactly one clmgr command", s.page)
 	}
-	// The machines reach no mirror, so dpkg gets the files that apt-get would fetch.
+	// The machines cannot reach a mirror, so dpkg gets the files that apt-get would fetch.
 	s.reinstall = "dpkg -i"
 	for name := range strings.FieldsSeq(apt[1]) {
 		must(s.t, "cp", debianPackage(s.t, name), s.room.Shared+"/"+name+".deb")
@@ -98,7 +98,7 @@ func (s *recipeCluster) readPage() {
 	s.text = strings.ReplaceAll(s.text, apt[0], s.reinstall)
 }
 
-// form makes the cluster of docs/two-nodes.md, without a group.
+// form creates the cluster of docs/two-nodes.md, without a group.
 func (s *recipeCluster) form(profile string) {
 	s.t.Helper()
 	node1, node2 := s.nodes[0], s.nodes[1]
@@ -122,7 +122,7 @@ func (s *recipeCluster) typeSection(title string) {
 	for _, line := range lines {
 		nodes := map[string][]*machine{"node1": s.nodes[:1], "node2": s.nodes[1:], "both": s.nodes}[line[1]]
 		together(nodes, func(m *machine) {
-			if line[2] == "clmgr check" { // on a busy host it may warn for a moment, and a reader would ask again
+			if line[2] == "clmgr check" { // on a busy host it may warn briefly, and a reader would retry
 				m.await("clmgr check is OK", func() string {
 					if out, status := m.checkStatus(); status != 0 {
 						return out
@@ -171,7 +171,7 @@ func (s *recipeCluster) logFailure() {
 	}
 	for _, m := range s.nodes {
 		s.t.Logf("%s:\n%s", m.name, m.hw.Journal("-n", "40", "-o", "short-precise", "-u", s.unit))
-		log, _ := m.try("tail", "-n", "40", "/var/log/holdfast/log/clstrmgr.debug") // none if it is off
+		log, _ := m.try("tail", "-n", "40", "/var/log/holdfast/log/clstrmgr.debug") // empty if the machine is off
 		s.t.Log(log)
 	}
 }
@@ -182,7 +182,7 @@ func (m *machine) shell(line string) string {
 	return m.must("bash", "-c", line)
 }
 
-// checkStatus returns what clmgr check prints, and its exit status.
+// checkStatus returns the output of clmgr check, and its exit status.
 func (m *machine) checkStatus() (string, int) {
 	out, err := m.try("clmgr", "check", "-v")
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {

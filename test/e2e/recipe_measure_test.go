@@ -39,11 +39,11 @@ func BenchmarkPostgreSQLOutage(b *testing.B) {
 	sayLoad()
 }
 
-// A databaseOutage has the moments of one outage, in their order.
+// A databaseOutage holds the timestamps of one outage, in order.
 type databaseOutage struct {
 	lastRow  time.Time // acknowledged by the old server
 	decided  time.Time // the cluster has given the group to the next node
-	unit     time.Time // systemd starts the unit: the address and the mount are there
+	unit     time.Time // systemd starts the unit; the address and the mount are up
 	starting time.Time // the first line in PostgreSQL's log
 	ready    time.Time // it accepts connections
 	nextRow  time.Time

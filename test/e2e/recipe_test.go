@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-// The pages in docs/recipes, typed on two fresh machines with Debian's own packages. The NFS recipe needs a kernel of
-// its own: see test/vm/recipe-nfs.sh.
+// These tests follow the pages in docs/recipes on two fresh machines with Debian's own packages. The NFS recipe needs
+// its own kernel: see test/vm/recipe-nfs.sh.
 
 func TestRecipePostgreSQL(t *testing.T) { testRecipe(t, postgresRecipe()) }
 func TestRecipeMariaDB(t *testing.T)    { testRecipe(t, mariadbRecipe) }
 func TestRecipeRedis(t *testing.T)      { testRecipe(t, redisRecipe) }
 func TestRecipeNginx(t *testing.T)      { testRecipe(t, nginxRecipe) }
 
-// A recipe is what a test must know besides the text of a page.
+// A recipe holds the details that a test needs besides the text of a page.
 type recipe struct {
 	page    string
 	version string // replaces PostgreSQL's 15 on the page
@@ -87,7 +87,7 @@ var nginxRecipe = recipe{
 	rows: curlClient + "http://" + recipeAddress + `/acked/ | sed -n 's/.*"name":"\([0-9]*\)".*"size":[1-9].*/\1/p'`,
 }
 
-// testRecipe types a page. From the moment that the service runs, a client writes to it.
+// testRecipe follows a page. A client writes to the service as soon as it runs.
 func testRecipe(t *testing.T, r recipe) {
 	t.Parallel()
 	long(t)
@@ -150,7 +150,7 @@ func (s *recipeCluster) settled(after string, holder *machine) {
 	s.t.Logf("all is well on %s after %s", holder.name, after)
 }
 
-// killServer kills the unit's main process. Its next start is held up until every node has reported the failure.
+// killServer kills the unit's main process. Its restart is delayed until every node has reported the failure.
 func (s *recipeCluster) killServer(m *machine) {
 	s.t.Helper()
 	dropIn := "/run/systemd/system/" + s.unit + ".service.d/hold.conf"
@@ -168,7 +168,7 @@ func (s *recipeCluster) killServer(m *machine) {
 	m.must("rm", dropIn)
 }
 
-// takenOver waits until the survivor serves, and warns of the dead node.
+// takenOver waits until the survivor is serving and warning about the dead node.
 func (s *recipeCluster) takenOver(survivor, dead *machine) {
 	s.t.Helper()
 	survivor.await("it has taken over", func() string { return s.onlineOn(survivor) })

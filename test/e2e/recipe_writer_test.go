@@ -17,7 +17,7 @@ import (
 
 const (
 	writePause = 20 * time.Millisecond
-	// A connection attempt is given up early, because the kernel would repeat it only after a second.
+	// Connection attempts time out early, because the kernel would retry only after a second.
 	dialLimit = 100 * time.Millisecond
 	// An answer may take long. After a takeover the cluster resets old connections, which ends the wait sooner.
 	answerLimit = 30 * time.Second
@@ -47,7 +47,7 @@ func startWriter(t testing.TB, room *hardware.Room, r recipe) *writing {
 func (c *writing) session(ctx context.Context, room *hardware.Room, r recipe) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "nsenter", "-t", strconv.Itoa(room.Hub()), "-n", "sh", "-c", "exec 2>&1 "+r.client) // redis-cli goes on after an error
+	cmd := exec.CommandContext(ctx, "nsenter", "-t", strconv.Itoa(room.Hub()), "-n", "sh", "-c", "exec 2>&1 "+r.client) // redis-cli continues after an error
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	requests, err := cmd.StdinPipe()

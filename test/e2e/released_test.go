@@ -15,10 +15,10 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// testdata/released has what each release had stored when all nodes lost power at once: state directories with the log
-// and a snapshot of it, tombstones, snapshots of the definition, a client's access file, and for two nodes the
-// repository volume. Beside them is what that release printed about it. The keys belong to clusters that exist nowhere
-// else.
+// testdata/released holds the data that each release had stored when all nodes lost power at once: state directories
+// with the log and a snapshot of it, tombstones, snapshots of the definition, a client's access file, and for two nodes
+// the repository volume. It also holds that release's output about the data. The keys belong to clusters that exist
+// nowhere else.
 
 // A storedCluster is one cluster of testdata/released.
 type storedCluster struct {
@@ -51,8 +51,8 @@ func TestTheSecondReleasesDataOpens(t *testing.T) {
 	}
 }
 
-// bootSample boots today's programs on a sample, and waits until the service is back without an operator. It returns
-// the directory of the unpacked sample too.
+// bootSample boots the current programs on a sample, and waits until the service is back without an operator. It also
+// returns the directory of the unpacked sample.
 func bootSample(t *testing.T, r compat.Release, s storedCluster, lab setup) (*world, string) {
 	if os.Getuid() != 0 {
 		t.Skip("file systems on loop devices need root")
@@ -96,7 +96,8 @@ func (w *world) definitionIsThere(dir string) {
 		t.Errorf("the definition was\n%s\nand is\n%s", want, got)
 	}
 	w.snapshotsAreThere(dir)
-	// Changes were staged. Their effect is not awaited: a group of the sample has scripts that exist no more.
+	// Changes were staged. Do not wait for their effect, because one of the sample's groups has scripts that no longer
+	// exist.
 	w.clmgr("node1", "--no-wait", "sync", "cluster", "FORCE=yes")
 	w.clmgr("node1", "manage", "snapshot", "restore", "before", "CONFIGURE=no")
 	text, err := os.ReadFile(filepath.Join(dir, "alice.access.json"))
@@ -107,7 +108,7 @@ func (w *world) definitionIsThere(dir string) {
 	}
 }
 
-// backedUpFiles makes again what the sample's images were made of.
+// backedUpFiles recreates the files from which the sample's images were made.
 const backedUpFiles = `mkdir -p /run/conf/sub && cd /run/conf && echo this is $(hostname) >name && echo secret >sub/'grüße 1' &&
 	chmod 600 sub/* && chown 4401:4400 sub/* && ln -sf name link && ln -f name hard && truncate -s 1M sparse`
 
@@ -135,7 +136,8 @@ func (w *world) backupsAreThere(dir string) {
 	}
 }
 
-// stillSays waits until a query has all that the release printed into file, except for the given paths.
+// stillSays waits until a query's output contains everything that the release printed into file, except for the given
+// paths.
 func (w *world) stillSays(dir, file, class string, except ...string) {
 	w.t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, file))
@@ -155,7 +157,7 @@ func (w *world) stillSays(dir, file, class string, except ...string) {
 	})
 }
 
-// lacking names the first value of was that now does not have. Lists may have grown and changed their order.
+// lacking returns the first value in was that is missing from now. Lists may have grown or been reordered.
 func lacking(path string, was, now any, except []string) string {
 	if slices.Contains(except, path) {
 		return ""
@@ -185,7 +187,7 @@ func lacking(path string, was, now any, except []string) string {
 	return ""
 }
 
-// moveStore lets a copied store take part, which only a test may do: the note of where it lives becomes true again.
+// moveStore lets a copied store participate by correcting the record of its location. Only a test may do that.
 func moveStore(t *testing.T, raft string) {
 	t.Helper()
 	path := filepath.Join(raft, "identity.json")

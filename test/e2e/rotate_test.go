@@ -12,15 +12,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Certificates and the gossip key are rotated under a group that serves: no transition, no lost lease, no election. A node that was down
-// meanwhile comes back by itself. A node that was removed is refused, also when its name is in the definition again, until it has
-// joined anew.
+// Rotating certificates and the gossip key while a group serves causes no transition, lost lease or election. A node
+// that was down meanwhile comes back by itself. A removed node is refused until it has rejoined, even if its name is in
+// the definition again.
 func TestRotation(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 4, fence: true, noAutoBoot: true})
 	w.ask()
 	w.answersFrom("node1")
-	// One that is down meanwhile, and one that is removed later: neither serves nor leads.
+	// Choose one node to be down meanwhile and one to be removed later. Neither serves or leads.
 	leader := w.leader()
 	idle := slices.DeleteFunc(slices.Clone(w.nodes), func(n string) bool { return n == "node1" || n == leader })
 	down, gone := idle[0], idle[1]
@@ -81,7 +81,7 @@ func lacks(ok bool, what string) string {
 	return what
 }
 
-// renewed waits until the nodes' certificates of before are void, and nothing is left to renew there.
+// renewed waits until the nodes' old certificates are invalid, and they have nothing left to renew.
 func (w *world) renewed(before map[string]uint64, nodes ...string) {
 	w.t.Helper()
 	w.await("the certificates are renewed", func() string {
@@ -98,7 +98,7 @@ func (w *world) renewed(before map[string]uint64, nodes ...string) {
 	})
 }
 
-// gossips waits until so many other members answer on the node's ring.
+// gossips waits until the given number of other members answer on the node's ring.
 func (w *world) gossips(node string, others int) {
 	w.t.Helper()
 	w.await(fmt.Sprintf("%d others gossip with %s", others, node), func() string {
@@ -107,15 +107,16 @@ func (w *world) gossips(node string, others int) {
 	})
 }
 
-// calm is how things were.
+// calm records the state before a disturbance.
 type calm struct {
 	since, term uint64
 	leader, pid string
-	left        []string // nodes of which events are expected
+	left        []string // nodes for which events are expected
 }
 
-// undisturbed checks that nothing has happened to the group and to any node's lease since. That the leader stays is asserted in fake time
-// (test/cluster): here a machine that stands still for half a second while it renews a connection is enough for an election.
+// undisturbed checks that nothing has happened to the group or to any node's lease since c. That the leader stays is
+// asserted in fake time (test/cluster), because here a half-second stall while a connection is renewed is enough to
+// cause an election.
 func (w *world) undisturbed(c *calm) {
 	w.t.Helper()
 	if st := w.view(); st == nil {
@@ -134,7 +135,7 @@ func (w *world) undisturbed(c *calm) {
 	}
 }
 
-// metric reads one of a node's metrics; -1 if it is not there.
+// metric reads one of a node's metrics. It returns -1 if the metric is missing.
 func (w *world) metric(node, name string) float64 {
 	const script = `exec 3<>/dev/tcp/127.0.0.1/6193 && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && /bin/cat <&3`
 	r, err := w.Lab.Run(w.ctx(), node, "/usr/bin/timeout", "2", "/bin/bash", "-c", script)

@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// The cluster's CA is replaced under a group that serves: no transition, no lost lease. A node that is down holds the rotation
-// up and is named; when it is back all goes on by itself. A workstation goes on, and its access file has the new CA.
+// Replacing the cluster's CA while a group serves causes no transition or lost lease. A node that is down blocks the
+// rotation and is named, and the rotation resumes by itself when the node is back. A workstation keeps working, and its
+// access file gets the new CA.
 func TestCARotation(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 3, fence: true, noAutoBoot: true})

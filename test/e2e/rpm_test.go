@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// inRoot makes a copy in memory of this machine's file system, with a database of rpm's own, and does with the packages what an administrator
-// does. $1 is a directory for the copy, $2 that of the packages. What must hold is checked here; the test reads what is printed.
+// inRoot makes an in-memory copy of this machine's file system, with its own rpm database, and uses the packages as an
+// administrator would. $1 is a directory for the copy, and $2 holds the packages. The script makes the checks, and the
+// test reads its output.
 const inRoot = `set -e
 mount -t tmpfs tmpfs "$1"
 root=$1/root
@@ -42,8 +43,9 @@ echo "installed: $(run -qa)"
 cd "$root" && find usr etc var/lib -name '*holdfast*' -o -name 'clmgr*' -o -name '_clmgr' | grep -v '^usr/src\|^var/lib/dpkg' | sed 's/^/left: /' | sort
 `
 
-// The packages for rpm are installed, upgraded and erased, scripts included, in a copy of this machine's files: owners, modes and links are as
-// the package says, an administrator's file survives the upgrade, and what a node has promised (/var/lib/holdfast) everything.
+// The RPM packages are installed, upgraded and erased, including their scripts, in a copy of this machine's files.
+// Owners, modes and links match the package, an administrator's file survives the upgrade, and a node's promises
+// (/var/lib/holdfast) survive everything.
 func TestRPM(t *testing.T) {
 	t.Parallel()
 	if os.Getuid() != 0 {

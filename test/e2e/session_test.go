@@ -17,7 +17,7 @@ import (
 	applications "github.com/holdfast-ha/holdfast/pkg/executor/script"
 )
 
-// sessionEnv makes this program, on a machine, a service that starts an application with `su -`.
+// sessionEnv makes this program act as a service on a machine that starts an application with `su -`.
 const sessionEnv = "HOLDFAST_E2E_SESSION"
 
 func init() {
@@ -30,8 +30,9 @@ func init() {
 	}
 }
 
-// With a logind, `su - USER -c` in a start script takes the application out of the daemon's cgroup and clears its environment. It is still
-// known, told from what an operator has started in the same way, and ended when the stop script leaves it.
+// With logind, `su - USER -c` in a start script takes the application out of the daemon's cgroup and clears its
+// environment. The application is still tracked, is distinguished from processes that an operator has started in the
+// same way, and is killed if the stop script leaves it running.
 func TestApplicationInALoginSession(t *testing.T) {
 	t.Parallel()
 	m := machines(t, 1)[0]
@@ -44,7 +45,7 @@ func TestApplicationInALoginSession(t *testing.T) {
 	t.Log(out)
 }
 
-// suApplication is the service. The scripts stand in dir.
+// suApplication runs the service. The scripts are in dir.
 func suApplication(dir string) error {
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -90,7 +91,7 @@ func suApplication(dir string) error {
 	return nil
 }
 
-// pidIn waits for the file.
+// pidIn waits for a pid file and returns its content.
 func pidIn(path string) string {
 	for range 100 {
 		if text, err := os.ReadFile(path); err == nil && len(text) > 0 {

@@ -27,7 +27,7 @@ var (
 	loginLink = regexp.MustCompile(`https://\S+`)
 )
 
-// forward leads a port of this machine to an address in a node, and returns the port's address.
+// forward forwards a local port to an address in a node, and returns the port's address.
 func (w *world) forward(node, address string) string {
 	w.t.Helper()
 	st, err := w.Lab.Status(w.ctx())
@@ -52,7 +52,7 @@ func (w *world) forward(node, address string) string {
 	return l.Addr().String()
 }
 
-// sharedConsole runs one on a node as the user nobody until the lab ends, and returns its URL.
+// sharedConsole runs a shared console on a node as the user nobody until the lab stops, and returns its URL.
 func (w *world) sharedConsole(node string) string {
 	w.t.Helper()
 	url := "https://" + w.forward(node, "127.0.0.1:8443")
@@ -70,7 +70,7 @@ func (w *world) sharedConsole(node string) string {
 	return url
 }
 
-// phone is a browser without JavaScript. It makes one request, and complains if the page lacks a text.
+// phone returns a browser without JavaScript. Each call makes one request, and fails the test if the page lacks a text.
 func phone(t *testing.T) func(method, url, form, want string) {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
@@ -92,8 +92,8 @@ func phone(t *testing.T) func(method, url, form, want string) {
 	}
 }
 
-// People log in with links that work once, and act under their own names and roles. A login survives the node that the
-// console asks, and its page closes when it is deleted. The console alone can do nothing.
+// People log in with single-use links, and act under their own names and roles. A login survives the loss of the node
+// that the console uses, and its page closes when the login is deleted. The console can do nothing on its own.
 func TestSharedConsole(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can run the console as another user")
@@ -109,7 +109,7 @@ func TestSharedConsole(t *testing.T) {
 
 	link := loginLink.FindString(w.clmgr("node3", "add", "login", "vera", "ROLE=view"))
 	vera, other := phone(t), phone(t)
-	other("GET", link, "", "Log in") // as a messenger does for its preview
+	other("GET", link, "", "Log in") // as a messaging app does for its preview
 	vera("GET", link, "", "Log in")
 	vera("POST", link, "", group)
 	vera("POST", link, "", group) // a second tap

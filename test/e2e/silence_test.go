@@ -14,14 +14,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// For how long nodes that live are silent, and how many are taken for lost, under three conditions: what a shorter silence limit would cost.
-// Each run is 20 seconds: `make measure CASE=Silences/busy RUNS=90` is half an hour.
+// BenchmarkSilences measures how long live nodes stay silent, and how many are mistaken for lost, under three
+// conditions. That shows the cost of a shorter silence limit. Each run takes 20 seconds, so `make measure
+// CASE=Silences/busy RUNS=90` takes half an hour.
 func BenchmarkSilences(b *testing.B) {
 	b.Run("quiet", func(b *testing.B) { measureSilences(b, func(*world) {}) })
 	b.Run("busy", func(b *testing.B) {
 		measureSilences(b, func(w *world) {
 			for range 8 * runtime.NumCPU() {
-				burn := exec.Command("sh", "-c", "while kill -0 $PPID; do :; done") // it ends by itself, should this process not live to end it
+				burn := exec.Command("sh", "-c", "while kill -0 $PPID; do :; done") // it exits by itself if this process dies first
 				check(w.t, burn.Start())
 				w.t.Cleanup(func() { _ = burn.Process.Kill(); _ = burn.Wait() })
 			}
@@ -36,7 +37,7 @@ func BenchmarkSilences(b *testing.B) {
 	})
 }
 
-// oneIn loses one packet in n: the packet filter has a random number at the offset SKF_AD_OFF + SKF_AD_RANDOM.
+// oneIn drops one packet in n, using the packet filter's random number at the offset SKF_AD_OFF + SKF_AD_RANDOM.
 func oneIn(n uint32) string {
 	return fmt.Sprintf("4,32 0 0 4294963256,53 1 0 %d,6 0 0 2,6 0 0 0", ^uint32(0)/n)
 }
@@ -67,7 +68,7 @@ func measureSilences(b *testing.B, disturb func(w *world)) {
 	b.ReportMetric(float64(all-(after["0.7"]-before["0.7"])), "over-0.7s")
 }
 
-// silences is how many silences of each length, and shorter ones, the nodes have seen while they led.
+// silences returns how many silences of up to each length the nodes have seen while leading.
 func (w *world) silences() map[string]int {
 	w.t.Helper()
 	sum := map[string]int{}

@@ -17,12 +17,12 @@ import (
 	"time"
 )
 
-// simulated is what one call of clmgr simulate did.
+// simulated is the result of one run of clmgr simulate.
 type simulated struct {
 	code           int
 	stdout, stderr string
 	took           time.Duration
-	memory         int64 // the most that was resident, KiB
+	memory         int64 // peak resident memory, in KiB
 }
 
 func simulateFile(t *testing.T, args ...string) simulated {
@@ -42,7 +42,7 @@ func simulateFile(t *testing.T, args ...string) simulated {
 	return r
 }
 
-// Every scenario, as text and as JSON, by the command itself.
+// The real command runs every scenario, with text and with JSON output.
 func TestSimulateScenarios(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../scenarios/*.yaml")
@@ -76,7 +76,7 @@ func TestSimulateScenarios(t *testing.T) {
 	t.Logf("%d scenarios played, %d refused", played, len(files)-played)
 }
 
-// The page shows what the command prints.
+// The documentation shows the command's actual output.
 func TestThePageShowsWhatSimulatePrints(t *testing.T) {
 	page, err := os.ReadFile("../../docs/simulate.md")
 	check(t, err)
@@ -104,7 +104,8 @@ func TestThePageShowsWhatSimulatePrints(t *testing.T) {
 	}
 }
 
-// Files of every kind of brokenness: exit status 2, a message that says where, nothing on the standard output, little memory.
+// Every kind of broken file gives exit status 2, a message with the location, and nothing on standard output, and uses
+// little memory.
 func TestSimulateBadFiles(t *testing.T) {
 	t.Parallel()
 	const head = "name: bad\ncluster:\n  name: demo\n  nodes: [node1, node2]\n  networks: [net1]\n"

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// smitKeys types on a terminal of its own: each text goes out when the screen shows what it waits for
-// (one word of it: blanks that stand there already are not written again).
+// smitKeys types on its own terminal. It sends each text once the screen shows the expected word. It waits for only one
+// word, because spaces that are already on the screen are not redrawn.
 const smitKeys = `mkfifo /run/keys
 script -qefc 'clsmit add resource_group' /run/screen </run/keys >/dev/null & shell=$!
 exec 3>/run/keys
@@ -20,8 +20,8 @@ shows 'status:'
 printf '\0330' >&3
 wait $shell`
 
-// A group is added by the menus on a real terminal, and is a group like any other: clRGinfo shows it, and the script that was recorded
-// says how.
+// A group that is added through the menus on a real terminal is an ordinary group. clRGinfo shows it, and the recorded
+// script shows how it was added.
 func TestMenusOnATerminal(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("script"); err != nil {

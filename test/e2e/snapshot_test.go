@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A snapshot is on every node, survives each, is compared and restored live; the cluster keeps the old definition by itself before
-// each change, and a file that somebody has touched is not taken for a snapshot.
+// A snapshot is stored on every node, survives the loss of any, and can be compared and restored live. The cluster
+// automatically saves the old definition before each change, and a modified file is not accepted as a snapshot.
 func TestSnapshots(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
@@ -52,7 +52,7 @@ func TestSnapshots(t *testing.T) {
 	if out := w.clmgr("node1", "compare", "snapshot", "before"); out != "no difference\n" {
 		t.Errorf("after the restore: %s", out)
 	}
-	// Damaged on one node: said so, and read from another.
+	// A copy that is damaged on one node is reported, and the snapshot is read from another.
 	w.must("node1", "sh", "-c", "sed -i 's/priority: /priority: 1/; s/10.77.1.100/10.77.1.200/' /var/lib/holdfast/snapshots/before.yaml")
 	if out := w.clmgr("node1", "-a", "DAMAGED", "query", "snapshot", "before"); !strings.Contains(out, "node1") || !strings.Contains(out, "changed or damaged") {
 		t.Errorf("a damaged snapshot: %s", out)

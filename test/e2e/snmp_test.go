@@ -13,8 +13,9 @@ var (
 	asked     = regexp.MustCompile(`(?m)^\$ (snmp.*)\n((?:[^$\x60].*\n)+)`)
 )
 
-// An administrator follows docs/snmp.md on a machine with Debian's snmpd, as that is installed: each command, each line of its configuration.
-// Monitoring on another machine then reads what the page shows, also after snmpd and the daemon were restarted.
+// An administrator follows each command and configuration line of docs/snmp.md, on a machine with Debian's stock snmpd.
+// Monitoring on another machine then reads the values that the page shows, even after snmpd and the daemon are
+// restarted.
 func TestSNMPAsTheGuideHasIt(t *testing.T) {
 	long(t)
 	t.Parallel()

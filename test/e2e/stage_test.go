@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Changes that are staged touch nothing until the sync, and then all of them count at once, on a running group.
+// Staged changes touch nothing until the sync, and then all take effect at once on a running group.
 func TestStagedChangesAreActivatedAtOnce(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{more: "\nmethods:\n  - {name: m, file: /ha/m}\n"})
@@ -36,7 +36,7 @@ func TestStagedChangesAreActivatedAtOnce(t *testing.T) {
 			t.Errorf("clmgr diff does not say %q:\n%s", word, diff)
 		}
 	}
-	// A verification that finds an error on one node keeps the sync from happening.
+	// A verification error on one node blocks the sync.
 	w.must("node2", "chmod", "644", "/ha/m")
 	w.refused("node1", 1, []string{"nothing was activated"}, "sync", "cluster")
 	if v := w.seen(); v.Cluster.DefinitionVersion != version || !v.Cluster.Unsynced {
@@ -59,7 +59,7 @@ func TestStagedChangesAreActivatedAtOnce(t *testing.T) {
 	if now := w.appPID(at); now != pid {
 		t.Errorf("the application was touched: process %s, then %s", pid, now)
 	}
-	// Undo drops what is staged and nothing else.
+	// Undo drops the staged changes and nothing else.
 	w.clmgr("node1", "--stage", "modify", "resource_group", group, "PRIORITY=9")
 	w.clmgr("node2", "undo")
 	if out := w.clmgr("node3", "-a", "PRIORITY", "query", "resource_group", group); out != "PRIORITY=\"0\"\n" {
@@ -70,7 +70,7 @@ func TestStagedChangesAreActivatedAtOnce(t *testing.T) {
 	}
 }
 
-// PowerHA's way, by a setting: everything waits; what is staged survives the death of the leader.
+// A setting makes every change wait for a sync, as in PowerHA. Staged changes survive the death of the leader.
 func TestStagingSurvivesTheLeader(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
@@ -86,7 +86,7 @@ func TestStagingSurvivesTheLeader(t *testing.T) {
 		}
 		return ""
 	})
-	// The verification sees the dead node, which is an error; the administrator goes on.
+	// The verification reports the dead node as an error, and the administrator continues anyway.
 	w.refused(from, 1, []string{"nothing was activated"}, "sync", "cluster")
 	w.clmgr(from, "sync", "cluster", "FORCE=yes")
 	if out := w.clmgr(from, "-a", "PRIORITY", "query", "resource_group", group); out != "PRIORITY=\"9\"\n" {
@@ -94,7 +94,7 @@ func TestStagingSurvivesTheLeader(t *testing.T) {
 	}
 }
 
-// A file's plan says what would stop before it does, and what the plan said is what happens.
+// A file's plan shows in advance what would stop, and the result matches the plan.
 func TestApplyShowsItsPlan(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{more: ""})

@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Administrators on all nodes change the same at once: each is told that it is done, or what somebody else has changed; as many versions come
-// as there were changes done. Then the leader's daemon is killed in the midst of a sync, and the command says the truth about it.
+// Administrators on all nodes change the same thing at once. Each is told either that the change is done or what
+// someone else has changed, and each completed change creates one version. Then the leader's daemon is killed during a
+// sync, and the command reports the true outcome.
 func TestAdministratorsAtOnce(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
@@ -45,7 +46,7 @@ func TestAdministratorsAtOnce(t *testing.T) {
 		out := strings.TrimSpace(w.clmgr(n, "--confirmed", "-a", "PRIORITY", "query", "resource_group", group))
 		return strings.Trim(strings.TrimPrefix(out, "PRIORITY="), `"`)
 	}
-	for _, n := range w.nodes { // a confirmed answer is the same everywhere, at once
+	for _, n := range w.nodes { // a confirmed read is immediately the same everywhere
 		if got := priority(n); !done[got] || got != priority(w.nodes[0]) {
 			t.Errorf("%s says %s, done was said for %v", n, got, done)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// An application that needs a licence: without one its start fails at once.
+// licensed defines an application that fails to start at once if it has no licence.
 const licensed = `service_ips:
   - {name: db_svc, address: 10.77.1.100, network: net1}
 application_controllers:
@@ -30,7 +30,7 @@ esac
 exit 0
 `
 
-// What has failed is known to every node, and can be repaired without a move; what nobody can know is UNKNOWN.
+// Every node knows of a failure, and it can be repaired without a move. A state that no node can know is UNKNOWN.
 func TestStatesAreTrue(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, body: licensed, share: map[string]string{"db.sh": licensedScript}})
@@ -68,7 +68,7 @@ func TestStatesAreTrue(t *testing.T) {
 	w.clmgr("node1", "resume", "resource_group", "db_rg")
 	w.onlineOn("db_rg", "node1")
 
-	// The other node and the volume are lost: one vote of three is left.
+	// The other node and the volume are lost, which leaves one vote of three.
 	w.loseVolume("node2")
 	check(t, w.Crash(w.ctx(), "node1"))
 	w.await("node2 does not know", func() string {

@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// Two nodes and a repository volume, which is a file in the directory that both share.
+// This file tests two nodes and a repository volume, which is a file in their shared directory.
 
-// volume is the file of the repository volume, as the lab makes it.
+// volume is the file that the lab creates for the repository volume.
 const volume = "/shared/repository.vol"
 
-// host is the node that runs the repository voter.
+// host returns the node that runs the repository voter.
 func (w *world) host() string {
 	w.t.Helper()
 	host := ""
@@ -28,7 +28,7 @@ func (w *world) host() string {
 		if st == nil || st.Cluster.Repository == nil || !st.Cluster.Repository.Alive {
 			return "it does not answer"
 		}
-		for _, n := range w.up() { // who runs it knows so
+		for _, n := range w.up() { // the node that runs it knows
 			if st, err := w.status(n); err == nil && st.Cluster.Repository != nil && st.Cluster.Repository.Host == n {
 				host = n
 			}
@@ -41,13 +41,14 @@ func (w *world) host() string {
 	return host
 }
 
-// killVoter ends the voter's process on a node, as an administrator would with kill -9.
+// killVoter kills the voter's process on a node, as an administrator would with kill -9.
 func (w *world) killVoter(node string) {
 	w.t.Helper()
 	w.must(node, "sh", "-c", "kill -9 $(cat /run/holdfast/voter.pid)")
 }
 
-// moveHost makes the other node the voter's host: the process on this one cannot open the volume for a while.
+// moveHost makes the other node the voter's host, by keeping the current host's process from opening the volume for a
+// while.
 func (w *world) moveHost(to string) {
 	w.t.Helper()
 	for range 5 {
@@ -67,7 +68,8 @@ func (w *world) moveHost(to string) {
 	}
 }
 
-// loseVolume takes the volume from a node: what its processes have open is gone with them, and the path leads to an empty file.
+// loseVolume takes the volume away from a node. Its open descriptors go with the processes that held them, and the path
+// leads to an empty file.
 func (w *world) loseVolume(node string) {
 	w.t.Helper()
 	w.must(node, "sh", "-c", "touch /run/nothing && mount --bind /run/nothing "+volume)
@@ -81,7 +83,8 @@ func (w *world) giveVolume(node string) {
 	w.must(node, "sh", "-c", "! mountpoint -q "+volume+" || umount -l "+volume)
 }
 
-// Crash of either node, with the leader and the voter's host in each of the four places: the service is back on the other.
+// The service comes back on the other node after a crash of either, for all four placements of the leader and the
+// voter's host.
 func TestTwoNodesCrash(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -122,22 +125,22 @@ func TestTwoNodesCrash(t *testing.T) {
 	}
 }
 
-// gentleStop stops the application after as many seconds as the test asks for: a stop that outlasts the lease.
+// gentleStop stops the application after as many seconds as the test asks for, so that the stop can outlast the lease.
 const gentleStop = `sleep $(cat /shared/linger 2>/dev/null || echo 0)
 exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + `
 `
 
-// The port of one node is silent while both see the volume: the other one reaches the gateway and goes on, whichever hosts the
-// voter. The one that is cut off hands over in order by the volume's mailbox, whether it led or not and however long its stop takes,
-// and is neither reset nor shot nor called dead.
+// One node's port goes silent while both see the volume. The other node reaches the gateway and continues, whichever
+// hosts the voter. The cut-off node hands over cleanly through the volume's mailbox, whether or not it led and however
+// long its stop takes. It is not reset, fenced or declared dead.
 func TestTwoNodesCutApart(t *testing.T) {
 	long(t)
 	t.Parallel()
 	type split struct {
 		name      string
-		serves    string // host: the voter's host; other: the other one
-		leads     string // the same; empty: as it comes
-		cut       string // whose port is silent: the loser
+		serves    string // "host" for the voter's host, or "other"
+		leads     string // likewise; either node if empty
+		cut       string // the loser, whose port is silent
 		direction string
 		linger    int // seconds that the loser's stop takes
 	}
@@ -190,7 +193,7 @@ func TestTwoNodesCutApart(t *testing.T) {
 }
 
 // The standby hosts the voter, and its switch port goes silent. The default gateway shows which node is cut off, so the
-// application goes on untouched.
+// application keeps running.
 func TestTwoNodesSilentPortOfTheStandby(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, profile: "default"})
@@ -209,8 +212,8 @@ func TestTwoNodesSilentPortOfTheStandby(t *testing.T) {
 	}
 }
 
-// One node loses the carrier of its only network, and it is the one that leads and hosts the voter. It knows that it can serve nobody, and
-// both see the volume: the voter goes to the other, which leads then, and the group is there.
+// The node that leads and hosts the voter loses the carrier of its only network. It knows that it cannot serve anyone,
+// and both nodes see the volume. So the voter moves to the other node, which then leads and runs the group.
 func TestTwoNodesUnplugged(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -248,8 +251,8 @@ func TestTwoNodesUnplugged(t *testing.T) {
 	}
 }
 
-// The only node that is up loses its network, and then the other one boots. It reaches no leader that could take it in, so it asks for
-// the voter on the volume, and serves.
+// The only running node loses its network, and then the other one boots. It reaches no leader that could admit it, so
+// it requests the voter through the volume, and serves.
 func TestTwoNodesBootBesideAnUnpluggedHost(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -271,13 +274,14 @@ func TestTwoNodesBootBesideAnUnpluggedHost(t *testing.T) {
 	w.timeline(since)
 }
 
-// linger makes each stop of the application take so many seconds, by gentleStop.
+// linger makes each stop of the application take the given number of seconds, using gentleStop.
 func (w *world) linger(seconds int) {
 	w.t.Helper()
 	w.must("node1", "sh", "-c", fmt.Sprintf("echo %d >/shared/linger", seconds))
 }
 
-// Three nodes have a volume as well, though it has no vote there: the one that is cut off from both others hands over by it.
+// Three nodes can have a volume too, although it has no vote. A node that is cut off from both others hands over
+// through it.
 func TestThreeNodesIsolated(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -304,8 +308,8 @@ func TestThreeNodesIsolated(t *testing.T) {
 	}
 }
 
-// handsOver silences the loser's port, and checks that it is isolated, that the group is served by another node
-// after it, if it was the loser's, and that it was neither reset nor shot nor called dead; then it heals the network.
+// handsOver silences the loser's port. It checks that the loser is isolated, that another node then serves the group if
+// the loser had it, and that the loser was not reset, fenced or declared dead. It then heals the network.
 func (w *world) handsOver(loser, serves, direction string) {
 	w.t.Helper()
 	since, before := w.lastEvent(), len(w.holders())
@@ -341,7 +345,7 @@ func (w *world) handsOver(loser, serves, direction string) {
 	for _, e := range w.holders()[before:] {
 		w.t.Logf("%.3f s after the cut: %s %s %s", e.Time.Sub(began).Seconds(), e.Node, e.Event, service)
 	}
-	time.Sleep(3500 * time.Millisecond) // longer than a lease of the fast profile: it is renewed by the volume, or there is none any more
+	time.Sleep(3500 * time.Millisecond) // longer than a fast-profile lease, so it is either renewed through the volume or over
 	if now := w.boots(loser); now != boots {
 		w.t.Errorf("%s was reset: boots before %d, now %d", loser, boots, now)
 	}
@@ -365,7 +369,7 @@ func (w *world) handsOver(loser, serves, direction string) {
 	w.timelineFrom(since, before)
 }
 
-// incarnation is the newest number of a node's boot.
+// incarnation returns the number of a node's latest boot.
 func (w *world) incarnation(node string) uint64 {
 	w.t.Helper()
 	var out uint64
@@ -379,7 +383,7 @@ func (w *world) incarnation(node string) uint64 {
 	return out
 }
 
-// The volume is lost: nothing moves, whoever loses it, and the state says so.
+// Nothing moves when either or both nodes lose the volume, and the status reports the loss.
 func TestTwoNodesLoseTheVolume(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -425,8 +429,9 @@ func TestTwoNodesLoseTheVolume(t *testing.T) {
 	}
 }
 
-// The voter's process stands still on its host, as one does whose disk never answers: the other node's takes the claim, and the one that goes
-// on again finds that out before it says anything. Nothing moves, and no answer is missed.
+// The voter's process hangs on its host, as it would if its disk never answered. The other node's voter takes over the
+// claim, and the first one discovers that when it resumes, before it sends anything. Nothing moves, and no answer is
+// missed.
 func TestTwoNodesVoterStandsStill(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -469,7 +474,8 @@ func TestTwoNodesVoterStandsStill(t *testing.T) {
 	}
 }
 
-// The volume is lost and the nodes cannot see each other: neither may go on. When they see each other again, they do.
+// If the volume is lost and the nodes cannot see each other, neither may continue. They resume when they see each other
+// again.
 func TestTwoNodesLoseVolumeAndNetwork(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -501,8 +507,8 @@ func TestTwoNodesLoseVolumeAndNetwork(t *testing.T) {
 	w.whole()
 }
 
-// A partition in time: node1 alone makes a change and goes; node2 starts alone, without ever having heard of it. It acts on the
-// newest configuration or not at all (promise P8). Then both lose power, and either comes back first.
+// A partition in time: node1 makes a change alone and goes down, and node2 starts alone without having heard of it. It
+// acts on the newest configuration or not at all (promise P8). Then both lose power, and either comes back first.
 func TestTwoNodesPartitionInTime(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -539,7 +545,7 @@ func TestTwoNodesPartitionInTime(t *testing.T) {
 	}
 }
 
-// A voter that is stopped in order costs the cluster nothing.
+// Stopping a voter cleanly does not disturb the cluster.
 func TestTwoNodesPlannedHandOver(t *testing.T) {
 	long(t)
 	t.Parallel()

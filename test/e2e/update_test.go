@@ -11,13 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Three nodes are updated and reboot, one after another and the leader last. The client of a group notices no more than planned moves.
+// Three nodes are updated and rebooted one after another, the leader last. A group's client notices no more than it
+// would from planned moves.
 func TestUpdate(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
 	home := w.online(group)
 	w.ask()
-	w.place(w.other(home)) // a planned move, to compare with
+	w.place(w.other(home)) // a planned move, for comparison
 	for _, n := range w.nodes {
 		w.must(n, "sh", "-ec", `printf '#!/bin/sh\nhostname >>/shared/updated\necho a reboot is needed\nexit 100\n' >/run/patch; chmod 755 /run/patch; install -m 777 /run/patch /run/open`)
 	}
@@ -58,7 +59,7 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// The program breaks the application's start. The node that runs the group last is not updated, and gets the group back.
+// The update breaks the application's start. The last node to run the group is not updated, and gets the group back.
 func TestUpdateSparesTheLastGoodNode(t *testing.T) {
 	start := "test ! -e /run/broken && exec " + program("cllab") + " app start --data /app/data --listen " + target
 	w := begin(t, setup{nodes: 2, start: []string{"/bin/sh", "/shared/start.sh"}, share: map[string]string{"start.sh": start}})

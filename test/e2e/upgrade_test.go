@@ -15,7 +15,7 @@ import (
 
 const demoUnit = "[Service]\nExecStart=/bin/sleep infinity\nTimeoutStopSec=10s\n"
 
-// needsNewestFormat is a change that only today's format can store.
+// needsNewestFormat is a change that only the current format can store.
 var needsNewestFormat = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
 
 // oldClmgr is the release's clmgr, as on a workstation that is upgraded later.
@@ -46,7 +46,8 @@ func TestUpgradeFromTheNewestRelease(t *testing.T) {
 
 	u := beginUpgrade(t, all, from, true)
 	u.install(n2)
-	// The new daemon stops what the old one has started, and then takes it over from an old one that crashes.
+	// The new daemon stops a group that the old one has started, and then takes it over from an old daemon that
+	// crashes.
 	n1.must("clmgr", "move", "resource_group", "demo_rg", "NODE=node3")
 	if n3.runsDemo() != "" || n2.runsDemo() == "" {
 		t.Fatalf("after the move the unit is %q on node2 and %q on node3 (empty: active)", n2.runsDemo(), n3.runsDemo())
@@ -61,7 +62,7 @@ func TestUpgradeFromTheNewestRelease(t *testing.T) {
 		t.Errorf("a change that the daemon of node1 would not understand: %v: %s", err, out)
 	}
 	u.install(n1)
-	// node1 serves since the release, under the same arming.
+	// node1 has been serving since the old release, under the same arming.
 	n1.await("the tolerance is in force", func() string {
 		const want = "without a fence device 8.1 s after a crash"
 		if out := n1.must("clmgr", "-a", "BEARS,TAKEOVER", "query", "cluster"); !strings.Contains(out, "one node for 5 s") || !strings.Contains(out, want) {
@@ -83,20 +84,21 @@ func TestUpgradeFromTheNewestRelease(t *testing.T) {
 	}
 }
 
-// runsDemo is empty if the unit demo is active, and otherwise its state.
+// runsDemo returns "" if the unit demo is active, and otherwise its state.
 func (m *machine) runsDemo() string {
 	out, _ := m.try("systemctl", "is-active", "demo.service")
 	return strings.TrimPrefix(strings.TrimSpace(out), "active")
 }
 
-// An upgrade gives the machines today's packages one by one, while shop_rg serves a client from the first machine.
+// An upgrade installs the current packages on the machines one by one, while shop_rg serves a client from the first
+// machine.
 type upgrade struct {
 	t       *testing.T
 	all     []*machine
 	from    compat.Release
-	genuine bool // false: today's code stands in for the release
+	genuine bool // false if the current code stands in for the release
 	client  *shopper
-	events  string // of shop_rg, before
+	events  string // of shop_rg, before the upgrade
 }
 
 func beginUpgrade(t *testing.T, all []*machine, from compat.Release, genuine bool) *upgrade {
@@ -111,7 +113,8 @@ func (u *upgrade) shopEvents() string {
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return !strings.Contains(l, "shop_rg") }), "\n")
 }
 
-// install upgrades a machine that still has the release. So far the log must have had nothing that it cannot read.
+// install upgrades a machine that still has the release. Up to this point, the log must contain nothing that the
+// release cannot read.
 func (u *upgrade) install(m *machine) {
 	u.t.Helper()
 	for _, other := range u.all {
@@ -127,7 +130,7 @@ func (u *upgrade) install(m *machine) {
 		return m.takesPart()
 	})
 	for _, other := range u.all {
-		other.must("clmgr", "query", "cluster") // old and new answer
+		other.must("clmgr", "query", "cluster") // both old and new daemons answer
 		if missing := other.takesPart(); missing != "" {
 			u.t.Errorf("after the upgrade of %s: %s", m.name, missing)
 		}
@@ -141,7 +144,7 @@ func (u *upgrade) end() {
 	u.t.Helper()
 	n1 := u.all[0]
 	for _, m := range u.all {
-		n1.await("the log knows the new version of "+m.name, func() string { // what all understand is used without a boot
+		n1.await("the log knows the new version of "+m.name, func() string { // a format that all nodes understand is used without a reboot
 			if out := n1.must("clmgr", "-c", "-S", "-a", "VERSION", "query", "node", m.name); u.isOld(out) {
 				return out
 			}
@@ -157,7 +160,7 @@ func (u *upgrade) end() {
 	}
 }
 
-// useNewestFormat makes a change that needs today's format, and tries the release's clmgr before and after it. The
+// useNewestFormat makes a change that needs the current format, and tries the release's clmgr before and after it. The
 // cluster must have the application demo.
 func (u *upgrade) useNewestFormat() {
 	u.t.Helper()
@@ -181,7 +184,7 @@ func (u *upgrade) useNewestFormat() {
 
 var storedFormat = regexp.MustCompile(`\d+`)
 
-// newestStoredFormat looks at the entries in the machine's log on its disk.
+// newestStoredFormat returns the newest format among the entries in the machine's on-disk log.
 func (m *machine) newestStoredFormat() int {
 	m.t.Helper()
 	newest := 0

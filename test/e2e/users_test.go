@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// ownUsers gives a node files of users of its own: what a lab's node has in /etc are links to the machine's.
+// ownUsers gives a node its own user files. In a lab node, the files in /etc are links to the machine's.
 const ownUsers = `set -e
 for f in passwd group shadow gshadow subuid subgid; do
 	if [ -e /etc/$f ]; then cat /etc/$f > /etc/own.$f; else : > /etc/own.$f; fi
@@ -22,8 +22,9 @@ rm -f /etc/.pwd.lock /etc/default /var/log/lastlog /var/log/faillog
 mkdir -p /etc/default
 test ! -L /etc/passwd && test -f /etc/passwd && test ! -e /etc/passwd-`
 
-// Users and groups on three nodes, by the system's own commands: one number everywhere, what is missing is made as it is elsewhere, one
-// node's absence is named, and the password stands nowhere but in the nodes' shadow files, as a hash.
+// Users and groups are managed on three nodes with the system's own commands. They get the same id everywhere, missing
+// ones are created as on the other nodes, and an absent node is reported. The password is stored only as a hash in the
+// nodes' shadow files.
 func TestUsersOnAllNodes(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("users can be made by root only")
@@ -36,7 +37,7 @@ func TestUsersOnAllNodes(t *testing.T) {
 	for _, n := range w.nodes {
 		w.must(n, "sh", "-c", ownUsers)
 	}
-	w.must("node2", "groupadd", "-g", "4321", "taken") // the next number is above it, on all nodes
+	w.must("node2", "groupadd", "-g", "4321", "taken") // the next id must be above this one, on all nodes
 	w.expect("a group", w.run("node1", "clmgr", "add", "group", "dba"), 0, "node1        created   dba ID=4322", "node3        created   dba ID=4322")
 	w.expect("a password that all can see", w.run("node1", "clmgr", "add", "user", "ora", "PASSWORD=secretword"), 4, "PASSWORD=ask")
 	add := "printf 'secretword\n' | clmgr add user ora GROUPS=dba HOME=/run/ora SHELL=/bin/sh INFO='The; $(touch /run/x) DBA' PASSWORD_FILE=-"

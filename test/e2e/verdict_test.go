@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// The volume of this test's cluster: the lab formats only its own, and here it is not formatted at first.
+// lateVolume is the volume of this test's cluster. The lab formats only its own volume, so this one starts unformatted.
 const lateVolume = "/shared/late.vol"
 
 const slowScript = `case $1 in
@@ -34,14 +34,14 @@ esac
 exit 0
 `
 
-// A condition is a state of the cluster, and what every tool must say of it.
+// A condition is a state of the cluster, and what every tool must report for it.
 type condition struct {
 	name     string
 	enter    func(w *world)
 	asked    string // the node on which the tools run
 	severity api.Severity
-	code     string // of the problem that it is; empty: none
-	command  string // the next one
+	code     string // the problem's code; empty if there is none
+	command  string // the suggested next command
 }
 
 var conditions = []condition{
@@ -99,7 +99,7 @@ func (w *world) powerAnswers(yes bool) {
 	}
 }
 
-// missing says what a node's status lacks of a judgement.
+// missing describes how a node's status differs from the expected severity and code.
 func (w *world) missing(node string, severity api.Severity, code string) string {
 	st, err := w.status(node)
 	if err != nil {
@@ -122,8 +122,8 @@ var escapes = regexp.MustCompile(`\x1b(\[[0-9;?]*[a-zA-Z]|[()][A-Z0-9]|[=>78])|[
 // quitWhenShown types q as soon as the terminal has shown the group, or after a minute.
 const quitWhenShown = `(for i in $(seq 600); do grep -q db_rg $shown && break; sleep 0.1; done; printf q)`
 
-// onTerminal runs a command on a terminal of 200 columns, and returns what it has shown without blanks, which a terminal may make of moves.
-// keys is a command that types; the file $shown has what the terminal has shown so far.
+// onTerminal runs a command on a terminal of 200 columns, and returns its output without spaces, because a terminal may
+// use cursor moves instead. keys is a command that types. The file $shown holds the terminal's output so far.
 func (w *world) onTerminal(node, command, keys string) string {
 	r, err := w.Run(w.ctx(), node, "sh", "-c",
 		fmt.Sprintf("shown=$(mktemp /run/shown.XXXXXX); %s | TERM=xterm script -qefc 'stty cols 200 rows 70; %s' $shown", keys, command))
@@ -133,7 +133,7 @@ func (w *world) onTerminal(node, command, keys string) string {
 	return escapes.ReplaceAllString(r.Stdout, "")
 }
 
-// Ten states of one cluster: every tool gives the same judgement, and names the same next command.
+// In ten states of one cluster, every tool gives the same verdict and suggests the same next command.
 func TestAllToolsAgree(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, fence: true, disk: lateVolume, notExclusive: lateVolume, body: licensed, share: map[string]string{"db.sh": slowScript}})
@@ -161,7 +161,7 @@ func (w *world) agree(c *condition) {
 	if c.code == "" {
 		want = "All is well"
 	}
-	var tools sync.WaitGroup // together: some wait for nodes that are down
+	var tools sync.WaitGroup // in parallel, because some wait for nodes that are down
 	for _, tool := range []struct{ command, keys string }{
 		{"clRGinfo", "true"}, {"clstat", quitWhenShown}, {"clmgr explain db_rg", "true"}, {"clmgr verify cluster QUICK=yes", "true"}, {"clmgr check -v", "true"},
 	} {
@@ -185,7 +185,7 @@ func (w *world) agree(c *condition) {
 	}
 }
 
-// scrape is what Prometheus gets from a node. It is asked on the node itself, which may be cut off.
+// scrape returns the metrics that Prometheus gets from a node. It runs on the node itself, which may be cut off.
 func (w *world) scrape(node string) string {
 	w.t.Helper()
 	script := fmt.Sprintf(`exec 3<>/dev/tcp/10.77.1.%d/6193 && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && cat <&3`, slices.Index(w.nodes, node)+1)
@@ -194,7 +194,7 @@ func (w *world) scrape(node string) string {
 
 var sample = regexp.MustCompile(`(?m)^([a-z]\w*)(?:\{(.*)\})? (\S+)$`)
 
-// samples are the series of a scrape, as Prometheus stores them.
+// samples returns the series of a scrape, as Prometheus stores them.
 func samples(node, text string) map[string]float64 {
 	out := map[string]float64{`up{job="holdfast",instance="` + node + `"}`: 1}
 	for _, m := range sample.FindAllStringSubmatch(text, -1) {
@@ -211,8 +211,8 @@ func samples(node, text string) map[string]float64 {
 
 var growing = regexp.MustCompile(`_(total|index|count|sum|bucket)\{`)
 
-// noAlerts lets Prometheus judge the idle cluster by the product's own rules: what its nodes say twice, some seconds apart, goes on so for half
-// an hour, and no alert may fire.
+// noAlerts has Prometheus evaluate the product's own rules on the idle cluster. Two scrapes taken a few seconds apart
+// are extrapolated over half an hour, and no alert may fire.
 func (w *world) noAlerts() {
 	w.t.Helper()
 	promtool, err := exec.LookPath("promtool")

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-// Faults are planted on one node, and the verification that another node asks for must name each of them there.
+// These tests plant faults on one node. A verification requested from another node must report each of them there.
 
-// verifyReport asks for a verification and reads its report.
+// verifyReport requests a verification and parses its report.
 func (w *world) verifyReport(node string, args ...string) (api.VerifyReport, int) {
 	w.t.Helper()
 	r := w.run(node, append([]string{"clmgr", "-o", "json", "verify", "cluster"}, args...)...)
@@ -25,7 +25,7 @@ func (w *world) verifyReport(node string, args ...string) (api.VerifyReport, int
 	return v, r.Code
 }
 
-// sees reports whether the check has found something on the node.
+// sees returns the check's finding on the node, or nil if there is none.
 func sees(v *api.VerifyReport, check, node string) *api.Finding {
 	for i := range v.Findings {
 		if f := &v.Findings[i]; f.Check == check && f.Node == node {
@@ -56,9 +56,9 @@ methods:
 	if v, code := w.verifyReport(asked); code != 0 || v.Failed() || len(v.Nodes) != 3 || v.Checks < 60 {
 		t.Fatalf("before anything is planted: status %d, %d checks, %+v", code, v.Checks, v.Findings)
 	}
-	const spare = "10.77.1.150" // of no group: the address of one that runs would be removed on another node before anybody looks
+	const spare = "10.77.1.150" // in no group: a running group's address would be removed from another node before the check
 	w.clmgr(asked, "add", "service_ip", "spare", "ADDRESS="+spare, "NETWORK=net1")
-	// What is planted on node2, and which check must name it there.
+	// The faults to plant on node2, and the check that must report each.
 	planted := []struct{ check, command string }{
 		{"V1202", "chmod 644 /ha/script"},
 		{"V1204", "echo '# another' >> /ha/same"},
@@ -74,7 +74,7 @@ methods:
 	for _, p := range planted {
 		w.must(bad, "sh", "-c", p.command)
 	}
-	// Names are remembered for some seconds by the resolver of each node's daemon.
+	// The resolver in each node's daemon caches names for a few seconds.
 	var v api.VerifyReport
 	var code int
 	w.await("a verification that sees the changed host file", func() string {
@@ -100,7 +100,7 @@ methods:
 	if f := sees(&v, "V2701", bad); f != nil && !strings.Contains(f.Saw, "3 days old") {
 		t.Errorf("what the method said is lost: %q", f.Saw)
 	}
-	// What is safe is repaired, on the node where it is.
+	// Safe repairs are made on the affected node.
 	fixed, _ := w.verifyReport(asked, "FIX=yes")
 	for _, check := range []string{"V1202", "V1203", "V2604"} {
 		if f := sees(&fixed, check, bad); f != nil {
@@ -113,7 +113,7 @@ methods:
 	if mode := w.must(bad, "stat", "-c", "%a", "/ha/open", "/ha/script", "/var/lib/holdfast/identity/node-key.pem"); mode != "755\n755\n600\n" {
 		t.Errorf("the modes are %q", mode)
 	}
-	// The log has it in the form that scripts look for.
+	// The log has the result in the form that scripts look for.
 	if log := w.must(asked, "cat", "/var/log/holdfast/clverify/clverify.log"); !strings.Contains(log, "Check: FAILED") || !strings.Contains(log, "Check: PASSED") ||
 		!strings.Contains(log, "ERROR V1201 "+bad) {
 		t.Errorf("clverify.log:\n%s", log)
@@ -121,7 +121,7 @@ methods:
 	w.must(bad, "sh", "-c", "ip address del "+spare+"/24 dev eth0; ip link set eth0 mtu 1500")
 }
 
-// A node that does not answer is an error of its own, and is named.
+// A node that does not answer is reported by name, as a separate error.
 func TestVerificationOfASilentNode(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
@@ -135,7 +135,7 @@ func TestVerificationOfASilentNode(t *testing.T) {
 	t.Logf("it took %.1f s; test/cluster checks the limit in fake time", v.TookSeconds)
 }
 
-// What changes between two looks is told once, as is that it is gone; what does not change is not told.
+// A change between two checks is reported once, and so is its disappearance. Anything unchanged is not reported.
 func TestDriftIsTold(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{settings: "verification_interval: 10s", more: "\nmethods:\n  - {name: m, file: /ha/m}\n"})
@@ -150,7 +150,7 @@ func TestDriftIsTold(t *testing.T) {
 		}
 		return n
 	}
-	// The leader's first look only learns; what changes after it is told.
+	// The leader's first check only records a baseline. Later changes are reported.
 	leader := w.leader()
 	w.await("the first look", func() string {
 		if strings.Contains(w.run(leader, "cat", "/var/log/holdfast/clverify/clverify.log").Stdout, "the check for drift") {
@@ -177,7 +177,7 @@ func TestDriftIsTold(t *testing.T) {
 	}
 }
 
-// Every attempted change is on record, with who asked where and what became of it, and any node shows the records of all.
+// Every attempted change is recorded with its user, node and outcome, and any node shows the records of all.
 func TestAudit(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})

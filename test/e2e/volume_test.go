@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// reachesVolume waits until the node's own voter process sees who hosts the repository voter: it could host it itself.
+// reachesVolume waits until the node's own voter process sees which node hosts the repository voter, which shows that
+// it could be the host itself.
 func (w *world) reachesVolume(node string) {
 	w.t.Helper()
 	w.await(node+" can host the repository voter", func() string {
@@ -23,8 +24,9 @@ func (w *world) reachesVolume(node string) {
 	})
 }
 
-// A node whose disk was lost joins again, with a new certificate. It is let in to the volume, so that it survives the other node. Then the
-// volume itself is lost and replaced while the cluster runs; the old one's return changes nothing.
+// A node whose disk was lost rejoins with a new certificate. It is admitted to the volume, so that it survives the loss
+// of the other node. Then the volume itself is lost and replaced while the cluster runs, and the old one's return
+// changes nothing.
 func TestTwoNodesRebuiltAndVolumeReplaced(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -36,7 +38,7 @@ func TestTwoNodesRebuiltAndVolumeReplaced(t *testing.T) {
 	lib := w.NodePath("node2", "lib", "")
 	list, err := os.ReadDir(lib)
 	check(t, err)
-	for _, e := range list { // the directory itself is bound into the node
+	for _, e := range list { // the directory itself is bind-mounted into the node
 		check(t, os.RemoveAll(filepath.Join(lib, e.Name())))
 	}
 	check(t, w.PowerOn(w.ctx(), "node2"))

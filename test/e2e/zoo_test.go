@@ -14,23 +14,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The zoo: applications with the manners of real ones, on machines with systemd and logind. Each is crashed, moved, restarted, started by
-// hand and bereft of its machine. Whatever it does, one copy of it runs where the cluster says, or the cluster says that it failed.
+// The zoo is a set of applications that behave like real ones, on machines with systemd and logind. Each is crashed,
+// moved, restarted and started by hand, and loses its machine. Whatever it does, either one copy runs where the cluster
+// says, or the cluster reports that it failed.
 //
-// A copy that runs holds a lock that all machines see, and notes where it is. A second copy finds the lock taken and leaves a note; so the
-// judge is neither the cluster nor this test.
+// A running copy holds a lock that all machines see, and records where it is. A second copy finds the lock taken and
+// leaves a note, so the verdict depends on neither the cluster nor this test.
 
 // A beast is one of the applications. Its scripts are shell text, with $me for its name.
 type beast struct {
 	name, manners string
 	start, stop   string
-	monitor       string // of application_monitors, without its name; empty: none
-	home          int    // the first node of its group, from 1
+	monitor       string // an entry of application_monitors without its name; may be empty
+	home          int    // the first node of its group, counting from 1
 	address       string // of its group
 }
 
 const (
-	zooDir  = sharedDir + "/zoo"  // of the applications, which write there
+	zooDir  = sharedDir + "/zoo"  // where the applications write
 	zooBin  = sharedDir + "/keep" // their programs
 	byName  = "type: process, processes: [%s], failure_action: fallover, restart_count: 3, stabilization: 1s"
 	byFile  = "type: process, pid_file: %s, failure_action: fallover, restart_count: 3, stabilization: 1s"
@@ -38,7 +39,7 @@ const (
 	kill    = "kill $(cut -d\" \" -f2 " + zooDir + "/$me.at) 2>/dev/null; true"
 )
 
-// live is the life of a copy: $1 is its name, the rest its program.
+// live runs one copy of an application. $1 is its name, and the other arguments are its program.
 const live = `#!/bin/sh
 exec 9>>` + zooDir + `/$1.lock
 if ! flock -n 9; then
@@ -74,7 +75,7 @@ func zoo() []beast {
 	}
 }
 
-// definition is the cluster file.
+// zooFile returns the cluster file.
 func zooFile(all []beast) string {
 	var b strings.Builder
 	p := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
@@ -114,7 +115,7 @@ type keeper struct {
 	*testing.T
 	nodes  []*machine
 	beasts []beast
-	shared string // the shared directory, outside
+	shared string // the shared directory, as seen from the host
 }
 
 func (k *keeper) note(name string) string {
@@ -125,12 +126,12 @@ func (k *keeper) note(name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// lives says where a copy of the beast lives now, by its own lock and note.
+// lives returns where a copy of the beast is running, according to its own lock and note.
 func (k *keeper) lives(x beast) string {
 	fi, err := os.Stat(filepath.Join(k.shared, "zoo", x.name+".lock"))
 	check(k.T, err)
 	st := fi.Sys().(*syscall.Stat_t)
-	locks, err := os.ReadFile("/proc/locks") // proc_locks(5): to try the lock would disturb who takes it
+	locks, err := os.ReadFile("/proc/locks") // proc_locks(5): trying the lock would disturb a copy that is taking it
 	check(k.T, err)
 	if !strings.Contains(string(locks), fmt.Sprintf(" %02x:%02x:%d ", unix.Major(st.Dev), unix.Minor(st.Dev), st.Ino)) {
 		return ""
@@ -139,7 +140,7 @@ func (k *keeper) lives(x beast) string {
 	return node
 }
 
-// says is where the cluster has the beast's group, or its other state.
+// says returns the node on which the cluster shows the beast's group, or else the group's state.
 func (k *keeper) says(by *machine, x beast) (node, state string) {
 	out, err := by.try("clRGinfo", "-s", x.name+"_rg")
 	if err != nil {
@@ -167,8 +168,9 @@ func (k *keeper) alarmed(by *machine, x beast) bool {
 	return err == nil && strings.Contains(out, "FAILED")
 }
 
-// settled waits until each beast lives where the cluster says, on a node that fits, or the cluster says that it failed: one whose monitor is
-// always content may have been stopped by somebody who works on it, so the cluster tells of its death and leaves it alone.
+// settled waits until each beast runs where the cluster says, on a node that fits, or the cluster reports that it
+// failed. A beast whose monitor always succeeds may have been stopped by someone who is working on it, so the cluster
+// reports its death and leaves it alone.
 func (k *keeper) settled(by *machine, after string, fits func(beast, string) bool) {
 	k.Helper()
 	by.await("the zoo is quiet after "+after, func() string {
@@ -199,7 +201,7 @@ func TestZoo(t *testing.T) {
 	home := func(x beast, node string) bool { return node == fmt.Sprintf("node%d", x.home) }
 	k.settled(nodes[0], "the first start", home)
 
-	for _, x := range beasts { // at once
+	for _, x := range beasts { // all at once
 		at := k.lives(x)
 		k.node(at).must("sh", "-c", "kill -9 "+strings.Fields(k.note(x.name + ".at"))[1])
 	}
@@ -214,7 +216,7 @@ func TestZoo(t *testing.T) {
 	k.byHand("daemon", "login")
 	k.settled(nodes[0], "a restart by hand", next)
 
-	// The pid file on the shared disk names a process that lives on every machine.
+	// The pid file on the shared disk names a process that exists on every machine.
 	check(t, os.WriteFile(filepath.Join(k.shared, "zoo", "filed.pid"), []byte("1\n"), 0o644))
 	nodes[1].off()
 	k.settled(nodes[0], "the death of node2", func(_ beast, node string) bool { return node != "node2" })
@@ -225,7 +227,7 @@ func TestZoo(t *testing.T) {
 	if now := k.note("asked.stops"); now != stops {
 		t.Errorf("a node without the group ran its stop script: %s", now)
 	}
-	for _, m := range nodes { // noisy has printed 20 MB a second all the time
+	for _, m := range nodes { // noisy has been printing 20 MB a second throughout
 		if out := m.must("du", "-sm", "/var/log/holdfast/output"); len(strings.Fields(out)[0]) > 2 {
 			t.Errorf("%s keeps %s MB of what applications printed", m.name, strings.Fields(out)[0])
 		}
@@ -243,7 +245,7 @@ func (k *keeper) node(name string) *machine {
 	return k.nodes[i]
 }
 
-// furnish makes the programs, and the user for those who want one.
+// furnish creates the programs, and the user for those that need one.
 func (k *keeper) furnish() {
 	k.Helper()
 	bin := filepath.Join(k.shared, "keep")
@@ -264,7 +266,7 @@ func (k *keeper) furnish() {
 		must(k.T, "cp", "/bin/sleep", filepath.Join(bin, x.name))
 	}
 	must(k.T, "cp", "/bin/sleep", filepath.Join(bin, "twin"))
-	for _, name := range writable { // for every user
+	for _, name := range writable { // writable by every user
 		path := filepath.Join(k.shared, "zoo", name)
 		check(k.T, os.WriteFile(path, nil, 0o666))
 		check(k.T, os.Chmod(path, 0o666))
@@ -274,7 +276,8 @@ func (k *keeper) furnish() {
 	}
 }
 
-// byHand takes groups out of the cluster's care, restarts their applications as an administrator does, and gives them back.
+// byHand takes groups out of the cluster's control, restarts their applications as an administrator would, and hands
+// them back.
 func (k *keeper) byHand(names ...string) {
 	k.Helper()
 	for _, name := range names {

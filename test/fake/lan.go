@@ -1,4 +1,5 @@
-// Package fake holds stand-ins for what real agents stand on, for tests in fake time (testing/synctest).
+// Package fake provides fakes of the infrastructure that real agents depend on, for tests in fake time
+// (testing/synctest).
 package fake
 
 import (
@@ -14,18 +15,18 @@ import (
 	"time"
 )
 
-// Times that the LAN's streams take from a kernel set as package peer sets it.
+// The LAN's streams use the timings of a kernel that is configured as package peer configures it.
 const (
-	userTimeout   = time.Second     // TCP_USER_TIMEOUT: sent bytes stay unacknowledged for so long, then the end is dead
-	keepAliveTime = 4 * time.Second // an end whose other end died silently learns of it by then
+	userTimeout   = time.Second     // TCP_USER_TIMEOUT: an end is dead once sent bytes stay unacknowledged this long
+	keepAliveTime = 4 * time.Second // an end notices its peer's silent death within this time
 	streamWindow  = 4 << 20         // bytes that may wait to be read before a writer blocks
 	packetQueue   = 1024            // packets that may wait to be read before more are dropped
 	listenBacklog = 128
 )
 
-// A LAN is one or more networks between hosts, in memory. Streams keep what is sent over a cut and deliver it after the heal,
-// unless it came too late, as TCP does; packets sent over a cut are lost. It works in and outside of synctest bubbles; all that
-// uses it must be in the same bubble. Its methods may be called by any goroutine.
+// A LAN is one or more in-memory networks between hosts. Like TCP, streams buffer data during a cut and deliver it
+// after the heal, unless that comes too late. Packets sent during a cut are lost. A LAN works inside and outside
+// synctest bubbles, but all its users must be in the same bubble. It is safe for concurrent use.
 type LAN struct {
 	mu       sync.Mutex
 	networks []string
@@ -45,7 +46,7 @@ type LAN struct {
 // A path leads from one host to another over one network.
 type path struct{ from, to, network string }
 
-// NewLAN makes networks without hosts. Without names there is one network, "net1".
+// NewLAN returns networks without hosts. If no names are given, there is one network, "net1".
 func NewLAN(networks ...string) *LAN {
 	if len(networks) == 0 {
 		networks = []string{"net1"}
@@ -65,7 +66,7 @@ type Host struct {
 	off       bool
 }
 
-// Host returns the named host, which it makes at the first call. The k-th host has the address 10.<n>.0.<k> on the n-th
+// Host returns the named host, creating it on the first call. The k-th host has the address 10.<n>.0.<k> on the n-th
 // network.
 func (l *LAN) Host(name string) *Host {
 	l.mu.Lock()
@@ -84,12 +85,12 @@ func (l *LAN) Host(name string) *Host {
 	return h
 }
 
-// Address is host:port of the host on a network.
+// Address returns the host's host:port on a network.
 func (h *Host) Address(network string, port int) string {
 	return net.JoinHostPort(h.ips[network], strconv.Itoa(port))
 }
 
-// Addresses are the host's addresses on all networks, in their order, with the port.
+// Addresses returns the host's addresses on all networks, in order, with the port.
 func (h *Host) Addresses(port int) []string {
 	var out []string
 	for _, n := range h.lan.networks {
@@ -98,32 +99,33 @@ func (h *Host) Addresses(port int) []string {
 	return out
 }
 
-// Cut silently cuts two hosts from each other, both ways, on the given networks or on all.
+// Cut silently cuts two hosts off from each other in both directions, on the given networks or on all.
 func (l *LAN) Cut(a, b string, networks ...string) {
 	l.set(true, networks, path{from: a, to: b}, path{from: b, to: a})
 }
 
-// CutOneWay silently loses all that from sends to to.
+// CutOneWay silently drops all traffic in one direction between two hosts.
 func (l *LAN) CutOneWay(from, to string, networks ...string) {
 	l.set(true, networks, path{from: from, to: to})
 }
 
-// LoseLarge silently loses all larger messages to and from a host, as a switch does whose port has too small an MTU. A message is what is
-// written to a stream at once, or a packet. What comes after it on a stream waits for it, as behind a segment that TCP sends again and again.
+// LoseLarge silently drops all messages larger than size to and from a host, like a switch port whose MTU is too small.
+// A message is a packet, or a single write to a stream. Later data on a stream waits behind it, as behind a segment
+// that TCP keeps retransmitting.
 func (l *LAN) LoseLarge(name string, size int) {
 	l.mu.Lock()
 	l.holes[name] = size
 	l.mu.Unlock()
 }
 
-// Isolate cuts a host from all others that exist.
+// Isolate cuts a host off from all other existing hosts.
 func (l *LAN) Isolate(name string, networks ...string) {
 	for _, other := range l.others(name) {
 		l.Cut(name, other, networks...)
 	}
 }
 
-// Heal ends all cuts, or those of the named hosts.
+// Heal removes all cuts, or those of the named hosts.
 func (l *LAN) Heal(names ...string) {
 	if len(names) == 0 {
 		l.mu.Lock()
@@ -174,7 +176,7 @@ func (l *LAN) set(cut bool, networks []string, paths ...path) {
 	l.repath()
 }
 
-// repath tells streams and dialling callers that paths have changed.
+// repath notifies streams and dialling callers that paths have changed.
 func (l *LAN) repath() {
 	l.mu.Lock()
 	close(l.changed)
@@ -189,8 +191,8 @@ func (l *LAN) repath() {
 	}
 }
 
-// PowerOff takes a host away as a power failure does: nothing more leaves it or reaches it, its sockets are gone, and nobody
-// is told. What runs on it gets errors from then on.
+// PowerOff simulates a power failure: nothing leaves or reaches the host any more, its sockets are gone, and its peers
+// are not notified. Code that runs on it gets errors from then on.
 func (h *Host) PowerOff() {
 	h.lan.mu.Lock()
 	h.off = true
@@ -201,7 +203,8 @@ func (h *Host) PowerOff() {
 	h.lan.repath()
 }
 
-// PowerOn brings the host back, without sockets. What others still send over a connection of before is answered by a reset.
+// PowerOn brings the host back, without sockets. Data that peers still send over an old connection is answered with a
+// reset.
 func (h *Host) PowerOn() {
 	h.lan.mu.Lock()
 	h.off = false
@@ -253,34 +256,34 @@ func (l *LAN) Open(a, b string) bool {
 	return false
 }
 
-// SetLoss makes packets (not streams) get lost at random, with the given probability.
+// SetLoss drops packets (not streams) at random, with the given probability.
 func (l *LAN) SetLoss(rate float64, seed uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.loss, l.rng = rate, rand.New(rand.NewPCG(seed, seed))
 }
 
-// SetDelay sets the time from sending to receiving; the default is none.
+// SetDelay sets the latency from sending to receiving. The default is none.
 func (l *LAN) SetDelay(d time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.delay = d
 }
 
-// Packets counts those sent, and those of them that were lost by cuts, loss or a full queue.
+// Packets returns how many packets were sent, and how many of them were lost to cuts, random loss or a full queue.
 func (l *LAN) Packets() (sent, lost int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.sent, l.lost
 }
 
-// open reports whether what from sends reaches to. It is called with the lock.
+// open reports whether the path carries traffic. The lock must be held.
 func (l *LAN) open(p path) bool {
 	from, to := l.hosts[p.from], l.hosts[p.to]
 	return !l.cuts[p] && (from == nil || !from.off) && (to == nil || !to.off)
 }
 
-// fits reports whether a message of that size passes. It is called with the lock.
+// fits reports whether a message of that size passes. The lock must be held.
 func (l *LAN) fits(p path, size int) bool {
 	for _, name := range []string{p.from, p.to} {
 		if most, ok := l.holes[name]; ok && size > most && p.from != p.to {
@@ -290,7 +293,7 @@ func (l *LAN) fits(p path, size int) bool {
 	return true
 }
 
-// find resolves an address. It is called with the lock.
+// find resolves an address. The lock must be held.
 func (l *LAN) find(address string) (h *Host, network, port string, err error) {
 	ip, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -308,7 +311,7 @@ func (l *LAN) find(address string) (h *Host, network, port string, err error) {
 	return h, network, port, nil
 }
 
-// local completes an address to listen on. An empty host means all networks. It is called with the lock.
+// local completes an address to listen on. An empty host means all networks. The lock must be held.
 func (h *Host) local(address string) (string, error) {
 	ip, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -327,7 +330,7 @@ func (h *Host) local(address string) (string, error) {
 	return net.JoinHostPort(ip, port), nil
 }
 
-// addr is the net.Addr of an address; a wildcard shows the first network's.
+// addr returns the net.Addr for an address. A wildcard becomes the address on the first network.
 func (h *Host) addr(address string) *net.TCPAddr {
 	ip, port, _ := net.SplitHostPort(address)
 	if ip == "" {
@@ -353,8 +356,8 @@ func (h *Host) Listen(address string) (net.Listener, error) {
 	return ln, nil
 }
 
-// Dial connects to host:port over the network of that address. Over a cut it waits for the context's end, and sees a heal only
-// at its next SYN, as a kernel does (1, 3, 7, ... seconds after the first).
+// Dial connects to host:port over the network of that address. During a cut it waits until the context is done. Like a
+// kernel, it notices a heal only at its next SYN (1, 3, 7, ... seconds after the first).
 func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	for pause := time.Second; ; pause *= 2 {
 		c, err := h.dialOnce(address)
@@ -371,7 +374,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-// dialOnce sends one SYN; nil, nil means that nothing came back.
+// dialOnce sends one SYN. It returns nil, nil if there was no reply.
 func (h *Host) dialOnce(address string) (net.Conn, error) {
 	l := h.lan
 	l.mu.Lock()

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// vanish ends the writer's end of a stream with its machine.
+// vanish removes the writer's end of a stream when its machine dies.
 func (h *half) vanish() {
 	h.mu.Lock()
 	kept := h.chunks[:0]
-	for _, c := range h.chunks { // what is on the wire arrives; what was held by a cut is lost
+	for _, c := range h.chunks { // data on the wire arrives, but data held by a cut is lost
 		if !c.at.IsZero() {
 			kept = append(kept, c)
 		}
@@ -71,12 +71,12 @@ type half struct {
 	back *half
 
 	mu      sync.Mutex
-	chunks  []chunk // on the way, or waiting to be read
+	chunks  []chunk // in flight, or waiting to be read
 	size    int
-	unacked *time.Timer // runs while something sent has not been acknowledged
+	unacked *time.Timer // runs while sent data is unacknowledged
 	fin     bool        // the writer has closed
 	finAt   time.Time
-	gone    bool  // the reader has closed: what arrives is answered by a reset
+	gone    bool  // the reader has closed, so new data is answered with a reset
 	err     error // the writer's end is dead
 	readErr error // the reader's end is dead
 	wake    chan struct{}
@@ -87,14 +87,14 @@ type chunk struct {
 	at   time.Time // when it arrives; zero while it is held by a cut
 }
 
-// newHalf is called with the LAN's lock.
+// newHalf must be called with the LAN's lock held.
 func (l *LAN) newHalf(from, to, network string) *half {
 	h := &half{lan: l, path: path{from, to, network}, wake: make(chan struct{})}
 	l.streams[h] = struct{}{}
 	return h
 }
 
-// passes reports whether the way is open, and the way back; and the delay.
+// passes reports whether the path is open in each direction, and returns the delay.
 func (h *half) passes() (there, back bool, delay time.Duration) {
 	h.lan.mu.Lock()
 	defer h.lan.mu.Unlock()
@@ -111,13 +111,13 @@ func (h *half) fits(size int) bool {
 	return h.lan.fits(h.path, size)
 }
 
-// signal is called with the lock.
+// signal must be called with the lock held.
 func (h *half) signal() {
 	close(h.wake)
 	h.wake = make(chan struct{})
 }
 
-// repath delivers what was held, if the way is open again.
+// repath delivers the held data if the path is open again.
 func (h *half) repath() {
 	there, back, delay := h.passes()
 	h.mu.Lock()
@@ -185,7 +185,7 @@ func (h *half) write(b []byte, deadline *deadline) (int, error) {
 	}
 }
 
-// kill ends the writer's side, both directions; the other side learns of it by keep-alive.
+// kill breaks the writer's side in both directions. The other side finds out through keep-alive.
 func (h *half) kill(err error) {
 	h.end(func() { h.err = err })
 	h.back.end(func() { h.back.readErr = err })
@@ -335,7 +335,7 @@ func (s *stream) SetDeadline(t time.Time) error {
 	return nil
 }
 
-// A deadline is a moment that may be moved while somebody waits for it.
+// A deadline is a point in time that can be moved while a caller waits for it.
 type deadline struct {
 	mu    sync.Mutex
 	timer *time.Timer
@@ -369,8 +369,9 @@ func (d *deadline) set(t time.Time) {
 	close(done)
 }
 
-// wait returns a channel that is closed at the deadline. A waiter of a deadline that is moved later sees the new one only at
-// its next wait, which is enough for callers that set deadlines before they read or write, or to end a read at once.
+// wait returns a channel that is closed at the deadline. If the deadline is moved later, a waiter sees the new one only
+// at its next wait. That is enough for callers that set deadlines before they read or write, or that set one to abort a
+// read at once.
 func (d *deadline) wait() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()

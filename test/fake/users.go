@@ -13,19 +13,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Users plays the commands of Linux that change users, on the files etc/passwd, etc/group and etc/shadow below Dir. It takes what the
-// product says to them, and fails by anything else.
+// Users emulates the Linux commands that manage users, on the files etc/passwd, etc/group and etc/shadow below Dir. It
+// accepts the arguments that the product uses, and fails on anything else.
 type Users struct {
 	Dir string
 
 	mu    sync.Mutex
-	Calls []string          // the commands with their words
-	Fail  map[string]string // commands that fail, with what they say
-	// Directory is what the name service has beside the files: "passwd 1005" -> "bill".
+	Calls []string          // the commands with their arguments
+	Fail  map[string]string // commands that fail, with their messages
+	// Directory holds the name service's entries besides the files: "passwd 1005" -> "bill".
 	Directory map[string]string
 }
 
-// NewUsers makes the files, with a user root and a group of that name, and the names of the commands below Dir/bin.
+// NewUsers creates the files, with a user root and a group of that name, and the command names below Dir/bin.
 func NewUsers(dir string) (*Users, error) {
 	u := &Users{Dir: dir, Fail: map[string]string{}, Directory: map[string]string{}}
 	for name, text := range map[string]string{"etc/passwd": "root:x:0:0:root:/root:/bin/sh\n", "etc/group": "root:x:0:\nstaff:x:50:\n", "etc/shadow": "root:*:19000:0:99999:7:::\n",
@@ -38,13 +38,13 @@ func NewUsers(dir string) (*Users, error) {
 	return u, nil
 }
 
-// Text is one of the files.
+// Text returns the content of one of the files.
 func (u *Users) Text(name string) string {
 	b, _ := os.ReadFile(filepath.Join(u.Dir, "etc", name))
 	return string(b)
 }
 
-// rows reads a file and writes what change makes of it.
+// rows reads a file, applies change, and writes the result.
 func (u *Users) rows(name string, change func(rows [][]string) [][]string) {
 	var rows [][]string
 	for l := range strings.Lines(u.Text(name)) {
@@ -153,7 +153,7 @@ func (u *Users) play(name, who string, flags map[string]string) {
 	}
 }
 
-// join puts the user into these groups, and out of all others.
+// join adds the user to these groups, and removes the user from all others.
 func (u *Users) join(who, groups string) {
 	u.rows("group", func(rows [][]string) [][]string {
 		for _, r := range rows {

@@ -8,14 +8,15 @@ import (
 	"time"
 )
 
-// Volume is a repository volume in memory, as hosts see one: a slot per host, written by that host alone, with the ballot of its
-// newest claim and the one it has published; and an area of records per ballot. A claim takes a ballot above all seen, reads the
-// slots, copies the area of the highest published ballot, reads the slots again, publishes, and reads again.
+// Volume is an in-memory repository volume, as hosts see one. Each host has a slot that only it writes, with the ballot
+// of its newest claim and the ballot that it has published. Each ballot has an area of records. A claim takes a ballot
+// above all seen, reads the slots, copies the area of the highest published ballot, reads the slots again, publishes,
+// and reads again.
 //
-// Slots are read one at a time, so that anything may happen between two of them. Methods may be called by any goroutine.
+// Slots are read one at a time, so that anything may happen between two of them. A Volume is safe for concurrent use.
 type Volume struct {
-	// Delay is how long a write and a read of all slots take; Trust, for tests that show what it costs, leaves the re-read out
-	// of Append and Check. Both are set before the volume is used.
+	// Delay is how long a write, or a read of all slots, takes. Trust skips the re-read in Append and Check, for tests
+	// that show the consequences. Set both before the volume is used.
 	Delay time.Duration
 	Trust bool
 
@@ -33,26 +34,26 @@ type volumeSlot struct {
 	beat              time.Time
 }
 
-// ErrBallot says that another claim has a higher ballot.
+// ErrBallot means that another claim has a higher ballot.
 var ErrBallot = errors.New("another host has claimed the volume")
 
-// ErrVolumeGone says that the host does not see the volume.
+// ErrVolumeGone means that the host cannot see the volume.
 var ErrVolumeGone = errors.New("the volume cannot be read")
 
-// NewVolume makes a volume that nobody has used.
+// NewVolume returns an unused volume.
 func NewVolume() *Volume {
 	return &Volume{slots: map[string]*volumeSlot{}, areas: map[int][][]byte{}, gone: map[string]bool{}}
 }
 
-// SetHook has f called, without a lock, at the steps of a host's access: "write" before a write, "written" after it and before
-// the re-read, "read" before each read of the slots.
+// SetHook registers f to be called, without a lock, at each step of a host's access: "write" before a write, "written"
+// after it and before the re-read, and "read" before each read of the slots.
 func (v *Volume) SetHook(f func(host, phase string)) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.hook = f
 }
 
-// SetGone takes the volume from a host's sight, or gives it back.
+// SetGone hides the volume from a host, or makes it visible again.
 func (v *Volume) SetGone(host string, gone bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -89,7 +90,8 @@ func (v *Volume) hosts() []string {
 	return out
 }
 
-// read looks at all slots, one by one: ErrBallot if one is above the ballot, else the highest published one.
+// read reads all slots one by one. It returns ErrBallot if any is above the ballot, and otherwise the highest published
+// ballot.
 func (v *Volume) read(host string, ballot int) (published int, err error) {
 	v.at(host, "read")
 	v.mu.Lock()
@@ -126,7 +128,7 @@ func (v *Volume) write(host string, change func()) error {
 	return nil
 }
 
-// Claim makes the host the one whose appends count.
+// Claim makes the host the only one whose appends count.
 func (v *Volume) Claim(host string) (*VolumeStore, error) {
 	s := &VolumeStore{v: v, host: host}
 	if err := s.claim(nil); err != nil {
@@ -135,7 +137,8 @@ func (v *Volume) Claim(host string) (*VolumeStore, error) {
 	return s, nil
 }
 
-// Holder is the host of the highest published ballot, whether it has given its claim up, and when it last beat.
+// Holder returns the host of the highest published ballot, whether it has released its claim, and the time of its last
+// heartbeat.
 func (v *Volume) Holder() (host string, released bool, beat time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -154,12 +157,12 @@ type VolumeStore struct {
 	host   string
 	ballot int
 
-	mu      sync.Mutex // over the queue of those who wait for a read
+	mu      sync.Mutex // guards the queue of callers waiting for a read
 	waiting []chan error
 	reading bool
 }
 
-// claim takes a new ballot. records, if not nil, replace what would be copied.
+// claim takes a new ballot. If records is not nil, it replaces the records that would be copied.
 func (s *VolumeStore) claim(records [][]byte) error {
 	v := s.v
 	highest := 0
@@ -174,7 +177,7 @@ func (s *VolumeStore) claim(records [][]byte) error {
 			v.slots[s.host] = &volumeSlot{}
 		}
 		ballot = highest + 1
-		for h := range v.slots { // unique: another host may have taken the same one at the same time
+		for h := range v.slots { // make it unique, because another host may take the same one concurrently
 			if h != s.host && v.slots[h].ballot == ballot {
 				ballot++
 			}
@@ -190,7 +193,7 @@ func (s *VolumeStore) claim(records [][]byte) error {
 		return err
 	}
 	if records != nil && published != s.ballot {
-		// Who has claimed and published since, has appended what these records do not hold.
+		// A host that has claimed and published since then has appended records that these do not include.
 		return fmt.Errorf("%w, with ballot %d, and given it up to ours", ErrBallot, published)
 	}
 	if err := v.write(s.host, func() {
@@ -217,7 +220,7 @@ func (s *VolumeStore) claim(records [][]byte) error {
 	return nil
 }
 
-// Records is the area of this claim.
+// Records returns the area of this claim.
 func (s *VolumeStore) Records() ([][]byte, error) {
 	s.v.mu.Lock()
 	defer s.v.mu.Unlock()
@@ -245,7 +248,7 @@ func (s *VolumeStore) reread() error {
 	return err
 }
 
-// Check re-reads. One read serves all who waited when it began.
+// Check re-reads the slots. One read serves all callers that were waiting when it started.
 func (s *VolumeStore) Check() error {
 	end := make(chan error, 1)
 	s.mu.Lock()
@@ -275,7 +278,7 @@ func (s *VolumeStore) serve() {
 	}
 }
 
-// Compact claims anew with just these records.
+// Compact claims again with just these records.
 func (s *VolumeStore) Compact(records [][]byte) error {
 	if records == nil {
 		records = [][]byte{}
@@ -288,7 +291,7 @@ func (s *VolumeStore) Beat() error {
 	return s.v.write(s.host, func() { s.v.slots[s.host].beat = time.Now() })
 }
 
-// Close gives the claim up.
+// Close releases the claim.
 func (s *VolumeStore) Close() error {
 	return s.v.write(s.host, func() {
 		if slot := s.v.slots[s.host]; slot.published == s.ballot {

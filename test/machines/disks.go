@@ -12,14 +12,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// DiskPath is the name of a shared disk on the machines.
+// DiskPath returns the path of a shared disk on the machines.
 func DiskPath(disk string) string { return "/dev/disk/by-id/wwn-" + disk }
 
-// Image is the file on the host that holds a shared disk.
+// Image returns the file on the host that holds a shared disk.
 func (r *Room) Image(disk string) string { return filepath.Join(r.dir, disk+".img") }
 
-// Device is the machine's own loop device for a shared disk. So each machine has its own cache, as on a storage network, and the
-// common kernel does not keep two of them from mounting the disk.
+// Device returns the machine's own loop device for a shared disk. That gives each machine its own cache, as on a SAN,
+// and keeps the shared kernel from stopping two machines mounting the disk.
 func (m *Machine) Device(disk string) string { return m.devices[disk] }
 
 func makeImage(path string, size int64) error {
@@ -39,14 +39,14 @@ func (r *Room) attach(image string) (string, error) {
 	return device, nil
 }
 
-// attachDisks gives the machine its devices, which it keeps over all boots.
+// attachDisks gives the machine its devices, which it keeps across boots.
 func (m *Machine) attachDisks() (err error) {
 	m.StateType = "ext4"
 	if _, err := exec.LookPath("mkfs.xfs"); err == nil && m.Index%2 == 1 {
 		m.StateType = "xfs"
 	}
 	image := filepath.Join(m.Dir, "disk")
-	if err := makeImage(image, 320<<20); err != nil { // the smallest that mkfs.xfs takes is 300 MiB
+	if err := makeImage(image, 320<<20); err != nil { // mkfs.xfs needs at least 300 MiB
 		return err
 	}
 	if err := run("mkfs."+m.StateType, "-q", image); err != nil {
@@ -71,7 +71,7 @@ func (m *Machine) openMounts(pid int) []*os.File {
 		shared[strings.TrimSpace(string(number))] = true
 	}
 	var open []*os.File
-	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", pid)) // a machine that has ended has none
+	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", pid)) // a stopped machine has none
 	for line := range strings.Lines(string(table)) {
 		fields := strings.Fields(line)
 		if len(fields) < 5 || !shared[fields[2]] {
@@ -81,7 +81,7 @@ func (m *Machine) openMounts(pid int) []*os.File {
 		if err != nil {
 			continue
 		}
-		// If it was unmounted meanwhile, the path has led to another file system, which must be left alone.
+		// If it was unmounted meanwhile, the path now leads to another file system, which must be left alone.
 		var s unix.Stat_t
 		if unix.Fstat(int(f.Fd()), &s) != nil || !shared[fmt.Sprintf("%d:%d", unix.Major(s.Dev), unix.Minor(s.Dev))] {
 			f.Close()
@@ -92,9 +92,9 @@ func (m *Machine) openMounts(pid int) []*os.File {
 	return open
 }
 
-// dropWrites shuts a file system down without a flush of its log, so that nothing more reaches the disk.
+// dropWrites shuts a file system down without flushing its log, so that nothing more reaches the disk.
 func dropWrites(f *os.File) {
 	// FS_IOC_SHUTDOWN is _IOR('X', 125, __u32). The bits of _IOR differ between processors, so they are taken from a known request.
 	const shutdown, noLogFlush = unix.FS_IOC_GETFLAGS&0xe0000000 | 4<<16 | 'X'<<8 | 125, 2
-	_ = unix.IoctlSetPointerInt(int(f.Fd()), shutdown, noLogFlush) // a file system that lacks it is unmounted in order
+	_ = unix.IoctlSetPointerInt(int(f.Fd()), shutdown, noLogFlush) // a file system without this ioctl is unmounted cleanly
 }

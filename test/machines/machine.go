@@ -21,7 +21,7 @@ import (
 //go:embed boot.sh
 var bootScript string
 
-// A Cable is the state of a machine's connection to the switch. It lasts over boots.
+// A Cable is the state of a machine's connection to the switch. It persists across boots.
 type Cable string
 
 // The values are arguments of "ip link set".
@@ -51,10 +51,10 @@ type Machine struct {
 	resets int
 }
 
-// A life lasts from one boot to the end of the machine's first process.
+// A life lasts from one boot until the machine's first process exits.
 type life struct {
 	cmd    *exec.Cmd
-	port   string // of the switch
+	port   string // on the switch
 	gone   chan struct{}
 	killed bool
 }
@@ -100,7 +100,7 @@ func (r *Room) newMachine(index int) (*Machine, error) {
 
 func (m *Machine) cgroup() string { return fmt.Sprintf("holdfast-test-%d-%s", m.room.Hub(), m.Name) }
 
-// Address is the machine's own address.
+// Address returns the machine's own address.
 func (m *Machine) Address() string { return fmt.Sprintf("%s.%d", m.room.options.Subnet, m.Index) }
 
 // Start switches the machine on. It does not wait for the boot; see Booted.
@@ -112,7 +112,7 @@ func (m *Machine) Start() error {
 		return fmt.Errorf("%s is on already", m.Name)
 	}
 	if m.life != nil {
-		_ = ip(m.room.Hub(), "link delete "+m.life.port) // the kernel removes it too, but in its own time
+		_ = ip(m.room.Hub(), "link delete "+m.life.port) // the kernel removes it too, but only later
 	}
 	console, err := os.OpenFile(filepath.Join(m.Dir, "console"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -160,7 +160,7 @@ func (m *Machine) firstProcess() *exec.Cmd {
 	return cmd
 }
 
-// Booted returns nil when systemd has started what it wants to, and otherwise says where the boot stands.
+// Booted returns nil once systemd has finished starting, and otherwise describes the boot's progress.
 func (m *Machine) Booted(ctx context.Context) error {
 	out, _ := m.Run(ctx, "systemctl", "is-system-running")
 	state := strings.TrimSpace(out)
@@ -172,7 +172,7 @@ func (m *Machine) Booted(ctx context.Context) error {
 	return fmt.Errorf("%s has not booted: %s\n%s%s", m.Name, state, console, jobs)
 }
 
-// Init is the host's process ID of the machine's first process, or 0 if the machine is off.
+// Init returns the host's process ID of the machine's first process, or 0 if the machine is off.
 func (m *Machine) Init() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -188,21 +188,22 @@ func (m *Machine) current() *life {
 	return m.life
 }
 
-// Gone is closed when the machine has ended after its latest Start.
+// Gone returns a channel that is closed when the machine has stopped after its latest Start.
 func (m *Machine) Gone() <-chan struct{} { return m.current().gone }
 
-// Ended waits for the machine's end and returns the signal that has ended its first process. The kernel turns a reboot in a PID
-// namespace into SIGHUP, and a power-off into SIGINT.
+// Ended waits for the machine to stop, and returns the signal that killed its first process. The kernel turns a reboot
+// in a PID namespace into SIGHUP, and a power-off into SIGINT.
 func (m *Machine) Ended() syscall.Signal {
 	l := m.current()
 	<-l.gone
 	return l.cmd.ProcessState.Sys().(syscall.WaitStatus).Signal()
 }
 
-// Off pulls the plug: no packet leaves any more, all processes end, and what the shared disks have not got yet is lost.
+// Off pulls the plug: no more packets leave, all processes die, and writes that have not reached the shared disks are
+// lost.
 func (m *Machine) Off() { m.kill(false) }
 
-// reset is what the watchdog and the deadman do to a machine. It stays off until the next Start.
+// reset resets the machine on behalf of the watchdog or the deadman. It stays off until the next Start.
 func (m *Machine) reset() { m.kill(true) }
 
 func (m *Machine) kill(isReset bool) {
@@ -213,7 +214,7 @@ func (m *Machine) kill(isReset bool) {
 			m.resets++
 		}
 		// The link stays up until the processes are dead, or they would report its loss on a shared disk.
-		_ = ip(m.room.Hub(), "link set "+l.port+" nomaster") // the port is gone if the machine has just ended by itself
+		_ = ip(m.room.Hub(), "link set "+l.port+" nomaster") // the port is gone if the machine has just stopped by itself
 		mounts := m.openMounts(l.cmd.Process.Pid)
 		_ = l.cmd.Process.Kill()
 		for _, f := range mounts {
@@ -228,7 +229,7 @@ func (m *Machine) kill(isReset bool) {
 	}
 }
 
-// Resets counts how often the watchdog or the deadman has ended the machine.
+// Resets returns how many times the watchdog or the deadman has reset the machine.
 func (m *Machine) Resets() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -246,10 +247,10 @@ func (m *Machine) SetCable(c Cable) error {
 	return ip(m.room.Hub(), fmt.Sprintf("link set %s %s", m.life.port, c))
 }
 
-// Run runs a command on the machine, as root who has logged in, and returns all that it has printed.
+// Run runs a command on the machine as a logged-in root user, and returns all its output.
 func (m *Machine) Run(ctx context.Context, args ...string) (string, error) {
-	// A command must never see the host's files. It would before the first process has changed its root and become systemd; and with
-	// "nsenter -a", which skips the namespaces that a dying process has left.
+	// A command must never see the host's files. It would see them before the first process has changed its root and
+	// become systemd, and also with "nsenter -a", which skips the namespaces that a dying process has left.
 	pid := strconv.Itoa(m.Init())
 	if name, _ := os.ReadFile("/proc/" + pid + "/comm"); string(name) != "systemd\n" {
 		return "", fmt.Errorf("%s does not run", m.Name)

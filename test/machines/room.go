@@ -19,13 +19,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SharedDir is where the machines see Room.Shared, as they would by NFS or a cluster file system, locks included.
+// SharedDir is where the machines see Room.Shared, as they would through NFS or a cluster file system, including locks.
 const SharedDir = "/mnt/shared"
 
 // Options describe a Room.
 type Options struct {
 	Machines int
-	Subnet   string // the first three numbers of the addresses. Machine N has .N, the client .254
+	Subnet   string // the first three octets of the addresses. Machine N has .N, the client .254
 	// Isolated machines have their own /dev and /root, cannot change the host's kernel settings, and start none of its services.
 	Isolated bool
 	// Disks are the shared disks of isolated machines, with their sizes in bytes. See DiskPath.
@@ -36,7 +36,7 @@ type Options struct {
 type Room struct {
 	Machines []*Machine
 	Shared   string // the directory that the machines see as SharedDir
-	Layer    string // what is put here before the first boot appears in the root file system of every machine
+	Layer    string // files put here before the first boot appear in every machine's root file system
 
 	options Options
 	dir     string
@@ -44,7 +44,7 @@ type Room struct {
 	undo    []func() error
 }
 
-// Unavailable says why this host cannot run machines, or returns nil.
+// Unavailable returns the reason why this host cannot run machines, or nil if it can.
 func Unavailable() error {
 	if os.Getuid() != 0 {
 		return errors.New("machines with a systemd of their own need root")
@@ -55,7 +55,7 @@ func Unavailable() error {
 	return nil
 }
 
-// New makes a room. Its machines are off.
+// New creates a room. Its machines are off.
 func New(o Options) (*Room, error) {
 	r := &Room{options: o}
 	for _, step := range []func() error{r.makeDirectory, r.makeSwitch, r.makeDisks, r.makeMachines} {
@@ -78,7 +78,7 @@ func (r *Room) Close() error {
 
 func (r *Room) onClose(undo func() error) { r.undo = append(r.undo, undo) }
 
-// makeDirectory puts the room into memory: overlayfs wants its other layers outside the root file system.
+// makeDirectory puts the room in memory, because overlayfs needs its other layers outside the root file system.
 func (r *Room) makeDirectory() error {
 	dir, err := os.MkdirTemp("", "machines")
 	if err != nil {
@@ -133,7 +133,7 @@ func (r *Room) makeMachines() error {
 	return nil
 }
 
-// Hub is a process in the network namespace of the switch and the client.
+// Hub returns a process in the network namespace of the switch and the client.
 func (r *Room) Hub() int { return r.hub.Process.Pid }
 
 // Dial connects the client to ADDRESS:PORT in the machines' network.
@@ -154,7 +154,7 @@ func (r *Room) Dial(address string, timeout time.Duration) (net.Conn, error) {
 		return nil, err
 	}
 	defer func() {
-		// The thread cannot be thrown away instead: machines that it has started would die with it.
+		// The thread cannot be discarded instead, because the machines that it has started would die with it.
 		if err := unix.Setns(int(home.Fd()), unix.CLONE_NEWNET); err != nil {
 			panic(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
 )
 
-// A labWatchdog is the stand-in for a machine's watchdog, which the deadman's backend "lab" talks to.
+// A labWatchdog simulates a machine's watchdog. The deadman's backend "lab" talks to it.
 type labWatchdog struct {
 	reset func()
 
@@ -32,7 +32,7 @@ func (w *labWatchdog) serve(l net.Listener) {
 			var frame [watchdog.LabFrame]byte
 			for {
 				if _, err := io.ReadFull(c, frame[:]); err != nil {
-					return // the timer runs on
+					return // the timer keeps running
 				}
 				if w.handle(frame[:]) {
 					_, _ = c.Write(frame[:])
@@ -42,7 +42,7 @@ func (w *labWatchdog) serve(l net.Listener) {
 	}
 }
 
-// handle obeys a frame, and reports whether it has turned it into an answer.
+// handle executes a frame, and reports whether it has turned the frame into an answer.
 func (w *labWatchdog) handle(frame []byte) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -78,7 +78,7 @@ func (w *labWatchdog) stop() {
 	}
 }
 
-// Disarm is what switching the machine off does to its watchdog.
+// Disarm stops the machine's watchdog, as switching the machine off does.
 func (m *Machine) Disarm() {
 	m.watchdog.mu.Lock()
 	defer m.watchdog.mu.Unlock()

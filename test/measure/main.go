@@ -1,5 +1,5 @@
-// Command measure runs the benchmarks whose figures stand in docs/measurements.md, and prints them as the table that is pasted there. What the
-// benchmarks print themselves goes to standard error.
+// Command measure runs the benchmarks behind docs/measurements.md, and prints their figures as the table to paste
+// there. The benchmarks' own output goes to standard error.
 package main
 
 import (
@@ -20,14 +20,15 @@ import (
 	"time"
 )
 
-// A suite is one call of go test. A figure of many runs needs -runs of them; others take their time in one.
+// A suite is one invocation of go test. Some figures need -runs runs, and others come from a single long run.
 type suite struct {
 	pkg, bench string
 	once       bool
-	atOnce     []string // cases that mostly wait, and so run side by side
+	atOnce     []string // cases that mostly wait, and so run in parallel
 }
 
-// usual takes about twenty minutes with five runs of each. What costs a quiet machine most precision comes first.
+// usual takes about twenty minutes with five runs of each. The benchmarks whose precision depends most on a quiet
+// machine come first.
 var usual = []suite{
 	{pkg: "./test/e2e", bench: "^BenchmarkIdle$"},
 	{pkg: "./test/e2e", bench: "^Benchmark(Crash|TwoNodesCrash|Hang|PlannedMove|ApplicationKilled|ColdStart)$|^BenchmarkSilentIsolation$/^fast$"},
@@ -36,11 +37,11 @@ var usual = []suite{
 	bears,
 }
 
-// bears makes the second table.
+// bears produces the second table.
 var bears = suite{pkg: "./test/e2e", bench: "^BenchmarkBears$", atOnce: []string{"pause", "cut", "blackout,fence", "blackout,two",
 	"disks,three", "disks,two", "disk,", "migration"}}
 
-// A row is what one metric of a benchmark is called in the table. The spread of a time is one row.
+// A row gives the table's label for one metric of a benchmark. The spread of a time takes one row.
 type row struct{ bench, unit, what string }
 
 const seconds, survived = "s-median", "survived"
@@ -141,12 +142,12 @@ func (s suite) run(runs int) ([]string, error) {
 		var wg sync.WaitGroup
 		for i, name := range s.atOnce {
 			wg.Go(func() { tables[i], errs[i] = suite{pkg: s.pkg, bench: s.bench + "/^" + name}.run(runs) })
-			time.Sleep(10 * time.Second) // building and starting a lab would disturb those that start beside it
+			time.Sleep(10 * time.Second) // building and starting a lab would disturb others that start at the same time
 		}
 		wg.Wait()
 		return slices.Concat(tables...), errors.Join(errs...)
 	}
-	// -v, so that the name and the result of a benchmark stand in one line, whatever it prints itself.
+	// Use -v, so that a benchmark's name and result are on one line, whatever it prints itself.
 	cmd := exec.Command(cmp.Or(os.Getenv("GO"), "go"), "test", s.pkg, "-run", "XXX", "-bench", s.bench, "-benchtime", fmt.Sprintf("%dx", runs), "-timeout", "0", "-v")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
@@ -165,7 +166,7 @@ func (s suite) run(runs int) ([]string, error) {
 
 var result = regexp.MustCompile(`^Benchmark(\S+?)(?:-\d+)?\s+(\d+)\s+(.*)$`)
 
-// parse makes lines of the table of a benchmark's result.
+// parse turns a benchmark's result into lines of the table.
 func parse(line string) []string {
 	m := result.FindStringSubmatch(line)
 	if m == nil {
@@ -226,7 +227,7 @@ func duration(seconds float64) string {
 	return fmt.Sprintf("%.2f s", seconds)
 }
 
-// describe says on what machine the figures were taken.
+// describe describes the machine on which the figures were taken.
 func describe() string {
 	read := func(path, before, after string) string {
 		text, _ := os.ReadFile(path)

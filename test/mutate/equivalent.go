@@ -2,16 +2,16 @@ package main
 
 import "strings"
 
-// An equivalent mistake is none: the program does the same with it. It is counted as not noticed all the same, so that the score
-// stays a lower bound; the second score leaves it out, and it is printed with the reason.
+// An equivalent is a mutant that does not change the program's behaviour. It still counts as undetected, so that the
+// score stays a lower bound. The second score leaves it out, and it is printed with the reason.
 type equivalent struct {
-	file   string // the end of the path; empty: any
-	place  string // a part of the line, with what is replaced between « and »
-	with   string // what it is replaced with
+	file   string // a suffix of the path; empty matches any
+	place  string // part of the line, with the replaced text between « and »
+	with   string // the replacement
 	reason string
 }
 
-// equivalents were each found among the survivors of a sample, and read.
+// equivalents lists mutants that survived in a sample and were reviewed by hand.
 var equivalents = []equivalent{
 	{"", "[«2»][]int{", "3", "an empty list more is walked"},
 	{"scheduler/obstacle.go", "return -«1»", "2", "what is not in a set has a negative tier: it is compared with tiers from 0 up and with itself only"},
@@ -28,7 +28,7 @@ func (e equivalent) is(m Mutant) bool {
 	return strings.HasSuffix(m.File, e.file) && strings.Contains(m.Place, e.place) && m.With == e.with
 }
 
-// changesNothing says why a mistake is none; empty if it may be one.
+// changesNothing returns why a mutant is equivalent, or "" if it may be a real fault.
 func changesNothing(m Mutant) string {
 	for _, e := range equivalents {
 		if e.is(m) {

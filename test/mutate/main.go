@@ -29,18 +29,18 @@ import (
 	"time"
 )
 
-// stages are the tests that must notice, the cheap ones first.
+// stages returns the test stages that should detect a mutant, cheapest first.
 func stages(pkg string) [][]string {
 	return [][]string{{"./" + pkg}, {"./pkg/scenario", "-skip", "^TestFingerprint$"}, {"./test/sim", "-run", "^TestSim$", "-sim.steps=200000"},
 		{"./pkg/scenario", "-run", "^TestFingerprint$"}}
 }
 
-// What the stages are called; the last one says only that something changed.
+// stageNames names the stages. The last one shows only that something changed.
 var stageNames = [...]string{"its own tests", "pkg/scenario", "the seeded simulation", "the fingerprint"}
 
 const fingerprint = len(stageNames) - 1
 
-// hung is how long the tests of one mistake may take; undisturbed they take some seconds.
+// hung is the timeout for the tests of one mutant. They normally take a few seconds.
 const hung = 60 * time.Second
 
 func main() {
@@ -76,16 +76,16 @@ func main() {
 	os.Exit(status)
 }
 
-// score is what came of one package's sample.
+// score is the result of one package's sample.
 type score struct {
 	pkg              string
-	all              int                  // how many mistakes there are in all
-	by               [len(stageNames)]int // noticed by which stage
+	all              int                  // total number of mutants
+	by               [len(stageNames)]int // detected, by stage
 	hung, uncompiled int
 	survivors        []Mutant
 }
 
-// print says the score, and returns it in percent, without what only the fingerprint has noticed.
+// print prints the score and returns it in percent, excluding the mutants that only the fingerprint detected.
 func (s *score) print(w io.Writer) float64 {
 	noticed := 0
 	var who []string
@@ -117,13 +117,13 @@ func (s *score) print(w io.Writer) float64 {
 	return percent
 }
 
-// sample shuffles the mistakes by the seed.
+// sample shuffles the mutants using the seed.
 func sample(list []Mutant, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	r.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 }
 
-// run tries mistakes until n were counted or the time is over.
+// run tries mutants until n have been counted or the time is up.
 func run(ctx context.Context, pkg string, n, skip int, seed uint64, only string, jobs int, w io.Writer) (*score, error) {
 	pkg = strings.TrimPrefix(filepath.ToSlash(filepath.Clean(pkg)), "./")
 	list, err := Mutants(pkg)
@@ -138,7 +138,7 @@ func run(ctx context.Context, pkg string, n, skip int, seed uint64, only string,
 	}
 	list = slices.DeleteFunc(list, func(m Mutant) bool { return !match.MatchString(m.String()) })
 	list = list[min(skip, len(list)):]
-	for _, stage := range stages(pkg) { // a red test would notice everything
+	for _, stage := range stages(pkg) { // a test that already fails would detect every mutant
 		if v, out := test(ctx, "", stage); v != passed {
 			return nil, fmt.Errorf("the tests do not pass without any mistake: %s", tail(out))
 		}
@@ -178,7 +178,7 @@ func run(ctx context.Context, pkg string, n, skip int, seed uint64, only string,
 	return s, failure
 }
 
-// note books the verdict; false if the mistake does not count.
+// note records the verdict. It returns false if the mutant does not count.
 func (s *score) note(w io.Writer, m Mutant, by int, v verdict) bool {
 	switch {
 	case v == uncompiled:
@@ -205,7 +205,7 @@ func (s *score) note(w io.Writer, m Mutant, by int, v verdict) bool {
 	return true
 }
 
-// verdict is how the tests of one stage ended.
+// verdict is the outcome of one stage's tests.
 type verdict int
 
 const (
@@ -216,7 +216,7 @@ const (
 	cancelled
 )
 
-// try makes the mistake beside the tree, and says which stage noticed it, and how.
+// try applies the mutant outside the source tree, and returns which stage detected it, and how.
 func try(ctx context.Context, pkg string, m Mutant) (int, verdict, error) {
 	dir, err := os.MkdirTemp("", "mutate")
 	if err != nil {
@@ -255,7 +255,7 @@ func test(ctx context.Context, overlay string, stage []string) (verdict, []byte)
 	}
 	limited, stop := context.WithTimeout(ctx, 3*hung)
 	defer stop()
-	// A mistake may also be a loop that fills the memory: it ends at 8 GiB of addresses.
+	// A mutant may be a loop that fills the memory, so limit the address space to 8 GiB.
 	cmd := exec.CommandContext(limited, "sh", append([]string{"-c", `ulimit -v 8388608; exec go "$@"`, "go"}, append(args, stage...)...)...)
 	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()
@@ -272,10 +272,10 @@ func test(ctx context.Context, overlay string, stage []string) (verdict, []byte)
 	case strings.Contains(text, "FAIL"):
 		return failed, out
 	}
-	return cancelled, out // the go command itself did not work: nothing is known
+	return cancelled, out // the go command itself failed, so the result is unknown
 }
 
-// tail is the end of an output.
+// tail returns the end of an output.
 func tail(out []byte) string {
 	return string(out[max(0, len(out)-600):])
 }

@@ -20,11 +20,11 @@ type Mutant struct {
 	From, To int
 	With     string
 	Operator string // the kind of mistake
-	What     string // the mistake, for the reader
-	Place    string // its line of the file, with what is replaced between « and »
+	What     string // a readable description of the mistake
+	Place    string // its line, with the replaced text between « and »
 }
 
-// Apply makes the mistake in the file's text.
+// Apply applies the mutant to the file's text.
 func (m Mutant) Apply(src []byte) []byte {
 	return slices.Concat(src[:m.From], []byte(m.With), src[m.To:])
 }
@@ -36,7 +36,7 @@ func (m Mutant) String() string {
 // operators lists the kinds of mistakes that mutants finds.
 var operators = []string{"negated condition", "comparison", "logic", "arithmetic", "constant", "dropped statement", "early return", "returned value"}
 
-// Mutants lists every mistake that can be made in the package's files, in the order of the text. Tests are left as they are.
+// Mutants lists every mutant of the package's files, in source order. Test files are not mutated.
 func Mutants(dir string) ([]Mutant, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
@@ -101,7 +101,7 @@ func (f *finder) add(operator string, from, to token.Pos, with, what string) {
 	f.out = append(f.out, m)
 }
 
-// place is the line (or the lines) of a mistake, marked.
+// place returns the line or lines of a mutant, with the change marked.
 func (f *finder) place(from, to int) string {
 	begin := bytes.LastIndexByte(f.src[:from], '\n') + 1
 	end := len(f.src)
@@ -111,7 +111,7 @@ func (f *finder) place(from, to int) string {
 	return string(f.src[begin:from]) + "«" + string(f.src[from:to]) + "»" + string(f.src[to:end])
 }
 
-// function finds the mistakes in a function: first that it does nothing at all.
+// function finds the mutants of a function, starting with one that makes it do nothing.
 func (f *finder) function(fn *ast.FuncDecl) {
 	zero := ""
 	if r := fn.Type.Results; r != nil {
@@ -156,7 +156,7 @@ func (f *finder) function(fn *ast.FuncDecl) {
 	})
 }
 
-// isZeroReturn is a first statement for which returning at once would make no difference.
+// isZeroReturn reports whether a first statement is equivalent to returning at once.
 func (f *finder) isZeroReturn(s ast.Stmt) bool {
 	r, ok := s.(*ast.ReturnStmt)
 	if !ok {
@@ -170,7 +170,7 @@ func (f *finder) isZeroReturn(s ast.Stmt) bool {
 	return true
 }
 
-// call says whether there is anything to change below a call: how much room is made, and what a panic says, is no behaviour.
+// call reports whether a call's arguments are worth mutating. Allocation sizes and panic messages are not behaviour.
 func (f *finder) call(n *ast.CallExpr) bool {
 	id, ok := n.Fun.(*ast.Ident)
 	return !ok || id.Name != "make" && id.Name != "panic"
@@ -200,7 +200,7 @@ func (f *finder) binary(n *ast.BinaryExpr) {
 	f.add(b.kind, n.OpPos, n.OpPos+token.Pos(len(n.Op.String())), b.with.String(), f.text(n)+": "+n.Op.String()+" -> "+b.with.String())
 }
 
-// isText reports whether the expression certainly is a string: a minus there would not compile.
+// isText reports whether the expression is certainly a string, where a minus would not compile.
 func isText(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.BasicLit:
@@ -213,7 +213,7 @@ func isText(x ast.Expr) bool {
 
 func (f *finder) constant(n *ast.BasicLit) {
 	if n.Kind != token.INT {
-		return // texts are no behaviour
+		return // texts are not behaviour
 	}
 	v, err := strconv.ParseInt(n.Value, 0, 64)
 	if err != nil {
@@ -223,7 +223,7 @@ func (f *finder) constant(n *ast.BasicLit) {
 	f.add("constant", n.Pos(), n.End(), with, n.Value+" -> "+with)
 }
 
-// returned turns round what a function answers, where that can be told from the text alone.
+// returned inverts a function's result, where the source text alone shows how.
 func (f *finder) returned(n *ast.ReturnStmt) {
 	for _, x := range n.Results {
 		if b, ok := x.(*ast.BinaryExpr); ok && (b.Op == token.LAND || b.Op == token.LOR) {
@@ -239,7 +239,7 @@ func (f *finder) statements(list []ast.Stmt) {
 		switch s := s.(type) {
 		case *ast.ExprStmt:
 			if c, ok := s.X.(*ast.CallExpr); ok && !f.call(c) {
-				continue // a panic that is never to happen
+				continue // a panic that should never happen
 			}
 		case *ast.AssignStmt:
 			if s.Tok == token.DEFINE {

@@ -30,7 +30,8 @@ func g(a bool) bool { return a && !false || a }
 func z() error { return nil }
 `
 
-// Each kind of mistake is made, each result is a Go file, and texts, panics and functions that do nothing are left alone.
+// Every kind of mutant is generated, and each result is a valid Go file. Texts, panics and empty functions are left
+// alone.
 func TestMutants(t *testing.T) {
 	list, err := inFile("p.go", []byte(example))
 	if err != nil {
@@ -68,7 +69,7 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// Each entry of the mistakes that change nothing is still about a line of the code.
+// Each listed equivalent mutant still matches a line of the code.
 func TestEquivalentsAreThere(t *testing.T) {
 	t.Chdir("../..")
 	var all []Mutant

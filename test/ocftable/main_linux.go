@@ -25,7 +25,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 )
 
-// ranVariable carries the names of the agents that run into the namespaces.
+// ranVariable passes the names of the working agents into the namespaces.
 const ranVariable = "HOLDFAST_AGENTS_THAT_RUN"
 
 func main() { os.Exit(run()) }
@@ -36,7 +36,7 @@ func run() int {
 		return 1
 	}
 	ctx := context.Background()
-	if _, known := os.LookupEnv(ranVariable); !known { // before the namespaces: the test makes some of its own
+	if _, known := os.LookupEnv(ranVariable); !known { // before entering the namespaces, because the test creates its own
 		ran, err := agentsThatRun(ctx)
 		if err == nil {
 			err = os.Setenv(ranVariable, strings.Join(ran, " "))
@@ -59,7 +59,7 @@ func run() int {
 	return 0
 }
 
-// agentsThatRun runs the test of the agents, and lists those with which it passes.
+// agentsThatRun runs the agents' test, and lists the agents that pass.
 func agentsThatRun(ctx context.Context) ([]string, error) {
 	cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-json", "-run", "^TestDistributionAgentsRunUnmodified$", "./pkg/executor/ocf")
 	cmd.Stderr = os.Stderr
@@ -83,7 +83,7 @@ func agentsThatRun(ctx context.Context) ([]string, error) {
 	return ran, nil
 }
 
-// table asks all agents, and returns the page.
+// table queries all agents, and returns the page.
 func table(ctx context.Context, ran []string) (string, error) {
 	version, err := exec.CommandContext(ctx, "dpkg-query", "-W", "-f", "${Version}", "resource-agents").Output()
 	if err != nil {

@@ -73,7 +73,7 @@ func goTest(r *report, args []string) error {
 		return err
 	}
 	readErr := r.read(events)
-	_, _ = io.Copy(io.Discard, events) // after a bad line, so that go test can end
+	_, _ = io.Copy(io.Discard, events) // after a bad line, so that go test can finish
 	if err := cmd.Wait(); err != nil && !r.failed() {
 		return fmt.Errorf("go test: %w", err)
 	}

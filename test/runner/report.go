@@ -31,14 +31,14 @@ type result struct {
 
 func (r *result) String() string { return strings.TrimSpace(r.pkg + " " + r.name) }
 
-// A report collects the events of one run and of its repetition.
+// A report collects the events of one run and of its retry.
 type report struct {
 	out, log io.Writer
 	each     bool
 
 	running  map[[2]string]*result
 	tests    []*result
-	broken   []*result // packages that failed outside their tests: a build error, a panic, a time limit
+	broken   []*result // packages that failed outside their tests: a build error, a panic, a timeout
 	repeated []string
 }
 
@@ -57,7 +57,7 @@ func (r *report) read(events io.Reader) error {
 
 func (r *report) take(e event) {
 	fmt.Fprint(r.log, e.Output)
-	if e.Package == "" { // the compiler
+	if e.Package == "" { // compiler output
 		fmt.Fprint(r.out, e.Output)
 		return
 	}
@@ -103,7 +103,7 @@ func (r *report) endPackage(p *result) {
 	if p.action != "fail" {
 		return
 	}
-	// After a panic or a time limit, tests never end and later ones never begin. A repetition must not hide that.
+	// After a panic or a timeout, running tests never finish and later ones never start. A retry must not hide that.
 	cutShort := !strings.HasPrefix(text, "FAIL\n") && !strings.Contains(text, "\nFAIL\n")
 	for key, t := range r.running {
 		if t.pkg == p.pkg {
@@ -118,7 +118,7 @@ func (r *report) endPackage(p *result) {
 	}
 }
 
-// takeStalled removes the failed tests that may be repeated from the results, and returns their names.
+// takeStalled removes the failed tests that may be retried from the results, and returns their names.
 func (r *report) takeStalled() (names []string) {
 	r.tests = slices.DeleteFunc(r.tests, func(t *result) bool {
 		text := t.output.String()
@@ -150,7 +150,7 @@ func (r *report) slowestFirst() []*result {
 	return slices.SortedStableFunc(slices.Values(r.tests), func(a, b *result) int { return cmp.Compare(b.seconds, a.seconds) })
 }
 
-// times is a table of all tests, the slowest first.
+// times returns a table of all tests, slowest first.
 func (r *report) times() string {
 	var b strings.Builder
 	for _, t := range r.slowestFirst() {
@@ -159,7 +159,7 @@ func (r *report) times() string {
 	return b.String()
 }
 
-// summarise ends with the failures, because many viewers of logs show only the end. It reports whether all passed.
+// summarise prints the failures last, because many log viewers show only the end. It reports whether all tests passed.
 func (r *report) summarise() bool {
 	fmt.Fprintln(r.out, "\nThe slowest tests:")
 	for _, t := range r.slowestFirst()[:min(10, len(r.tests))] {
@@ -184,16 +184,16 @@ func (r *report) summarise() bool {
 }
 
 var (
-	// message is what a test logs, with its second line, which often is the cause: what a command printed.
+	// message matches a test's log message and its second line, which is often a command's output and shows the cause.
 	message = regexp.MustCompile(`(?m)^ +(\w+\.go:\d+): (.*)(?:\n {8,}([^ \n-].*))?|^(panic): (.*)`)
-	// progress is what go test says of subtests that begin or pass.
+	// progress matches go test's lines for subtests that start or pass.
 	progress = regexp.MustCompile(`(?m)^ *(=== (RUN|PAUSE|CONT)|--- PASS:) .*\n`)
-	// routine is what every lab prints when it ends.
+	// routine matches the lines that every lab prints when it stops.
 	routine = regexp.MustCompile(`^dump_test\.go:|: (watcher: \d+ looks|timeline:|client: )`)
 )
 
-// lastWords are the last few messages of a test. go test prints errors and notes alike, so each line of code counts
-// only once: notes from a loop must not push the error out.
+// lastWords returns the last few messages of a test. go test prints errors and notes alike, so each line of code counts
+// only once, to keep notes from a loop from pushing the error out.
 func lastWords(output string) (lines []string) {
 	seen := map[string]bool{}
 	for _, m := range slices.Backward(message.FindAllStringSubmatch(output, -1)) {

@@ -24,8 +24,8 @@ const (
 	pace          = 100 * time.Millisecond
 )
 
-// agent is the daemon's process: package agent's member, of which this file has the loop and the node's own side (loop.go,
-// nodepass.go), and what package heartbeat does.
+// agent models the daemon's process, which is package agent's member. This file has the loop, the node's own side
+// (loop.go, nodepass.go), and the work of package heartbeat.
 type agent struct {
 	w    *world
 	n    *node
@@ -53,7 +53,7 @@ type agent struct {
 	suspects       bool
 	lead           *leadership
 	lastLeader     string
-	askNext        string // for a grant, if raft knows no better
+	askNext        string // the node to ask for a grant if raft knows no better
 	urgent         bool
 	probing        map[string]bool
 
@@ -70,7 +70,7 @@ type agent struct {
 	requested   lease.Instant
 	listAt      lease.Instant
 	unknown     bool
-	toldDead    uint64 // the incarnation that the leader has called dead
+	toldDead    uint64 // the incarnation that the leader has declared dead
 	incarnation uint64
 	introducing bool
 	retryAt     lease.Instant
@@ -82,7 +82,7 @@ type agent struct {
 	actions     window // for the checker
 }
 
-// groupState is the Group of pkg/agent/groups.
+// groupState models the Group of pkg/agent/groups.
 type groupState struct {
 	job        scheduler.Busy
 	generation uint64
@@ -95,13 +95,13 @@ type groupState struct {
 	appFailed  uint64
 }
 
-// startAgent begins a process: newMember and start.
+// startAgent starts a process, modelling newMember and start.
 func (m *machine) startAgent() {
 	w, n := m.w, m.n
 	if m.agentP.alive || !m.up {
 		return
 	}
-	m.agentP = &proc{name: n.name + " agent"} // of its own: what still comes for its predecessor finds nobody
+	m.agentP = &proc{name: n.name + " agent"} // a new proc, so that events for its predecessor reach nobody
 	m.agentP.start()
 	a := &agent{w: w, n: n, m: m, p: m.agentP, name: n.name, probing: map[string]bool{}, groups: map[string]*groupState{},
 		reporting: map[string]bool{}}
@@ -126,7 +126,7 @@ func (m *machine) startAgent() {
 	a.wake()
 }
 
-// killAgent is kill -9: what it was executing goes on as orphans, and a supervisor starts it again.
+// killAgent models kill -9. The agent's running actions continue as orphans, and a supervisor restarts it.
 func (m *machine) killAgent(why string) {
 	if !m.agentP.alive {
 		return
@@ -141,7 +141,7 @@ func (m *machine) killAgent(why string) {
 	w.post(m.kernel, w.between(30*time.Millisecond, 1500*time.Millisecond), "start agent", m.startAgent)
 }
 
-// ended forgets what lived in the process.
+// ended discards the process's in-memory state.
 func (a *agent) ended() {
 	if a.lead != nil {
 		a.lead.over = true
@@ -154,7 +154,7 @@ func (a *agent) ended() {
 func (a *agent) now() lease.Instant { return a.m.clock() }
 func (a *agent) view() *state.State { return a.s.view }
 
-// newLife begins another life of the boot (pkg/agent/introduction).
+// newLife starts another life of the boot (pkg/agent/introduction).
 func (a *agent) newLife() {
 	a.w.spawned++
 	a.n.disk.lifeBoot, a.n.disk.life = a.m.bootID, fmt.Sprintf("life%d", a.w.spawned)
@@ -165,7 +165,7 @@ func bootKey(boot, life string) string { return boot + "/" + life }
 
 func (a *agent) bootKey() string { return bootKey(a.m.bootID, a.life) }
 
-// knownIncarnation is the number under which the log knows this boot (pkg/agent/member).
+// knownIncarnation returns the number under which the log knows this boot (pkg/agent/member).
 func (a *agent) knownIncarnation(v *state.State) uint64 {
 	n := v.Node(a.name)
 	if n == nil || bootKey(n.BootID, n.Life) != a.bootKey() {
@@ -183,7 +183,7 @@ func deadmanMode(v *state.State) lease.Mode {
 
 // The loop.
 
-// mail brings an event to the loop.
+// mail delivers an event to the loop.
 func (a *agent) mail(f func()) {
 	a.mails = append(a.mails, f)
 	a.wake()
@@ -226,7 +226,7 @@ func (a *agent) onTick() {
 
 func (a *agent) loopAlive() bool { return a.now().Sub(a.loopAt) < progressLimit }
 
-// pass is one round of runLoop.
+// pass models one round of runLoop.
 func (a *agent) pass() {
 	if a.stuckUntil > a.w.now {
 		a.wake()
@@ -271,7 +271,7 @@ func (a *agent) isUrgent(v *state.State, now lease.Instant) bool {
 	return false
 }
 
-// leads is watchLeadership: the lead began with its first commit.
+// leads models watchLeadership. Leadership starts with its first commit.
 func (a *agent) leads(term uint64, first lease.Instant) {
 	l := &leadership{a: a, w: a.w, term: term, book: lease.NewGrantor(term), nonces: map[string]string{}, since: a.now(),
 		lastCommit: a.now(), doomedHere: map[lease.Subject]bool{}}
@@ -310,7 +310,7 @@ func (a *agent) tickDetector(now lease.Instant) (news bool) {
 
 func hurryAfter(p lease.Params) time.Duration { return p.RaftElection * 4 / 5 }
 
-// followPass watches the leader and may hurry an election.
+// followPass watches the leader and may speed up an election.
 func (a *agent) followPass(now lease.Instant) {
 	s := a.s
 	if s.leader != "" && s.leader != a.name {
@@ -337,8 +337,8 @@ func (a *agent) followPass(now lease.Instant) {
 	if silent, known := a.det.Silent(s.leader, now); known && silent < hurryAfter(a.params) {
 		return
 	}
-	// The product asks the other voters first, so a node that is cut off does not hurry. Disturbed runs do without
-	// that, which gives them more elections.
+	// The product asks the other voters first, so a cut-off node does not speed up an election. Runs with faults skip
+	// that check, which gives them more elections.
 	if a.w.opt.Quiet && !slices.ContainsFunc(a.w.others(a.n), func(n *node) bool { return a.w.carries(a.n.index, n.index) }) {
 		return
 	}
@@ -354,7 +354,7 @@ func (a *agent) lookAtSuspects(now lease.Instant) {
 	}
 }
 
-// look asks a node directly.
+// look probes a node directly.
 func (a *agent) look(node string) {
 	if node == a.name || a.probing[node] {
 		return
@@ -386,7 +386,7 @@ func (a *agent) putIntoEffect(v *state.State) {
 	a.det.Watch(v.NodeNames(), a.now())
 }
 
-// nodePass shows scheduler.Local what the node knows, and does what it says.
+// nodePass passes the node's knowledge to scheduler.Local, and carries out its actions.
 func (a *agent) nodePass(v *state.State, now lease.Instant) {
 	if !a.recovered {
 		return
@@ -438,7 +438,7 @@ func (a *agent) localView(now lease.Instant) scheduler.LocalView {
 	return v
 }
 
-// doLocal carries one action out, beside the loop.
+// doLocal carries out one action, outside the loop.
 func (a *agent) doLocal(v *state.State, x scheduler.LocalAction) {
 	switch x.Kind {
 	case scheduler.DoProbe:

@@ -12,27 +12,28 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// A Bug is a fault planted in the model: an answer to an attack that is taken away. It must be caught.
+// A Bug is a fault planted in the model by removing the defence against an attack. It must be caught.
 type Bug struct {
 	Name   string
 	Attack string
-	// Faults are injected more often, because the attack needs them.
+	// Faults lists the faults to inject more often, because the attack needs them.
 	Faults []string
-	Only   bool // and no others
-	// Quiet are checks that only repeat the rule which was taken away: what must notice is a promise.
+	Only   bool // inject no other faults
+	// Quiet lists the checks to disable because they only restate the removed rule. The bug must be caught as a broken
+	// promise.
 	Quiet []string
-	// Local changes what the node's own rule is shown.
+	// Local changes the input to the node's own rule.
 	Local func(*agent, *state.State, *lease.Grant, scheduler.LocalView) (*state.State, *lease.Grant, scheduler.LocalView)
-	// Entry changes what is applied.
+	// Entry changes the command that is applied.
 	Entry func(*world, *state.State, *state.Command) *state.Command
-	// Class is the class of all deadmans; empty: as the seed says.
+	// Class is the class of all deadmans. If it is empty, the seed decides.
 	Class lease.Class
-	Nodes int // 0: as the seed says
-	// Define changes the definition that the run begins with.
+	Nodes int // if 0, the seed decides
+	// Define changes the run's initial definition.
 	Define func(*cluster.Definition)
 }
 
-// The names by which the model asks for a bug.
+// The names under which the model checks for a bug.
 const (
 	BugNoProof        = "start without proof"
 	BugGrantAfterDoom = "grant after doom"
@@ -57,17 +58,17 @@ const (
 
 func (b *Bug) is(name string) bool { return b != nil && b.Name == name }
 
-// answered is the same kind of run without the planted fault.
+// answered returns the same kind of run without the planted fault.
 func (b *Bug) answered() *Bug {
 	return &Bug{Name: "none", Faults: b.Faults, Only: b.Only, Class: b.Class, Nodes: b.Nodes, Define: b.Define}
 }
 
-// suppressed reports whether a check is left out for the planted bug.
+// suppressed reports whether a check is disabled for the planted bug.
 func (w *world) suppressed(check string) bool {
 	return w.bug != nil && slices.Contains(w.bug.Quiet, check)
 }
 
-// Bugs are all that are planted.
+// Bugs lists all planted bugs.
 var Bugs = []*Bug{
 	{Name: BugNoProof, Attack: "P2", Faults: []string{"cut node", "isolate and stop"}, Quiet: []string{"proof", "held"}, Entry: lostIsDead},
 	{Name: BugGrantAfterDoom, Attack: "A9", Faults: []string{"cut at armed", "operator moves", "operator moves"}, Only: true, Quiet: []string{"doom"}, Nodes: 3,
@@ -94,7 +95,7 @@ var Bugs = []*Bug{
 	{Name: BugOldHost, Attack: "P1", Faults: []string{"migration"}, Only: true, Class: lease.Independent, Define: switched},
 }
 
-// apply is what a replica does with an entry. Only here can a planted bug reach what the log means.
+// apply applies an entry as a replica does. Only here can a planted bug change the meaning of the log.
 func (w *world) apply(before *state.State, e *entry) (*state.State, state.Result) {
 	c := e.cmd
 	if w.bug != nil && w.bug.Entry != nil {
@@ -109,7 +110,7 @@ func (w *world) apply(before *state.State, e *entry) (*state.State, state.Result
 	return after, r
 }
 
-// lostIsDead takes silence for proof.
+// lostIsDead treats silence as proof of death.
 func lostIsDead(_ *world, _ *state.State, c *state.Command) *state.Command {
 	if l := c.NodeLost; l != nil {
 		return &state.Command{At: c.At, By: c.By, Proof: &state.Proof{Node: l.Node, Incarnation: l.Incarnation, Kind: state.ProofOperator,
@@ -118,7 +119,7 @@ func lostIsDead(_ *world, _ *state.State, c *state.Command) *state.Command {
 	return c
 }
 
-// anyReport takes a report about a group for a report about whatever its node holds of it now.
+// anyReport applies a report about a group to whichever instance of it the node holds now.
 func anyReport(_ *world, s *state.State, c *state.Command) *state.Command {
 	r := c.Report
 	if r == nil {
@@ -134,7 +135,7 @@ func anyReport(_ *world, s *state.State, c *state.Command) *state.Command {
 	return &state.Command{At: c.At, By: c.By, Report: &same}
 }
 
-// anyBoot takes a boot message for the newest, whenever it was sent.
+// anyBoot treats a boot message as the newest, whenever it was sent.
 func anyBoot(w *world, s *state.State, c *state.Command) *state.Command {
 	b := c.NodeBoot
 	if b == nil {
@@ -150,8 +151,8 @@ func anyBoot(w *world, s *state.State, c *state.Command) *state.Command {
 	return &state.Command{At: c.At, By: c.By, NodeBoot: &late}
 }
 
-// trustLocal: a lease is there, and the own state says that a group is ours. What the grant lists, and what the own state has
-// not seen yet, is not asked for.
+// trustLocal acts if there is a lease and the node's own state says that a group is ours. It ignores the grant's list,
+// and any entries that the node's state has not seen yet.
 func trustLocal(a *agent, v *state.State, g *lease.Grant, l scheduler.LocalView) (*state.State, *lease.Grant, scheduler.LocalView) {
 	n := v.Node(a.name)
 	if n == nil || n.Incarnation == 0 || g == nil || n.Dead != nil {
@@ -174,7 +175,7 @@ func trustLocal(a *agent, v *state.State, g *lease.Grant, l scheduler.LocalView)
 	return &copied, &trusted, l
 }
 
-// pretendArmed starts under whatever grant there is, and arms when it starts.
+// pretendArmed starts under any grant, and arms only when it starts.
 func pretendArmed(a *agent, v *state.State, g *lease.Grant, l scheduler.LocalView) (*state.State, *lease.Grant, scheduler.LocalView) {
 	n := v.Node(a.name)
 	starts := false
@@ -202,7 +203,7 @@ func switched(d *cluster.Definition) {
 	}
 }
 
-// anyFact takes a numbered Armed fact for the newest, whenever it was sent.
+// anyFact treats a numbered Armed fact as the newest, whenever it was sent.
 func anyFact(_ *world, s *state.State, c *state.Command) *state.Command {
 	if c.Armed == nil || c.Armed.Number == 0 {
 		return c

@@ -2,16 +2,16 @@ package sim
 
 import "time"
 
-// Promise P11 as far as a second shows it: neither the log nor a node's own actions may run wild. What is refused, or fails, is
-// tried again after a pause; what was given back is not given out again as fast as it comes.
+// These limits check promise P11 over one second: neither the log nor a node's own actions may run wild. A refused or
+// failed action is retried only after a pause, and a group that was given back is not reassigned as fast as it returns.
 
 const (
-	stormEntries = 600 // committed in a second; a cluster that starts everything at once stays far below
+	stormEntries = 600 // committed per second; a cluster that starts everything at once stays far below
 	stormRefused = 150
-	stormActions = 4000 // of one node
+	stormActions = 4000 // per node
 )
 
-// window counts what happens in the present second.
+// window counts the events in the current second.
 type window struct {
 	from time.Duration
 	n    int

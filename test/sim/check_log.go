@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// ledger is the checkers' own book of the log: who may hold what, by rules that are written down here a second time, and whether
-// what the log takes for proven is so. It shares nothing with package state but the words.
+// ledger is the checkers' own record of the log. It tracks which node may hold what, by rules that are implemented here
+// a second time, and checks that the log's proofs are true. It shares only its vocabulary with package state.
 type ledger struct {
 	w        *world
 	machines map[string]*machine // by boot id
@@ -27,17 +27,17 @@ type ledger struct {
 	versions map[string][]version // of a group's holders
 	def      *cluster.Definition
 	locks    lockLedger
-	staged   *cluster.Definition // waits for an activation
+	staged   *cluster.Definition // awaiting activation
 	online   map[hold]bool       // group on node, generation
 
-	lastOnline map[string]time.Duration // of a group: when it was last seen online before something of it changed
+	lastOnline map[string]time.Duration // by group: when it was last seen online before it changed
 }
 
 // share is one node's part in a group.
 type share struct {
 	gen, inc  uint64
 	unmanaged bool
-	outside   bool // of every lease: unmanaged, or not adopted since
+	outside   bool // outside every lease: unmanaged, or not adopted since
 	releasing bool
 	unclear   bool // since a forced configuration
 }
@@ -59,7 +59,7 @@ func (w *world) exclusive(group string) bool {
 	return g == nil || !g.Concurrent()
 }
 
-// armedOf is what the log knows of how a machine's deadman is armed: nil for nothing.
+// armedOf returns how a machine's deadman is armed according to the log, or nil if the log has no record.
 func (b *ledger) armedOf(m *machine) *lease.Armed {
 	s := lease.Subject{Node: m.n.name, Incarnation: b.newest[m.n.name]}
 	if b.boots[s] != m.bootID || b.dead[s] {
@@ -68,7 +68,7 @@ func (b *ledger) armedOf(m *machine) *lease.Armed {
 	return b.armed[s]
 }
 
-// entry takes one committed entry.
+// entry processes one committed entry.
 func (b *ledger) entry(e *entry, before *state.State) {
 	c, r := e.cmd, e.res
 	if r.Refused != "" || r.Repeated {
@@ -114,18 +114,18 @@ func (b *ledger) entry(e *entry, before *state.State) {
 	}
 }
 
-// nodeBoot: a boot that found everything stopped ends the incarnation before it.
+// nodeBoot ends the previous incarnation if the boot found everything stopped.
 func (b *ledger) nodeBoot(c *state.NodeBoot, r state.Result) {
 	old := b.newest[c.Node]
 	if r.Incarnation == old {
-		return // the same again
+		return // a duplicate
 	}
 	was := lease.Subject{Node: c.Node, Incarnation: old}
 	same := b.boots[was] == c.BootID
 	platform := b.def.Node(c.Node).PlatformRestart
 	m, last := b.machines[c.BootID], b.machines[b.boots[was]]
-	// Boot ids have no order. Where the platform may run a second copy of a node, an earlier boot that the log has never heard of may
-	// come after a later one; it proves nothing there, and so frees nothing.
+	// Boot ids have no order. If the platform may run a second copy of a node, an earlier boot that the log has never
+	// seen may arrive after a later one. It then proves nothing, and so frees nothing.
 	unknown := platform && !b.numbered(c.Node, c.BootID)
 	if (m == nil || last != nil && m.number < last.number && !unknown) && !b.w.suppressed("boot") {
 		b.w.fail("A6 old boot", "%s was numbered after a later boot of %s", c.BootID, c.Node)
@@ -134,7 +134,7 @@ func (b *ledger) nodeBoot(c *state.NodeBoot, r state.Result) {
 	case same:
 		b.dead[was] = true
 		b.frees(c.Node, old, "new life", false)
-		for g, nodes := range b.holders { // what runs unmanaged runs on
+		for g, nodes := range b.holders { // unmanaged groups keep running
 			if s, ok := nodes[c.Node]; ok && s.inc == old && s.outside {
 				s.inc = r.Incarnation
 				b.set(g, c.Node, s)
@@ -168,8 +168,8 @@ func (b *ledger) proof(c *state.Proof) {
 	b.frees(c.Node, c.Incarnation, string(c.Kind), c.Kind == state.ProofFenced || c.Kind == state.ProofOperator || c.Kind == state.ProofBoot)
 }
 
-// frees ends the shares of an incarnation. What runs unmanaged, or did and was not adopted since, is outside the lease, and only a
-// strong proof ends it.
+// frees ends the shares of an incarnation. A group that runs unmanaged, or did and has not been adopted since, is
+// outside the lease, and only a strong proof ends its share.
 func (b *ledger) frees(node string, inc uint64, by string, strong bool) {
 	freed := false
 	for _, g := range sortedKeys(b.holders) {
@@ -186,7 +186,7 @@ func (b *ledger) frees(node string, inc uint64, by string, strong bool) {
 	}
 }
 
-// mustBeGone looks at the machine: what the log takes for proven must be so.
+// mustBeGone checks on the machine that the log's proof is true.
 func (b *ledger) mustBeGone(group, node string, inc uint64, by string) {
 	m := b.machines[b.boots[lease.Subject{Node: node, Incarnation: inc}]]
 	if m == nil || !b.w.exclusive(group) || b.w.suppressed("proof") {
@@ -219,7 +219,7 @@ func (b *ledger) acquire(c *state.Acquire, r state.Result, before *state.State) 
 	b.set(c.Group, c.Node, share{gen: r.Generation, inc: c.Incarnation})
 }
 
-// order: what a group stands on is there before it starts.
+// order checks that a group's dependencies are online before it starts.
 func (b *ledger) order(c *state.Acquire, before *state.State) {
 	for i := range b.def.Dependencies {
 		d := &b.def.Dependencies[i]
@@ -230,7 +230,7 @@ func (b *ledger) order(c *state.Acquire, before *state.State) {
 		case d.Start == c.Group:
 			up = d.After
 		}
-		// It may have gone between the decision and its entry: then the next decision takes it back.
+		// The dependency may have gone between the decision and its entry. The next decision then reverses the start.
 		if since := b.w.now - b.lastOnline[up]; up != "" && !b.isOnline(up) && (b.lastOnline[up] == 0 || since > 500*time.Millisecond) {
 			b.w.fail("P9 order", "%s starts on %s and %s is not online: %s", c.Group, c.Node, up, shownAll(before, up))
 		}
@@ -240,7 +240,7 @@ func (b *ledger) order(c *state.Acquire, before *state.State) {
 	}
 }
 
-// shownAll says how a group stands on its nodes.
+// shownAll describes a group's state on each of its nodes.
 func shownAll(s *state.State, group string) string {
 	out := ""
 	for _, node := range s.NodeNames() {
@@ -272,7 +272,7 @@ func (b *ledger) isOnline(group string) bool {
 	return false
 }
 
-// release: what stands on a group stops before it.
+// release checks that a group's dependants stop before it does.
 func (b *ledger) release(c *state.Release) {
 	s, ok := b.holders[c.Group][c.Node]
 	if !ok || s.gen != c.Generation || s.inc != c.Incarnation {
@@ -285,7 +285,7 @@ func (b *ledger) release(c *state.Release) {
 func (b *ledger) report(c *state.Report) {
 	s, ok := b.holders[c.Group][c.Node]
 	holder := c.Incarnation
-	if c.Former != 0 { // this boot's word about an earlier one
+	if c.Former != 0 { // this boot's report about an earlier one
 		holder = c.Former
 	}
 	if b.w.suppressed("subject") {
@@ -304,7 +304,7 @@ func (b *ledger) report(c *state.Report) {
 	}
 }
 
-// newEpoch: every node that is not named dead may hold everything of its lists.
+// newEpoch assumes that every node not declared dead may hold any group that lists it.
 func (b *ledger) newEpoch(c *state.NewEpoch, after *state.State) {
 	b.lastGen = max(b.lastGen, after.Generation)
 	for _, node := range sortedKeys(b.newest) {
@@ -327,7 +327,8 @@ func (b *ledger) newEpoch(c *state.NewEpoch, after *state.State) {
 	}
 }
 
-// unmanagedMarks copies from the state what is outside the cluster's care: that is the operator's word, and no rule's.
+// unmanagedMarks copies the unmanaged marks from the state, because they are the operator's decision and follow from no
+// rule.
 func (b *ledger) unmanagedMarks(after *state.State) {
 	for g, nodes := range b.holders {
 		for node, s := range nodes {
@@ -342,7 +343,7 @@ func (b *ledger) unmanagedMarks(after *state.State) {
 	}
 }
 
-// compare: the state's own notion of who holds what is that of this book.
+// compare checks that the state and this ledger agree on which node holds what.
 func (b *ledger) compare(e *entry) {
 	for name, g := range e.after.Groups {
 		n := 0
@@ -363,7 +364,7 @@ func (b *ledger) compare(e *entry) {
 	}
 }
 
-// set and drop keep the versions that grants are checked against.
+// set and drop maintain the versions that grants are checked against.
 func (b *ledger) set(group, node string, s share) {
 	b.change(group, func(m map[string]share) { m[node] = s })
 }
@@ -390,7 +391,7 @@ func (b *ledger) change(group string, f func(map[string]share)) {
 	b.versions[group] = list
 }
 
-// at is who may hold the group by the log up to the index.
+// at returns the nodes that may hold the group according to the log up to the index.
 func (b *ledger) at(group string, index uint64) map[string]share {
 	list := b.versions[group]
 	for _, l := range slices.Backward(list) {
@@ -401,7 +402,8 @@ func (b *ledger) at(group string, index uint64) map[string]share {
 	return nil
 }
 
-// checkGrant: a grant lists what the log gives, for an incarnation that lives, from a leader that makes progress.
+// checkGrant checks that a grant lists what the log assigns, is for a live incarnation, and comes from a leader that is
+// making progress.
 func (w *world) checkGrant(l *leadership, g *lease.Grant, arrived time.Duration) {
 	s := lease.Subject{Node: g.Node, Incarnation: g.Incarnation}
 	for _, h := range g.Hold {
@@ -419,14 +421,14 @@ func (w *world) checkGrant(l *leadership, g *lease.Grant, arrived time.Duration)
 	}
 	now := l.a.now()
 	if w.now-arrived > l.a.params.MaxAge || w.suppressed("progress") {
-		return // it was stopped in between: no deadman takes a grant that old
+		return // it was stopped in between, and no deadman accepts a grant that old
 	}
 	if idle := now.Sub(l.a.loopAt); idle > progressLimit+l.a.params.MaxAge {
 		w.fail("B6 stuck leader", "%s grants and its loop has made no progress for %v", l.a.name, idle)
 	}
 }
 
-// checkCodec: what a snapshot restores is what was there.
+// checkCodec checks that a snapshot restores the original state.
 func (w *world) checkCodec(s *state.State) {
 	b, err := s.Encode()
 	if err != nil {
@@ -446,13 +448,14 @@ func (w *world) checkCodec(s *state.State) {
 	w.shadow, w.shadowFor = r, 40
 }
 
-// follow lets a replica that was restored from a snapshot take the same entries, and compares: Apply is a function.
+// follow applies the same entries to a replica that was restored from a snapshot, and compares the results to check
+// that Apply is deterministic.
 func (w *world) follow(e *entry, after *state.State) {
 	if w.shadow == nil || e.index <= w.shadow.Index {
 		return
 	}
 	if e.index != w.shadow.Index+1 && w.canonState(w.shadow.Index+1, e.index) {
-		w.shadow = nil // it has missed one
+		w.shadow = nil // it has missed an entry
 		return
 	}
 	w.shadow, _ = state.Apply(w.shadow, state.Entry{Index: e.index, Term: e.term, Command: e.cmd})
@@ -467,7 +470,7 @@ func (w *world) follow(e *entry, after *state.State) {
 	w.shadow = nil
 }
 
-// canonState reports whether an entry for the state is between the indexes.
+// canonState reports whether there is an entry for the state between the indexes.
 func (w *world) canonState(from, to uint64) bool {
 	for i := from; i < to; i++ {
 		if w.canon[i-1].cmd != nil {

@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// truth is what really runs where, whatever anybody believes: the witness of promise P1.
+// truth records what really runs where, whatever any node believes. It is the witness of promise P1.
 type truth struct {
 	w     *world
 	holds map[string][]holding // by group
-	// promised are the highest generations that a node has reported as released or never begun.
+	// promised holds the highest generations that a node has reported as released or never started.
 	promised map[hold]bool
 }
 
@@ -32,7 +32,7 @@ func newTruth(w *world) *truth {
 	return &truth{w: w, holds: map[string][]holding{}, promised: map[hold]bool{}}
 }
 
-// begin is the first step by which a machine takes something of a group.
+// begin records the first step by which a machine acquires part of a group.
 func (t *truth) begin(m *machine, group string, gen uint64, how string) {
 	w := t.w
 	if how == "start" {
@@ -71,7 +71,7 @@ func (t *truth) mayStart(m *machine, group string, gen uint64) {
 	}
 }
 
-// end is the last side effect of a group on a machine.
+// end records the last side effect of a group on a machine.
 func (t *truth) end(m *machine, group string) {
 	list := t.holds[group]
 	for i := range list {
@@ -83,7 +83,7 @@ func (t *truth) end(m *machine, group string) {
 	}
 }
 
-// on reports whether the machine has anything of the group.
+// on reports whether the machine holds any part of the group.
 func (t *truth) on(m *machine, group string) (uint64, bool) {
 	for _, h := range t.holds[group] {
 		if h.m == m {
@@ -93,8 +93,9 @@ func (t *truth) on(m *machine, group string) (uint64, bool) {
 	return 0, false
 }
 
-// any reports whether the machine has anything under a lease. One that has nothing may arm anew with other values: nothing starts
-// before the log knows them. What the log has outside every lease is not freed by what is armed.
+// any reports whether the machine holds anything under a lease. A machine that holds nothing may re-arm with other
+// values, because nothing starts before the log knows them. The armed values do not free groups that the log has
+// outside every lease.
 func (t *truth) any(m *machine) bool {
 	for group, list := range t.holds {
 		for _, h := range list {
@@ -106,7 +107,7 @@ func (t *truth) any(m *machine) bool {
 	return false
 }
 
-// reports notes what a node says of itself: from then on it must hold.
+// reports records a node's report about itself, which must stay true from then on.
 func (t *truth) reports(m *machine, r *state.Report) {
 	switch r.Outcome {
 	case state.OutcomeReleased, state.OutcomeAcquireFailed, state.OutcomeFoundStopped:
@@ -119,7 +120,7 @@ func (t *truth) reports(m *machine, r *state.Report) {
 	}
 }
 
-// takes notes a grant that has reached the machine.
+// takes records a grant that has reached the machine.
 func (t *truth) takes(m *machine, g *lease.Grant, at lease.Instant) {
 	for _, h := range g.Hold {
 		if !h.Releasing {
@@ -129,7 +130,7 @@ func (t *truth) takes(m *machine, g *lease.Grant, at lease.Instant) {
 	m.lastReq = max(m.lastReq, at)
 }
 
-// carried notes a grant that has reached the deadman.
+// carried records a grant that has reached the deadman.
 func (t *truth) carried(d *deadmanProcess, n lease.Nonce) {
 	if at, ok := d.open[n]; ok {
 		d.carried = max(d.carried, at)
@@ -137,8 +138,8 @@ func (t *truth) carried(d *deadmanProcess, n lease.Nonce) {
 	}
 }
 
-// checkPet: a pet under a lease comes before t_req + A + p by the values that the log knows, or the leader's arithmetic counts
-// with a watchdog that fires earlier than it does.
+// checkPet checks that a pet under a lease comes before t_req + A + p, using the values that the log knows. Otherwise
+// the leader's arithmetic would assume that the watchdog fires earlier than it does.
 func (w *world) checkPet(d *deadmanProcess, _ lease.Instant) {
 	armed := w.book.armedOf(d.m)
 	if armed == nil || armed.Mode != lease.ModeReset || w.suppressed("pet") || !w.truth.any(d.m) {
@@ -150,7 +151,8 @@ func (w *world) checkPet(d *deadmanProcess, _ lease.Instant) {
 	}
 }
 
-// checkTimeout: the watchdog in force is never longer than the one that the log knows, while time can prove something by it.
+// checkTimeout checks that the watchdog's actual timeout never exceeds the one that the log knows, as long as a proof
+// by time can rely on it.
 func (w *world) checkTimeout(m *machine) {
 	armed := w.book.armedOf(m)
 	if armed == nil || !armed.TimeProves() || m.n.class != lease.Independent || w.suppressed("armed") || !w.truth.any(m) {
@@ -164,7 +166,7 @@ func (w *world) checkTimeout(m *machine) {
 	}
 }
 
-// watchLosers looks from time to time whether a machine that gets no grants is reset by its deadman: promise P7.
+// watchLosers periodically checks that a machine that gets no grants is reset by its deadman (promise P7).
 func (w *world) watchLosers() {
 	for _, n := range w.nodes {
 		for _, m := range append([]*machine{n.m}, n.old...) {

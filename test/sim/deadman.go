@@ -11,25 +11,25 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The deadman of a machine: the real keeper, and around it what cmd/cldeadman does (serve.go: settle, pet, accept, read), a
-// watchdog device, and the agent's side of the connection (pkg/deadman/client.go).
+// This file models a machine's deadman: the real keeper, the code around it in cmd/cldeadman (serve.go: settle, pet,
+// accept, read), a watchdog device, and the agent's side of the connection (pkg/deadman/client.go).
 
-// A watchdog fires when it was not petted for its timeout, whatever the machine does.
+// A watchdog fires when it has not been petted within its timeout, whatever the machine does.
 type watchdog struct {
 	open    bool
-	held    bool // somebody besides the deadman holds its descriptor
+	held    bool // a process other than the deadman holds its descriptor
 	timeout time.Duration
 	epoch   int // of the newest pet
 	petted  lease.Instant
 }
 
-// pet begins the timeout anew.
+// pet restarts the timeout.
 func (m *machine) pet() {
 	m.dog.open = true
 	m.dog.epoch++
 	m.dog.petted = m.clock()
 	if m.n.class != lease.Independent {
-		return // a timer that is itself a process: nothing fires when that process does not run
+		return // this timer is itself a process, and cannot fire while that is not running
 	}
 	epoch := m.dog.epoch
 	m.w.post(m.kernel, m.until(m.clock().Add(m.dog.timeout)), "watchdog", func() {
@@ -40,7 +40,7 @@ func (m *machine) pet() {
 	})
 }
 
-// deadmanProcess is the process.
+// deadmanProcess models the deadman's process.
 type deadmanProcess struct {
 	w     *world
 	m     *machine
@@ -52,14 +52,14 @@ type deadmanProcess struct {
 	busy  bool // inside the pet sequence
 	inbox []func()
 	wake  int
-	timer int // the kill timer that is armed, 0 for none
+	timer int // the armed kill timer, or 0 for none
 
 	pid int
 
 	// For the checkers.
 	open    map[lease.Nonce]lease.Instant
 	carried lease.Instant // newest t_req of a grant that reached it
-	failing bool          // its way to reset does not work
+	failing bool          // its reset mechanism does not work
 	since   time.Duration // when it was last seen not running
 }
 
@@ -68,12 +68,12 @@ func (m *machine) reading() keeper.Reading {
 	return keeper.Reading{Boot: now, MonoBefore: now, MonoAfter: now}
 }
 
-// startDeadman is serve: a new process, at boot or after the old one's death. It takes over the descriptor that somebody else
-// holds, and never opens a device that runs.
+// startDeadman models serve: a new process, at boot or after the old one's death. It takes over a descriptor that
+// another process holds, and never opens a running device.
 func (m *machine) startDeadman(after bool) {
 	w := m.w
 	if m.n.class == lease.Process {
-		after = false // there is no device that could be taken over: the timer has gone with its process
+		after = false // there is no device to take over, because the timer died with its process
 	}
 	if m.dead != nil && m.dead.p.alive || after && !m.dog.held {
 		return
@@ -91,7 +91,7 @@ func (m *machine) startDeadman(after bool) {
 	d.settle()
 }
 
-// killDeadman is kill -9. The last close of a watchdog's descriptor pets it (attack A2).
+// killDeadman models kill -9. The last close of a watchdog's descriptor pets it (attack A2).
 func (m *machine) killDeadman(why string) {
 	d := m.dead
 	if d == nil || !d.p.alive {
@@ -109,7 +109,7 @@ func (m *machine) killDeadman(why string) {
 	w.post(m.kernel, w.between(20*time.Millisecond, 900*time.Millisecond), "start deadman", func() { m.startDeadman(true) })
 }
 
-// settle does all that the keeper wants done now (serve.go).
+// settle carries out all of the keeper's pending actions (serve.go).
 func (d *deadmanProcess) settle() {
 	for !d.busy && d.p.alive {
 		a := d.k.Next(d.m.reading())
@@ -145,7 +145,8 @@ func (d *deadmanProcess) ask() {
 	d.k.Asked(now, n)
 }
 
-// setTimeout sets the device's, which pets it. It returns 0 if the device cannot count so far.
+// setTimeout sets the device's timeout, which also pets it. It returns 0 if the device does not support a timeout that
+// long.
 func (d *deadmanProcess) setTimeout(t time.Duration) time.Duration {
 	n := d.m.n
 	if t > n.longest {
@@ -169,7 +170,7 @@ func (d *deadmanProcess) sleep(at lease.Instant) {
 	})
 }
 
-// petSequence is pet: between any two of its steps the process may be stopped or killed.
+// petSequence models pet. The process may be stopped or killed between any two of its steps.
 func (d *deadmanProcess) petSequence(a keeper.Action) {
 	d.busy = true
 	w := d.w
@@ -203,7 +204,7 @@ func (d *deadmanProcess) petSequence(a keeper.Action) {
 	})
 }
 
-// armTimer makes the kernel kill the process at the moment, stopped or not.
+// armTimer makes the kernel kill the process at the given instant, even if it is stopped.
 func (d *deadmanProcess) armTimer(at lease.Instant) {
 	d.w.spawned++
 	d.timer = d.w.spawned
@@ -228,7 +229,7 @@ func (d *deadmanProcess) endSequence() {
 	}
 }
 
-// do runs what came for the process, or keeps it while a pet is under way.
+// do runs an event for the process, or queues it while a pet is under way.
 func (d *deadmanProcess) do(f func()) {
 	if d.busy {
 		d.inbox = append(d.inbox, f)
@@ -238,7 +239,7 @@ func (d *deadmanProcess) do(f func()) {
 	d.settle()
 }
 
-// reset is the node's end, unless the way to it fails: then the device, which is petted no more, is the backstop.
+// reset resets the node. If that fails, the device is the backstop, because it is no longer petted.
 func (d *deadmanProcess) reset(why wire.Reason) {
 	d.flush()
 	d.w.stats.Resets[why.Text()]++
@@ -253,7 +254,7 @@ func (d *deadmanProcess) reset(why wire.Reason) {
 	d.w.post(d.p, d.w.between(0, 2*time.Millisecond), "reset", func() { d.m.end("reset", 0) })
 }
 
-// flush sends what waits for the agent.
+// flush sends the queued messages to the agent.
 func (d *deadmanProcess) flush() {
 	var msg wire.Message
 	for d.k.Out(&msg) {
@@ -271,14 +272,14 @@ type link struct {
 	d     *deadmanProcess
 	alive bool
 	conn  uint64
-	down  time.Duration // when the newest frame each way arrives: a stream keeps its order
+	down  time.Duration // when the newest frame in each direction arrives; a stream keeps its order
 	up    time.Duration
 
 	state   wire.State
 	known   bool
 	seq     uint32
 	waiting map[uint32]func(ok bool, code wire.Code)
-	settled deadman.Settings // the last that the deadman has in force
+	settled deadman.Settings // the latest settings that the deadman has in force
 }
 
 func (l *link) toAgent(f func()) {
@@ -297,7 +298,7 @@ func (l *link) toDeadman(f func()) {
 	l.w.post(l.d.p, at-l.w.now, "to deadman", func() { l.d.do(f) })
 }
 
-// connect is ConnectDeadman: it opens the connection, gives the settings, and waits for the answer.
+// connect models ConnectDeadman: it opens the connection, sends the settings, and waits for the answer.
 func (a *agent) connect(s deadman.Settings, done func(*link)) {
 	w := a.w
 	retry := func() { w.post(a.p, 100*time.Millisecond, "connect to deadman", func() { done(nil) }) }
@@ -343,7 +344,7 @@ func (l *link) whenKnown(f func()) {
 	l.w.post(l.a.p, time.Millisecond, "wait for info", func() { l.whenKnown(f) })
 }
 
-// accept takes the newest agent (serve.go).
+// accept accepts the newest agent (serve.go).
 func (d *deadmanProcess) accept(l *link) {
 	if old := d.link; old != nil && old != l {
 		d.k.Disconnected(d.conn)
@@ -354,7 +355,7 @@ func (d *deadmanProcess) accept(l *link) {
 	d.k.Connected(d.conn)
 }
 
-// hangUp ends the connection for the agent, and for the deadman when it looks.
+// hangUp closes the connection for the agent at once, and for the deadman when it next checks.
 func (l *link) hangUp() {
 	if !l.alive {
 		return
@@ -390,10 +391,10 @@ func sortedSeqs(m map[uint32]func(bool, wire.Code)) []uint32 {
 	return out
 }
 
-// answerTime is the client's.
+// answerTime is the client's timeout for an answer.
 const answerTime = 2 * time.Second
 
-// ask sends a frame and waits for its final answer; limit 0 for ever.
+// ask sends a frame and waits for its final answer. A limit of 0 means no timeout.
 func (l *link) ask(m wire.Message, limit time.Duration, done func(ok bool, code wire.Code)) {
 	l.seq++
 	m.Seq = l.seq
@@ -436,7 +437,7 @@ func (l *link) renew() {
 	l.toDeadman(func() { l.d.k.Receive(l.d.m.reading(), l.conn, &wire.Message{Kind: wire.Renew}) })
 }
 
-// take is the client's: what the deadman says.
+// take handles a message from the deadman, as the client does.
 func (l *link) take(m *wire.Message) {
 	switch m.Kind {
 	case wire.Request:
@@ -447,7 +448,7 @@ func (l *link) take(m *wire.Message) {
 		if f := l.waiting[m.Seq]; f != nil && m.Code != wire.Pending {
 			delete(l.waiting, m.Seq)
 			f(true, m.Code)
-		} else if f != nil && l.settled.Mode == "" { // a connection may begin before its settings are in force
+		} else if f != nil && l.settled.Mode == "" { // a connection may start before its settings are in force
 			delete(l.waiting, m.Seq)
 			f(true, m.Code)
 		}
@@ -456,7 +457,7 @@ func (l *link) take(m *wire.Message) {
 	}
 }
 
-// info is what Client.Info says.
+// info models Client.Info.
 func (l *link) info() deadman.Info {
 	s := l.state
 	i := deadman.Info{Class: lease.Process, Watchdog: s.Watchdog, Mode: lease.ModeReset, Armed: s.Armed, Pid: int(s.Pid), Started: s.Started,
@@ -479,7 +480,7 @@ func digest(boot string) (out [16]byte) {
 	return out
 }
 
-// grantFrame is what Client.Grant sends.
+// grantFrame returns the frame that Client.Grant sends.
 func grantFrame(g *lease.Grant) wire.Message {
 	return wire.Message{Kind: wire.Grant, Nonce: g.Nonce, Time: g.LeaderTime, Boot: digest(g.LeaderBoot)}
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// once sends one fact of this node to the leader, unless the same is under way (pkg/agent/member fact.go).
+// once sends one of this node's facts to the leader, unless the same fact is already in flight (pkg/agent/member
+// fact.go).
 func (a *agent) once(key string, c *state.Command) {
 	if a.reporting[key] {
 		return
@@ -32,7 +33,7 @@ func (a *agent) once(key string, c *state.Command) {
 	})
 }
 
-// await lets this node catch up with what was committed (pkg/agent/member member.go).
+// await waits until this node has caught up with a committed index (pkg/agent/member member.go).
 func (a *agent) await(index uint64, limit time.Duration, f func()) {
 	if a.view().Index >= index || a.w.now >= limit {
 		f()
@@ -46,7 +47,7 @@ type reportReply struct {
 	err bool
 }
 
-// report brings a fact of this node into the log through the leader (pkg/agent/member propose.go).
+// report adds one of this node's facts to the log through the leader (pkg/agent/member propose.go).
 func (a *agent) report(c *state.Command, limit time.Duration, done func(state.Result, bool)) {
 	c.By, c.At = a.name, a.w.wall(a.n)
 	to := a.s.leader

@@ -8,14 +8,15 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// A fault is one kind of disturbance. do makes it happen and reports false if it cannot now; it ends by itself.
+// A fault is one kind of disturbance. do injects it, or returns false if that is not possible now. A fault ends by
+// itself.
 type fault struct {
 	name   string
 	weight int
 	do     func(*world) bool
 }
 
-// A trap waits for a moment in a node's life that chance would seldom meet.
+// A trap waits for a moment in a node's life that random faults would seldom hit.
 type trap struct {
 	n     *node
 	point string
@@ -27,7 +28,7 @@ func (w *world) set(n *node, point string, within time.Duration, do func()) {
 	w.traps = append(w.traps, &trap{n, point, w.now + within, do})
 }
 
-// trap is called at such moments.
+// trap is called at each point where a trap can spring.
 func (w *world) trap(n *node, point string) {
 	for i, t := range w.traps {
 		if t.point != point || t.n != n {
@@ -42,7 +43,7 @@ func (w *world) trap(n *node, point string) {
 	}
 }
 
-// trapped is what a trap has met.
+// trapped describes the event that sprang a trap.
 type trapped struct{ group string }
 
 func (w *world) trapReport(n *node, r *state.Report) {
@@ -66,7 +67,7 @@ func (w *world) trapEntry(e *entry) {
 	}
 }
 
-// inject makes one fault happen, and the next one later.
+// inject injects one fault, and schedules the next.
 func (w *world) inject() {
 	if w.calm || w.opt.MaxFaults > 0 && w.faults >= w.opt.MaxFaults {
 		return
@@ -108,7 +109,7 @@ func (w *world) fbetween(a, b time.Duration) time.Duration {
 
 func (w *world) someNode() *node { return w.nodes[w.fr.IntN(len(w.nodes))] }
 
-// leaderNode is a node that leads, if one does.
+// leaderNode returns a node that leads, if there is one.
 func (w *world) leaderNode() *node {
 	var found *node
 	for _, n := range w.nodes {
@@ -119,7 +120,7 @@ func (w *world) leaderNode() *node {
 	return found
 }
 
-// holderNode is a node that has something.
+// holderNode returns a node that holds a group.
 func (w *world) holderNode() *node {
 	k := w.fr.IntN(len(w.nodes))
 	for i := range w.nodes {
@@ -133,11 +134,11 @@ func (w *world) holderNode() *node {
 	return w.nodes[k]
 }
 
-// sever cuts the ways between two sets of nodes for a while.
+// sever cuts the paths between two sets of nodes for a while.
 func (w *world) sever(from, to []*node, both bool, d time.Duration) (heal func()) {
 	change := func(by int) {
 		if w.calm {
-			return // all is open again
+			return // all paths are open again
 		}
 		for _, a := range from {
 			for _, b := range to {
@@ -196,7 +197,7 @@ func (m *machine) deadmanProc() *proc {
 	return m.dead.p
 }
 
-// powerOff takes the power from a node: all machines of that name.
+// powerOff cuts the power to all machines of a node.
 func (n *node) powerOff(why string) {
 	for _, m := range append([]*machine{n.m}, n.old...) {
 		m.end(why, 0)
@@ -204,7 +205,7 @@ func (n *node) powerOff(why string) {
 	}
 }
 
-// longer is a duration that is often about the lease's own times.
+// longer returns a random duration that is often close to the lease's own timings.
 func (w *world) longer() time.Duration {
 	switch w.fr.IntN(4) {
 	case 0:
@@ -217,7 +218,7 @@ func (w *world) longer() time.Duration {
 	return w.fbetween(6*time.Second, 16*time.Second)
 }
 
-// faults are all kinds; the weights are relative.
+// faults lists all kinds of faults, with relative weights.
 var faults []fault
 
 var faultWeights int
@@ -443,7 +444,7 @@ func allFaults() []fault {
 		{"late short fact", 2, lateShortFact},
 		{"migration", 2, migration},
 
-		// The attacks, as they were thought out.
+		// The attacks, as they were designed.
 		{"cut at armed", 2, cutAtArmed},
 		{"vote, then cut", 3, voteThenCut},
 		{"pair, restart, isolate", 3, pairRestartIsolate},
@@ -484,8 +485,8 @@ func crash(n *node) bool {
 	return true
 }
 
-// secondCopy: the platform believes the node dead, and starts it elsewhere. The first copy reaches nobody any more, and writes
-// on until its deadman ends it.
+// secondCopy makes the platform believe that the node is dead, and start it elsewhere. The first copy can no longer
+// reach any node, and keeps writing until its deadman resets it.
 func secondCopy(w *world) bool {
 	var n *node
 	for k, from := 0, w.fr.IntN(len(w.nodes)); k < len(w.nodes) && n == nil; k++ {
@@ -506,7 +507,7 @@ func secondCopy(w *world) bool {
 	return true
 }
 
-// isolateAndStop: the worst that a node can do after its last lease: nothing, for as long as its watchdog lets it.
+// isolateAndStop does the worst that a node can do after its last lease: nothing, for as long as its watchdog allows.
 func isolateAndStop(w *world) bool {
 	n := w.holderNode()
 	if !n.m.up {
@@ -518,7 +519,7 @@ func isolateAndStop(w *world) bool {
 	return true
 }
 
-// killBeforeHard: attack A2.
+// killBeforeHard runs attack A2.
 func killBeforeHard(w *world) bool {
 	n := w.holderNode()
 	if !n.m.up || n.m.dead == nil {
@@ -530,7 +531,7 @@ func killBeforeHard(w *world) bool {
 	return true
 }
 
-// stopInThePet: attack A3.
+// stopInThePet runs attack A3.
 func stopInThePet(w *world) bool {
 	n := w.holderNode()
 	if !n.m.up {
@@ -579,8 +580,8 @@ func appFails(w *world) bool {
 	return false
 }
 
-// cutAtArmed: a node is cut off when its Armed fact is in the log, disarms because it has started nothing, and comes back when
-// the leader has decided on the proof against it and before that is in the log.
+// cutAtArmed cuts a node off once its Armed fact is in the log. The node disarms because it has started nothing. It
+// comes back after the leader has decided on the proof against it, but before that proof is in the log.
 func cutAtArmed(w *world) bool {
 	n := w.someNode()
 	slow := w.fbetween(50*time.Millisecond, 600*time.Millisecond)
@@ -596,7 +597,7 @@ func cutAtArmed(w *world) bool {
 }
 
 // leaderOfThree returns the leader and the two other voters, or nil. A leader that has given up its own vote leads
-// until that is committed, and is then none of the three.
+// until that is committed, and is then not one of the three.
 func (w *world) leaderOfThree() (l *node, pair []*node) {
 	if l = w.leaderNode(); l == nil || len(l.m.agent.s.voters) != 3 {
 		return nil, nil
@@ -612,8 +613,8 @@ func (w *world) leaderOfThree() (l *node, pair []*node) {
 	return l, pair
 }
 
-// voteThenCut: attack A11. A voter gives its vote and is then cut off from whom it voted for, while the old leader, which has
-// noticed nothing, goes on with it.
+// voteThenCut runs attack A11. A voter casts its vote and is then cut off from the candidate, while the old leader,
+// which has noticed nothing, keeps using that voter.
 func voteThenCut(w *world) bool {
 	l, pair := w.leaderOfThree()
 	if l == nil || w.now < w.busyUntil {
@@ -623,7 +624,7 @@ func voteThenCut(w *world) bool {
 	w.busyUntil = w.now + d + 15*time.Second
 	w.sticky = true
 	w.after(d+3*time.Second, "leaders notice", func() { w.sticky = false })
-	// Both hear nothing of raft, and the leader nothing of them, until one has voted for the other.
+	// Neither node gets raft messages, and the leader gets none from them, until one has voted for the other.
 	var heals []func()
 	for _, n := range pair {
 		n.lagged, n.lagUntil = 5*time.Second, w.now+2*time.Second
@@ -650,7 +651,8 @@ func voteThenCut(w *world) bool {
 	return true
 }
 
-// pairRestartIsolate: a voter that has not heard of the leader for long gets a majority with one that has, and has forgotten it.
+// pairRestartIsolate lets a voter that has not heard from the leader for a long time form a majority with one that has,
+// but has forgotten it.
 func pairRestartIsolate(w *world) bool {
 	l, pair := w.leaderOfThree()
 	if l == nil {
@@ -670,8 +672,8 @@ func pairRestartIsolate(w *world) bool {
 	return true
 }
 
-// reportHeldBack: attack A7. A node starts a group, is cut off, lets go of it at L_soft, and its report is under way for long; the
-// agent restarts meanwhile.
+// reportHeldBack runs attack A7. A node starts a group, is cut off, and releases the group at L_soft. Its report is
+// delayed for a long time, and the agent restarts meanwhile.
 func reportHeldBack(w *world) bool {
 	n := w.someNode()
 	by, jitter := w.fbetween(time.Second, 5*time.Second), w.fr.Float64()
@@ -694,7 +696,7 @@ func reportHeldBack(w *world) bool {
 	return true
 }
 
-// reportRepeated: attack A9. A report comes a second time when its node has the group again.
+// reportRepeated runs attack A9. A report arrives a second time when its node has the group again.
 func reportRepeated(w *world) bool {
 	n := w.holderNode()
 	by := w.fbetween(200*time.Millisecond, 5*time.Second)
@@ -707,7 +709,7 @@ func reportRepeated(w *world) bool {
 			}
 		})
 	})
-	if a := n.current(); a != nil && a.view().Definition != nil { // something is to be released there
+	if a := n.current(); a != nil && a.view().Definition != nil { // make it release something
 		for _, g := range sortedKeys(n.m.units) {
 			if d := a.view().Definition.Group(g); n.m.units[g].state == running && d != nil && !d.Concurrent() && len(d.Nodes) > 1 {
 				w.ops.give(a, &state.Command{MoveGroup: &state.MoveGroup{Group: g, Node: d.Nodes[w.fr.IntN(len(d.Nodes))]}}, func(string) {})
@@ -718,8 +720,8 @@ func reportRepeated(w *world) bool {
 	return true
 }
 
-// bootRepeated: attack A6. The message of a boot comes a second time, from a time when that boot is over and the next one has
-// something.
+// bootRepeated runs attack A6. A boot's message arrives a second time, when that boot is over and the next one holds a
+// group.
 func bootRepeated(w *world) bool {
 	n := w.holderNode()
 	by := w.fbetween(time.Second, 6*time.Second)
@@ -733,7 +735,7 @@ func bootRepeated(w *world) bool {
 	return crash(n)
 }
 
-// definitionAndRestart: attack A4. The definition's timings or mode become others, and a node's agent connects anew.
+// definitionAndRestart runs attack A4. The definition's timings or mode change, and a node's agent reconnects.
 func definitionAndRestart(w *world) bool {
 	n := w.holderNode()
 	if w.now < w.busyUntil {
@@ -757,7 +759,8 @@ func definitionAndRestart(w *world) bool {
 	return true
 }
 
-// unarmedStart: attack A5. The agent is stopped between its decision and its first step, and its deadman is not armed.
+// unarmedStart runs attack A5. The agent is stopped between its decision and its first step, and its deadman is not
+// armed.
 func unarmedStart(w *world) bool {
 	n := w.someNode()
 	by := w.fbetween(5*time.Second, 14*time.Second)

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// order gives a command on the leader, if there is one.
+// order sends a command to the leader, if there is one.
 func (w *world) order(c *state.Command) bool {
 	n := w.leaderNode()
 	if n != nil {
@@ -42,8 +42,8 @@ func stallAll(w *world, d time.Duration) bool {
 	return true
 }
 
-// upgrade replaces the daemons. The last one restarts again when the new timings are wanted, and its node fails before
-// it can tell the log of them.
+// upgrade replaces the daemons. The last one restarts again when the new timings are requested, and its node fails
+// before it can record them in the log.
 func upgrade(w *world) bool {
 	last := w.holderNode()
 	if last.format == state.Format {
@@ -61,7 +61,8 @@ func upgrade(w *world) bool {
 	return true
 }
 
-// abandonAfterRestart lets the node fail soon after its next daemon has connected, while that one's first fact is late.
+// abandonAfterRestart makes the node fail soon after its next daemon has connected, while that daemon's first fact is
+// delayed.
 func abandonAfterRestart(w *world, n *node) {
 	w.set(n, "connected", 5*time.Second, func() {
 		n.late["report"] = 20 * time.Second
@@ -69,7 +70,7 @@ func abandonAfterRestart(w *world, n *node) {
 	})
 }
 
-// lateShortFact: a node shortens its lease, and a copy of that fact arrives when it has lengthened the lease again.
+// lateShortFact has a node shorten its lease, and delivers a copy of that fact after it has lengthened the lease again.
 func lateShortFact(w *world) bool {
 	n := w.holderNode()
 	if w.now < w.busyUntil || !tolerate(w, 20*time.Second) {
@@ -87,8 +88,8 @@ func lateShortFact(w *world) bool {
 	return true
 }
 
-// migration: the machine moves to another host and is silent meanwhile. Until the operator has corrected the fence
-// device and ended the migration, its switch calls it off.
+// migration moves the machine to another host, and it is silent meanwhile. Its switch reports it as off until the
+// operator has corrected the fence device and ended the migration.
 func migration(w *world) bool {
 	n := w.holderNode()
 	m, silent := n.m, w.longer()
@@ -103,8 +104,8 @@ func migration(w *world) bool {
 	return w.order(&state.Command{Migrate: &state.Migrate{Node: n.name}})
 }
 
-// moved reports whether the node's switch looks at a host that the machine has left. It does so only for a machine whose
-// watchdog works: once the lease is over, the cluster believes the switch.
+// moved reports whether the node's switch points at a host that the machine has left. That happens only for a machine
+// whose watchdog works, because the cluster believes the switch once the lease is over.
 func (n *node) moved() bool {
 	x := n.w.newest.Node(n.name)
 	return n.migrated == n.m && x.Migration != nil && n.class == lease.Independent && x.Armed != nil && x.Armed.TimeProves()

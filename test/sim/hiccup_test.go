@@ -15,7 +15,7 @@ func (w *world) runFor(d time.Duration) {
 	}
 }
 
-// suspend stops a whole machine, as a hypervisor does. Its clock may stand still too.
+// suspend stops a whole machine, as a hypervisor does. Its clock may stop too.
 func (w *world) suspend(m *machine, d time.Duration) {
 	if w.fr.IntN(2) == 0 {
 		w.after(d, "clock goes on", func() { m.booted += d })
@@ -23,7 +23,7 @@ func (w *world) suspend(m *machine, d time.Duration) {
 	w.stop(d, m.kernel, m.agentP, m.deadmanProc())
 }
 
-// One passing trouble at a time, as long as what the default settings bear: no machine ends and no group starts anew.
+// One transient fault at a time, no longer than the default settings tolerate, resets no machine and restarts no group.
 func TestHiccupsAreBorne(t *testing.T) {
 	const tolerance = 5 * time.Second
 	pause := func(w *world, n *node, d time.Duration) { w.suspend(n.m, d) }

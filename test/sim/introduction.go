@@ -122,4 +122,4 @@ func (a *agent) boot(from string, req bootRequest, reply func(bootReply)) {
 	})
 }
 
-// Facts about the node that no decision of safety rests on.
+// Facts about the node that no safety decision depends on.

@@ -21,7 +21,7 @@ type leadership struct {
 	term       uint64
 	over       bool
 	book       *lease.Grantor
-	duties     *leader.Duties // the product's own
+	duties     *leader.Duties // the product's real implementation
 	nonces     map[string]string
 	lastCommit lease.Instant
 	since      lease.Instant
@@ -32,7 +32,7 @@ type leadership struct {
 	running int
 	begun   lease.Instant
 
-	doomedHere map[lease.Subject]bool // for the checker of grants
+	doomedHere map[lease.Subject]bool // for the grant checker
 }
 
 func (l *leadership) end(why string) {
@@ -50,7 +50,7 @@ func (l *leadership) end(why string) {
 	l.a.wake()
 }
 
-// confirm has the term confirmed by a round that begins after the call, and books what the voters said.
+// confirm has the term confirmed by a round that starts after the call, and records the voters' answers.
 func (l *leadership) confirm(done func(bool)) {
 	if l.over {
 		l.w.post(l.a.p, l.w.soon(), "no lead", func() { done(false) })
@@ -65,7 +65,7 @@ const (
 	maxRounds    = 8
 )
 
-// beginRound seals the list of those who wait before the first message leaves (attack A11).
+// beginRound freezes the list of waiters before the first message is sent (attack A11).
 func (l *leadership) beginRound() {
 	if len(l.waiting) == 0 || l.running >= maxRounds || l.over {
 		return
@@ -142,7 +142,7 @@ func (l *leadership) round(batch []func(bool)) {
 	}
 }
 
-// Asking and granting (pkg/agent/grants).
+// Requesting and granting leases (pkg/agent/grants).
 
 type leaseAnswer struct {
 	grant  *lease.Grant
@@ -152,7 +152,7 @@ type leaseAnswer struct {
 	wait   string
 }
 
-// carryRequest passes a request of the deadman to the leader, while the loop makes progress.
+// carryRequest forwards a request from the deadman to the leader, as long as the loop makes progress.
 func (a *agent) carryRequest(l *link, nonce lease.Nonce, at lease.Instant) {
 	if !a.loopAlive() {
 		a.w.stats.NotCarried++
@@ -219,8 +219,9 @@ func (a *agent) takeGrant(l *link, at lease.Instant, g *lease.Grant) {
 	})
 }
 
-// grantLease decides about one request, in this order: fit, known, a round that begins after the request came; then, in one
-// step, everything again, the note of the grant, and the list (attacks A1, A9, A11).
+// grantLease decides on one request. It checks in this order that the node is fit and known, and waits for a round that
+// starts after the request arrived. Then, in one step, it checks everything again, records the grant, and builds the
+// list (attacks A1, A9, A11).
 func (a *agent) grantLease(from string, req lease.Request, reply func(leaseAnswer)) {
 	l := a.leading()
 	if l == nil {
@@ -312,7 +313,8 @@ func (a *agent) unfitToGrant(l *leadership) string {
 	return ""
 }
 
-// One pass of the leader's duties: what is proposed is decided by the product's pkg/leader; this is the adapter's part (pkg/agent/decisions).
+// leadPass runs one pass of the leader's duties. The product's pkg/leader decides what to propose, and this is the
+// adapter's part (pkg/agent/decisions).
 
 func (a *agent) leadPass(l *leadership, v *state.State, now lease.Instant) {
 	a.lookAtSuspects(now)
@@ -365,7 +367,7 @@ func (a *agent) plan(l *leadership, v *state.State, now lease.Instant) []leader.
 	return out
 }
 
-// proposeAll sends a batch into the log, and tells the loop when all are in.
+// proposeAll proposes a batch, and notifies the loop when all entries are in the log.
 func (a *agent) proposeAll(l *leadership, batch []leader.Proposal) {
 	l.proposing = true
 	left := len(batch)
@@ -410,7 +412,7 @@ func (a *agent) fence(l *leadership, aim leader.Shot) {
 		return
 	}
 	l.duties.Fired(aim.Subject)
-	s, device := aim.Subject, aim.Devices[0].Name // one device on each level: what several together prove is pkg/agent's to test
+	s, device := aim.Subject, aim.Devices[0].Name // one device per level; pkg/agent tests what several prove together
 	a.shoot(l, device, s, func(proof, err string) {
 		a.mail(func() {
 			if err == "" {
@@ -425,7 +427,7 @@ func (a *agent) fence(l *leadership, aim leader.Shot) {
 	})
 }
 
-// askSwitch may be answered late, when the machine runs again.
+// askSwitch queries the switch. The answer may come late, when the machine is running again.
 func (a *agent) askSwitch(l *leadership, aim leader.Shot) {
 	target := a.w.byName[aim.Subject.Node]
 	off, took := !target.fence.fails && (!target.m.up || target.moved()), a.w.between(5*time.Millisecond, 100*time.Millisecond)
@@ -453,7 +455,7 @@ func (a *agent) shoot(l *leadership, device string, s lease.Subject, done func(p
 			if target.fence.slow {
 				d += w.between(0, 6*time.Second)
 			}
-			// The device acts whether the one who asked lives on or not.
+			// The device acts whether or not the requester is still alive.
 			w.after(d, "fence off", func() {
 				if target.fence.fails {
 					w.post(a.p, 0, "fence failed", func() { done("", "the device does not answer") })
@@ -467,7 +469,7 @@ func (a *agent) shoot(l *leadership, device string, s lease.Subject, done func(p
 				target.offUntil = w.now + w.between(2*time.Second, 8*time.Second)
 				target.powerOff("fenced")
 				w.post(a.p, w.between(time.Millisecond, 50*time.Millisecond), "fence status", func() {
-					if target.m.up { // switched on again before the status was asked
+					if target.m.up { // switched on again before the status was queried
 						done("", "the node is on")
 						return
 					}

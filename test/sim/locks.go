@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// lockClients take and release locks on all nodes (pkg/agent/locks), with draws of their
-// own, so that they change nothing of what the faults draw.
+// lockClients take and release locks on all nodes (pkg/agent/locks). They have their own random source, so that they do
+// not change which faults are drawn.
 type lockClients struct {
 	w   *world
 	r   *rand.Rand
@@ -68,12 +68,12 @@ func (k *lockClients) choose(a *agent) *state.Command {
 	return &state.Command{LockAcquire: &state.LockAcquire{Session: id, Node: a.name, Seq: k.seq, Name: name, Mode: mode, Wait: k.r.IntN(3) > 0}}
 }
 
-// lockBook is the checkers' own notion of the locks: who holds what, and which token was the last.
+// lockBook is the checkers' own record of the locks: their holders and their last tokens.
 type lockLedger struct {
 	token uint64
 }
 
-// check judges what an entry has done to the locks.
+// check verifies an entry's effect on the locks.
 func (k *lockLedger) check(b *ledger, e *entry, before *state.State) {
 	if e.after.Locks == nil {
 		return
@@ -105,7 +105,7 @@ func (k *lockLedger) check(b *ledger, e *entry, before *state.State) {
 	k.ended(b, e, before)
 }
 
-// ended: a session ends by its own node's word, or with a proof of its node's end, and by nothing else.
+// ended checks that a session ends only at its own node's request, or with a proof of that node's death.
 func (k *lockLedger) ended(b *ledger, e *entry, before *state.State) {
 	if before.Locks == nil {
 		return
@@ -130,7 +130,7 @@ func (k *lockLedger) ended(b *ledger, e *entry, before *state.State) {
 	}
 }
 
-// silenceEndsLocks takes the silence of a node for the end of its programs.
+// silenceEndsLocks treats a node's silence as the end of its programs.
 func silenceEndsLocks(_ *world, s *state.State, c *state.Command) *state.Command {
 	if l := c.NodeLost; l != nil && s.Locks != nil {
 		for _, id := range sortedKeys(s.Locks.Sessions) {

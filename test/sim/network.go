@@ -2,18 +2,18 @@ package sim
 
 import "time"
 
-// netQuality is how the network behaves besides what is cut.
+// netQuality describes how the network behaves, apart from cuts.
 type netQuality struct {
-	loss, repeat, late float64       // chances of one message
-	lateBy             time.Duration // at most, of those that are late or repeated
-	slow               time.Duration // added to each, at most
+	loss, repeat, late float64       // probabilities per message
+	lateBy             time.Duration // maximum delay of late or repeated messages
+	slow               time.Duration // maximum delay added to every message
 }
 
-// carries reports whether a message that leaves now reaches the other node.
+// carries reports whether a message sent now reaches the other node.
 func (w *world) carries(from, to int) bool { return from == to || w.cut[from][to] == 0 }
 
-// send carries one message from an agent to whatever agent runs on the node when it arrives, after a time of the network's own
-// choice, or never, or twice.
+// send sends one message to whichever agent is running on the node when it arrives. The network may delay, drop or
+// duplicate it.
 func (a *agent) send(to, kind string, f func(*agent)) {
 	w := a.w
 	if to == a.name {
@@ -64,8 +64,8 @@ func (w *world) delay() time.Duration {
 	return d
 }
 
-// call is a call from one agent to another (pkg/peer): the answer, or the failure, is given to done once. A call to itself goes
-// the same way without the network.
+// call models a call from one agent to another (pkg/peer). done is called once, with the answer or the failure. A call
+// to itself takes the same path, but bypasses the network.
 func call[R any](a *agent, to, kind string, limit time.Duration, serve func(dst *agent, reply func(R)), done func(R, bool)) {
 	w := a.w
 	w.rpcs++

@@ -9,12 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// operators give commands on any node, and remember what was acknowledged (pkg/agent/operate).
+// operators send commands on any node, and remember which were acknowledged (pkg/agent/operate).
 type operators struct {
 	w     *world
 	ids   int
 	acked []acknowledged
-	// arrives is when the network delivers the last command. A late one would undo what was wanted after it.
+	// arrives is when the network delivers the last command. A late command would undo the ones sent after it.
 	arrives time.Duration
 }
 
@@ -25,7 +25,7 @@ type acknowledged struct {
 
 const forwardLimit = 10 * time.Second
 
-// live makes operators do something from time to time.
+// live makes operators act from time to time.
 func (o *operators) live() {
 	w := o.w
 	if w.calm {
@@ -39,7 +39,7 @@ func (o *operators) live() {
 	w.after(w.fbetween(200*time.Millisecond, 4*time.Second), "operator", o.live)
 }
 
-// give runs a command from a node (operate): it is passed to the leader, wherever that is, and tried again while there is none.
+// give runs a command from a node (operate). The command is forwarded to the leader, and retried while there is none.
 func (o *operators) give(a *agent, c *state.Command, done func(refused string)) {
 	o.ids++
 	c.ID, c.By = fmt.Sprint("op", o.ids), "operator"
@@ -81,7 +81,7 @@ type operateReply struct {
 	index           uint64
 }
 
-// operateHere is the leader's side: admission on its newest view, then the log.
+// operateHere is the leader's side. It admits the command against its newest view, and then proposes it.
 func (a *agent) operateHere(c *state.Command, reply func(operateReply)) {
 	l := a.leading()
 	if l == nil || !l.book.Ready() {
@@ -112,7 +112,7 @@ func (a *agent) operateHere(c *state.Command, reply func(operateReply)) {
 	})
 }
 
-// check: what was acknowledged is in the log, and stays there.
+// check verifies that every acknowledged command is in the log, and stays there.
 func (o *operators) check() {
 	w := o.w
 	for _, k := range o.acked {
@@ -123,7 +123,7 @@ func (o *operators) check() {
 	}
 }
 
-// choose thinks of a command, with what the node at hand shows.
+// choose picks a command, based on the given node's view.
 func (o *operators) choose(a *agent) *state.Command {
 	w, v := o.w, a.view()
 	if v.Definition == nil {
@@ -191,7 +191,7 @@ func (o *operators) choose(a *agent) *state.Command {
 	return &state.Command{TokenAdd: &state.TokenAdd{Hash: fmt.Sprintf("%064d", o.ids), Node: node.name, Expires: w.wall0.Add(time.Hour)}}
 }
 
-// confirmDown: operators confirm only what is so, and keep it so until the word has arrived.
+// confirmDown confirms only a node that really is down, and keeps it down until the confirmation has arrived.
 func (o *operators) confirmDown(v *state.State, n *node) *state.Command {
 	x := v.Node(n.name)
 	if x == nil || x.Lost == nil || n.m.up || n.m.quiet > o.w.now || len(n.old) > 0 {
@@ -220,7 +220,7 @@ func describe(c *state.Command) string {
 	return ""
 }
 
-// noteEntry tells of a committed entry what a reader of the trace needs.
+// noteEntry adds the relevant details of a committed entry to the trace.
 func (w *world) noteEntry(e *entry) {
 	c, refused := e.cmd, e.res.Refused
 	switch {

@@ -9,22 +9,22 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// The replicated log: raft as package consensus uses it, as far as its outcomes matter here. Terms, votes, pre-votes, appends,
-// commit by a majority, one change of the voters at a time, leaders that do not know yet that they are none, followers that
-// lag, stores that hang, and a restart that begins with the newest snapshot, because the commit index is not on the disk
-// (attack A1).
+// This file models raft as package consensus uses it, as far as its outcomes matter here. It covers terms, votes,
+// pre-votes, appends, commit by a majority, one change of the voters at a time, deposed leaders that do not know it
+// yet, lagging followers and hung stores. A restart begins with the newest snapshot, because the commit index is not on
+// the disk (attack A1).
 
-// entry is one log entry. Entries are shared between the servers: whoever has the same index and term has the same entry.
+// entry is one log entry. The servers share entries, so the same index and term always mean the same entry.
 type entry struct {
 	index, term uint64
-	cmd         *state.Command // nil: no business of the state's
+	cmd         *state.Command // nil if the entry is not for the state
 	voters      []string       // a configuration
 	at          time.Duration  // when it was proposed
 	after       *state.State   // once committed
 	res         state.Result
 }
 
-// raftDisk is what a server has durably.
+// raftDisk is a server's durable state.
 type raftDisk struct {
 	term   uint64
 	vote   string
@@ -71,11 +71,11 @@ type server struct {
 	token   int           // of the election timer
 	votes   map[string]bool
 	pre     bool
-	asked   uint64 // the term for which its leader has asked it to stand
+	asked   uint64 // the term in which its leader has asked it to campaign
 
-	// Of a leader.
+	// Leader state.
 	next, match map[string]uint64
-	heardOf     map[string]lease.Instant // contact with followers
+	heardOf     map[string]lease.Instant // last contact with each follower
 	waiting     map[uint64]func(state.Result, uint64, error)
 	lead        *leadership
 	since       lease.Instant
@@ -83,9 +83,9 @@ type server struct {
 	hung    bool // the store does not answer
 	blocked []func()
 
-	// pkg/consensus terms.go, under one lock there, in one event here.
+	// These fields model pkg/consensus terms.go. They change under one lock there, and in one event here.
 	top       uint64
-	shown     uint64 // what raft's memory says; only a planted fault looks at it
+	shown     uint64 // raft's in-memory term; only a planted fault reads it
 	confirmed *lease.Confirmations
 }
 
@@ -103,7 +103,7 @@ func newServer(a *agent) *server {
 	s := &server{a: a, w: a.w, disk: d, top: d.term, shown: d.term, commit: d.snap, view: d.snapOf,
 		confirmed: lease.NewConfirmations(a.m.clock())}
 	if a.w.bug.is(BugVoterAge) {
-		s.confirmed = lease.NewConfirmations(a.m.origin) // as old as the boot, whatever this process cannot know
+		s.confirmed = lease.NewConfirmations(a.m.origin) // anything this process cannot know counts as old as the boot
 	}
 	s.findVoters()
 	s.armElection()
@@ -128,7 +128,7 @@ func (s *server) votesHere() bool    { return slices.Contains(s.voters, s.a.name
 func (s *server) now() lease.Instant { return s.a.m.clock() }
 func (s *server) majority() int      { return len(s.voters)/2 + 1 }
 
-// note takes a term that has been written (terms.go: note): a lead of an older one ends.
+// note handles a term that has been written (terms.go: note), which ends any leadership of an older term.
 func (s *server) note(term uint64) {
 	s.top = max(s.top, term)
 	if s.lead != nil && s.lead.term < s.top {
@@ -184,7 +184,7 @@ func sortedIndexes[V any](m map[uint64]V) []uint64 {
 	return out
 }
 
-// armElection lets the server look after its timeout whether there is a leader.
+// armElection makes the server check for a leader after its timeout.
 func (s *server) armElection() {
 	s.token++
 	token := s.token
@@ -218,7 +218,7 @@ func (s *server) armElectionAfter(d time.Duration) {
 	})
 }
 
-// campaign asks for votes, or, before, whether it would get them.
+// campaign asks for votes or, in a pre-vote, whether it would get them.
 func (s *server) campaign(pre bool) {
 	if !s.votesHere() || s.hung {
 		return
@@ -247,7 +247,7 @@ func (s *server) campaign(pre bool) {
 	}
 }
 
-// unlessHung runs what must write to the store; a store that hangs holds it up.
+// unlessHung runs a function that must write to the store. A hung store delays it.
 func (s *server) unlessHung(f func()) {
 	if s.hung {
 		s.blocked = append(s.blocked, f)
@@ -310,7 +310,7 @@ func (s *server) won(pre bool, term uint64) {
 		s.next[n] = last + 1
 	}
 	s.w.note("elected", s.a.name, "term %d", term)
-	// lead.go: the lead begins with the first entry of its term that commits.
+	// As in lead.go, leadership starts when the first entry of the term commits.
 	won, began := s.now(), s.began
 	s.append(&entry{term: term}, func(_ state.Result, t uint64, err error) {
 		if err != nil || s.role != leading || s.top != t {
@@ -325,7 +325,7 @@ func (s *server) won(pre bool, term uint64) {
 	s.beat(term)
 }
 
-// append brings an entry into the leader's log. done gets the result once it is committed and applied here.
+// append adds an entry to the leader's log. done gets the result once it is committed and applied here.
 func (s *server) append(e *entry, done func(state.Result, uint64, error)) {
 	if s.role != leading {
 		s.w.post(s.a.p, s.w.soon(), "not leader", func() { done(state.Result{}, 0, errNotLeader) })
@@ -346,7 +346,7 @@ func (s *server) append(e *entry, done func(state.Result, uint64, error)) {
 	s.replicate("")
 }
 
-// propose is Node.Propose.
+// propose models Node.Propose.
 func (s *server) propose(c *state.Command, done func(state.Result, error)) {
 	s.append(&entry{cmd: c}, func(r state.Result, _ uint64, err error) { done(r, err) })
 }
@@ -375,7 +375,7 @@ func (s *server) beat(term uint64) {
 	if s.role != leading || s.disk.term != term {
 		return
 	}
-	if !s.hung && s.lostMajority() { // raft looks at that in its main loop
+	if !s.hung && s.lostMajority() { // raft checks that in its main loop
 		s.w.stats.StoodDown++
 		s.loseLead("no contact with a majority")
 		return
@@ -389,7 +389,7 @@ func (s *server) beat(term uint64) {
 	s.w.post(s.a.p, min(beatEvery, s.a.params.RaftHeartbeat/3), "heartbeat", func() { s.beat(term) })
 }
 
-// standDown asks a follower to stand when this store stalls, but only if a majority without it can write.
+// standDown asks a follower to campaign when this store stalls, but only if a majority can write without this server.
 func (s *server) standDown() {
 	if !s.hung || s.lead == nil || s.now().Sub(s.lead.lastCommit) < 1750*time.Millisecond || !s.w.chance(0.2) {
 		return
@@ -408,7 +408,7 @@ func (s *server) standDown() {
 	}
 }
 
-// lostMajority is raft's leader lease. No lease of ours rests on it, so it may fail to be noticed.
+// lostMajority models raft's leader lease. None of our leases depends on it, so the loss may go unnoticed.
 func (s *server) lostMajority() bool {
 	if s.w.sticky {
 		return false
@@ -422,7 +422,7 @@ func (s *server) lostMajority() bool {
 	return n < s.majority()
 }
 
-// replicate sends what followers lack, or a heartbeat.
+// replicate sends the entries that followers lack, or a heartbeat.
 func (s *server) replicate(only string) {
 	from, term, commit := s.a, s.disk.term, s.commit
 	for _, to := range s.w.names {
@@ -451,10 +451,10 @@ func (s *server) replicate(only string) {
 	}
 }
 
-// appended is AppendEntries.
+// appended models AppendEntries.
 func (s *server) appended(from *agent, term, prev, prevTerm uint64, list []*entry, commit uint64) {
 	epoch, me := from.p.epoch, s.a.name
-	if s.hung && term >= s.disk.term { // it answers the heartbeat, and enters no term; the entries come again
+	if s.hung && term >= s.disk.term { // it answers the heartbeat but enters no term; the entries are sent again
 		if s.contact = s.now(); s.lead != nil && s.lead.term < term {
 			s.lead.end("another server leads")
 			s.lead = nil
@@ -527,7 +527,7 @@ func (s *server) appended(from *agent, term, prev, prevTerm uint64, list []*entr
 	})
 }
 
-// store appends, and drops what contradicts the leader.
+// store appends entries, and drops those that conflict with the leader's.
 func (s *server) store(prev uint64, list []*entry) {
 	changed := false
 	for i, e := range list {
@@ -546,7 +546,7 @@ func (s *server) store(prev uint64, list []*entry) {
 	}
 }
 
-// advance commits what a majority of the voters has stored, if it is of this term.
+// advance commits the entries of this term that a majority of the voters has stored.
 func (s *server) advance() {
 	if s.role != leading || s.hung {
 		return
@@ -571,7 +571,7 @@ func (s *server) advance() {
 	}
 }
 
-// commitTo applies all up to the index, which is known to be committed.
+// commitTo applies all entries up to the index, which is known to be committed.
 func (s *server) commitTo(c uint64) {
 	for s.commit < c {
 		e := s.disk.log[s.commit]
@@ -592,7 +592,7 @@ func (s *server) commitTo(c uint64) {
 	s.a.viewChanged()
 }
 
-// snapshot keeps the state; now and then through the codec, as the product does always.
+// snapshot saves the state. It occasionally goes through the codec, which the product always does.
 func (s *server) snapshot() {
 	s.disk.snap, s.disk.snapOf = s.commit, s.view
 	if s.w.seq%16 == 0 {
@@ -600,8 +600,8 @@ func (s *server) snapshot() {
 	}
 }
 
-// committed is called whenever a server learns that an entry is committed; the first time it is applied. That there is one log
-// is raft's promise, and checked.
+// committed is called whenever a server learns that an entry is committed, and applies it the first time. It also
+// checks raft's promise that there is only one log.
 func (w *world) committed(e *entry) {
 	if e.index <= uint64(len(w.canon)) {
 		if w.canon[e.index-1] != e {
@@ -632,7 +632,7 @@ func (w *world) committed(e *entry) {
 	}
 }
 
-// hang makes the store stop answering. That the daemon ends after a long stall is left to the fault "kill agent".
+// hang makes the store stop responding. The fault "kill agent" covers the daemon's exit after a long stall.
 func (s *server) hang(d time.Duration) {
 	s.hung = true
 	s.w.post(s.a.p, d, "store answers", func() {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// Stats count what runs have done.
+// Stats counts what runs have done.
 type Stats struct {
 	Runs, Steps                                         int
 	Simulated                                           time.Duration
@@ -22,26 +22,27 @@ type Stats struct {
 	Grants, NotCarried, Plans, Failovers, Acknowledged  int
 	Refused, Snapshots, Entries                         int
 	Faults, Commands, Proofs, Local, Resets, Unexplored map[string]int
-	Events                                              map[string]int // steps by what they are
+	Events                                              map[string]int // steps by kind
 	Settled                                             time.Duration  // the longest time from the end of the faults to a settled cluster
 	Unplaceable                                         int
 
-	Watch func(line string) // each line of the trace, if set
+	Watch func(line string) // called with each line of the trace, if set
 }
 
-// NewStats is for one or several runs.
+// NewStats returns empty statistics for one or more runs.
 func NewStats() *Stats {
 	return &Stats{Faults: map[string]int{}, Commands: map[string]int{}, Proofs: map[string]int{}, Local: map[string]int{}, Resets: map[string]int{},
 		Events: map[string]int{}}
 }
 
-// Run makes one run: a cluster is built, disturbed for so many steps, left alone, and must come to rest with all groups where
-// they can be. It returns the first broken promise, nil if there was none.
+// Run performs one run. It builds a cluster, disturbs it for the given number of steps, and leaves it alone. The
+// cluster must then settle with all groups where they can run. Run returns the first broken promise, or nil if there
+// was none.
 func Run(o Options, stats *Stats) *Violation {
 	w := newWorld(o, stats)
 	for w.steps < o.Steps && w.failed == nil && w.step() {
 	}
-	if w.failed == nil && o.Bug == nil { // what is planted must break a promise of safety
+	if w.failed == nil && o.Bug == nil { // a planted bug must break a safety promise
 		w.heal()
 	}
 	w.ops.check()
@@ -52,7 +53,7 @@ func Run(o Options, stats *Stats) *Violation {
 	return w.failed
 }
 
-// Shrink finds how few of a failing run's faults are enough, by leaving out the last ones.
+// Shrink finds the fewest faults that still make a run fail, by dropping the last ones.
 func Shrink(o Options, v *Violation) (Options, *Violation) {
 	low, high := 1, v.Faults
 	best, found := o, v
@@ -125,7 +126,7 @@ func newWorld(o Options, stats *Stats) *world {
 	return w
 }
 
-// found is how a cluster begins (found and admit of the daemon): the first entries, and who votes.
+// found creates the cluster (the daemon's found and admit): the first entries, and the voters.
 func (w *world) found() {
 	voters := w.names[:1]
 	if len(w.names) >= 3 {
@@ -156,7 +157,7 @@ func (w *world) found() {
 	}
 }
 
-// startServices asks a leader, until it is done.
+// startServices asks a leader to start the services, and retries until it succeeds.
 func (w *world) startServices() {
 	n := w.leaderNode()
 	if n == nil {
@@ -170,7 +171,7 @@ func (w *world) startServices() {
 	})
 }
 
-// heal ends all faults, repairs what operators must repair, and waits until the cluster is at rest.
+// heal ends all faults, makes the repairs that need an operator, and waits until the cluster has settled.
 func (w *world) heal() {
 	w.calm, w.healed = true, w.now
 	w.note("HEAL", "", "")
@@ -227,8 +228,9 @@ func (w *world) heal() {
 	}
 }
 
-// changeMinds is operators who change their minds: each group and a node get commands one right after the other, the last of which wants the group
-// online, and the node's services. After that nobody does anything more: what was asked for last must come about by itself.
+// changeMinds models operators who change their minds. Each group and one node get commands in quick succession, the
+// last of which asks for the group, or the node's services, to be online. After that operators do nothing, and the
+// cluster must reach the last requested state by itself.
 func (w *world) changeMinds() {
 	w.note("MINDS", "", "")
 	w.minds = true
@@ -244,7 +246,7 @@ func (w *world) changeMinds() {
 	}
 }
 
-// wish gives a command, and goes on a moment after it was done or refused.
+// wish sends a command, and continues shortly after it is done or refused.
 func (w *world) wish(c *state.Command, next func()) {
 	n := w.leaderNode()
 	if n == nil {
@@ -254,14 +256,14 @@ func (w *world) wish(c *state.Command, next func()) {
 	w.ops.give(n.m.agent, c, func(string) { w.after(w.fbetween(0, 400*time.Millisecond), "wish", next) })
 }
 
-// wishServices asks for a node's services, until they run.
+// wishServices requests a node's services until they run.
 func (w *world) wishServices(node string) {
 	if n := w.newest.Node(node); n.Services != state.ServicesOn && w.now < w.healed+10*time.Minute {
 		w.wish(&state.Command{NodeServices: &state.NodeServices{Nodes: []string{node}, Start: state.StartAuto}}, func() { w.wishServices(node) })
 	}
 }
 
-// wishGroup gives so many commands about a group, and then the last.
+// wishGroup sends the given number of commands for a group, and then the final one.
 func (w *world) wishGroup(group string, more int) {
 	v, g := w.newest, w.newest.Group(group)
 	if g == nil {
@@ -292,7 +294,8 @@ func (w *world) wishGroup(group string, more int) {
 	w.wish(c, func() { w.wishGroup(group, more-1) })
 }
 
-// lastWish wants the group online. It is said again only as long as it is refused: of groups that depend on each other one must come before the other.
+// lastWish asks for the group to be online. It repeats the request only while it is refused, because dependent groups
+// must come online in order.
 func (w *world) lastWish(group string) {
 	n := w.leaderNode()
 	if n == nil {
@@ -306,7 +309,7 @@ func (w *world) lastWish(group string) {
 	})
 }
 
-// repair is what operators do after the storm, again and again until nothing is left to do.
+// repair makes the operators' repairs after the storm, repeating until nothing is left to do.
 func (w *world) repair() {
 	if w.minds {
 		return
@@ -330,7 +333,7 @@ func (w *world) repair() {
 		if m := w.byName[name].m; (x.Dead != nil || x.Resetting != "") && m.up && m.dead != nil && m.dead.k.State().ModeEvent {
 			w.byName[name].powerOff("reset by the operator")
 		}
-		// An earlier boot that no proof has ended: the operator switches it off, and says so.
+		// If no proof has ended an earlier boot, the operator switches it off and confirms that.
 		for _, f := range x.Former {
 			for _, m := range w.byName[name].old {
 				m.end("switched off", 0)
@@ -357,7 +360,7 @@ func (w *world) repair() {
 	w.after(5*time.Second, "repair", w.repair)
 }
 
-// heldBy lists what the log says that a node holds.
+// heldBy lists the groups that a node holds according to the log.
 func (w *world) heldBy(v *state.State, node string) string {
 	out := ""
 	for _, g := range v.GroupNames() {
@@ -389,7 +392,7 @@ func unmanaged(g *state.Group) bool {
 	return false
 }
 
-// unsettled says what is not at rest; empty if all is.
+// unsettled describes what has not settled yet, or returns "" if everything has.
 func (w *world) unsettled() string {
 	l := w.leaderNode()
 	if l == nil {

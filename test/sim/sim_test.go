@@ -24,7 +24,7 @@ var (
 	flagTrace = flag.Bool("sim.trace", false, "print what happens, as it happens")
 )
 
-// runSteps are the disturbed events of one run.
+// runSteps is the number of events in the disturbed part of one run.
 const runSteps = 30000
 
 func TestSim(t *testing.T) {
@@ -54,7 +54,7 @@ func TestSim(t *testing.T) {
 			return
 		}
 	}
-	// A run that leaves something out proves nothing about it: a full one goes on until it has met everything.
+	// A run proves nothing about cases that it misses, so a full run continues until it has covered everything.
 	if *flagSteps >= fullSteps {
 		for limit := 20 * stats.Steps; len(stats.missing()) > 0 && stats.Steps < limit; {
 			if !run() {
@@ -69,15 +69,18 @@ func TestSim(t *testing.T) {
 	t.Log(stats.text())
 }
 
-// notModelled are commands of what the model does not have: the repository volume and the rotation of keys, which test/cluster has with real
-// agents, and which touch no instance, lease or vote; the things that a group consists of, whose rule pkg/state attacks by itself; and looks at fence devices, by which nothing is decided.
-// Groups have no applications here either. What nodes say of them, and their restart, leave group, lease and generation as they are: the random
-// commands of pkg/state and the situations of pkg/scheduler have both, and test/e2e with real processes.
-// Nor are nodes rebuilt: to the log, a rebuilt node is a dead one that joins with a token.
+// notModelled lists the commands for features that the model lacks. The repository volume and key rotation touch no
+// instance, lease or vote, and test/cluster covers them with real agents. pkg/state tests the rule for a group's
+// resources itself. Checks of fence devices decide nothing.
+//
+// Groups have no applications here either. Application reports and restarts leave group, lease and generation
+// unchanged. The random commands of pkg/state and the situations of pkg/scheduler cover both, as does test/e2e with
+// real processes. Nodes are not rebuilt either, because to the log a rebuilt node is a dead one that joins with a
+// token.
 var notModelled = []string{"rebuild", "rebuild_news", "app_report", "restart_group", "restarted", "changed", "replace_volume",
 	"login_open", "renew_certs", "cert_in_use", "gossip_key", "ca", "client_add", "client_delete", "fence_check", "concerns"}
 
-// A command that the model never gives would let a full run search for it twenty times as long, and then fail.
+// If the model never issues a command, a full run would search for it twenty times as long, and then fail.
 func TestEachCommandIsModelledOrListed(t *testing.T) {
 	files, _ := filepath.Glob("*.go") // the pattern is valid
 	planner, _ := filepath.Glob("../../pkg/scheduler/*.go")
@@ -97,10 +100,10 @@ func TestEachCommandIsModelledOrListed(t *testing.T) {
 	}
 }
 
-// fullSteps is how long a run must be to be taken for a full one.
+// fullSteps is the minimum length of a full run.
 const fullSteps = 250000
 
-// missing lists what no run has met: kinds of commands, faults, proofs.
+// missing lists the kinds of commands, faults and proofs that no run has covered.
 func (s *Stats) missing() []string {
 	var out []string
 	forms := reflect.TypeFor[state.Command]()
@@ -134,7 +137,7 @@ func report(t *testing.T, o Options, v *Violation) {
 	t.Errorf("again: go test ./test/sim -run 'TestSim$' -v -sim.seed=%d -sim.steps=%d", o.Seed, o.Steps)
 }
 
-// Everything in it that is counted, for a reader.
+// text formats all counters for a reader.
 func (s *Stats) text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "runs %d, simulated %v, log entries %d (%d refused), snapshots checked %d\n", s.Runs, s.Simulated.Round(time.Second), s.Entries, s.Refused, s.Snapshots)
@@ -162,8 +165,8 @@ func counts(m map[string]int) string {
 	return strings.Join(out, ", ")
 }
 
-// plantedSeeds is how many seeds a planted fault may take until it is caught; cleanSeeds of the same kind of run must then be clean
-// without it, so that what was caught is the fault and not the attack.
+// plantedSeeds is how many seeds it may take to catch a planted fault. The same kind of run must then pass for
+// cleanSeeds seeds without it, to show that the planted fault was caught and not the attack.
 const plantedSeeds, cleanSeeds = 400, 3
 
 func TestSimCatchesPlantedBugs(t *testing.T) {

@@ -10,10 +10,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The deadman's connection and the newest lease (pkg/agent/watchdog).
+// This file models the deadman's connection and the newest lease (pkg/agent/watchdog).
 
-// settingsNow are those to connect with, watchdog.lastSettings: what the deadman was given last, because it may be armed, also by
-// taking over from the one before, and the Armed fact speaks of them (attack A4).
+// settingsNow returns the settings to connect with, as watchdog.lastSettings does. They are the last ones given to the
+// deadman, because it may be armed (possibly by taking over from its predecessor) and the Armed fact refers to them
+// (attack A4).
 func (a *agent) settingsNow() deadman.Settings {
 	d, want := &a.n.disk, deadman.Settings{Params: a.params, Mode: deadmanMode(a.view())}
 	switch {
@@ -52,7 +53,7 @@ func (a *agent) gotDeadman(l *link) {
 	info := l.info()
 	a.armed = info.Armed
 	a.pacer.Connected(l.settled, a.pacerLook(a.view()).Deadman)
-	if a.armed { // by an earlier agent: only requests made through this connection count
+	if a.armed { // armed by an earlier agent; only requests on this connection count
 		a.armedAt, a.arming = a.now(), armingName(info)
 	}
 }
@@ -81,12 +82,12 @@ func (a *agent) setArmed(arm bool) {
 	}
 }
 
-// tendDeadman makes one step towards the cluster's timings, in the order that the product's lease.Pacer says.
+// tendDeadman takes one step towards the cluster's timings, in the order given by the product's lease.Pacer.
 func (a *agent) reconcileDeadman(v *state.State) {
 	if a.dm == nil || a.dmBusy {
 		return
 	}
-	if info := a.dm.info(); info.Armed != a.armed { // it disarms by itself a node that has started nothing
+	if info := a.dm.info(); info.Armed != a.armed { // the deadman disarms by itself if the node has started nothing
 		a.armed, a.armedAt, a.arming = info.Armed, a.now(), armingName(info)
 	}
 	switch step := a.pacer.Next(a.pacerLook(v)); {
@@ -146,7 +147,7 @@ func (a *agent) finishDeadman(l *link, arm bool, err string, at lease.Instant) {
 	if a.dm != l {
 		return
 	}
-	if err != "" { // tried again, and not at once: what refuses now refuses again
+	if err != "" { // retry after a pause, because an immediate retry would be refused again
 		a.w.post(a.p, pace, "deadman refused", func() {
 			if a.dm == l {
 				a.dmBusy = false

@@ -9,32 +9,33 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The work on groups (pkg/agent/groups act.go, pkg/agent/resources work.go), and what the executors do on the machine.
+// This file models the work on groups (pkg/agent/groups act.go, pkg/agent/resources work.go), and the executors'
+// effects on the machine.
 
-// unit is the resources of one group on one machine, as they really are.
+// unit is the real state of one group's resources on one machine.
 type unit struct {
 	state  unitState
 	gen    uint64
-	action *action // under way: of the agent that lives, or an orphan
+	action *action // in progress, for the live agent or as an orphan
 }
 
 type unitState int
 
 const (
 	stopped unitState = iota
-	partly            // some of it is there
+	partly            // some of the resources are up
 	running
 )
 
 // action is one run of an executor's children. They do not stop with the agent.
 type action struct {
-	stuck bool // in the kernel: no signal ends it
+	stuck bool // blocked in the kernel, so no signal kills it
 	over  bool
 }
 
-// execFaults are what is wrong with a node's executors now.
+// execFaults are the current faults of a node's executors.
 type execFaults struct {
-	startFails, stopFails, unclear, stuck float64 // chances
+	startFails, stopFails, unclear, stuck float64 // probabilities
 	hangs                                 bool
 	slow                                  time.Duration
 }
@@ -53,8 +54,8 @@ func (m *machine) unit(group string) *unit {
 	return u
 }
 
-// run lets an action's children work. fails and hangs are chances; effect happens at its end if nothing ended it before; done is
-// told the outcome, if the agent still lives: empty for success.
+// run simulates an action's children. fails is the probability of failure. effect happens at the end, unless the action
+// was aborted. If the agent is still alive, done gets the outcome, which is empty for success.
 func (a *agent) run(u *unit, kind string, fails float64, effect func(), done func(err string)) (cancel func()) {
 	w, m := a.w, a.m
 	x := &action{}
@@ -118,7 +119,7 @@ func (a *agent) begin(group string, gen uint64) *unit {
 	return u
 }
 
-// workDone is a job's end (pkg/agent/resources work.go).
+// workDone is the result of a job (pkg/agent/resources work.go).
 type workDone struct {
 	job      scheduler.Busy
 	start    bool // the job was a start
@@ -211,7 +212,8 @@ func (a *agent) startGroup(group string, gen uint64, done func(workDone)) {
 	})
 }
 
-// stopGroup releases, and says released only when all was seen stopped and the tombstone is on the disk.
+// stopGroup releases a group. It reports the release only when everything was seen to be stopped and the tombstone is
+// on the disk.
 func (a *agent) stopGroup(group string, gen uint64, done func(workDone)) {
 	u := a.m.unit(group)
 	failed := func(err string) {
@@ -251,7 +253,7 @@ func (a *agent) stopGroup(group string, gen uint64, done func(workDone)) {
 	})
 }
 
-// tombstone writes durably.
+// tombstone writes a tombstone durably.
 func (a *agent) tombstone(group string, gen uint64) bool {
 	d := &a.n.disk
 	if d.full {
@@ -272,7 +274,7 @@ func (a *agent) writeTombstone(group string, gen uint64) {
 	a.w.post(a.p, a.w.soon(), "tombstone", func() {
 		pause := time.Duration(0)
 		if !a.tombstone(group, gen) {
-			pause = 300 * time.Millisecond // a disk that is full must not make the loop spin
+			pause = 300 * time.Millisecond // a full disk must not make the loop spin
 		}
 		a.w.post(a.p, pause, "tombstone", func() { a.mail(func() { delete(a.reporting, key) }) })
 	})
@@ -358,7 +360,7 @@ func (a *agent) adopt(group string, gen uint64) {
 	}
 }
 
-// recoverActions ends what an earlier agent has left under way (attack A8).
+// recoverActions kills the actions that an earlier agent has left running (attack A8).
 func (a *agent) recoverActions(done func()) {
 	w, left := a.w, 0
 	for _, name := range sortedKeys(a.m.units) {

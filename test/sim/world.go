@@ -12,23 +12,23 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
 
-// Options say what one run is.
+// Options describe one run.
 type Options struct {
 	Seed  uint64
-	Steps int  // events of the disturbed part; the run then heals, and ends
+	Steps int  // events in the disturbed part; the run then heals and ends
 	Bug   *Bug // planted; nil for none
-	// MaxFaults ends the disturbances after so many, for shrinking; 0: no limit.
+	// MaxFaults stops the disturbances after this many, for shrinking. 0 means no limit.
 	MaxFaults int
-	// Quiet leaves out faults and operators, and gives a cluster with default settings. The caller disturbs it.
+	// Quiet disables faults and operators, and uses a cluster with default settings. The caller injects the faults.
 	Quiet bool
 }
 
-// A world is one run: true time, the queue of events, and all there is.
+// A world is one run: true time, the event queue, and all simulated state.
 type world struct {
 	opt    Options
 	bug    *Bug
-	r      *rand.Rand // chances of the world itself
-	fr     *rand.Rand // choice and time of faults, apart so that leaving the last ones out does not change the first
+	r      *rand.Rand // the world's own random source
+	fr     *rand.Rand // picks faults and their times; separate, so that dropping the last ones does not change the first
 	now    time.Duration
 	seq    uint64
 	queue  eventQueue
@@ -42,26 +42,26 @@ type world struct {
 	byName        map[string]*node
 	def0          *cluster.Definition
 	wall0         time.Time
-	cut           [][]int // from, to: how many faults cut the way
+	cut           [][]int // from, to: how many faults cut the path
 	net           netQuality
 	book          *ledger
 	truth         *truth
 	ops           *operators
 	traps         []*trap
 	canon         []*entry // committed, by index
-	entries       window   // for the checker of storms
+	entries       window   // for the storm checker
 	refused       window
 	newest        *state.State
 	sticky        bool // leaders do not notice that they have lost their followers
 	calm          bool // no more faults
-	minds         bool // operators have changed their minds; from then on they begin nothing more
+	minds         bool // operators have changed their minds, and start nothing more
 	slow          time.Duration
 	busyUntil     time.Duration // an attack of several steps is under way
-	slowProposals time.Duration // goroutines of proposals wait so long at most
+	slowProposals time.Duration // the longest that a proposal's goroutine waits
 	spawned       int
 	rpcs          uint64
 	healed        time.Duration // when the faults ended
-	at            trapped       // what the trap that springs is about
+	at            trapped       // the subject of the trap that is springing
 	faults        int
 
 	shadow    *state.State // a replica restored from a snapshot
@@ -89,7 +89,7 @@ func (w *world) note(kind, node, format string, args ...any) {
 	}
 }
 
-// fail notes the first broken promise; the run then ends.
+// fail records the first broken promise, which ends the run.
 func (w *world) fail(check, format string, args ...any) {
 	if w.failed == nil {
 		w.note("VIOLATION", "", "%s: %s", check, fmt.Sprintf(format, args...))
@@ -97,17 +97,17 @@ func (w *world) fail(check, format string, args ...any) {
 	}
 }
 
-// A proc is a process, or something else to which events come in order: it can be stopped, continued and killed.
+// A proc is a process, or anything else that receives events in order. It can be stopped, continued and killed.
 type proc struct {
 	name    string
 	alive   bool
 	paused  bool
 	epoch   int
-	backlog []*event // what came while it was stopped
+	backlog []*event // events that arrived while it was stopped
 }
 
-// event is something that happens at a moment. It belongs to a process, which must live then; or it is a message, for whatever
-// agent runs on a node when it arrives; or it is the world's own.
+// event is something that happens at a point in time. It belongs either to a process, which must be alive then, or to
+// the world itself, or it is a message for whichever agent runs on a node when it arrives.
 type event struct {
 	at      time.Duration
 	seq     uint64
@@ -169,7 +169,7 @@ func (w *world) schedule(e *event, after time.Duration) {
 	w.queue.push(e)
 }
 
-// post lets fn happen in the process after a while, if it lives then.
+// post schedules fn in the process after a delay, if the process is still alive then.
 func (w *world) post(p *proc, after time.Duration, kind string, fn func()) {
 	e := &event{p: p, kind: kind, fn: fn}
 	if p != nil {
@@ -178,10 +178,10 @@ func (w *world) post(p *proc, after time.Duration, kind string, fn func()) {
 	w.schedule(e, after)
 }
 
-// after lets fn happen whatever lives.
+// after schedules fn independently of any process.
 func (w *world) after(d time.Duration, kind string, fn func()) { w.post(nil, d, kind, fn) }
 
-// step makes the next event happen. It reports false when there is none.
+// step runs the next event. It returns false if there is none.
 func (w *world) step() bool {
 	for len(w.queue) > 0 {
 		e := w.queue.pop()
@@ -222,7 +222,7 @@ func (w *world) pause(p *proc) {
 	}
 }
 
-// resume continues it: all that came meanwhile happens now, in order.
+// resume continues a process, and runs its backlog of events in order.
 func (w *world) resume(p *proc) {
 	if p == nil || !p.paused {
 		return
@@ -240,14 +240,14 @@ func (p *proc) start() { p.alive, p.paused, p.backlog = true, false, nil; p.epoc
 
 func (p *proc) kill() { p.alive, p.paused, p.backlog = false, false, nil; p.epoch++ }
 
-// runs reports whether the process lives and is not stopped.
+// runs reports whether the process is alive and not stopped.
 func (p *proc) runs() bool { return p != nil && p.alive && !p.paused }
 
-// Chances.
+// chance returns true with probability p.
 
 func (w *world) chance(p float64) bool { return w.r.Float64() < p }
 
-// between draws evenly.
+// between returns a uniformly distributed duration between a and b.
 func (w *world) between(a, b time.Duration) time.Duration {
 	if b <= a {
 		return a
@@ -255,7 +255,7 @@ func (w *world) between(a, b time.Duration) time.Duration {
 	return a + time.Duration(w.r.Int64N(int64(b-a)))
 }
 
-// soon is what a goroutine needs to be scheduled, or a system call to return: most often microseconds.
+// soon returns the time that it takes to schedule a goroutine or return from a system call, usually microseconds.
 func (w *world) soon() time.Duration {
 	d := w.between(5*time.Microsecond, 80*time.Microsecond)
 	if w.slow > 0 && w.chance(0.5) {
@@ -273,11 +273,11 @@ type machine struct {
 	bootID  string
 	number  int // of the boot
 	up      bool
-	cutOff  bool // the first copy of a node whose platform has started a second one: it writes on and reaches nobody
+	cutOff  bool // the platform has started a second copy; this one keeps writing but reaches no node
 	booted  time.Duration
 	origin  lease.Instant
 	rate    float64
-	kernel  *proc // executors' children, timers of the kernel
+	kernel  *proc // executors' children and kernel timers
 	agentP  *proc
 	agent   *agent
 	dead    *deadmanProcess
@@ -285,12 +285,12 @@ type machine struct {
 	units   map[string]*unit
 	why     string // how it ended
 	residue time.Duration
-	quiet   time.Duration // world time of its last side effect, once it has ended: no machine boots before
-	granted map[hold]bool // what grants listed that this machine's deadman has taken
+	quiet   time.Duration // world time of its last side effect after it ended; no machine boots earlier
+	granted map[hold]bool // the holds listed in the grants that this machine's deadman has accepted
 	lastReq lease.Instant // t_req of the newest of them
 }
 
-// A node is a member: its disk outlives its boots.
+// A node is a cluster member. Its disk outlives its boots.
 type node struct {
 	w          *world
 	name       string
@@ -302,32 +302,32 @@ type node struct {
 	boots      int
 	wallOffset time.Duration
 	offUntil   time.Duration
-	lagged     time.Duration // raft's messages come this much later
+	lagged     time.Duration // extra delay for raft's messages
 	lagUntil   time.Duration
 	remembers  bool // the deadman leaves a note of its resets
 	resetWhy   string
 	exec       execFaults
 	fence      fenceFaults
-	migrated   *machine      // its switch looks at the host that this machine has left
+	migrated   *machine      // its switch points at the host that this machine has left
 	format     int           // of its daemon
-	longest    time.Duration // timeout that its watchdog takes
-	grain      time.Duration // to which its watchdog rounds a timeout up
+	longest    time.Duration // the longest timeout that its watchdog accepts
+	grain      time.Duration // its watchdog rounds timeouts up to a multiple of this
 	netDown    map[string]bool
 	snapEvery  int
-	unheld     bool                     // nobody besides its deadman holds the watchdog's descriptor
-	late       map[string]time.Duration // the next message of that kind is under way for so long
-	again      map[string]time.Duration // the next message of that kind comes a second time, so much later
-	unreset    bool                     // the next reset by software does nothing: the device is the backstop
+	unheld     bool                     // only its deadman holds the watchdog's descriptor
+	late       map[string]time.Duration // delay for the next message of each kind
+	again      map[string]time.Duration // the next message of that kind is repeated after this delay
+	unreset    bool                     // the next software reset does nothing, so the device is the backstop
 }
 
-// disk is what a crash leaves.
+// disk is the state that survives a crash.
 type disk struct {
 	raft       raftDisk
 	tombstones map[string]uint64
 	lifeBoot   string
 	life       string
 	full       bool
-	given      deadman.Settings // what the deadman was given last
+	given      deadman.Settings // the settings last given to the deadman
 }
 
 func (n *node) current() *agent {
@@ -343,7 +343,7 @@ func (m *machine) at(t time.Duration) lease.Instant {
 	return m.origin + lease.Instant(float64(t-m.booted)*m.rate)
 }
 
-// until is the true time from now to a moment of the machine's clock.
+// until returns the true time from now to an instant of the machine's clock.
 func (m *machine) until(i lease.Instant) time.Duration {
 	t := m.booted + time.Duration(float64(i-m.origin)/m.rate)
 	for m.at(t) < i {
@@ -352,7 +352,7 @@ func (m *machine) until(i lease.Instant) time.Duration {
 	return max(t-m.w.now, 0)
 }
 
-// boot starts the node's machine anew.
+// boot starts a new machine for the node.
 func (w *world) boot(n *node) {
 	if n.m != nil && n.m.up {
 		return
@@ -374,7 +374,7 @@ func (w *world) boot(n *node) {
 	w.post(m.kernel, w.between(20*time.Millisecond, 300*time.Millisecond), "start agent", m.startAgent)
 }
 
-// end stops the machine: at once, or, when a watchdog fires, with side effects that last for the residue.
+// end stops the machine. It stops at once, except that side effects continue for the residue when a watchdog fires.
 func (m *machine) end(why string, residue time.Duration) {
 	if !m.up {
 		return
@@ -418,7 +418,7 @@ func (m *machine) end(why string, residue time.Duration) {
 	w.after(d, "boot", func() { w.bootIfOff(n, m) })
 }
 
-// silent: nothing of the machine has an effect any more.
+// silent marks the point after which the machine has no more effects.
 func (m *machine) silent() {
 	for _, g := range sortedKeys(m.units) {
 		m.w.truth.end(m, g)

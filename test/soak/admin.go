@@ -18,7 +18,8 @@ func (r *round) move() {
 	r.operate("move resource_group " + r.target.name + " NODE=" + r.standby(r.target).Name)
 }
 
-// suspend takes a group out of the cluster's care, often to change it. It is resumed at once, or with the repairs.
+// suspend takes a group out of the cluster's control, often to change it. The group is resumed at once, or with the
+// repairs.
 func (r *round) suspend() {
 	name := r.target.name
 	r.hindered.Store(true)
@@ -38,7 +39,7 @@ func (r *round) suspend() {
 	r.suspended = nil
 	r.judged("clmgr resume resource_group "+name, nil, afterOperation, func() string {
 		r.clmgr("resume resource_group " + name)
-		return r.plans // also those of the changes that have waited for it
+		return r.plans // includes the plans of changes that waited for the resume
 	})
 }
 
@@ -46,7 +47,7 @@ func (r *round) maintenance() {
 	n := r.anyNode()
 	r.hindered.Store(true)
 	if len(r.suspended) > 0 {
-		r.faulty = true // a suspended group may be stopped and not be started elsewhere
+		r.faulty = true // a suspended group may be stopped without being started elsewhere
 	}
 	r.operate("offline node " + n.Name + " MANAGE=move")
 	r.judge.Disturbed(r.now(), judge.Notice)
@@ -72,7 +73,8 @@ func (r *round) reboot() {
 
 func (r *round) unit() string { return strings.TrimPrefix(r.value(web, "AGENT"), "systemd:") }
 
-// startByHand starts web's unit on a standby, as the script of a package does. The cluster must stop it, and only it.
+// startByHand starts web's unit on a standby, as a package's script might. The cluster must stop that copy, and nothing
+// else.
 func (r *round) startByHand() {
 	n := r.standby(web)
 	command := "systemctl start " + r.unit()
@@ -86,7 +88,7 @@ func (r *round) startByHand() {
 	})
 }
 
-// enable enables web's unit on the standbys, as the installation of a package does.
+// enable enables web's unit on the standbys, as installing a package does.
 func (r *round) enable() {
 	r.atRisk = append(r.atRisk, web)
 	for _, n := range r.standbys(web) {
@@ -97,7 +99,7 @@ func (r *round) enable() {
 	r.judge.Disturbed(r.now(), judge.Readiness)
 }
 
-// standbys are one or all of the nodes that do not run a service.
+// standbys returns one or all of the nodes that do not run a service.
 func (r *round) standbys(v service) []*node {
 	holder := r.holder(v)
 	if one := r.present(holder); r.dice.IntN(3) == 0 {
@@ -110,8 +112,8 @@ func (r *round) goodUpdate() {
 	r.update(pick(r.dice, "true", "sleep 5", "systemctl restart holdfast", "exit 100"))
 }
 
-// badUpdate installs a patch that fails, or that breaks an application. The service must be back while the patched nodes are still
-// broken: the update must have left a good one.
+// badUpdate installs a patch that fails, or that breaks an application. The service must come back while the patched
+// nodes are still broken, so the update must have left a good node.
 func (r *round) badUpdate() {
 	breaks := "touch " + r.target.brokenFile()
 	r.update(pick(r.dice, breaks, breaks, breaks+"; exit 1"))
@@ -153,7 +155,7 @@ func (r *round) setPatch(text string) {
 	}
 }
 
-// awaitUpdate returns the state in which the update has ended. The services must come back again and again meanwhile.
+// awaitUpdate waits for the update and returns its final state. The services must keep coming back meanwhile.
 func (r *round) awaitUpdate() string {
 	var update struct{ State, Waits string }
 	// All nodes must agree, because one may still show the end of the previous update.

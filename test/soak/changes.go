@@ -10,14 +10,14 @@ import (
 	"github.com/holdfast-ha/holdfast/test/machines"
 )
 
-// A setting is an attribute with values that all leave the service working. The first is the one that it has at the start.
+// A setting is an attribute with values that all leave the service working. The first value is the initial one.
 type setting struct {
 	object, attribute string
 	values            []string
 }
 
-// settingsOf lists what can be changed. It leaves out the values that tell the cluster not to recover: FALLOVER=BO,
-// FAILUREACTION=notify, STARTUP_MODE=background.
+// settingsOf lists the settings that can be changed. It omits the values that tell the cluster not to recover:
+// FALLOVER=BO, FAILUREACTION=notify, STARTUP_MODE=background.
 func (s *soak) settingsOf(v service) []setting {
 	var all []setting
 	object := ""
@@ -80,7 +80,7 @@ func (s *soak) settingsOf(v service) []setting {
 
 func (t setting) key() string { return t.object + " " + t.attribute }
 
-// value is the present value of one of a service's attributes.
+// value returns the current value of one of a service's attributes.
 func (s *soak) value(v service, attribute string) string {
 	for _, t := range s.settingsOf(v) {
 		if t.attribute == attribute {
@@ -90,7 +90,7 @@ func (s *soak) value(v service, attribute string) string {
 	panic("no setting " + attribute)
 }
 
-// changes changes a few attributes of the target, one after another. Each class of object is as likely as the others.
+// changes modifies a few attributes of the target, one after another. All classes of object are equally likely.
 func (r *round) changes() {
 	byObject := map[string][]setting{}
 	var objects []string
@@ -128,7 +128,8 @@ var badChanges = []struct {
 	{shop, "file_system shop_fs", "OPTIONS", "misspelt"},
 }
 
-// badChange gives a running group a value that cannot work. The repair is the old value, and a clear of the failed change.
+// badChange gives a running group a value that cannot work. The repair restores the old value and clears the failed
+// change.
 func (r *round) badChange() {
 	bad := pick(r.dice, badChanges...)
 	modify := fmt.Sprintf("modify %s %s=", bad.object, bad.attribute)
@@ -136,7 +137,7 @@ func (r *round) badChange() {
 	r.judged("clmgr "+modify+bad.value, nil, afterOperation, func() string {
 		output, ok := r.clmgr(modify + bad.value)
 		if accepted = ok || r.isDefined(bad.object, bad.attribute, bad.value); accepted {
-			r.fault(never) // where the change waits for the next start, no check can know that it is bad
+			r.fault(never) // if the change waits for the next start, no check can know that it is bad
 		}
 		return output
 	})

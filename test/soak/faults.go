@@ -10,10 +10,11 @@ import (
 	"github.com/holdfast-ha/holdfast/test/soak/judge"
 )
 
-// never is the time to notice a fault that no check can find. No crash is tried before its repair.
+// never is the detection time for a fault that no check can find. No crash is tried before it is repaired.
 const never = 1000 * time.Hour
 
-// linger leaves a fault in place: for a moment, until about the takeover, or for longer than the cluster may take to notice it.
+// linger leaves a fault in place briefly, until about the takeover, or for longer than the cluster may take to notice
+// it.
 func (r *round) linger() {
 	r.pause(pick(r.dice, time.Second, 12*time.Second, 21*time.Second, judge.Notice+judge.Reach+5*time.Second))
 }
@@ -41,7 +42,7 @@ func (r *round) cut() {
 	r.linger()
 }
 
-// inject runs a command that makes a fault.
+// inject runs a command that causes a fault.
 func (r *round) inject(n *node, grace time.Duration, command string) {
 	r.note("  %s# %s", n.Name, command)
 	r.fault(grace)
@@ -90,13 +91,13 @@ func (r *round) diskOf(v service) (disk, other string) {
 	return v.copy(), v.name
 }
 
-// link is the command that lets a disk's name lead to a disk.
+// link returns the command that points a disk's name at a disk.
 func link(n *node, name, disk string) string {
 	return "ln -sfn " + n.Device(disk) + " " + machines.DiskPath(name)
 }
 
-// moveName lets the name of a mounted disk vanish, or lead to a copy of the disk. That must disturb nothing, and a move must
-// release the real disk.
+// moveName removes the name of a mounted disk, or points it at a copy of the disk. That must disturb nothing, and a
+// move must release the real disk.
 func (r *round) moveName() {
 	r.needDisk()
 	n := r.holder(r.target)
@@ -138,7 +139,7 @@ func (r *round) busy() {
 	r.move()
 }
 
-// breakStandby takes away something that a takeover needs.
+// breakStandby removes something that a takeover needs.
 func (r *round) breakStandby() {
 	v := r.target
 	r.atRisk = append(r.atRisk, v)

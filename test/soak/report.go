@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// report prints the steps of the failed round and how to repeat them, and saves the logs. The machines still run.
+// report prints the steps of the failed round and how to repeat them, and saves the logs. The machines are still
+// running.
 func (s *soak) report(cause error) {
 	if errors.Is(cause, context.Canceled) {
 		return

@@ -16,22 +16,22 @@ import (
 type round struct {
 	*soak
 	number int
-	dice   *rand.Rand // of the present step, so that what one step draws does not shift the next
-	target service    // what the steps are about
+	dice   *rand.Rand // for the current step, so that one step's draws do not shift the next
+	target service    // the service that the steps act on
 
 	faulty    bool      // something has failed, so a process may change without an operation
-	atRisk    []service // a step has done something to these that shows only at a takeover
+	atRisk    []service // services with damage that shows only at a takeover
 	suspended []string
-	plans     string  // what clmgr has printed since a group was suspended
+	plans     string  // clmgr's output since a group was suspended
 	away      []*node // crashed, cut off, hanging or rebooting
 	hardware  []func()
 	repairs   []func() error // each is repeated until it works
-	chores    []func()       // what an administrator tidies up when the services are back
+	chores    []func()       // an administrator's clean-up once the services are back
 }
 
 func (s *soak) newRound(number int) *round { return &round{soak: s, number: number} }
 
-// roll gives the next part of the round its dice.
+// roll seeds the random source for the next part of the round.
 func (r *round) roll(part int) {
 	r.dice = rand.New(rand.NewPCG(r.seed, uint64(r.number)<<8|uint64(part)))
 }
@@ -61,13 +61,15 @@ func (r *round) play(kinds []step) {
 	}
 }
 
-// tryCrash takes a node at its word: if it says "All is well", a node crashes and stays off until all services answer.
+// tryCrash takes a node at its word: if it says "All is well", a node is crashed and stays off until all services
+// answer.
 func (r *round) tryCrash() bool {
 	asked, victim := r.anyNode(), r.anyNode()
 	if len(r.atRisk) > 0 {
 		victim = r.holder(pick(r.dice, r.atRisk...))
 	}
-	// One other answer does not end the trial: it may be about a move that is under way, and not about the fault.
+	// A single different answer does not end the trial, because it may be about a move in progress and not about the
+	// fault.
 	well, doubts := false, 0
 	r.within(patience, func() bool {
 		binding := r.judge.Binding(r.now())
@@ -96,7 +98,7 @@ func (r *round) repair() {
 		repair()
 	}
 	r.away = nil
-	// The latest comes first. One that fails may need another, so it does not hold the others up.
+	// Repair in reverse order. A failing repair may depend on another, so it does not block the others.
 	slices.Reverse(r.repairs)
 	r.insist(func() (failed error) {
 		r.repairs = slices.DeleteFunc(r.repairs, func(repair func() error) bool {
@@ -116,8 +118,8 @@ func (r *round) repair() {
 	r.settle()
 }
 
-// settle waits for the services, and then until all nodes say "All is well". Only while the services answer does it help as an
-// operator would, by clearing the failures that the cluster remembers.
+// settle waits for the services, and then until all nodes say "All is well". It helps as an operator would, by clearing
+// the failures that the cluster remembers, but only while the services answer.
 func (s *soak) settle() {
 	s.judge.Repaired(s.now())
 	allWell := func() bool {
@@ -159,7 +161,7 @@ func (r *round) lose(n *node) {
 	r.fault(judge.Notice)
 }
 
-// undo adds a repair that is a command.
+// undo adds a command as a repair.
 func (r *round) undo(n *node, command string) {
 	r.repairs = append(r.repairs, func() error {
 		_, err := r.shell(n, command)
@@ -167,7 +169,7 @@ func (r *round) undo(n *node, command string) {
 	})
 }
 
-// present picks a node that is not away and not the excepted one. If there is none, any node will do.
+// present picks a node that is not away, other than except. If there is none, it picks any node.
 func (r *round) present(except *node) *node {
 	first := r.dice.IntN(len(r.nodes))
 	for i := range r.nodes {
@@ -180,7 +182,7 @@ func (r *round) present(except *node) *node {
 
 func (r *round) anyNode() *node { return r.present(nil) }
 
-// holder is the node on which the service's application runs, or any node.
+// holder returns the node on which the service's application runs, or else any node.
 func (r *round) holder(v service) *node {
 	fallback, name := r.anyNode(), r.pids()[v.name].node
 	if i := slices.IndexFunc(r.nodes, func(n *node) bool { return n.Name == name }); i >= 0 {
@@ -191,7 +193,7 @@ func (r *round) holder(v service) *node {
 
 func (r *round) standby(v service) *node { return r.present(r.holder(v)) }
 
-// judged does something, and has the judge compare the applications' processes with the plan that it has printed.
+// judged runs an action, and has the judge compare the applications' processes with the plan that it printed.
 func (r *round) judged(what string, untouchable []string, watch time.Duration, do func() string) {
 	if r.faulty {
 		do()
@@ -215,7 +217,7 @@ func (r *round) judged(what string, untouchable []string, watch time.Duration, d
 	}
 }
 
-// afterOperation is how long the processes are watched after a command has ended.
+// afterOperation is how long the processes are watched after a command has finished.
 const afterOperation = 4 * time.Second
 
 // operate runs clmgr, and has the judge check what it does.
@@ -227,7 +229,7 @@ func (r *round) operate(arguments string, untouchable ...string) (ok bool) {
 	return ok
 }
 
-// clmgr runs on a terminal, where it shows its plan. Its input is not the terminal, so it does not ask.
+// clmgr runs clmgr on a terminal, so that it shows its plan. Its input is not the terminal, so it does not prompt.
 func (r *round) clmgr(arguments string) (output string, ok bool) {
 	n := r.anyNode()
 	r.note("  %s# clmgr %s", n.Name, arguments)

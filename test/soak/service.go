@@ -19,12 +19,12 @@ import (
 // A service is a resource group of the same name, with an address and an application.
 type service struct {
 	name string
-	host int  // the last number of its address. Changes also use the next two
+	host int  // the last octet of its address. Changes also use the next two
 	disk bool // it has a file system, on the shared disk of its name or on a copy of it
 }
 
 var (
-	web      = service{"web", 100, false} // a unit of systemd
+	web      = service{"web", 100, false} // a systemd unit
 	db       = service{"db", 110, true}   // an OCF agent
 	shop     = service{"shop", 120, true} // scripts and a process monitor
 	services = []service{web, db, shop}
@@ -33,10 +33,11 @@ var (
 func (v service) port() int    { return 8000 + v.host }
 func (v service) copy() string { return v.name + "-copy" }
 
-// brokenFile keeps the application from starting on a machine. No check can know that without starting it.
+// brokenFile returns the file that keeps the application from starting on a machine. No check can detect that without
+// starting it.
 func (v service) brokenFile() string { return "/etc/" + v.name + ".broken" }
 
-// serve is the application. It answers each connection with its name, after a write to its file system.
+// serve runs the application. For each connection it writes to its file system and then answers with its name.
 func (v service) serve() error {
 	byHand := os.Remove("/run/"+v.name+".by-hand") == nil
 	if _, err := os.Stat(v.brokenFile()); err == nil {
@@ -92,7 +93,8 @@ func (v service) announce() error {
 	return err
 }
 
-// A process is a running application. It keeps a lock on a file in the shared directory, whose name describes it.
+// A process is a running application. It holds a lock on a file in the shared directory, and the file's name describes
+// it.
 type process struct {
 	service, node string
 	pid           int
@@ -105,14 +107,14 @@ const (
 	overlapFile = "overlaps"
 )
 
-// register makes this process known, and then looks for a second one. Of two that overlap, at least one sees the other.
+// register announces this process, and then looks for a second one. If two overlap, at least one sees the other.
 func register(shared, service string, byHand bool) error {
 	node, err := os.Hostname()
 	if err != nil {
 		return err
 	}
 	name := fmt.Sprintf("%s %s %d %t %d", service, node, os.Getpid(), byHand, time.Now().UnixNano())
-	fd, err := syscall.Open(filepath.Join(shared, name), syscall.O_CREAT|syscall.O_WRONLY, 0o644) // open until the process ends
+	fd, err := syscall.Open(filepath.Join(shared, name), syscall.O_CREAT|syscall.O_WRONLY, 0o644) // stays open until the process exits
 	if err != nil {
 		return err
 	}
@@ -131,7 +133,7 @@ func register(shared, service string, byHand bool) error {
 	return nil
 }
 
-// processes lists the applications that run on any machine, and removes the files of those that have ended.
+// processes lists the applications that run on any machine, and removes the files of those that have exited.
 func processes(shared string) []process {
 	var all []process
 	files, _ := filepath.Glob(filepath.Join(shared, processDir, "*"))

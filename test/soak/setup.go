@@ -44,8 +44,8 @@ for name in web db shop; do install "$4" "$1/opt/soak/$name"; done
 chmod -R u=rwX,go=rX "$1"
 chmod 755 "$1"/opt/soak/*`
 
-// formatScript makes a file system with an application's data file, and a copy of it. The arguments are the image, the copy and
-// the file's name.
+// formatScript creates a file system with an application's data file, and a copy of it. The arguments are the image,
+// the copy and the file's name.
 const formatScript = `set -e; mkdir "$1.d"; touch "$1.d/$3"; mkfs.ext4 -q -d "$1.d" "$1"; dd if="$1" of="$2" bs=1M conv=notrunc,sparse`
 
 func onHost(script string, args ...string) error {
@@ -120,7 +120,7 @@ func (s *soak) definition() string {
 	return text + addresses + groups
 }
 
-// nodeList names all nodes, beginning with the given one.
+// nodeList lists all nodes, starting with the given one.
 func (s *soak) nodeList(first int) string {
 	var names []string
 	for i := range s.nodes {
@@ -131,7 +131,7 @@ func (s *soak) nodeList(first int) string {
 
 var tokenWord = regexp.MustCompile(`TOKEN=\S+`)
 
-// found makes the cluster as the documentation does. The machines are booting.
+// found creates the cluster as the documentation does. The machines are still booting.
 func (s *soak) found() error {
 	if err := os.WriteFile(filepath.Join(s.room.Shared, "cluster.yaml"), []byte(s.definition()), 0o644); err != nil {
 		return err

@@ -15,11 +15,11 @@ import (
 	"github.com/holdfast-ha/holdfast/test/soak/judge"
 )
 
-// patience is the time for what the soak needs and does not judge: a boot, a command, a repair.
+// patience is the timeout for steps that the soak needs but does not judge: a boot, a command, a repair.
 const patience = 5 * time.Minute
 
-// A soak is one run. The first finding or error ends its context; from then on commands fail and waits return at once, so steps
-// need not check for errors.
+// A soak is one run. The first finding or error cancels its context. From then on commands fail and waits return at
+// once, so steps need not check for errors.
 type soak struct {
 	options
 	ctx   context.Context
@@ -31,13 +31,13 @@ type soak struct {
 	clock    atomic.Int64 // see now
 	hindered atomic.Bool  // a node is missing or a group is suspended
 
-	// These belong to the goroutine that takes the steps.
+	// Accessed only from the goroutine that runs the steps.
 	settings                   map[string]int // which value each attribute has; see change
 	rounds, operations, trials int
 
 	mu         sync.Mutex
 	history    []string        // the steps
-	transcript strings.Builder // the steps, and all that commands have printed
+	transcript strings.Builder // the steps, and all command output
 }
 
 type node struct {
@@ -90,10 +90,10 @@ func (s *soak) run(kinds []step) error {
 	return context.Cause(s.ctx)
 }
 
-// now is the time by which the cluster is judged. It stands still while the host is too busy to run the soak.
+// now returns the time by which the cluster is judged. That clock stops while the host is too busy to run the soak.
 func (s *soak) now() time.Duration { return time.Duration(s.clock.Load()) }
 
-// pause reports whether the soak goes on.
+// pause waits for d, and reports whether the soak is still running.
 func (s *soak) pause(d time.Duration) bool {
 	select {
 	case <-s.ctx.Done():
@@ -102,7 +102,7 @@ func (s *soak) pause(d time.Duration) bool {
 	return s.ctx.Err() == nil
 }
 
-// within reports whether a condition has come true in time.
+// within reports whether a condition becomes true in time.
 func (s *soak) within(limit time.Duration, condition func() bool) bool {
 	for end := s.now() + limit; s.ctx.Err() == nil; s.pause(500 * time.Millisecond) {
 		if condition() {
@@ -115,7 +115,7 @@ func (s *soak) within(limit time.Duration, condition func() bool) bool {
 	return false
 }
 
-// insist repeats something until it works, and ends the soak if it does not.
+// insist retries a function until it succeeds, and ends the soak if it never does.
 func (s *soak) insist(do func() error) {
 	var err error
 	if !s.within(patience, func() bool { err = do(); return err == nil || !s.pause(time.Second) }) && err != nil {
@@ -123,12 +123,12 @@ func (s *soak) insist(do func() error) {
 	}
 }
 
-// shell runs a command on a node, and keeps what it prints for the report.
+// shell runs a command on a node, and keeps its output for the report.
 func (s *soak) shell(n *node, command string) (string, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, patience)
 	defer cancel()
 	out, err := n.Run(ctx, "sh", "-c", command)
-	out = strings.NewReplacer("\r\x1b[K", "\n", "\r", "").Replace(out) // each state of a progress line becomes a line
+	out = strings.NewReplacer("\r\x1b[K", "\n", "\r", "").Replace(out) // put each state of a progress line on its own line
 	if s.ctx.Err() == nil {
 		s.record(false, fmt.Sprintf("    %s# %s\n      %s", n.Name, command, strings.ReplaceAll(strings.TrimSpace(out), "\n", "\n      ")))
 	}

@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// A step is one kind of thing that an administrator does, or that goes wrong.
+// A step is one kind of administrator's action or fault.
 type step struct {
 	name   string
 	weight int
 	take   func(*round)
-	alone  bool // it needs a healthy cluster, and is a round of its own
+	alone  bool // it needs a healthy cluster, and gets its own round
 }
 
 var allSteps = []step{
@@ -61,7 +61,7 @@ func chooseSteps(list string) ([]step, error) {
 	return chosen, nil
 }
 
-// draw picks the steps of a round: up to three, each of another kind.
+// draw picks up to three steps for a round, each of a different kind.
 func draw(dice *rand.Rand, kinds []step) []step {
 	var urn, steps []step
 	for _, s := range kinds {

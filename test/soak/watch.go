@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/soak/judge"
 )
 
-// watchHoldings shows the judge what the machines hold, drives the clock, and ends the soak at the first finding.
+// watchHoldings reports the machines' holdings to the judge, drives the clock, and ends the soak at the first finding.
 func (s *soak) watchHoldings() {
 	const interval, stall = 100 * time.Millisecond, 500 * time.Millisecond
 	adopted := map[string]bool{}
@@ -35,8 +35,8 @@ func (s *soak) watchHoldings() {
 
 var localAddress = regexp.MustCompile(`-- (\S+)\n +/32 host LOCAL`)
 
-// holdings asks the kernel, and not the cluster, what the machines that are on have. adopted remembers the processes that were
-// started by hand and have become the cluster's, because their group has come to their node.
+// holdings asks the kernel, not the cluster, what the running machines hold. adopted remembers the processes that were
+// started by hand and now belong to the cluster, because their group has moved to their node.
 func (s *soak) holdings(adopted map[string]bool) []judge.Holding {
 	var all []judge.Holding
 	running := processes(s.room.Shared)
@@ -45,7 +45,7 @@ func (s *soak) holdings(adopted map[string]bool) []judge.Holding {
 		if pid == 0 {
 			continue
 		}
-		routes, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", pid)) // a machine that has just ended has none
+		routes, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", pid)) // a machine that has just stopped has none
 		var addresses []string
 		for _, match := range localAddress.FindAllStringSubmatch(string(routes), -1) {
 			if a := match[1]; strings.HasPrefix(a, s.subnet+".") && !slices.Contains(addresses, a) {
@@ -71,12 +71,12 @@ func (s *soak) holdings(adopted map[string]bool) []judge.Holding {
 	return all
 }
 
-// hasMounted is true as long as the file system is in use: also after a lazy unmount, and in any mount namespace.
+// hasMounted reports whether the file system is in use in any mount namespace, even after a lazy unmount.
 func (n *node) hasMounted(disk string) bool {
 	return exists("/sys/fs/ext4/" + filepath.Base(n.Device(disk)))
 }
 
-// client asks a service again and again. A change may give the service its other address, so the client tries both.
+// client queries a service repeatedly. A change may give the service its other address, so the client tries both.
 func (s *soak) client(v service) {
 	for other, answered := 0, true; s.pause(300 * time.Millisecond); {
 		at, before := s.now(), answered
@@ -102,7 +102,7 @@ func (s *soak) ask(v service, other int) bool {
 	return string(answer) == v.name
 }
 
-// watchVerdicts asks the nodes in turn how the cluster is, as a monitoring system would.
+// watchVerdicts polls the nodes in turn for the cluster's health, as a monitoring system would.
 func (s *soak) watchVerdicts() {
 	for i := 0; s.pause(2 * time.Second); i++ {
 		s.saysWell(s.nodes[i%len(s.nodes)])
@@ -118,7 +118,7 @@ func (s *soak) saysWell(n *node) bool {
 	return well
 }
 
-// query runs a command that only reads. A node that is off or hangs says nothing.
+// query runs a read-only command. A node that is off or hung returns nothing.
 func (s *soak) query(n *node, args ...string) string {
 	ctx, cancel := context.WithTimeout(s.ctx, 15*time.Second)
 	defer cancel()
@@ -126,7 +126,8 @@ func (s *soak) query(n *node, args ...string) string {
 	return out
 }
 
-// pids names the process of each service that has one. A copy that was started by hand counts only where there is no other.
+// pids returns the process of each service that has one. A copy that was started by hand counts only if there is no
+// other.
 func (s *soak) pids() map[string]process {
 	all := map[string]process{}
 	for _, p := range processes(s.room.Shared) {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// Images describes the images of the store with this name and place.
+// Images describes the images of the store with the given name and location.
 func Images(images []catalog.Image, store, where string, trust func(catalog.Ref) seal.Trust) []api.BackupImage {
 	out, reviews := []api.BackupImage{}, map[catalog.Subject]backup.Review{}
 	for n := range images {
@@ -33,7 +33,7 @@ func Images(images []catalog.Image, store, where string, trust func(catalog.Ref)
 	return out
 }
 
-// Signers reads fingerprints as people type them.
+// Signers parses fingerprints as people type them.
 func Signers(typed []string) (out []string, err error) {
 	for _, text := range typed {
 		signer, err := seal.ParseFingerprint(text)
@@ -45,7 +45,7 @@ func Signers(typed []string) (out []string, err error) {
 	return out, nil
 }
 
-// Restoring is what a request asks for. Its signers take the place of those that are trusted otherwise.
+// Restoring converts a request to restore options. The request's signers replace the ones that are normally trusted.
 func Restoring(q *api.RestoreImage, trust seal.Trust) (o catalog.Restoring, err error) {
 	if trust.Anyway = q.Unsigned; len(q.Signers) > 0 {
 		trust.Required = true
@@ -54,7 +54,7 @@ func Restoring(q *api.RestoreImage, trust seal.Trust) (o catalog.Restoring, err 
 	return catalog.Restoring{To: q.To, Only: q.Files, Overwrite: q.Overwrite, Identity: q.Identity, Trust: trust}, err
 }
 
-// Restored is the answer to such a request.
+// Restored builds the response to a restore request.
 func Restored(node string, v catalog.Viewed) api.ImageRestored {
 	out := api.ImageRestored{Node: node, Files: v.Entries, Size: v.Size, More: v.More,
 		Signature: string(v.Signature), Signer: v.Signer, Warnings: v.Warnings}

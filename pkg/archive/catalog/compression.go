@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// A Compression is how an image is compressed.
+// A Compression is an image's compression method.
 type Compression string
 
-// Each can be undone by the program of the same name, and by tar with it.
+// Each can be decompressed by the program of the same name, directly or through tar.
 const (
 	Plain Compression = "none"
 	Gzip  Compression = "gzip"
@@ -17,10 +17,10 @@ const (
 	Zstd  Compression = "zstd"
 )
 
-// Compressions are all there are.
+// Compressions lists all compression methods.
 var Compressions = []Compression{Plain, Gzip, Bzip2, Zstd}
 
-// ParseCompression reads a name. An empty one is Plain.
+// ParseCompression parses a name. An empty name means Plain.
 func ParseCompression(name string) (Compression, error) {
 	c := Compression(strings.ToLower(name))
 	if c == "" {

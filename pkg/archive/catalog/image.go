@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// A Subject is what images are made of: a node, a volume group, or what a job describes itself. Each has images of its own in a store.
+// A Subject is the thing that is backed up: a node, a volume group, or something that a job defines itself. Each
+// subject has its own images in a store.
 type Subject struct {
 	Job string `json:"job"`
 	Of  string `json:"of"` // the name of the node or volume group; the job's name if there is neither
@@ -31,12 +32,12 @@ func (s Subject) CheckName() error {
 // A Ref names one image: JOB/SUBJECT/NUMBER.
 type Ref struct {
 	Subject
-	Number uint64 `json:"number"` // from the store's counter: later images have higher numbers, and no number comes twice
+	Number uint64 `json:"number"` // from the store's counter: always increasing, never reused
 }
 
 func (r Ref) String() string { return r.Subject.String() + "/" + strconv.FormatUint(r.Number, 10) }
 
-// ParseRef reads JOB/SUBJECT/NUMBER.
+// ParseRef parses JOB/SUBJECT/NUMBER.
 func ParseRef(text string) (Ref, error) {
 	f := strings.Split(text, "/")
 	if len(f) == 3 {
@@ -49,20 +50,20 @@ func ParseRef(text string) (Ref, error) {
 	return Ref{}, fmt.Errorf("%q is not the name of an image: use JOB/SUBJECT/NUMBER, as clmgr query image shows it", text)
 }
 
-// About is what is known before an image is made.
+// About holds the details that are known before an image is created.
 type About struct {
 	Subject
 	Run    string    `json:"run"`              // backup.Run's ID
 	Node   string    `json:"node"`             // the node that was read
 	Begun  time.Time `json:"begun"`            // by that node's clock
 	Root   string    `json:"root,omitempty"`   // the directory that the names in the image are relative to
-	Format string    `json:"format,omitempty"` // tar, mksysb, savevg, ...: the end of the file's name; empty: tar
-	Note   string    `json:"note,omitempty"`   // for people: the system and its level, for example
+	Format string    `json:"format,omitempty"` // file extension: tar, mksysb, savevg, ...; tar if empty
+	Note   string    `json:"note,omitempty"`   // free text, such as the system and its level
 
-	Baseline *backup.Baseline `json:"baseline,omitempty"` // nil: an older version made the image
+	Baseline *backup.Baseline `json:"baseline,omitempty"` // nil if an older version wrote the image
 }
 
-// An Image is what a store knows of an image.
+// An Image is a store's record of an image.
 type Image struct {
 	About
 	Number      uint64            `json:"number"`
@@ -73,18 +74,19 @@ type Image struct {
 	Opaque      bool              `json:"opaque,omitempty"`
 	Sum         Sum               `json:"sum"`
 	SHA256      string            `json:"sha256"`             // of the image's file
-	Before      int64             `json:"before,omitempty"`   // files in the good image before it
-	Changes     int64             `json:"changes,omitempty"`  // how many of them are gone or changed, about
+	Before      int64             `json:"before,omitempty"`   // number of files in the previous good image
+	Changes     int64             `json:"changes,omitempty"`  // estimate of how many of them are gone or changed
 	Accepted    bool              `json:"accepted,omitempty"` // an administrator has accepted these changes
-	Written     time.Time         `json:"written"`            // when the image was written completely, by the store's node
+	Written     time.Time         `json:"written"`            // when the image was complete, by the clock of the store's node
 	Checked     time.Time         `json:"checked"`            // when it was last read back
 
-	ListSHA256 string `json:"list_sha256,omitempty"` // of the list's file; older versions did not note it
+	ListSHA256 string `json:"list_sha256,omitempty"` // of the list's file; older versions did not record it
 	Encrypted  bool   `json:"encrypted,omitempty"`
 	Signed     bool   `json:"signed,omitempty"`
-	// Mark is what the store has found out about the signature. It is never taken from the record.
+	// Mark is the result of the store's signature check. It is never taken from the record.
 	Mark seal.Mark `json:"mark,omitzero"`
-	// Keepers are the members that have it, in a store of members. It is not stored with the image.
+	// Keepers are the members that hold the image, if the store is kept on members. The field is not stored with the
+	// image.
 	Keepers []string `json:"keepers,omitempty"`
 
 	// The store fills in these fields for its own use. They are neither stored nor sent.
@@ -93,12 +95,12 @@ type Image struct {
 	Digests map[string]string `json:"-"` // of its files, as they were signed
 }
 
-// Ref is the image's name.
+// Ref returns the image's name.
 func (i Image) Ref() Ref { return Ref{i.Subject, i.Number} }
 
 func (i Image) String() string { return i.Ref().String() }
 
-// File is the name of the image's file in its directory.
+// File returns the name of the image's file in its directory.
 func (i Image) File() string {
 	format := i.Format
 	if format == "" {
@@ -107,7 +109,7 @@ func (i Image) File() string {
 	return "image." + format + i.Compression.extension() + i.ageEnding()
 }
 
-// ListName is the name of the file with the image's list.
+// ListName returns the name of the file that holds the image's list.
 func (i Image) ListName() string { return ListFile + i.ageEnding() }
 
 // ListFile is the name of a list that is not encrypted.
@@ -123,7 +125,7 @@ func (i Image) ageEnding() string {
 // Gone reports whether a listed image has lost its archive or its record.
 func (i Image) Gone() bool { return i.State == backup.Damaged && i.SHA256 == "" }
 
-// A Sum is what must be found when the image is read back.
+// A Sum holds the values that must match when the image is read back.
 type Sum struct {
 	Entries  int64  `json:"entries"`  // lines of the list
 	Files    int64  `json:"files"`    // regular files among them
@@ -131,14 +133,14 @@ type Sum struct {
 	Size     int64  `json:"size"`     // bytes of the image
 	Checksum uint32 `json:"checksum"` // CRC-32C of the image
 	List     string `json:"list"`     // SHA-256 of the list's text
-	Report   Report `json:"report"`   // what the source told
+	Report   Report `json:"report"`   // the source's messages
 
 	Bytes int64 `json:"bytes,omitempty"` // of the regular files' content; older versions did not count them
-	// Parents are the directories above the files that were asked for.
+	// Parents are the directories above the requested files.
 	Parents map[string]Parent `json:"parents,omitempty"`
 }
 
-// A Report is what a source tells of a stream that counts.
+// A Report holds a source's messages about a valid stream.
 type Report struct {
 	Changed  int64    `json:"changed,omitempty"`  // files that changed or vanished while they were read
 	Messages []string `json:"messages,omitempty"` // the first of its messages

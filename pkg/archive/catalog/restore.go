@@ -7,23 +7,24 @@ import (
 
 // Restoring says what to restore, and where.
 type Restoring struct {
-	To        string   // a directory; it is made if it does not exist
-	Only      []string // names or patterns below the image's root, with everything below them; empty: everything
+	To        string   // a directory; created if it does not exist
+	Only      []string // names or patterns below the image's root, recursively; all if empty
 	Overwrite bool     // replace files that exist
 	Node      string   // the node that restores
 	Identity  string   // the file with the private key of an encrypted image
 	Trust     seal.Trust
-	// OnDamage is told of an image, or a copy of it, that was found damaged and is marked now. It may be nil.
+	// OnDamage is called when an image, or a copy of it, has been found damaged and marked. It may be nil.
 	OnDamage func(Image) `json:"-"`
 }
 
-// Restored is what was restored.
+// Restored is the result of a restore.
 type Restored struct {
 	Entries   int64        `json:"entries"`
-	Size      int64        `json:"size"` // of the files, without holes taken out
+	Size      int64        `json:"size"` // of the files, including holes
 	Signature seal.Verdict `json:"signature,omitempty"`
 	Signer    string       `json:"signer,omitempty"`
-	// Warnings say what is not known of the image, and what files have lost, such as attributes that the file system does not have.
+	// Warnings report anything that is unknown about the image and anything that files have lost, such as attributes
+	// that the file system does not support.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -31,5 +32,5 @@ type Restored struct {
 type Viewed struct {
 	Restored
 	Content []listing.Entry
-	More    int64 // entries that Content lacks
+	More    int64 // number of entries omitted from Content
 }

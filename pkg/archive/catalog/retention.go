@@ -5,19 +5,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// Retention is what the rules of retention need to know of an image.
+// Retention returns the facts about an image that the retention rules need.
 func (i Image) Retention(used bool) backup.Image {
 	f := backup.Image{Number: i.Number, State: i.State, Keep: i.Keep, Accepted: i.Accepted, Used: used, Idle: i.Idle,
 		Files: i.Sum.Files, Bytes: i.Sum.Bytes, Baseline: i.Baseline, Unread: i.Sum.Entries == 0,
 		Stored: i.Sum.Size, Packing: string(i.Compression), Compared: i.Before > 0, Sudden: backup.Sudden(i.Before, i.Changes)}
 	if i.Baseline == nil && f.Bytes == 0 && f.Files > 0 {
-		// An older version knew only the archive's length. tar fills its last record, and writes headers for each entry.
+		// Older versions recorded only the archive's length. tar pads its last record, and writes headers for each
+		// entry.
 		f.Bytes, f.Overhead = i.Sum.Length, 64<<10+i.Sum.Entries*5*listing.TarBlock
 	}
 	return f
 }
 
-// Facts are what the rules of retention need to know of one subject's images. Copies count once, as the best of them.
+// Facts returns the facts about one subject's images that the retention rules need. Of several copies, only the best
+// counts.
 func Facts(all []Image, subject Subject) []backup.Image {
 	var out []backup.Image
 	index := map[uint64]int{}
@@ -39,8 +41,8 @@ func Facts(all []Image, subject Subject) []backup.Image {
 	return out
 }
 
-// Doubt says why an administrator must look at the image, as far as its own record tells; empty: there is no reason.
-// backup.Judge also knows what was accepted since.
+// Doubt returns the reason why an administrator must review the image, judging by its own record, or "" if there is
+// none. backup.Judge also considers what has been accepted since.
 func (i Image) Doubt() string {
 	if i.Baseline == nil {
 		return ""
@@ -48,10 +50,11 @@ func (i Image) Doubt() string {
 	return backup.Judge([]backup.Image{i.Retention(false)}).Doubt(i.Number)
 }
 
-// Sudden reports whether the image is in Doubt.
+// Sudden reports whether Doubt returns a reason.
 func (i Image) Sudden() bool { return i.Doubt() != "" }
 
-// Collapsed reports whether so much is missing from the image that nothing should be rebuilt from it unasked.
+// Collapsed reports whether so much is missing from the image that it should not be used for a rebuild unless
+// explicitly requested.
 func (i Image) Collapsed() bool {
 	return i.Baseline != nil && i.Baseline.Collapse(i.Retention(false)) != ""
 }

@@ -1,4 +1,4 @@
-// Package crypt encrypts and decrypts images in the format of age.
+// Package crypt encrypts and decrypts images in the age format.
 package crypt
 
 import (
@@ -11,10 +11,11 @@ import (
 	"filippo.io/age"
 )
 
-// ErrKey is the cause when an image cannot be decrypted for lack of the right key.
+// ErrKey means that an image cannot be decrypted because the right key is missing.
 var ErrKey = errors.New("the image is encrypted")
 
-// Encrypt encrypts into w in age's format, or passes everything on if there are no recipients. Close does not close w.
+// Encrypt encrypts into w in the age format, or passes the data through if there are no recipients. Close does not
+// close w.
 func Encrypt(w io.Writer, recipients []string) (io.WriteCloser, error) {
 	if len(recipients) == 0 {
 		return plain{w}, nil
@@ -30,13 +31,14 @@ type plain struct{ io.Writer }
 
 func (plain) Close() error { return nil }
 
-// An Identity has private keys of age.
+// An Identity holds private age keys.
 type Identity struct{ keys []age.Identity }
 
-// maxIdentity bounds the file of an identity.
+// maxIdentity is the maximum size of an identity file.
 const maxIdentity = 1 << 20
 
-// ReadIdentity reads a file that age-keygen has written. No error repeats the name or the content: either may be a key.
+// ReadIdentity reads a file written by age-keygen. Errors never include the name or the content, because either may be
+// a key.
 func ReadIdentity(path string) (*Identity, error) {
 	if path == "" {
 		return nil, fmt.Errorf("%w: name the file with its private key, with IDENTITY=FILE", ErrKey)
@@ -54,7 +56,7 @@ func ReadIdentity(path string) (*Identity, error) {
 	return &Identity{keys}, nil
 }
 
-// Decrypt undoes Encrypt. A nil identity passes everything on.
+// Decrypt reverses Encrypt. A nil identity passes the data through.
 func (id *Identity) Decrypt(r io.Reader) (io.Reader, error) {
 	if id == nil {
 		return r, nil

@@ -1,4 +1,5 @@
-// Package listing makes and reads the list of an image: a line for each file, with its owner, mode, attributes and digest.
+// Package listing writes and reads the list of an image: a line for each file, with its owner, mode, attributes and
+// digest.
 package listing
 
 import (
@@ -16,7 +17,7 @@ import (
 	"unicode/utf8"
 )
 
-// A Kind is what an entry of a list is.
+// A Kind is the type of a list entry.
 type Kind string
 
 // The kinds of entries.
@@ -37,7 +38,7 @@ type Entry struct {
 	Kind       Kind
 	Mode       int64 // permissions, with the set-user-ID, set-group-ID and sticky bits
 	UID, GID   int
-	Size       int64 // of a device: major and minor number (Device)
+	Size       int64 // for a device, the major and minor number (see Device)
 	Modified   time.Time
 	Digest     string // SHA-256 in hexadecimal
 	Name       string // as in the archive
@@ -45,7 +46,7 @@ type Entry struct {
 	Attributes string // extended attributes, ACLs and capabilities: NAME=DIGEST, in the order of their names, separated by commas
 }
 
-// Device is the size of a device's entry.
+// Device returns the Size value for a device's entry.
 func Device(major, minor int64) int64 { return major<<32 | minor }
 
 // Head is a list's first line.
@@ -54,7 +55,7 @@ const Head = "# holdfast list 1: kind, mode, owner, group, size, modified, sha25
 // MaxLine bounds a line: a name and a link of 4096 bytes each, every byte escaped, and all attributes that fit in a file's extended header.
 const MaxLine = 4 << 20
 
-// appendLine writes an entry as text: ten fields with tabs between them.
+// appendLine appends an entry as ten tab-separated fields.
 func appendLine(b []byte, e *Entry) []byte {
 	b = append(b, e.Kind...)
 	b = append(b, '\t', '0')
@@ -83,7 +84,7 @@ func appendLine(b []byte, e *Entry) []byte {
 	return append(b, '\n')
 }
 
-// appendField quotes what could be misread: names may have any byte but 0.
+// appendField quotes anything that could be misread, because names may contain any byte except 0.
 func appendField(b []byte, f string) []byte {
 	if f == "" {
 		return append(b, '-')
@@ -104,7 +105,7 @@ func parseField(f string) (string, error) {
 	return f, nil
 }
 
-// ParseLine reads a line of a list.
+// ParseLine parses a line of a list.
 func ParseLine(line string) (Entry, error) {
 	f := strings.Split(line, "\t")
 	if len(f) != 10 {
@@ -176,7 +177,7 @@ func Entries(list io.Reader) iter.Seq2[Entry, error] {
 	}
 }
 
-// sampled is how many files of a list are compared with the list before, about.
+// sampled is roughly how many files of a list are compared with the previous list.
 const sampled = 50_000
 
 // Changes compares the files of two lists, in any order, and estimates how many files of the older one are gone or have other content in the
@@ -187,11 +188,11 @@ func Changes(older, newer io.Reader, files int64) (int64, error) {
 		h := fnv.New64a()
 		io.WriteString(h, e.Name) //nolint:errcheck // a hash takes everything
 		key := h.Sum64()
-		key = (key ^ key>>32) * 0x9e3779b97f4a7c15 // names that differ in their last letter only must not stay neighbours
+		key = (key ^ key>>32) * 0x9e3779b97f4a7c15 // spread out names that differ only in their last letter
 		return key, (e.Kind == File || e.Kind == Sparse) && key>>32%every == 0
 	}
 	before, seen := map[uint64]string{}, int64(0)
-	named := map[string]uint64{} // by content, the one file that has it: a file that is renamed, as logs are, has not changed
+	named := map[string]uint64{} // content to its only file: a renamed file, such as a rotated log, has not changed
 	for e, err := range Entries(older) {
 		if err != nil {
 			return 0, err

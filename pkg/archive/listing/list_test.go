@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever bytes a name has, a list gives the same entry back, on one line.
+// An entry survives a round trip through one line of a list, whatever bytes its name contains.
 func TestEntriesSurviveAList(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := func(label string) string { return string(rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, label)) }
@@ -43,7 +43,7 @@ func TestListsOfLaterVersionsAreRefused(t *testing.T) {
 	}
 }
 
-// Of a small list the number of changes is exact, and of a large one it is close, in any order of the files.
+// The number of changes is exact for a small list and close for a large one, regardless of the order of the files.
 func TestChanges(t *testing.T) {
 	list := func(files, changed, gone int, reverse bool) *bytes.Buffer {
 		b := []byte(Head)

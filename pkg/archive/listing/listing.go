@@ -17,16 +17,17 @@ import (
 	"strings"
 )
 
-// ErrCut is the cause when an archive has no end. A tar archive that was cut between two files looks whole to most programs.
+// ErrCut means that an archive has no end marker. A tar archive that was truncated between two files looks complete to
+// most programs.
 var ErrCut = errors.New("the archive has no end: it was cut off")
 
-// errEmpty: tar reports success, too, when everything was excluded.
+// errEmpty is needed because tar reports success even if everything was excluded.
 var errEmpty = errors.New("there was nothing to read: all files are excluded")
 
 // TarBlock is the unit of a tar archive.
 const TarBlock = 512
 
-// A Lister reads a stream and makes its list.
+// A Lister reads a stream and builds its list.
 type Lister struct {
 	hash hash.Hash
 	buf  []byte
@@ -35,13 +36,13 @@ type Lister struct {
 	note func(files int64)
 
 	Watch func(*Entry) // may be nil
-	// Begin is called before the content of each entry is read, and may say where that goes. It may be nil.
+	// Begin is called before the content of each entry is read, and may return a destination for it. It may be nil.
 	Begin func(attributes map[string][]byte) (io.WriterAt, error)
 
 	Entries, Files, Bytes int64
 }
 
-// New makes a Lister. emit gets each line, and note the number of files up to now.
+// New returns a Lister. It calls emit with each line, and note with the number of files so far.
 func New(emit func(line []byte) error, note func(files int64)) *Lister {
 	return &Lister{hash: sha256.New(), buf: make([]byte, 256<<10), emit: emit, note: note}
 }
@@ -60,7 +61,7 @@ func (l *Lister) add(e *Entry) error {
 	return l.emit(l.line)
 }
 
-// stream lists a stream of which nothing is known: one entry.
+// stream lists an opaque stream as a single entry.
 func (l *Lister) stream(r io.Reader) error {
 	l.hash.Reset()
 	n, err := io.CopyBuffer(struct{ io.Writer }{l.hash}, struct{ io.Reader }{r}, l.buf)
@@ -70,7 +71,7 @@ func (l *Lister) stream(r io.Reader) error {
 	return l.add(&Entry{Kind: Stream, Size: n, Digest: hex.EncodeToString(l.hash.Sum(nil))})
 }
 
-// tar lists a tar archive, which must end as one.
+// tar lists a tar archive, which must have an end marker.
 func (l *Lister) tar(r io.Reader) error {
 	h := &headers{buf: bufio.NewReaderSize(r, 128<<10)}
 	archive := tar.NewReader(h)
@@ -162,7 +163,7 @@ func (l *Lister) member(h *tar.Header, content io.Reader) error {
 	return l.add(&e)
 }
 
-// xattrPrefix is how GNU tar names the record of an extended attribute.
+// xattrPrefix is GNU tar's prefix for the record of an extended attribute.
 const xattrPrefix = "SCHILY.xattr."
 
 // attributes finds the extended attributes in an archive's records. ACLs are among them.
@@ -185,7 +186,7 @@ func attributes(records map[string]string) map[string][]byte {
 	return found
 }
 
-// AttributeText is the same for an archive and for a file on the disk.
+// AttributeText formats attributes in the same way for an archive and for a file on disk.
 func AttributeText(values map[string][]byte) string {
 	if len(values) == 0 {
 		return ""
@@ -195,21 +196,22 @@ func AttributeText(values map[string][]byte) string {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		digest := sha256.Sum256(bytes.TrimSuffix(values[name], []byte{0})) // a security label may end with a zero byte or not
+		digest := sha256.Sum256(bytes.TrimSuffix(values[name], []byte{0})) // a security label may or may not end with a zero byte
 		fmt.Fprintf(&b, "%s=%x", strings.NewReplacer(",", "%2C", "\t", "%09", "\n", "%0A").Replace(name), digest[:8])
 	}
 	return b.String()
 }
 
-// hideSparse is a version of GNU's format for sparse files that archive/tar does not know. It then gives out the data as they lie in the
-// archive instead of producing zeros for every hole, which would take minutes for a large file, and has no limit for the number of holes.
+// hideSparse is a version of the GNU sparse format that archive/tar does not know. It makes archive/tar return the data
+// as stored, with no limit on the number of holes, instead of producing zeros for every hole, which would take minutes
+// for a large file.
 const hideSparse = 9
 
-// headers is an archive on its way to archive/tar.
+// headers intercepts an archive before archive/tar reads it.
 type headers struct {
 	buf  *bufio.Reader
 	read int64
-	end  bool // the block that ends an archive was seen
+	end  bool // the end-of-archive block was seen
 }
 
 func (h *headers) Read(p []byte) (int, error) {
@@ -218,7 +220,8 @@ func (h *headers) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// prepare looks at the headers of the next file before archive/tar does. All content of the file before was read.
+// prepare inspects the headers of the next file before archive/tar does. The previous file's content has been read
+// completely.
 func (h *headers) prepare() {
 	sparse := []byte("GNU.sparse.major=1\n")
 	for at := int(-h.read & (TarBlock - 1)); ; {
@@ -247,7 +250,8 @@ func (h *headers) prepare() {
 	}
 }
 
-// sparseContent reads a sparse file as it lies in an archive: the number of its pieces, position and length of each, and their data.
+// sparseContent reads a sparse file as it is stored in an archive: the number of pieces, the position and length of
+// each, and their data.
 type sparseContent struct {
 	digest *HoleDigest
 	to     io.WriterAt // may be nil
@@ -256,8 +260,8 @@ type sparseContent struct {
 	number []byte
 	pieces []int64 // their count, then the position and length of each
 	next   int     // the position of the next piece, in pieces
-	left   int64   // of the present piece
-	data   bool    // the map is read
+	left   int64   // bytes left in the current piece
+	data   bool    // the map has been read
 }
 
 var errSparse = errors.New("the map of a sparse file cannot be read")
@@ -311,16 +315,16 @@ func (s *sparseContent) mapRead() bool {
 	return len(s.pieces) > 0 && int64(len(s.pieces)) >= 1+2*s.pieces[0]
 }
 
-// A HoleDigest is the digest of a file that may have holes. It is the same however zeros are stored: only blocks of 512 bytes with other data
-// count, with their positions.
+// A HoleDigest is the digest of a file that may have holes. It does not depend on how zeros are stored, because it
+// covers only non-zero blocks of 512 bytes and their positions.
 type HoleDigest struct {
 	hash  hash.Hash
 	at    int64  // where the next whole block begins
-	part  []byte // a block that has begun
+	part  []byte // a partial block
 	inRun bool
 }
 
-// NewHoleDigest begins a digest.
+// NewHoleDigest starts a digest.
 func NewHoleDigest(h hash.Hash) *HoleDigest {
 	h.Reset()
 	return &HoleDigest{hash: h, part: make([]byte, 0, TarBlock)}
@@ -328,7 +332,7 @@ func NewHoleDigest(h hash.Hash) *HoleDigest {
 
 var zeros [TarBlock]byte
 
-// Add takes the next data.
+// Add appends data to the digest.
 func (d *HoleDigest) Add(p []byte) {
 	for len(p) > 0 {
 		if len(d.part) == 0 && len(p) >= TarBlock {
@@ -346,7 +350,7 @@ func (d *HoleDigest) Add(p []byte) {
 	}
 }
 
-// blocks takes whole blocks.
+// blocks adds whole blocks.
 func (d *HoleDigest) blocks(p []byte) {
 	for len(p) > 0 {
 		n := 0
@@ -381,7 +385,7 @@ func (d *HoleDigest) endRun() {
 	}
 }
 
-// SkipTo passes a hole.
+// SkipTo skips a hole.
 func (d *HoleDigest) SkipTo(at int64) error {
 	hole := at - d.at - int64(len(d.part))
 	if hole < 0 {
@@ -401,7 +405,7 @@ func (d *HoleDigest) SkipTo(at int64) error {
 	return nil
 }
 
-// Sum ends the file at its size.
+// Sum returns the digest of the file, given its final size.
 func (d *HoleDigest) Sum(size int64) []byte {
 	d.SkipTo(size) //nolint:errcheck // data beyond the size change the digest
 	d.blocks(d.part)

@@ -1,7 +1,7 @@
-// Package seal signs what goes into a store.
+// Package seal signs the data that goes into a store.
 //
-// A cluster signs with the key of its CA. A signature carries the CA's certificate, so anybody can check it and learn who
-// made it. Whether that signer is trusted is another question, which Trust answers.
+// A cluster signs with the key of its CA. A signature carries the CA's certificate, so anybody can verify it and
+// identify the signer. Trust decides separately whether that signer is trusted.
 package seal
 
 import (
@@ -22,7 +22,7 @@ type Key struct {
 	Private     []byte `json:"private"`     // PKCS #8
 }
 
-// Fingerprint names the signer: the SHA-256 digest of its certificate, in hexadecimal.
+// Fingerprint identifies the signer by the SHA-256 digest of its certificate, in hexadecimal.
 func (k *Key) Fingerprint() string { return fingerprint(k.Certificate) }
 
 func fingerprint(certificate []byte) string {
@@ -30,7 +30,7 @@ func fingerprint(certificate []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// ParseFingerprint reads a fingerprint as Holdfast or openssl prints it.
+// ParseFingerprint parses a fingerprint as Holdfast or openssl prints it.
 func ParseFingerprint(text string) (string, error) {
 	b, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
 	if err != nil || len(b) != sha256.Size {
@@ -39,10 +39,10 @@ func ParseFingerprint(text string) (string, error) {
 	return hex.EncodeToString(b), nil
 }
 
-// A Purpose keeps a signature from being taken for one of something else, such as a certificate.
+// A Purpose keeps a signature from being mistaken for a signature of something else, such as a certificate.
 type Purpose string
 
-// What is signed.
+// The kinds of signed data.
 const (
 	OfImage  Purpose = "holdfast image 1\n"
 	OfRescue Purpose = "holdfast rescue file 1\n"
@@ -72,7 +72,7 @@ func (k *Key) Sign(purpose Purpose, statement []byte) ([]byte, error) {
 	return append(data, '\n'), err
 }
 
-// Verify checks what Sign has returned. Dates play no part: a backup must outlive any certificate.
+// Verify checks the output of Sign. It ignores dates, because a backup must outlive any certificate.
 func Verify(purpose Purpose, signed []byte) (statement []byte, signer string, err error) {
 	var e envelope
 	if err := json.Unmarshal(signed, &e); err != nil {

@@ -6,44 +6,44 @@ import (
 	"slices"
 )
 
-// A Verdict is what is known of an image's origin.
+// A Verdict is the result of checking an image's origin.
 type Verdict string
 
-// The verdicts, as people see them.
+// The verdicts, as shown to users.
 const (
-	Verified Verdict = "verified" // a trusted signer has signed it
-	Unsigned Verdict = "unsigned" // it is from before images were signed
-	Foreign  Verdict = "foreign"  // another cluster has signed it, and nobody has named that cluster's fingerprint
-	Missing  Verdict = "missing"  // it must have a signature, and has none
-	Unknown  Verdict = "unknown"  // it must have a trusted signature, and has another
-	Invalid  Verdict = "invalid"  // its signature does not fit it
+	Verified Verdict = "verified" // signed by a trusted signer
+	Unsigned Verdict = "unsigned" // written before images were signed
+	Foreign  Verdict = "foreign"  // signed by another cluster whose fingerprint has not been given
+	Missing  Verdict = "missing"  // a signature is required, but there is none
+	Unknown  Verdict = "unknown"  // a trusted signature is required, but the signer is another
+	Invalid  Verdict = "invalid"  // the signature does not match the image
 )
 
-// ErrUntrusted is the cause when an image is refused for its signature.
+// ErrUntrusted means that an image was refused because of its signature.
 var ErrUntrusted = errors.New("it is not known who made the image")
 
-// Trust is what the reader of a store knows without that store.
+// Trust holds the information that a reader has independently of the store.
 type Trust struct {
 	Signers []string `json:"signers,omitempty"` // fingerprints
 	// Required says that one of the signers must have signed the image.
 	Required bool `json:"required,omitempty"`
 	// Strict says that no other signer is accepted, although the store may be another cluster's.
 	Strict bool `json:"strict,omitempty"`
-	// Anyway is the operator's word that an image without a trusted signature may be used.
+	// Anyway is the operator's confirmation that an image without a trusted signature may be used.
 	Anyway bool `json:"anyway,omitempty"`
 }
 
-// A Mark is what a store shows of an image's origin.
+// A Mark is the evidence in a store of an image's origin.
 type Mark struct {
-	Signer string `json:"signer,omitempty"` // of a signature that fits the image
-	Fault  string `json:"fault,omitempty"`  // why its signature does not fit
+	Signer string `json:"signer,omitempty"` // set if the signature matches the image
+	Fault  string `json:"fault,omitempty"`  // why the signature does not match
 	// Expected means that the store itself shows that the image was signed.
 	Expected bool `json:"expected,omitempty"`
-	// Inherited means that the store belongs, or has belonged, to another cluster than the reader's.
+	// Inherited means that the store belongs, or once belonged, to a cluster other than the reader's.
 	Inherited bool `json:"inherited,omitempty"`
 }
 
-// Judge gives the verdict.
+// Judge returns the verdict for a mark.
 func (t Trust) Judge(m Mark) Verdict {
 	switch {
 	case m.Fault != "":
@@ -60,7 +60,7 @@ func (t Trust) Judge(m Mark) Verdict {
 	return Foreign
 }
 
-// Admit decides whether an image may be used. If so, warning says what is not known of it.
+// Admit decides whether an image may be used. If so, warning describes anything that is unknown about it.
 func (t Trust) Admit(m Mark) (warning string, err error) {
 	var doubt string
 	switch t.Judge(m) {

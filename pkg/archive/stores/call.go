@@ -11,16 +11,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 )
 
-// An op is what a keeper is asked to do. The names are a promise to daemons of other versions.
+// An op is an operation that a keeper is asked to perform. The names must not change, because daemons of other versions
+// use them.
 type op string
 
 const (
 	opList      op = "list" // with a number in Ref, only that image; older keepers list its whole job
 	opAdopt     op = "adopt"
 	opRoom      op = "room"
-	opCount     op = "count" // raise the subject's counter to the number, and tell it
-	opPut       op = "put"   // pieces of list and content follow, and then the archive.Sum
-	opRead      op = "read"  // after the answer comes what Send writes
+	opCount     op = "count" // raise the subject's counter to the number, and return it
+	opPut       op = "put"   // followed by chunks of list and content, then the archive.Sum
+	opRead      op = "read"  // the answer is followed by the output of Send
 	opPrune     op = "prune"
 	opCheck     op = "check"
 	opProven    op = "proven"
@@ -29,20 +30,20 @@ const (
 	opAccept    op = "accept"
 	opDelete    op = "delete"
 	opPutRescue op = "put-rescue" // the file follows
-	opGetRescue op = "get-rescue" // after the answer comes the file
+	opGetRescue op = "get-rescue" // the answer is followed by the file
 )
 
-// A request is the only one of its connection.
+// A request is sent to a keeper. Each connection carries only one.
 type request struct {
 	Op        op             `json:"op"`
 	Ref       archive.Ref    `json:"ref,omitzero"`
-	Image     archive.Image  `json:"image,omitzero"` // what is known of a new one
+	Image     archive.Image  `json:"image,omitzero"` // details of a new image
 	Rescue    archive.Rescue `json:"rescue,omitzero"`
 	Keep      int            `json:"keep,omitempty"`
 	Bandwidth int64          `json:"bandwidth,omitempty"`
 }
 
-// An answer is the keeper's result, or a sign that it still works.
+// An answer is the keeper's result, or a keepalive.
 type answer struct {
 	Working bool  `json:"working,omitempty"`
 	Checked int64 `json:"checked,omitempty"`
@@ -59,7 +60,7 @@ type answer struct {
 	Suspects []uint64        `json:"suspects,omitempty"`
 }
 
-// keeperError is a keeper's report of a failure. Its kind survives the connection.
+// keeperError is a failure reported by a keeper. Its kind is preserved across the connection.
 type keeperError struct {
 	error
 	full, damaged, marked bool
@@ -69,7 +70,7 @@ func (e keeperError) Is(target error) bool {
 	return e.full && target == archive.ErrFull || e.damaged && target == archive.ErrDamaged || e.marked && target == archive.ErrMarked
 }
 
-// stallLimit is how long a keeper may neither take nor send anything.
+// stallLimit is how long a keeper may go without receiving or sending anything.
 const stallLimit = 2 * time.Minute
 
 // A call is one request to one keeper.
@@ -80,7 +81,7 @@ type call struct {
 	detach func() bool
 }
 
-// call sends a request. The connection ends with ctx.
+// call sends a request. The connection is closed when ctx is done.
 func (m *members) call(ctx context.Context, keeper string, q request) (*call, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", m.Socket)
 	if err != nil {
@@ -141,7 +142,7 @@ func (c *call) result(ctx context.Context, progress *archive.Progress) (answer, 
 	}
 }
 
-// download makes a request whose answer is followed by data. The caller reads them, and closes the call.
+// download sends a request whose answer is followed by data. The caller reads the data and closes the call.
 func (m *members) download(keeper string, q request) (*call, error) {
 	c, err := m.call(m.life, keeper, q)
 	if err != nil {
@@ -154,7 +155,7 @@ func (m *members) download(keeper string, q request) (*call, error) {
 	return c, nil
 }
 
-// upload makes a request that is followed by what send writes. It ends as soon as either side fails.
+// upload sends a request followed by the output of send. It returns as soon as either side fails.
 func (m *members) upload(ctx context.Context, keeper string, q request, progress *archive.Progress,
 	send func(context.Context, *sender) error) (answer, error) {
 	ctx, stop := context.WithCancelCause(ctx)
@@ -174,7 +175,7 @@ func (m *members) upload(ctx context.Context, keeper string, q request, progress
 	a, err := c.result(ctx, progress)
 	if err != nil {
 		stop(err)
-		err = context.Cause(ctx) // of the side that failed first
+		err = context.Cause(ctx) // the error of the side that failed first
 	}
 	<-sent
 	return a, err

@@ -12,17 +12,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 )
 
-// A Keeper answers one request of a member, in this node's directory of a store.
+// A Keeper serves one request from a member, using this node's directory of a store.
 type Keeper struct {
-	From  string // the node that asks, by its certificate
+	From  string // the requesting node, from its certificate
 	Open  func() (*archive.Store, error)
-	Yield func() // lowers the priority, before long work for which nobody waits
+	Yield func() // lowers the priority before long background work
 }
 
-// signEvery is how often a keeper says that it still works.
+// signEvery is how often a keeper sends a keepalive.
 const signEvery = 500 * time.Millisecond
 
-// A visit is the work on one request.
+// A visit is the handling of one request.
 type visit struct {
 	request
 	from     string
@@ -30,10 +30,10 @@ type visit struct {
 	in       *wire.Reader
 	out      *sender
 	progress archive.Progress
-	data     func() error // sends what follows the answer
+	data     func() error // sends the data that follows the answer
 }
 
-// Serve reads the request and answers it. The error is of the connection alone.
+// Serve reads the request and answers it. It returns only connection errors.
 func (k Keeper) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	v := &visit{from: k.From, in: &wire.Reader{From: in}, out: &sender{w: out}, data: func() error { return nil }}
 	if err := v.in.JSON(&v.request); err != nil {
@@ -60,7 +60,7 @@ func (k Keeper) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	return err
 }
 
-// withSigns gives signs of life during the work, and stops it when nobody takes them.
+// withSigns sends keepalives during the work, and cancels the work when they can no longer be delivered.
 func (v *visit) withSigns(ctx context.Context, work func(context.Context) (answer, error)) (a answer, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -113,7 +113,7 @@ func (v *visit) do(ctx context.Context) (a answer, err error) {
 	case opDelete:
 		err = s.Delete(v.Ref)
 	case opPutRescue:
-		own := archive.Rescue{Node: v.from, Kind: v.Rescue.Kind} // no node replaces the system of another one
+		own := archive.Rescue{Node: v.from, Kind: v.Rescue.Kind} // a node may replace only its own rescue system
 		_, err = s.PutRescue(own, func() io.Reader { return &file{from: v.in, kind: frameData} })
 	case opGetRescue:
 		err = v.readRescue()

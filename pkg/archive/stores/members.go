@@ -14,17 +14,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 )
 
-// members is a store whose images lie on the disks of several members. Copies of an image have the same name.
+// members is a store whose images are kept on the disks of several members. Copies of an image have the same name.
 type members struct {
 	Address
 	life    context.Context
 	heard   *atomic.Int64 // may be nil
-	exposed string        // as keepers have said with their lists
+	exposed string        // as reported by the keepers with their lists
 }
 
-// How long keepers may take.
+// Timeouts for keepers.
 const (
-	listLimit   = 6 * time.Second // without progress; somebody waits at a terminal
+	listLimit   = 6 * time.Second // without progress; a user is waiting at a terminal
 	answerLimit = 30 * time.Second
 )
 
@@ -36,7 +36,7 @@ type reply struct {
 	keeper string
 }
 
-// ask asks keepers at the same time. good and failed are in the order of the keepers.
+// ask sends a request to the keepers concurrently. good and failed are in the order of the keepers.
 func (m *members) ask(ctx context.Context, keepers []string, q request) (good, failed []reply, err error) {
 	answers, errs := make([]answer, len(keepers)), make([]error, len(keepers))
 	var all sync.WaitGroup
@@ -70,7 +70,7 @@ func (m *members) ask(ctx context.Context, keepers []string, q request) (good, f
 	return good, failed, oneLine(errs...)
 }
 
-// askWithin is ask with a time limit, and without the answers of those that failed.
+// askWithin is like ask, but has a timeout and omits the failed replies.
 func (m *members) askWithin(limit time.Duration, keepers []string, q request) ([]reply, error) {
 	ctx, cancel := context.WithTimeout(m.life, limit)
 	defer cancel()
@@ -78,7 +78,7 @@ func (m *members) askWithin(limit time.Duration, keepers []string, q request) ([
 	return good, err
 }
 
-// oneLine is errors.Join for a message that stands in a table.
+// oneLine is like errors.Join, for a message that is shown in a table.
 func oneLine(errs ...error) (all error) {
 	for _, err := range errs {
 		if all != nil && err != nil {
@@ -101,7 +101,7 @@ func (m *members) Adopt() error {
 	return err
 }
 
-// List has each copy of an image by itself, because one may be damaged and another one good.
+// List returns each copy of an image separately, because one may be damaged while another is good.
 func (m *members) List(job string) ([]archive.Image, error) {
 	return m.list(archive.Ref{Subject: archive.Subject{Job: job}})
 }
@@ -133,7 +133,7 @@ func (m *members) list(r archive.Ref) ([]archive.Image, error) {
 // find lists the keepers of an image, those with a good copy first.
 func (m *members) find(r archive.Ref) ([]string, error) {
 	images, silent := m.Find(r)
-	if len(images) == 0 && silent == nil { // only the list has incomplete images
+	if len(images) == 0 && silent == nil { // only a full list includes incomplete images
 		images, silent = m.List(r.Job)
 		images = slices.DeleteFunc(images, func(i archive.Image) bool { return i.Ref() != r })
 	}
@@ -184,7 +184,7 @@ func (m *members) readFrom(keeper string, r archive.Ref) (*archive.Reading, erro
 	return reading, nil
 }
 
-// Proven marks the copy that Read gives out.
+// Proven marks the copy that Read returns.
 func (m *members) Proven(r archive.Ref) error {
 	keepers, err := m.find(r)
 	if err == nil {
@@ -193,7 +193,7 @@ func (m *members) Proven(r archive.Ref) error {
 	return err
 }
 
-// onCopies has each keeper of an image do the request. If one fails, the result is its copy.
+// onCopies sends the request to each keeper of an image. If one fails, the result is that keeper's copy.
 func (m *members) onCopies(ctx context.Context, q request) (archive.Image, error) {
 	keepers, err := m.find(q.Ref)
 	if err != nil {
@@ -225,7 +225,8 @@ func (m *members) Delete(r archive.Ref) error {
 	return err
 }
 
-// Prune lets each keeper apply the rule to its own images. So none deletes an image because of one that it cannot see.
+// Prune has each keeper apply the rule to its own images, so that no keeper deletes an image because of one that it
+// cannot see.
 func (m *members) Prune(subject archive.Subject, keep int) (deleted, suspects []uint64, err error) {
 	replies, err := m.askWithin(stallLimit, m.Keepers, request{Op: opPrune, Ref: archive.Ref{Subject: subject}, Keep: keep})
 	for _, r := range replies {

@@ -18,13 +18,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// A rig has three real keepers behind a stand-in for the daemons, and is node n1.
+// A rig acts as node n1, and has three real keepers behind a fake of the daemons.
 type rig struct {
 	*members
 	t      *testing.T
 	dir    string
-	down   sync.Map       // keepers
-	visits sync.WaitGroup // that have not ended
+	down   sync.Map       // the keepers that are down
+	visits sync.WaitGroup // requests in progress
 }
 
 var conf = archive.Subject{Job: "conf", Of: "n1"}
@@ -135,7 +135,7 @@ func TestCopies(t *testing.T) {
 	r.has("1 damaged on n2, 1 proven on n3, 3 good on n2")
 }
 
-// Two keepers that were never up together may give one number twice. Then no command guesses which image is meant.
+// Two keepers that were never up together may assign the same number. No command then guesses which image is meant.
 func TestTwoImagesWithOneName(t *testing.T) {
 	r := newRig(t)
 	for _, keeper := range []string{"n2", "n3"} {

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/wire"
 )
 
-// keepersOf are the keepers for a subject, best first. A node is never its own keeper, because its image would be lost
-// with it. The next one in the list comes first, so that the images of all nodes are spread over all disks.
+// keepersOf returns the keepers for a subject, best first. A node is never its own keeper, because its image would be
+// lost with it. The next node in the list comes first, so that the images of all nodes are spread over all disks.
 func (m *members) keepersOf(of string) []string {
 	if i := slices.Index(m.Keepers, of); i >= 0 {
 		return slices.Concat(m.Keepers[i+1:], m.Keepers[:i])
@@ -21,7 +21,8 @@ func (m *members) keepersOf(of string) []string {
 	return m.Keepers
 }
 
-// withRoom are the keepers that answer and have room for another image. why tells of the others.
+// withRoom returns the keepers that respond and have space for another image. why explains why the others were left
+// out.
 func (m *members) withRoom(subject archive.Subject) (keepers []reply, why error) {
 	keepers, why = m.askWithin(answerLimit, m.keepersOf(subject.Of), request{Op: opRoom, Ref: archive.Ref{Subject: subject}})
 	if len(keepers) == 0 {
@@ -37,11 +38,11 @@ func (m *members) CheckRoom(subject archive.Subject) error {
 	return nil
 }
 
-// nextNumber chooses the number of a new image. All keepers that answer note it, so that it is not given again while
-// the one that has the image is down.
+// nextNumber chooses the number of a new image. All keepers that respond record it, so that it is not reused while the
+// keeper that has the image is down.
 func (m *members) nextNumber(subject archive.Subject) uint64 {
 	q := request{Op: opCount, Ref: archive.Ref{Subject: subject, Number: m.Above}}
-	replies, _ := m.askWithin(answerLimit, m.Keepers, q) // if nobody answers, nobody takes the image either
+	replies, _ := m.askWithin(answerLimit, m.Keepers, q) // if no keeper responds, none will take the image either
 	var answering []string
 	for _, r := range replies {
 		q.Ref.Number, answering = max(q.Ref.Number, r.Highest), append(answering, r.keeper)
@@ -51,8 +52,8 @@ func (m *members) nextNumber(subject archive.Subject) uint64 {
 	return q.Ref.Number
 }
 
-// Take sends the image to one keeper, and then copies it from there: the source is read again only if that keeper
-// becomes full. If there are fewer copies than wanted, the image counts all the same, and its Reason says why.
+// Take sends the image to one keeper, and then copies it from there. The source is read again only if that keeper fills
+// up. If there are fewer copies than wanted, the image still counts, and its Reason says why.
 func (m *members) Take(ctx context.Context, about archive.About, source archive.Source, o archive.Options) (archive.Image, error) {
 	keepers, why := m.withRoom(about.Subject)
 	if len(keepers) == 0 {
@@ -68,7 +69,7 @@ func (m *members) Take(ctx context.Context, about archive.About, source archive.
 		return to.json(sum)
 	}
 	a, err := m.upload(ctx, keepers[0].keeper, request{Op: opPut, Image: image}, o.Progress, pack)
-	// The size of an image is only known afterwards, so a keeper may have promised room that it does not have.
+	// The size of an image is known only afterwards, so a keeper may have promised space that it does not have.
 	for errors.Is(err, archive.ErrFull) && len(keepers) > 1 {
 		why, keepers = oneLine(why, err), keepers[1:]
 		if o.Progress != nil {
@@ -118,7 +119,8 @@ func (m *members) copyTo(ctx context.Context, keeper string, image archive.Image
 	return err
 }
 
-// PutRescue gives the file to all other keepers. It fails if one misses it, because that one would serve an old system.
+// PutRescue sends the file to all other keepers. It fails if any keeper misses it, because that keeper would serve an
+// outdated system.
 func (m *members) PutRescue(f archive.Rescue, content func() io.Reader) (string, error) {
 	keepers := m.keepersOf(f.Node)
 	send := func(_ context.Context, to *sender) error { return to.file(frameData, content()) }

@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// looks is how often progress is looked at within a limit. Counting looks, a pause of this process is not held against a store.
+// looks is how many times progress is checked within a timeout. Checks are counted so that a pause of this process is
+// not blamed on a store.
 const looks = 8
 
-// AwaitSilence returns true when the counter has stood still for the limit, and false when ctx ends before. While the counter
-// moves, so does echo, unless that is nil.
+// AwaitSilence returns true once the counter has not changed for the duration limit, or false if ctx is done first.
+// While the counter advances, it also advances echo, unless echo is nil.
 func AwaitSilence(ctx context.Context, limit time.Duration, counter, echo *atomic.Int64) bool {
 	for quiet, before := 0, counter.Load(); quiet < looks; quiet++ {
 		select {

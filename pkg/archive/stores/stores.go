@@ -21,10 +21,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/seal"
 )
 
-// An Address is what a process needs to open a store.
+// An Address holds the settings that a process needs to open a store.
 type Address = catalog.Address
 
-// A Store has images. archive.Store describes the methods.
+// A Store holds images. See archive.Store for the methods.
 type Store interface {
 	archive.Provable
 	// List may return images together with an error, if only some keepers answer.
@@ -45,7 +45,7 @@ type Store interface {
 	Close() error
 }
 
-// Open opens a store for as long as ctx lasts.
+// Open opens a store, which can be used until ctx is done.
 func Open(ctx context.Context, a Address) (Store, error) {
 	if len(a.Keepers) > 0 {
 		return &members{Address: a, life: ctx}, nil

@@ -13,13 +13,13 @@ import (
 
 // The kinds of frames that carry files.
 const (
-	frameList = 'l' // a piece of list.gz; an empty one ends it
-	frameData = 'd' // a piece of an image or of a rescue file; an empty one ends it
+	frameList = 'l' // a chunk of list.gz; an empty one marks the end
+	frameData = 'd' // a chunk of an image or rescue file; an empty one marks the end
 
 	pieceSize = 256 << 10
 )
 
-// A sender writes frames. Several goroutines may use it.
+// A sender writes frames. It is safe for concurrent use.
 type sender struct {
 	mu sync.Mutex
 	w  io.Writer
@@ -39,7 +39,7 @@ func (s *sender) json(v any) error {
 	return s.frame(wire.KindJSON, body)
 }
 
-// file sends all of r, and its end.
+// file sends all of r, followed by an end marker.
 func (s *sender) file(kind byte, r io.Reader) error {
 	if _, err := io.CopyBuffer(pieces{s, kind}, struct{ io.Reader }{r}, make([]byte, pieceSize)); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (s *sender) file(kind byte, r io.Reader) error {
 	return s.frame(kind, nil)
 }
 
-// pieces turns what is written into frames of one kind.
+// pieces turns writes into frames of one kind.
 type pieces struct {
 	to   *sender
 	kind byte
@@ -62,7 +62,7 @@ func (p pieces) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// A file reads what sender.file has sent. It skips what is left of the file before.
+// A file reads the output of sender.file. It skips the rest of the previous file.
 type file struct {
 	from *wire.Reader
 	kind byte
@@ -88,7 +88,7 @@ func (f *file) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Send writes an image as one stream: what is known of it, its list, and its content.
+// Send writes an image as one stream: its record, its list, and its content.
 func Send(w io.Writer, r *archive.Reading) error {
 	s := &sender{w: w}
 	if err := s.json(r.Image); err != nil {
@@ -100,7 +100,7 @@ func Send(w io.Writer, r *archive.Reading) error {
 	return s.file(frameData, r.Packed)
 }
 
-// Receive reads what Send has written. The list must be read before the content.
+// Receive reads the output of Send. The list must be read before the content.
 func Receive(r io.Reader) (*archive.Reading, error) {
 	from := &wire.Reader{From: r}
 	out := &archive.Reading{List: &file{from: from, kind: frameList}, Packed: &file{from: from, kind: frameData}}

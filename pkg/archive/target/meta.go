@@ -16,12 +16,12 @@ const (
 	defaultACL = "system.posix_acl_default"
 )
 
-// A handle is a file that no other user can exchange.
+// A handle is a file that no other user can replace.
 type handle interface {
 	chown(uid, gid int) error
 	chmod(mode uint32) error
 	set(attribute string, value []byte) error
-	// disinherit removes an ACL that the file has got from its directory.
+	// disinherit removes an ACL that the file has inherited from its directory.
 	disinherit(attribute string) error
 }
 
@@ -31,7 +31,7 @@ func (f byDescriptor) chown(uid, gid int) error          { return unix.Fchown(in
 func (f byDescriptor) chmod(mode uint32) error           { return unix.Fchmod(int(f.Fd()), mode) }
 func (f byDescriptor) disinherit(attribute string) error { return dropACL(f.File, attribute) }
 
-// byName is the file in a private directory, which has no ACL to hand down.
+// byName is a file in a private directory, which has no ACL to inherit.
 type byName struct {
 	in   *dir
 	link bool
@@ -47,8 +47,8 @@ func (f byName) chmod(mode uint32) error {
 	return unix.Fchmodat(f.in.fd(), inside, mode, 0)
 }
 
-// apply sets the owner first, because that clears capabilities, and the mode last, because that opens the file to others.
-// If something cannot be set, the file gets fewer rights, never more.
+// apply sets the owner first, because that clears capabilities, and the mode last, because that opens the file to
+// others. If something cannot be set, the file gets fewer permissions, never more.
 func (t *Tree) apply(f handle, path []string, m Meta, directory bool) {
 	lost := func(what string, err error) bool {
 		if err != nil {
@@ -73,8 +73,9 @@ func (t *Tree) apply(f handle, path []string, m Meta, directory bool) {
 	lost("its mode", f.chmod(m.Mode))
 }
 
-// groupRights are those of the owning group in an ACL. The mode of such a file has the ACL's mask in their place. The form
-// is that of linux/posix_acl_xattr.h: a version, and entries of a tag, rights and an id.
+// groupRights returns the permissions of the owning group in an ACL. The mode of such a file holds the ACL's mask in
+// their place. The format is defined in linux/posix_acl_xattr.h: a version, then entries of a tag, permissions and an
+// id.
 func groupRights(acl []byte) uint32 {
 	const head, entry, owningGroup = 4, 8, 0x04
 	for at := head; at+entry <= len(acl); at += entry {

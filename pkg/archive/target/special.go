@@ -9,13 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Links, devices and FIFOs cannot be opened, so they get their owner and mode by name. That is safe only where no other
-// user can exchange them: each is made in a private directory, and moved out when it is ready.
+// Links, devices and FIFOs cannot be opened, so their owner and mode are set by name. That is safe only where no other
+// user can replace them, so each is created in a private directory and moved out when it is ready.
 
 // inside is the name of the file in a private directory.
 const inside = "new"
 
-// private makes such a directory for a file. remove takes it away with what is left in it.
+// private creates a private directory for a file. remove deletes it along with any leftovers.
 func private(in *dir, name string) (d *dir, remove func(), err error) {
 	temp := temporary(name)
 	if err := in.root.Mkdir(temp, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -33,11 +33,11 @@ func private(in *dir, name string) (d *dir, remove func(), err error) {
 		remove()
 		return nil, nil, errors.New("no private directory can be made beside it")
 	}
-	_ = d.root.Remove(inside) // of a restore that was killed
+	_ = d.root.Remove(inside) // left over from a killed restore
 	return d, remove, nil
 }
 
-// special restores a file that create makes in a private directory.
+// special restores a file by calling create in a private directory.
 func (t *Tree) special(name string, m Meta, link bool, create func(in *dir) error) error {
 	path := t.path(name)
 	to, base, err := t.parent(path)
@@ -78,7 +78,7 @@ func (t *Tree) Node(name string, kind, major, minor uint32, m Meta) error {
 	})
 }
 
-// Link gives a restored file, which belongs to owner, another name.
+// Link creates a hard link to a restored file, which must belong to owner.
 func (t *Tree) Link(name, first string, owner int) error {
 	to, base, err := t.parent(t.path(name))
 	if err != nil {
@@ -102,7 +102,7 @@ func (t *Tree) Link(name, first string, owner int) error {
 	if err := from.root.Link(old, temporary(base)+"/"+inside); err != nil {
 		return fmt.Errorf("link to %s: %w", shown(path), cause(err))
 	}
-	// The owner of the first name's directory could have put his own file there.
+	// The owner of the first name's directory could have substituted their own file.
 	info, err := d.root.Lstat(inside)
 	if err != nil || int(statOf(info).Uid) != owner && int(statOf(info).Uid) != os.Geteuid() {
 		return fmt.Errorf("%s was replaced during the restore", shown(path))

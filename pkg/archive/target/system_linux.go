@@ -17,7 +17,7 @@ func (f byName) set(attribute string, value []byte) error {
 	return unix.Lsetxattr(f.in.short(inside), attribute, value, 0)
 }
 
-// short is a path of a file in the directory, however deep that lies.
+// short returns a short path to a file in the directory, however deeply that is nested.
 func (d *dir) short(name string) string { return fmt.Sprintf("/proc/self/fd/%d/%s", d.fd(), name) }
 
 func dropACL(f *os.File, attribute string) error {
@@ -37,7 +37,8 @@ func renameNew(from *dir, temp string, to *dir, name string) error {
 	return err
 }
 
-// Path is a path of a file that the kernel accepts, also if the real one is too long. It is valid until the next call.
+// Path returns a path to a file that the kernel accepts even if the real path is too long. It is valid until the next
+// call.
 func (t *Tree) Path(name string) string {
 	path := t.path(name)
 	whole := "/" + strings.Join(path, "/")

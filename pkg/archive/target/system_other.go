@@ -16,5 +16,5 @@ func renameNew(from *dir, temp string, to *dir, name string) error {
 	return renameIfFree(from, temp, to, name)
 }
 
-// Path is the path of a file.
+// Path returns the path of a file.
 func (t *Tree) Path(name string) string { return "/" + strings.Join(t.path(name), "/") }

@@ -13,21 +13,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Meta is all of a file but its content.
+// Meta holds everything about a file except its content.
 type Meta struct {
 	UID, GID   int
 	Mode       uint32 // permissions, with the set-user-ID, set-group-ID and sticky bits
 	Modified   time.Time
-	Attributes map[string][]byte // with the ACLs
+	Attributes map[string][]byte // including ACLs
 }
 
 // A Tree is a directory into which files are restored. Names are relative to it, and have no "..".
 type Tree struct {
-	// Overwrite lets files replace others.
+	// Overwrite allows existing files to be replaced.
 	Overwrite bool
-	// Parent says how to make a missing directory above a file.
+	// Parent returns the metadata for a missing directory above a file.
 	Parent func(name string) Meta
-	// Warn is told what a file has lost, such as an attribute that the file system cannot store.
+	// Warn is called when a file loses something, such as an attribute that the file system cannot store.
 	Warn func(text string)
 
 	to       []string
@@ -57,11 +57,12 @@ func (t *Tree) Close() {
 
 func (t *Tree) path(name string) []string { return slices.Concat(t.to, split(name)) }
 
-// Shown is the path of a file, for a message.
+// Shown returns the path of a file for use in a message.
 func (t *Tree) Shown(name string) string { return shown(t.path(name)) }
 
-// Inspect reports whether the tree is missing or empty. It refuses a directory that another user has put where anybody
-// can make one, as in /tmp, because he would see and change what is restored. owner is a user who may own it anyway.
+// Inspect reports whether the tree is missing or empty. It refuses a directory that another user has created in a
+// world-writable place such as /tmp, because that user could read and change the restored files. owner is a user who
+// may own it anyway.
 func (t *Tree) Inspect(owner int) (empty bool, err error) {
 	for n := range t.to {
 		if err := t.at.walk(t.to[:n+1]); errors.Is(err, fs.ErrNotExist) {
@@ -87,7 +88,7 @@ func (t *Tree) Inspect(owner int) (empty bool, err error) {
 		return false, err
 	}
 	defer f.Close()
-	names, _ := f.Readdirnames(1) // the error of an empty directory is its end
+	names, _ := f.Readdirnames(1) // an empty directory returns EOF
 	return len(names) == 0, nil
 }
 
@@ -100,14 +101,14 @@ func (t *Tree) Private() bool {
 	return err == nil && info.Mode()&0o077 == 0
 }
 
-// A Place is what a file would meet.
+// A Place describes the current state of a file's destination.
 type Place struct {
-	Taken  bool   // something is there that the file would replace
-	Frees  int64  // bytes that become free then
+	Taken  bool   // the file would replace an existing one
+	Frees  int64  // bytes freed by replacing it
 	Device uint64 // the file system
 }
 
-// Look finds out what a file or directory would meet, and changes nothing.
+// Look inspects the destination of a file or directory, and changes nothing.
 func (t *Tree) Look(name string, directory bool) (Place, error) {
 	path := t.path(name)
 	above := path
@@ -118,7 +119,7 @@ func (t *Tree) Look(name string, directory bool) (Place, error) {
 	switch err := t.at.walk(above); {
 	case errors.Is(err, errNoDirectory) && (directory && len(t.at.steps) == len(path)-1 || t.Overwrite):
 		p.Taken = true
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ENAMETOOLONG): // the restore names the latter, and goes on
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ENAMETOOLONG): // the restore reports the latter and continues
 	case err != nil:
 		return p, err
 	case !directory && len(path) > 0:
@@ -134,7 +135,7 @@ func (t *Tree) Look(name string, directory bool) (Place, error) {
 	return p, err
 }
 
-// Room is how many bytes are free in the file system of the last Look, and a directory in it.
+// Room returns the free bytes in the file system of the last Look, and a directory in it.
 func (t *Tree) Room() (free int64, where string, err error) {
 	var s unix.Statfs_t
 	err = unix.Fstatfs(t.at.here().fd(), &s)
@@ -142,7 +143,7 @@ func (t *Tree) Room() (free int64, where string, err error) {
 	for i := range path {
 		path[i] = t.at.steps[i].name
 	}
-	if s.Blocks == 0 { // ramfs, and some file systems in user space
+	if s.Blocks == 0 { // ramfs, and some user-space file systems
 		return 0, "", errors.Join(err, errors.ErrUnsupported)
 	}
 	blocks := s.Bavail
@@ -152,7 +153,7 @@ func (t *Tree) Room() (free int64, where string, err error) {
 	return int64(blocks) * int64(s.Bsize), shown(path), err //nolint:unconvert // the type differs on AIX
 }
 
-// reach opens a directory, and makes those that are missing on the way.
+// reach opens a directory, creating any missing ones along the path.
 func (t *Tree) reach(path []string) (*dir, error) {
 	for {
 		err := t.at.walk(path)
@@ -169,7 +170,7 @@ func (t *Tree) reach(path []string) (*dir, error) {
 	}
 }
 
-// mkdir makes the last directory of a path, whose parent is open, and enters it.
+// mkdir creates the last directory of a path, whose parent is open, and enters it.
 func (t *Tree) mkdir(path []string) error {
 	if err := t.at.here().root.Mkdir(path[len(path)-1], 0o700); err != nil {
 		return fmt.Errorf("%s: %w", shown(path), cause(err))
@@ -177,7 +178,7 @@ func (t *Tree) mkdir(path []string) error {
 	return t.at.walk(path)
 }
 
-// own gives a directory its owner at once, so that a restore that is interrupted leaves no directory of root behind.
+// own sets a directory's owner immediately, so that an interrupted restore leaves no root-owned directory behind.
 func (t *Tree) own(d *dir, path []string, m Meta) {
 	if os.Geteuid() != 0 {
 		m.Mode |= 0o700 // until Finish
@@ -212,7 +213,7 @@ func (t *Tree) Directory(name string, m Meta) (changed bool, err error) {
 	return true, nil
 }
 
-// Finish sets the time of a directory, which each new file in it has changed.
+// Finish sets the time of a directory, which changed with each new file in it.
 func (t *Tree) Finish(name string, m Meta) error {
 	path := t.path(name)
 	if err := t.at.walk(path); err != nil {
@@ -225,8 +226,8 @@ func (t *Tree) Finish(name string, m Meta) error {
 	return nil
 }
 
-// temporary is the name under which a file is made. It is always the same, so that the next restore removes what one that
-// was killed has left.
+// temporary returns the name under which a file is written. The name is deterministic, so that the next restore removes
+// the leftovers of a killed one.
 func temporary(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return fmt.Sprintf(".holdfast-restore-%x", sum[:8])
@@ -241,7 +242,7 @@ func (t *Tree) parent(path []string) (*dir, string, error) {
 	return d, path[len(path)-1], err
 }
 
-// A File is being written. Commit or Discard it before the tree is used for anything else.
+// A File is a file being written. Commit or Discard it before using the tree for anything else.
 type File struct {
 	*os.File
 	tree       *Tree
@@ -250,7 +251,7 @@ type File struct {
 	name, temp string
 }
 
-// Create begins a regular file.
+// Create starts writing a regular file.
 func (t *Tree) Create(name string) (*File, error) {
 	f := &File{tree: t, path: t.path(name)}
 	var err error
@@ -276,12 +277,12 @@ func (f *File) Discard() {
 	_ = f.dir.root.Remove(f.temp) // the next restore tries again
 }
 
-// Commit gives the file its name.
+// Commit gives the file its final name.
 func (f *File) Commit(m Meta) error {
 	f.tree.apply(byDescriptor{f.File}, f.path, m, false)
 	written, err := f.Stat()
 	if _, missing := f.dir.root.Lstat(f.name); missing == nil && err == nil {
-		err = f.Sync() // after a crash, the old file must not have made way for an empty one
+		err = f.Sync() // a crash must not leave an empty file in place of the old one
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
 		if named, gone := f.dir.root.Lstat(f.temp); gone != nil || !os.SameFile(written, named) {
@@ -311,7 +312,7 @@ func (t *Tree) move(from *dir, temp string, to *dir, name string) error {
 	return err
 }
 
-// renameIfFree is renameNew for systems that cannot do it in one step.
+// renameIfFree is renameNew for systems that cannot do it atomically.
 func renameIfFree(from *dir, temp string, to *dir, name string) error {
 	if _, err := to.root.Lstat(name); err == nil {
 		return unix.EEXIST

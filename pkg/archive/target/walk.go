@@ -1,8 +1,8 @@
 // Package target writes restored files into a directory that other users may change at the same time.
 //
-// It never passes a path to the kernel. Each directory is opened from the one above it, one name at a time, so a link that
-// appears meanwhile leads nowhere, and a path may have any length. A file is written under a temporary name, gets its owner,
-// mode and attributes through its descriptor, and then replaces the old one in one step.
+// It never passes a path to the kernel. Each directory is opened from its parent, one name at a time, so a link that
+// appears meanwhile has no effect, and a path may have any length. A file is written under a temporary name, gets its
+// owner, mode and attributes through its descriptor, and then atomically replaces the old one.
 package target
 
 import (
@@ -15,12 +15,12 @@ import (
 	"syscall"
 )
 
-// ErrLink is the cause when a path has a symbolic link that another user can make or move.
+// ErrLink means that a path contains a symbolic link that another user can create or move.
 var ErrLink = errors.New("a symbolic link of another user leads out of the directory")
 
 var errNoDirectory = errors.New("it is not a directory")
 
-// maxLinks ends a loop of symbolic links.
+// maxLinks breaks loops of symbolic links.
 const maxLinks = 40
 
 // A dir is an open directory. AIX offers some calls only through os.Root, and others only for a descriptor.
@@ -48,14 +48,15 @@ func (d *dir) close() {
 
 func statOf(info fs.FileInfo) *syscall.Stat_t { return info.Sys().(*syscall.Stat_t) }
 
-// ours reports whether a file belongs to root, or to the user who restores.
+// ours reports whether a file belongs to root or to the user running the restore.
 func ours(info fs.FileInfo) bool {
 	return statOf(info).Uid == 0 || int(statOf(info).Uid) == os.Geteuid()
 }
 
-// child opens a directory that is no link. os.Root follows links that stay below it, so the name is looked at afterwards.
+// child opens a directory that is not a link. os.Root follows links that stay below it, so the name is checked
+// afterwards.
 func (d *dir) child(name string) (*dir, error) {
-	root, err := d.root.OpenRoot(name + "/.") // with the dot, a FIFO is refused instead of waited for
+	root, err := d.root.OpenRoot(name + "/.") // the dot makes a FIFO fail instead of block
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,7 @@ func (d *dir) child(name string) (*dir, error) {
 	return c, nil
 }
 
-// A step is one name of a path, with the directories that were opened for it: several, if it is a link.
+// A step is one component of a path, with the directories that were opened for it. A link may need several.
 type step struct {
 	name   string
 	dir    *dir
@@ -90,7 +91,8 @@ func (s *step) close() {
 type walker struct {
 	top   *dir
 	steps []step
-	// restored are the inodes of the links that this restore has made. An image must not choose where its files go.
+	// restored holds the inodes of the links that this restore has created. An image must not choose where its files
+	// go.
 	restored *[]uint64
 }
 
@@ -109,7 +111,7 @@ func (w *walker) back(n int) {
 	w.steps = w.steps[:n]
 }
 
-// walk opens the directory with this path. If it fails, here is the last directory that it has reached.
+// walk opens the directory with the given path. On failure, the walker's here is the last directory that it reached.
 func (w *walker) walk(path []string) error {
 	n := 0
 	for n < len(path) && n < len(w.steps) && w.steps[n].name == path[n] {
@@ -153,8 +155,8 @@ func (w *walker) enter(from *dir, name string, s *step) (*dir, error) {
 	return d, err
 }
 
-// follow follows a link of the system, such as /var/run. Whoever can write to a directory can move a link of root into
-// it, so the link's owner is not enough.
+// follow follows a system link, such as /var/run. Checking the link's owner is not enough, because anyone who can write
+// to a directory can move a root-owned link into it.
 func (w *walker) follow(from *dir, name string, link fs.FileInfo, s *step) (*dir, error) {
 	around, err := from.file.Stat()
 	switch s.links++; {
@@ -184,7 +186,7 @@ func (w *walker) follow(from *dir, name string, link fs.FileInfo, s *step) (*dir
 	return from, nil
 }
 
-// cause drops the name that a call has seen, which is a temporary one or only the end of a path.
+// cause strips the file name from an error, because it is a temporary name or only the last part of a path.
 func cause(err error) error {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno
@@ -192,7 +194,7 @@ func cause(err error) error {
 	return err
 }
 
-// shownLength bounds a path in a message.
+// shownLength is the maximum length of a path in a message.
 const shownLength = 300
 
 func shown(path []string) string {

@@ -1,4 +1,4 @@
-// Package tee gives one stream to several readers, at a limited speed, and notices when it stands still.
+// Package tee copies one stream to several readers at a limited rate, and detects when it stalls.
 package tee
 
 import (
@@ -17,9 +17,9 @@ const (
 
 // Options are a tee's limits.
 type Options struct {
-	Bandwidth int64         // bytes a second; 0: no limit
-	Idle      time.Duration // for Watch; 0: for ever
-	Read      *atomic.Int64 // gets the length up to now; may be nil
+	Bandwidth int64         // bytes per second; 0 for no limit
+	Idle      time.Duration // timeout for Watch; 0 for none
+	Read      *atomic.Int64 // receives the length so far; may be nil
 }
 
 // A chunk is a piece of a stream that several readers share.
@@ -28,7 +28,8 @@ type chunk struct {
 	left atomic.Int32 // readers that still need it
 }
 
-// A Tee gives one stream to several readers, each in a goroutine of its own. Nobody can be more than the buffer ahead of the others.
+// A Tee copies one stream to several readers, each in its own goroutine. No reader can get further ahead of the others
+// than the buffer allows.
 type Tee struct {
 	ctx     context.Context
 	free    chan *chunk
@@ -37,10 +38,10 @@ type Tee struct {
 	read    int64
 	o       Options
 	start   time.Time
-	moved   atomic.Int64 // changes while data move
+	moved   atomic.Int64 // changes while data is flowing
 }
 
-// New makes a tee for so many readers.
+// New returns a tee for the given number of readers.
 func New(ctx context.Context, readers int, o Options) *Tee {
 	t := &Tee{ctx: ctx, free: make(chan *chunk, chunks), o: o, start: time.Now()}
 	for range chunks {
@@ -52,7 +53,7 @@ func New(ctx context.Context, readers int, o Options) *Tee {
 	return t
 }
 
-// Watch gives up when nothing moves any more.
+// Watch calls stop when the stream stalls.
 func (t *Tee) Watch(stop context.CancelCauseFunc) {
 	if t.o.Idle <= 0 {
 		return
@@ -74,15 +75,16 @@ func (t *Tee) Watch(stop context.CancelCauseFunc) {
 	}
 }
 
-// Length is how many bytes have passed.
+// Length returns how many bytes have passed through.
 func (t *Tee) Length() int64 { return t.read }
 
-// Progress returns how a source can say that it works although it writes nothing, and how often it must.
+// Progress returns a function with which a source reports that it is working without writing, and how often it must be
+// called.
 func (t *Tee) Progress() (note func(), every time.Duration) {
 	return func() { t.moved.Add(1) }, t.o.Idle / 4
 }
 
-// room waits for a chunk with room in it.
+// room waits for a chunk with free space.
 func (t *Tee) room() ([]byte, error) {
 	if t.current == nil {
 		select {
@@ -98,7 +100,7 @@ func (t *Tee) room() ([]byte, error) {
 	return t.current.data[len(t.current.data):chunkSize], nil
 }
 
-// filled notes that the next n bytes are filled.
+// filled records that the next n bytes have been filled.
 func (t *Tee) filled(n int) error {
 	t.current.data = t.current.data[:len(t.current.data)+n]
 	t.read += int64(n)
@@ -128,7 +130,7 @@ func (t *Tee) pass() error {
 		due := t.start.Add(time.Duration(float64(t.read) / float64(t.o.Bandwidth) * float64(time.Second)))
 		wait := time.Until(due)
 		if wait < -time.Second {
-			t.start = t.start.Add(-wait) // what was not used earlier cannot be used later
+			t.start = t.start.Add(-wait) // unused bandwidth does not carry over
 		}
 		if wait > 0 {
 			timer := time.NewTimer(wait)
@@ -159,7 +161,7 @@ func (t *Tee) Write(p []byte) (int, error) {
 	return all, nil
 }
 
-// ReadFrom saves a copy.
+// ReadFrom avoids an extra copy.
 func (t *Tee) ReadFrom(r io.Reader) (int64, error) {
 	before := t.read
 	for {
@@ -195,7 +197,7 @@ func (t *Tee) Close() error {
 	return nil
 }
 
-// A Branch is what one reader of a tee reads. Without an end of the stream it returns the context's cause.
+// A Branch is one reader's side of a tee. If the stream is cancelled before its end, reads return the context's cause.
 type Branch struct {
 	tee  *Tee
 	in   chan *chunk
@@ -203,12 +205,12 @@ type Branch struct {
 	rest []byte
 }
 
-// more makes the next chunk the present one.
+// more advances to the next chunk.
 func (b *Branch) more() error {
 	if b.now != nil {
 		b.tee.moved.Add(1)
 		if b.now.left.Add(-1) == 0 {
-			b.tee.free <- b.now // it has room for all
+			b.tee.free <- b.now // the channel has room for all chunks
 		}
 		b.now = nil
 	}
@@ -235,7 +237,7 @@ func (b *Branch) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// WriteTo saves a copy.
+// WriteTo avoids an extra copy.
 func (b *Branch) WriteTo(w io.Writer) (n int64, err error) {
 	for {
 		if len(b.rest) > 0 {

@@ -1,5 +1,5 @@
-// Package wire has the frames in which images travel between nodes, and the route that begins each such connection.
-// The daemons read only the route. Package stores defines what follows.
+// Package wire defines the frames that carry images between nodes, and the route that starts each such connection. The
+// daemons read only the route. Package stores defines the rest.
 package wire
 
 import (
@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// A frame has a kind of one byte, a length of four bytes, and a body of that length.
+// A frame consists of a one-byte kind, a four-byte length, and a body of that length.
 const (
 	KindJSON = 'j'
 	maxFrame = 32 << 20 // the list of a keeper's images is one frame
@@ -35,7 +35,7 @@ func writeJSON(w io.Writer, v any) error {
 	return Write(w, KindJSON, body)
 }
 
-// A Reader reads frames, and no byte beyond them.
+// A Reader reads frames, and never reads past them.
 type Reader struct {
 	From io.Reader
 	buf  []byte
@@ -56,7 +56,7 @@ func (r *Reader) Frame() (kind byte, body []byte, err error) {
 	return head[0], r.buf, cutShort(err)
 }
 
-// cutShort keeps the end of a connection from looking like the end of a file.
+// cutShort keeps a closed connection from looking like the end of a file.
 func cutShort(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -76,13 +76,13 @@ func (r *Reader) JSON(v any) error {
 	return json.Unmarshal(body, v)
 }
 
-// A Route begins each connection to a keeper. The daemons read it, and pass on all that follows.
+// A Route starts each connection to a keeper. The daemons read it and forward everything that follows.
 type Route struct {
 	Keeper    string `json:"keeper"`
 	Directory string `json:"directory"`
 }
 
-// ReadRoute reads the beginning of a connection, and nothing more.
+// ReadRoute reads the route at the start of a connection, and nothing more.
 func ReadRoute(r io.Reader) (route Route, err error) {
 	err = (&Reader{From: r}).JSON(&route)
 	return route, err
@@ -91,7 +91,7 @@ func ReadRoute(r io.Reader) (route Route, err error) {
 // Send writes the route.
 func (r Route) Send(w io.Writer) error { return writeJSON(w, r) }
 
-// Refuse answers with an error in place of a keeper that cannot be reached.
+// Refuse answers with an error on behalf of a keeper that cannot be reached.
 func Refuse(w io.Writer, why error) error {
 	return writeJSON(w, map[string]string{"error": why.Error()})
 }

@@ -23,7 +23,7 @@ const fileFormat = 1
 
 func (d Dir) path(names ...string) string { return filepath.Join(string(d), filepath.Join(names...)) }
 
-// prepare makes the directory and those named below it, and refuses one that other users can enter.
+// prepare creates the directory and the named subdirectories, and refuses one that other users can enter.
 func (d Dir) prepare(below ...string) error {
 	for _, name := range append(below, "") {
 		if err := os.MkdirAll(d.path(name), 0o700); err != nil {
@@ -37,7 +37,7 @@ func (d Dir) prepare(below ...string) error {
 	return err
 }
 
-// ownKey is the outpost's key, which is made at its first use.
+// ownKey returns the outpost's key, creating it on first use.
 func (d Dir) ownKey() (key, error) {
 	if err := d.prepare("peers", "joined"); err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (d Dir) ownKey() (key, error) {
 	return os.ReadFile(d.path("key"))
 }
 
-// writeOnce makes a whole file. Of several that try at the same time, all but one get fs.ErrExist.
+// writeOnce creates a file atomically. If several callers try at the same time, all but one get fs.ErrExist.
 func writeOnce(path string, data []byte) error {
 	draft := path + "." + rand.Text()
 	if err := durable.Write(draft, data, 0o600); err != nil {

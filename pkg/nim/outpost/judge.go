@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 )
 
-// NIM may hand its attributes to a shell. So a peer's words have no character that means something there, and none
-// looks like an option.
+// NIM may pass its attributes to a shell, so a peer's arguments must not contain shell metacharacters or look like
+// options.
 var (
 	plainName = regexp.MustCompile(`^[A-Za-z0-9][\w.+-]{0,199}$`)
 	plainPath = regexp.MustCompile(`^(/\w[\w.+-]*)+/?$`)
@@ -35,12 +35,12 @@ func names(words ...string) error { return matching(plainName, "a name", words) 
 func paths(words ...string) error { return matching(plainPath, "an absolute path", words) }
 func texts(words ...string) error { return matching(plainText, "words", words) }
 
-// given leaves out what is empty.
+// given returns the non-empty words.
 func given(words ...string) []string {
 	return slices.DeleteFunc(words, func(w string) bool { return w == "" })
 }
 
-// A judge says whether a peer may do something. It changes nothing.
+// A judge decides whether a peer may do something. It changes nothing.
 type judge struct {
 	peer   Peer
 	master *nim.Machine
@@ -83,7 +83,7 @@ func (j judge) files(list ...string) error {
 	return nil
 }
 
-// resources are judged by where their files are.
+// resources checks resources by the location of their files.
 func (j judge) resources(ctx context.Context, list ...string) error {
 	if err := names(list...); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (j judge) resources(ctx context.Context, list ...string) error {
 	return nil
 }
 
-// below reports whether a path is in a directory, also after symbolic links are followed.
+// below reports whether a path is in a directory, even after symbolic links are followed.
 func below(path, dir string) bool {
 	path, err1 := resolve(path)
 	dir, err2 := resolve(dir)

@@ -22,8 +22,8 @@ func newKey() key {
 
 func digest(b []byte) string { return fmt.Sprintf("%x", sha256.Sum256(b)) }
 
-// config makes the TLS configuration that shows the key, and the pin by which the other side knows it. The certificate
-// only carries the key: names and dates play no part, so a wrong clock shuts nobody out.
+// config returns the TLS configuration that presents the key, and the pin by which the other side recognises it. The
+// certificate only carries the key. Names and dates are ignored, so a wrong clock locks nobody out.
 func (k key) config() (c *tls.Config, pin string, err error) {
 	if len(k) != ed25519.SeedSize {
 		return nil, "", errors.New("the key is damaged")
@@ -40,7 +40,7 @@ func (k key) config() (c *tls.Config, pin string, err error) {
 		ClientAuth:   tls.RequireAnyClientCert, SessionTicketsDisabled: true}, digest(public), err
 }
 
-// pinOf is the pin of the other side. A handshake without a certificate has failed before this is called.
+// pinOf returns the pin of the other side. A handshake without a certificate fails before this is called.
 func pinOf(s tls.ConnectionState) string {
 	return digest(s.PeerCertificates[0].RawSubjectPublicKeyInfo)
 }

@@ -15,12 +15,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// ErrNoLink says that this machine is not a peer, or that this user cannot read its key.
+// ErrNoLink means that this machine is not a peer, or that this user cannot read its key.
 var ErrNoLink = errors.New("this machine has not joined an outpost, or you are not root")
 
 const linkFile = "link.json"
 
-// A Link is how a peer reaches its outpost.
+// A Link holds the settings that a peer needs to reach its outpost.
 type Link struct {
 	Address string `json:"address"`
 	Pin     string `json:"pin"`
@@ -44,7 +44,7 @@ func (d Dir) Join(ctx context.Context, text string) (*Link, error) {
 	return l, durable.Save(d.path(linkFile), fileFormat, l)
 }
 
-// Link is the one that Join has made.
+// Link returns the link that Join created.
 func (d Dir) Link() (*Link, error) {
 	var l Link
 	_, err := durable.Load(d.path(linkFile), fileFormat, &l)
@@ -93,7 +93,7 @@ func (l *Link) dial(ctx context.Context) (net.Conn, error) {
 	return c, nil
 }
 
-// send asks once, and never again by itself: the first request may have been carried out.
+// send sends a request once and never retries, because the first attempt may have been carried out.
 func (l *Link) send(ctx context.Context, q request, tell func(string)) ([]byte, error) {
 	c, err := l.dial(ctx)
 	if err != nil {

@@ -12,14 +12,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 )
 
-// An operation judges its arguments, and then does its work.
+// An operation validates its arguments, and then does its work.
 type operation struct {
 	run func(ctx context.Context, j judge, arguments []byte) (any, error)
-	// alone operations run one at a time, because one that fails removes what has its name or its place.
+	// Operations marked alone run one at a time, because one that fails removes anything with its name or location.
 	alone bool
 }
 
-// operations are all that a peer can ask for.
+// operations lists everything that a peer can request.
 var operations = map[string]operation{
 	"hello":           {run: plain(func(context.Context, judge, struct{}) error { return nil })},
 	"verify":          {run: typed(verify)},
@@ -38,7 +38,7 @@ var operations = map[string]operation{
 	"reset":           {run: plain(reset)},
 }
 
-// typed refuses arguments that it does not know, because ignoring one could do harm.
+// typed rejects unknown arguments, because ignoring one could do harm.
 func typed[Q, A any](f func(context.Context, judge, Q) (A, error)) func(context.Context, judge, []byte) (any, error) {
 	return func(ctx context.Context, j judge, arguments []byte) (any, error) {
 		var q Q
@@ -51,7 +51,7 @@ func typed[Q, A any](f func(context.Context, judge, Q) (A, error)) func(context.
 	}
 }
 
-// plain is typed without a result.
+// plain is like typed, for an operation without a result.
 func plain[Q any](f func(context.Context, judge, Q) error) func(context.Context, judge, []byte) (any, error) {
 	return typed(func(ctx context.Context, j judge, q Q) (struct{}, error) { return struct{}{}, f(ctx, j, q) })
 }
@@ -152,7 +152,7 @@ func deleteResource(ctx context.Context, j judge, name string) error {
 	return j.master.Delete(ctx, o, false)
 }
 
-// addClient judges the host too. Else a peer could reach any machine under a name that it may use.
+// addClient checks the host too. Otherwise a peer could reach any machine under a name that it is allowed to use.
 func addClient(ctx context.Context, j judge, c newClient) error {
 	if err := cmp.Or(j.clients(c.Name, c.Host), names(given(c.MAC)...)); err != nil {
 		return err
@@ -181,7 +181,7 @@ func install(ctx context.Context, j judge, i nim.Installation) (string, error) {
 	if err := cmp.Or(j.clients(i.Client), names(given(i.Disk)...), j.resources(ctx, used...)); err != nil {
 		return "", err
 	}
-	i.Shares = true // the outpost cannot see which machines share disks, and does not take the peer's word
+	i.Shares = true // the outpost cannot see which machines share disks, and does not trust the peer
 	return j.master.Install(ctx, i)
 }
 

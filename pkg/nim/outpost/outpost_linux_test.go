@@ -22,7 +22,7 @@ type site struct {
 	t             *testing.T
 	dir           Dir
 	root, address string
-	before        func(executor.Command) // is called before each command
+	before        func(executor.Command) // called before each command
 }
 
 func (s *site) Run(ctx context.Context, c executor.Command) executor.Outcome {
@@ -58,7 +58,7 @@ func newSite(t *testing.T, before func(executor.Command)) *site {
 			o.Set("location", s.root+where)
 		}
 	}
-	must(t, fake.Install(s.root, "/bin/sh", state)) // never run: the runner plays them
+	must(t, fake.Install(s.root, "/bin/sh", state)) // never run: the runner emulates them
 	ended := make(chan error)
 	o := nim.Options{Runner: s, CommandDir: s.root, Root: s.root, Pace: time.Millisecond}
 	go func() { ended <- Serve(t.Context(), l, s.dir, o, slog.New(slog.DiscardHandler)) }()

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// A Peer is a machine that may use the outpost. Each may verify and query.
+// A Peer is a machine that may use the outpost. Every peer may verify and query.
 type Peer struct {
 	Name   string `json:"-"`
 	Joined bool   `json:"-"`
@@ -31,7 +31,7 @@ type Peer struct {
 
 func (d Dir) peerFile(name string) string { return d.path("peers", name+".json") }
 
-// Invite adds a peer, and returns its token. address is where the peer reaches the outpost.
+// Invite adds a peer and returns its token. address is the address at which the peer reaches the outpost.
 func (d Dir) Invite(p Peer, address string, now time.Time) (string, error) {
 	host, port, _ := net.SplitHostPort(address)
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 ||
@@ -60,7 +60,7 @@ func (p *Peer) check() error {
 	return cmp.Or(names(p.Name), names(p.Clients...), paths(p.Directories...))
 }
 
-// Save changes what a peer may do, from its next request on.
+// Save changes a peer's permissions, starting with its next request.
 func (d Dir) Save(p Peer) error {
 	if err := p.check(); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (d Dir) Save(p Peer) error {
 	return durable.Save(d.peerFile(p.Name), fileFormat, &p)
 }
 
-// Peer finds one by its name.
+// Peer looks up a peer by name.
 func (d Dir) Peer(name string) (Peer, error) {
 	p := Peer{Name: name}
 	if err := names(name); err != nil {
@@ -86,13 +86,13 @@ func noPeer(name string) error {
 	return &failure{kindNotFound, "the outpost has no peer called " + name + ". clmgr query nim_peer shows them"}
 }
 
-// pin is that of a peer's key; empty: it has not joined.
+// pin returns the pin of a peer's key, or "" if the peer has not joined.
 func (d Dir) pin(p Peer) string {
 	pin, _ := os.ReadFile(d.path("joined", p.Token))
 	return string(pin)
 }
 
-// Peers lists them all.
+// Peers lists all peers.
 func (d Dir) Peers() ([]Peer, error) {
 	files, err := os.ReadDir(d.path("peers"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -111,7 +111,7 @@ func (d Dir) Peers() ([]Peer, error) {
 	return out, nil
 }
 
-// Remove shuts a peer out, from its next request on. Its token stays marked as used.
+// Remove revokes a peer's access, starting with its next request. Its token stays marked as used.
 func (d Dir) Remove(name string) error {
 	if err := names(name); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (d Dir) Remove(name string) error {
 	return cmp.Or(err, durable.SyncDir(d.path("peers")))
 }
 
-// admit finds the peer that has this key. A request with a good token makes the key that of its peer.
+// admit finds the peer that has this key. A request with a valid token registers the key for the token's peer.
 func (d Dir) admit(q *request, pin string, now time.Time) (Peer, error) {
 	p, err := d.Peer(q.Peer)
 	switch {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 )
 
-// Master is the master behind the outpost. here says how this machine runs its part of a verification.
+// Master returns the master behind the outpost. here holds the options for this machine's part of a verification.
 func (l *Link) Master(here nim.Options) nim.Master { return &remote{l, here} }
 
 type remote struct {

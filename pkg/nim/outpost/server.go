@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	maxRequests = 128            // of peers, at once
-	workLimit   = 12 * time.Hour // ends the wait for a client that never gets ready
+	maxRequests = 128            // concurrent requests from peers
+	workLimit   = 12 * time.Hour // bounds the wait for a client that never becomes ready
 )
 
-// errStranger is all that somebody without a good key or token learns. The log has the reason.
+// errStranger is the only error that a caller without a valid key or token sees. The reason goes to the log.
 var errStranger = errors.New("the outpost does not know this machine: its token was used or has expired, or the " +
 	"peer was deleted. On the NIM master, run clmgr add nim_peer. Then run clmgr join nim_outpost here")
 
@@ -34,7 +34,7 @@ type server struct {
 	places    chan struct{}
 }
 
-// Serve answers peers until the context ends. Operations that still run are then interrupted, and waited for.
+// Serve answers peers until the context is done. It then interrupts running operations and waits for them.
 func Serve(ctx context.Context, l net.Listener, dir Dir, o nim.Options, log *slog.Logger) error {
 	defer l.Close()
 	k, err := dir.ownKey()
@@ -63,7 +63,7 @@ func Serve(ctx context.Context, l net.Listener, dir Dir, o nim.Options, log *slo
 	}
 }
 
-// serve goes on if the peer is lost, because a broken connection must not leave a machine half updated.
+// serve continues if the peer disconnects, because a broken connection must not leave a machine half updated.
 func (s *server) serve(ctx context.Context, c *tls.Conn) {
 	defer c.Close()
 	defer s.strangers.leave(c.NetConn())

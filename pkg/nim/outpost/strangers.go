@@ -12,11 +12,11 @@ import (
 const (
 	maxStrangers        = 128
 	strangersPerAddress = 16
-	refusalsPerMinute   = 10 // in the log
+	refusalsPerMinute   = 10 // how many are logged
 )
 
-// strangers are the connections that have not shown a key or a token yet. Anybody can open them, so they must neither
-// keep peers out nor fill the master's log.
+// strangers tracks the connections that have not presented a key or a token yet. Anybody can open them, so they must
+// neither keep peers out nor fill the master's log.
 type strangers struct {
 	mu       sync.Mutex
 	places   crowd.Room[net.Conn]
@@ -43,7 +43,7 @@ func (s *strangers) leave(c net.Conn) {
 	s.places.Leave(c)
 }
 
-// refused logs why a stranger was not admitted, unless many were just now.
+// refused logs why a stranger was not admitted, subject to a rate limit.
 func (s *strangers) refused(log *slog.Logger, why error) {
 	s.mu.Lock()
 	if time.Since(s.minute) >= time.Minute {

@@ -17,7 +17,7 @@ func TestIdleConnectionsDoNotKeepAPeerOut(t *testing.T) {
 		must(t, err)
 		defer c.Close()
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), talkLimit*8/10) // before the idle ones run out
+	ctx, cancel := context.WithTimeout(t.Context(), talkLimit*8/10) // before the idle connections time out
 	defer cancel()
 	_, err := newDir(t).Join(ctx, s.invite(Peer{Name: "n1"}, time.Now()))
 	must(t, err)

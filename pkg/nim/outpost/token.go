@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TokenLife is how long a token can be used.
+// TokenLife is how long a token is valid.
 const TokenLife = time.Hour
 
 const tokenPrefix = "hfnim1."

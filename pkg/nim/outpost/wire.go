@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/nim"
 )
 
-// A connection carries one request, and then answers until one has no Progress. All are JSON.
+// A connection carries one request, followed by answers up to the first one without Progress. All are JSON.
 type request struct {
 	Peer      string          `json:"peer"`
-	Secret    string          `json:"secret,omitempty"` // of the token, in a peer's first request
+	Secret    string          `json:"secret,omitempty"` // the token's secret, in a peer's first request
 	Operation string          `json:"operation"`
 	Arguments json.RawMessage `json:"arguments"`
 }
@@ -29,7 +29,8 @@ const (
 	talkLimit  = 10 * time.Second // to connect, and to send a request or an answer
 )
 
-// A failure is an error that keeps its kind on the way, so that clmgr has the same exit status as on the master.
+// A failure is an error that keeps its kind across the connection, so that clmgr exits with the same status as on the
+// master.
 type failure struct {
 	Kind string `json:"kind,omitempty"`
 	Text string `json:"text"`

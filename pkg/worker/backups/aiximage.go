@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
 )
 
-// aixImage is the origin of a volume group of AIX, here or on the order's host. Without a name it is the system.
+// aixImage returns the origin for an AIX volume group, on this node or on the order's host. An empty name means the
+// system.
 func (o *task) aixImage(group string) (origin, error) {
 	image := &archive.AIXImage{VolumeGroup: group}
 	if len(o.Exclude) > 0 {
@@ -30,17 +31,18 @@ func (o *task) aixImage(group string) (origin, error) {
 	return origin{aix: image, format: image.Program(), opaque: true, root: "/"}, nil
 }
 
-// rootExcludes has the patterns of what mksysb leaves out. Tests change it.
+// rootExcludes is the file with the patterns that mksysb excludes. Tests override it.
 var rootExcludes = "/etc/exclude.rootvg"
 
-// checkStateLeftOut refuses a mksysb that would contain the node's keys: whoever reads it could act as a member.
+// checkStateLeftOut refuses a mksysb that would contain the node's keys, because anyone who reads it could act as a
+// member.
 func checkStateLeftOut(state string) error {
 	state, err := filepath.EvalSymlinks(state)
 	if err != nil {
 		return err
 	}
 	pattern := "^." + state + "/"
-	text, _ := os.ReadFile(rootExcludes) // a file that cannot be read leaves nothing out
+	text, _ := os.ReadFile(rootExcludes) // an unreadable file excludes nothing
 	if slices.Contains(strings.Split(string(text), "\n"), pattern) {
 		return nil
 	}
@@ -48,9 +50,9 @@ func checkStateLeftOut(state string) error {
 		archive.Quote(pattern), rootExcludes)
 }
 
-// takeAIX stores an image of mksysb or savevg. Both need a file to write, because it is not documented that they can
-// write into a pipe. That file is in the store if this machine has it mounted and the image is not encrypted,
-// and else in the job's scratch directory.
+// takeAIX stores an image from mksysb or savevg. Both get a file to write, because writing to a pipe is not documented.
+// The file is in the store if this machine has it mounted and the image is not encrypted, and otherwise in the job's
+// scratch directory.
 func (o *task) takeAIX(ctx context.Context, s stores.Store, image *archive.AIXImage, options archive.Options) (archive.Image, error) {
 	if local, ok := s.(*archive.Store); ok && local.Mounted() && o.Host == "" && len(o.Encrypt) == 0 {
 		return local.TakeFile(ctx, o.About, image.Write, options)

@@ -27,7 +27,8 @@ func TestWholeAIXNodeUsesMksysb(t *testing.T) {
 	}
 }
 
-// Scripts are the stand-ins for ssh and for AIX's programs. TestBackupOfRemoteHost has the real ssh, and pkg/archive the faults of mksysb.
+// Scripts stand in for ssh and for AIX's programs. TestBackupOfRemoteHost uses the real ssh, and pkg/archive tests the
+// failures of mksysb.
 func TestRemoteAIXHostUsesMksysb(t *testing.T) {
 	bin, scratch, store := t.TempDir(), t.TempDir(), t.TempDir()
 	program := func(name, script string) {

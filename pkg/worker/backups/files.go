@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// files are those of this node. They never include the store, nor the daemon's state and keys.
+// files returns the source for this node's files. It never includes the store, or the daemon's state and keys.
 func (o *task) files() (archive.Files, error) {
 	f := archive.Files{Root: "/", Exclude: o.Exclude, Without: []string{o.State}, Skipped: o.found.skipped.add}
 	o.found.local = true
@@ -46,7 +46,7 @@ func (o *task) files() (archive.Files, error) {
 			return f, finalError{err}
 		}
 	}
-	for _, v := range virtual { // /proc has files without end
+	for _, v := range virtual { // /proc has endless files
 		if !f.OneFS && slices.ContainsFunc(f.Names, func(name string) bool { return name != v && cluster.Below(v, name) }) {
 			f.Without = append(f.Without, v)
 		}
@@ -59,7 +59,7 @@ func (o *task) files() (archive.Files, error) {
 	return f, nil
 }
 
-// A lister returns the paths of what is in some directories. One that does not exist has nothing.
+// A lister returns the paths of the entries in some directories. A missing directory counts as empty.
 type lister func(dirs []string) ([]string, error)
 
 func listLocal(dirs []string) ([]string, error) {
@@ -99,7 +99,7 @@ func expand(pattern string, list lister) ([]string, error) {
 	return found, nil
 }
 
-// names are the paths that FILES means now.
+// names returns the paths that FILES currently matches.
 func (o *task) names(list lister) ([]string, error) {
 	var names []string
 	for _, entry := range o.Files {
@@ -111,7 +111,7 @@ func (o *task) names(list lister) ([]string, error) {
 			}
 			found = slices.DeleteFunc(found, o.neverRead)
 			o.notePart(entry, len(found) > 0)
-		} else if o.Host != "" && !rules.Excludes(o.Exclude, found[0]) { // watchParts cannot look into another machine
+		} else if o.Host != "" && !rules.Excludes(o.Exclude, found[0]) { // watchParts cannot inspect another machine
 			o.notePart(found[0], true)
 		}
 		switch {
@@ -128,14 +128,16 @@ func (o *task) names(list lister) ([]string, error) {
 	return names, nil
 }
 
-// neverRead reports whether a path is the daemon's state or a store. Naming one is an error, but a pattern just passes it.
+// neverRead reports whether a path is the daemon's state or a store. Naming such a path is an error, but a pattern just
+// skips it.
 func (o *task) neverRead(name string) bool {
 	return o.Host == "" && slices.ContainsFunc(append([]string{o.State, o.Store}, o.Kept...), func(dir string) bool {
 		return path.IsAbs(dir) && cluster.Below(name, dir)
 	})
 }
 
-// explainExcludes names the patterns that probably do not do what was meant. Cluster files and earlier versions take them.
+// explainExcludes reports the patterns that probably do not do what was intended. Cluster files and earlier versions
+// accept them.
 func (o *task) explainExcludes(list lister) {
 	for _, e := range o.Exclude {
 		switch {
@@ -151,10 +153,10 @@ func (o *task) explainExcludes(list lister) {
 	}
 }
 
-// mostParts bounds the paths in an image's record.
+// mostParts is the maximum number of paths in an image's record.
 const mostParts = 300
 
-// notePart records whether a part of the job has something in it. The totals would not show that a small one is gone.
+// notePart records whether a part of the job has any content. The totals would not show that a small part is gone.
 func (o *task) notePart(part string, filled bool) {
 	b := o.About.Baseline
 	switch {
@@ -166,14 +168,14 @@ func (o *task) notePart(part string, filled bool) {
 	}
 }
 
-// watchParts looks into the named paths, and at the mounts that belong to the job now or did before.
+// watchParts inspects the named paths, and the mounts that belong or used to belong to the job.
 func (o *task) watchParts(f archive.Files, disks []string) {
 	read := func(dir string) bool {
 		below := func(outer string) bool { return cluster.Below(dir, outer) }
 		return slices.ContainsFunc(f.Names, below) && !slices.ContainsFunc(f.Without, below) && !rules.Excludes(f.Exclude, dir+"/x")
 	}
-	// A mount at, above or right below a named path is the job's data, of whatever kind. Further down only disks count,
-	// because containers and users mount things there all day.
+	// Any kind of mount at, above or directly below a named path holds the job's data. Further down only disks count,
+	// because containers and users mount things there all the time.
 	named := func(point string) bool {
 		return len(o.Files) > 0 && slices.ContainsFunc(f.Names, func(name string) bool {
 			return cluster.Below(name, point) || path.Dir(point) == path.Clean(name) && read(point)
@@ -198,7 +200,7 @@ func (o *task) watchParts(f archive.Files, disks []string) {
 	}
 }
 
-// vacant reports whether a path has no file with content. A large tree is taken to have one.
+// vacant reports whether a path has no file with content. A large tree is assumed to have one.
 func vacant(name string) bool {
 	const most = 100
 	empty, seen := true, 0

@@ -28,7 +28,7 @@ func read(t *testing.T, source archive.Source, dir string) (names []string) {
 	return names
 }
 
-// GNU tar leaves out exactly what the matcher of restores and of FILES selects.
+// GNU tar excludes exactly the files that the matcher for restores and FILES selects.
 func TestExcludeHasOneMeaning(t *testing.T) {
 	s := newSite(t, 1)
 	all := []string{".hidden", "My Music/1", "a1.txt", "a[1].txt", "ann/.cache/x", "ann/cache/junk", "ann/src/cache/code", `b\c`, "café", "x.tmp", "y.tmp/in"}
@@ -52,7 +52,7 @@ func TestExcludeHasOneMeaning(t *testing.T) {
 	}
 }
 
-// A shell is the stand-in for ssh; TestBackupOfRemoteHost has the real one.
+// A shell stands in for ssh. TestBackupOfRemoteHost uses the real one.
 func TestPatternsInFiles(t *testing.T) {
 	s := newSite(t, 1)
 	for _, name := range []string{"ann/mail/1", ".bob/mail/2", "ann/deep/mail/3", "it's [a] file", "plain"} {
@@ -126,7 +126,7 @@ func TestBusySourceWithoutOutputIsNotIdle(t *testing.T) {
 		`exec sleep 60`: false,
 	} {
 		idle, limit := time.Second, 30*time.Second
-		if works { // it runs to the limit: two periods, each longer than a pause of a busy machine
+		if works { // it runs for two periods, each longer than a busy machine's pause
 			idle, limit = 3*time.Second, 7*time.Second
 		}
 		options := archive.Options{Compression: archive.Plain, Opaque: true, Idle: idle}

@@ -12,10 +12,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// listSilence is how long a store may answer nothing while it is listed. Tests change it.
+// listSilence is how long a store may stay silent while it is listed. Tests override it.
 var listSilence = 15 * time.Second
 
-// list lists the order's image, job or store. It gives up when the store is silent, however long the whole list takes.
+// list lists the order's image, job or store. It gives up only if the store goes silent, however long the whole list
+// takes.
 func (o *task) list(ctx context.Context, r *orders.Report) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -56,7 +57,7 @@ func (o *task) listInto(ctx context.Context, r *orders.Report, answers *atomic.I
 	return err
 }
 
-// onImage does the orders that are about images which exist.
+// onImage carries out the orders that concern existing images.
 func (o *task) onImage(ctx context.Context, s stores.Store, p *archive.Progress, r *orders.Report) error {
 	if o.Do == api.StoreAdopt {
 		return s.Adopt()

@@ -75,7 +75,7 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		try  func(b bench) orders.Report
-		want string // a part of the reason; empty: the backup is a success
+		want string // a substring of the reason; empty if the backup succeeds
 		kept []uint64
 	}{
 		"`tar | gzip` ends with 0 although tar has failed": {func(b bench) orders.Report {
@@ -150,7 +150,7 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 	}
 }
 
-// The write succeeds, but the store holds other bytes.
+// The write succeeds, but the store holds different bytes.
 func TestImageCorruptedInTransitIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	s, err := archive.Create(t.Context(), dir, "c")

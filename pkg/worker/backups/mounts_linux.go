@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// noFiles are kinds of file systems that show the kernel's state. autofs is not among them: it leads to real files.
+// noFiles lists the file system types that expose the kernel's state. autofs is not included, because it leads to real
+// files.
 var noFiles = strings.Fields("proc sysfs cgroup cgroup2 debugfs tracefs securityfs selinuxfs pstore bpf configfs fusectl hugetlbfs mqueue devpts efivarfs binfmt_misc rpc_pipefs nsfs")
 
 // localMounts lists where the node's own disks are mounted, and the file systems without a disk, such as /proc.
@@ -23,13 +24,13 @@ func localMounts(shared []string) (own, virtual []string, err error) {
 	}
 	own, virtual = classify(table, shared)
 	virtual = slices.DeleteFunc(virtual, func(point string) bool { return covered(table, point) })
-	return slices.DeleteFunc(own, func(point string) bool { // containers have single files mounted
+	return slices.DeleteFunc(own, func(point string) bool { // containers mount single files
 		info, err := os.Stat(point)
 		return err == nil && !info.IsDir()
 	}), virtual, nil
 }
 
-// covered reports whether a mount further up hides what the table has at this point.
+// covered reports whether a mount further up hides the table's mount at this point.
 func covered(table []mtab.Mount, point string) bool {
 	var stat unix.Stat_t
 	if err := unix.Stat(point, &stat); err != nil {
@@ -40,11 +41,12 @@ func covered(table []mtab.Mount, point string) bool {
 	})
 }
 
-// classify sorts a table into the machine's own disks, each once, and the file systems that show the kernel's state.
+// classify splits a mount table into the machine's own disks, each listed once, and the file systems that expose the
+// kernel's state.
 func classify(table []mtab.Mount, shared []string) (own, virtual []string) {
 	var disks []mtab.Mount
 	for _, m := range table {
-		disks = slices.DeleteFunc(disks, func(o mtab.Mount) bool { return o.Point == m.Point }) // it hides the one before
+		disks = slices.DeleteFunc(disks, func(o mtab.Mount) bool { return o.Point == m.Point }) // it hides the earlier mount
 		virtual = slices.DeleteFunc(virtual, func(point string) bool { return point == m.Point })
 		switch {
 		case slices.Contains(noFiles, m.Type):
@@ -70,13 +72,13 @@ func isShared(m mtab.Mount, shared []string) bool {
 	})
 }
 
-// contains reports whether all files of inner are also seen in outer. Subvolumes of btrfs are separate file systems.
+// contains reports whether all files of inner are also visible in outer. Subvolumes of btrfs are separate file systems.
 func contains(outer, inner mtab.Mount) bool {
 	return outer.Source == inner.Source && outer.Type != "btrfs" && outer.Root != inner.Root &&
 		mtab.Below(inner.Root, outer.Root)
 }
 
-// mountTable is the kernel's. Tests replace it.
+// mountTable returns the kernel's mount table. Tests replace it.
 var mountTable = func() []mtab.Mount {
 	table, _ := mtab.Read("self") // localMounts has just reported any error
 	return table
@@ -90,8 +92,8 @@ func mountPoints() map[string]bool {
 	return points
 }
 
-// steadyMounts lists the mounts whose absence would be a fault, and all mount points. What an automounter, a user or
-// the cluster mounts comes and goes.
+// steadyMounts lists the mounts whose absence would be a fault, and all mount points. Mounts made by an automounter, a
+// user or the cluster come and go.
 func steadyMounts(shared []string) (steady []string, all map[string]bool) {
 	all = map[string]bool{}
 	var automatic []string
@@ -110,7 +112,8 @@ func steadyMounts(shared []string) (steady []string, all map[string]bool) {
 	return steady, all
 }
 
-// disksOf lists where another machine has its own disks mounted, given its mountinfo. It is empty if that cannot be read.
+// disksOf lists where another machine has its own disks mounted, given its mountinfo. The result is empty if that
+// cannot be parsed.
 func disksOf(mountinfo string) []string {
 	table, err := mtab.Parse(mountinfo)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// A smallStore is a real store on a stand-in for a small disk.
+// A smallStore is a real store on a simulated small disk.
 type smallStore struct {
 	stores.Store
 	dir  string
@@ -37,7 +37,7 @@ func (s *smallStore) used() (bytes int64) {
 	return bytes
 }
 
-// Take fails as a disk does that becomes full during the backup.
+// Take fails like a disk that fills up during the backup.
 func (s *smallStore) Take(ctx context.Context, about archive.About, source archive.Source, o archive.Options) (archive.Image, error) {
 	image, err := s.Store.Take(ctx, about, source, o)
 	if err == nil && s.used() > s.size {
@@ -105,7 +105,8 @@ func TestFourHundredNights(t *testing.T) {
 	}
 }
 
-// Each trouble lasts some nights, often more than KEEP. Images are judged by what the test has put into the files.
+// Each fault lasts several nights, often more than KEEP. Images are judged by the data that the test has put into the
+// files.
 func fourHundredNights(t *testing.T, seed uint64) {
 	const files, imageSize = 20, 192 << 10
 	random, keep, dumps := rand.New(rand.NewPCG(seed, 1)), 2+int(seed/2), seed%2 == 1
@@ -126,7 +127,7 @@ func fourHundredNights(t *testing.T, seed uint64) {
 			break
 		}
 		if left--; left < 0 {
-			if trouble == "encrypted" { // the administrator has brought the files back, and says so
+			if trouble == "encrypted" { // the administrator has restored the files and confirms it
 				fill(files, 8000, 0)
 				s.store.size = 1 << 40
 				r, _ := s.backUp()
@@ -137,7 +138,7 @@ func fourHundredNights(t *testing.T, seed uint64) {
 			if trouble, left = map[bool]string{true: troubles[len(seen)%len(troubles)]}[trouble == ""], 2+random.IntN(8); len(seen) == len(troubles) && trouble != "" {
 				trouble = troubles[random.IntN(len(troubles))]
 			}
-			if trouble == "encrypted" && dumps { // nothing tells that from this job's habit
+			if trouble == "encrypted" && dumps { // indistinguishable from this job's normal behaviour
 				seen[trouble]++
 				trouble = "crash"
 			}

@@ -11,14 +11,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive"
 )
 
-// Machines outside the cluster (HOSTS) are read over SSH: GNU tar runs there, and its output goes into the store from here.
-// Nothing is written there, except the mksysb of a whole AIX machine.
+// Machines outside the cluster (HOSTS) are read over SSH: GNU tar runs there, and this node writes its output to the
+// store. Nothing is written on the remote machine, except the mksysb of a whole AIX machine.
 
-// sshCommand never asks a question, and ends when the machine has been silent for a minute. Users, keys and ports come from the SSH configuration of root.
+// sshCommand never prompts, and exits when the machine has been silent for a minute. Users, keys and ports come from
+// root's SSH configuration.
 var sshCommand = []string{"ssh", "-oBatchMode=yes", "-oStrictHostKeyChecking=yes", "-oConnectTimeout=20", "-oServerAliveInterval=15", "-oServerAliveCountMax=4",
 	"-oClearAllForwardings=yes"}
 
-// outside is what the order reads of a machine outside the cluster.
+// outside returns the origin for a machine outside the cluster.
 func (o *task) outside(ctx context.Context) (origin, error) {
 	files, list := archive.Files{Exclude: o.Exclude, Skipped: o.found.skipped.add}, o.listOutside(ctx)
 	if len(o.Files) > 0 {
@@ -42,7 +43,7 @@ func (o *task) outside(ctx context.Context) (origin, error) {
 		files.Exclude = append(slices.Clip(files.Exclude), transient...)
 	}
 	o.explainExcludes(list)
-	// tar's command line is made for this machine. An empty root keeps local files from affecting it.
+	// tar's command line is built for this machine. An empty root keeps local files from affecting it.
 	empty, err := os.MkdirTemp("", "holdfast-outside-")
 	if err != nil {
 		return origin{}, err
@@ -53,14 +54,14 @@ func (o *task) outside(ctx context.Context) (origin, error) {
 	if err != nil {
 		return origin{}, finalError{err}
 	}
-	line := "LC_ALL=C PATH=/opt/freeware/bin:$PATH tar" // GNU tar of AIX is in the first directory
+	line := "LC_ALL=C PATH=/opt/freeware/bin:$PATH tar" // on AIX, GNU tar is in the first directory
 	for _, a := range tar.Args {
 		line += " " + archive.Quote(strings.Replace(a, "--directory="+empty, "--directory=/", 1))
 	}
 	return origin{stream: o.over(archive.Watched(line), tar.Judge), root: "/"}, nil
 }
 
-// listOutside lists directories of the machine. Its shell's own patterns would leave out names that begin with a dot.
+// listOutside lists directories on the remote machine. Its shell's own patterns would skip names that begin with a dot.
 func (o *task) listOutside(ctx context.Context) lister {
 	return func(dirs []string) ([]string, error) {
 		line := "for d in"
@@ -101,7 +102,7 @@ func (l *limited) Write(p []byte) (int, error) {
 	return l.to.Write(p)
 }
 
-// over runs a line of shell on the machine.
+// over runs a shell command on the remote machine.
 func (o *task) over(line string, judge func(int, *archive.Output) (archive.Report, error)) archive.Command {
 	args := append(slices.Clone(sshCommand[1:]), "-T", "-n", "--", o.Host, line)
 	return archive.Command{Path: sshCommand[0], Args: args, Judge: func(status int, output *archive.Output) (archive.Report, error) {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake/sshd"
 )
 
-// Uses the real ssh. Each failure must name its remedy.
+// This test uses the real ssh. Each failure must name its remedy.
 func TestBackupOfRemoteHost(t *testing.T) {
 	if _, err := exec.LookPath("ssh"); err != nil || os.Geteuid() != 0 {
 		t.Skip("it needs ssh, and root to restore owners")

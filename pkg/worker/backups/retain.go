@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// waysToMakeRoom are tried in turn while the store is full. Each reports whether it has deleted something. What cannot
-// be listed or deleted stays, and the backup then fails for lack of room.
+// waysToMakeRoom returns the steps to try in turn while the store is full. Each reports whether it deleted anything.
+// Images that cannot be listed or deleted stay, and the backup then fails for lack of space.
 func (o *task) waysToMakeRoom(s stores.Store) []func() bool {
 	own := orders.Share{Subject: o.About.Subject, Keep: o.Keep}
 	others := slices.DeleteFunc(slices.Clone(o.Shares), func(x orders.Share) bool { return x.Subject == own.Subject })
@@ -20,7 +20,7 @@ func (o *task) waysToMakeRoom(s stores.Store) []func() bool {
 		deleted, _, _ := s.Prune(x.Subject, x.Keep)
 		return len(deleted) > 0
 	}
-	// squeeze deletes those of the dispensable images that are in a chosen state.
+	// squeeze deletes the dispensable images that are in a chosen state.
 	squeeze := func(chosen func(rules.ImageState) bool) func(orders.Share) bool {
 		return func(x orders.Share) (freed bool) {
 			images, _ := s.List(x.Job)
@@ -44,11 +44,11 @@ func (o *task) waysToMakeRoom(s stores.Store) []func() bool {
 			return freed
 		}
 	}
-	// The incomplete images of other subjects may be in the making.
+	// The incomplete images of other subjects may still be being written.
 	return []func() bool{each(leftovers, own), each(prune, append([]orders.Share{own}, others...)...), each(extras, own), each(extras, others...)}
 }
 
-// judge says what is wrong with a new image, given those before it. Its note is for an image that passes.
+// judge reports what is wrong with a new image, given the earlier ones. note is a remark on an image that passes.
 func judge(before []archive.Image, image archive.Image) (note string, err error) {
 	review := rules.Judge(catalog.Facts(append(slices.Clip(before), image), image.Subject))
 	if why := review.Doubt(image.Number); why != "" {

@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
-// A frozen source reads snapshots of file systems. They are mounted below dir, in a mount namespace that only this source and its tar have. So the
-// mounts end with them, however they end, and nothing else can hold the volume group.
+// A frozen source reads file system snapshots. They are mounted below dir, in a mount namespace that only this source
+// and its tar use. The mounts therefore go away however those two end, and nothing else can hold the volume group.
 type frozen struct {
 	archive.Files
 	dir  string
-	from []executor.Frozen // the outer before the inner
+	from []executor.Frozen // outer file systems first
 }
 
 // Stream mounts the snapshots and reads them.
@@ -35,7 +35,7 @@ func (f frozen) Stream(ctx context.Context, w io.Writer) (r archive.Report, err 
 		}
 		files := f.Files
 		files.Root, files.OneFS = f.dir, false
-		files.Names = slices.DeleteFunc(slices.Clone(f.Names), func(name string) bool { // an inner one comes with the outer
+		files.Names = slices.DeleteFunc(slices.Clone(f.Names), func(name string) bool { // an inner file system is read with the outer one
 			return slices.ContainsFunc(f.Names, func(outer string) bool { return name != outer && cluster.Below(name, outer) })
 		})
 		r, err = files.Stream(ctx, w)
@@ -44,7 +44,8 @@ func (f frozen) Stream(ctx context.Context, w io.Writer) (r archive.Report, err 
 	return r, err
 }
 
-// onThread calls f on a thread that ends after it, with its namespaces. The first thread of a process never ends.
+// onThread calls f on a thread that exits afterwards, taking its namespaces with it. The main thread of a process never
+// exits.
 func onThread(f func()) {
 	runtime.LockOSThread() // it is never unlocked
 	if unix.Gettid() != unix.Getpid() {
@@ -60,7 +61,7 @@ func onThread(f func()) {
 	<-done
 }
 
-// mount leaves the mount namespace of this process for a new one, and mounts the snapshots there.
+// mount switches from this process's mount namespace to a new one, and mounts the snapshots there.
 func (f frozen) mount() error {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err
@@ -68,7 +69,7 @@ func (f frozen) mount() error {
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 		return fmt.Errorf("mount the snapshots apart from the other file systems: %w", err)
 	}
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil { // else the host would see what follows
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil { // otherwise the host would see the following mounts
 		return fmt.Errorf("mount the snapshots apart from the other file systems: %w", err)
 	}
 	if err := f.leaveOthers(); err != nil {
@@ -82,9 +83,9 @@ func (f frozen) mount() error {
 		if err := os.MkdirAll(point, 0o755); err != nil {
 			return err
 		}
-		options := "" // a journal that is not empty is replayed, because the snapshot can be written
+		options := "" // the snapshot is writable, so a non-empty journal is replayed
 		if s.Type == "xfs" {
-			options = "nouuid" // else it refuses a second one with the same id
+			options = "nouuid" // otherwise it refuses a second file system with the same id
 		}
 		if err := unix.Mount(s.Device, point, s.Type, unix.MS_RDONLY|unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
 			return fmt.Errorf("mount the snapshot of %s (%s): %w", s.MountPoint, s.Device, err)
@@ -96,7 +97,8 @@ func (f frozen) mount() error {
 // needed are the directories that tar itself needs.
 var needed = []string{"/proc", "/dev", "/usr", "/opt", "/lib", "/lib64", "/bin"}
 
-// leaveOthers unmounts in the new namespace what tar does not need. A copy of a mount would keep a file system busy that somebody unmounts.
+// leaveOthers unmounts everything that tar does not need in the new namespace. A copy of a mount would keep a file
+// system busy when someone tries to unmount it.
 func (f frozen) leaveOthers() error {
 	table, err := mtab.Read("thread-self")
 	if err != nil {
@@ -107,7 +109,7 @@ func (f frozen) leaveOthers() error {
 		if cluster.Below(f.dir, point) || slices.ContainsFunc(needed, func(dir string) bool { return cluster.Below(dir, point) || cluster.Below(point, dir) }) {
 			continue
 		}
-		_ = unix.Unmount(point, unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW) // one that went with its parent is gone
+		_ = unix.Unmount(point, unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW) // it may have gone with its parent
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func TestReadVolumes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(t, dir+"/db/file", "live") // what the application has written since
+	write(t, dir+"/db/file", "live") // written by the application after the snapshot
 	store := dir + "/store"
 	if err := os.Mkdir(store, 0o755); err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func TestReadVolumes(t *testing.T) {
 	if r := do(task{Backup: orders.Backup{Do: "take", Volumes: v}}); !strings.Contains(r.Error, "the store "+store+" is in volume group datavg itself") || !r.Final {
 		t.Errorf("a store in the volume group: %+v", r)
 	}
-	// From here on the store is a file system of its own.
+	// From here on the store is a separate file system.
 	run("mount", "-t", "tmpfs", "store", store)
 	t.Cleanup(func() { run("umount", store) })
 	if r := do(task{Backup: orders.Backup{Do: "create"}}); r.Error != "" {

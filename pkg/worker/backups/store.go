@@ -14,7 +14,7 @@ import (
 // mounted reports whether the order's store is a directory of this machine.
 func (o *task) mounted() bool { return filepath.IsAbs(o.Store) && len(o.Keepers) == 0 }
 
-// ownStore opens this node's directory of a store of members. A new disk becomes a store without further steps.
+// ownStore opens this node's directory of a store that is kept on members. A new disk becomes a store automatically.
 func (o *task) ownStore(ctx context.Context) (*archive.Store, error) {
 	if err := o.lookOwn(); err != nil {
 		return nil, err
@@ -26,8 +26,8 @@ func (o *task) ownStore(ctx context.Context) (*archive.Store, error) {
 	return s, err
 }
 
-// lookOwn refuses a directory in which this node cannot keep images. On the root file system, it would look the same as
-// a disk that is not mounted.
+// lookOwn refuses a directory in which this node cannot keep images. A directory on the root file system would look the
+// same as an unmounted disk.
 func (o *task) lookOwn() error {
 	if same, err := archive.SameFileSystem(o.Store, "/"); err == nil && same {
 		return fmt.Errorf("%s is on the root file system: mount another file system there", o.Store)
@@ -35,7 +35,8 @@ func (o *task) lookOwn() error {
 	return o.lookDirectory()
 }
 
-// look refuses a place that cannot be a store on this node. Whether a server has the directory does not matter yet.
+// look refuses a location that cannot be a store on this node. It does not matter yet whether a server has the
+// directory.
 func (o *task) look(ctx context.Context) (err error) {
 	switch {
 	case len(o.Keepers) > 0:
@@ -47,7 +48,7 @@ func (o *task) look(ctx context.Context) (err error) {
 			err = fmt.Errorf("the key for the store cannot be used: %w", err)
 		}
 	}
-	if err != nil || o.Do == "create" { // a store that the definition has is not refused any more
+	if err != nil || o.Do == "create" { // a store that is already in the definition is no longer refused
 		return err
 	}
 	return archive.Probe(ctx, o.Store, o.Owner, append(o.SSH(), "-oConnectTimeout=5")...)

@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
-// A survey collects what the result of a backup must tell: what is not in the image, or will not come back from it.
+// A survey collects the warnings for a backup's result: anything that is not in the image, or that cannot be restored
+// from it.
 type survey struct {
 	notes                  []string
 	skipped, long, undated some
 	bytes                  int64 // of the files' content
-	local                  bool  // the names are those of this machine's files
+	local                  bool  // the names refer to files on this machine
 }
 
 // some is a count with its first examples.
@@ -44,10 +45,11 @@ func (s *survey) notef(format string, args ...any) {
 	s.notes = append(s.notes, fmt.Sprintf(format, args...))
 }
 
-// longestPath is what the system calls of Linux take. tar walks directories one by one, and so reads longer ones.
+// longestPath is the longest path that Linux system calls accept. tar walks directories one by one, so it can read
+// longer ones.
 const longestPath = 4095
 
-// watch sees each entry of the image.
+// watch is called for each entry of the image.
 func (s *survey) watch(e *archive.Entry) {
 	name := strings.TrimPrefix(e.Name, ".")
 	if e.Kind == archive.File || e.Kind == archive.Sparse || e.Kind == archive.Stream {

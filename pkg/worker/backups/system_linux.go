@@ -12,22 +12,22 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
 )
 
-// yieldToOthers gives this process, and all that it starts, the lowest share of the processor and of the disks.
+// yieldToOthers gives this process and its children the lowest CPU and I/O priority.
 func yieldToOthers() {
-	_ = unix.Setpriority(unix.PRIO_PGRP, 0, 19) // the runner has given the process a group of its own; a process alone would be one thread
+	_ = unix.Setpriority(unix.PRIO_PGRP, 0, 19) // the runner gave the process its own group; PRIO_PROCESS would affect one thread
 	const idle, group = 3 << 13, 2              // IOPRIO_CLASS_IDLE, IOPRIO_WHO_PGRP
 	_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, group, 0, idle)
 }
 
-// transient is what does not survive a boot, or need not.
+// transient lists the paths that do not, or need not, survive a reboot.
 var transient = []string{"/tmp/*", "/var/tmp/*", "/run/*", "/proc/*", "/sys/*", "/dev/*"}
 
-// subvolumeInode is the number of each subvolume's top directory.
+// subvolumeInode is the inode number of each subvolume's top directory.
 const subvolumeInode = 256
 
-// withSubvolumes adds the subvolumes of btrfs that lie in these mounts and are not mounted themselves. tar takes them
-// for other file systems. Those that cannot be written are snapshots, of which there may be hundreds: they stay out,
-// and tar names them, as it does all that this search misses.
+// withSubvolumes adds the btrfs subvolumes that are inside these mounts and are not mounted themselves, because tar
+// treats them as other file systems. Read-only subvolumes are snapshots, of which there may be hundreds. They are left
+// out, and tar reports them, along with any that this search misses.
 func withSubvolumes(points []string, f archive.Files) []string {
 	out := slices.Clone(points)
 	for _, point := range points {

@@ -14,5 +14,5 @@ func withSubvolumes(points []string, _ archive.Files) []string { return points }
 
 func steadyMounts([]string) (steady []string, all map[string]bool) { return nil, nil }
 
-// disksOf is empty, because only Linux nodes can read the mount table of Linux.
+// disksOf returns nil, because only Linux nodes can parse a Linux mount table.
 func disksOf(string) []string { return nil }

@@ -14,11 +14,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// take makes an image, judges it, and deletes those that are not needed any more. An image in doubt stays in the store,
-// so that an administrator can accept it.
+// take creates an image, judges it, and deletes the images that are no longer needed. A doubtful image stays in the
+// store, so that an administrator can accept it.
 func (o *task) take(ctx context.Context, s stores.Store, p *archive.Progress, r *orders.Report) error {
 	subject := o.About.Subject
-	before, _ := s.List(subject.Job) // Prune judges anew, and deletes no image that could not be read
+	before, _ := s.List(subject.Job) // Prune checks again, and deletes no image that could not be read
 	baseline := rules.Judge(catalog.Facts(before, subject)).Next
 	o.watched, baseline.Filled, baseline.Guard = baseline.Filled, nil, o.Guard
 	unseen := o.Above != 0 && !slices.ContainsFunc(before, func(i archive.Image) bool { return i.Subject == subject && i.Number == o.Above })
@@ -46,13 +46,13 @@ func (o *task) take(ctx context.Context, s stores.Store, p *archive.Progress, r 
 		o.found.notef("the last good image, number %d, is not in the store or cannot be read", o.Above)
 	}
 	r.Notes = o.found.String()
-	_, _, _ = s.Prune(subject, o.Keep) // the image is there, whatever becomes of the older ones
+	_, _, _ = s.Prune(subject, o.Keep) // the image is stored, whatever happens to the older ones
 	images, _ := s.List(subject.Job)
 	r.Kept = max(1, len(orders.GoodImages(images, subject)))
 	return err
 }
 
-// makeImage reads the source into the store, if that has room.
+// makeImage reads the source into the store, if there is space.
 func (o *task) makeImage(ctx context.Context, s stores.Store, baseline rules.Baseline, p *archive.Progress, r *orders.Report) error {
 	if err := s.CheckRoom(o.About.Subject); err != nil {
 		return err
@@ -93,14 +93,14 @@ func (o *task) makeImage(ctx context.Context, s stores.Store, baseline rules.Bas
 	return nil
 }
 
-// An origin is what an order backs up: a stream, or a program that writes the image's file by itself.
+// An origin is the source of a backup: a stream, or a program that writes the image file itself.
 type origin struct {
 	stream archive.Source
 	aix    *archive.AIXImage // mksysb, savevg
 	opaque bool              // the stream is not tar
-	format string            // the end of the image's name; empty: tar
+	format string            // the image's file extension; tar if empty
 	root   string            // the directory that the names in the image are relative to
-	end    func() error      // removes what was made for the backup, such as a snapshot; may be nil
+	end    func() error      // removes anything created for the backup, such as a snapshot; may be nil
 }
 
 func (f origin) close() error {
@@ -110,7 +110,7 @@ func (f origin) close() error {
 	return f.end()
 }
 
-// origin prepares what the order reads.
+// origin prepares the order's source.
 func (o *task) origin(ctx context.Context) (origin, error) {
 	if o.Host != "" {
 		return o.outside(ctx)

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive"
 )
 
-// volumes is what the order reads of a volume group.
+// volumes returns the origin for a volume group.
 func (o *task) volumes() (origin, error) {
 	v := o.Volumes
 	if v.Save {
@@ -16,7 +16,7 @@ func (o *task) volumes() (origin, error) {
 	files := archive.Files{Root: "/", Exclude: o.Exclude, OneFS: true, Skipped: o.found.skipped.add}
 	for _, f := range v.FileSystems {
 		same, err := false, error(nil)
-		if o.mounted() || slices.Contains(o.Kept, o.Store) { // else it is on a server
+		if o.mounted() || slices.Contains(o.Kept, o.Store) { // otherwise it is on a server
 			same, err = archive.SameFileSystem(f.MountPoint, o.Store)
 		}
 		if err != nil {

@@ -1,5 +1,5 @@
-// Package backups is `clworker backup`: it makes, lists, checks and restores images, and serves a keeper's store.
-// The daemon's side, which decides when, is pkg/agent/backup.
+// Package backups implements `clworker backup`: it creates, lists, checks and restores images, and serves a keeper's
+// store. The daemon's side, which does the scheduling, is pkg/agent/backup.
 package backups
 
 import (
@@ -22,19 +22,19 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// A task is an order, with what is found out while it is carried out.
+// A task is an order, with the state gathered while it is carried out.
 type task struct {
 	orders.Backup
-	watched []string // the job's parts that had something in them earlier
+	watched []string // the job's parts that used to have content
 	found   survey
 }
 
 const (
 	reportEvery = 500 * time.Millisecond
-	idleLimit   = 2 * time.Minute // for a source that writes nothing, or a store that takes nothing
+	idleLimit   = 2 * time.Minute // for a stalled source or store
 )
 
-// Work is `clworker backup`. Its exit status is 0 if there is a report.
+// Work implements `clworker backup`. The exit status is 0 if a report was written.
 func Work(in io.Reader, stdout, stderr io.Writer) int {
 	debug.SetGCPercent(50)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
@@ -44,7 +44,7 @@ func Work(in io.Reader, stdout, stderr io.Writer) int {
 	err := worker.Decode(input, &o.Backup)
 	if err != nil {
 		if o.Do == "serve" {
-			_ = wire.Refuse(stdout, err) // the node that asks sees only this stream
+			_ = wire.Refuse(stdout, err) // the requesting node sees only this stream
 		}
 		fmt.Fprintln(stderr, err)
 		return 1
@@ -104,11 +104,11 @@ func work(ctx context.Context, o task) error {
 	}
 }
 
-// silenceLimit is how long a store may take to say how much room it has. Tests change it.
+// silenceLimit is how long a store may take to report its free space. Tests override it.
 var silenceLimit = 2 * time.Minute
 
-// watchStore closes silent when a mounted store does not answer any more. Whoever reads or writes there cannot be
-// interrupted, so the process ends without them. A store on an SFTP server watches its own connection.
+// watchStore closes silent when a mounted store stops responding. Threads that are reading or writing there cannot be
+// interrupted, so the process exits without them. A store on an SFTP server watches its own connection.
 func watchStore(ctx context.Context, ask func(), limit time.Duration, silent chan<- struct{}) {
 	for ctx.Err() == nil {
 		answered := make(chan struct{})
@@ -144,7 +144,7 @@ func writeReport(r orders.Report, path string, p *archive.Progress) error {
 	return os.Rename(path+".new", path)
 }
 
-// errFinal marks causes that another try would meet again.
+// errFinal marks errors that a retry would hit again.
 var errFinal = errors.New("another try would fail too")
 
 type finalError struct{ error }
@@ -175,7 +175,7 @@ func (o *task) run(ctx context.Context, p *archive.Progress, r *orders.Report, w
 			return err
 		}
 	}
-	s, err := stores.Open(context.WithoutCancel(ctx), o.Address) // a backup that is stopped still removes its incomplete image
+	s, err := stores.Open(context.WithoutCancel(ctx), o.Address) // a cancelled backup still removes its incomplete image
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 	if err := os.WriteFile(files+"/deep/a", []byte("content"), 0o640); err != nil {
 		t.Fatal(err)
 	}
-	// /proc is another file system than that of the test.
+	// /proc is on a different file system from the test's files.
 	base := task{Backup: orders.Backup{Report: dir + "/report", State: "/proc", Address: stores.Address{Store: store, Owner: "c"}}}
 	do := func(what string, change func(*task)) orders.Report {
 		o := base
@@ -92,7 +92,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 	}
 }
 
-// Disks of resource groups are left out. Subvolumes of btrfs share a device, and each counts.
+// Disks of resource groups are left out. Subvolumes of btrfs share a device, but each one is read.
 func TestWholeNodeReadsEachOwnDiskOnce(t *testing.T) {
 	table := `22 1 8:1 / / rw - ext4 /dev/sda1 rw
 23 22 0:5 / /proc rw - proc proc rw
@@ -146,14 +146,14 @@ func TestBackupExcludesStateAndStore(t *testing.T) {
 	}
 }
 
-// A process whose store hangs reports it and ends, although one of its threads cannot be interrupted.
+// A process whose store hangs reports it and exits, although one of its threads cannot be interrupted.
 func TestHangingStoreEndsTheOrder(t *testing.T) {
 	dir, answer := t.TempDir(), make(chan struct{})
 	ask, limit := askStore, silenceLimit
 	askStore, silenceLimit = func(string) { <-answer }, 20*time.Millisecond
 	defer func() { askStore, silenceLimit = ask, limit }()
 	marker := dir + "/holdfast-store.json"
-	if err := syscall.Mkfifo(marker, 0o600); err != nil { // who opens it waits for a writer
+	if err := syscall.Mkfifo(marker, 0o600); err != nil { // opening it blocks until there is a writer
 		t.Fatal(err)
 	}
 	if err := work(t.Context(), task{Backup: orders.Backup{Do: "list", Address: stores.Address{Store: dir}, Report: dir + "/report"}}); err != nil {

@@ -1,5 +1,5 @@
-// Package deliver is `clworker notify`: it makes one attempt to send a mail or a webhook. The daemon keeps the queue,
-// and tries again (package notify).
+// Package deliver implements `clworker notify`, which makes one attempt to send a mail or call a webhook. The daemon
+// keeps the queue and retries (package notify).
 package deliver
 
 import (
@@ -25,7 +25,7 @@ func Work(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err := worker.Decode(json.NewDecoder(in), &o); err != nil {
 		return err
 	}
-	for name, value := range o.Env { // net/http and crypto/x509 read them at their first use
+	for name, value := range o.Env { // net/http and crypto/x509 read them on first use
 		if err := os.Setenv(name, value); err != nil {
 			return err
 		}
@@ -37,7 +37,7 @@ func Work(ctx context.Context, in io.Reader, out io.Writer) error {
 	return json.NewEncoder(out).Encode(result)
 }
 
-// send takes at most the method's TIMEOUT. Its error holds no secret.
+// send takes at most the method's TIMEOUT. Its error contains no secret.
 func send(ctx context.Context, m *cluster.Method, contact string, msg *notify.Message, now time.Time) error {
 	return notify.Within(ctx, m, func(ctx context.Context) error {
 		switch {
@@ -58,7 +58,7 @@ func conceal(text, secret string) string {
 	return strings.ReplaceAll(text, secret, "***")
 }
 
-// tlsConfig checks servers by the file's certificates, or by the system's.
+// tlsConfig verifies servers against the certificates in file, or else against the system's.
 func tlsConfig(file, host string) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host}
 	if file == "" {

@@ -166,7 +166,7 @@ func TestWebhook(t *testing.T) {
 	}
 }
 
-// A receiver that takes the connection and says nothing costs the method's time, and no more.
+// A receiver that accepts the connection and never answers costs no more than the method's timeout.
 func TestHungReceiverTimesOut(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -177,7 +177,7 @@ func TestHungReceiverTimesOut(t *testing.T) {
 		{Type: cluster.MethodNotify, Contacts: []string{"a@example.com"}, From: "c@example.com", Server: l.Addr().String(), TLS: cluster.TLSNone, Timeout: 100 * time.Millisecond},
 		{Type: cluster.MethodNotify, Contacts: []string{"http://" + l.Addr().String()}, Timeout: 100 * time.Millisecond},
 	} {
-		err := send(t.Context(), m, m.Contacts[0], example(), time.Unix(1000, 0)) // who notices first, the method's time or the connection's, is open
+		err := send(t.Context(), m, m.Contacts[0], example(), time.Unix(1000, 0)) // either the method's or the connection's timeout may fire first
 		if err == nil || !strings.Contains(err.Error(), "not finished within") && !strings.Contains(err.Error(), "timeout") {
 			t.Errorf("%s: %v", m.Via(), err)
 		}

@@ -10,13 +10,14 @@ import (
 	"time"
 )
 
-// lookupLimit bounds the search for this machine's full name. An alarm must not wait for a name server that is down.
+// lookupLimit is the timeout for looking up this machine's full name. An alarm must not wait for a name server that is
+// down.
 const lookupLimit = 2 * time.Second
 
 var domainName = regexp.MustCompile(`^([A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?\.)+[A-Za-z]([A-Za-z0-9-]*[A-Za-z0-9])?$`)
 
-// greeting is how this machine names itself to the mail server at host and port. RFC 5321, 4.1.4, demands a full domain
-// name or else an address literal, and strict servers refuse all mail after a short name.
+// greeting returns the name that this machine presents to the mail server at host and port. RFC 5321, 4.1.4, requires a
+// full domain name or else an address literal, and strict servers refuse all mail after a short name.
 func greeting(ctx context.Context, host, port string) (string, error) {
 	name, _ := os.Hostname() // without one, the address will do
 	if isFullName(name) {
@@ -38,7 +39,8 @@ func greeting(ctx context.Context, host, port string) (string, error) {
 	return nameOrLiteral(name, own, names), nil
 }
 
-// nameOrLiteral picks the full form of a short host name among the names of an address, or else writes the address.
+// nameOrLiteral picks the full form of a short host name from the names of an address, or else returns the address
+// literal.
 func nameOrLiteral(short string, own netip.Addr, names []string) string {
 	for _, name := range names {
 		name = strings.TrimSuffix(name, ".")
@@ -52,7 +54,7 @@ func nameOrLiteral(short string, own netip.Addr, names []string) string {
 	return "[" + own.String() + "]"
 }
 
-// isFullName rejects the placeholders of installers, too: servers block them.
+// isFullName also rejects installers' placeholder names, because servers block them.
 func isFullName(name string) bool {
 	lower := strings.ToLower(name)
 	return domainName.MatchString(name) && !strings.HasPrefix(lower, "localhost.") && !strings.HasSuffix(lower, ".localdomain")

@@ -43,8 +43,8 @@ func sendMail(ctx context.Context, m *cluster.Method, to string, msg *notify.Mes
 		if secret, err = notify.ReadSecret(m.SecretFile); err != nil {
 			return err
 		}
-		// A user always has TLS. Servers also offer CRAM-MD5, NTLM and SCRAM when their password store cannot check
-		// them, so those are only for a server that has neither PLAIN nor LOGIN.
+		// Authentication always uses TLS. Servers offer CRAM-MD5, NTLM and SCRAM even when their password store cannot
+		// check them, so those are used only if a server has neither PLAIN nor LOGIN.
 		o = append(o, mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin),
 			mail.WithUsername(m.User), mail.WithPassword(secret))
 	}

@@ -46,7 +46,7 @@ func post(ctx context.Context, m *cluster.Method, msg *notify.Message, now time.
 	}
 	body, err := json.Marshal(struct {
 		*notify.Message
-		Text    string `json:"text"` // what chat services show
+		Text    string `json:"text"` // shown by chat services
 		Summary string `json:"summary"`
 	}{msg, msg.Subject() + "\n" + msg.Text(), msg.Subject()})
 	if err != nil {
@@ -89,7 +89,7 @@ func judge(status int, text string) error {
 	return errors.New(said)
 }
 
-// bare takes the URL out of an error, which may be a secret.
+// bare removes the URL from an error, because the URL may be a secret.
 func bare(err error) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err

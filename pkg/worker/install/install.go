@@ -1,7 +1,7 @@
 // Package install is the part of clworker that updates AIX from an lpp_source. The daemon's side is pkg/agent/update.
 //
 // It copies rootvg and then updates the running system, as PowerHA's cl_ezupdate does. It does not update the copy and
-// boot that: the node votes while the copy is made, so it would come back with a log that has forgotten votes.
+// boot from it, because the node votes while the copy is made and would come back with a log that has forgotten votes.
 package install
 
 import (
@@ -25,7 +25,7 @@ import (
 
 type job struct{ orders.Install }
 
-// A record is the content of orders.ProgressFile. Copy may be of an earlier update.
+// A record is the content of orders.ProgressFile. Copy may come from an earlier update.
 type record struct {
 	orders.Progress
 	Copy nim.Copy `json:"copy"`
@@ -40,12 +40,12 @@ func (r *record) save(stateDir string) error {
 	return durable.Save(filepath.Join(stateDir, orders.ProgressFile), orders.FileFormat, r)
 }
 
-// newRunner makes a runner for the commands of AIX, which keeps its files in dir.
+// newRunner returns a runner for AIX commands that keeps its files in dir.
 func newRunner(dir string) (*executor.Runner, error) {
 	return executor.NewRunner(executor.RunnerOptions{Dir: dir, BootID: "update", CgroupRoot: "none"})
 }
 
-// Work is `clworker update DIR`. It returns the exit status.
+// Work implements `clworker update DIR`. It returns the exit status.
 func Work(args []string, out io.Writer) int {
 	if len(args) != 1 {
 		fmt.Fprintln(out, "only clstrmgrd starts this command. To update the nodes, run clmgr update cluster")
@@ -57,7 +57,8 @@ func Work(args []string, out io.Writer) int {
 		return 1
 	}
 	defer runner.Close()
-	// A subsystem of AIX may be limited to files of 1 GiB. If the limit stays, the command that meets it says so.
+	// An AIX subsystem may be limited to files of 1 GiB. If the limit cannot be raised, the command that hits it
+	// reports that.
 	var size syscall.Rlimit
 	if syscall.Getrlimit(unix.RLIMIT_FSIZE, &size) == nil {
 		size.Cur = size.Max
@@ -67,7 +68,7 @@ func Work(args []string, out io.Writer) int {
 	return Install(context.Background(), args[0], nim.Options{Runner: runner, Tell: tell})
 }
 
-// Install carries out the order in the directory of a try, and returns the exit status.
+// Install carries out the order in the directory of an attempt, and returns the exit status.
 func Install(ctx context.Context, dir string, o nim.Options) int {
 	var j job
 	_, err := durable.Load(filepath.Join(dir, orders.InstallFile), orders.FileFormat, &j.Install)
@@ -80,7 +81,7 @@ func Install(ctx context.Context, dir string, o nim.Options) int {
 	}
 	text := strings.ReplaceAll(err.Error(), "\n", ". ")
 	o.Tell(text)
-	_ = os.WriteFile(filepath.Join(dir, orders.FailureFile), []byte(text), 0o600) // without it the daemon takes the last line
+	_ = os.WriteFile(filepath.Join(dir, orders.FailureFile), []byte(text), 0o600) // without it the daemon uses the last line
 	return 1
 }
 
@@ -99,7 +100,8 @@ func (j *job) do(ctx context.Context, m nim.System) error {
 	})
 }
 
-// copyRoot makes the copy once in a run: a later try would replace the old system by one that is half updated.
+// copyRoot makes the copy only once per run, because a later attempt would replace the old system with a half-updated
+// one.
 func (j *job) copyRoot(ctx context.Context, m nim.System, r *record) error {
 	if j.Disk.Name == "" {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// Inspect is `clworker survey` and `clworker choose-disk`.
+// Inspect implements `clworker survey` and `clworker choose-disk`.
 func Inspect(ctx context.Context, command string, in io.Reader, out io.Writer) error {
 	dir, err := os.MkdirTemp("", "holdfast-survey-")
 	if err != nil {
@@ -26,7 +26,7 @@ func Inspect(ctx context.Context, command string, in io.Reader, out io.Writer) e
 	return InspectWith(ctx, nim.Options{Runner: runner}, command, in, out)
 }
 
-// InspectWith is Inspect with a runner of the caller's.
+// InspectWith is like Inspect, but uses the caller's runner.
 func InspectWith(ctx context.Context, o nim.Options, command string, in io.Reader, out io.Writer) error {
 	system := func(at orders.NIM) nim.System {
 		o.CommandDir, o.Root = at.CommandDir, at.Root

@@ -17,7 +17,7 @@ type ISO struct {
 	Own    string    `json:"own"` // the file with the administrator's settings for ReaR
 }
 
-// Shared says what on a node belongs to the cluster, by the definition.
+// Shared lists the parts of a node that the definition assigns to the cluster.
 type Shared struct {
 	Points  []string `json:"points,omitempty"`  // mount points, and the directories of stores
 	Devices []string `json:"devices,omitempty"` // of file systems, raw disks and repository volumes
@@ -32,7 +32,7 @@ type Boot struct {
 	Trust    seal.Trust `json:"trust"`
 }
 
-// A Network is one that this node and the machine share.
+// A Network is a network that this node and the machine share.
 type Network struct {
 	Address   netip.Prefix `json:"address"` // of the machine
 	Own       netip.Addr   `json:"own"`

@@ -11,8 +11,8 @@ import (
 
 // Files of an update from an lpp_source. They are written with package durable, which refuses a newer format.
 const (
-	InstallFile  = "job.json"           // the Install, in the directory of a try
-	FailureFile  = "failure"            // why the try has failed, in the same directory
+	InstallFile  = "job.json"           // the Install, in the attempt's directory
+	FailureFile  = "failure"            // why the attempt failed, in the same directory
 	ProgressFile = "update-rootvg.json" // in the state directory
 	FileFormat   = 1
 )
@@ -34,7 +34,7 @@ type Install struct {
 	NIM
 }
 
-// Progress is how far the newest update has come on this node, over all its tries.
+// Progress records how far the latest update has got on this node, over all attempts.
 type Progress struct {
 	Run     string         `json:"run"`
 	Reached update.Reached `json:"reached"`
@@ -55,7 +55,7 @@ type Survey struct {
 	NIM
 }
 
-// Findings are the answer to a Survey.
+// Findings is the result of a Survey.
 type Findings struct {
 	Refused string        `json:"refused,omitempty"`
 	Disks   []update.Disk `json:"disks,omitempty"`

@@ -12,8 +12,8 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/rebuild"
 )
 
-// extractBootFiles copies "kernel", "initrd" and "menu" from a rescue ISO into a directory. It reports false for an ISO
-// that has none for a boot over the network, as on Power.
+// extractBootFiles copies "kernel", "initrd" and "menu" from a rescue ISO into a directory. It returns false if the ISO
+// has no files for a network boot, as on Power.
 func extractBootFiles(ctx context.Context, xorriso, iso, dir string) (bool, error) {
 	run := func(out io.Writer, args ...string) error {
 		args = append([]string{"-osirrox", "on", "-indev", iso}, args...)

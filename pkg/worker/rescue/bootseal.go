@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/archive/stores"
 )
 
-// bootFiles are what a boot over the network takes from the store. A fourth file has their signature.
+// bootFiles are the files that a network boot takes from the store. A fourth file holds their signature.
 var bootFiles = []string{"json", "kernel", "initrd"}
 
 const bootSignature = "signature"
 
-// A bootStatement is what is signed.
+// A bootStatement is the data that is signed.
 type bootStatement struct {
 	Node  string            `json:"node"`
 	Files map[string]string `json:"files"` // SHA-256 digests
@@ -45,7 +45,7 @@ func describeBootFiles(node, dir string) (bootStatement, error) {
 	return st, nil
 }
 
-// signBootFiles signs the files in dir, which this node has made, and stores the signature.
+// signBootFiles signs the files in dir, which this node has created, and stores the signature.
 func signBootFiles(s stores.Store, key *seal.Key, node, dir string) error {
 	st, err := describeBootFiles(node, dir)
 	if err != nil {
@@ -62,7 +62,7 @@ func signBootFiles(s stores.Store, key *seal.Key, node, dir string) error {
 	return err
 }
 
-// checkBootFiles refuses the private copies in dir unless they are what the cluster has signed, or are from before it signed.
+// checkBootFiles refuses the private copies in dir unless the cluster has signed them, or they predate signing.
 func checkBootFiles(s stores.Store, trust seal.Trust, node, dir string) error {
 	var mark seal.Mark
 	from, unread := s.OpenRescue(archive.Rescue{Node: node, Kind: bootSignature})

@@ -36,7 +36,7 @@ func TestNetworkBootUsesOnlySignedFiles(t *testing.T) {
 		{change: "initrd", trust: signed},
 		{change: "json", trust: signed},
 		{remove: bootSignature, trust: signed},
-		{remove: bootSignature, good: true}, // of an older version
+		{remove: bootSignature, good: true}, // written by an older version
 		{trust: seal.Trust{Signers: []string{"another"}}},
 	} {
 		where, made := t.TempDir(), t.TempDir()

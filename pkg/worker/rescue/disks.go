@@ -27,7 +27,7 @@ func (m machine) path(elem ...string) string {
 	return filepath.Join(append([]string{m.root}, elem...)...)
 }
 
-// text is a file's content without the blanks around it; empty if it cannot be read.
+// text returns a file's content without surrounding whitespace, or "" if it cannot be read.
 func (m machine) text(elem ...string) string {
 	b, err := os.ReadFile(m.path(elem...))
 	if err != nil {
@@ -36,7 +36,8 @@ func (m machine) text(elem ...string) string {
 	return strings.Trim(string(b), " \t\r\n\x00")
 }
 
-// disks lists the machine's disks, without loop devices, memory, optical drives and what is made of other disks.
+// disks lists the machine's disks, excluding loop devices, RAM disks, optical drives and devices built from other
+// disks.
 func (m machine) disks(ctx context.Context) ([]rules.Disk, error) {
 	entries, err := os.ReadDir(m.path("sys/block"))
 	if err != nil {
@@ -71,7 +72,7 @@ func (m machine) serial(disk string) string {
 			return s
 		}
 	}
-	if page := m.text("sys/block", disk, "device/vpd_pg80"); len(page) > 0 { // SCSI: a header of 4 bytes, of which the first may be cut as zeros
+	if page := m.text("sys/block", disk, "device/vpd_pg80"); len(page) > 0 { // SCSI: a 4-byte header, whose leading zeros may have been trimmed
 		return strings.TrimFunc(page, func(c rune) bool { return c <= ' ' || c > '~' })
 	}
 	return ""
@@ -86,7 +87,7 @@ func (m machine) wwn(disk string) string {
 	return ""
 }
 
-// parts are the names of a disk and its partitions.
+// parts returns the names of a disk and its partitions.
 func (m machine) parts(disk string) []string {
 	out := []string{disk}
 	entries, _ := os.ReadDir(m.path("sys/block", disk))
@@ -98,7 +99,7 @@ func (m machine) parts(disk string) []string {
 	return out
 }
 
-// protect lets this machine's kernel refuse writes to all disks except the targets, until the next boot (blockdev(8)).
+// protect makes this machine's kernel refuse writes to all disks except the targets, until the next boot (blockdev(8)).
 // ReaR's own protection misses disks without a UUID or WWN.
 func (m machine) protect(ctx context.Context, targets []rules.Target) error {
 	blockdev := m.find("blockdev")
@@ -112,7 +113,7 @@ func (m machine) protect(ctx context.Context, targets []rules.Target) error {
 	for _, d := range disks {
 		args := []string{"--setro"}
 		if slices.ContainsFunc(targets, func(t rules.Target) bool { return t.Now == d.Name }) {
-			args = []string{"--setrw"} // an earlier try may have had another target
+			args = []string{"--setrw"} // an earlier attempt may have had another target
 		}
 		for _, part := range m.parts(filepath.Base(d.Name)) {
 			args = append(args, m.path("dev", part))
@@ -126,13 +127,13 @@ func (m machine) protect(ctx context.Context, targets []rules.Target) error {
 
 const probeLimit = 20 * time.Second
 
-// marks says what lies on a disk or partition. What cannot be read is an error, because it may be anything.
+// marks reports what is on a disk or partition. An unreadable one is an error, because it could hold anything.
 func (m machine) marks(ctx context.Context, name string) ([]rules.Mark, error) {
 	path := m.path("dev", name)
 	what, err := repository.Signature(path)
 	if err != nil {
 		if info, _ := os.Stat(path); info != nil && m.small(name) {
-			return nil, nil // too small for anything: the gap of a boot loader
+			return nil, nil // too small to hold anything: a boot loader's gap
 		}
 		return nil, err
 	}
@@ -142,7 +143,7 @@ func (m machine) marks(ctx context.Context, name string) ([]rules.Mark, error) {
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	var exit *exec.ExitError
-	if errors.As(err, &exit) && exit.ExitCode() == 2 { // it has found nothing
+	if errors.As(err, &exit) && exit.ExitCode() == 2 { // it found nothing
 		err = nil
 	}
 	if err != nil {
@@ -173,7 +174,7 @@ func (m machine) marks(ctx context.Context, name string) ([]rules.Mark, error) {
 	return []rules.Mark{mark}, nil
 }
 
-// small reports whether a partition has less than a repository volume needs.
+// small reports whether a partition is too small for a repository volume.
 func (m machine) small(name string) bool {
 	sectors, err := strconv.ParseInt(m.text("sys/class/block", name, "size"), 10, 64)
 	return err == nil && sectors*512 < 64*repository.BlockSize
@@ -181,15 +182,15 @@ func (m machine) small(name string) bool {
 
 const (
 	lvmSector   = 512
-	lvmHeader   = 32      // where the physical volume's header begins after its label, unless the label says otherwise
+	lvmHeader   = 32      // default offset of the physical volume's header from its label
 	lvmMaxText  = 4 << 20 // of the metadata
 	lvmAreaHead = 512
 )
 
 var groupName = regexp.MustCompile(`^([A-Za-z0-9+_.][A-Za-z0-9+_.-]*) \{`)
 
-// volumeGroup reads the name of the volume group from a physical volume, because the rescue system has LVM's programs only if the node itself uses
-// LVM. Empty: the volume is in no group.
+// volumeGroup reads the name of the volume group from a physical volume, because the rescue system has LVM's programs
+// only if the node itself uses LVM. It returns "" if the volume is not in a group.
 func volumeGroup(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -209,7 +210,8 @@ func volumeGroup(path string) (string, error) {
 	if offset < lvmHeader || offset > lvmSector-40 {
 		return "", fmt.Errorf("the LVM label of %s is damaged", path)
 	}
-	// After the volume's id (32 bytes) and size (8) come lists of areas: those with data, and those with metadata. A pair of zeros ends each.
+	// The volume's id (32 bytes) and size (8) are followed by a list of data areas and a list of metadata areas. Each
+	// list ends with a pair of zeros.
 	areas, metadata := label[offset+40:], false
 	for ; len(areas) >= 16; areas = areas[16:] {
 		start, size := binary.LittleEndian.Uint64(areas), binary.LittleEndian.Uint64(areas[8:])
@@ -227,7 +229,8 @@ func volumeGroup(path string) (string, error) {
 
 func isLabel(b []byte, sector int) bool { return string(b[sector*lvmSector:][:8]) == "LABELONE" }
 
-// groupIn reads the first line of the newest metadata in an area: the area is a ring, and its head says where they begin.
+// groupIn reads the first line of the newest metadata in an area. The area is a ring buffer, and its header says where
+// the metadata starts.
 func groupIn(f *os.File, path string, start, size int64) (string, error) {
 	head := make([]byte, lvmAreaHead)
 	if _, err := f.ReadAt(head, start); err != nil {
@@ -244,7 +247,7 @@ func groupIn(f *os.File, path string, start, size int64) (string, error) {
 	if _, err := f.ReadAt(text, start+at); err != nil {
 		return "", fmt.Errorf("read the LVM metadata of %s: %w", path, err)
 	}
-	if len(text) < 256 { // the ring begins again behind its head
+	if len(text) < 256 { // the ring wraps around to just after its header
 		more := make([]byte, 256-len(text))
 		if _, err := f.ReadAt(more, start+lvmAreaHead); err != nil {
 			return "", fmt.Errorf("read the LVM metadata of %s: %w", path, err)

@@ -23,16 +23,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// An isoTask makes a rescue ISO.
+// An isoTask builds a rescue ISO.
 type isoTask struct{ orders.ISO }
 
-// rearMissing says how ReaR comes onto the node.
+// rearMissing explains how to install ReaR on the node.
 const rearMissing = "ReaR is not installed on node %s. Install the package rear: apt install rear (Debian, Ubuntu), dnf install rear (Red Hat) or zypper install rear (SUSE)"
 
-// layoutFile is where ReaR writes which disks it would make anew.
+// layoutFile is the file in which ReaR lists the disks that it would recreate.
 const layoutFile = "/var/lib/rear/layout/disklayout.conf"
 
-// make makes the ISO and puts it into the store.
+// make builds the ISO and puts it into the store.
 func (o *isoTask) make(ctx context.Context, m machine) (api.RescueISO, error) {
 	begun, iso := time.Now(), api.RescueISO{Node: o.Record.Node}
 	rear := m.find("rear")
@@ -73,7 +73,7 @@ func (o *isoTask) make(ctx context.Context, m machine) (api.RescueISO, error) {
 	return iso, nil
 }
 
-// runReaR makes the ISO in a scratch directory.
+// runReaR builds the ISO in a scratch directory.
 func (o *isoTask) runReaR(ctx context.Context, m machine, rear, scratch string) (string, error) {
 	own, err := os.ReadFile(o.Own)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -83,7 +83,7 @@ func (o *isoTask) runReaR(ctx context.Context, m machine, rear, scratch string) 
 	if err != nil {
 		return "", err
 	}
-	program, err := host.Program() // the rescue system needs no other program of Holdfast
+	program, err := host.Program() // the rescue system needs no other Holdfast program
 	if err != nil {
 		return "", err
 	}
@@ -107,7 +107,7 @@ func (o *isoTask) runReaR(ctx context.Context, m machine, rear, scratch string) 
 	if err != nil {
 		return "", err
 	}
-	// As the rescue system will look.
+	// Run the same check that the rescue system will run.
 	if _, err := o.Record.Choose(rules.Layout(string(layout)), slices.Concat(o.Record.System, o.Record.Others), ""); err != nil {
 		return "", err
 	}
@@ -137,7 +137,7 @@ func (o *isoTask) keep(s stores.Store, path, kind string) (where string, size in
 	return where, size, err
 }
 
-// find is the path of a program; empty: it is not installed.
+// find returns the path of a program, or "" if it is not installed.
 func (m machine) find(program string) string {
 	for _, dir := range []string{"usr/sbin", "usr/bin", "usr/local/sbin", "usr/local/bin", "sbin", "bin"} {
 		if info, err := os.Stat(m.path(dir, program)); err == nil && info.Mode()&0o111 != 0 {
@@ -147,7 +147,7 @@ func (m machine) find(program string) string {
 	return ""
 }
 
-// interfaces lists the network interfaces with which this machine can boot.
+// interfaces lists the network interfaces from which this machine can boot.
 func interfaces() []rules.NIC {
 	all, _ := net.Interfaces()
 	var out []rules.NIC
@@ -169,7 +169,7 @@ func interfaces() []rules.NIC {
 	return out
 }
 
-// keepBootFiles puts what a boot over the network needs beside the ISO. Without xorriso there is only the ISO.
+// keepBootFiles stores the files for a network boot next to the ISO. Without xorriso, only the ISO is stored.
 func (o *isoTask) keepBootFiles(ctx context.Context, s stores.Store, m machine, iso, scratch string) error {
 	xorriso := m.find("xorriso")
 	if xorriso == "" {

@@ -34,7 +34,7 @@ func newMachine(t *testing.T) fakeMachine {
 	m.disk("sda", "SYS", func(f *os.File) { m.write(f, 510, "\x55\xaa") })
 	m.part("sda", "sda1")
 	m.disk("sdb", "SHARED", func(f *os.File) {
-		in, err := os.Open("testdata/pv.gz") // a physical volume of the group data-vg, made by LVM 2.03.16
+		in, err := os.Open("testdata/pv.gz") // a physical volume of the group data-vg, created by LVM 2.03.16
 		m.check(err)
 		defer in.Close()
 		z, err := gzip.NewReader(in)
@@ -65,7 +65,7 @@ func (m fakeMachine) file(name, text string) {
 	m.check(os.WriteFile(m.path(name), []byte(text), 0o755))
 }
 
-// loop makes a device with this content.
+// loop creates a device with the given content.
 func (m fakeMachine) loop(name string, fill func(*os.File)) {
 	path := m.path("disk-" + name)
 	f, err := os.Create(path)
@@ -99,7 +99,7 @@ func (m fakeMachine) part(disk, name string) {
 	m.check(os.Symlink("../../block/"+disk+"/"+name, m.path("sys/class/block", name)))
 }
 
-// The stand-in for ReaR reads its settings as ReaR does, and says which disks it would make anew.
+// fakeReaR reads its settings as ReaR does, and lists the disks that it would recreate.
 const fakeReaR = `#!/bin/bash
 set -e
 [ "$1 $2 $4" = "-v -c mkrescue" ] || { echo "ERROR: called with $*"; exit 1; }
@@ -112,8 +112,8 @@ echo "an ISO" >"$ISO_DIR/$ISO_PREFIX.iso"
 printf 'disk /dev/%s 8388608 msdos\n' ${DISKS:-sda} >ROOT/var/lib/rear/layout/disklayout.conf
 `
 
-// The ISO is made on the node, and its rescue system finds the disk again on a machine where all names have changed. It writes nothing if the disk
-// carries something of the cluster.
+// The ISO is built on the node, and its rescue system finds the disk again on a machine where all names have changed.
+// It writes nothing if the disk holds any of the cluster's data.
 func TestRescueSystemFindsRenamedDisk(t *testing.T) {
 	m := newMachine(t)
 	store := t.TempDir()
@@ -168,16 +168,17 @@ func TestRescueSystemFindsRenamedDisk(t *testing.T) {
 	if len(r.System) != 1 || len(r.System[0].Marks) != 2 || len(r.Others) != 2 || r.Others[0].Marks[0].Group != "data-vg" || !r.Others[1].Marks[0].Repository {
 		t.Fatalf("the record: %s", text)
 	}
-	// Now the shared disk has the name of the system's.
+	// Now the shared disk has the system disk's name.
 	m.file("sys/block/sda/serial", "SHARED\n")
 	m.file("sys/block/sdb/serial", "SYS\n")
 	m.check(os.Rename(m.path("dev/sda"), m.path("dev/x")))
 	m.check(os.Rename(m.path("dev/sdb"), m.path("dev/sda")))
 	m.check(os.Rename(m.path("dev/x"), m.path("dev/sdb")))
-	// A stand-in, because a loop device would stay read-only for its next user. make vm VM=rebuild has the real one.
+	// Use a fake, because a loop device would stay read-only for its next user. make vm VM=rebuild uses the real
+	// blockdev.
 	m.file("sbin/blockdev", "#!/bin/sh\necho \"$@\" >>"+m.path("protected")+"\n")
 	t.Chdir(t.TempDir())
-	t.Setenv(envImage, store+"/system/n3/1") // somebody at the console decides, so no cluster is asked
+	t.Setenv(envImage, store+"/system/n3/1") // someone at the console decides, so no cluster is asked
 	var said strings.Builder
 	if status := Work([]string{"--root", m.root, "disk"}, nil, &said, &said); status != 1 || !strings.Contains(said.String(), "there is no image") {
 		t.Fatalf("a disk would be overwritten for an image that does not exist: status %d: %s", status, &said)

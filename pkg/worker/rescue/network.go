@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	ipxeDir   = "/usr/lib/ipxe" // of Debian's package; Red Hat's has them in /usr/share/ipxe
+	ipxeDir   = "/usr/lib/ipxe" // Debian's location; Red Hat's is /usr/share/ipxe
 	ipxeOther = "/usr/share/ipxe"
-	// rescueWords begin a recovery, if the ISO's boot menu has told no others.
+	// rescueWords are the kernel arguments that start a recovery, unless the ISO's boot menu specifies others.
 	rescueWords = "root=/dev/ram0 rw selinux=0 unattended"
 )
 
@@ -54,7 +54,7 @@ func (o *bootTask) fetch(ctx context.Context, dir string) error {
 	return checkBootFiles(s, o.Trust, o.Node, dir)
 }
 
-// boot answers the machine until it is told to end.
+// boot answers the machine until it is told to stop.
 func (o *bootTask) boot(ctx context.Context, out io.Writer) error {
 	dir, err := os.MkdirTemp("/var/tmp", "holdfast-boot-*")
 	if err != nil {

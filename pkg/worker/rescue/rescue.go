@@ -27,30 +27,30 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Files of the rescue system. ReaR makes its settings' directory /etc/rear there.
+// Files of the rescue system, in which ReaR uses /etc/rear as its settings directory.
 const (
 	recordName  = "holdfast.json"
 	recordFile  = "/etc/rear/" + recordName
-	sessionFile = "/etc/rear/session" // between the two calls of ReaR
+	sessionFile = "/etc/rear/session" // keeps state between ReaR's two calls
 	newRoot     = "/mnt/local"
 	mappingFile = "disk_mappings" // ReaR reads it from its working directory
 )
 
-// Variables that somebody at the console can set before `rear recover`.
+// Variables that a user at the console can set before `rear recover`.
 const (
 	envDisk  = "HOLDFAST_DISK"     // the serial number of a new disk
 	envImage = "HOLDFAST_IMAGE"    // the directory of an image, to restore without the cluster
-	envCA    = "HOLDFAST_CA"       // the fingerprint of the cluster's CA, if that was replaced after the ISO was made
+	envCA    = "HOLDFAST_CA"       // the fingerprint of the cluster's CA, if it was replaced after the ISO was built
 	envKey   = "HOLDFAST_IDENTITY" // the file with the private key of an encrypted image
 	envAny   = "HOLDFAST_UNSIGNED" // yes: restore HOLDFAST_IMAGE although its signature is missing or not trusted
 )
 
 const (
 	askPause    = 3 * time.Second
-	stepLimit   = 10 * time.Minute // a cluster that has no leader for so long needs somebody anyway
+	stepLimit   = 10 * time.Minute // a cluster without a leader for this long needs an operator anyway
 	fetchTries  = 20
 	fetchPause  = 15 * time.Second
-	quietErrors = 5 // so many questions in a row may fail before the console says so
+	quietErrors = 5 // consecutive failed requests before the console reports them
 )
 
 // A session is the rescue system's side of a rebuild.
@@ -59,7 +59,7 @@ type session struct {
 	out    io.Writer
 	env    func(string) string
 	record rules.Record
-	token  identity.Token // with the secret that this system has drawn
+	token  identity.Token // includes the secret that this system has generated
 	pause  time.Duration
 }
 
@@ -95,7 +95,8 @@ func (r *session) trust(ca string) error {
 
 func (r *session) say(format string, args ...any) { fmt.Fprintf(r.out, format+"\n", args...) }
 
-// disk chooses the disks, has the rebuild admitted, looks at the disks again, and tells ReaR. Until it succeeds, nothing is written.
+// disk chooses the disks, gets the rebuild admitted, checks the disks again, and passes them to ReaR. Nothing is
+// written until it succeeds.
 func (r *session) disk(ctx context.Context) error {
 	layout, err := os.ReadFile(r.path(layoutFile))
 	if err != nil {
@@ -107,7 +108,7 @@ func (r *session) disk(ctx context.Context) error {
 	if err != nil && !(errors.Is(err, rules.ErrGone) && r.env(envImage) == "") {
 		return err
 	}
-	if r.env(envImage) != "" { // somebody at the console decides, because there is no cluster that could
+	if r.env(envImage) != "" { // the user at the console decides, because there is no cluster to ask
 		if err := r.fromDirectory(ctx, r.env(envImage), archive.Verify); err != nil {
 			return err
 		}
@@ -128,7 +129,7 @@ func (r *session) disk(ctx context.Context) error {
 		err = durable.Write(r.path(sessionFile), []byte(r.token.Text()), 0o600)
 	}
 	if err != nil {
-		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console has the reason
+		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console shows the reason
 		return err
 	}
 	if _, err = r.step(ctx, state.RebuildRestoring, ""); err != nil {
@@ -138,7 +139,7 @@ func (r *session) disk(ctx context.Context) error {
 		return archive.Examine(ctx, sent, r.restoring())
 	})
 	if err != nil {
-		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console has the reason
+		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console shows the reason
 	}
 	return err
 }
@@ -161,7 +162,7 @@ func (r *session) tellReaR(ctx context.Context, targets []rules.Target) error {
 	return os.WriteFile(mappingFile, []byte(rules.Mappings(targets)), 0o600)
 }
 
-// askAdmission shows the code, and asks the cluster until an administrator has typed it.
+// askAdmission shows the code, and polls the cluster until an administrator has typed it.
 func (r *session) askAdmission(ctx context.Context, targets []rules.Target, gone error) (protocol.Answer, error) {
 	command := "clmgr rebuild node " + r.record.Node + " CODE=" + protocol.FormatCode(protocol.Code(protocol.KeyOf(r.token.Secret[:])))
 	if gone != nil {
@@ -200,7 +201,7 @@ func (r *session) wait(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// ask asks the cluster once.
+// ask sends one request to the cluster.
 func (r *session) ask(ctx context.Context, q protocol.Question) (protocol.Answer, error) {
 	q.Node, q.Rescue = r.record.Node, protocol.KeyOf(r.token.Secret[:])
 	body, err := json.Marshal(q)
@@ -229,12 +230,12 @@ type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-// step brings a step into the cluster's log.
+// step records a step in the cluster's log.
 func (r *session) step(ctx context.Context, step state.RebuildStep, sentence string) (protocol.Answer, error) {
 	return r.askUntilAnswered(ctx, protocol.Question{Secret: r.token.Secret[:], Step: step, Sentence: sentence})
 }
 
-// askUntilAnswered retries through changes of the leader, for at most stepLimit.
+// askUntilAnswered retries across leader changes, for at most stepLimit.
 func (r *session) askUntilAnswered(ctx context.Context, q protocol.Question) (protocol.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
@@ -250,7 +251,7 @@ func (r *session) askUntilAnswered(ctx context.Context, q protocol.Question) (pr
 	}
 }
 
-// restore brings the files back below ReaR's new root.
+// restore restores the files below ReaR's new root.
 func (r *session) restore(ctx context.Context) error {
 	if dir := r.env(envImage); dir != "" {
 		if err := r.fromDirectory(ctx, dir, archive.Restore); err != nil {
@@ -276,10 +277,10 @@ func (r *session) restore(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console has the reason
+		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console shows the reason
 		return err
 	}
-	a, err := r.askUntilAnswered(ctx, protocol.Question{}) // for the CA that signs now
+	a, err := r.askUntilAnswered(ctx, protocol.Question{}) // to get the CA that currently signs
 	if err == nil && a.CA != "" {
 		err = r.trust(a.CA)
 	}
@@ -306,14 +307,14 @@ func (r *session) warn(out archive.Restored) {
 	}
 }
 
-// permanent reports whether another try would fail in the same way. What a member refuses arrives as text.
+// permanent reports whether a retry would fail in the same way. A member's refusal arrives as plain text.
 func permanent(err error) bool {
 	return slices.ContainsFunc([]error{crypt.ErrKey, seal.ErrUntrusted, archive.ErrOpaque, archive.ErrMarked}, func(cause error) bool {
 		return strings.Contains(err.Error(), cause.Error())
 	})
 }
 
-// withKeyAdvice says how a rescue system is given the key.
+// withKeyAdvice adds advice on how to give the key to a rescue system.
 func withKeyAdvice(err error) error {
 	if errors.Is(err, crypt.ErrKey) {
 		return fmt.Errorf("%w. Here, copy the key to this system and type: export %s=/path/to/key", err, envKey)
@@ -321,7 +322,7 @@ func withKeyAdvice(err error) error {
 	return err
 }
 
-// fetch gets the image from a member, for use. If that fails in the middle, it begins again with the next.
+// fetch gets the image from a member and passes it to use. If that fails midway, it starts again with the next member.
 func (r *session) fetch(ctx context.Context, what string, use func(*archive.Reading) error) error {
 	body, err := json.Marshal(protocol.Question{Node: r.record.Node, Rescue: protocol.KeyOf(r.token.Secret[:]), Secret: r.token.Secret[:]})
 	if err != nil {
@@ -354,7 +355,7 @@ func (r *session) fetch(ctx context.Context, what string, use func(*archive.Read
 	}
 }
 
-// fromDirectory checks or restores an image that lies in a directory of this machine.
+// fromDirectory checks or restores an image in a local directory.
 func (r *session) fromDirectory(ctx context.Context, dir string,
 	do func(context.Context, archive.Readable, archive.Ref, archive.Restoring) (archive.Restored, error)) error {
 	dir = filepath.Clean(dir)
@@ -375,7 +376,7 @@ func (r *session) fromDirectory(ctx context.Context, dir string,
 	o := r.restoring()
 	o.Trust = seal.Trust{Signers: []string{r.record.Cluster.CA, r.token.CAFingerprint.String()}, Required: true, Anyway: r.env(envAny) == "yes"}
 	if i, err := s.Image(ref); err == nil && i.Encrypted {
-		if _, err := crypt.ReadIdentity(o.Identity); err != nil { // archive.Verify needs none
+		if _, err := crypt.ReadIdentity(o.Identity); err != nil { // archive.Verify needs no key
 			return withKeyAdvice(err)
 		}
 	}
@@ -386,11 +387,12 @@ func (r *session) fromDirectory(ctx context.Context, dir string,
 	return withKeyAdvice(err)
 }
 
-// leave makes the directories that no image has. The node begins without its old identity, and with a token if it has one.
+// leave creates the directories that images do not contain. The node starts without its old identity, and with a token
+// if there is one.
 func (r *session) leave(token string) error {
 	for i, dir := range r.record.Left {
 		at := r.path(newRoot, dir)
-		if i == 0 { // the daemon's state: an old one would know of votes that were long overtaken
+		if i == 0 { // the daemon's state: an old copy would hold long-outdated votes
 			if err := os.RemoveAll(at); err != nil {
 				return err
 			}

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// send writes an image whose signature is right. It leaves out the end of one that is not what was signed, so that
-// rescue systems of older versions fail, too. address is an orders.Send in JSON.
+// send writes an image whose signature is valid. If the content differs from what was signed, it omits the end, so that
+// rescue systems of older versions fail too. address is an orders.Send in JSON.
 func send(ctx context.Context, address, image string, w io.Writer) error {
 	var a orders.Send
 	if err := worker.Decode(json.NewDecoder(strings.NewReader(address)), &a); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
 )
 
-// record notes on which disks the node's own file systems are, and what all the others carry.
+// record records which disks hold the node's own file systems, and what is on all the others.
 func (m machine) record(ctx context.Context, s orders.Shared) (system, others []rules.Disk, err error) {
 	disks, err := m.disks(ctx)
 	if err != nil {
@@ -45,7 +45,7 @@ func (m machine) record(ctx context.Context, s orders.Shared) (system, others []
 	return system, others, nil
 }
 
-// systemDisks lists the disks below the node's own file systems.
+// systemDisks lists the disks that hold the node's own file systems.
 func (m machine) systemDisks(s orders.Shared) ([]string, error) {
 	table, err := os.ReadFile(m.path("proc/self/mountinfo"))
 	if err != nil {

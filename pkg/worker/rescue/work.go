@@ -1,5 +1,5 @@
-// Package rescue is `clworker rescue`. On a node it makes rescue ISOs, serves network boots and sends images. In a
-// rescue system it chooses the disks and restores the files. The cluster's side is pkg/agent/rebuild.
+// Package rescue implements `clworker rescue`. On a node it builds rescue ISOs, serves network boots and sends images.
+// In a rescue system it chooses the disks and restores the files. The cluster's side is pkg/agent/rebuild.
 package rescue
 
 import (
@@ -19,7 +19,7 @@ const usage = `clworker rescue is for the rescue system that clmgr add rescue_is
   clworker rescue restore   restore the files
 `
 
-// Work is `clworker rescue`.
+// Work implements `clworker rescue`.
 func Work(args []string, in io.Reader, out, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
@@ -75,5 +75,5 @@ func makeISO(ctx context.Context, m machine, in io.Reader, out io.Writer) error 
 	return json.NewEncoder(out).Encode(iso)
 }
 
-// yieldToOthers gives this process, and all that it starts, the lowest share of the processor.
+// yieldToOthers gives this process and its children the lowest CPU priority.
 func yieldToOthers() { _ = syscall.Setpriority(syscall.PRIO_PGRP, 0, 19) }

@@ -5,33 +5,33 @@ import (
 	"slices"
 )
 
-// Sure says how certain it is that AIX does as the emulator.
+// Sure says how certain it is that AIX behaves like the emulator.
 type Sure string
 
-// What a behaviour rests on.
+// The levels of evidence for a behaviour.
 const (
-	Proven  Sure = "proven"  // the source shows the very thing
+	Proven  Sure = "proven"  // the source shows exactly this
 	Likely  Sure = "likely"  // it follows from what the source says
-	Guessed Sure = "guessed" // nothing published was found: nobody may rely on it
+	Guessed Sure = "guessed" // nothing published was found, so do not rely on it
 )
 
-// A Belief is one thing that the emulator takes AIX to do, and where that comes from.
+// A Belief is one assumption that the emulator makes about AIX, with its source.
 type Belief struct {
 	What, Source string
 	Sure         Sure
 }
 
-// A Question is one on which sources disagree or say nothing. The emulator can give each of the answers, and the executors must be able to
-// live with each.
+// A Question is a point on which sources disagree or are silent. The emulator can give each of the answers, and the
+// executors must cope with all of them.
 type Question struct {
 	Name    string
 	Asks    string
-	Answers []string // the first is what the emulator says if nothing else is configured
+	Answers []string // the first is the emulator's default
 	Source  string
-	Settles string // the command of deploy/aix/capture.sh whose record answers it
+	Settles string // the command in deploy/aix/capture.sh whose output settles it
 }
 
-// Questions lists them all.
+// Questions lists all open questions.
 var Questions = []Question{
 	{"mount-log", "does mount look for the log in /etc/filesystems when it is given device and directory?", []string{"no", "yes"},
 		"IBM's page on mount looks the entry up when one of the two is given; ibm.com/support/pages/node/670023 shows 0506-322 without an entry", `mount -v jfs2 "/dev/$VOLUME" "$POINT"`},
@@ -51,7 +51,7 @@ var Questions = []Question{
 	{"name-length", "how long may the name of an error notification object be?", []string{"15", "16"}, "IBM's page on errnotify gives no length", "odmshow errnotify"},
 }
 
-// Answers lists what can be answered to a question.
+// Answers lists the possible answers to a question.
 func Answers(question string) []string {
 	at := slices.IndexFunc(Questions, func(q Question) bool { return q.Name == question })
 	if at < 0 {
@@ -60,7 +60,7 @@ func Answers(question string) []string {
 	return Questions[at].Answers
 }
 
-// answer is what is to be answered to a question.
+// answer returns the configured answer to a question.
 func (c Config) answer(question string) string {
 	all := Answers(question)
 	a, set := c.Answers[question]

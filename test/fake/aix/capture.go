@@ -10,17 +10,17 @@ import (
 	"strings"
 )
 
-// A Record is one command of a capture: what deploy/aix/capture.sh writes, on AIX or on the emulator.
+// A Record is one command of a capture, as written by deploy/aix/capture.sh on AIX or on the emulator.
 type Record struct {
 	Command string
 	Args    []string
 	Out     string
 	Err     string
-	Status  int  // -1: it is not in the record (the output was cut)
+	Status  int  // -1 if it is missing because the output was truncated
 	C       bool // run with LC_ALL=C
 }
 
-// ReadCapture reads a capture. It fails on a line that it does not know, and on one that is not whole.
+// ReadCapture reads a capture. It fails on an unknown line, and on a truncated capture.
 func ReadCapture(r io.Reader) ([]Record, error) {
 	s := bufio.NewScanner(r)
 	s.Buffer(nil, 1<<20)
@@ -81,7 +81,7 @@ func ReadCapture(r io.Reader) ([]Record, error) {
 	return out, nil
 }
 
-// ReadCaptures reads all captures in a directory, by their paths. It fails if there is none.
+// ReadCaptures reads all captures in a directory, keyed by path. It fails if there is none.
 func ReadCaptures(dir string) (map[string][]Record, error) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.capture"))
 	if len(files) == 0 {

@@ -1,15 +1,15 @@
 package aix
 
-// A command is one that the emulator plays.
+// A command is an emulated AIX command.
 type command struct {
 	play   func(c *call) int
-	flags  string // as getopt takes them; "*": it has a grammar of its own
+	flags  string // in getopt syntax; "*" if it has its own grammar
 	usage  string
-	status int // of a call that it does not understand; 0: 1
+	status int // for a call that it does not understand; 0 means 1
 	from   []Belief
 }
 
-// Sources that more than one belief rests on.
+// Sources that several beliefs cite.
 const (
 	ibmPage     = "IBM's page on the command, AIX 7.2 and 7.3"
 	ibmModules  = "test data of IBM/ansible-power-aix"
@@ -19,12 +19,13 @@ const (
 	mountGuards = "sysaix.com/the-filesystem-is-potentially-mounted-on-another-node, a terminal"
 )
 
-// The flags are those of IBM's pages. What a wrong one makes a command say is Guessed for all.
+// The flags come from IBM's pages. For all commands, the message for a wrong flag is Guessed.
 var commands map[string]command
 
 func init() {
 	commands = map[string]command{
-		// Volume groups. LVM's messages keep their numbers in the C locale (github.com/IBM/ansible-power-aix/issues/131, a terminal).
+		// Volume groups. LVM's messages keep their numbers in the C locale (terminal output in
+		// github.com/IBM/ansible-power-aix/issues/131).
 		"lsvg": {play: lsvg, flags: "Lon:ilMpP", usage: "lsvg [-o] [-n PVname] or lsvg [-L] [-n PVname] [-l|-M|-p|-P] vgname...", from: []Belief{
 			{"the layout of a volume group, and what is added when it is enhanced concurrent", ibmModules, Proven},
 			{"Active Nodes may have no value, and 0516-010 no command's name", "github.com/IBM/ansible-power-aix/issues/63, a terminal", Proven},
@@ -56,7 +57,8 @@ func init() {
 		"lspath":     {play: lspath, flags: "F:l:p:s:w:HAEDt", usage: "lspath [-F Format] [-l Name]", status: 2, from: []Belief{{"Enabled, Failed, Missing", monitoring, Proven}}},
 		"lvlstmajor": {play: lvlstmajor, usage: "lvlstmajor", from: []Belief{{"ranges of free numbers", fromMemory, Likely}}},
 
-		// File systems. mount's family has no numbers in the C locale, and other words: IBM's pages on dspmsg and dspcat (LC__FASTMSG).
+		// File systems. In the C locale, mount and its relatives print no message numbers and use different wording
+		// (IBM's pages on dspmsg and dspcat, LC__FASTMSG).
 		"mount": {play: mount, flags: "afprn:v:o:t:", usage: "mount [-fr] [-v vfs] [-n node] [-o options] [[device] directory]", from: []Belief{
 			{"busy, replayed and dirty ones in the C locale", liveMount, Proven},
 			{"the mount guard's words, and that noguard overrides it, says so and succeeds", mountGuards, Proven},
@@ -93,7 +95,8 @@ func init() {
 		"arp":     {play: arp, flags: "adnt:s:f:", usage: "arp hostname | -a [n] | -d hostname | -s type hostname adapter_address", from: []Belief{{"the layout", fromMemory, Likely}}},
 		"ndp":     {play: ndp, flags: "adnpi:s:", usage: "ndp hostname | -a [-n] | -d hostname | -s hostname ether_addr", from: []Belief{{"the interface stands before the hardware address", ibmPage, Proven}}},
 
-		// The System Resource Controller keeps its numbers in the C locale (github.com/puppetlabs/puppet/pull/5632, a terminal).
+		// The System Resource Controller keeps its message numbers in the C locale (terminal output in
+		// github.com/puppetlabs/puppet/pull/5632).
 		"lssrc":    {play: lssrc, flags: "h:s:g:lSap:tTK", from: []Belief{{"group and process may be missing, each by itself", monitoring, Proven}, {"0513-085 and status 1 for one that is not on file", "the same page", Proven}}},
 		"startsrc": {play: startsrc, flags: "s:g:a:e:h:", from: []Belief{{"it comes back before the subsystem is ready", "Puppet's provider waits for it", Likely}}},
 		"stopsrc":  {play: stopsrc, flags: "s:g:afch:p:", from: []Belief{{"0513-044 was requested to stop; 0513-004 is currently inoperative", "several terminals", Proven}, {"-c ends in SIGKILL", ibmPage, Proven}}},

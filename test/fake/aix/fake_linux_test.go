@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// call1 plays one command on a node of its own state.
+// call1 runs one emulated command on a node with its own state.
 func call1(t *testing.T, cfg Config, name string, args ...string) (out, errs string, status int) {
 	t.Helper()
 	w, err := Open(cfg)
@@ -30,7 +30,7 @@ func node(t *testing.T) Config {
 	return Config{Node: "lpar1", Shared: filepath.Join(dir, "shared"), ODM: filepath.Join(dir, "odm"), Run: filepath.Join(dir, "run")}
 }
 
-// Everything that the emulator plays says where it is known from and how certain that is, and refuses what AIX would not understand.
+// Every emulated command cites its source and its level of certainty, and rejects input that AIX would not understand.
 func TestEveryCommandSaysWhatItRestsOn(t *testing.T) {
 	cfg := node(t)
 	for _, name := range Names() {
@@ -55,7 +55,7 @@ func TestEveryCommandSaysWhatItRestsOn(t *testing.T) {
 	}
 }
 
-// What nobody knows is asked by the capture kit, so that a capture settles it.
+// The capture kit covers every open question, so that a capture can settle it.
 func TestEveryQuestionIsAskedOnAIX(t *testing.T) {
 	kit, err := os.ReadFile("../../../deploy/aix/capture.sh")
 	if err != nil {
@@ -73,7 +73,7 @@ func TestEveryQuestionIsAskedOnAIX(t *testing.T) {
 	}
 }
 
-// In the C locale mount has no message numbers; in a language it has.
+// mount prints message numbers in a language locale, but not in the C locale.
 func TestMessagesOfTheLocale(t *testing.T) {
 	cfg := node(t)
 	for locale, want := range map[string]string{"C": "umount: error unmounting /dev/hd4: Device busy\n",
@@ -85,7 +85,7 @@ func TestMessagesOfTheLocale(t *testing.T) {
 	}
 }
 
-// Behind the first equals sign of a column's heading all is heading, also commas.
+// Everything after the first equals sign of a column is its heading, including commas.
 func TestHeadingsOfPs(t *testing.T) {
 	cfg := node(t)
 	if out, _, _ := call1(t, cfg, "ps", "-o", "pid=,stat=", "-p", "1"); strings.Contains(out, "A") || !strings.Contains(out, ",stat=\n") {

@@ -35,7 +35,7 @@ func (c *call) groupOf(lv string) *Group {
 	return nil
 }
 
-// logs lists where a file system may have its log: inside, or on the volumes for logs of its volume group.
+// logs lists where a file system may have its log: inline, or on the log volumes of its volume group.
 func (c *call) logs(lv string, v *Volume) []string {
 	if v.Inline {
 		return []string{"INLINE"}
@@ -51,7 +51,7 @@ func (c *call) logs(lv string, v *Volume) []string {
 	return out
 }
 
-// cannot is mount's complaint, as it is in a language and in the C locale.
+// cannot prints mount's error, in the wording for a language locale or for the C locale.
 func (c *call) cannot(device, point, catalogue, builtin string) int {
 	return c.complain(1, fmt.Sprintf("0506-324 Cannot mount %s on %s: %s", device, point, catalogue), fmt.Sprintf("%s on %s: %s", device, point, builtin))
 }
@@ -84,7 +84,7 @@ func mount(c *call) int {
 		return c.complain(1, "0506-334 "+point+" is not a known file system.", point+" is not a known file system")
 	}
 	v, lv, on := c.volume(device)
-	if slices.Contains(options, "--") { // what the tables show for none
+	if slices.Contains(options, "--") { // the tables show this for no options
 		return c.misused()
 	}
 	if v == nil || !on {
@@ -101,11 +101,11 @@ func mount(c *call) int {
 		}
 	}
 	logs := c.logs(lv, v)
-	if log == "" && (len(args) == 1 || len(logs) == 0) && len(logs) < 2 { // an entry that says nothing of it: made by a test
+	if log == "" && (len(args) == 1 || len(logs) == 0) && len(logs) < 2 { // an entry without a log was created by a test
 		log = strings.Join(logs, "")
 	}
 	if len(logs) > 0 && !slices.Contains(logs, log) {
-		return c.complain(1, "0506-322 Cannot determine the log of "+device+".", "Cannot determine the log of "+device) // the words are the emulator's own
+		return c.complain(1, "0506-322 Cannot determine the log of "+device+".", "Cannot determine the log of "+device) // the wording is the emulator's own
 	}
 	if v.Guard && v.Held != "" {
 		if !slices.Contains(options, "noguard") {
@@ -154,7 +154,7 @@ func mount(c *call) int {
 	return 0
 }
 
-// overlap notes that this node does something with what another one has, or had when it went down.
+// overlap records that this node is using something that another node holds, or held when it went down.
 func (c *call) overlap(what, name, node, boot string) {
 	c.Shared.Overlaps = append(c.Shared.Overlaps, fmt.Sprintf("%s "+what+" %s (boot %s) while %s (boot %s) has it",
 		time.Now().UTC().Format(time.RFC3339Nano), name, c.Config.Node, c.Run.Boot, node, boot))
@@ -239,7 +239,7 @@ func fuser(c *call) int {
 			point, mounted = m.Point, true
 		}
 	}
-	if !mounted && c.f['c'] != "" && c.f['k'] != "" { // the users of / are ended
+	if !mounted && c.f['c'] != "" && c.f['k'] != "" { // the users of / are killed
 		c.overlap("the processes of / (asked for: %s) are ended by", point, c.Config.Node, c.Run.Boot)
 	}
 	fmt.Fprintf(c.err, "%s: ", point)
@@ -253,7 +253,7 @@ func fuser(c *call) int {
 		if c.f['k'] != "" && pid > 0 {
 			terminate(pid, true)
 		}
-		if pid < 0 { // a user that no signal reaches
+		if pid < 0 { // a user that cannot be signalled
 			keep = append(keep, pid)
 		}
 	}
@@ -281,13 +281,13 @@ func fsck(c *call) int {
 	if v.MountedBy != "" {
 		c.overlap("file system %s is checked by", device, v.MountedBy, v.MountBoot)
 	}
-	if c.f['f'] != "" && !v.Dirty && !v.Broken { // it looks as if it had been unmounted in order
+	if c.f['f'] != "" && !v.Dirty && !v.Broken { // it looks as if it had been unmounted cleanly
 		return 0
 	}
 	c.say("The current volume is: %s\nPrimary superblock is valid.\nJ2_LOGREDO:log redo processing for %s", device, device)
 	v.Dirty = false
 	if c.f['p'] == "" && c.f['y'] == "" && (v.Unclean || v.Broken) {
-		c.say("File system is dirty.\nSuperblock is not marked dirty; FIX? ") // nobody answers
+		c.say("File system is dirty.\nSuperblock is not marked dirty; FIX? ") // nobody answers the prompt
 		return 4
 	}
 	if v.Broken && c.f['y'] == "" {
@@ -314,7 +314,7 @@ func logredo(c *call) int {
 
 func lsfs(c *call) int {
 	if c.f['c'] == "" {
-		return c.misused() // the other forms are not played
+		return c.misused() // the other forms are not emulated
 	}
 	status, headed := 0, false
 	for _, name := range c.rest {
@@ -322,7 +322,7 @@ func lsfs(c *call) int {
 			status = c.fail(1, "lsfs: 0506-915 No record matching %s was found in /etc/filesystems.", name)
 		}
 	}
-	if len(c.rest) == 0 { // the system's own
+	if len(c.rest) == 0 { // the system's own file systems
 		c.say("#MountPoint:Device:Vfs:Nodename:Type:Size:Options:AutoMount:Acct")
 		c.say("/:/dev/hd4:jfs2::bootfs:4194304:%s:yes:no", c.Config.answer("no-options"))
 		headed = true
@@ -369,13 +369,13 @@ func (v *Volume) blocks() int64 {
 	return defaultBlocks
 }
 
-// defaultBlocks is the size of a file system of which nothing else is said, and partition what a volume group gives at once.
+// defaultBlocks is the default size of a file system, and partition is a volume group's unit of allocation.
 const (
 	defaultBlocks = 10485760
 	partition     = 131072
 )
 
-// chfs is played for sizes and the mount guard.
+// chfs emulates changes of the size and the mount guard.
 func chfs(c *call) int {
 	if len(c.rest) != 1 || c.f['a'] == "" {
 		return c.misused()
@@ -403,7 +403,7 @@ func chfs(c *call) int {
 }
 
 func df(c *call) int {
-	if c.f['P'] != "" { // the columns of POSIX
+	if c.f['P'] != "" { // POSIX columns
 		size, per := 512, 1
 		if c.f['k'] != "" {
 			size, per = 1024, 2
@@ -446,7 +446,7 @@ func exportfs(c *call) int {
 	return 0
 }
 
-// mklv makes a logical volume of a size in megabytes.
+// mklv creates a logical volume with a size in megabytes.
 func mklv(c *call) int {
 	f, args := c.f, c.rest
 	var size int64
@@ -515,7 +515,7 @@ func rmfs(c *call) int {
 	return 0
 }
 
-// crfs makes a file system on a logical volume that is there.
+// crfs creates a file system on an existing logical volume.
 func crfs(c *call) int {
 	f := c.f
 	if len(c.rest) > 0 || f['v'] != "jfs2" || f['d'] == "" || f['m'] == "" {
@@ -538,7 +538,7 @@ func crfs(c *call) int {
 	return 0
 }
 
-// makeLog gives the volume group of a logical volume one for logs.
+// makeLog adds a log volume to the volume group of a logical volume.
 func (c *call) makeLog(lv string) string {
 	for _, n := range keys(c.ODM.Groups) {
 		k, g := c.known(n)
@@ -557,7 +557,7 @@ func (c *call) makeLog(lv string) string {
 	return ""
 }
 
-// stamp is a new timestamp for a volume group that has changed.
+// stamp returns a new timestamp for a volume group that has changed.
 func (c *call) stamp() string {
 	c.Run.Counter++
 	return fmt.Sprintf("%016x%08x", time.Now().UnixNano(), c.Run.Counter)

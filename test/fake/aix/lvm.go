@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// known finds a volume group of this node's ODM, and what its disks say of it.
+// known finds a volume group in this node's ODM, and its description on its disks.
 func (c *call) known(name string) (*Known, *Group) {
 	k := c.ODM.Groups[name]
 	if k == nil {
@@ -14,14 +14,15 @@ func (c *call) known(name string) (*Known, *Group) {
 	return k, c.Shared.Groups[k.ID]
 }
 
-// locked reports that somebody holds the lock of the volume group: the command waits for it, and says so once.
+// locked reports whether another command holds the volume group's lock. If so, this command waits for it, and says so
+// once.
 func (c *call) locked(name string) bool {
 	l := c.ODM.Locks[name]
 	if l == nil {
 		return false
 	}
 	if l.Owner != 0 && !alive(l.Owner) && l.Owner > 0 {
-		l.Owner = 0 // its owner died: the lock stays
+		l.Owner = 0 // its owner died, but the lock stays
 	}
 	if !c.warned {
 		c.fail(0, "0516-1201 %s: Warning: Volume group %s is locked. This command\n\twill continue retries until lock is free.  If lock is inadvertent\n"+
@@ -76,7 +77,7 @@ func lspv(c *call) int {
 		pvid := c.ODM.Disks[h]
 		d := c.Shared.Disks[pvid]
 		if d == nil || slices.Contains(d.Missing, c.Config.Node) || slices.Contains(d.Missing, "*") {
-			// A disk that is Defined only is not listed.
+			// A disk that is only Defined is not listed.
 			continue
 		}
 		group, state := "None", ""
@@ -320,7 +321,8 @@ func (c *call) heldElsewhere(g *Group) bool {
 	return true
 }
 
-// switchOn varies on, and notes it when another node has it on: -O does not ask whether that node lives.
+// switchOn varies a volume group on, and records an overlap if another node has it on. -O does not check whether that
+// node is alive.
 func (c *call) switchOn(name string, g *Group, how string) {
 	mk(&g.On)
 	was := c.Run.On[name]
@@ -423,7 +425,7 @@ func importvg(c *call) int {
 	return 0
 }
 
-// learn takes what the disks say into the node's ODM.
+// learn copies the description on the disks into the node's ODM.
 func (c *call) learn(name string, g *Group) int {
 	k := c.ODM.Groups[name]
 	if k == nil || k.ID != g.ID {
@@ -436,7 +438,7 @@ func (c *call) learn(name string, g *Group) int {
 	for _, n := range k.Volumes {
 		if v := g.Volumes[n]; v.Point != "" && c.ODM.FileSystems[v.Point] == nil {
 			s := &Stanza{Dev: "/dev/" + n, Mount: "false", Vfs: "jfs2"}
-			if logs := c.logs(n, v); len(logs) > 0 { // as the logical volume's control block has it
+			if logs := c.logs(n, v); len(logs) > 0 { // as in the logical volume's control block
 				s.Log = logs[0]
 			}
 			c.ODM.FileSystems[v.Point] = s
@@ -613,7 +615,7 @@ func lspath(c *call) int {
 	return 0
 }
 
-// lvlstmajor lists the numbers that are free for volume groups.
+// lvlstmajor lists the major numbers that are free for volume groups.
 func lvlstmajor(c *call) int {
 	first := 34
 	for _, k := range c.ODM.Groups {

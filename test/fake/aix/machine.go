@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 )
 
-// The machine itself: its devices, and its shutdown.
+// Register the commands for the machine itself: its devices and its shutdown.
 
 func init() {
 	commands["cfgmgr"] = command{play: cfgmgr, flags: "vl:", usage: "cfgmgr [-l Name] [-v]", from: []Belief{
@@ -33,12 +33,12 @@ func drmgr(c *call) int {
 	return 0
 }
 
-// DiskFile is where the content of a shared disk is kept.
+// DiskFile returns the file that holds the content of a shared disk.
 func (c Config) DiskFile(pvid string) string { return filepath.Join(c.Shared, "disk."+pvid) }
 
-// cfgmgr makes the devices of the disks that have a size. The raw one leads to the shared content. The block device is the worst
-// that a cache can be: it never shows what another node wrote, and seeking to its end gives 0. A disk whose first block has been
-// overwritten has lost its PVID.
+// cfgmgr creates the devices of the disks that have a size. The raw device leads to the shared content. The block
+// device acts as a worst-case cache: it never shows another node's writes, and seeking to its end gives 0. A disk whose
+// first block has been overwritten has lost its PVID.
 func cfgmgr(c *call) int {
 	for _, h := range keys(c.ODM.Disks) {
 		pvid := c.ODM.Disks[h]
@@ -48,7 +48,7 @@ func cfgmgr(c *call) int {
 		}
 		kept, err := hasPVID(c.Config.DiskFile(pvid), pvid, d.Megabytes<<20)
 		raw := filepath.Join(c.Config.Devices, "r"+h)
-		_ = os.Remove(raw) // of an earlier run
+		_ = os.Remove(raw) // left over from an earlier run
 		err = errors.Join(err, os.Symlink(c.Config.DiskFile(pvid), raw), os.WriteFile(filepath.Join(c.Config.Devices, h), nil, 0o600))
 		if err != nil {
 			return c.fail(1, "cfgmgr: %v", err)
@@ -60,7 +60,7 @@ func cfgmgr(c *call) int {
 	return 0
 }
 
-// hasPVID makes the disk if it is new, and reports whether its first block holds the PVID.
+// hasPVID creates the disk if it is new, and reports whether its first block holds the PVID.
 func hasPVID(file, pvid string, size int64) (bool, error) {
 	id, err := hex.DecodeString(pvid)
 	if err != nil {
@@ -80,7 +80,7 @@ func hasPVID(file, pvid string, size int64) (bool, error) {
 	return string(found) == string(record), err
 }
 
-// Halted is the last line of a shutdown that went through. The test then ends the node, with all that still runs on it.
+// Halted is the last line of a completed shutdown. The test then stops the node, with everything that still runs on it.
 const Halted = "....Halt completed...."
 
 func shutdown(c *call) int {

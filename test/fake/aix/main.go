@@ -13,29 +13,29 @@ import (
 	"time"
 )
 
-// A call is one call of one command.
+// A call is one invocation of a command.
 type call struct {
 	*World
 	name     string
-	args     []string        // all
-	f        map[byte]string // the options; "yes" where they take no value
-	rest     []string        // what stands behind them
+	args     []string        // all arguments
+	f        map[byte]string // the options; "yes" for those without a value
+	rest     []string        // the arguments after the options
 	usage    string
 	out, err io.Writer
-	again    bool // the command waits for a lock: it is to be tried again
+	again    bool // the command is waiting for a lock, and must be retried
 	warned   bool
-	after    []func() // done when the state is saved and unlocked
+	after    []func() // run after the state is saved and unlocked
 }
 
 func (c *call) say(format string, args ...any) { fmt.Fprintf(c.out, format+"\n", args...) }
 
-// fail writes a message to standard error and gives the exit status.
+// fail writes a message to standard error and returns the exit status.
 func (c *call) fail(status int, format string, args ...any) int {
 	fmt.Fprintf(c.err, format+"\n", args...)
 	return status
 }
 
-// run reads the options and plays the command.
+// run parses the options and runs the command.
 func (c *call) run(what command) int {
 	c.usage = what.usage
 	if what.flags != "*" && !c.options(what.flags) {
@@ -47,11 +47,11 @@ func (c *call) run(what command) int {
 	return what.play(c)
 }
 
-// misused is the answer to a call that the command does not understand.
+// misused handles a call that the command does not understand.
 func (c *call) misused() int { return c.fail(max(commands[c.name].status, 1), "Usage: %s", c.usage) }
 
-// options reads them as getopt does: the letters that the command knows, those that take a value with a colon behind them. One that it does
-// not know, or a value that is missing, is told.
+// options parses the options as getopt does. known lists the valid letters, with a colon after those that take a value.
+// An unknown option or a missing value is reported.
 func (c *call) options(known string) bool {
 	c.f, c.rest = map[byte]string{}, c.args
 	for len(c.rest) > 0 && strings.HasPrefix(c.rest[0], "-") && len(c.rest[0]) > 1 {
@@ -84,8 +84,8 @@ func (c *call) options(known string) bool {
 	return true
 }
 
-// translated reports whether messages come from the catalogue of a language. In the C locale programs that read their messages by dspmsg's
-// way print those that are built in: without numbers, and in other words.
+// translated reports whether messages come from a language's catalogue. In the C locale, programs that get their
+// messages as dspmsg does print the built-in ones, which have no numbers and different wording.
 func translated() bool {
 	for _, name := range []string{"LC_ALL", "LC_MESSAGES", "LANG"} {
 		if v := os.Getenv(name); v != "" {
@@ -95,7 +95,7 @@ func translated() bool {
 	return false
 }
 
-// complain is fail for the commands that have their messages in both forms: mount's family.
+// complain is like fail, for mount and its relatives, whose messages have both forms.
 func (c *call) complain(status int, catalogue, builtin string) int {
 	if translated() {
 		return c.fail(status, "%s: %s", c.name, catalogue)
@@ -103,7 +103,7 @@ func (c *call) complain(status int, catalogue, builtin string) int {
 	return c.fail(status, "%s: %s", c.name, builtin)
 }
 
-// Names lists the commands that it plays.
+// Names lists the emulated commands.
 func Names() []string {
 	var out []string
 	for n := range commands {
@@ -113,7 +113,7 @@ func Names() []string {
 	return out
 }
 
-// Called reports whether the program was called as one of the commands.
+// Called reports whether the program was invoked as one of the commands.
 func Called(argv0 string) bool {
 	if _, ok := commands[filepath.Base(argv0)]; !ok {
 		return false
@@ -122,7 +122,7 @@ func Called(argv0 string) bool {
 	return err == nil
 }
 
-// directory is where the command lies; a shell that found it by PATH names it without.
+// directory returns the command's directory. A shell that found the command through PATH passes its name without one.
 func directory(argv0 string) string {
 	if !strings.Contains(argv0, "/") {
 		if path, err := exec.LookPath(argv0); err == nil {
@@ -132,7 +132,7 @@ func directory(argv0 string) string {
 	return filepath.Dir(argv0)
 }
 
-// Main plays the command by whose name the program was called, and returns its exit status.
+// Main runs the command under whose name the program was invoked, and returns its exit status.
 func Main(argv []string) int {
 	name := filepath.Base(argv[0])
 	var cfg Config
@@ -188,7 +188,8 @@ func play(cfg Config, name string, args []string) int {
 	}
 }
 
-// strike finds the first fault that fits, and counts it. The state is written only then: most commands have none.
+// strike finds the first matching fault, and counts it. The state is written only then, because most commands have
+// none.
 func strike(cfg Config, name string, args []string) (*Fault, error) {
 	w, err := Open(cfg)
 	if err != nil {
@@ -209,7 +210,7 @@ func strike(cfg Config, name string, args []string) (*Fault, error) {
 	return nil, nil
 }
 
-// suffer applies the first fault that fits. One that is late is to be applied when the command has done its work.
+// suffer applies the first matching fault. A late fault is returned, to be applied after the command has done its work.
 func suffer(cfg Config, name string, args []string) (status int, done bool, late *Fault) {
 	hit, err := strike(cfg, name, args)
 	if err != nil {
@@ -223,10 +224,10 @@ func suffer(cfg Config, name string, args []string) (status int, done bool, late
 	case "slow":
 		time.Sleep(time.Duration(hit.Millis) * time.Millisecond)
 		return 0, false, nil
-	case "hang": // the wrapper waits for a helper that has its output too
+	case "hang": // the wrapper waits for a helper that shares its output
 		hangChild()
-		time.Sleep(time.Hour) // without cgo, Go takes an empty select for a deadlock and ends the process
-	case "hangchild": // the wrapper ends, its helper does not, and keeps the pipe
+		time.Sleep(time.Hour) // without cgo, Go treats an empty select as a deadlock and exits
+	case "hangchild": // the wrapper exits, but its helper stays and keeps the pipe open
 		hangChild()
 		return 0, false, nil
 	case "fail":
@@ -252,7 +253,7 @@ func suffer(cfg Config, name string, args []string) (status int, done bool, late
 	return 126, true, nil
 }
 
-// Install makes a directory of commands: symbolic links to the program, and the configuration.
+// Install creates a directory of commands: symbolic links to the program, and the configuration.
 func Install(dir, program string, cfg Config) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// journal notes what changed, for those who look afterwards. It lies with what the nodes share.
+// journal records a change for later inspection, in the directory that the nodes share.
 func (c *call) journal(what, name string) {
 	f, err := os.OpenFile(filepath.Join(c.Config.Shared, "journal"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
@@ -73,7 +73,7 @@ func rmitab(c *call) int {
 	return 0
 }
 
-// odmadd takes errnotify stanzas only: that is what the installation adds.
+// odmadd accepts only errnotify stanzas, which are all that the installation adds.
 func odmadd(c *call) int {
 	if len(c.args) != 1 {
 		return c.fail(1, "Usage: odmadd [file...]")
@@ -87,7 +87,7 @@ func odmadd(c *call) int {
 	switch {
 	case name == "" || len(name) > 16:
 		return c.fail(1, "0518-509 odmadd: The value of en_name is not 1 to 16 characters long.")
-	case len(name) > most: // what does not fit is not kept
+	case len(name) > most: // a name that is too long is not kept
 		stanza = strings.ReplaceAll(stanza, `"`+name+`"`, `"`+name[:most]+`"`)
 	}
 	c.ODM.Notify = append(c.ODM.Notify, stanza)

@@ -37,7 +37,8 @@ func ifconfig(c *call) int {
 	return c.configure(all[at], c.args[1:])
 }
 
-// configure reads: [inet|inet6] alias|firstalias ADDR netmask M | inet6 ADDR/P alias | [inet6] delete ADDR | inet6 ADDR delete.
+// configure parses: [inet|inet6] alias|firstalias ADDR netmask M | inet6 ADDR/P alias | [inet6] delete ADDR | inet6
+// ADDR delete.
 func (c *call) configure(i *Interface, args []string) int {
 	if args[0] == "inet" || args[0] == "inet6" {
 		args = args[1:]
@@ -47,7 +48,7 @@ func (c *call) configure(i *Interface, args []string) int {
 		switch args[n] {
 		case "alias", "firstalias", "delete":
 			what = args[n]
-		case "up": // it is
+		case "up": // it is already up
 		case "netmask":
 			if n++; n < len(args) {
 				mask = args[n]
@@ -57,7 +58,7 @@ func (c *call) configure(i *Interface, args []string) int {
 		}
 	}
 	switch what {
-	case "alias", "firstalias": // on a real interface both put it last: the kernel below has no other order
+	case "alias", "firstalias": // on a real interface both put it last, the only order that the host kernel has
 		cidr, err := cidrOf(addr, mask)
 		if err != nil {
 			return c.fail(1, "ifconfig: 0821-163 Cannot process the address %s: %v", addr, err)
@@ -228,7 +229,7 @@ func entstat(c *call) int {
 func arp(c *call) int { return c.neighbours(false) }
 func ndp(c *call) int { return c.neighbours(true) }
 
-// neighbours lists or forgets those of one of the two families.
+// neighbours lists or deletes the neighbours of one address family.
 func (c *call) neighbours(six bool) int {
 	switch {
 	case c.f['d'] != "" && len(c.rest) == 1:

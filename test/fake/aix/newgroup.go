@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// taken finds the disks that are named and says why they cannot be had.
+// taken finds the named disks, and reports why any of them cannot be used.
 func (c *call) taken(names []string) ([]*Disk, int) {
 	var out []*Disk
 	for _, h := range names {

@@ -18,7 +18,7 @@ type task struct {
 	env            string
 }
 
-// tasks lists what runs on the node: LVM commands are shell scripts, and show as such.
+// tasks lists the node's processes. LVM commands are shell scripts, and appear as such.
 func (c *call) tasks() []task {
 	out := []task{{pid: 1, stat: "A", etime: "12-03:22:24", comm: "init", args: "/etc/init"}}
 	if c.Config.Real {
@@ -37,7 +37,7 @@ func (c *call) tasks() []task {
 	return out
 }
 
-// processes reads the machine's own.
+// processes reads the machine's real processes.
 func processes() []task {
 	var out []task
 	dirs, _ := filepath.Glob(proc("[0-9]*"))
@@ -90,7 +90,7 @@ func upTime(proc string) int {
 	return atoi(whole)
 }
 
-// elapsed writes seconds as [[days-]hours:]minutes:seconds.
+// elapsed formats seconds as [[days-]hours:]minutes:seconds.
 func elapsed(seconds int) string {
 	seconds = max(seconds, 0)
 	days, hours, minutes, s := seconds/86400, seconds/3600%24, seconds/60%60, seconds%60
@@ -103,7 +103,7 @@ func elapsed(seconds int) string {
 	return fmt.Sprintf("%02d:%02d", minutes, s)
 }
 
-// columns are those of -o that are played: heading, width (negative: to the left), value.
+// columns lists the emulated columns of -o: heading, width (negative for left-aligned), and value.
 var columns = map[string]struct {
 	heading string
 	width   int
@@ -117,7 +117,7 @@ var columns = map[string]struct {
 
 const psUsage = "Usage: ps [-AMNZaedfklm] [-o specifier[=header],...] [-p proclist] [-t termlist] ..."
 
-// ps plays -e, -A, -p and -o, and the BSD form that shows the environment (axeww, eww PID).
+// ps emulates -e, -A, -p and -o, and the BSD form that shows the environment (axeww, eww PID).
 func ps(c *call) int {
 	if len(c.args) > 0 && !strings.HasPrefix(c.args[0], "-") {
 		return c.withEnvironment()
@@ -144,12 +144,13 @@ func ps(c *call) int {
 		}
 	}
 	if len(specs) == 0 || !all && only == nil {
-		return c.fail(1, "%s", psUsage) // the other forms are not played
+		return c.fail(1, "%s", psUsage) // the other forms are not emulated
 	}
 	return c.listTasks(specs, only)
 }
 
-// split takes the specifiers of one -o. All behind an equals sign is the heading, unless the other answer is to be given.
+// split parses the specifiers of one -o. Everything after an equals sign is the heading, unless the alternative answer
+// is configured.
 func (c *call) split(text string) []string {
 	var out []string
 	for text != "" {
@@ -180,7 +181,7 @@ func (c *call) listTasks(specs []string, only map[int]bool) int {
 		c.say("%s", strings.TrimRight(heading, " "))
 	}
 	tasks := c.tasks()
-	if only != nil && !c.Config.Real { // those of the machine can be asked for, too
+	if only != nil && !c.Config.Real { // the machine's real processes can be queried too
 		for pid := range only {
 			if t, ok := processAt(proc(strconv.Itoa(pid))); ok && pid != 1 {
 				tasks = append(tasks, t)
@@ -206,7 +207,7 @@ func (c *call) listTasks(specs []string, only map[int]bool) int {
 	return status
 }
 
-// withEnvironment is ps eww: behind the arguments stands the environment.
+// withEnvironment emulates ps eww, which prints the environment after the arguments.
 func (c *call) withEnvironment() int {
 	if !strings.Contains(c.args[0], "e") || strings.Trim(c.args[0], "axew") != "" {
 		return c.fail(1, "%s", psUsage)

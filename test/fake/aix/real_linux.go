@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// The interfaces of this network namespace, under AIX's names: the first is en0.
+// realInterfaces returns the interfaces of this network namespace under AIX's names, starting with en0.
 func realInterfaces() ([]*Interface, error) {
 	all, err := net.Interfaces()
 	if err != nil {
@@ -86,7 +86,7 @@ func realDelete(name, cidr string) error {
 	return changeAddress(i.Index, cidr, syscall.RTM_DELADDR)
 }
 
-// changeAddress asks the kernel by netlink.
+// changeAddress changes an address through netlink.
 func changeAddress(index int, cidr string, what uint16) error {
 	p, err := netip.ParsePrefix(cidr)
 	if err != nil {
@@ -111,7 +111,7 @@ func changeAddress(index int, cidr string, what uint16) error {
 	return request(what, flags, body.Bytes())
 }
 
-// request sends the kernel one message and takes the answer.
+// request sends one message to the kernel and reads the reply.
 func request(what, flags uint16, body []byte) error {
 	flags |= syscall.NLM_F_REQUEST | syscall.NLM_F_ACK
 	var msg bytes.Buffer
@@ -146,7 +146,7 @@ func gratuitous(i *net.Interface, cidr string) error {
 	proto = proto<<8 | proto>>8
 	fd, err := syscall.Socket(syscall.AF_PACKET, syscall.SOCK_RAW|syscall.SOCK_CLOEXEC, int(proto))
 	if err != nil {
-		return nil // no right to: the neighbours find out by themselves
+		return nil // not permitted; the neighbours find out by themselves
 	}
 	defer syscall.Close(fd)
 	all := bytes.Repeat([]byte{0xff}, 6)
@@ -168,7 +168,7 @@ func gratuitous(i *net.Interface, cidr string) error {
 	return nil
 }
 
-// realNeighbours reads the neighbours of one family: address -> MAC, "" while it is asked for.
+// realNeighbours reads the neighbours of one family, as address -> MAC. The MAC is "" while it is being resolved.
 func realNeighbours(six bool) (map[string]string, error) {
 	if six {
 		return sixNeighbours()
@@ -193,10 +193,10 @@ func realNeighbours(six bool) (map[string]string, error) {
 	return out, s.Err()
 }
 
-// socketStates are AIX's names of Linux's states in which two ends are connected.
+// socketStates maps Linux's states of connected sockets to AIX's names.
 var socketStates = map[string]string{"01": "ESTABLISHED", "04": "FIN_WAIT_1", "05": "FIN_WAIT_2", "06": "TIME_WAIT", "08": "CLOSE_WAIT", "09": "LAST_ACK"}
 
-// realSockets are the lines of netstat -an for the TCP connections of this network namespace.
+// realSockets returns the lines of netstat -an for the TCP connections of this network namespace.
 func realSockets() (out []string, err error) {
 	for _, name := range []string{"tcp", "tcp6"} {
 		text, err := os.ReadFile(proc("net", name))
@@ -217,7 +217,7 @@ func realSockets() (out []string, err error) {
 	return out, nil
 }
 
-// socketEnd turns Linux's form of an address, words of 32 bits in the machine's order, and a port into AIX's.
+// socketEnd converts an address and port from Linux's format (32-bit words in host byte order) to AIX's.
 func socketEnd(text string) string {
 	address, port, _ := strings.Cut(text, ":")
 	b, err := hex.DecodeString(address)
@@ -235,7 +235,7 @@ func socketEnd(text string) string {
 	return fmt.Sprintf("%s.%d", a.Unmap(), p)
 }
 
-// sixNeighbours asks the kernel, which has no file for those of IPv6.
+// sixNeighbours queries the kernel, because there is no file for IPv6 neighbours.
 func sixNeighbours() (map[string]string, error) {
 	const (
 		sizeOfHeader   = 12 // struct ndmsg; its state is in bytes 8 and 9
@@ -295,7 +295,7 @@ func realForget(addr string) error {
 			_ = binary.Write(&body, binary.NativeEndian, []uint32{uint32(i.Index), 0})
 			_ = binary.Write(&body, binary.NativeEndian, []uint16{20, 1})
 			body.Write(a.AsSlice())
-			_ = request(syscall.RTM_DELNEIGH, 0, body.Bytes()) // it may be known on one of them, or on none
+			_ = request(syscall.RTM_DELNEIGH, 0, body.Bytes()) // it may be known on one interface, or on none
 		}
 		return nil
 	}
@@ -325,7 +325,7 @@ func realUnmount(point string) (busy bool, err error) {
 	return errors.Is(err, syscall.EBUSY), err
 }
 
-// realUsers lists the processes that work in the mount or have a file of it open.
+// realUsers lists the processes that have their working directory or an open file in the mount.
 func realUsers(point string) []int {
 	var out []int
 	dirs, _ := filepath.Glob(proc("[0-9]*"))
@@ -355,7 +355,7 @@ func alive(pid int) bool {
 	return !strings.HasPrefix(rest, "Z") && !strings.HasPrefix(rest, "X")
 }
 
-// spawn starts a subsystem in a session of its own, and reaps it.
+// spawn starts a subsystem in its own session, and reaps it.
 func spawn(path string, args []string, stdout, stderr string) (int, error) {
 	cmd := exec.Command(path, args...)
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"}
@@ -377,7 +377,7 @@ func spawn(path string, args []string, stdout, stderr string) (int, error) {
 	return cmd.Process.Pid, nil
 }
 
-// outputFile opens what a subsystem writes to; nil, which is /dev/null, if that cannot be.
+// outputFile opens a subsystem's output file. On failure it returns nil, which means /dev/null.
 func outputFile(name string) *os.File {
 	if name == "" || name == "/dev/console" {
 		return nil
@@ -389,7 +389,7 @@ func outputFile(name string) *os.File {
 	return f
 }
 
-// hangChild leaves a helper behind that has this command's output open, outside its process group.
+// hangChild leaves behind a helper, outside the process group, that keeps this command's output open.
 func hangChild() {
 	cmd := exec.Command("/bin/sleep", "600")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// subsystemNamed gives the name of a subsystem that may be called by its synonym.
+// subsystemNamed resolves a subsystem's name or synonym to its name.
 func (c *call) subsystemNamed(name string) string {
 	if c.ODM.Subsystems[name] == nil {
 		for _, n := range keys(c.ODM.Subsystems) {
@@ -132,7 +132,7 @@ func mkssys(c *call) int {
 	case c.name == "mkssys" && f['p'] == "":
 		return c.fail(1, "0513-070 The command path of the %s Subsystem is not given.", n)
 	case f['S'] != "" && (f['n'] == "" || f['f'] == ""):
-		return c.fail(1, "0513-074 Specify the signals of the %s Subsystem for a normal and for a forced stop.", n) // the words are the emulator's own
+		return c.fail(1, "0513-074 Specify the signals of the %s Subsystem for a normal and for a forced stop.", n) // the wording is the emulator's own
 	case len(f['a']) > 1200:
 		return c.fail(1, "0513-068 The arguments of the %s Subsystem are longer than 1200 characters.", n)
 	}
@@ -198,8 +198,9 @@ func rmnotify(c *call) int {
 	return 0
 }
 
-// Master is the master of the subsystems of the node whose commands are in dir: it starts what startsrc asked for, sees what
-// ended, and respawns what is to be. It ends when the directory of commands goes away, or with its machine.
+// Master runs the subsystem master of the node whose commands are in dir. It starts the subsystems that startsrc
+// requests, notices those that exit, and respawns them if configured. It exits when the command directory is removed,
+// or with its machine.
 func Master(dir string) int {
 	var cfg Config
 	if err := load(filepath.Join(dir, ConfigName), &cfg); err != nil {
@@ -210,7 +211,7 @@ func Master(dir string) int {
 		cfg.Node, _ = os.Hostname()
 	}
 	cfg.adopt()
-	runtime.LockOSThread() // its children end with it, and that is: with the thread that started them
+	runtime.LockOSThread() // its children must die with it, and they follow the thread that started them
 	for {
 		if _, err := os.Stat(filepath.Join(dir, ConfigName)); err != nil {
 			return 0
@@ -264,7 +265,7 @@ func (w *World) spawn(n string, s *Subsystem) {
 		argv = append([]string{"/usr/bin/nice", "-n", nice}, argv...)
 	}
 	pid, err := spawn(argv[0], argv[1:], s.Stdout, s.Stderr)
-	if err == nil && nice != "" { // Linux may share the processor among sessions first
+	if err == nil && nice != "" { // Linux may divide the CPU among sessions first
 		_ = os.WriteFile(proc(strconv.Itoa(pid), "autogroup"), []byte(nice), 0)
 	}
 	if err != nil {

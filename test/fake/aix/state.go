@@ -13,24 +13,25 @@ import (
 	"time"
 )
 
-// A Config says where one node's emulator keeps its state. It lies beside the commands, as ConfigName.
+// A Config says where one node's emulator keeps its state. It is stored next to the commands, as ConfigName.
 type Config struct {
-	Node   string `json:"node"`   // empty: the host name
-	Shared string `json:"shared"` // directory of what the nodes share
-	ODM    string `json:"odm"`    // directory of what outlives a boot of the node
-	Run    string `json:"run"`    // directory of what does not
-	// Real makes addresses and mounts real ones of this machine's namespaces (a bind mount stands for the file system). Without
-	// it they are kept in the state only.
+	Node   string `json:"node"`   // the host name if empty
+	Shared string `json:"shared"` // directory for the state that the nodes share
+	ODM    string `json:"odm"`    // directory for the state that survives a reboot
+	Run    string `json:"run"`    // directory for the state that does not
+	// Real creates real addresses and mounts in this machine's namespaces (a bind mount stands for the file system).
+	// Without it they exist only in the state.
 	Real bool `json:"real"`
-	// BootFile holds this boot's id; empty: one is made.
+	// BootFile holds this boot's id. If it is empty, an id is generated.
 	BootFile string `json:"boot_file"`
-	// Proc is where the machine's /proc is, if it is not there: daemons that are to believe in AIX do not see it.
+	// Proc is the location of the machine's /proc if it has been moved, which hides it from daemons that should believe
+	// they run on AIX.
 	Proc string `json:"proc,omitempty"`
-	// Devices is the node's own /dev, in which cfgmgr makes the devices of disks.
+	// Devices is the node's own /dev, in which cfgmgr creates the disk devices.
 	Devices string `json:"devices,omitempty"`
-	// Level is that of AIX: "7.1", "7.2" or "7.3", which is the default. Layouts differ.
+	// Level is the AIX level: "7.1", "7.2" or "7.3" (the default). Output layouts differ between levels.
 	Level string `json:"level,omitempty"`
-	// Answers are those that are to be given to Questions, where it is not to be the first.
+	// Answers overrides the default answers to Questions.
 	Answers map[string]string `json:"answers,omitempty"`
 }
 
@@ -45,7 +46,7 @@ func (c Config) adopt() {
 
 func proc(path ...string) string { return filepath.Join(append([]string{procDir}, path...)...) }
 
-// before reports a level older than the one named.
+// before reports whether the configured level is older than the given one.
 func (c Config) before(level string) bool { return c.Level != "" && c.Level < level }
 
 // Reconfigure changes the configuration of the commands in a directory.
@@ -59,16 +60,17 @@ func Reconfigure(dir string, f func(c *Config)) error {
 	return save(path, c)
 }
 
-// ConfigName is the name of the configuration beside the commands.
+// ConfigName is the name of the configuration file next to the commands.
 const ConfigName = "aixemu.json"
 
-// Shared is what all nodes see.
+// Shared is the state that all nodes see.
 type Shared struct {
 	Disks  map[string]*Disk  `json:"disks"` // by PVID
 	Groups map[string]*Group `json:"groups"`
-	// Foreign are addresses that somebody outside the cluster answers for (without Real).
+	// Foreign lists the addresses that a host outside the cluster answers for (without Real).
 	Foreign []string `json:"foreign,omitempty"`
-	// Faults seen by the storage itself: a volume group varied on twice, a file system mounted twice.
+	// Overlaps lists the faults that the storage itself has seen: a volume group varied on twice, or a file system
+	// mounted twice.
 	Overlaps []string `json:"overlaps,omitempty"`
 }
 
@@ -76,23 +78,24 @@ type Shared struct {
 type Disk struct {
 	Group   string   `json:"group,omitempty"` // VGID
 	Missing []string `json:"missing,omitempty"`
-	Reserve string   `json:"reserve,omitempty"` // the node whose SCSI-2 reserve is on it
+	Reserve string   `json:"reserve,omitempty"` // the node that holds its SCSI-2 reserve
 	Policy  string   `json:"policy"`            // no_reserve, single_path, ...
-	// Megabytes is its size; 0: that of partsOfDisk. Only a disk with a size has content, and devices (cfgmgr).
+	// Megabytes is the disk's size. If it is 0, partsOfDisk applies. Only a disk with a size has content and devices
+	// (cfgmgr).
 	Megabytes int64 `json:"megabytes,omitempty"`
 }
 
 // A Group is a volume group as its disks describe it.
 type Group struct {
-	Name       string             `json:"name"` // under which it was made; other nodes may know it by another
+	Name       string             `json:"name"` // its original name; other nodes may know it by another
 	ID         string             `json:"id"`
 	Timestamp  string             `json:"timestamp"`
 	Quorum     bool               `json:"quorum"`
 	Concurrent bool               `json:"concurrent,omitempty"` // enhanced concurrent capable
 	Volumes    map[string]*Volume `json:"volumes,omitempty"`
-	// On says who has it varied on: node -> boot.
+	// On lists the nodes that have it varied on: node -> boot.
 	On map[string]string `json:"on,omitempty"`
-	// Holder is the node that the disks name: varyonvg writes it, varyoffvg clears it, and a crash leaves it.
+	// Holder is the node recorded on the disks. varyonvg sets it, varyoffvg clears it, and a crash leaves it set.
 	Holder string `json:"holder,omitempty"`
 }
 
@@ -101,18 +104,18 @@ type Volume struct {
 	Type      string `json:"type"`            // jfs2, jfs2log
 	Point     string `json:"point,omitempty"` // its mount point, as its label says
 	Guard     bool   `json:"guard,omitempty"` // mount guard is switched on
-	Held      string `json:"held,omitempty"`  // the node that has it mounted, as the guard knows
+	Held      string `json:"held,omitempty"`  // the node that has it mounted, according to the guard
 	Dirty     bool   `json:"dirty,omitempty"`
-	Unclean   bool   `json:"unclean,omitempty"` // the log does not suffice: it is to be checked before it can be mounted
-	Broken    bool   `json:"broken,omitempty"`  // beyond what fsck -p repairs
-	Inline    bool   `json:"inline,omitempty"`  // its log is inside
+	Unclean   bool   `json:"unclean,omitempty"` // log replay is not enough; it must be checked before mounting
+	Broken    bool   `json:"broken,omitempty"`  // fsck -p cannot repair it
+	Inline    bool   `json:"inline,omitempty"`  // its log is inline
 	MountedBy string `json:"mounted_by,omitempty"`
 	MountBoot string `json:"mount_boot,omitempty"`
-	OpenRaw   bool   `json:"open_raw,omitempty"` // somebody has the raw device open
-	Blocks    int64  `json:"blocks,omitempty"`   // of 512 bytes; 0: defaultBlocks
+	OpenRaw   bool   `json:"open_raw,omitempty"` // a process has the raw device open
+	Blocks    int64  `json:"blocks,omitempty"`   // of 512 bytes; defaultBlocks if 0
 }
 
-// An ODM is what a node keeps over its boots.
+// An ODM is the state that a node keeps across reboots.
 type ODM struct {
 	Disks       map[string]string      `json:"disks"` // hdisk -> PVID
 	Groups      map[string]*Known      `json:"groups"`
@@ -124,7 +127,7 @@ type ODM struct {
 	Locks       map[string]*Lock       `json:"locks,omitempty"` // volume group -> lock in the ODM
 	Errors      []ErrorEntry           `json:"errors,omitempty"`
 	Attributes  map[string]interface{} `json:"attributes,omitempty"`
-	// MigrationScript is the one that drmgr has.
+	// MigrationScript is the script registered with drmgr.
 	MigrationScript string `json:"migration_script,omitempty"`
 }
 
@@ -137,13 +140,13 @@ type Known struct {
 	Volumes   []string `json:"volumes,omitempty"`
 }
 
-// A Lock is the ODM lock of a volume group; Owner is 0 when its owner died.
+// A Lock is the ODM lock of a volume group. Owner is 0 if its owner has died.
 type Lock struct {
 	Owner   int    `json:"owner"`
 	Command string `json:"command"`
 }
 
-// A Stanza is one of /etc/filesystems.
+// A Stanza is an entry in /etc/filesystems.
 type Stanza struct {
 	Dev     string `json:"dev"`
 	Log     string `json:"log,omitempty"`
@@ -152,7 +155,7 @@ type Stanza struct {
 	Vfs     string `json:"vfs"`
 }
 
-// A Subsystem is what SRC knows.
+// A Subsystem is a subsystem's definition in SRC.
 type Subsystem struct {
 	Group   string `json:"group,omitempty"`
 	Synonym string `json:"synonym,omitempty"`
@@ -167,7 +170,7 @@ type Subsystem struct {
 	Notify  string `json:"notify,omitempty"`
 }
 
-// An ErrorEntry is one of the error log.
+// An ErrorEntry is an entry in the error log.
 type ErrorEntry struct {
 	ID    string    `json:"id"`
 	Label string    `json:"label"`
@@ -178,7 +181,7 @@ type ErrorEntry struct {
 	At    time.Time `json:"at"`
 }
 
-// Volatile is what a node loses when it goes down.
+// Volatile is the state that a node loses when it goes down.
 type Volatile struct {
 	Boot       string             `json:"boot"`
 	On         map[string]string  `json:"on,omitempty"` // volume group -> active, passive, concurrent
@@ -193,7 +196,7 @@ type Volatile struct {
 	Counter    int                `json:"counter,omitempty"`
 }
 
-// A Process is what SRC started.
+// A Process is a process that SRC has started.
 type Process struct {
 	PID    int    `json:"pid"`
 	Status string `json:"status"` // active, stopping
@@ -221,15 +224,15 @@ type Interface struct {
 // A Fault makes a command fail.
 type Fault struct {
 	Command string `json:"command"`
-	Arg     string `json:"arg,omitempty"`  // a part of its arguments
-	Mode    string `json:"mode"`           // slow, hang, hangchild, fail, late (it fails after it has done its work), lie, garbage
-	Millis  int    `json:"millis"`         // of slow
-	Exit    int    `json:"exit,omitempty"` // of fail
+	Arg     string `json:"arg,omitempty"`  // a substring of its arguments
+	Mode    string `json:"mode"`           // slow, hang, hangchild, fail, late (fails after doing its work), lie, garbage
+	Millis  int    `json:"millis"`         // for mode slow
+	Exit    int    `json:"exit,omitempty"` // for mode fail
 	Text    string `json:"text,omitempty"`
-	Times   int    `json:"times,omitempty"` // 0: always
+	Times   int    `json:"times,omitempty"` // 0 means always
 }
 
-// A World is one node's view, open for change.
+// A World is one node's view of the state, opened for writing.
 type World struct {
 	Config Config
 	Shared *Shared
@@ -238,7 +241,7 @@ type World struct {
 	locks  []*os.File
 }
 
-// Open locks and reads the state. The locks are held until Close; they are taken in one order by everybody.
+// Open locks and reads the state. The locks are held until Close, and are always taken in the same order.
 func Open(c Config) (*World, error) {
 	w := &World{Config: c, Shared: &Shared{}, ODM: &ODM{}, Run: &Volatile{}}
 	for _, dir := range []string{c.Shared, c.ODM, c.Run} {
@@ -293,7 +296,7 @@ func mk[K comparable, V any](m *map[K]V) {
 	}
 }
 
-// Close writes the state and gives the locks back.
+// Close writes the state and releases the locks.
 func (w *World) Close() error {
 	err := errors.Join(save(filepath.Join(w.Config.Shared, "shared.json"), w.Shared),
 		save(filepath.Join(w.Config.ODM, "odm.json"), w.ODM), save(filepath.Join(w.Config.Run, "run.json"), w.Run))
@@ -303,7 +306,7 @@ func (w *World) Close() error {
 
 func (w *World) unlock() {
 	for _, f := range w.locks {
-		_ = f.Close() // the lock goes with it
+		_ = f.Close() // this releases the lock
 	}
 	w.locks = nil
 }
@@ -329,7 +332,7 @@ func load(path string, into any) error {
 	return json.Unmarshal(b, into)
 }
 
-// save writes what has changed: most commands only ask, and there are thousands of them in a test.
+// save writes a file only if it has changed, because a test runs thousands of commands and most only read.
 func save(path string, from any) error {
 	b, err := json.MarshalIndent(from, "", " ")
 	if err != nil {
@@ -345,7 +348,7 @@ func save(path string, from any) error {
 	return err
 }
 
-// lockFile waits for the lock of the file.
+// lockFile blocks until it has locked the file.
 func lockFile(f *os.File) error {
 	for {
 		err := flock(f)

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Who is on the node, and since when it runs.
+// Register the commands for the node's users and boot time.
 
 func init() {
 	commands["who"] = command{play: who, flags: "abdHilmpqrstTuAX", usage: "who [-a | -b -d -H -i -l -m -p -q -r -s -t -T -u -w -A -X] [File]", from: []Belief{
@@ -20,11 +20,12 @@ func init() {
 	commands["lsgroup"] = command{play: lsgroup, flags: "cfa:R:", usage: "lsgroup [-c | -f] [-a List] {ALL | Group...}", status: 2, from: []Belief{{"it fails for a group that is not there", ibmPage, Likely}}}
 	commands["mkgroup"] = command{play: mkgroup, flags: "aAR:", usage: "mkgroup [-a] [-A] [-R load_module] [Attribute=Value...] Group", status: 2, from: []Belief{{"it fails for a group that is there", ibmPage, Likely}}}
 	user := columns["uid"]
-	user.heading, user.value = "USER", func(t task) string { return fmt.Sprintf("%.8s", userName(t.uid)) } // without -X it is cut
+	user.heading, user.value = "USER", func(t task) string { return fmt.Sprintf("%.8s", userName(t.uid)) } // truncated without -X
 	columns["user"] = user
 }
 
-// who plays -b alone. Boots of an emulated node are often shorter than a minute, so each has a minute of its own, which follows from its id.
+// who emulates only -b. Boots of an emulated node often last less than a minute, so each gets its own minute, derived
+// from its id.
 func who(c *call) int {
 	if c.f['b'] == "" {
 		return c.misused()
@@ -33,7 +34,7 @@ func who(c *call) int {
 	return 0
 }
 
-// BootTime is what who says of the boot with this id.
+// BootTime returns the time that who prints for the boot with this id.
 func BootTime(boot string) string {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(boot))
@@ -41,10 +42,10 @@ func BootTime(boot string) string {
 	return at.Format("Jan 02 15:04")
 }
 
-// id plays -G, and -u for the caller.
+// id emulates -G, and -u for the caller.
 func id(c *call) int {
 	if c.f['u'] != "" && c.f['n'] == "" && len(c.rest) == 0 {
-		c.say("%s", cmp.Or(os.Getenv("AIXEMU_UID"), strconv.Itoa(os.Getuid()))) // a test may be anybody
+		c.say("%s", cmp.Or(os.Getenv("AIXEMU_UID"), strconv.Itoa(os.Getuid()))) // a test may act as any user
 		return 0
 	}
 	if c.f['G'] == "" || len(c.rest) > 1 {
@@ -69,7 +70,7 @@ func id(c *call) int {
 
 const groupAttribute = "group "
 
-// lsgroup and mkgroup know the groups that were made by mkgroup.
+// lsgroup and mkgroup know only the groups that mkgroup has created.
 func lsgroup(c *call) int {
 	for _, g := range c.rest {
 		if c.ODM.Attributes[groupAttribute+g] == nil {
@@ -86,7 +87,7 @@ func mkgroup(c *call) int {
 	}
 	name := groupAttribute + c.rest[len(c.rest)-1]
 	if c.ODM.Attributes[name] != nil {
-		return c.fail(17, "3004-692 Error making group: it exists.") // the words are the emulator's own
+		return c.fail(17, "3004-692 Error making group: it exists.") // the wording is the emulator's own
 	}
 	if c.ODM.Attributes == nil {
 		c.ODM.Attributes = map[string]any{}

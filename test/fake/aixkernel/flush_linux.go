@@ -14,8 +14,8 @@ import (
 
 const childEnv = "HOLDFAST_TEST_AIXKERNEL"
 
-// Run runs f in a process in which no directory can be flushed: the test's program is started again for this one test. A filter cannot be taken
-// away again, and children inherit it.
+// Run runs f in a process that cannot flush directories. It re-executes the test binary for this one test, because a
+// filter cannot be removed and children inherit it.
 func Run(t *testing.T, f func(t *testing.T)) {
 	t.Helper()
 	if os.Getenv(childEnv) == t.Name() {
@@ -65,11 +65,11 @@ type answer struct {
 	flags uint32
 }
 
-// refuse asks this process about each fsync, of all its threads and children, and answers.
+// refuse routes each fsync of this process, its threads and its children to this process for an answer.
 func refuse() error {
 	load := func(code uint16, k uint32) unix.SockFilter { return unix.SockFilter{Code: code, K: k} }
 	program := []unix.SockFilter{
-		load(unix.BPF_LD|unix.BPF_W|unix.BPF_ABS, 0), // the number of the call
+		load(unix.BPF_LD|unix.BPF_W|unix.BPF_ABS, 0), // the system call number
 		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.SYS_FSYNC, Jt: 0, Jf: 1},
 		load(unix.BPF_RET|unix.BPF_K, unix.SECCOMP_RET_USER_NOTIF),
 		load(unix.BPF_RET|unix.BPF_K, unix.SECCOMP_RET_ALLOW),
@@ -89,12 +89,12 @@ func refuse() error {
 	return nil
 }
 
-// serve answers for as long as the process lives.
+// serve answers for as long as the process runs.
 func serve(listener uintptr) {
 	for {
 		var n notification
 		if _, _, errno := unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&n))); errno != 0 {
-			if errno == unix.EINTR || errno == unix.ENOENT { // ENOENT: who called has gone
+			if errno == unix.EINTR || errno == unix.ENOENT { // ENOENT: the caller is gone
 				continue
 			}
 			panic("the filter cannot be served: " + errno.Error())

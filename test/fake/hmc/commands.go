@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// substituted is a command in backquotes, as the console's shell runs it inside another.
+// substituted matches a command substitution in backquotes, which the console's shell runs inside another command.
 var substituted = regexp.MustCompile("`([^`]*)`")
 
-// run runs one command line. Its output is that of both streams.
+// run runs one command line, and returns its combined output.
 func (c *Console) run(line string) (out string, status int) {
 	c.mu.Lock()
 	c.commands = append(c.commands, line)
@@ -54,8 +54,7 @@ func (c *Console) command(line string) (string, int) {
 	return c.change(o)
 }
 
-// options are the words behind a command: an option that begins with one dash takes the word after it, and so does
-// --filter.
+// options parses a command's arguments. A single-dash option takes the next word as its value, and so does --filter.
 func options(words []string) map[string]string {
 	o := map[string]string{}
 	for i := 0; i < len(words); i++ {
@@ -107,7 +106,7 @@ func notFound(name string) (string, int) {
 	return "HSCL8012 The partition named " + name + " was not found. Please check your entry and retry the command.\n", 1
 }
 
-// change switches a partition on or off. Only one that runs can be switched off.
+// change switches a partition on or off. Only a running partition can be switched off.
 func (c *Console) change(o map[string]string) (string, int) {
 	name := o["-n"]
 	state := c.State(name)

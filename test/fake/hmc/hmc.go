@@ -1,9 +1,9 @@
-// Package hmc is a stand-in for the Hardware Management Console of Power servers: an ssh server that answers the
-// commands by which fence agents ask for partitions and switch them. It is for tests that have no HMC.
+// Package hmc is a fake of the Hardware Management Console of Power servers, for tests that have no HMC. It is an ssh
+// server that answers the commands that fence agents use to query partitions and switch them.
 //
-// What it says is written after IBM's pages on lssyscfg and chsysstate and the help text of a partition's state in the
-// HMC's own panels. It was never compared with a real console. As there, a command that somebody types is echoed, lines
-// end with CR LF, the partitions' states are words with blanks, and a partition takes a moment to go down.
+// Its output follows IBM's pages on lssyscfg and chsysstate, and the help text for a partition's state in the HMC's own
+// panels. It has never been compared with a real console. As on a real one, typed commands are echoed, lines end with
+// CR LF, partition states contain spaces, and a partition takes a moment to go down.
 package hmc
 
 import (
@@ -29,8 +29,8 @@ const (
 	ShuttingDown     = "Shutting Down"
 	OpenFirmware     = "Open Firmware"
 	NotActivated     = "Not Activated"
-	Error            = "Error"         // it runs, and needs attention
-	NotAvailable     = "Not Available" // the console has lost the managed system; the partition may run
+	Error            = "Error"         // it is running, but needs attention
+	NotAvailable     = "Not Available" // the console has lost the managed system; the partition may be running
 	MigratingRunning = "Migrating - Running"
 )
 
@@ -38,31 +38,32 @@ const (
 const (
 	Operating    = "Operating"
 	PowerOff     = "Power Off"
-	NoConnection = "No Connection" // also of a server that has lost all power: its service processor is silent too
+	NoConnection = "No Connection" // also after a total power loss, which silences the service processor too
 )
 
 // A Console is the HMC of one managed system. Its fields may be set before Serve.
 type Console struct {
 	System         string // the managed system's name
-	User, Password string // of its one user, who may also come with the key of NewKey
-	// Switch, if not nil, is called with a partition's name when it is switched; an error is the console's.
+	User, Password string // of its only user, who may also use the key from NewKey
+	// Switch, if not nil, is called with a partition's name when it is switched. The console reports any error as its
+	// own.
 	Switch func(partition string, on bool) error
 	// Delay is how long a partition takes to go down.
 	Delay time.Duration
 
 	mu         sync.Mutex
 	partitions map[string]string
-	server     string // the managed system's state; empty: Operating
+	server     string // the managed system's state; Operating if empty
 	commands   []string
 	conns      map[net.Conn]bool
 	closed     bool
 	work       sync.WaitGroup
 	listener   net.Listener
 	host       ssh.Signer
-	key        []byte // of the user
+	key        []byte // the user's key
 }
 
-// Set gives a partition a state, and makes it if there is none.
+// Set sets a partition's state, creating the partition if necessary.
 func (c *Console) Set(partition, state string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,7 +73,7 @@ func (c *Console) Set(partition, state string) {
 	c.partitions[partition] = state
 }
 
-// SetServer gives the managed system a state. Unless that is Operating, its partitions are not available.
+// SetServer sets the managed system's state. Unless that is Operating, its partitions are not available.
 func (c *Console) SetServer(state string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -84,21 +85,21 @@ func (c *Console) SetServer(state string) {
 	}
 }
 
-// State is a partition's; empty: there is none.
+// State returns a partition's state, or "" if there is no such partition.
 func (c *Console) State(partition string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.partitions[partition]
 }
 
-// Commands are those that were typed, in order.
+// Commands returns the commands that were typed, in order.
 func (c *Console) Commands() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]string(nil), c.commands...)
 }
 
-// Listen begins to serve on an address, such as 127.0.0.1:0, with a new host key.
+// Listen starts serving on an address, such as 127.0.0.1:0, with a new host key.
 func (c *Console) Listen(address string) error {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -115,7 +116,7 @@ func (c *Console) Listen(address string) error {
 	return nil
 }
 
-// NewKey lets the user in with a new key, and writes it to a file for ssh. It is called before Listen.
+// NewKey authorises a new key for the user, and writes it to a file for ssh. Call it before Listen.
 func (c *Console) NewKey(path string) error {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -133,19 +134,19 @@ func (c *Console) NewKey(path string) error {
 	return os.WriteFile(path, pem.EncodeToMemory(block), 0o600)
 }
 
-// Port is where it listens.
+// Port returns the port that the console listens on.
 func (c *Console) Port() string {
 	_, port, _ := net.SplitHostPort(c.listener.Addr().String())
 	return port
 }
 
-// KnownHosts writes a file for ssh's UserKnownHostsFile, which has the console's key for the host as it is called.
+// KnownHosts writes a file for ssh's UserKnownHostsFile, with the console's key under the given host name.
 func (c *Console) KnownHosts(path, host string) error {
 	line := fmt.Sprintf("[%s]:%s %s", host, c.Port(), ssh.MarshalAuthorizedKey(c.host.PublicKey()))
 	return os.WriteFile(path, []byte(line), 0o600)
 }
 
-// Close ends all connections.
+// Close closes all connections.
 func (c *Console) Close() {
 	c.listener.Close()
 	c.mu.Lock()

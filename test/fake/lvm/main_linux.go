@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Called reports whether the program was called as one of the commands.
+// Called reports whether the program was invoked as one of the commands.
 func Called(argv0 string) bool {
 	if n := filepath.Base(argv0); n != "lvm" && n != "dmsetup" {
 		return false
@@ -21,7 +21,7 @@ func Called(argv0 string) bool {
 	return err == nil
 }
 
-// Install makes a directory of commands: symbolic links to the program, and the configuration.
+// Install creates a directory of commands: symbolic links to the program, and the configuration.
 func Install(dir, program string, cfg Config) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -34,7 +34,7 @@ func Install(dir, program string, cfg Config) error {
 	return errors.Join(save(filepath.Join(dir, ConfigName), cfg), Change(cfg, func(*World) {}))
 }
 
-// A call is one call of one command.
+// A call is one invocation of a command.
 type call struct {
 	*World
 	args     []string
@@ -47,7 +47,7 @@ func (c *call) fail(format string, args ...any) int {
 	return 5
 }
 
-// Main plays the command by whose name the program was called, and returns its exit status.
+// Main runs the command under whose name the program was invoked, and returns its exit status.
 func Main(argv []string) int {
 	var cfg Config
 	if err := load(filepath.Join(filepath.Dir(argv[0]), ConfigName), &cfg); err != nil {
@@ -89,7 +89,7 @@ func Main(argv []string) int {
 
 func suffer(f *Fault, out, errs []byte, status int) int {
 	switch f.Mode {
-	case "hang": // with a helper that has its output too
+	case "hang": // with a helper that shares its output
 		_ = (&exec.Cmd{Path: "/bin/sleep", Args: []string{"sleep", "60"}, Stdout: os.Stdout, Stderr: os.Stderr}).Run()
 		return 0
 	case "lie":
@@ -98,7 +98,7 @@ func suffer(f *Fault, out, errs []byte, status int) int {
 	case "garbage":
 		fmt.Print(strings.Repeat("\x00?\"{", 1<<20))
 		return 0
-	case "noise": // warnings between the lines of the answer
+	case "noise": // warnings between the lines of the output
 		for i, l := range bytes.Split(out, []byte("\n")) {
 			if i%3 == 1 {
 				fmt.Fprintln(os.Stderr, "  WARNING: "+f.Text)
@@ -127,7 +127,7 @@ func (c *call) play(name string) int {
 		fmt.Fprintf(&c.out, "  system ID: %s\n", c.Config.Node)
 		return 0
 	case "fullreport":
-		if c.Run.Old && strings.Contains(strings.Join(c.args, " "), "vg_autoactivation") { // as 2.03.16 says it of a field that it does not know
+		if c.Run.Old && strings.Contains(strings.Join(c.args, " "), "vg_autoactivation") { // the message of 2.03.16 for an unknown field
 			fmt.Fprint(&c.out, "  {\n      \"report\": [\n          {\n          }\n      ]\n  }\n")
 			return c.fail("Unrecognised field: vg_autoactivation")
 		}
@@ -209,7 +209,7 @@ func (c *call) play(name string) int {
 		}
 		if sub == "lvremove" {
 			for n, s := range g.Volumes {
-				if s.Origin == volume && !c.off(group+"/"+n) { // its snapshots go with it
+				if s.Origin == volume && !c.off(group+"/"+n) { // its snapshots are deactivated with it
 					return c.fail("Logical volume %s/%s in use.", group, n)
 				} else if s.Origin == volume {
 					delete(g.Volumes, n)
@@ -225,8 +225,8 @@ func (c *call) play(name string) int {
 	return c.fail("Unknown command")
 }
 
-// config takes --config out of the arguments: settings with blanks between them, of which it knows local/extra_system_ids=["x"] and
-// devices/use_devicesfile=0.
+// config extracts --config from the arguments. It holds space-separated settings, of which local/extra_system_ids=["x"]
+// and devices/use_devicesfile=0 are supported.
 func (c *call) config() {
 	c.as = []string{c.Config.Node}
 	if i := slices.Index(c.args, "--config"); i >= 0 && i+1 < len(c.args) {
@@ -239,7 +239,7 @@ func (c *call) config() {
 	}
 }
 
-// value of an option.
+// value returns the value of an option.
 func (c *call) value(option string) string {
 	if i := slices.Index(c.args, option); i >= 0 && i+1 < len(c.args) {
 		return c.args[i+1]
@@ -272,7 +272,7 @@ func (c *call) vgchange(name string, g *Group) int {
 	return 0
 }
 
-// take gives a volume group spare disks, all or none.
+// take adds spare disks to a volume group, either all of them or none.
 func (c *call) take(g *Group, paths []string) int {
 	for _, p := range paths {
 		found, spare := c.Shared.Spare[p]
@@ -350,7 +350,7 @@ func (c *call) active(name string) int {
 	return n
 }
 
-// note keeps who has it active.
+// note records which nodes have the volume group active.
 func (c *call) note(name string, g *Group) {
 	g.On = slices.DeleteFunc(g.On, func(n string) bool { return n == c.Config.Node })
 	if c.active(name) > 0 {
@@ -374,7 +374,7 @@ func (c *call) deactivate(name string, g *Group) int {
 	return status
 }
 
-// remove is dmsetup remove NAME.
+// remove emulates dmsetup remove NAME.
 func (c *call) remove() int {
 	if len(c.args) != 2 || c.args[0] != "remove" {
 		return c.fail("Unknown command")
@@ -434,7 +434,7 @@ func (c *call) report(name string) int {
 	list := func(what string, rows []string) string {
 		return fmt.Sprintf("              %q: [\n%s\n              ]\n", what, strings.Join(rows, ",\n"))
 	}
-	if g == nil { // as LVM prints it then
+	if g == nil { // LVM's output in this case
 		fmt.Fprintf(&c.err, "  Volume group %q not found\n", name)
 		c.fail("Cannot process volume group %s", name)
 		fmt.Fprint(&c.out, "  {\n      \"report\": [\n      ]\n  }\n")

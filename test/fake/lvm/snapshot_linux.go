@@ -12,9 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Snapshots, as lvcreate(8) of LVM 2.03.16 describes them ("Create a COW snapshot LV of an origin LV"), with the messages that it printed for a volume
-// group on a loop device. The kernel's part is played: a snapshot is a copy of its origin's image, made while the file system is frozen, as
-// device-mapper freezes it. So it is never full.
+// This file emulates snapshots as lvcreate(8) of LVM 2.03.16 describes them ("Create a COW snapshot LV of an origin
+// LV"), with the messages that it printed for a volume group on a loop device. The kernel's part is emulated too: a
+// snapshot is a copy of its origin's image, made while the file system is frozen, as device-mapper freezes it. So a
+// snapshot never fills up.
 
 const extent = 4 << 20
 
@@ -32,7 +33,7 @@ func (c *call) on(id string, v *Volume) error {
 	return nil
 }
 
-// off deactivates a volume, unless something has it open, in whichever mount namespace.
+// off deactivates a volume, unless it is open in any mount namespace.
 func (c *call) off(id string) bool {
 	if c.Run.Active[id] != 0 && slices.Contains(c.Run.Open, id) {
 		return false
@@ -52,7 +53,7 @@ func (c *call) off(id string) bool {
 	return true
 }
 
-// number is the number of a volume's device.
+// number returns the device number of a volume.
 func (w *World) number(id string) string {
 	var st unix.Stat_t
 	if device := w.Run.Devices[id]; device != "" && unix.Stat(device, &st) == nil {
@@ -89,7 +90,7 @@ func (c *call) snapshot(group, origin string, g *Group) int {
 		return c.fail("Volume group %q has insufficient free space (%d extents): %d required.", group, g.Free/extent, size/extent)
 	}
 	v := &Volume{Disks: []int{0}, Tags: []string{c.value("--addtag")}, Bytes: size, Origin: origin}
-	// One that is not active may become active by this. That is the worse case for a volume group that leaves the node.
+	// This may activate an inactive origin, which is the worse case for a volume group that is leaving the node.
 	if c.Run.Active[group+"/"+origin] == 0 && c.on(group+"/"+origin, o) != nil {
 		return c.fail("Failed to activate %s/%s.", group, origin)
 	}
@@ -109,7 +110,7 @@ func (c *call) snapshot(group, origin string, g *Group) int {
 	return 0
 }
 
-// copyFrozen copies an image while the file system on its device stands still.
+// copyFrozen copies an image while the file system on its device is frozen.
 func copyFrozen(device, from, to string) error {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
@@ -130,7 +131,7 @@ func copyFrozen(device, from, to string) error {
 	return nil
 }
 
-// lvs prints what it is asked for with -o, as --reportformat json --units b --nosuffix.
+// lvs prints the fields requested with -o, as with --reportformat json --units b --nosuffix.
 func (c *call) lvs(g *Group, group string) int {
 	var rows []string
 	for _, n := range keys(g.Volumes) {

@@ -12,25 +12,26 @@ import (
 	"syscall"
 )
 
-// A Config says where one node's emulator keeps its state. It lies beside the commands, as ConfigName.
+// A Config says where one node's emulator keeps its state. It is stored next to the commands, as ConfigName.
 type Config struct {
-	Node   string `json:"node"`   // its name, which is its system id; empty: it has none
-	Shared string `json:"shared"` // directory of what the nodes share
-	Run    string `json:"run"`    // directory of what the node loses when it goes down; the made-up sysfs is Run/sys
+	Node   string `json:"node"`   // its name, which is its system id; empty if it has none
+	Shared string `json:"shared"` // directory for the state that the nodes share
+	Run    string `json:"run"`    // directory for the state lost when the node goes down; the fake sysfs is Run/sys
 }
 
-// ConfigName is the name of the configuration beside the commands.
+// ConfigName is the name of the configuration file next to the commands.
 const ConfigName = "lvmemu.json"
 
-// Sys is where the node's made-up sysfs is.
+// Sys returns the path of the node's fake sysfs.
 func (c Config) Sys() string { return filepath.Join(c.Run, "sys") }
 
-// Shared is what all nodes see.
+// Shared is the state that all nodes see.
 type Shared struct {
 	Groups map[string]*Group `json:"groups"`
-	// Spare are disks of no volume group, by their path, with what LVM finds on them; empty: nothing. Each has 1 GiB.
+	// Spare maps the path of each disk outside a volume group to what LVM finds on it, or "" if it is blank. Each has 1
+	// GiB.
 	Spare map[string]string `json:"spare,omitempty"`
-	// Overlaps notes each activation of a volume group that was active elsewhere.
+	// Overlaps records each activation of a volume group that was active elsewhere.
 	Overlaps []string `json:"overlaps,omitempty"`
 }
 
@@ -51,18 +52,18 @@ type Group struct {
 // A Disk is a physical volume.
 type Disk struct {
 	UUID    string   `json:"uuid"`
-	Missing []string `json:"missing,omitempty"` // nodes that do not see it; "*": nobody does
-	Path    string   `json:"path,omitempty"`    // of one that was spare
-	// Unlisted are nodes that see it and do not have it in LVM's devices file.
+	Missing []string `json:"missing,omitempty"` // nodes that do not see it; "*" for all
+	Path    string   `json:"path,omitempty"`    // set for a disk that was a spare
+	// Unlisted lists the nodes that see the disk but do not have it in LVM's devices file.
 	Unlisted []string `json:"unlisted,omitempty"`
 }
 
 // A Volume is a logical volume.
 type Volume struct {
-	Disks []int `json:"disks"`          // on which disks it lies
-	Raid  bool  `json:"raid,omitempty"` // each of them has all of it
-	Skip  bool  `json:"skip,omitempty"` // it is left out of an activation
-	// Of those that were made by the emulator:
+	Disks []int `json:"disks"`          // the disks that hold it
+	Raid  bool  `json:"raid,omitempty"` // each disk has a full copy
+	Skip  bool  `json:"skip,omitempty"` // skipped on activation
+	// The following fields apply to volumes that the emulator has created.
 	Tags  []string `json:"tags,omitempty"`
 	Bytes int64    `json:"bytes,omitempty"`
 	// Image is a file with the volume's content. While the volume is active it is a loop device, which can be mounted.
@@ -70,32 +71,32 @@ type Volume struct {
 	Origin string `json:"origin,omitempty"` // of a snapshot
 }
 
-// Volatile is what a node loses when it goes down.
+// Volatile is the state that a node loses when it goes down.
 type Volatile struct {
 	Next   int            `json:"next"`
-	Active map[string]int `json:"active,omitempty"` // group/volume -> number of its device
+	Active map[string]int `json:"active,omitempty"` // group/volume -> its device number
 	Open   []string       `json:"open,omitempty"`   // group/volume
 	// Devices are the loop devices of volumes with an image, by group/volume.
 	Devices map[string]string `json:"devices,omitempty"`
 	Faults  []*Fault          `json:"faults,omitempty"`
-	Calls   []string          `json:"calls,omitempty"` // what was called to change something
-	Old     bool              `json:"old,omitempty"`   // LVM is older than 2.03.12: it knows no vg_autoactivation and no devices file
+	Calls   []string          `json:"calls,omitempty"` // the calls that were meant to change something
+	Old     bool              `json:"old,omitempty"`   // LVM is older than 2.03.12, so has no vg_autoactivation or devices file
 }
 
 // A Fault makes a command fail.
 type Fault struct {
-	Arg  string `json:"arg"`  // a part of its name and arguments
+	Arg  string `json:"arg"`  // a substring of its name and arguments
 	Mode string `json:"mode"` // hang, fail, lie, garbage, noise
 	Text string `json:"text,omitempty"`
 }
 
-// A World is one node's view, open for change.
+// A World is one node's view of the state, opened for writing.
 type World struct {
 	Config Config
 	Shared *Shared
 	Run    *Volatile
 	lock   *os.File
-	all    bool // the call looks at all devices, not only at those of the devices file
+	all    bool // the call scans all devices, not only those in the devices file
 }
 
 // Change opens, changes and closes the state of a node, under a lock.
@@ -150,7 +151,7 @@ func save(path string, from any) error {
 	return err
 }
 
-// sysfs makes the made-up sysfs as the state says. A node whose sysfs was taken away gets none.
+// sysfs builds the fake sysfs from the state. It does nothing on a node whose sysfs was removed.
 func (w *World) sysfs() error {
 	if _, err := os.Stat(filepath.Join(w.Config.Run, "blind")); err == nil {
 		return os.RemoveAll(w.Config.Sys())
@@ -167,7 +168,7 @@ func (w *World) sysfs() error {
 		if _, err := os.Stat(dir); err == nil {
 			continue
 		}
-		next := filepath.Join(w.Config.Sys(), "new-"+filepath.Base(dir)) // it appears as a whole, and nobody who lists devices sees it before
+		next := filepath.Join(w.Config.Sys(), "new-"+filepath.Base(dir)) // it appears atomically, so that no device listing sees it earlier
 		uuid := "?"
 		if g := w.Shared.Groups[group]; g != nil {
 			uuid = g.UUID
@@ -183,7 +184,7 @@ func (w *World) sysfs() error {
 	all, err := os.ReadDir(block)
 	for _, e := range all {
 		if strings.HasPrefix(e.Name(), "dm-") && !have[e.Name()] {
-			// As the kernel's, it goes away as a whole.
+			// It disappears atomically, as in the kernel's sysfs.
 			gone := filepath.Join(w.Config.Run, "gone-"+e.Name())
 			err = errors.Join(err, os.Rename(filepath.Join(block, e.Name()), gone), os.RemoveAll(gone))
 		}
@@ -212,7 +213,7 @@ func (w *World) lost(g *Group) int {
 	return n
 }
 
-// find is the volume group if at least one of its disks is seen, and known to LVM.
+// find returns the volume group if at least one of its disks is visible and known to LVM.
 func (w *World) find(name string) *Group {
 	g := w.Shared.Groups[name]
 	if g == nil || w.lost(g) == len(g.Disks) || !w.all && slices.Contains(g.Unknown, w.Config.Node) {
@@ -221,7 +222,7 @@ func (w *World) find(name string) *Group {
 	return g
 }
 
-// partial reports whether a volume has lost data with a disk.
+// partial reports whether a volume has lost data because a disk is missing.
 func (w *World) partial(g *Group, v *Volume) bool {
 	lost := 0
 	for _, i := range v.Disks {

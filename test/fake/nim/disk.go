@@ -9,11 +9,11 @@ import (
 	"strings"
 )
 
-// A Disk is one of this machine. Its content is the file dev/rNAME beside the commands.
+// A Disk is a disk of this machine. Its content is the file dev/rNAME next to the commands.
 type Disk struct {
 	Name, PVID, Group, ID string
 	MiB                   int
-	Data                  string // with which it begins when it is installed
+	Data                  string // its initial content
 	Level, Excluded       string // of the copy of rootvg on it
 }
 
@@ -22,7 +22,7 @@ const (
 	copyGroup = "altinst_rootvg"
 )
 
-// Disk finds one by its name.
+// Disk looks up a disk by name.
 func (s *State) Disk(name string) *Disk {
 	if i := slices.IndexFunc(s.Disks, func(d *Disk) bool { return d.Name == name }); i >= 0 {
 		return s.Disks[i]
@@ -55,7 +55,7 @@ func lspv(c *call) int {
 			state = "active"
 		}
 		line := fmt.Sprintf("%-15s %-35s %-15s %-11s ", d.Name, pvid, group, state)
-		if c.flag('u') != "" { // a long id touches the UUID
+		if c.flag('u') != "" { // a long id runs into the UUID
 			line += fmt.Sprintf("%-68s8060a98a-0292-e2c9-0382-%012x", d.ID, i)
 		}
 		c.say("%s", line)
@@ -89,10 +89,11 @@ func getconf(c *call) int {
 			return 0
 		}
 	}
-	return c.fail(1, "getconf: specified variable is not valid on this system") // the emulator's own
+	return c.fail(1, "getconf: specified variable is not valid on this system") // the emulator's own wording
 }
 
-// altDiskCopy overwrites every disk without a volume group, whatever is on it. Only 0505-126 is a published message.
+// altDiskCopy overwrites any disk without a volume group, whatever is on it. Of its messages, only 0505-126 is
+// published.
 func altDiskCopy(c *call) int {
 	d := c.Disk(c.flag('d'))
 	switch {
@@ -129,5 +130,5 @@ func altRootvgOp(c *call) int {
 			return 0
 		}
 	}
-	return c.fail(1, "alt_rootvg_op: there is no volume group %s", c.target()) // the emulator's own
+	return c.fail(1, "alt_rootvg_op: there is no volume group %s", c.target()) // the emulator's own wording
 }

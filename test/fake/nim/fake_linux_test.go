@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// Each command says where its behaviour is known from, and refuses what that source does not have.
+// Each command cites the source of its behaviour, and rejects anything that the source does not describe.
 func TestEveryCommandHasASource(t *testing.T) {
 	for name, from := range Sources() {
 		if len(from) < 10 {
@@ -30,7 +30,7 @@ func TestEveryCommandHasASource(t *testing.T) {
 	}
 }
 
-// What one command changes, the next one sees; a fault strikes as often as it should.
+// Each command sees the changes of the previous one, and a fault fires the configured number of times.
 func TestStateIsKept(t *testing.T) {
 	dir := t.TempDir()
 	s := Example()

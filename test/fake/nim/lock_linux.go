@@ -5,5 +5,5 @@ import (
 	"syscall"
 )
 
-// lock waits until no other command has the file.
+// lock waits until no other command holds the file.
 func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX) }

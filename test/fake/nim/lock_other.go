@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// lock is there so that the package compiles everywhere: tests run on Linux.
+// lock exists only so that the package compiles everywhere. The tests run on Linux.
 func lock(*os.File) error { return errors.ErrUnsupported }

@@ -9,7 +9,7 @@ import (
 )
 
 func lsnim(c *call) int {
-	if len(c.f['c']) > 0 && c.target() != "" { // what belongs to an object
+	if len(c.f['c']) > 0 && c.target() != "" { // the objects that belong to another object
 		for _, r := range c.Allocated[c.target()] {
 			c.say("%-15s %s", r, c.Object(r).Get("type"))
 		}
@@ -42,7 +42,7 @@ func lsnim(c *call) int {
 	return 0
 }
 
-// progress lets an operation on a client come to its end after a few looks.
+// progress finishes an operation on a client after a few polls.
 func (c *call) progress(o *Object) {
 	switch left := c.Busy[o.Name]; {
 	case left > 1:
@@ -59,7 +59,7 @@ func (c *call) progress(o *Object) {
 	}
 }
 
-// nimclient -l passes its words to lsnim on the master.
+// nimclient -l passes its arguments to lsnim on the master.
 func nimclient(c *call) int {
 	if c.flag('o') != "" {
 		return c.pull()
@@ -114,7 +114,7 @@ func host(c *call) int {
 	}
 	if name, set := c.Back[asked]; set {
 		if name == "" {
-			return c.fail(1, "host: 0827-803 Cannot find address %s.", asked) // the emulator's own
+			return c.fail(1, "host: 0827-803 Cannot find address %s.", asked) // the emulator's own wording
 		}
 		c.say("%s is %s", name, asked)
 		return 0
@@ -125,7 +125,7 @@ func host(c *call) int {
 			return 0
 		}
 	}
-	return c.fail(1, "host: 0827-801 Host name %s does not exist.", asked) // the emulator's own
+	return c.fail(1, "host: 0827-801 Host name %s does not exist.", asked) // the emulator's own wording
 }
 
 func showmount(c *call) int {
@@ -197,14 +197,14 @@ func installp(c *call) int {
 	return c.listImages(c.flag('d'))
 }
 
-// listImages prints what the images in a directory have, with colons.
+// listImages prints the contents of the images in a directory, separated by colons.
 func (c *call) listImages(dir string) int {
 	if _, err := os.Stat(filepath.Join(dir, images)); err == nil {
 		dir = filepath.Join(dir, images)
 	}
 	files, err := os.ReadDir(dir)
 	if err != nil {
-		return c.fail(1, "installp: 0503-105 Cannot open %s", dir) // the emulator's own
+		return c.fail(1, "installp: 0503-105 Cannot open %s", dir) // the emulator's own wording
 	}
 	for _, f := range files {
 		text, _ := os.ReadFile(filepath.Join(dir, f.Name()))

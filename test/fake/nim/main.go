@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// A command is one that the emulator plays.
+// A command is an emulated NIM command.
 type command struct {
 	play   func(c *call) int
-	flags  string // as getopt takes them
+	flags  string // in getopt syntax
 	master bool   // only a master has it
 	client bool   // only a client has it
-	writes bool   // it changes something: its calls are kept
-	from   string // where its behaviour is known from
+	writes bool   // it changes something, so its calls are recorded
+	from   string // the source of its behaviour
 }
 
-// Where the behaviour is known from, beside the single pages.
+// Sources of the behaviour, besides the individual pages.
 const (
 	ibmOperations = "IBM's pages on NIM operations, AIX 7.2 and 7.3"
 	powercampus   = "powercampus.de/en/documentation/working-with-aix/network-installation-manager, terminals of 7.3"
@@ -67,7 +67,7 @@ func init() {
 	}
 }
 
-// Sources says of each command where its behaviour is known from.
+// Sources returns the source of each command's behaviour.
 func Sources() map[string]string {
 	out := map[string]string{}
 	for name, c := range commands {
@@ -76,7 +76,7 @@ func Sources() map[string]string {
 	return out
 }
 
-// A call is one call of one command.
+// A call is one invocation of a command.
 type call struct {
 	*State
 	name     string
@@ -99,7 +99,7 @@ func (c *call) fail(status int, format string, args ...any) int {
 	return status
 }
 
-// options reads them as getopt does.
+// options parses the options as getopt does.
 func (c *call) options(known string, args []string) bool {
 	c.f = map[byte][]string{}
 	for c.rest = args; len(c.rest) > 0 && len(c.rest[0]) > 1 && c.rest[0][0] == '-'; {
@@ -130,7 +130,7 @@ func (c *call) options(known string, args []string) bool {
 	return true
 }
 
-// Main plays the command by whose name the program was called, and returns its exit status.
+// Main runs the command under whose name the program was invoked, and returns its exit status.
 func Main(argv []string) int {
 	var out, errs bytes.Buffer
 	status, hang := 126, false
@@ -140,7 +140,7 @@ func Main(argv []string) int {
 		return 126
 	}
 	if hang {
-		time.Sleep(time.Hour) // without cgo, Go takes an empty select for a deadlock and ends the process
+		time.Sleep(time.Hour) // without cgo, Go treats an empty select as a deadlock and exits
 	}
 	_, _ = os.Stdout.Write(out.Bytes())
 	_, _ = os.Stderr.Write(errs.Bytes())
@@ -162,7 +162,7 @@ func (s *State) play(name string, args []string, out, errs io.Writer) (status in
 	return what.play(c), false
 }
 
-// strike finds the first fault that fits, and counts it.
+// strike finds the first matching fault, and counts it.
 func (s *State) strike(name string, args []string) *Fault {
 	for i, f := range s.Faults {
 		if f.Command != name || !strings.Contains(strings.Join(args, " "), f.Arg) {

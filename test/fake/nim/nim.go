@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// attributes are those that each operation takes (lsnim -q, and IBM's pages on the operations).
+// attributes lists the attributes that each operation accepts (lsnim -q, and IBM's pages on the operations).
 var attributes = map[string]string{
 	"define lpp_source": "server location source packages comments use_source_simages force verbose group arch show_progress multi_volume nfs_vers nfs_sec",
 	"define spot":       "server location source installp_flags auto_expand comments force verbose debug show_progress nfs_vers nfs_sec",
@@ -29,16 +29,16 @@ var attributes = map[string]string{
 	"showres":          "installp_flags lslpp_flags",
 }
 
-// types are the resources that it knows.
+// types lists the supported resource types.
 var types = []string{"lpp_source", "spot", "mksysb", "bosinst_data", "image_data", "script", "fb_script", "resolv_conf", "installp_bundle", "exclude_files", "standalone"}
 
-// no is a refusal, with the wrapper that all have.
+// no prints a refusal, with the wrapper message that all refusals have.
 func (c *call) no(id int, format string, args ...any) int {
 	c.fail(0, `0042-001 nim: processing error encountered on "master":`)
 	return c.fail(id, "   0042-%03d "+format, append([]any{id}, args...)...)
 }
 
-// lacks refuses an operation without an attribute that it needs. Number and words are the emulator's own.
+// lacks refuses an operation that is missing a required attribute. The number and wording are the emulator's own.
 func (c *call) lacks(attr string) int { return c.no(250, `nim: %s is missing`, attr) }
 
 func nim(c *call) int {
@@ -49,7 +49,7 @@ func nim(c *call) int {
 	key := op
 	if op == "define" {
 		if !slices.Contains(types, kind) {
-			return c.no(19, `nim: there is no type "%s"`, kind) // number and words are the emulator's own
+			return c.no(19, `nim: there is no type "%s"`, kind) // the number and wording are the emulator's own
 		}
 		if key = op + " " + kind; attributes[key] == "" {
 			key = op
@@ -57,12 +57,12 @@ func nim(c *call) int {
 	}
 	known, ok := attributes[key]
 	if !ok {
-		return c.no(19, `nim: there is no operation "%s"`, op) // the same
+		return c.no(19, `nim: there is no operation "%s"`, op) // likewise
 	}
 	for _, pair := range c.f['a'] {
 		attr, value, _ := strings.Cut(pair, "=")
 		if !slices.Contains(strings.Fields(known), attr) {
-			return c.no(20, `m_%s: the "%s" attribute is not valid for this operation`, op, attr) // the same
+			return c.no(20, `m_%s: the "%s" attribute is not valid for this operation`, op, attr) // likewise
 		}
 		a[attr] = value
 	}
@@ -76,7 +76,7 @@ func nim(c *call) int {
 	if o == nil {
 		return c.no(53, `nim: there is no NIM object named "%s"`, name)
 	}
-	if o.Get("locked") != "" && c.flag('F') == "" { // that lsnim shows the lock is known; the number and the words are the emulator's own
+	if o.Get("locked") != "" && c.flag('F') == "" { // lsnim is known to show the lock; the number and wording are the emulator's own
 		return c.no(207, `m_%s: the "%s" object is locked by process %s`, op, name, o.Get("locked"))
 	}
 	if o.Get("class") == "resources" {
@@ -91,7 +91,7 @@ func (c *call) define(kind, name string, a map[string]string) int {
 			return c.lacks("if1")
 		}
 		if c.Hosts[strings.Fields(a["if1"])[1]] == "" {
-			return c.no(62, `nim: unable to resolve the hostname "%s"`, strings.Fields(a["if1"])[1]) // the emulator's own
+			return c.no(62, `nim: unable to resolve the hostname "%s"`, strings.Fields(a["if1"])[1]) // the emulator's own wording
 		}
 		o := c.Add(name, "class", "machines", "type", kind)
 		for _, k := range strings.Fields("connect platform netboot_kernel if1 cable_type1 comments") {
@@ -151,10 +151,12 @@ func setLevel(o *Object, level string) {
 	o.Set("oslevel_s", level)
 }
 
-// images is where an lpp_source has its images. The emulator's image of the base system has its level in it.
+// images is the directory in which an lpp_source keeps its images. The emulator's image of the base system contains its
+// level.
 const images = "installp/ppc"
 
-// makeSource copies the images of a source into the location; NIM sets simages when all that a machine needs is there.
+// makeSource copies the images of a source into the location. NIM sets simages when everything that a machine needs is
+// there.
 func (c *call) makeSource(o *Object, a map[string]string) int {
 	to := filepath.Join(a["location"], images)
 	if a["source"] != "" {
@@ -171,8 +173,8 @@ func (c *call) makeSource(o *Object, a map[string]string) int {
 	return 0
 }
 
-// copyImages copies all images only with packages=all. NIM's default list is what an installation needs, and lacks
-// most updates; the emulator's is the base system.
+// copyImages copies all images only with packages=all. NIM's default list covers an installation, but lacks most
+// updates. The emulator's default is the base system.
 func (c *call) copyImages(from, to, packages string) int {
 	if s := c.Object(from); s != nil {
 		from = s.Get("location")
@@ -201,7 +203,7 @@ func (c *call) copyImages(from, to, packages string) int {
 	return 0
 }
 
-// makeSpot builds a SPOT in a directory of its name. A master makes none that is newer than itself.
+// makeSpot builds a SPOT in a directory with its name. A master cannot build one that is newer than itself.
 func (c *call) makeSpot(o *Object, a map[string]string) int {
 	source := c.Object(a["source"])
 	if source == nil {
@@ -210,7 +212,7 @@ func (c *call) makeSpot(o *Object, a map[string]string) int {
 	level := source.Get("oslevel_s")
 	if source.Get("type") == "lpp_source" {
 		if source.Get("simages") != "yes" {
-			return c.no(79, `nim: the lpp_source "%s" has no simages attribute`, source.Name) // the emulator's own
+			return c.no(79, `nim: the lpp_source "%s" has no simages attribute`, source.Name) // the emulator's own wording
 		}
 		text, err := os.ReadFile(filepath.Join(source.Get("location"), images, "bos"))
 		if err != nil {
@@ -234,7 +236,7 @@ func (c *call) makeSpot(o *Object, a map[string]string) int {
 	return 0
 }
 
-// resource plays the operations on resources.
+// resource emulates the operations on resources.
 func (c *call) resource(op string, o *Object, a map[string]string) int {
 	users := c.users(o.Name)
 	if len(users) > 0 && slices.Contains([]string{"remove", "update", "cust", "check"}, op) && (op == "remove" || c.flag('F') == "") {
@@ -245,7 +247,7 @@ func (c *call) resource(op string, o *Object, a map[string]string) int {
 		if a["rm_image"] == "yes" {
 			_ = os.Remove(o.Get("location"))
 		}
-		if o.Get("type") == "spot" { // a SPOT's directory goes with it
+		if o.Get("type") == "spot" { // a SPOT's directory is removed with it
 			_ = os.RemoveAll(filepath.Dir(o.Get("location")))
 		}
 		c.Objects = slices.DeleteFunc(c.Objects, func(x *Object) bool { return x == o })
@@ -276,11 +278,11 @@ func (c *call) resource(op string, o *Object, a map[string]string) int {
 	return 0
 }
 
-// machine plays the operations on clients.
+// machine emulates the operations on clients.
 func (c *call) machine(op string, o *Object, a map[string]string) int {
 	ready := "ready for a NIM operation"
 	if op != "reset" && op != "deallocate" && op != "change" && o.Get("Cstate") != ready {
-		return c.no(83, `m_%s: the control state of "%s" does not allow this operation: %s`, op, o.Name, o.Get("Cstate")) // the emulator's own
+		return c.no(83, `m_%s: the control state of "%s" does not allow this operation: %s`, op, o.Name, o.Get("Cstate")) // the emulator's own wording
 	}
 	allocate := func() int {
 		for _, kind := range []string{"spot", "lpp_source", "mksysb", "bosinst_data", "script", "fb_script", "resolv_conf", "image_data", "installp_bundle"} {
@@ -365,7 +367,7 @@ func (c *call) machine(op string, o *Object, a map[string]string) int {
 	return 0
 }
 
-// count writes how many clients have each resource.
+// count updates the number of clients that have each resource.
 func (c *call) count() {
 	for _, r := range c.Objects {
 		if r.Get("class") == "resources" {
@@ -374,13 +376,14 @@ func (c *call) count() {
 	}
 }
 
-// loopmount shows the content of an image in a directory. The emulator's images are JSON: names and texts of files.
+// loopmount shows the content of an image in a directory. The emulator's images are JSON maps from file names to
+// contents.
 func loopmount(c *call) int {
 	image, point := c.flag('i'), c.flag('m')
 	text, err := os.ReadFile(image)
 	files := map[string]string{}
 	if err != nil || json.Unmarshal(text, &files) != nil {
-		return c.fail(1, "loopmount: 0506-324 Cannot mount %s on %s", image, point) // number and words are the emulator's own
+		return c.fail(1, "loopmount: 0506-324 Cannot mount %s on %s", image, point) // the number and wording are the emulator's own
 	}
 	for name, content := range files {
 		path := filepath.Join(point, name)

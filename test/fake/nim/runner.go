@@ -9,10 +9,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A Runner plays the commands in a test's own process, which is much faster than to start programs. It stands in for executor.Runner.
+// A Runner runs the emulated commands in the test's own process, which is much faster than starting programs. It stands
+// in for executor.Runner.
 type Runner struct{}
 
-// Run plays a command by its path. A command that hangs ends with the context.
+// Run emulates the command at a path. A command that hangs returns when the context is done.
 func (Runner) Run(ctx context.Context, c executor.Command) executor.Outcome {
 	if err := ctx.Err(); err != nil {
 		return executor.Outcome{Exit: -1, Err: err}

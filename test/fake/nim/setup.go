@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// The refusals in this file are in the emulator's own words.
+// The error messages in this file use the emulator's own wording.
 
 const masterFileset = "bos.sysmgt.nim.master"
 
-// Fresh is a machine with AIX and without NIM. Its /etc is beside the commands.
+// Fresh returns a machine with AIX but without NIM. Its /etc is next to the commands.
 func Fresh() *State {
 	s := Example()
 	s.Client, s.Objects, s.Subsystems, s.Subservers = true, nil, []string{"inetd", "portmap"}, nil

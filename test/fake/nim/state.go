@@ -9,33 +9,33 @@ import (
 	"slices"
 )
 
-// StateName is the file beside the commands that has everything.
+// StateName is the file next to the commands that holds the whole state.
 const StateName = "nimemu.json"
 
-// A State is a NIM master and what it sees of its network.
+// A State is a NIM master and its view of the network.
 type State struct {
-	Client  bool   // this machine is a client: it has nimclient, and asks its master
+	Client  bool   // this machine is a client: it has nimclient, and queries its master
 	Level   string // of this machine, as oslevel -s prints it
 	Objects []*Object
-	// Allocated are the resources of each client.
+	// Allocated lists the resources of each client.
 	Allocated map[string][]string
-	// Subsystems are those of the SRC that run; Subservers are those of inetd.
+	// Subsystems lists the running SRC subsystems, and Subservers those of inetd.
 	Subsystems, Subservers []string
 	Hosts                  map[string]string // names to addresses
-	Back                   map[string]string // addresses to names, where that is another name than in Hosts; "": none
+	Back                   map[string]string // addresses to names, where these differ from Hosts; "" for no name
 	Exports                map[string]string // directories to the hosts that may mount them
 	FreeMiB                map[string]int64  // by directory; all others have 100000
-	Mounts                 map[string]string // mount points to what is there
-	Busy                   map[string]int    // clients on which an operation runs, and how often lsnim still says so; -1: for ever
+	Mounts                 map[string]string // mount points to what is mounted there
+	Busy                   map[string]int    // clients with a running operation, and for how many more lsnim calls; -1 for ever
 	Faults                 []*Fault
-	Calls                  []string // all that were made of commands that change something
+	Calls                  []string // all calls of commands that change something
 
 	Name     string // of this machine, if it is a client
 	Disks    []*Disk
 	BootDisk string
-	Mirrored bool              // rootvg is
+	Mirrored bool              // rootvg is mirrored
 	Fixes    []string          // labels of interim fixes that lock a fileset
-	Updates  map[string]string // by directory: the level to which its updates lead
+	Updates  map[string]string // by directory: the level that its updates lead to
 
 	Filesets   []string          // that installp has installed
 	Interfaces map[string]string // their addresses
@@ -43,13 +43,13 @@ type State struct {
 	dir string // of the commands
 }
 
-// An Object is one of NIM's, with its attributes in the order in which lsnim prints them.
+// An Object is a NIM object, with its attributes in the order in which lsnim prints them.
 type Object struct {
 	Name  string
 	Attrs [][2]string
 }
 
-// Get is an attribute's value.
+// Get returns an attribute's value.
 func (o *Object) Get(name string) string {
 	for _, a := range o.Attrs {
 		if a[0] == name {
@@ -70,16 +70,16 @@ func (o *Object) Set(name, value string) {
 	o.Attrs = append(o.Attrs, [2]string{name, value})
 }
 
-// A Fault makes a command go wrong.
+// A Fault makes a command misbehave.
 type Fault struct {
 	Command, Arg string // the command, and words that must be among its arguments
 	Mode         string // see suffer
 	Text         string
 	Exit         int
-	Times        int // how often; 0: always
+	Times        int // how many times; 0 means always
 }
 
-// Object finds one by its name.
+// Object looks up an object by name.
 func (s *State) Object(name string) *Object {
 	i := slices.IndexFunc(s.Objects, func(o *Object) bool { return o.Name == name })
 	if i < 0 {
@@ -88,7 +88,7 @@ func (s *State) Object(name string) *Object {
 	return s.Objects[i]
 }
 
-// Add makes an object of pairs of names and values.
+// Add creates an object from pairs of names and values.
 func (s *State) Add(name string, pairs ...string) *Object {
 	o := &Object{Name: name}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -108,7 +108,7 @@ func (s *State) users(resource string) []string {
 	return out
 }
 
-// Change reads the state of the commands in dir, changes it, and writes it, while no command does the same.
+// Change reads, modifies and writes the state of the commands in dir, under a lock.
 func Change(dir string, f func(*State)) error {
 	held, err := os.OpenFile(filepath.Join(dir, StateName+".lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -142,7 +142,7 @@ func save(path string, s *State) error {
 	return os.Rename(path+".new", path)
 }
 
-// Install makes a directory of commands: symbolic links to the program, and the state.
+// Install creates a directory of commands: symbolic links to the program, and the state.
 func Install(dir, program string, s *State) error {
 	if err := os.MkdirAll(filepath.Join(dir, "etc"), 0o755); err != nil {
 		return err
@@ -159,7 +159,7 @@ func Install(dir, program string, s *State) error {
 	return save(filepath.Join(dir, StateName), s)
 }
 
-// link makes the commands that this machine has.
+// link creates the commands that this machine has.
 func (s *State) link(program string) error {
 	for name, c := range commands {
 		if c.master && s.Client || c.client && !s.Client {
@@ -172,7 +172,7 @@ func (s *State) link(program string) error {
 	return nil
 }
 
-// Called reports whether the program was called as one of the commands.
+// Called reports whether the program was invoked as one of the commands.
 func Called(argv0 string) bool {
 	if _, ok := commands[filepath.Base(argv0)]; !ok {
 		return false
@@ -181,7 +181,8 @@ func Called(argv0 string) bool {
 	return err == nil
 }
 
-// Example is a master with all that an installation needs, and two clients. Its levels are those of the pages that it is made from.
+// Example returns a master with everything that an installation needs, and two clients. Its levels come from the pages
+// that it is based on.
 func Example() *State {
 	s := &State{Level: "7300-02-02-2420",
 		Subsystems: []string{"inetd", "nimesis", "portmap", "nfsd", "rpc.mountd"}, Subservers: []string{"bootps", "tftp"},

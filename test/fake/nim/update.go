@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// ExampleClient is a client of the Example, with a system disk and a blank one. Its lpp_source has a newer level.
+// ExampleClient returns a client of the Example, with a system disk and a blank one. Its lpp_source has a newer level.
 func ExampleClient(name string) *State {
 	s := Example()
 	s.Client, s.Name, s.BootDisk = true, name, "hdisk0"
@@ -18,7 +18,8 @@ func ExampleClient(name string) *State {
 	return s
 }
 
-// pull plays the operations that a client asks its master for. The refusals are in the emulator's own words.
+// pull emulates the operations that a client requests from its master. The error messages use the emulator's own
+// wording.
 func (c *call) pull() int {
 	kind, name, _ := strings.Cut(c.flag('a'), "=")
 	if r := c.Object(name); r == nil || r.Get("type") != kind {
@@ -39,7 +40,7 @@ func (c *call) pull() int {
 	return 0
 }
 
-// allocatedAt reports whether the master exports HOST:DIRECTORY to this client, because it has allocated it.
+// allocatedAt reports whether the master has allocated HOST:DIRECTORY to this client, and therefore exports it.
 func (c *call) allocatedAt(source string) bool {
 	return slices.ContainsFunc(c.Allocated[c.Name], func(name string) bool {
 		r := c.Object(name)
@@ -47,14 +48,14 @@ func (c *call) allocatedAt(source string) bool {
 	})
 }
 
-// LockedByFix is what installp prints about a fileset that an interim fix has changed (powercampus).
+// LockedByFix is installp's message about a fileset that an interim fix has changed (powercampus).
 const LockedByFix = "The following selected filesets are locked by EFIX manager:\n\n\tbos.rte.libc\n"
 
 func installAllUpdates(c *call) int {
 	dir := c.flag('d')
 	if _, remote, ok := strings.Cut(c.Mounts[dir], ":"); ok {
 		dir = remote
-	} else if c.Client && strings.HasPrefix(dir, "/export/") { // that is a directory of the master
+	} else if c.Client && strings.HasPrefix(dir, "/export/") { // that directory is on the master
 		dir = ""
 	}
 	const end = "install_all_updates: Log file is /var/adm/ras/install_all_updates.log\ninstall_all_updates: Result = "
@@ -83,5 +84,5 @@ func emgr(c *call) int {
 	return 0
 }
 
-// lppchk prints nothing if all filesets fit together. A Fault makes it find something.
+// lppchk prints nothing if all filesets are consistent. A Fault makes it report a problem.
 func lppchk(*call) int { return 0 }

@@ -1,10 +1,10 @@
-// Package powervs is a STAND-IN for IBM Power Virtual Server and IBM Cloud's identity service, on a loopback port. It was
-// never compared with the real ones.
+// Package powervs is a FAKE of IBM Power Virtual Server and IBM Cloud's identity service, on a loopback port. It has
+// never been compared with the real services.
 //
-// From IBM-Cloud/power-go-client: the paths, the fields of an instance and of an error, the actions, and the statuses
-// 400, 401, 403, 404, 409 and 500. From IBM/go-sdk-core: the token's request and answer. From public bug reports: the
-// answer to a wrong key, and that an order for the present state is refused. The words of other errors, the names of
-// tasks (OpenStack's), 429 with Retry-After and all durations are our own.
+// The paths, the fields of an instance and of an error, the actions, and the statuses 400, 401, 403, 404, 409 and 500
+// come from IBM-Cloud/power-go-client. The token request and response come from IBM/go-sdk-core. Public bug reports
+// show the response to a wrong key, and that an order for the current state is refused. The wording of other errors,
+// the task names (OpenStack's), 429 with Retry-After and all durations are our own.
 package powervs
 
 import (
@@ -23,41 +23,41 @@ import (
 	"time"
 )
 
-// What the stand-in has.
+// The fake's fixed values.
 const (
 	Key       = "made-up_API-key_of_the_stand-in"
 	Workspace = "11111111-2222-3333-4444-555555555555"
 	CRN       = "crn:v1:bluemix:public:power-iaas:test1:a/0123:" + Workspace + "::"
-	ID        = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee" // of its one instance
+	ID        = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee" // of its only instance
 )
 
-// State is all that tests set and read.
+// State holds everything that tests set and read.
 type State struct {
 	Status, Task, Health string
-	Looks                int  // after so many looks a task is done; negative: never
+	Looks                int  // polls until a task is done; negative for never
 	ReadOnly             bool // the key may not give orders
-	TokenSeconds         int  // what the identity service says of a token's life
-	TokenUses            int  // a token expires after so many calls, whatever was said; 0: never
+	TokenSeconds         int  // the token lifetime that the identity service reports
+	TokenUses            int  // a token expires after this many calls, whatever its lifetime; 0 for never
 	IdentityDown         bool
-	RetryAfter           int              // seconds that a 429 asks for; a call before their end counts in TooEarly
+	RetryAfter           int              // seconds that a 429 asks for; an earlier call counts in TooEarly
 	Faults               []int            // statuses of the next calls to the API; 0 drops the connection
-	Instead              http.HandlerFunc // answers all calls to the API
-	Tokens, TooEarly     int              // counts
-	Orders               []string         // that were accepted
+	Instead              http.HandlerFunc // if set, handles all calls to the API
+	Tokens, TooEarly     int              // counters
+	Orders               []string         // the accepted orders
 	then                 string           // the status after the task
-	left                 int              // looks until then
+	left                 int              // polls until then
 	uses                 map[string]int   // by token
 	quietUntil           time.Time
 }
 
-// A Cloud is a running stand-in.
+// A Cloud is a running fake.
 type Cloud struct {
 	mu     sync.Mutex
 	state  State
 	params map[string]string
 }
 
-// Start starts one whose instance runs. It ends with the test.
+// Start starts a fake whose instance is running. It stops when the test ends.
 func Start(t *testing.T) *Cloud {
 	t.Helper()
 	c := &Cloud{state: State{Status: "ACTIVE", Health: "OK", Looks: 2, TokenSeconds: 3600, uses: map[string]int{}}}
@@ -84,7 +84,7 @@ func Start(t *testing.T) *Cloud {
 	return c
 }
 
-// Params are the options with which the agent reaches this stand-in, and nothing else.
+// Params returns the options that point the agent at this fake, and at nothing else.
 func (c *Cloud) Params() map[string]string { return c.params }
 
 // Do reads or changes the state.
@@ -109,7 +109,7 @@ func (s *State) token(w http.ResponseWriter, r *http.Request) {
 	case s.IdentityDown:
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case r.PostFormValue("grant_type") != "urn:ibm:params:oauth:grant-type:apikey" || r.PostFormValue("apikey") != Key:
-		// The real one does not quote the key. The agent must not rely on that.
+		// The real service does not quote the key, but the agent must not rely on that.
 		answer(w, http.StatusBadRequest, map[string]string{"errorCode": "BXNIM0415E",
 			"errorMessage": "Provided API key could not be found: " + r.PostFormValue("apikey")})
 	default:
@@ -121,7 +121,7 @@ func (s *State) token(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// api is what all calls of Power Virtual Server pass first.
+// api is the middleware for all Power Virtual Server calls.
 func (s *State) api(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if time.Now().Before(s.quietUntil) {
@@ -173,7 +173,7 @@ func (s *State) instance() map[string]any {
 	return i
 }
 
-// Begin starts a task, after which the instance has the status then.
+// Begin starts a task. The argument then is the instance's status afterwards.
 func (s *State) Begin(task, then string) { s.Task, s.then, s.left = task, then, s.Looks }
 
 func (s *State) look(w http.ResponseWriter, _ *http.Request) {

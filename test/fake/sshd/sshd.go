@@ -1,5 +1,5 @@
-// Package sshd is a small SSH server for tests of backups: it gives files of this machine to one user, over SFTP, and runs
-// commands for him.
+// Package sshd is a small SSH server for backup tests. It serves this machine's files to one user over SFTP, and runs
+// that user's commands.
 package sshd
 
 import (
@@ -23,7 +23,7 @@ import (
 // A Server listens on a port of 127.0.0.1.
 type Server struct {
 	Addr   string // host and port
-	Config string // a configuration file for ssh -F: with the user's key and the server's as the only known host
+	Config string // a file for ssh -F, with the user's key and the server as the only known host
 
 	listener net.Listener
 	config   *ssh.ServerConfig
@@ -32,7 +32,7 @@ type Server struct {
 	conns    map[net.Conn]bool
 }
 
-// Start starts a server that lets in whoever uses its Config. It writes keys into dir.
+// Start starts a server that admits any client that uses its Config. It writes keys into dir.
 func Start(dir string) (*Server, error) {
 	_, hostKey, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -80,14 +80,14 @@ func Start(dir string) (*Server, error) {
 	return s, nil
 }
 
-// Close ends the server and all connections.
+// Close stops the server and closes all connections.
 func (s *Server) Close() {
 	s.listener.Close()
 	s.Cut()
 	s.work.Wait()
 }
 
-// Cut ends all connections, as a network failure does.
+// Cut drops all connections, as a network failure would.
 func (s *Server) Cut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,7 +133,7 @@ func (s *Server) serve(c net.Conn) {
 		command := ""
 		for r := range requests {
 			if r.Type == "exec" && len(r.Payload) > 4 {
-				command = string(r.Payload[4:]) // behind its length
+				command = string(r.Payload[4:]) // skip the length prefix
 				r.Reply(true, nil)              //nolint:errcheck // the client is gone
 				go ssh.DiscardRequests(requests)
 				break
@@ -164,7 +164,7 @@ func (s *Server) serve(c net.Conn) {
 	}
 }
 
-// execute runs a command as sshd does: by the user's shell, with its exit status at the end.
+// execute runs a command through the user's shell and then sends its exit status, as sshd does.
 func execute(channel ssh.Channel, command string) {
 	shell := exec.Command("/bin/sh", "-c", command)
 	shell.Stdout, shell.Stderr = channel, channel.Stderr()

@@ -1,4 +1,4 @@
-// Package draw makes the random definitions of the simulation.
+// Package draw generates the random definitions for the simulation.
 package draw
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// Definition makes a cluster of the kind that a run is about.
+// Definition generates the cluster for a run.
 func Definition(r *rand.Rand, nodes int) *cluster.Definition {
 	for {
 		d := one(r, nodes)
@@ -20,7 +20,7 @@ func Definition(r *rand.Rand, nodes int) *cluster.Definition {
 	}
 }
 
-// Pick takes one of the list.
+// Pick returns a random element of the list.
 func Pick[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
 
 func one(r *rand.Rand, nodes int) *cluster.Definition {
@@ -35,7 +35,7 @@ func one(r *rand.Rand, nodes int) *cluster.Definition {
 			Addresses:       map[string]string{"net1": fmt.Sprintf("10.0.1.%d", i+1), "net2": fmt.Sprintf("10.0.2.%d", i+1)},
 			PlatformRestart: r.IntN(12) == 0})
 	}
-	allSwitched := r.IntN(3) == 0 // that gives the long lease
+	allSwitched := r.IntN(3) == 0 // this gives the long lease
 	for i := range d.Nodes {
 		if allSwitched || r.IntN(3) == 0 {
 			d.FenceDevices = append(d.FenceDevices, Switch(d.Nodes[i].Name))
@@ -103,7 +103,7 @@ func randomDependencies(r *rand.Rand, d *cluster.Definition) {
 				continue
 			}
 			dep.DifferentNodes = &cluster.DifferentNodes{High: []string{a}, Low: []string{b}}
-			if i < j { // equals, which may have to change places
+			if i < j { // equals, which may have to swap places
 				dep.DifferentNodes = &cluster.DifferentNodes{Intermediate: []string{a, b}}
 			}
 		}
@@ -111,7 +111,7 @@ func randomDependencies(r *rand.Rand, d *cluster.Definition) {
 	}
 }
 
-// Changed is a definition with something else in it.
+// Changed returns the definition with a random change.
 func Changed(r *rand.Rand, old *cluster.Definition) *cluster.Definition {
 	for range 20 {
 		d := old.Clone()
@@ -151,12 +151,13 @@ func Changed(r *rand.Rand, old *cluster.Definition) *cluster.Definition {
 	return old.Clone()
 }
 
-// Switch is the power switch of a node.
+// Switch returns the power switch of a node.
 func Switch(node string) cluster.FenceDevice {
 	return cluster.FenceDevice{Name: "fence" + node, Agent: "/usr/sbin/fence_sim", Nodes: []string{node}}
 }
 
-// Timings is a definition that gives other timings: by its profile, its tolerance, or a power switch more or less.
+// Timings returns the definition with different timings, by changing its profile or its tolerance, or by adding or
+// removing a power switch.
 func Timings(r *rand.Rand, old *cluster.Definition) *cluster.Definition {
 	d := old.Clone()
 	switch r.IntN(4) {

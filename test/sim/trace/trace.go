@@ -1,4 +1,4 @@
-// Package trace keeps the last notes of a simulated run, formatted only when they are wanted.
+// Package trace keeps the last notes of a simulated run, and formats them only on demand.
 package trace
 
 import (
@@ -8,13 +8,13 @@ import (
 
 const size = 90
 
-// A Ring has the last notes. The zero value is empty.
+// A Ring holds the last notes. The zero value is empty.
 type Ring struct {
 	list [size]Note
 	n    int
 }
 
-// A Note says that something worth telling has happened. Its arguments are formatted later, so they must not change.
+// A Note records a notable event. Its arguments are formatted later, so they must not change.
 type Note struct {
 	At                 time.Duration
 	Step               int
@@ -26,7 +26,7 @@ func (n *Note) String() string {
 	return fmt.Sprintf("%10.4f %6d  %-16s %-4s %s", n.At.Seconds(), n.Step, n.Kind, n.Node, fmt.Sprintf(n.Format, n.Args...))
 }
 
-// Add keeps the note in place of the oldest.
+// Add stores the note in place of the oldest.
 func (r *Ring) Add(n Note) {
 	r.list[r.n%size] = n
 	r.n++

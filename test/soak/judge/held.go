@@ -5,18 +5,19 @@ import (
 	"time"
 )
 
-// A Holding is a thing that a machine has: an address, a mounted disk, a running application.
+// A Holding is something that a machine holds: an address, a mounted disk, or a running application.
 type Holding struct {
 	Thing  string
 	Node   string
 	ByHand bool // the administrator has started it where the cluster does not run it
 }
 
-// Held records two looks at all machines, one straight after the other. A look takes time, so it may see a thing on the node that it
-// leaves and then on the node that gets it. What both looks have seen on two nodes was on both at once.
+// Held records two consecutive scans of all machines. A scan takes time, so it may see a resource on the node that it
+// is leaving and then on the node that gets it. A resource that both scans see on two nodes was on both at once.
 //
-// A copy that was started by hand is the administrator's overlap, and becomes the cluster's if it is not ended in time. That time
-// runs only while the cluster is able to act: it has all its nodes, and no group is suspended.
+// A copy that was started by hand is the administrator's overlap, and becomes the cluster's if it is not stopped in
+// time. That time runs only while the cluster is able to act, which means that it has all its nodes and no group is
+// suspended.
 func (j *Judge) Held(at time.Duration, first, second []Holding, able bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package judge decides whether a cluster has kept the four rules of the soak. It is told what was seen from outside, and when. It
-// has no clock and no I/O, and imports nothing of the product.
+// Package judge decides whether a cluster has kept the four rules of the soak. Its input is timestamped observations
+// from outside. It has no clock and no I/O, and imports nothing from the product.
 package judge
 
 import (
@@ -20,10 +20,11 @@ const (
 	Returns   Rule = "after the repairs the service returns without an operator"
 )
 
-// The times that the cluster is allowed. They are generous, because the soak is not about speed. An overlap is allowed no time.
+// The time limits for the cluster. They are generous, because the soak is not about speed. No overlap is allowed,
+// however short.
 const (
 	Notice    = 30 * time.Second  // to stop saying "All is well" after a service or a node has failed
-	Readiness = 120 * time.Second // to find what only a periodic check finds: a broken standby, a copy that was started by hand
+	Readiness = 120 * time.Second // for faults that only a periodic check finds: a broken standby, a copy started by hand
 	Reach     = 10 * time.Second  // for the client to get through to a service that has just returned
 	Lease     = 20 * time.Second  // how long services may still answer after a crash that has cost the cluster its quorum
 	Takeover  = 120 * time.Second // from a crash until all services answer
@@ -38,7 +39,7 @@ type Finding struct {
 
 func (f *Finding) Error() string { return fmt.Sprintf("broken rule: %s: %s", f.Rule, f.What) }
 
-// A Judge may be used from several goroutines. All times are durations since the start of the soak.
+// A Judge is safe for concurrent use. All times are durations since the start of the soak.
 type Judge struct {
 	mu       sync.Mutex
 	finding  *Finding
@@ -48,22 +49,22 @@ type Judge struct {
 	demand   *demand
 }
 
-// A service is what the client has seen of one.
+// A service holds the client's observations of one service.
 type service struct {
 	name         string
-	answered     time.Duration // when the latest question was asked that got an answer
+	answered     time.Duration // when the latest answered request was sent
 	failing      bool
 	failingSince time.Duration
-	denier       string // a node that has said "All is well" although it had had the time to notice the outage
+	denier       string // a node that said "All is well" although it had time to notice the outage
 	deniedAt     time.Duration
 }
 
-// A demand is the duty to serve again.
+// A demand is an obligation to serve again.
 type demand struct {
 	rule         Rule
 	after        string
 	since, limit time.Duration
-	blind        time.Duration // answers do not count for so long
+	blind        time.Duration // answers are ignored for this long
 }
 
 // New returns a judge for services with these names.
@@ -75,7 +76,7 @@ func New(services ...string) *Judge {
 	return j
 }
 
-// Finding is the first broken rule, or nil.
+// Finding returns the first broken rule, or nil.
 func (j *Judge) Finding() *Finding {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -88,7 +89,7 @@ func (j *Judge) find(rule Rule, format string, args ...any) {
 	}
 }
 
-// Asked records a question of the client, which it began to ask at the given time.
+// Asked records a client request that started at the given time.
 func (j *Judge) Asked(at time.Duration, name string, answered bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -117,7 +118,7 @@ func (j *Judge) Asked(at time.Duration, name string, answered bool) {
 	}
 }
 
-// SaidWell records that a node has said "All is well" to a question that was asked at the given time.
+// SaidWell records that a node answered "All is well" to a query sent at the given time.
 func (j *Judge) SaidWell(at time.Duration, node string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -135,7 +136,8 @@ func (j *Judge) Disturbed(at, grace time.Duration) {
 	j.graceEnd = max(j.graceEnd, at+grace)
 }
 
-// Binding reports whether an "All is well" at this time promises a takeover: the cluster has had the time to notice every fault.
+// Binding reports whether an "All is well" at this time promises a takeover, because the cluster has had time to notice
+// every fault.
 func (j *Judge) Binding(at time.Duration) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()

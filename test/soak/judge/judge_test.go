@@ -9,7 +9,7 @@ import (
 
 const second = time.Second
 
-// wantRule checks which rule was found broken; "" stands for none.
+// wantRule checks which rule was found broken. "" means none.
 func wantRule(t *testing.T, j *Judge, want Rule) {
 	t.Helper()
 	switch f := j.Finding(); {
@@ -20,7 +20,7 @@ func wantRule(t *testing.T, j *Judge, want Rule) {
 	}
 }
 
-// ask lets the client ask once a second, from the first time up to the last.
+// ask records one client request per second between two times.
 func ask(j *Judge, name string, from, to time.Duration, answered bool) {
 	for at := from; at <= to; at += second {
 		j.Asked(at, name, answered)
@@ -74,7 +74,7 @@ func TestACopyStartedByHandMustBeStoppedInTime(t *testing.T) {
 	j.Held(Readiness, both, both, true)
 	wantRule(t, j, "")
 
-	j.Held(Readiness+second, both, both, false) // the time begins again when the cluster is able to act
+	j.Held(Readiness+second, both, both, false) // the time restarts when the cluster is able to act
 	j.Held(2*Readiness, both, both, true)
 	j.Held(3*Readiness, both, both, true)
 	wantRule(t, j, "")
@@ -105,7 +105,7 @@ func TestAllIsWellDuringAnOutage(t *testing.T) {
 			j.SaidWell(c.said, "node1")
 			ask(j, "web", c.said, c.outage, false)
 			j.Asked(c.outage+second, "web", true)
-			ask(j, "web", c.outage+2*second, c.outage+time.Minute, false) // a new outage, of which nobody has said anything
+			ask(j, "web", c.outage+2*second, c.outage+time.Minute, false) // a new outage, about which no node has said anything
 			wantRule(t, j, c.want)
 		})
 	}
@@ -138,7 +138,7 @@ func TestAllServicesMustReturnInTime(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				j := New("web", "db")
 				c.event(j)
-				j.Asked(start-second, "db", true) // the answer to an earlier question proves nothing
+				j.Asked(start-second, "db", true) // the answer to an earlier request proves nothing
 				j.Asked(start+Lease+second, "web", true)
 				if j.Served() {
 					t.Error("served, although db has not answered since")

@@ -10,7 +10,7 @@ import (
 // An Operation is something that was done to a healthy cluster.
 type Operation struct {
 	What   string
-	Output string // what the command has printed, with its plan
+	Output string // the command's output, including its plan
 	// Before and After identify the process of each service's application. A service's group has the service's name, its
 	// application that name with "_app", and its other resources that name with another suffix.
 	Before, After map[string]string
@@ -37,9 +37,9 @@ func (j *Judge) Operated(o Operation) {
 	}
 }
 
-// stops reports whether the plan in a command's output announces a stop of the service's group or application. An operation says
-// "stop GROUP on NODE" below "This will happen:", and a change marks what it stops with "!!". What the command reports afterwards
-// does not count.
+// stops reports whether the plan in a command's output announces a stop of the service's group or application. An
+// operation prints "stop GROUP on NODE" below "This will happen:", and a change marks the things that it stops with
+// "!!". The command's later output is ignored.
 func stops(output, service string) bool {
 	word := func(suffix string) *regexp.Regexp {
 		return regexp.MustCompile(`\b` + regexp.QuoteMeta(service) + suffix + `\b`)

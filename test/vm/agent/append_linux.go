@@ -9,14 +9,15 @@ import (
 	"time"
 )
 
-// writeEvery is the time between two lines, and slow what is told of a single one.
+// writeEvery is the time between two lines. A write that takes longer than slow is reported.
 const (
 	writeEvery = 100 * time.Millisecond
 	slow       = time.Second
 )
 
-// appendLines writes 1, 2, 3, ... to a file, a line each, until it is told to end: each is on the server's disk before the next. With a lock on the
-// file from the beginning. The report has a line for each write that took long, the last one that was acknowledged, and why it ended.
+// appendLines writes 1, 2, 3, ... to a file, one per line, until it is told to stop. Each line is on the server's disk
+// before the next is written. If lock is set, it holds a lock on the file from the start. The report lists each slow
+// write, the last acknowledged one, and why it stopped.
 func appendLines(path, report string, lock bool) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()

@@ -45,7 +45,7 @@ func main() {
 			if err := serve(os.Args[2]); err != nil {
 				fmt.Fprintln(os.Stderr, "vmagent:", err)
 			}
-			time.Sleep(50 * time.Millisecond) // the port is not there yet
+			time.Sleep(50 * time.Millisecond) // the port does not exist yet
 		}
 	case len(os.Args) == 5 && os.Args[1] == "call":
 		status, err := call(os.Args[2], os.Args[3], os.Args[4])
@@ -72,8 +72,8 @@ func end(err error) {
 	os.Exit(0)
 }
 
-// serve answers on the port. It keeps the port open for good: closing it when a host hangs up would throw away what the next has
-// sent already.
+// serve answers on the port. It never closes the port, because closing it when one host hangs up would discard data
+// that the next has already sent.
 func serve(path string) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -89,7 +89,7 @@ func serve(path string) error {
 			return err
 		}
 		if n == 0 {
-			time.Sleep(50 * time.Millisecond) // nobody on the host
+			time.Sleep(50 * time.Millisecond) // nothing is connected on the host
 			continue
 		}
 		pending = append(pending, chunk[:n]...)
@@ -101,7 +101,7 @@ func serve(path string) error {
 			pending = bytes.Clone(rest)
 			var q request
 			if json.Unmarshal(line, &q) != nil {
-				continue // half a line that an earlier host has left
+				continue // a partial line left by an earlier host
 			}
 			go func() {
 				b, _ := json.Marshal(run(q))
@@ -149,7 +149,7 @@ func call(socket, seconds, command string) (int, error) {
 	if err != nil {
 		return 125, err
 	}
-	if _, err := conn.Write(append(append([]byte{'\n'}, b...), '\n')); err != nil { // ends what an earlier host has begun
+	if _, err := conn.Write(append(append([]byte{'\n'}, b...), '\n')); err != nil { // terminates any line that an earlier host has started
 		return 125, err
 	}
 	in := bufio.NewReader(conn)

@@ -16,19 +16,20 @@ import (
 	"unsafe"
 )
 
-// What a machine does is written to a shared disk, and read on the host by the host's clock: so it is seen from outside how long a machine goes
-// on that is paused, cut off or dying, and whether two ever do at once.
+// Each machine writes its activity to a shared disk, which the host reads against its own clock. That shows from
+// outside how long a paused, cut-off or dying machine keeps running, and whether two ever run at once.
 //
-// The disk has a block for each slot. The slots of machine N are 2N, in which it says whether it has the service address, and
-// 2N + 1, in which the application writes.
+// The disk has a block for each slot. Machine N reports in slot 2N whether it has the service address, and its
+// application writes to slot 2N + 1.
 
 const (
 	traceBlock = 4096
-	traceEvery = 100 * time.Millisecond // more often would cost an emulated processor too much
+	traceEvery = 100 * time.Millisecond // a shorter interval would overload an emulated CPU
 	slots      = 8
 )
 
-// stamp writes to a slot for as long as it lives: who it is, a count, and whether the address is on an interface of this machine.
+// stamp writes to a slot for as long as it runs: its identity, a counter, and whether the address is on an interface of
+// this machine.
 func stamp(disk, slot, address string) error {
 	n, err := strconv.Atoi(slot)
 	if err != nil || n < 0 || n >= slots {
@@ -67,8 +68,9 @@ type life struct {
 	first, last time.Time
 }
 
-// watch reads the slots until it is told to end, and keeps a file with all lives: node, what, first and last sign in seconds since 1970.
-// The application's slots may be on a disk of its own: then the second name, after a comma, is that one's.
+// watch reads the slots until it is told to stop, and maintains a file with all lives: node, subject, and first and
+// last sign in seconds since 1970. If the application's slots are on a separate disk, its name follows the first after
+// a comma.
 func watch(disks, report string) error {
 	var files []*os.File
 	for _, d := range strings.Split(disks, ",") {

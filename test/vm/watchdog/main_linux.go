@@ -1,7 +1,8 @@
-// Watchdog is the first process of a machine that has nothing but a kernel, a watchdog device and the deadman: it shows what becomes of the machine when
-// the deadman dies. The scene is an argument of the kernel.
+// Watchdog is the first process of a machine that has only a kernel, a watchdog device and the deadman. It shows what
+// happens to the machine when the deadman dies. A kernel argument selects the scenario.
 //
-// It prints how long the machine lives after the newest grant was asked for; whoever started the machine sees it end.
+// It prints how long the machine has been running since the newest grant was requested. The process that started the
+// machine sees when it stops.
 package main
 
 import (
@@ -75,7 +76,7 @@ func run() error {
 	return fmt.Errorf("there is no scene %q", args["hf.scene"])
 }
 
-// load loads the modules that lie in the machine's root, in the order of their names.
+// load loads the modules in the machine's root directory, in name order.
 func load(options string) error {
 	files, _ := filepath.Glob("/modules/*.ko")
 	for i, name := range files {
@@ -106,7 +107,7 @@ func start() *exec.Cmd {
 	return c
 }
 
-// An agent connects, and carries grants while the cluster hears it.
+// An agent connects, and delivers grants as long as the cluster can hear it.
 type agent struct {
 	c       *deadman.Client
 	granted atomic.Int64
@@ -186,7 +187,8 @@ func live(since lease.Instant, limit time.Duration) {
 	}
 }
 
-// cut: both die 3.5 s after the newest grant, and a new deadman comes. The machine has to end at L_hard, 4.6 s.
+// cut kills both processes 3.5 s after the newest grant, and starts a new deadman. The machine must be reset at L_hard,
+// 4.6 s.
 func cut() error {
 	d := start()
 	a, err := connect()
@@ -207,7 +209,7 @@ func cut() error {
 	return nil
 }
 
-// heard: both die, and grants go on. The machine lives.
+// heard kills both processes while grants continue. The machine keeps running.
 func heard() error {
 	d := start()
 	a, err := connect()
@@ -229,7 +231,7 @@ func heard() error {
 	return nil
 }
 
-// device: the deadman of an idle machine is stopped. Measures the device alone.
+// device stops the deadman of an idle machine, to measure the device alone.
 func device() error {
 	d := start()
 	if _, err := connect(); err != nil {
@@ -241,7 +243,7 @@ func device() error {
 	return nil
 }
 
-// stop: a clean stop of a device that cannot be stopped, and a new deadman some seconds later.
+// stop cleanly stops the deadman of a device that cannot be stopped, and starts a new one a few seconds later.
 func stop() error {
 	d := start()
 	a, err := connect()

@@ -1,4 +1,4 @@
-// Command lvmemu plays lvm and dmsetup by whose names it is called: see package lvm.
+// Command lvmemu emulates lvm or dmsetup, depending on the name under which it is invoked. See package lvm.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Command nimemu plays the commands of a NIM master for tests, each under its own name (see package test/fake/nim).
+// Command nimemu emulates the commands of a NIM master for tests, each under its own name (see package test/fake/nim).
 package main
 
 import (
