@@ -118,13 +118,13 @@ locks: ## competing clients of locks under faults, in fake time: 200 histories j
 	$(GO) test ./test/cluster -run TestLockHistories -count=1 -v -timeout 40m -cluster.histories=$(or $(N),200) $(if $(SEED),-cluster.seed=$(SEED))
 
 changes: ## administrators who change the definition and move groups at once, under faults, in fake time: 201 histories judged by porcupine; N=n, SEED=n
-	$(GO) test ./test/cluster -run 'TestChangeHistories|TestADeposed|TestARead|TestAnOperation|TestALost|TestTheLeader' -count=1 -v -timeout 60m -cluster.changes=$(or $(N),201) $(if $(SEED),-cluster.seed=$(SEED))
+	$(GO) test ./test/cluster -run 'TestChangeHistories|TestDeposedLeader|TestCheckerCatches(Read|Operation)|TestLostAnswer|TestLeaderCrashDuringSync' -count=1 -v -timeout 60m -cluster.changes=$(or $(N),201) $(if $(SEED),-cluster.seed=$(SEED))
 
 e2e: build ## real processes in network namespaces (root, or user namespaces)
 	$(GO) test ./test/e2e -count=1 -v -timeout 40m
 
 load: build ## users without rights keep the daemons of three nodes busy, and no lease is late: LOAD=time (default 5m); needs root
-	$(GO) test ./test/e2e -run '^TestLocalUsersDelayNoLease$$' -count=1 -v -timeout 60m -load=$(or $(LOAD),5m)
+	$(GO) test ./test/e2e -run '^TestLocalUsersCannotDelayLeases$$' -count=1 -v -timeout 60m -load=$(or $(LOAD),5m)
 
 bench: ## the benchmarks of the packages
 	$(GO) test ./pkg/... -run XXX -bench . -benchmem

@@ -42,7 +42,7 @@ func installedLPAR(t *testing.T) (l *lpar, script string) {
 }
 
 // Removal is refused while a group runs under break-glass, because the programs are needed to stop it.
-func TestRemovalFromAIXWaitsForTheEndOfBreakGlass(t *testing.T) {
+func TestAIXRemovalIsRefusedDuringBreakGlass(t *testing.T) {
 	t.Parallel()
 	l, script := installedLPAR(t)
 	mark := filepath.Join(l.root, "var/lib/holdfast/break-glass/app_rg.json")
@@ -58,7 +58,7 @@ func TestRemovalFromAIXWaitsForTheEndOfBreakGlass(t *testing.T) {
 }
 
 // A file size limit simulates a full disk: a file can be truncated, but not rewritten.
-func TestAFullDiskLeavesTheShutdownScriptWhole(t *testing.T) {
+func TestFullDiskLeavesShutdownScriptIntact(t *testing.T) {
 	t.Parallel()
 	l, script := installedLPAR(t)
 	rc := filepath.Join(l.root, "etc/rc.shutdown")

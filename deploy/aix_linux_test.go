@@ -179,7 +179,7 @@ func checkCapture(t *testing.T, file string) {
 }
 
 // A command that hangs is killed and recorded, and does not block the rest.
-func TestCaptureKitEndsWhatHangs(t *testing.T) {
+func TestCaptureKitKillsHungCommands(t *testing.T) {
 	dir, cfg := emulator(t)
 	change(t, cfg, func(w *fake.World) { w.Run.Faults = []*fake.Fault{{Command: "lspath", Mode: "slow", Millis: 600_000}} })
 	file := filepath.Join(t.TempDir(), "capture.txt")
@@ -214,7 +214,7 @@ func TestCaptureKitRefusesOtherSystems(t *testing.T) {
 	}
 }
 
-func TestInstallOnTheEmulator(t *testing.T) {
+func TestInstallOnEmulator(t *testing.T) {
 	for _, shell := range shells(t) {
 		t.Run(shell, func(t *testing.T) {
 			dir, cfg := emulator(t)

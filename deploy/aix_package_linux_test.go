@@ -202,7 +202,7 @@ func TestAIXClientPackage(t *testing.T) {
 }
 
 // A damaged archive changes nothing.
-func TestAIXPackageIsChecked(t *testing.T) {
+func TestDamagedAIXPackageIsRejected(t *testing.T) {
 	l := newLPAR(t, "sh")
 	l.pack("1.0")
 	dir := l.unpack("holdfast")
@@ -213,7 +213,7 @@ func TestAIXPackageIsChecked(t *testing.T) {
 }
 
 // PowerHA's clstrmgrES is never changed, and its tools are not replaced.
-func TestAIXPackageBesidePowerHA(t *testing.T) {
+func TestAIXPackageCoexistsWithPowerHA(t *testing.T) {
 	for _, running := range []bool{true, false} {
 		l := newLPAR(t, "sh")
 		tool := filepath.Join(l.root, "usr/es/sbin/cluster/utilities/clRGinfo")
@@ -254,6 +254,6 @@ func TestAIXPackageBesidePowerHA(t *testing.T) {
 }
 
 // The packaged node file shows the defaults for AIX.
-func TestTheAIXNodeFileSaysTheDefaults(t *testing.T) {
+func TestAIXNodeFileMatchesDefaults(t *testing.T) {
 	sameNode(t, "aix/node.yaml", "system: aix\n"+read(t, "aix/node.yaml"), "system: aix\n")
 }

@@ -96,7 +96,7 @@ echo "172.20.31.5.22 ::ffff:172.20.31.6 [2001:db8:77::5]:22 fa:16:3e:5a:6b:20 fa
 	}
 }
 
-func TestSelftestWithASpareDisk(t *testing.T) {
+func TestSelftestWithSpareDisk(t *testing.T) {
 	t.Parallel()
 	s := newSelftest(t, `echo "$HOLDFAST_SPARE_DISK $*"`)
 	if out, err := s.run("0", "hdisk7\n", "-d", "hdisk7"); err != nil || strings.Contains(out, "still") {
@@ -113,7 +113,7 @@ func TestSelftestWithASpareDisk(t *testing.T) {
 	}
 }
 
-func TestSelftestRefusesADiskInUse(t *testing.T) {
+func TestSelftestRefusesDiskInUse(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		want, uid, typed, disk, program string
@@ -141,7 +141,7 @@ func TestSelftestRefusesADiskInUse(t *testing.T) {
 }
 
 // On a NIM master the script lists images and backups. The parser tests read this capture.
-func TestSelftestOnANIMMaster(t *testing.T) {
+func TestSelftestOnNIMMaster(t *testing.T) {
 	t.Parallel()
 	s, master := newSelftest(t, "echo PASS"), t.TempDir()
 	command(t, s.bin, "varyonvg", "datavg")
@@ -197,7 +197,7 @@ var unread = []string{"alt_disk_copy", "alt_rootvg_op", "cmp", "errlogger", "loo
 
 // The script runs every command whose output the code parses, with the same flags, so that one file from a real machine
 // tests every parser. If a command cannot run without changing the system, the script says so.
-func TestSelftestCapturesWhatWeParse(t *testing.T) {
+func TestSelftestCapturesAllParsedCommands(t *testing.T) {
 	var captured [][]string
 	var declined []string
 	for line := range strings.Lines(read(t, "aix/capture.sh")) {

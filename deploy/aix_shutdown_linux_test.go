@@ -37,7 +37,7 @@ esac
 	return string(out)
 }
 
-func TestShutdownOfAIXMovesTheGroupsFirst(t *testing.T) {
+func TestAIXShutdownMovesGroupsFirst(t *testing.T) {
 	for name, theirs := range map[string]string{"no file": "", "a script": "#!/bin/sh -e\necho theirs\nexit 0\n", "no first line": "echo theirs\n"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -11,7 +11,7 @@ import (
 )
 
 // With -w the capture kit creates a file system, runs the checks that need one, and leaves nothing behind.
-func TestCaptureWithAFileSystem(t *testing.T) {
+func TestCaptureWithFileSystem(t *testing.T) {
 	dir, cfg := emulator(t)
 	command(t, dir, "varyonvg", "datavg")
 	run := func(file string, args ...string) []fake.Record {

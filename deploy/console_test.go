@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheSharedConsoleIsOffAndHasNoRights(t *testing.T) {
+func TestSharedConsoleIsDisabledAndUnprivileged(t *testing.T) {
 	u := unit(t, "systemd/holdfast-console.service")
 	for key, want := range map[string]string{"User": "holdfast-console", "NoNewPrivileges": "yes",
 		"CapabilityBoundingSet": "", "ProtectSystem": "strict", "RestrictAddressFamilies": "AF_INET AF_INET6"} {

@@ -62,7 +62,7 @@ func TestExampleTypesLoad(t *testing.T) {
 
 // Readers learn the available settings from the example, so it contains every key of the cluster file, at least as a
 // comment.
-func TestTheExampleShowsEveryKey(t *testing.T) {
+func TestExampleShowsEveryKey(t *testing.T) {
 	text := read(t, "examples/cluster.yaml")
 	for key := range strings.FieldsSeq(`name nodes addresses capacity start_on_boot platform_restart networks prefix distribution private service_ips address network
 		persistent_ips volume_groups physical_volumes mode major_number nfs_exports directory clients agent forced_varyon vg_auto_import file_systems device mount_point type options check stop_timeout application_controllers start_script start_args stop_script startup_mode agent params start_timeout
@@ -77,7 +77,7 @@ func TestTheExampleShowsEveryKey(t *testing.T) {
 }
 
 // The defaults shown in the commented node file match the real ones.
-func TestTheNodeExampleSaysTheDefaults(t *testing.T) {
+func TestNodeExampleMatchesDefaults(t *testing.T) {
 	sameNode(t, "examples/node.yaml", read(t, "examples/node.yaml"), "name: node1")
 }
 
@@ -101,7 +101,7 @@ func sameNode(t *testing.T, name, text, defaults string) {
 
 var metricName = regexp.MustCompile(`\bholdfast_[a-z0-9_]+`)
 
-func TestOnlyMetricsThatExist(t *testing.T) {
+func TestRulesAndDashboardUseExistingMetrics(t *testing.T) {
 	names := metrics.Names()
 	for _, path := range []string{"prometheus/holdfast.rules.yml", "grafana/holdfast.json", "zabbix/holdfast.yaml"} {
 		text := read(t, path)
@@ -213,7 +213,7 @@ func unit(t *testing.T, path string) map[string][]string {
 }
 
 // The units keep the settings that a node's safety depends on under systemd (attack C8).
-func TestUnitsKeepTheDeadmanSafe(t *testing.T) {
+func TestUnitsKeepDeadmanSafe(t *testing.T) {
 	deadman, daemon := unit(t, "systemd/holdfast-deadman.service"), unit(t, "systemd/holdfast.service")
 	for _, w := range []struct {
 		unit       map[string][]string
@@ -295,7 +295,7 @@ func fakeBin(t *testing.T, bodies map[string]string) (dir, calls string) {
 
 // The daemon refuses a node file that users other than root can change, so a package upgrade corrects its owner and
 // mode.
-func TestThePackageCorrectsTheNodeFile(t *testing.T) {
+func TestPackageFixesNodeFilePermissions(t *testing.T) {
 	dir, calls := fakeBin(t, map[string]string{"getent": "", "groupadd": "", "chown": "", "chmod": "", "systemctl": ""})
 	root := t.TempDir()
 	nodeFile := filepath.Join(root, "etc/holdfast/node.yaml")
@@ -314,7 +314,7 @@ func TestThePackageCorrectsTheNodeFile(t *testing.T) {
 }
 
 // The installer is tested against emulated AIX commands. It has not been run on AIX.
-func TestInstallerAgainstAnEmulationOfSRC(t *testing.T) {
+func TestInstallerWithEmulatedSRC(t *testing.T) {
 	program := map[string]string{"mkssys": "", "chssys": "", "rmssys": "", "mkitab": "", "rmitab": "", "stopsrc": "", "lssrc": "exit 1", "lsitab": "exit 1", "cldeadman": "", "clstrmgrd": "",
 		"mkdir": "", "chmod": "", "odmget": "", "odmadd": "", "holdfast_errnotify": ""}
 	dir, calls := fakeBin(t, program)

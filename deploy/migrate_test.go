@@ -11,7 +11,7 @@ import (
 )
 
 // The test acts as drmgr and a script stands in for clmgr, so neither AIX nor a cluster is involved.
-func TestTheScriptForDrmgr(t *testing.T) {
+func TestDrmgrScript(t *testing.T) {
 	const member, start, stop = "-cSa STATE query cluster\n", "start migration\n", "stop migration\n"
 	for _, c := range []struct {
 		command, clmgr string

@@ -50,7 +50,7 @@ var (
 )
 
 // Every page that an installed page refers to is installed too, so readers need no checkout.
-func TestInstalledPagesNameInstalledPages(t *testing.T) {
+func TestInstalledPagesLinkOnlyToInstalledPages(t *testing.T) {
 	files := installedFiles(t)
 	const docs = "/usr/share/doc/holdfast/"
 	there := func(name string) bool {
@@ -115,7 +115,7 @@ func TestProgramsHaveManuals(t *testing.T) {
 }
 
 // `go install github.com/holdfast-ha/holdfast/cmd/clmgr@latest` refuses a module whose go.mod replaces or excludes others.
-func TestTheModuleCanBeInstalled(t *testing.T) {
+func TestModuleSupportsGoInstall(t *testing.T) {
 	if m := regexp.MustCompile(`(?m)^\s*(replace|exclude)\b.*`).FindString(read(t, "../go.mod")); m != "" {
 		t.Errorf("go.mod has %q", m)
 	}

@@ -67,7 +67,7 @@ func newReleaseClone(t *testing.T) *releaseClone {
 	return c
 }
 
-func TestTwoBuildsOfAReleaseAreIdentical(t *testing.T) {
+func TestReleaseBuildIsReproducible(t *testing.T) {
 	c := newReleaseClone(t)
 	t.Cleanup(func() { _ = exec.Command("gpgconf", "--homedir", c.keys, "--kill", "gpg-agent").Run() })
 	c.must(`gpg --batch --passphrase '' --quick-generate-key 'Release test' ed25519 sign never`)
@@ -84,7 +84,7 @@ func TestTwoBuildsOfAReleaseAreIdentical(t *testing.T) {
 	}
 }
 
-func TestReleaseRefusesWhatCannotBeBuiltAgain(t *testing.T) {
+func TestReleaseRefusesUnreproducibleBuilds(t *testing.T) {
 	c := newReleaseClone(t)
 	for _, step := range []struct{ script, want string }{
 		{`$RELEASE`, "VERSION must be three numbers"},

@@ -22,7 +22,7 @@ ARMED) # not before the stop in the background has been noted, because the scrip
 esac
 `
 
-func TestServicesFollowTheMachine(t *testing.T) {
+func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 	const online, offline = "clmgr online node node1 WHEN=now MANAGE=auto TIMEOUT=240", "clmgr offline node node1 WHEN=now MANAGE=move -f"
 	for _, w := range []struct {
 		name, action string

@@ -12,7 +12,7 @@ import (
 )
 
 // The SNMP service is unprivileged, and nothing enables it.
-func TestTheServiceForSNMPIsOffAndHasNoRights(t *testing.T) {
+func TestSNMPServiceIsDisabledAndUnprivileged(t *testing.T) {
 	u := unit(t, "systemd/holdfast-snmp.service")
 	for key, want := range map[string]string{"Service.User": "holdfast-snmp", "Service.NoNewPrivileges": "yes", "Service.CapabilityBoundingSet": "", "Service.RestrictAddressFamilies": "AF_UNIX"} {
 		if got := u[key]; len(got) != 1 || got[0] != want {
@@ -83,7 +83,7 @@ func TestNotifySnmptrap(t *testing.T) {
 }
 
 // The SNMP subsystem on AIX runs as an unprivileged user, and only if an administrator asks for it.
-func TestSubsystemForSNMP(t *testing.T) {
+func TestSNMPSubsystemOnAIX(t *testing.T) {
 	dir, calls := fakeBin(t, map[string]string{"mkssys": "", "lssrc": "exit 1", "mkdir": "", "chown": "", "id": "case $2 in root) echo 0 ;; hfsnmp) echo 207 ;; *) exit 1 ;; esac"})
 	root := t.TempDir()
 	sbin, log := filepath.Join(root, "opt/holdfast/sbin"), filepath.Join(root, "var/hacmp/log")

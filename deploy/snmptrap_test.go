@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheCommunityIsNotInTheListOfProcesses(t *testing.T) {
+func TestSNMPCommunityIsNotInProcessList(t *testing.T) {
 	bin, calls := fakeBin(t, map[string]string{"snmptrap": ""})
 	conf, tmp := filepath.Join(t.TempDir(), "conf"), t.TempDir()
 	if err := os.WriteFile(conf, []byte("RECEIVER=127.0.0.1\nCOMMUNITY=MARK\n"), 0o600); err != nil {

@@ -16,7 +16,7 @@ var (
 
 // The Zabbix template defines everything that it uses. Only Zabbix itself can confirm that it accepts the template: see
 // test/zabbix.sh.
-func TestZabbixTemplateIsSound(t *testing.T) {
+func TestZabbixTemplateIsConsistent(t *testing.T) {
 	text := read(t, "zabbix/holdfast.yaml")
 	if !strings.HasPrefix(text, "zabbix_export:\n  version: '6.0'\n  date: '2026-01-01T00:00:00Z'\n  groups:\n") || strings.Contains(text, "\t") {
 		t.Error("it is no template for Zabbix 6.0")

@@ -9,7 +9,7 @@ import (
 )
 
 // The lsmksysb output recorded by the self-test contains the line that a backup needs to be accepted.
-func TestCapturedListingsOfAIXImages(t *testing.T) {
+func TestCapturedAIXImageListings(t *testing.T) {
 	captures, err := fake.ReadCaptures("../executor/aix/testdata")
 	must(t, err)
 	read := 0

@@ -12,7 +12,7 @@ import (
 )
 
 // Everything is restored with each compression, both by the product and by following RESTORE.txt.
-func TestEverythingComesBack(t *testing.T) {
+func TestRoundTripWithEachCompression(t *testing.T) {
 	source := t.TempDir()
 	makeTree(t, source)
 	s, compressions := newStore(t), catalog.Compressions

@@ -68,7 +68,7 @@ func (m *meddled) Read(r Ref) (*Reading, error) {
 	return reading, err
 }
 
-func TestOneSelectionForListAndRestore(t *testing.T) {
+func TestListAndRestoreSelectSameFiles(t *testing.T) {
 	source := t.TempDir()
 	tree(t, source, "a/f", "a/sub/g", "ab", "my music/x", "n1", "n[1]", `back\slash`)
 	s, ref := imageOf(t, Files{Root: source})
@@ -91,7 +91,7 @@ func TestOneSelectionForListAndRestore(t *testing.T) {
 	}
 }
 
-func TestALinkThatAppearsDuringTheRestore(t *testing.T) {
+func TestLinkCreatedDuringRestoreIsNotFollowed(t *testing.T) {
 	source, to, outside := t.TempDir(), t.TempDir(), t.TempDir()
 	tree(t, source, "home/bob/docs/passwd", "home/zoe")
 	tree(t, to, "home/bob/docs/old")
@@ -106,7 +106,7 @@ func TestALinkThatAppearsDuringTheRestore(t *testing.T) {
 	}
 }
 
-func TestPlacesThatOtherUsersControl(t *testing.T) {
+func TestRestoreRefusesPathsControlledByOtherUsers(t *testing.T) {
 	source, outside := t.TempDir(), t.TempDir()
 	tree(t, source, "d/f")
 	s, ref := imageOf(t, Files{Root: source})
@@ -144,7 +144,7 @@ func entries(headers ...tar.Header) Source {
 }
 
 // An archive from a machine outside the cluster may contain arbitrary names.
-func TestAnImageCannotLeadOutOfTheDirectory(t *testing.T) {
+func TestImageCannotEscapeTargetDirectory(t *testing.T) {
 	dir := t.TempDir()
 	tree(t, dir, "outside/secret")
 	for _, source := range []Source{
@@ -160,7 +160,7 @@ func TestAnImageCannotLeadOutOfTheDirectory(t *testing.T) {
 	}
 }
 
-func TestParentsGetTheirOwnerAndNoACLIsInherited(t *testing.T) {
+func TestParentsKeepOwnerAndACLsAreNotInherited(t *testing.T) {
 	source := t.TempDir()
 	tree(t, source, "home/ann/.ssh/key")
 	must(t, syscall.Mkfifo(source+"/home/ann/.ssh/pipe", 0o640))
@@ -186,7 +186,7 @@ func TestParentsGetTheirOwnerAndNoACLIsInherited(t *testing.T) {
 }
 
 // ramfs has no ACLs. The group must not get the permissions of the mask.
-func TestALostACLIsSaidAndOpensNothing(t *testing.T) {
+func TestLostACLIsReportedAndGrantsNoAccess(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	tree(t, source, "f")
 	mountSmall(t, to, "ramfs", "")
@@ -225,7 +225,7 @@ func TestPathsOfAnyLength(t *testing.T) {
 }
 
 // Free space is counted per file system, and only one file at a time needs it twice.
-func TestMountPointsInTheTarget(t *testing.T) {
+func TestRestoreAcrossMountPoints(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	tree(t, source, "first", "small/a")
 	must(t, os.Mkdir(to+"/small", 0o755))
@@ -252,7 +252,7 @@ func TestMountPointsInTheTarget(t *testing.T) {
 
 // If the store fails or returns different bytes after the image was checked, no file is left half written, and a second
 // restore completes.
-func TestARestoreThatIsInterrupted(t *testing.T) {
+func TestInterruptedRestoreLeavesNoPartialFiles(t *testing.T) {
 	source := t.TempDir()
 	tree(t, source, "a", "b", "c")
 	write(t, source+"/b", strings.Repeat("b", 1<<20))
@@ -276,7 +276,7 @@ func TestARestoreThatIsInterrupted(t *testing.T) {
 }
 
 // tar stores a file twice if it is named twice, the second time as a link to itself.
-func TestANameThatComesTwice(t *testing.T) {
+func TestRestoreHandlesDuplicateNames(t *testing.T) {
 	own := func(h tar.Header) tar.Header { h.Uid, h.Gid = os.Geteuid(), os.Getegid(); return h }
 	s, ref := imageOf(t, entries(own(tar.Header{Name: "./f"}), own(tar.Header{Name: "./f", Typeflag: tar.TypeLink, Linkname: "./f"})))
 	to := t.TempDir()

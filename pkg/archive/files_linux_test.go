@@ -11,7 +11,7 @@ import (
 
 // Every file that an administrator names is in the image exactly once, even if it is behind a link. An empty image is
 // not valid.
-func TestWhatIsNamedIsRead(t *testing.T) {
+func TestNamedPathsAreBackedUpOnce(t *testing.T) {
 	root := t.TempDir()
 	must(t, os.MkdirAll(filepath.Join(root, "disk/home/bob"), 0o755), os.MkdirAll(filepath.Join(root, `a\tb`), 0o755), os.Symlink("disk/home", filepath.Join(root, "home")),
 		os.Symlink("/etc", filepath.Join(root, "out")))

@@ -16,7 +16,7 @@ import (
 
 // A user who owns a directory cannot make root write elsewhere by placing a link in it. The system's own links are
 // followed.
-func TestLinksOfOtherUsersAreNotFollowed(t *testing.T) {
+func TestOtherUsersLinksAreNotFollowed(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root, for owners")
 	}
@@ -44,7 +44,7 @@ func TestLinksOfOtherUsersAreNotFollowed(t *testing.T) {
 }
 
 // If there is not enough space, no file is replaced.
-func TestNoRoomToRestore(t *testing.T) {
+func TestRestoreWithoutSpaceReplacesNothing(t *testing.T) {
 	source, to := t.TempDir(), t.TempDir()
 	if err := syscall.Mount("target", to, "tmpfs", 0, "size=1m"); err != nil {
 		t.Skip("a file system cannot be mounted here: ", err)
@@ -62,7 +62,7 @@ func TestNoRoomToRestore(t *testing.T) {
 }
 
 // A compressor gets a signal when its output is no longer read. The error must report the underlying cause.
-func TestAFullStoreWithBzip2(t *testing.T) {
+func TestFullStoreIsReportedWithBzip2(t *testing.T) {
 	full := writerFunc(func([]byte) (int, error) { return 0, syscall.ENOSPC })
 	random := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
 		_, err := io.CopyN(w, rand.NewChaCha8([32]byte{1}), 5<<20) // incompressible
@@ -95,7 +95,7 @@ func (failingReader) Read([]byte) (int, error) { return 0, &os.PathError{Op: "re
 
 // An unreadable image has an unknown state. It does not count, so the previous image is kept. It counts again once it
 // can be read.
-func TestADiskThatCannotBeRead(t *testing.T) {
+func TestUnreadableImageDoesNotCount(t *testing.T) {
 	s := newStore(t)
 	take(t, s, 3)
 	disk := &brokenDisk{place: s.at, broken: true}
@@ -116,7 +116,7 @@ func TestADiskThatCannotBeRead(t *testing.T) {
 }
 
 // The leftovers of a killed test are removed. The files of a running test or of anyone else are kept.
-func TestAbandonedTests(t *testing.T) {
+func TestAbandonedTestRestoresAreRemoved(t *testing.T) {
 	scratch := t.TempDir()
 	for _, name := range []string{"holdfast-test-2147483647-1", "holdfast-test-1-1", "holdfast-test-mine"} {
 		must(t, os.MkdirAll(filepath.Join(scratch, name, "files"), 0o700))

@@ -13,7 +13,7 @@ import (
 
 // The two lists of an image are built from the same bytes, but tar and the decompressor deliver them in different
 // chunks.
-func TestTheListDoesNotDependOnHowTheStreamIsCut(t *testing.T) {
+func TestListIsIndependentOfChunking(t *testing.T) {
 	dir := t.TempDir()
 	f, err := os.Create(dir + "/holes")
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // A bind mount stands in for NFS. make vm VM=backup uses a real server.
-func TestAnExportIsMountedOnlyForThisProcess(t *testing.T) {
+func TestExportIsMountedOnlyForThisProcess(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("mounting needs root")
 	}

@@ -108,7 +108,7 @@ func (o *openSSH) signal(t testing.TB, s syscall.Signal) {
 
 // A hung disk on the server is detected although sshd still answers keepalives. A server that is merely idle is left
 // alone.
-func TestAServerThatHangs(t *testing.T) {
+func TestHungSFTPServerIsDetected(t *testing.T) {
 	defer func(old time.Duration) { sftpSilence = old }(sftpSilence)
 	sftpSilence = 6 * time.Second // must be long enough for a login on a busy machine
 	server := startOpenSSH(t, 0, "", "")
@@ -127,7 +127,7 @@ func TestAServerThatHangs(t *testing.T) {
 }
 
 // When the connection is lost, nothing is reported as damaged or missing.
-func TestUnreadableIsUnknown(t *testing.T) {
+func TestLostConnectionIsNotReportedAsDamage(t *testing.T) {
 	server, dir := startOpenSSH(t, 0, "", ""), t.TempDir()
 	s, err := Create(t.Context(), server.url+dir, "cluster1")
 	must(t, err)
@@ -156,7 +156,7 @@ func TestUnreadableIsUnknown(t *testing.T) {
 	}
 }
 
-func TestServersThatCannotKeepImages(t *testing.T) {
+func TestUnusableSFTPServersAreRefused(t *testing.T) {
 	for _, c := range []struct{ before, options, want string }{
 		{"", "", ""},
 		{"", "-R", "permission denied"},

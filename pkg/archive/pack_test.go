@@ -67,7 +67,7 @@ func pack(t testing.TB, source Source, o Options) (image, list []byte, sum Sum) 
 }
 
 // An image fails the check if it is truncated anywhere, has one wrong byte anywhere, or has a wrong list.
-func TestDamageIsFound(t *testing.T) {
+func TestDamageIsDetected(t *testing.T) {
 	stride := 1
 	if testing.Short() {
 		stride = 17
@@ -110,7 +110,7 @@ func TestDamageIsFound(t *testing.T) {
 }
 
 // A source that silently ends too early does not produce an image.
-func TestStreamsThatAreNoBackup(t *testing.T) {
+func TestTruncatedStreamsAreRejected(t *testing.T) {
 	whole, _, _ := pack(t, files(5), Options{})
 	text := func(b []byte) Source {
 		return sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
@@ -178,7 +178,7 @@ func (w withoutEnd) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-func TestASilentSourceIsGivenUp(t *testing.T) {
+func TestSilentSourceTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		silent := sourceFunc(func(ctx context.Context, w io.Writer) (Report, error) {

@@ -68,7 +68,7 @@ func TestRestoreOverFiles(t *testing.T) {
 }
 
 // The loss of any property of a restored file is detected.
-func TestCompareSeesEachDifference(t *testing.T) {
+func TestCompareDetectsEachDifference(t *testing.T) {
 	source := t.TempDir()
 	makeTree(t, source)
 	s := newStore(t)
@@ -127,7 +127,7 @@ func keepTime(name string, change func() error) error {
 }
 
 // Files that change or vanish while they are read are counted, and so is their directory. The image is good.
-func TestFilesThatChangeWhileTheyAreRead(t *testing.T) {
+func TestFilesChangedDuringBackupAreCounted(t *testing.T) {
 	source := t.TempDir()
 	large := strings.Repeat("0123456789abcdef", 1<<18)
 	for _, name := range []string{"1 grows", "3 vanishes", "4 stays"} {

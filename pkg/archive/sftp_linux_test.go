@@ -12,7 +12,7 @@ import (
 )
 
 // A store on a server behaves like a store in a local directory.
-func TestAStoreOverSSH(t *testing.T) {
+func TestStoreOverSSH(t *testing.T) {
 	server, source, dir := startOpenSSH(t, 0, "", ""), t.TempDir(), filepath.Join(t.TempDir(), "export/backups")
 	makeTree(t, source)
 	where := server.url + dir
@@ -43,7 +43,7 @@ func TestAStoreOverSSH(t *testing.T) {
 }
 
 // A connection that drops midway fails the backup, and the partial image does not count.
-func TestALostConnection(t *testing.T) {
+func TestLostConnectionFailsBackup(t *testing.T) {
 	server, dir := startOpenSSH(t, 0, "", ""), t.TempDir()
 	s, err := Create(t.Context(), server.url+dir, "cluster1")
 	must(t, err)
@@ -67,7 +67,7 @@ func TestALostConnection(t *testing.T) {
 	}
 }
 
-func TestAddressesThatAreNoStore(t *testing.T) {
+func TestInvalidStoreAddressesAreRejected(t *testing.T) {
 	for where, want := range map[string]string{
 		"nfs://me:secret@host/path": "use sftp://USER@HOST/PATH",
 		"sftp://-oProxyCommand=x/":  "use sftp://USER@HOST/PATH",

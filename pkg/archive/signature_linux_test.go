@@ -75,7 +75,7 @@ func flip(t testing.TB, name string) {
 }
 
 // A change to any file of an image stops a restore before it has written anything, and marks the image.
-func TestEveryFileOfAnImageIsSigned(t *testing.T) {
+func TestEveryImageFileIsSigned(t *testing.T) {
 	key, recipients := newIdentity(t)
 	for _, o := range []Options{{}, {Compression: Zstd, Recipients: recipients}} {
 		sample := Image{Compression: o.Compression, Encrypted: o.Recipients != nil}
@@ -115,7 +115,7 @@ func TestEveryFileOfAnImageIsSigned(t *testing.T) {
 	}
 }
 
-func TestSignaturesThatAreMissingOrOfOthers(t *testing.T) {
+func TestMissingAndForeignSignatures(t *testing.T) {
 	s, trust := signedStore(t)
 	ref := take(t, s, 2).Ref()
 	dir := s.at.path(ref.String())
@@ -143,7 +143,7 @@ func TestSignaturesThatAreMissingOrOfOthers(t *testing.T) {
 	expect(trust, seal.Verified, false) // an older daemon may rewrite the record
 }
 
-func TestTheStoreOfALostCluster(t *testing.T) {
+func TestStoreOfLostCluster(t *testing.T) {
 	old, trust := signedStore(t)
 	for range 3 {
 		take(t, old, 2)
@@ -179,7 +179,7 @@ func TestTheStoreOfALostCluster(t *testing.T) {
 	}
 }
 
-func TestStoresThatOthersCanWrite(t *testing.T) {
+func TestStoresWritableByOtherUsers(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.Chmod(dir, 0o777))
 	if err := Probe(t.Context(), dir, "cluster1"); err == nil || !strings.Contains(err.Error(), "mode 777") {
@@ -250,7 +250,7 @@ func TestEncryptedImages(t *testing.T) {
 	}
 }
 
-func TestARepairedImageCountsAgain(t *testing.T) {
+func TestRepairedImageIsValidAgain(t *testing.T) {
 	s, trust := signedStore(t)
 	image := take(t, s, 2)
 	for _, want := range []backup.ImageState{backup.Damaged, backup.Good} {

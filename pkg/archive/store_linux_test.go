@@ -35,7 +35,7 @@ func take(t testing.TB, s *Store, n int) Image {
 }
 
 // A store that fills up reports it, keeps its images, and is left with no partial image.
-func TestAFullStore(t *testing.T) {
+func TestFullStoreKeepsExistingImages(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("store", dir, "tmpfs", 0, "size=3m"); err != nil {
 		t.Skip("a file system cannot be mounted here: ", err)
@@ -74,7 +74,7 @@ func TestAFullStore(t *testing.T) {
 }
 
 // A node whose store is on its own disk must not back up the image that it is writing.
-func TestAStoreInsideItsSource(t *testing.T) {
+func TestStoreInsideSourceIsExcluded(t *testing.T) {
 	root := t.TempDir()
 	write(t, filepath.Join(root, "file"), "content")
 	must(t, os.MkdirAll(filepath.Join(root, "var/[*]"), 0o755), os.Symlink("var", filepath.Join(root, "link")))
@@ -132,7 +132,7 @@ func TestRefusedStores(t *testing.T) {
 }
 
 // A corrupted image no longer counts, so the previous one is kept. Numbers are never reused.
-func TestRotAndRetention(t *testing.T) {
+func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 	s := newStore(t)
 	for range 4 {
 		take(t, s, 30)
@@ -230,7 +230,7 @@ func TestIncompleteImages(t *testing.T) {
 }
 
 // An image copied to the location of another is not accepted as that image.
-func TestAnImageInTheWrongPlace(t *testing.T) {
+func TestMisplacedImageIsRejected(t *testing.T) {
 	s := newStore(t)
 	take(t, s, 3)
 	must(t, os.MkdirAll(s.at.path("system/node2"), 0o700), os.Rename(s.at.path("system/node1/1"), s.at.path("system/node2/1")))
@@ -241,7 +241,7 @@ func TestAnImageInTheWrongPlace(t *testing.T) {
 }
 
 // A stopped backup leaves neither an image nor a process.
-func TestStop(t *testing.T) {
+func TestCancelledBackupLeavesNothingBehind(t *testing.T) {
 	s := newStore(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	pid := make(chan int, 1)
@@ -277,7 +277,7 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // mksysb and savevg write the image file themselves.
-func TestAProgramThatWritesAFile(t *testing.T) {
+func TestTakeFileWithExternalProgram(t *testing.T) {
 	s := newStore(t)
 	about := system
 	about.Format = "mksysb"
@@ -299,7 +299,7 @@ func TestAProgramThatWritesAFile(t *testing.T) {
 
 // A clean-up that removes large files leaves the records behind. They must not be mistaken for images and push real
 // ones out.
-func TestAnImageWithoutItsArchiveDoesNotCount(t *testing.T) {
+func TestImageWithoutArchiveDoesNotCount(t *testing.T) {
 	s, err := Create(t.Context(), t.TempDir(), "cluster1")
 	must(t, err)
 	take(t, s, 10)
@@ -322,7 +322,7 @@ func TestAnImageWithoutItsArchiveDoesNotCount(t *testing.T) {
 
 // If a number were reused, the new image would be mistaken for the lost one, and would look older once the lost one is
 // put back.
-func TestNumbersGoOnWhenAJobsDirectoryIsLost(t *testing.T) {
+func TestNumbersAreNotReusedAfterJobDirectoryIsLost(t *testing.T) {
 	s := newStore(t)
 	lost := take(t, s, 3)
 	must(t, os.RemoveAll(s.at.path(system.Job)))

@@ -12,7 +12,7 @@ import (
 )
 
 // A series that is never updated looks the same as one with nothing to report. This test reads the daemon's source
-// code, so it also covers backups, notifications and the like. TestAClusterFeedsItsSeries in test/cluster checks the
+// code, so it also covers backups, notifications and the like. TestClusterUpdatesEveryMetric in test/cluster checks the
 // values.
 func TestDaemonUsesEveryInstrument(t *testing.T) {
 	used := usesIn(t, filepath.Join("..", "agent"))

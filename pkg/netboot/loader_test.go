@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestTheLoaderForUEFIHasTwoNames(t *testing.T) {
+func TestUEFILoaderIsFoundUnderBothNames(t *testing.T) {
 	for _, name := range []string{"ipxe.efi", "ipxe-x86_64.efi"} {
 		s := &server{Machine: Machine{IPXE: t.TempDir()}, say: func(string) {}}
 		if err := os.WriteFile(filepath.Join(s.IPXE, name), []byte(name), 0o600); err != nil {

@@ -127,7 +127,7 @@ func boot(address string, out io.Writer) {
 
 // One machine boots. A second machine on the same network gets no answer, even if it knows where the files are.
 // Afterwards the server answers nobody.
-func TestOneMachineBoots(t *testing.T) {
+func TestOnlyChosenMachineBoots(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces need root")
 	}

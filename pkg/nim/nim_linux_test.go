@@ -114,7 +114,7 @@ func (m *master) files() []string {
 }
 
 // This test runs the commands as real processes, as clmgr does.
-func TestImportMakesALppSourceAndASPOT(t *testing.T) {
+func TestImportCreatesLppSourceAndSPOT(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, nil)
 	m.o.Runner = executortest.Runner(t, "none")
@@ -157,7 +157,7 @@ rc=175`}, []string{"access denied for nim:/export/nim/mksysb", "1831-011", "clmg
 		[]string{"Another operation uses the object"}},
 }
 
-func TestDefineLeavesNothingHalf(t *testing.T) {
+func TestFailedDefineLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	for _, c := range faults {
 		t.Run(c.name, func(t *testing.T) {
@@ -193,7 +193,7 @@ func (m *master) check(err error, says []string) {
 	}
 }
 
-func TestImportLeavesNothingHalf(t *testing.T) {
+func TestFailedImportLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	for i, c := range faults {
 		for _, step := range []string{"-t spot", "-t lpp_source"}[:1+i%2] { // the second step differs from the first in only one place
@@ -218,7 +218,7 @@ func TestImportLeavesNothingHalf(t *testing.T) {
 }
 
 // An operation waits for a temporarily locked object, and tells the user why.
-func TestLockedForAWhile(t *testing.T) {
+func TestOperationWaitsForLockedObject(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, nil)
 	fault := faults[len(faults)-1].fault
@@ -335,7 +335,7 @@ func TestInstallPreparesAndDoesNotBoot(t *testing.T) {
 }
 
 // A failed installation frees the client, unless another operation is using it.
-func TestFailedInstallationFreesTheClient(t *testing.T) {
+func TestFailedInstallationFreesClient(t *testing.T) {
 	t.Parallel()
 	for _, c := range faults {
 		t.Run(c.name, func(t *testing.T) {
@@ -363,7 +363,7 @@ func TestFailedInstallationFreesTheClient(t *testing.T) {
 	}
 }
 
-func TestUpdateWaitsForTheEnd(t *testing.T) {
+func TestUpdateWaitsForCompletion(t *testing.T) {
 	t.Parallel()
 	for _, disk := range []string{"", "hdisk1"} {
 		m := newMaster(t, nil)
@@ -382,7 +382,7 @@ func TestUpdateWaitsForTheEnd(t *testing.T) {
 }
 
 // An operation that never finishes is not aborted. The user is told how to check on it and how to end it.
-func TestStateThatNeverEnds(t *testing.T) {
+func TestStuckOperationIsNotAborted(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, func(s *fake.State) { s.Busy = map[string]int{"aix02": -1} })
 	ctx, cancel := context.WithCancel(t.Context())
@@ -394,7 +394,7 @@ func TestStateThatNeverEnds(t *testing.T) {
 	}
 }
 
-func TestAResetIsNotASuccess(t *testing.T) {
+func TestResetIsNotReportedAsSuccess(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, func(s *fake.State) { s.Busy = map[string]int{"aix02": -1} })
 	m.o.Tell = func(string) {
@@ -406,7 +406,7 @@ func TestAResetIsNotASuccess(t *testing.T) {
 }
 
 // Interrupting clmgr leaves nothing half defined.
-func TestInterrupted(t *testing.T) {
+func TestInterruptLeavesNothingHalfDefined(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, nil)
 	image := m.iso("7.3.2.0")

@@ -118,7 +118,7 @@ func TestTroubles(t *testing.T) {
 }
 
 // With PROMPT=no the installer must not be able to choose a disk.
-func TestAnswersNameTheirDisk(t *testing.T) {
+func TestInstallerAnswersMustNameDisk(t *testing.T) {
 	for text, safe := range map[string]bool{
 		"": true, "control_flow:\n    PROMPT = yes\n": true,
 		"control_flow:\n    PROMPT = no\n":                                                                                                                                          false,

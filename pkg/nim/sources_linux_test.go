@@ -9,7 +9,7 @@ import (
 	fake "github.com/holdfast-ha/holdfast/test/fake/nim"
 )
 
-func TestAnOldErrorOfAClientIsOnlyData(t *testing.T) {
+func TestOldClientErrorDoesNotFailListing(t *testing.T) {
 	objects := 0
 	m := newMaster(t, func(s *fake.State) {
 		objects = len(s.Objects)
@@ -25,7 +25,7 @@ func TestAnOldErrorOfAClientIsOnlyData(t *testing.T) {
 	}
 }
 
-func TestAnLppSourceGetsAllImagesOfADirectoryOrAnISO(t *testing.T) {
+func TestLppSourceGetsAllImagesFromDirectoryOrISO(t *testing.T) {
 	m := newMaster(t, nil)
 	dir := filepath.Dir(m.file("pack/U1.bff", "an update"))
 	iso := m.file("pack.iso", `{"installp/ppc/U2.bff": "another update"}`)

@@ -134,7 +134,7 @@ func TestVerify(t *testing.T) {
 }
 
 // Anything that cannot be checked is reported as such, and counts as neither good nor bad.
-func TestVerifySaysWhatItDoesNotSee(t *testing.T) {
+func TestVerifyReportsSkippedChecks(t *testing.T) {
 	t.Parallel()
 	m := newMaster(t, func(s *fake.State) {
 		for _, c := range []string{"lssrc", "oslevel", "df", "showmount"} {
@@ -163,7 +163,7 @@ func TestVerifySaysWhatItDoesNotSee(t *testing.T) {
 }
 
 // The documentation lists every check.
-func TestThePageHasEachCheck(t *testing.T) {
+func TestEveryCheckIsDocumented(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/nim.md")
 	if err != nil {

@@ -375,7 +375,7 @@ func TestImportDirection(t *testing.T) {
 	}
 }
 
-func TestOneImporterOfEachLibrary(t *testing.T) {
+func TestEachLibraryHasOneImporter(t *testing.T) {
 	for _, s := range sources(t) {
 		for _, i := range s.imports() {
 			if !strings.Contains(strings.Split(i, "/")[0], ".") || strings.HasPrefix(i, module) {
@@ -418,7 +418,7 @@ var forbidden = map[string][]string{
 	"gronx": {"NextTick", "PrevTick"}, // they read the clock
 }
 
-func TestTheCoreIsPure(t *testing.T) {
+func TestCoreIsPure(t *testing.T) {
 	for _, s := range sources(t) {
 		if s.test || !slices.Contains(core, s.pkg) {
 			continue
@@ -471,7 +471,7 @@ func measures(f *ast.FuncDecl) bool {
 
 // A test waits for a condition, or sleeps in fake time. Only benchmarks and the end-to-end tests, which observe real
 // processes, may really sleep. All of test/cluster runs in fake-time bubbles, which one of its files sets up.
-func TestNobodySleepsInRealTime(t *testing.T) {
+func TestNoTestSleepsInRealTime(t *testing.T) {
 	for _, s := range sources(t) {
 		if !s.test || s.pkg == "test/e2e" || s.pkg == "test/cluster" || strings.HasSuffix(s.path, "/bench_test.go") || slices.Contains(s.imports(), "testing/synctest") {
 			continue
@@ -494,7 +494,7 @@ func TestNobodySleepsInRealTime(t *testing.T) {
 }
 
 // A package with a vague name becomes a dumping ground.
-func TestPackagesHaveNames(t *testing.T) {
+func TestPackagesHaveSpecificNamesAndDocs(t *testing.T) {
 	documented := map[string]bool{}
 	for _, s := range sources(t) {
 		name := strings.TrimSuffix(s.file.Name.Name, "_test")
@@ -513,7 +513,7 @@ func TestPackagesHaveNames(t *testing.T) {
 }
 
 // Each rule catches the smallest change that violates it.
-func TestTheRulesCanFail(t *testing.T) {
+func TestRulesDetectViolations(t *testing.T) {
 	for _, w := range []struct {
 		pkg, imported string
 		ok            bool

@@ -68,7 +68,7 @@ func TestMapIsUpToDate(t *testing.T) {
 	}
 }
 
-func TestEveryRuleHasAPackage(t *testing.T) {
+func TestEveryRuleMatchesPackage(t *testing.T) {
 	for _, r := range mayImport {
 		if r.pkg != layer && !slices.ContainsFunc(sources(t), func(s source) bool { return matches(r.pkg, s.pkg) }) {
 			t.Errorf("there is no package %s: take its line out of mayImport", r.pkg)

@@ -229,7 +229,7 @@ func TestCyclesAreFound(t *testing.T) {
 	}
 }
 
-func TestNeedsHoldFewFunctions(t *testing.T) {
+func TestNeedsStructsHaveFewFunctionFields(t *testing.T) {
 	var funcs []string
 	for _, s := range sources(t) {
 		if s.test || partName(s.pkg) == "" {
@@ -266,7 +266,7 @@ func functionFields(part string, fields *ast.StructType) (names []string) {
 }
 
 // A part that is passed on before it is created would stay a nil pointer for ever.
-func TestPartsAreMadeBeforeTheyAreHandedOver(t *testing.T) {
+func TestPartsAreCreatedBeforeUse(t *testing.T) {
 	w := readWiring(sources(t))
 	made := map[string]bool{}
 	var walk func(f *ast.FuncDecl, n ast.Node)

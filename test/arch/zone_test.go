@@ -7,7 +7,7 @@ import (
 )
 
 // The programs that show local times honour a TZ in POSIX form.
-func TestProgramsSetTheTimeZone(t *testing.T) {
+func TestProgramsSetTimeZone(t *testing.T) {
 	for _, program := range []string{"clmgr", "clstat", "clstrmgrd"} {
 		file, err := parser.ParseFile(fileSet, "../../cmd/"+program+"/main.go", nil, parser.SkipObjectResolution)
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 // A10: an older copy of a node's store is restored in the same place while the node is down, so that only the other
 // nodes' memory distinguishes it from the right one. With that store the node does not participate: it votes for nobody
 // and acknowledges nothing. It rejoins under a new server id.
-func TestA10RestoredStoreTakesNoPart(t *testing.T) {
+func TestA10RestoredStoreDoesNotParticipate(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		alone bool // no peer is reachable when it starts
@@ -75,7 +75,7 @@ func TestA10RestoredStoreTakesNoPart(t *testing.T) {
 
 // Agents that are killed repeatedly are not mistaken for copies, whichever node leads and even if some starts were not
 // recorded in time.
-func TestA10KilledAgentsAreNotTakenForCopies(t *testing.T) {
+func TestA10KilledAgentsAreNotMistakenForCopies(t *testing.T) {
 	inBubble(t, options{seed: 502}, func(r *rig) {
 		for i := range 12 {
 			for k, n := range r.names {
@@ -119,7 +119,7 @@ func writeStore(t *testing.T, dir string, files map[string][]byte) {
 // The power comes back everywhere at once, and one node's store is a copy. The only node that remembers its newer
 // starts has not applied anything yet, and "nothing yet" must not be read as "nothing". The copy must not first reach
 // agreement with the node that knows as little as it does.
-func TestA10RestoredStoreAfterAPowerCut(t *testing.T) {
+func TestA10RestoredStoreAfterPowerCut(t *testing.T) {
 	for _, ms := range []time.Duration{-250, -150, -50, 0, 50, 150, 250} { // the node that remembers returns this much later
 		late := ms * time.Millisecond
 		t.Run(late.String(), func(t *testing.T) {
@@ -172,7 +172,7 @@ func TestA10RestoredStoreAfterAPowerCut(t *testing.T) {
 
 // After a power cut on all nodes, each answers from its own log, none waits for another to catch up, and the cluster
 // recovers.
-func TestA10PowerCutOfAll(t *testing.T) {
+func TestA10PowerCutOnAllNodes(t *testing.T) {
 	for _, o := range []options{{seed: 504}, {seed: 505, profile: "fast"}, {seed: 506, nodes: 2}, {seed: 507, nodes: 5}} {
 		inBubble(t, o, func(r *rig) {
 			for range 3 {

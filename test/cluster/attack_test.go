@@ -173,7 +173,7 @@ func TestA4SilenceWithoutWatchdog(t *testing.T) {
 
 // A5: the node is stopped between checking its lease and the first step of a start. It is armed by then, so it never
 // resumes.
-func TestA5StoppedBeforeTheFirstStep(t *testing.T) {
+func TestA5StoppedBeforeFirstStep(t *testing.T) {
 	scene := func(r *rig) {
 		to := "n1"
 		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: "n2"})
@@ -214,7 +214,7 @@ func TestA5StoppedBeforeTheFirstStep(t *testing.T) {
 
 // A6: a boot that activates a resource by itself is not a proof until that resource is stopped. The group then starts
 // exactly once, on some node.
-func TestA6ActivatedByTheBoot(t *testing.T) {
+func TestA6ResourceActivatedAtBoot(t *testing.T) {
 	inBubble(t, options{seed: 109}, func(r *rig) {
 		for range 3 {
 			v := r.holder("g1")
@@ -231,7 +231,7 @@ func TestA6ActivatedByTheBoot(t *testing.T) {
 
 // A7: a node releases its groups while no other node hears it, and the leader dies before it can find out. The released
 // groups are not restarted at the same generation.
-func TestA7ReleasedUnheard(t *testing.T) {
+func TestA7ReleaseWhileCutOff(t *testing.T) {
 	for _, cut := range []time.Duration{3700, 3800, 4000, 4200, 4500, 5200} {
 		t.Run(fmt.Sprint(cut*time.Millisecond), func(t *testing.T) {
 			inBubble(t, options{seed: uint64(110 + cut)}, func(r *rig) {
@@ -251,7 +251,7 @@ func TestA7ReleasedUnheard(t *testing.T) {
 // A7, the other side: a daemon is killed during a release that it started by itself, before it has promised anything.
 // Its successor gets a grant in time, and the group continues on the same node at the same generation, because no node
 // was told that it had been released.
-func TestA7ReleaseCutShort(t *testing.T) {
+func TestA7InterruptedRelease(t *testing.T) {
 	inBubble(t, options{seed: 123}, func(r *rig) {
 		v := r.others(r.awaitLeader(5 * time.Second))[0]
 		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: v})
@@ -274,7 +274,7 @@ func TestA7ReleaseCutShort(t *testing.T) {
 
 // An address announcement that starts before the release must not finish after it. On AIX it would put the address back
 // on the node that has released it.
-func TestAReleaseWaitsForAnnouncements(t *testing.T) {
+func TestReleaseWaitsForAnnouncements(t *testing.T) {
 	inBubble(t, options{seed: 124}, func(r *rig) {
 		from := r.others(r.holder("g1"))[0]
 		slow := &snag{node: from, op: "announce", resource: "g1_ip", delay: 2 * time.Second}
@@ -289,7 +289,7 @@ func TestAReleaseWaitsForAnnouncements(t *testing.T) {
 
 // A8, the part without real processes: the agent is killed during a start and during a stop. Its successor works out
 // the state by itself.
-func TestA8KilledInTheMiddle(t *testing.T) {
+func TestA8AgentKilledDuringStartAndStop(t *testing.T) {
 	for _, op := range []string{"start", "stop"} {
 		t.Run(op, func(t *testing.T) {
 			inBubble(t, options{seed: 120}, func(r *rig) {
@@ -415,7 +415,7 @@ func TestB3LongStop(t *testing.T) {
 }
 
 // B5: a node is not reset when it loses the leader if it holds nothing, or if its services are stopped.
-func TestB5IdleNodesLiveOn(t *testing.T) {
+func TestB5IdleNodesAreNotReset(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2 n3"}, seed: 125}, func(r *rig) {
 		r.lan.Isolate("n3")
 		time.Sleep(time.Minute)
@@ -440,7 +440,7 @@ func TestB5IdleNodesLiveOn(t *testing.T) {
 
 // B6, the cluster's side: a leader whose process exits by itself (because its store hung) is replaced, and its deadman
 // does not reset the node if another agent starts in time.
-func TestB6LeaderEndsItself(t *testing.T) {
+func TestB6ExitedLeaderIsReplaced(t *testing.T) {
 	inBubble(t, options{seed: 126}, func(r *rig) {
 		r.watch.forget()
 		for range 4 {

@@ -153,7 +153,7 @@ func TestTwoNodesBackupTakesOver(t *testing.T) {
 }
 
 // None of these faults makes the backup replace the volume, however long it lasts.
-func TestTwoNodesBackupStaysOne(t *testing.T) {
+func TestTwoNodesBackupIsNotPromotedWrongly(t *testing.T) {
 	gone := func(r *rig, nodes ...string) {
 		for _, n := range nodes {
 			r.machines[n].trouble.Store(&diskTrouble{what: "gone", path: "/dev/repo", err: errBlind})
@@ -260,7 +260,7 @@ func TestTwoNodesBackupStaysOne(t *testing.T) {
 
 // The old volume is back and the new one is missing when a node starts alone. The node knows of the replacement but has
 // missed later entries. It does not act on the vote of the old volume, which knows even less.
-func TestTwoNodesOldVolumeGivesNoVote(t *testing.T) {
+func TestTwoNodesReplacedVolumeHasNoVote(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.addBackup(nil)
 		r.lost.Store("/dev/repo", true)
@@ -299,7 +299,7 @@ func TestTwoNodesOldVolumeGivesNoVote(t *testing.T) {
 
 // A definition that lists the lost volume first, as an old file does, does not put it back in use. Nor does a staged
 // definition.
-func TestLostVolumeIsNotPutToUseByAFile(t *testing.T) {
+func TestOldDefinitionDoesNotReactivateLostVolume(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.addBackup(nil)
 		before, err := ask(context.Background(), r.anyAgent(), api.CallDefinition, operator, api.DefinitionQuery{})
@@ -332,7 +332,7 @@ func TestLostVolumeIsNotPutToUseByAFile(t *testing.T) {
 // A node dies at any moment around the replacement. While the old volume is lost and the new one does not vote yet, no
 // failure is survived, as before. In every case no group has two owners (see the checkers), and the backup votes once
 // the node is back.
-func TestTwoNodesBackupTakesOverAndCrash(t *testing.T) {
+func TestTwoNodesCrashDuringBackupTakeover(t *testing.T) {
 	for i, after := range []time.Duration{0, 30, 80, 150, 300, 600, 1000, 1500, 2200, 3000} {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
 			r.addBackup(nil)

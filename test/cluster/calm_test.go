@@ -12,7 +12,7 @@ import (
 
 // The longer cuts and pauses outlast the silence limit, so the node is reported as lost. It keeps its lease and its
 // groups.
-func TestTroubleShorterThanTheLeaseMovesNothing(t *testing.T) {
+func TestFaultShorterThanLeaseMovesNothing(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		before := r.ledger.takings
 		for i := range 20 {
@@ -35,7 +35,7 @@ func TestTroubleShorterThanTheLeaseMovesNothing(t *testing.T) {
 }
 
 // docs/verification.md promises an answer within 8 seconds when a node does not answer.
-func TestVerificationWaitsEightSecondsForASilentNode(t *testing.T) {
+func TestVerificationWaitsEightSecondsForSilentNode(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		leader := r.leader()
 		silent := r.others(leader)[0]
@@ -55,7 +55,7 @@ func TestVerificationWaitsEightSecondsForASilentNode(t *testing.T) {
 }
 
 // Maintenance that is stuck on a failed release can be cancelled. The group that could not stop starts nowhere else.
-func TestAStuckStopOfClusterServicesCanBeTakenBack(t *testing.T) {
+func TestStuckStopOfClusterServicesCanBeCancelled(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		repair := r.snag(&snag{node: "n1", op: "stop", resource: "g1_fs", err: errors.New("target is busy")}, 0)
 		r.do(api.Request{Op: api.OpStop, Nodes: []string{"n1"}, Manage: api.ManageMove})

@@ -52,7 +52,7 @@ func depose(t *testing.T, ask func(h *changeHistory, old *changeClient)) {
 
 // A leader that does not know it was deposed gives no answer from its old view. It does not confirm a read, claim that
 // nothing is staged, or report a conflicting change that nobody made.
-func TestADeposedLeaderAnswersNothing(t *testing.T) {
+func TestDeposedLeaderGivesNoStaleAnswers(t *testing.T) {
 	depose(t, func(h *changeHistory, old *changeClient) {
 		ends := make(chan string, 3)
 		who := old.name(9)
@@ -80,7 +80,7 @@ func TestADeposedLeaderAnswersNothing(t *testing.T) {
 }
 
 // Planted fault: a deposed leader serves a read as if it had been confirmed.
-func TestAReadOfADeposedLeaderIsCaught(t *testing.T) {
+func TestCheckerCatchesReadFromDeposedLeader(t *testing.T) {
 	depose(t, func(h *changeHistory, old *changeClient) {
 		call := time.Now()
 		d, err := definedAt(h.r.machines[old.node].agent())
@@ -94,7 +94,7 @@ func TestAReadOfADeposedLeaderIsCaught(t *testing.T) {
 
 // Planted fault: an operation is applied twice, because the retry has a different id. With the same id it is applied
 // once.
-func TestAnOperationAppliedTwiceIsCaught(t *testing.T) {
+func TestCheckerCatchesOperationAppliedTwice(t *testing.T) {
 	for _, same := range []bool{true, false} {
 		inBubble(t, options{}, func(r *rig) {
 			h := newChangeHistory(r, 0)
@@ -134,7 +134,7 @@ func TestAnOperationAppliedTwiceIsCaught(t *testing.T) {
 
 // If an answer is lost, the outcome stays "may have been done", even when no leader is found afterwards. Here the
 // operation was in fact done.
-func TestALostAnswerIsNotNothing(t *testing.T) {
+func TestLostAnswerIsReportedAsUnknownOutcome(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		l := r.awaitLeader(10 * time.Second)
 		asks, third := r.others(l)[0], r.others(l)[1]
@@ -170,7 +170,7 @@ func TestALostAnswerIsNotNothing(t *testing.T) {
 
 // If a live change and a staged one are made from the same version at the same moment, one is refused as too late. If
 // both succeeded, the next sync would undo the live one.
-func TestALiveAndAStagedChangeAtOnce(t *testing.T) {
+func TestConcurrentLiveAndStagedChangesConflict(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		h := newChangeHistory(r, 0)
 		l := r.awaitLeader(10 * time.Second)

@@ -13,7 +13,7 @@ import (
 )
 
 // A change of the definition moves exactly the groups that its plan says will move.
-func TestThePlanOfAChangeTellsWhatMoves(t *testing.T) {
+func TestChangePlanPredictsMoves(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2 n3", "g2 n2 n3 n1"}}, func(r *rig) {
 		r.settle(time.Minute)
 		change := func(edit func(*cluster.Definition)) api.Diff {

@@ -30,7 +30,7 @@ func (r *rig) extended(from, id string, limit time.Duration) api.RemoteResult {
 
 // A file system is extended on the node that holds it, whichever node is asked, and only while no other operation runs
 // on the group.
-func TestExtension(t *testing.T) {
+func TestExtendFileSystem(t *testing.T) {
 	inBubble(t, options{seed: 971}, func(r *rig) {
 		r.extends("n2", "g1", "extend-0000000001")
 		if res := r.extended("n2", "extend-0000000001", 10*time.Second); res.State != api.RemoteDone || res.Node != "n1" || res.Storage == nil || res.Storage.After != 2<<30 {
@@ -49,7 +49,7 @@ func TestExtension(t *testing.T) {
 
 // An extension that hangs blocks nothing. A move of the group aborts it, and none of its commands is still running when
 // the next node starts the group. The ledger would detect one.
-func TestAnExtensionGivesWayToAMove(t *testing.T) {
+func TestMoveAbortsFileSystemExtension(t *testing.T) {
 	inBubble(t, options{seed: 972}, func(r *rig) {
 		r.snag(&snag{node: "n1", op: "extend", delay: time.Hour}, 1)
 		r.extends("n1", "g1", "extend-0000000003")
@@ -65,7 +65,7 @@ func TestAnExtensionGivesWayToAMove(t *testing.T) {
 
 // A node is cut off while it extends a file system. It is reset with the command still running, and the group continues
 // elsewhere.
-func TestANodeThatExtendsIsCutOff(t *testing.T) {
+func TestNodeCutOffDuringFileSystemExtension(t *testing.T) {
 	inBubble(t, options{seed: 973, fence: true}, func(r *rig) {
 		r.snag(&snag{node: "n1", op: "extend", delay: time.Hour}, 1)
 		r.extends("n2", "g1", "extend-0000000004")

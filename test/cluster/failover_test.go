@@ -146,7 +146,7 @@ func TestAgentRestart(t *testing.T) {
 }
 
 // If an agent does not come back, its deadman resets the machine in time, and the groups continue elsewhere.
-func TestAgentStaysAway(t *testing.T) {
+func TestDeadmanResetsNodeWithoutAgent(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		for i := range 2 {
 			v := r.victim(i == 0)
@@ -202,7 +202,7 @@ func TestColdStart(t *testing.T) {
 
 // Two of three machines come back after all have failed. Groups that the log shows on the third start only after its
 // lease has run out.
-func TestColdStartWithoutOne(t *testing.T) {
+func TestColdStartWithOneNodeMissing(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		for _, n := range r.names {
 			r.machines[n].crash()
@@ -278,7 +278,7 @@ func TestTimingsChange(t *testing.T) {
 
 // A definition is refused if a node of a group could never run one of its applications. All nodes are asked, whichever
 // receives the request. A node that is down refuses nothing.
-func TestUnfitApplicationIsRefusedByTheNodeThatHasItsAgent(t *testing.T) {
+func TestApplicationThatNodeCannotRunIsRefused(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		set := func(on string) error {
 			a := r.machines[on].agent()
@@ -304,7 +304,7 @@ func TestUnfitApplicationIsRefusedByTheNodeThatHasItsAgent(t *testing.T) {
 }
 
 // A change that happens on a node while the leader dies is reported once by the next leader.
-func TestDriftIsSeenAcrossAChangeOfLeaders(t *testing.T) {
+func TestDriftIsReportedAcrossLeaderChange(t *testing.T) {
 	var changed sync.Map // node -> its start script has changed
 	look := func(f *verify.Facts) {
 		digest := "aa"
@@ -364,7 +364,7 @@ func TestReleaseFails(t *testing.T) {
 
 // A group without resources serves as a parent or a member of a set. The death of the daemon affects neither it nor its
 // child.
-func TestAnEmptyGroupOutlivesTheDaemon(t *testing.T) {
+func TestEmptyGroupSurvivesDaemonDeath(t *testing.T) {
 	inBubble(t, options{seed: 39}, func(r *rig) {
 		_, err := r.edit(func(d *cluster.Definition) {
 			d.ResourceGroups = append(d.ResourceGroups, cluster.ResourceGroup{Name: "anchor", Nodes: []string{"n1"}})
@@ -390,7 +390,7 @@ func TestAnEmptyGroupOutlivesTheDaemon(t *testing.T) {
 // A machine is patched with its groups left running. Its daemon is down for longer than any lease, and the cluster
 // considers the node dead. The groups keep running throughout, no other node starts them, and the node manages them
 // again when its services start.
-func TestUnmanagedGroupsOutliveTheDaemon(t *testing.T) {
+func TestUnmanagedGroupsSurviveDaemonOutage(t *testing.T) {
 	for name, away := range map[string]func(m *machine){
 		"frozen": func(m *machine) { m.freeze(false); time.Sleep(time.Minute); m.thaw() },
 		"killed": func(m *machine) { m.kill9(); time.Sleep(time.Minute); m.startAgent() },

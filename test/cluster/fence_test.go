@@ -13,7 +13,7 @@ import (
 
 // A slow fence order is cancelled when its target has come back by itself. The new boot is not fenced, and the groups
 // of the old one are freed by the boot's own proof.
-func TestSlowFenceSparesTheNewBoot(t *testing.T) {
+func TestSlowFenceSparesRebootedNode(t *testing.T) {
 	for _, at := range []time.Duration{1700 * time.Millisecond, 3 * time.Second, 5 * time.Second, 8 * time.Second} {
 		t.Run(at.String(), func(t *testing.T) {
 			inBubbleWith(t, options{fence: true, seed: 301}, func(r *rig) { r.fenceTime = 9 * time.Second }, func(r *rig) {
@@ -35,7 +35,7 @@ func TestSlowFenceSparesTheNewBoot(t *testing.T) {
 
 // A node that was cut off and reconnects without a reboot, while a slow order against it is under way, is not fenced
 // either.
-func TestSlowFenceSparesTheNodeThatIsHeardAgain(t *testing.T) {
+func TestSlowFenceSparesReconnectedNode(t *testing.T) {
 	inBubbleWith(t, options{fence: true, seed: 302}, func(r *rig) { r.fenceTime = 9 * time.Second }, func(r *rig) {
 		v := r.others(r.leader())[0]
 		r.lan.Isolate(v)
@@ -51,7 +51,7 @@ func TestSlowFenceSparesTheNodeThatIsHeardAgain(t *testing.T) {
 
 // The leader that ordered the fence dies, and the node is back when the next leader is elected. The log's record of its
 // silence comes from the old leader. The new leader does not fence a node that it has just heard from.
-func TestFenceAfterAnElectionSparesTheNewBoot(t *testing.T) {
+func TestFenceAfterElectionSparesRebootedNode(t *testing.T) {
 	var first atomic.Value
 	inBubbleWith(t, options{fence: true, seed: 303}, func(r *rig) {
 		r.fenceBy = func(shooter string) time.Duration {
@@ -82,7 +82,7 @@ func TestFenceAfterAnElectionSparesTheNewBoot(t *testing.T) {
 }
 
 // A node that sends its hello and dies before it is introduced is still fenced.
-func TestFenceOfANodeThatDiesAfterItsHello(t *testing.T) {
+func TestNodeThatDiesAfterHelloIsFenced(t *testing.T) {
 	inBubble(t, options{fence: true, seed: 304}, func(r *rig) {
 		r.fenceBroken.Store(true)
 		v := r.others(r.leader())[0]
@@ -185,7 +185,7 @@ const reservations = `fence_devices:
 
 // Each node registers with its disks before it starts anything. A silent node is fenced from its disks when its lease
 // has run out, and only then do its groups start elsewhere. It registers again when it comes back.
-func TestDisksAreTakenFromASilentNode(t *testing.T) {
+func TestSilentNodeIsFencedFromDisks(t *testing.T) {
 	inBubble(t, options{seed: 306, more: reservations}, func(r *rig) {
 		for _, n := range r.names {
 			if !r.keys.has(n) {
@@ -242,7 +242,7 @@ func TestRegistrationUnderRunningGroups(t *testing.T) {
 
 // The disks lose the registration of a live node, as happens on an array that does not keep registrations across a
 // power loss. That node could neither fence another nor write. This is reported before it matters.
-func TestDisksThatForgetANode(t *testing.T) {
+func TestLostDiskRegistrationIsReported(t *testing.T) {
 	inBubble(t, options{seed: 309, more: strings.ReplaceAll(reservations, "}", ", check_interval: 10s}")}, func(r *rig) {
 		is := func(want string) func() bool {
 			return func() bool {
@@ -262,7 +262,7 @@ func TestDisksThatForgetANode(t *testing.T) {
 
 // A device that stops answering is reported once and shown on every node, and so is its return. No group moves because
 // of it.
-func TestAFenceDeviceStopsAnswering(t *testing.T) {
+func TestUnresponsiveFenceDeviceIsReported(t *testing.T) {
 	const device = "fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [n1, n2, n3], timeout: 5s, check_interval: 10s}"
 	inBubble(t, options{seed: 308, more: device}, func(r *rig) {
 		is := func(want string) func() bool {

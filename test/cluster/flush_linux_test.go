@@ -9,7 +9,7 @@ import (
 
 // A cluster forms, takes snapshots and restarts its nodes on a kernel that cannot flush directories, as on AIX. Neither
 // our own code nor a library treats that as a failure.
-func TestAClusterWhereNoDirectoryIsFlushed(t *testing.T) {
+func TestClusterWorksWithoutDirectoryFsync(t *testing.T) {
 	aixkernel.Run(t, func(t *testing.T) {
 		inBubble(t, options{snapshots: true, volume: true}, func(r *rig) {
 			r.await(time.Minute, "the group is served", func() bool { return r.holder("g1") != "" })

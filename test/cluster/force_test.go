@@ -169,7 +169,7 @@ func aliveBehindTheCut(t *testing.T, naive bool) {
 	})
 }
 
-func TestA12OldMajorityLivesOutOfSight(t *testing.T) { aliveBehindTheCut(t, false) }
+func TestA12OldMajorityAliveBehindPartition(t *testing.T) { aliveBehindTheCut(t, false) }
 
 // The epoch marks the groups of unnamed nodes as unknown and keeps the old members out. Without it, the new leader
 // treats their leases as expired.
@@ -225,7 +225,7 @@ func TestA12NodeAndVolumeLost(t *testing.T) {
 
 // With three nodes the volume has no vote. It is abandoned with the old configuration, once its voter has confirmed
 // that it has nothing newer.
-func TestA12VolumeWithoutAVote(t *testing.T) {
+func TestA12NonVotingVolume(t *testing.T) {
 	inBubble(t, options{seed: 1206, volume: true, settings: "  settling_time: 0s\n"}, func(r *rig) {
 		time.Sleep(3 * time.Second)
 		r.machines["n2"].crash()
@@ -247,7 +247,7 @@ func TestA12VolumeWithoutAVote(t *testing.T) {
 }
 
 // A working volume is not treated as lost, whatever the operator says, and its vote makes the majority.
-func TestA12VolumeThatWorksIsNotLost(t *testing.T) {
+func TestA12WorkingVolumeCannotBeDeclaredLost(t *testing.T) {
 	inBubble(t, options{seed: 1204, nodes: 2}, func(r *rig) {
 		r.machines["n2"].crash()
 		for range 40 {

@@ -10,7 +10,7 @@ import (
 
 // After a power failure on all machines, one group cannot be probed on the node that had it. The other group is still
 // served. The first is served as soon as it is seen to be stopped, or when the operator confirms that.
-func TestOneGroupKeepsNoOther(t *testing.T) {
+func TestUnknownGroupDoesNotBlockOthers(t *testing.T) {
 	for name, end := range map[string]func(r *rig, remove func()){
 		"it is seen stopped": func(_ *rig, remove func()) { remove() },
 		"the operator's word": func(r *rig, _ func()) {
@@ -51,7 +51,7 @@ func TestOneGroupKeepsNoOther(t *testing.T) {
 
 // All machines boot, and a group's disk appears 40 s later. The group is served soon after, without any operator
 // action.
-func TestADiskThatComesLate(t *testing.T) {
+func TestGroupStartsWhenLateDiskAppears(t *testing.T) {
 	inBubble(t, options{seed: 131}, func(r *rig) {
 		for _, n := range r.names {
 			r.machines[n].crash()
@@ -71,7 +71,7 @@ func TestADiskThatComesLate(t *testing.T) {
 
 // A boot automatically mounts a file system of one group, and it cannot be unmounted for minutes. The node still
 // participates, and its other groups are served.
-func TestABootWaitsForNoStop(t *testing.T) {
+func TestStuckStopAtBootDoesNotBlockNode(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1", "g2 n1 n2 n3"}, seed: 132}, func(r *rig) {
 		r.machines["n1"].crash()
 		time.Sleep(500 * time.Millisecond)

@@ -12,7 +12,7 @@ import (
 
 // A removed node is not notified, because the others close its connections. It can still leave and rejoin. A node that
 // is still a member cannot leave, nor can one that reaches no node that would know.
-func TestARemovedNodeLeavesAndJoinsAgain(t *testing.T) {
+func TestRemovedNodeCanLeaveAndRejoin(t *testing.T) {
 	inBubble(t, options{seed: 1201, nodes: 4}, func(r *rig) {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 		defer cancel()

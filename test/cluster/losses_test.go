@@ -73,7 +73,7 @@ const looks = 25 * time.Second
 
 // A resource that a group or a node has lost is restored in place, with one event. Restoring only the address does not
 // affect the application.
-func TestLostResourcesArePutBack(t *testing.T) {
+func TestLostResourcesAreRestored(t *testing.T) {
 	o := options{seed: 61, more: "persistent_ips:\n  - {name: adm, address: 10.1.0.201, node: n1, network: net1}\n"}
 	inBubble(t, o, func(r *rig) {
 		time.Sleep(looks)
@@ -112,7 +112,7 @@ func TestLostResourcesArePutBack(t *testing.T) {
 
 // If a resource cannot be restored, the group moves, and until then the status shows what is missing. A suspended group
 // is not touched.
-func TestLostResourceThatCannotBePutBack(t *testing.T) {
+func TestUnrestorableResourceMovesGroup(t *testing.T) {
 	inBubble(t, options{seed: 62}, func(r *rig) {
 		r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g2"}})
 		defer r.snag(&snag{node: "n1", op: "start", resource: "g1_ip", err: errors.New("there is no such interface")}, 0)()

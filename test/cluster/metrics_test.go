@@ -38,7 +38,7 @@ func (r *rig) noteFedSeries(fed map[string]bool) {
 }
 
 // Each series becomes non-zero when the thing that it counts happens.
-func TestAClusterFeedsItsSeries(t *testing.T) {
+func TestClusterUpdatesEveryMetric(t *testing.T) {
 	fed := map[string]bool{}
 	observe := func(r *rig, d time.Duration) {
 		for range d / (250 * time.Millisecond) {

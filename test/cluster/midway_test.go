@@ -15,7 +15,7 @@ import (
 // The leader loses power at every point of a sync, a restore of a definition and an undo, each requested through
 // another node. Afterwards every node has all of the change or none of it, and the command's result agrees: an
 // acknowledged change is there, and a change reported as not done is absent.
-func TestTheLeaderDiesInASync(t *testing.T) {
+func TestLeaderCrashDuringSyncIsAtomic(t *testing.T) {
 	ends := map[string]int{}
 	for _, kind := range []string{"sync", "restore", "undo"} {
 		inBubble(t, options{}, func(r *rig) {
@@ -100,7 +100,7 @@ func severalThings(t *testing.T, text string, i int) string {
 
 // The operator changes their mind while a group is being released. The group starts only after the release has
 // finished.
-func TestOnlineWhileItIsReleased(t *testing.T) {
+func TestOnlineRequestDuringRelease(t *testing.T) {
 	for to, want := range map[string]string{"": "n1", "n3": "n3"} {
 		t.Run("to "+to, func(t *testing.T) {
 			inBubble(t, options{seed: 974}, func(r *rig) {

@@ -98,7 +98,7 @@ func (r *rig) insists(q api.Request) {
 
 // Groups that depend on each other are brought online and offline in one request, in whatever order they are named. If
 // that is impossible for one of them, none is changed.
-func TestGroupsThatDependInOneRequest(t *testing.T) {
+func TestDependentGroupsInOneRequest(t *testing.T) {
 	inBubble(t, options{seed: 975, more: "dependencies:\n  - {parent: g1, child: g2}\n  - {start: g3, after: g2}\n  - {stop: g2, after: g3}"}, func(r *rig) {
 		for _, list := range [][]string{{"g1", "g2", "g3"}, {"g3", "g1", "g2"}} {
 			r.snag(&snag{op: "stop", resource: "g3_app", delay: 2 * time.Second}, 1)

@@ -40,7 +40,7 @@ func (l *ledger) mark() int {
 
 // A group acquires its resources in its configured order and releases them in reverse, both on command and after a
 // crash. If a step fails, the earlier steps are undone in reverse order too, and the group moves to the next node.
-func TestOrderInsideAGroup(t *testing.T) {
+func TestResourceOrderWithinGroup(t *testing.T) {
 	for order, want := range map[string]string{
 		"": "+ip +fs +app", ", after: {GROUP_ip: [GROUP_app]}": "+fs +app +ip", ", serial: [GROUP_app, GROUP_ip, GROUP_fs]": "+app +ip +fs",
 	} {

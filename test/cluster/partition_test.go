@@ -99,7 +99,7 @@ func TestOneWayCuts(t *testing.T) {
 
 // All links are cut except those that form a chain. Whichever node leads, no group is held twice, and everything
 // recovers after the heal.
-func TestChain(t *testing.T) {
+func TestChainPartition(t *testing.T) {
 	inBubble(t, options{nodes: 5, seed: 19}, func(r *rig) {
 		for i := range r.names {
 			for j := i + 2; j < len(r.names); j++ {
@@ -198,7 +198,7 @@ func TestPartialCut(t *testing.T) {
 // Large messages to and from the leader, which serves a group, are dropped while small ones pass, as behind a port
 // whose MTU is too small. Changes are requested on each machine. Whether or not they succeed, every group is served
 // throughout, and some node can soon commit again.
-func TestLargeMessagesVanish(t *testing.T) {
+func TestLargeMessagesAreDropped(t *testing.T) {
 	for _, profile := range []string{"default", "fast"} {
 		t.Run(profile, func(t *testing.T) {
 			inBubble(t, options{profile: profile, seed: 41}, func(r *rig) {

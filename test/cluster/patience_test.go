@@ -9,7 +9,7 @@ import (
 )
 
 // With fence devices, a blackout of 30 s causes no outage, even if the old leader's port comes back after the others.
-func TestNobodyIsShotWhenABlackoutEnds(t *testing.T) {
+func TestNoNodeIsFencedAfterBlackout(t *testing.T) {
 	for _, c := range []struct{ blackout, late time.Duration }{{30 * time.Second, 0}, {20 * time.Second, 4 * time.Second}} {
 		inBubble(t, options{fence: true, seed: 311}, func(r *rig) {
 			time.Sleep(5 * time.Second)
@@ -32,7 +32,7 @@ func TestNobodyIsShotWhenABlackoutEnds(t *testing.T) {
 	}
 }
 
-func TestAnIdleStandbyKeepsItsPlaceThroughAHiccup(t *testing.T) {
+func TestIdleStandbySurvivesBriefOutage(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2 n3"}, seed: 312}, func(r *rig) {
 		check := r.unharmed()
 		r.lan.Isolate("n3")
@@ -47,7 +47,7 @@ func TestAnIdleStandbyKeepsItsPlaceThroughAHiccup(t *testing.T) {
 }
 
 // The disks stall between the order and the device's answer. The takeover must not wait for the long lease.
-func TestAFenceProofOutlastsAStalledLog(t *testing.T) {
+func TestFenceProofSurvivesStalledLog(t *testing.T) {
 	inBubbleWith(t, options{fence: true, seed: 313}, func(r *rig) { r.fenceAnswer = 3 * time.Second }, func(r *rig) {
 		time.Sleep(5 * time.Second)
 		victim := r.others(r.leader())[0]
@@ -66,7 +66,7 @@ func TestAFenceProofOutlastsAStalledLog(t *testing.T) {
 }
 
 // A check has found that the switch reports a running node as off. Its answers must no longer free that node's groups.
-func TestASwitchThatHasLiedProvesNothing(t *testing.T) {
+func TestUnreliablePowerSwitchProvesNothing(t *testing.T) {
 	inBubble(t, options{fence: true, seed: 314}, func(r *rig) {
 		r.fenceLies.Store(true)
 		r.await(6*time.Minute, "the device is reported", func() bool {

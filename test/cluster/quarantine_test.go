@@ -11,7 +11,7 @@ import (
 // After three resets within half an hour, the node starts without groups until the operator clears it. The next boot
 // learns of a reset either from the watchdog device, which reports that it fired, or from a note that the daemon left
 // before the deadman reset the node. Power losses and fencing do not count.
-func TestThreeResetsQuarantineANode(t *testing.T) {
+func TestThreeResetsQuarantineNode(t *testing.T) {
 	hang := func(r *rig, v string) (release func()) {
 		gate := make(chan struct{})
 		undo := r.snag(&snag{node: v, op: "stop", gate: gate}, 0) // so that it cannot release its groups cleanly
@@ -117,7 +117,7 @@ func quarantined(r *rig, v string) {
 }
 
 // The note about an expected reset is withdrawn if the reset does not happen, so the next power loss does not count.
-func TestANoteAboutAResetThatDidNotComeIsTakenBack(t *testing.T) {
+func TestAvertedResetDoesNotCountForQuarantine(t *testing.T) {
 	inBubble(t, options{seed: 402}, func(r *rig) {
 		v := r.others(r.leader())[0]
 		for range 3 {

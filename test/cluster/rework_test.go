@@ -91,7 +91,7 @@ const wholeChange = "-g1_app -g1_fs +g1_fs +g1_app"
 
 var oneGroupOnN1 = []string{"g1 n1 n2 n3"}
 
-func TestChildrenAndApplicationsStopForANewDevice(t *testing.T) {
+func TestDeviceChangeStopsChildrenAndApplications(t *testing.T) {
 	o := options{groups: []string{"g1 n1 n2 n3", "g2 n2 n3 n1", "g3 n3 n1 n2"}, more: "dependencies: [{parent: g1, child: g2}, {parent: g2, child: g3}]"}
 	inBubble(t, o, func(r *rig) {
 		steps := r.watchSteps()
@@ -108,7 +108,7 @@ func TestChildrenAndApplicationsStopForANewDevice(t *testing.T) {
 	})
 }
 
-func TestAPlanThatStopsNothingTouchesNothing(t *testing.T) {
+func TestPlanWithoutStopsTouchesNothing(t *testing.T) {
 	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
 		steps := r.watchSteps()
 		type def = *cluster.Definition
@@ -143,7 +143,7 @@ func TestAPlanThatStopsNothingTouchesNothing(t *testing.T) {
 	})
 }
 
-func TestAChangeOfASuspendedGroupWaitsForResume(t *testing.T) {
+func TestChangeToSuspendedGroupWaitsForResume(t *testing.T) {
 	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
 		steps := r.watchSteps()
 		r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g1"}})
@@ -165,7 +165,7 @@ func (r *rig) restartDaemon(node string) {
 	time.Sleep(20 * time.Second)
 }
 
-func TestAChangeThatCannotWorkIsRefusedBeforeAnythingStops(t *testing.T) {
+func TestImpossibleChangeIsRefusedBeforeAnythingStops(t *testing.T) {
 	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
 		steps := r.watchSteps()
 		defer r.world.Inject(sim.Fault{Op: sim.OpValidate, Resource: "g1_fs", Err: errors.New("no such device")})()
@@ -188,7 +188,7 @@ func TestAChangeThatCannotWorkIsRefusedBeforeAnythingStops(t *testing.T) {
 	})
 }
 
-func TestAFailedChangeIsShownAndCanBeFinished(t *testing.T) {
+func TestFailedChangeIsShownAndCanBeFinished(t *testing.T) {
 	for _, c := range []struct {
 		op, resource string
 		then         api.Op
@@ -222,7 +222,7 @@ func TestAFailedChangeIsShownAndCanBeFinished(t *testing.T) {
 	}
 }
 
-func TestAFailedReleaseEndsByItself(t *testing.T) {
+func TestFailedReleaseIsRetriedAutomatically(t *testing.T) {
 	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
 		busy := &snag{op: "stop", resource: "g1_fs", err: errors.New("it is busy")}
 		repair := r.snag(busy, 1000)
@@ -245,7 +245,7 @@ func TestAFailedReleaseEndsByItself(t *testing.T) {
 	})
 }
 
-func TestAnApplicationThatDiedWithoutADaemonIsStartedWithAnEvent(t *testing.T) {
+func TestApplicationThatDiedWhileDaemonWasDownIsRestarted(t *testing.T) {
 	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
 		since := r.eventsSeen()
 		r.lose("n1", executor.KindApplication, "g1_app")

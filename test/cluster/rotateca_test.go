@@ -182,7 +182,7 @@ func TestCARotationUnderFaults(t *testing.T) {
 
 // A node is down the whole time. The rotation waits for it, and continues without it only if the operator says so. The
 // node is then locked out, and must rejoin.
-func TestCARotationWithoutANode(t *testing.T) {
+func TestCARotationWithNodeDown(t *testing.T) {
 	inBubble(t, options{nodes: 3}, func(r *rig) {
 		r.settle(20 * time.Second)
 		r.machines["n3"].crash()
@@ -215,7 +215,7 @@ func TestCARotationWithoutANode(t *testing.T) {
 
 // A node that was left out returns while the rotation is still waiting for another node. It takes part, and is not
 // locked out.
-func TestCARotationTakesBackWhoIsInTime(t *testing.T) {
+func TestCARotationReadmitsNodeThatReturnsInTime(t *testing.T) {
 	inBubble(t, options{nodes: 5}, func(r *rig) {
 		r.settle(20 * time.Second)
 		r.machines["n4"].crash()

@@ -109,7 +109,7 @@ func (r *rig) nameProbeTarget() {
 	time.Sleep(5 * time.Second)
 }
 
-func TestTwoNodesBearACutOfTheTolerance(t *testing.T) {
+func TestTwoNodesSurviveCutWithinTolerance(t *testing.T) {
 	inEachRole(t, options{}, func(r *rig, holder, _ string) {
 		r.costsNothing("a cut of 5 s", func() {
 			r.silencePorts(holder)
@@ -119,7 +119,7 @@ func TestTwoNodesBearACutOfTheTolerance(t *testing.T) {
 	})
 }
 
-func TestTwoNodesWithoutTargetBearACutOfTheTolerance(t *testing.T) {
+func TestTwoNodesWithoutTargetSurviveCutWithinTolerance(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		r.costsNothing("a cut of 5 s", func() {
 			r.lan.Cut("n1", "n2")
@@ -130,7 +130,7 @@ func TestTwoNodesWithoutTargetBearACutOfTheTolerance(t *testing.T) {
 }
 
 // The holder's port is the last to come back, as when a switch boots.
-func TestTwoNodesBearABlackout(t *testing.T) {
+func TestTwoNodesSurviveBlackout(t *testing.T) {
 	inEachRole(t, options{}, func(r *rig, holder, standby string) {
 		r.costsNothing("a blackout of 60 s", func() {
 			r.silencePorts(holder, standby)
@@ -142,7 +142,7 @@ func TestTwoNodesBearABlackout(t *testing.T) {
 	})
 }
 
-func TestTwoNodesWithGroupsOnBothBearABlackout(t *testing.T) {
+func TestTwoNodesWithGroupsOnBothSurviveBlackout(t *testing.T) {
 	withRouter(t, options{nodes: 2}, func(r *rig) {
 		time.Sleep(5 * time.Second)
 		r.costsNothing("a blackout of 60 s", func() {
@@ -153,7 +153,7 @@ func TestTwoNodesWithGroupsOnBothBearABlackout(t *testing.T) {
 	})
 }
 
-func TestTwoNodesStandbyWithASilentPort(t *testing.T) {
+func TestTwoNodesStandbyWithSilentPort(t *testing.T) {
 	inEachRole(t, options{}, func(r *rig, holder, standby string) {
 		r.costsNothing("the standby's silent port", func() {
 			r.silencePorts(standby)
@@ -166,7 +166,7 @@ func TestTwoNodesStandbyWithASilentPort(t *testing.T) {
 	})
 }
 
-func TestTwoNodesHolderWithASilentPort(t *testing.T) {
+func TestTwoNodesHolderWithSilentPort(t *testing.T) {
 	inEachRole(t, options{}, func(r *rig, holder, standby string) {
 		began := time.Now()
 		r.silencePorts(holder)
@@ -182,7 +182,7 @@ func TestTwoNodesHolderWithASilentPort(t *testing.T) {
 }
 
 // Neither node reaches the gateway, but that is not a blackout, so the holder must not get the vote because of it.
-func TestTwoNodesGatewayThatNeverAnswers(t *testing.T) {
+func TestTwoNodesUnresponsiveGateway(t *testing.T) {
 	inBubbleWith(t, options{nodes: 2, groups: []string{"g1 n1 n2"}}, func(r *rig) {
 		r.router = &router{}
 		r.router.ignore("n1", "n2")
@@ -195,7 +195,7 @@ func TestTwoNodesGatewayThatNeverAnswers(t *testing.T) {
 
 // A node that keeps its groups through grants in the mailbox has a normal lease. When the volume is lost too, it
 // releases them before the other node takes over. The ledger would detect it if such a grant were not counted.
-func TestTwoNodesRenewalsByMailEndWithTheVolume(t *testing.T) {
+func TestTwoNodesMailboxRenewalsStopWhenVolumeIsLost(t *testing.T) {
 	withRouter(t, options{nodes: 2}, func(r *rig) {
 		time.Sleep(5 * time.Second)
 		host := r.host()
@@ -228,7 +228,7 @@ func TestTwoNodesTakeOverInTime(t *testing.T) {
 	}
 }
 
-func TestGroupsLeaveANodeThatLostItsProbeTargets(t *testing.T) {
+func TestGroupsLeaveNodeThatLostProbeTargets(t *testing.T) {
 	for _, nodes := range []int{2, 3} {
 		withRouter(t, options{nodes: nodes}, func(r *rig) {
 			r.costsNothing("the loss of a gateway that is no probe target", func() {
@@ -254,7 +254,7 @@ func TestGroupsLeaveANodeThatLostItsProbeTargets(t *testing.T) {
 	}
 }
 
-func TestTroublesOfTheRouterCostNothing(t *testing.T) {
+func TestRouterFaultsCauseNoOutage(t *testing.T) {
 	withRouter(t, options{nodes: 2}, func(r *rig) {
 		r.nameProbeTarget()
 		r.costsNothing("a router that boots", func() {
@@ -281,7 +281,7 @@ func TestTroublesOfTheRouterCostNothing(t *testing.T) {
 }
 
 // The repository volume stalls for two minutes, alone or with the state disks. Its backup does not replace it.
-func TestTwoNodesBearAStalledVolume(t *testing.T) {
+func TestTwoNodesSurviveStalledVolume(t *testing.T) {
 	for _, stores := range []bool{false, true} {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
 			r.addBackup(func(s *cluster.Settings) { s.RepositoryLossTime = 0 })

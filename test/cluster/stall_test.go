@@ -167,7 +167,7 @@ func TestOneStoreStalls(t *testing.T) {
 }
 
 // A permanent stall of the store makes its daemon exit, and the node's group moves once its death is proven.
-func TestAStoreThatStallsForGood(t *testing.T) {
+func TestPermanentStoreStallCausesFailover(t *testing.T) {
 	for _, nodes := range []int{2, 3} {
 		inBubble(t, options{nodes: nodes}, func(r *rig) {
 			resume := r.machines["n1"].stallStore()
@@ -183,7 +183,7 @@ func TestAStoreThatStallsForGood(t *testing.T) {
 }
 
 // A leader that is cut off while its store stalls never learns that it is deposed. It must not grant to itself.
-func TestAStalledLeaderThatIsCutOffLosesItsLease(t *testing.T) {
+func TestStalledIsolatedLeaderLosesLease(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		old := r.leader()
 		group := "g" + old[1:]

@@ -42,7 +42,7 @@ func (r *rig) timelineEnds(group, want string, nodes ...string) {
 	}
 }
 
-func TestTimelineSurvivesCrashesAndTheEndOfTheEvents(t *testing.T) {
+func TestTimelineSurvivesCrashesAndEventExpiry(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		time.Sleep(10 * time.Second)
 		crashed := time.Now()
@@ -84,7 +84,7 @@ func TestTimelineSurvivesCrashesAndTheEndOfTheEvents(t *testing.T) {
 	})
 }
 
-func TestTimelineTellsPlansFromOutages(t *testing.T) {
+func TestTimelineDistinguishesPlannedStopsFromOutages(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		r.ledger.mu.Lock()
 		r.ledger.edited = true // a restart keeps its generation
@@ -103,7 +103,7 @@ func TestTimelineTellsPlansFromOutages(t *testing.T) {
 	})
 }
 
-func TestTimelineOfAnIsolatedNodeEndsUnknown(t *testing.T) {
+func TestTimelineOfIsolatedNodeEndsInUnknown(t *testing.T) {
 	inBubble(t, options{}, func(r *rig) {
 		time.Sleep(10 * time.Second)
 		r.do(api.Request{Op: api.OpStop, Nodes: []string{"n3"}, Manage: api.ManageMove}) // so that it is not reset

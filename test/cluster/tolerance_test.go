@@ -71,7 +71,7 @@ func TestTimingsChangeUnderRunningGroups(t *testing.T) {
 	})
 }
 
-func TestATroubleOfExactlyTheToleranceIsSurvived(t *testing.T) {
+func TestFaultAsLongAsToleranceIsSurvived(t *testing.T) {
 	inBubble(t, options{seed: 3302}, func(r *rig) {
 		r.awaitByTime(8)
 		check := r.untouched()
@@ -99,7 +99,7 @@ func (m *machine) standStill(d time.Duration) {
 	m.thaw()
 }
 
-func TestAnAnnouncedMigrationIsSurvived(t *testing.T) {
+func TestAnnouncedMigrationIsSurvived(t *testing.T) {
 	for name, o := range map[string]options{"three nodes, fence device": {seed: 3303, fence: true}, "two nodes and a disk": {seed: 3304, nodes: 2}} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, o, func(r *rig) {
@@ -129,7 +129,7 @@ func (r *rig) showsMigration() bool {
 	return slices.ContainsFunc(r.status().Concerns, func(c api.Problem) bool { return c.Code == "node_migrating" })
 }
 
-func TestTheLeaderEndsAForgottenMigration(t *testing.T) {
+func TestLeaderEndsForgottenMigration(t *testing.T) {
 	inBubble(t, options{seed: 3305, groups: []string{"g1 n1 n2 n3"}}, func(r *rig) {
 		r.do(api.Request{Op: api.OpStartMigration, Node: "n1"})
 		time.Sleep(9*time.Minute + 50*time.Second)
@@ -144,7 +144,7 @@ func TestTheLeaderEndsAForgottenMigration(t *testing.T) {
 	})
 }
 
-func TestAWatchdogThatCannotCountSoFar(t *testing.T) {
+func TestMigrationIsRefusedIfWatchdogTimeoutIsTooShort(t *testing.T) {
 	inBubble(t, options{seed: 3306}, func(r *rig) {
 		check := r.untouched()
 		r.machines["n1"].dead.Counts(func(asked time.Duration) time.Duration {

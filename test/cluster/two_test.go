@@ -340,7 +340,7 @@ func diskTroubles() []*diskTrouble {
 
 // The path to the volume fails on one node or on both, in every possible way. No group moves or stops, no node is
 // declared dead or reset, and the status shows the fault. Everything returns to normal when the disk works again.
-func TestTwoNodesDiskTroubles(t *testing.T) {
+func TestTwoNodesDiskFaults(t *testing.T) {
 	for i, kind := range diskTroubles() {
 		for _, where := range []string{"host", "other", "both"} {
 			inBubble(t, options{nodes: 2, fence: true}, func(r *rig) {
@@ -396,7 +396,7 @@ func TestTwoNodesDiskTroubles(t *testing.T) {
 
 // Blocks of the volume are filled with garbage: one of each kind alone, and then all in turn. Some are rewritten and
 // some never are, so the volume may end up unusable. Whatever happens to it, nothing moves.
-func TestTwoNodesGarbageOnTheVolume(t *testing.T) {
+func TestTwoNodesGarbageOnVolume(t *testing.T) {
 	const nodes = 4 // the capacity of the smallest volume
 	var all []int64
 	for block := range int64(mailEnd/repository.BlockSize + 64) {
@@ -432,7 +432,7 @@ func TestTwoNodesGarbageOnTheVolume(t *testing.T) {
 // The network is cut while the path to the volume is faulty on the voter's host, on the other node, or on both.
 // Whichever node continues, no group has two owners (see the checkers), and everything is served again once both faults
 // are healed.
-func TestTwoNodesCutApartWithDiskTroubles(t *testing.T) {
+func TestTwoNodesCutApartWithDiskFaults(t *testing.T) {
 	for i, kind := range diskTroubles() {
 		for _, where := range []string{"host", "other", "both"} {
 			inBubble(t, options{nodes: 2, fence: i%2 == 0}, func(r *rig) {
@@ -502,7 +502,7 @@ func TestTwoNodesIsolatedHandsOver(t *testing.T) {
 
 // A group is assigned to a node after the cut, but before the cut is noticed, so the node's log never gets that entry.
 // The node learns of the group from the grant on the volume and gives it back, whether or not it has another group.
-func TestTwoNodesIsolatedGivesBackWhatItNeverGot(t *testing.T) {
+func TestTwoNodesIsolatedReturnsGroupItNeverReceived(t *testing.T) {
 	for _, idle := range []bool{false, true} {
 		inBubble(t, options{nodes: 2}, func(r *rig) {
 			host := r.host()
@@ -601,7 +601,7 @@ func TestThreeNodesIsolatedHandsOver(t *testing.T) {
 // The leader's agent or its machine crashes while the other node hands over to it, and then comes back. Whichever node
 // leads then, and whatever old mail is on the volume, no group has two owners (see the checkers) and everything is
 // served again.
-func TestTwoNodesIsolatedAndTheLeaderEnds(t *testing.T) {
+func TestTwoNodesLeaderDiesDuringIsolatedHandover(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		for _, after := range []time.Duration{500 * time.Millisecond, 2 * time.Second, 4 * time.Second, 8 * time.Second} {
 			inBubble(t, options{nodes: 2}, func(r *rig) {
@@ -719,7 +719,7 @@ func TestTwoNodesIsolatedWithoutMail(t *testing.T) {
 }
 
 // The cut-off agent cannot reach the volume either, so it is lost and its lease runs out.
-func TestTwoNodesBlindAndCutOff(t *testing.T) {
+func TestTwoNodesCutOffFromPeerAndVolume(t *testing.T) {
 	inBubble(t, options{nodes: 2}, func(r *rig) {
 		host := r.host()
 		loser := r.names[0]

@@ -181,7 +181,7 @@ func TestTwoNodesReplaceVolume(t *testing.T) {
 }
 
 // While both the old and the new volume vote, the cluster survives any single failure, because both voters run.
-func TestTwoNodesReplaceVolumeAndCrash(t *testing.T) {
+func TestTwoNodesCrashDuringVolumeReplacement(t *testing.T) {
 	for _, v := range []string{"n1", "n2"} {
 		t.Run(v, func(t *testing.T) {
 			for _, after := range []time.Duration{50 * time.Millisecond, 500 * time.Millisecond, 1200 * time.Millisecond, 2500 * time.Millisecond} {
@@ -273,7 +273,7 @@ func TestVolumeIDsCannotBeSet(t *testing.T) {
 }
 
 // A missing vote is reported in the status and in the history even if no group is affected, and so is its return.
-func TestTwoNodesMissingVoteIsTold(t *testing.T) {
+func TestTwoNodesMissingVoteIsReported(t *testing.T) {
 	inBubbleWith(t, options{nodes: 2}, func(r *rig) { r.unformatted = true }, func(r *rig) {
 		warns := func(words ...string) func() bool {
 			return func() bool {

@@ -68,7 +68,7 @@ func (r *rig) line() (holder, waiting string) {
 
 // While there is no leader, the holder of a lock is notified that it has lost it. A client that is only waiting keeps
 // its place.
-func TestWaiterOutlivesTheQuorum(t *testing.T) {
+func TestLockWaiterSurvivesQuorumLoss(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1"}}, func(r *rig) {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
@@ -106,7 +106,7 @@ func TestWaiterOutlivesTheQuorum(t *testing.T) {
 
 // A cut-off node must not tell its client that its turn has come. The leader has proven the node dead, and gives the
 // lock to the next waiter when the session expires. After the cut, the client learns that it has lost its place.
-func TestWaiterIsCutOff(t *testing.T) {
+func TestCutOffLockWaiterLosesItsPlace(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1"}}, func(r *rig) {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()

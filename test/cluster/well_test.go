@@ -57,7 +57,7 @@ func TestAllIsNotWellDuringMaintenance(t *testing.T) {
 	})
 }
 
-func TestAPlannedMoveIsNoAlarm(t *testing.T) {
+func TestPlannedMoveRaisesNoAlarm(t *testing.T) {
 	inBubble(t, oneGroup, func(r *rig) {
 		r.awaitAllWell()
 		r.snag(&snag{delay: 200 * time.Millisecond}, 0)
@@ -78,7 +78,7 @@ func TestAPlannedMoveIsNoAlarm(t *testing.T) {
 	})
 }
 
-func TestAStandbyWhereTheStartFailedDoesNotCount(t *testing.T) {
+func TestStandbyWithFailedStartDoesNotCount(t *testing.T) {
 	inBubble(t, oneGroup, func(r *rig) {
 		r.awaitAllWell()
 		repair := r.snag(&snag{node: "n2", op: "start", resource: "g1_app", err: errors.New("licence expired")}, 0)
@@ -96,7 +96,7 @@ func TestAStandbyWhereTheStartFailedDoesNotCount(t *testing.T) {
 	})
 }
 
-func TestALeaseThroughTheDiskIsNoKnowledge(t *testing.T) {
+func TestIsolatedNodeWithDiskLeaseReportsUnknown(t *testing.T) {
 	inBubble(t, options{nodes: 2, groups: []string{"g1 n1 n2", "g2 n2 n1"}}, func(r *rig) {
 		r.awaitAllWell()
 		r.lan.Cut("n1", "n2")
@@ -118,7 +118,7 @@ func TestALeaseThroughTheDiskIsNoKnowledge(t *testing.T) {
 	})
 }
 
-func TestAStandbyWithoutItsDeadmanIsShownEverywhere(t *testing.T) {
+func TestStandbyWithoutDeadmanIsReportedOnAllNodes(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2"}}, func(r *rig) {
 		r.awaitAllWell()
 		began := time.Now()

@@ -33,7 +33,7 @@ var namedBreaks = map[Release][]string{
 }
 
 // Programs that were written against a release still compile.
-func TestGoPackagesAreCompatibleWithTheReleases(t *testing.T) {
+func TestGoPackagesAreCompatibleWithReleases(t *testing.T) {
 	today := newTree("../..")
 	for _, r := range Releases {
 		t.Run(r.String(), func(t *testing.T) {
@@ -48,13 +48,13 @@ func TestGoPackagesAreCompatibleWithTheReleases(t *testing.T) {
 
 // apidiff compares a type of another package by its name alone. The promised packages therefore expose only their own
 // types, which it compares in full, and those of the standard library, which Go keeps compatible.
-func TestGoPackagesExposeNoOtherTypes(t *testing.T) {
+func TestGoPackagesExposeNoForeignTypes(t *testing.T) {
 	for _, name := range foreignTypes(t, newTree("../..")) {
 		t.Errorf("%s is exposed, and nothing keeps it compatible: declare the type in package api", name)
 	}
 }
 
-func TestBreaksOfGoPackagesAreNoticed(t *testing.T) {
+func TestBreakingAPIChangesAreDetected(t *testing.T) {
 	write := func(api, client string) *tree {
 		dir := t.TempDir()
 		for name, text := range map[string]string{"api": api, "client": client, "inner": "type T struct{}"} {

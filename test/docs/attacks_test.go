@@ -52,7 +52,7 @@ func citedAttacks(source string) []string {
 	return ids
 }
 
-func TestCitationsOfAttacksAreRecognised(t *testing.T) {
+func TestAttackCitationsAreRecognised(t *testing.T) {
 	source := "// (attacks A1, A9 and B2), not a sheet of A4 (attack\n// A14).\n// stops (B3)\n{Attack: \"C4\"}\nfunc TestC1C2ProcessIsPrepared("
 	want := []string{"A1", "A9", "B2", "A14", "B3", "C4", "C1", "C2"}
 	if got := citedAttacks(source); !slices.Equal(got, want) {

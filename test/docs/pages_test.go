@@ -63,7 +63,7 @@ func anchors(text string) []string {
 	return all
 }
 
-func TestLinksLeadSomewhere(t *testing.T) {
+func TestLinksResolve(t *testing.T) {
 	all := pages(t)
 	looked := 0
 	for from, text := range all {
@@ -231,7 +231,7 @@ func TestClusterFileIsComplete(t *testing.T) {
 
 // The two guides start the same way. A test runs the two-node guide and compares its output, and the other guide must
 // show the same output.
-func TestGuidesShowTheSame(t *testing.T) {
+func TestGuidesShowSameOutput(t *testing.T) {
 	const page = "docs/getting-started.md"
 	all := pages(t)
 	text := all[page]

@@ -10,7 +10,7 @@ import (
 )
 
 // go test silently ignores a name that matches no test, so a renamed test would drop out of its tier unnoticed.
-func TestChosenTestsExist(t *testing.T) {
+func TestTestsListedInTiersExist(t *testing.T) {
 	for _, list := range []string{"../e2e/ci.txt", "../cluster/quick.txt"} {
 		files, err := filepath.Glob(filepath.Join(filepath.Dir(list), "*_test.go"))
 		if err != nil {
@@ -28,7 +28,7 @@ func TestChosenTestsExist(t *testing.T) {
 	}
 }
 
-func TestCIHasALabTestForEachPromise(t *testing.T) {
+func TestCIHasLabTestForEachPromise(t *testing.T) {
 	list := readText(t, "../e2e/ci.txt")
 	for n := 1; n <= 16; n++ {
 		if !regexp.MustCompile(fmt.Sprintf(`(?m)^Test.* P%d\b`, n)).MatchString(list) {

@@ -104,7 +104,7 @@ func TestOCFAgents(t *testing.T) {
 }
 
 // A standby reports that it has lost the program of an application, and stops an application that was started by hand.
-func TestAStandbyChecksItsAgents(t *testing.T) {
+func TestStandbyChecksItsAgents(t *testing.T) {
 	long(t)
 	t.Parallel()
 	need(t, agentDir+"anything")

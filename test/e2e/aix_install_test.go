@@ -21,7 +21,7 @@ const asOnLinux = "sed -i '/^deadman:/,$d' /etc/holdfast/node.yaml && " +
 // An administrator unpacks the AIX archive on an LPAR, runs install.sh, follows its instructions, and gets a working
 // node. The programs are built for Linux, and there are three substitutes: the emulator of AIX's commands, a root below
 // /shared for the directories that the machine's nodes share (/opt, /usr), and the lab's reset in place of AIX's halt.
-func TestAIXNodeFromItsPackage(t *testing.T) {
+func TestInstallAIXNodeFromPackage(t *testing.T) {
 	shell := "sh"
 	for _, ksh := range []string{"mksh", "ksh93", "posh"} {
 		if _, err := exec.LookPath(ksh); err == nil {

@@ -318,7 +318,7 @@ func (w *aixWorld) stillLived(line string, events []lab.Event) bool {
 	return true
 }
 
-func TestAIXClusterOnTheEmulator(t *testing.T) {
+func TestAIXClusterOnEmulator(t *testing.T) {
 	long(t)
 	w := beginAIX(t, setup{networks: 2, fence: true, profile: "default"})
 	w.complete("node1")
@@ -511,7 +511,7 @@ func TestAIXClusterOnTheEmulator(t *testing.T) {
 // A group that has all file systems of its volume group moves with them. File systems mounted by hand are released too,
 // and a crash of their holder causes no double mount. The storage records each mount of a file system that another node
 // has.
-func TestAllFileSystemsOnTheEmulator(t *testing.T) {
+func TestAllFileSystemsOnEmulator(t *testing.T) {
 	t.Parallel()
 	long(t)
 	w := beginAIX(t, setup{networks: 1, fence: true, allFileSystems: true})
@@ -529,7 +529,7 @@ func TestAllFileSystemsOnTheEmulator(t *testing.T) {
 }
 
 // With two AIX nodes and a repository volume, the surviving node has the volume's vote and takes over.
-func TestTwoAIXNodesOnTheEmulator(t *testing.T) {
+func TestTwoAIXNodesOnEmulator(t *testing.T) {
 	long(t)
 	file := filepath.Join(t.TempDir(), filepath.Base(volume))
 	check(t, os.WriteFile(file, nil, 0o600))
@@ -546,7 +546,7 @@ func TestTwoAIXNodesOnTheEmulator(t *testing.T) {
 	w.judgeStorage()
 }
 
-func TestStillLived(t *testing.T) {
+func TestStorageJudgeDetectsLiveHolder(t *testing.T) {
 	w := &aixWorld{world: &world{t: t}}
 	begin := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	events := []lab.Event{{Time: begin, Node: "node1", Kind: "up", Detail: "boot 0123abcd"}, {Time: begin, Node: "node2", Kind: "reset"},

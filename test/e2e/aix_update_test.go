@@ -10,7 +10,7 @@ import (
 
 // Real daemons check an lpp_source, start the installer, and report why it failed. Scripts stand in for the install
 // commands. The tests of pkg/agent/update use the emulated commands and disks.
-func TestAIXUpdateFromADirectory(t *testing.T) {
+func TestAIXUpdateFromDirectory(t *testing.T) {
 	t.Parallel()
 	long(t)
 	w := beginAIX(t, setup{networks: 2, fence: true})

@@ -27,7 +27,7 @@ import (
 
 // On a live cluster, API responses match the API's own description, the metrics are those that the alerts and the
 // dashboard use, and an event stream survives the daemon's death with no event lost or repeated.
-func TestOutsideWorld(t *testing.T) {
+func TestExternalInterfaces(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{fence: true})
 	w.whole()

@@ -242,7 +242,7 @@ func slowSetup() setup {
 }
 
 // A5: a node that is paused between its lease check and its first step starts nothing when it wakes.
-func TestA5PausedBeforeTheFirstStep(t *testing.T) {
+func TestA5PausedBeforeFirstStep(t *testing.T) {
 	long(t)
 	t.Parallel()
 	s := slowSetup()
@@ -341,7 +341,7 @@ const slowStop = `sleep 1
 exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + "\n"
 
 // A7: a promised release is kept, even if the leader dies before it is written and the network comes back.
-func TestA7ReleasePromisedWhileTheLeaderDies(t *testing.T) {
+func TestA7PromisedReleaseSurvivesLeaderDeath(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{profile: "default", fence: false, stop: []string{"/bin/sh", "/shared/stop.sh"}, share: map[string]string{"stop.sh": slowStop}})
@@ -477,7 +477,7 @@ func TestA9LateFence(t *testing.T) {
 }
 
 // B6: a leader whose store hangs stops leading.
-func TestB6LeaderWithAHungStore(t *testing.T) {
+func TestB6LeaderWithHungStore(t *testing.T) {
 	long(t)
 	t.Parallel()
 	if os.Getuid() != 0 {

@@ -191,7 +191,7 @@ func TestBackupsAndFaults(t *testing.T) {
 }
 
 // A database is paused for its backup, and its server starts from the restored files.
-func TestBackupOfADatabase(t *testing.T) {
+func TestDatabaseBackup(t *testing.T) {
 	t.Parallel()
 	bins, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if len(bins) == 0 || os.Geteuid() != 0 {

@@ -22,7 +22,7 @@ resource_groups:
 // A file system is removed from a group whose holder is cut off, and added to a group on the other side. The majority
 // accepts the change, but the old holder has not heard of it. The watcher must never see the file system mounted on two
 // nodes.
-func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
+func TestChangeNeverGivesResourceToTwoNodes(t *testing.T) {
 	t.Parallel()
 	need(t, "mkfs.ext4")
 	w := begin(t, setup{body: twoGroups})
@@ -76,7 +76,7 @@ func TestAChangeNeverGivesAThingToTwoNodes(t *testing.T) {
 
 // A device change stops the application and starts it on the new device. If the start fails, repeating the command
 // later completes the change, and monitoring resumes.
-func TestAFailedChangeIsFinishedByRepeatingIt(t *testing.T) {
+func TestRepeatingFailedChangeCompletesIt(t *testing.T) {
 	t.Parallel()
 	need(t, "mkfs.ext4")
 	w := begin(t, setup{share: map[string]string{

@@ -36,7 +36,7 @@ func (w *world) console(node string) string {
 }
 
 // In a real browser, a double click causes only one move, and a crash appears on the page within a second.
-func TestConsoleInABrowser(t *testing.T) {
+func TestConsoleInBrowser(t *testing.T) {
 	t.Parallel()
 	page := chromium.Open(t, "")
 	w := begin(t, setup{fence: true})

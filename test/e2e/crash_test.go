@@ -142,7 +142,7 @@ func TestAllNodesCrashAtOnce(t *testing.T) {
 }
 
 // After a cold start without the group's last holder, only a proof frees the groups that the log shows on that node.
-func TestColdStartWithoutTheHolder(t *testing.T) {
+func TestColdStartWithoutLastHolder(t *testing.T) {
 	long(t)
 	t.Parallel()
 	for _, fence := range []bool{true, false} {
@@ -248,7 +248,7 @@ func TestB1SurvivorsKeepTheirGroups(t *testing.T) {
 }
 
 // If a power switch does not answer, the lease proves the death instead, but later.
-func TestPowerSwitchOutOfReach(t *testing.T) {
+func TestUnreachablePowerSwitch(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{profile: "fast", fence: true})

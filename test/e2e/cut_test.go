@@ -247,7 +247,7 @@ func TestA2DeadmanKilledAtAnyPhase(t *testing.T) {
 }
 
 // Killing the deadman repeatedly on an otherwise healthy node does not affect its running group.
-func TestDeadmanKilledInPeace(t *testing.T) {
+func TestDeadmanKilledOnHealthyNode(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{profile: "default"})

@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	troubles    = flag.Int("troubles", 8, "TestTroublesAroundTheTolerance: how many crashes, and how many cuts")
-	troubleSeed = flag.Uint64("trouble-seed", 1, "TestTroublesAroundTheTolerance: the seed of their lengths")
+	troubles    = flag.Int("troubles", 8, "TestFaultsNearToleranceLimit: how many crashes, and how many cuts")
+	troubleSeed = flag.Uint64("trouble-seed", 1, "TestFaultsNearToleranceLimit: the seed of their lengths")
 )
 
 // tolerance is that of the default profile.
@@ -217,7 +217,7 @@ func BenchmarkTwoNodesCrash(b *testing.B) {
 
 // A node that pauses or is cut off for a few seconds is not switched off, but a node that loses power is replaced
 // before its tolerance is over. The tolerance is long here, so that a busy machine cannot use it up.
-func TestAHiccupIsBorneAndALossOfPowerIsNot(t *testing.T) {
+func TestHiccupIsToleratedButPowerLossIsNot(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{profile: "default", fence: true, settings: "tolerance: 100s"})
 	w.ask()
@@ -234,7 +234,7 @@ func TestAHiccupIsBorneAndALossOfPowerIsNot(t *testing.T) {
 
 // Crashes and cuts end shortly before or after the tolerance does. Whether the node keeps its group or loses it, the
 // group never runs twice.
-func TestTroublesAroundTheTolerance(t *testing.T) {
+func TestFaultsNearToleranceLimit(t *testing.T) {
 	long(t)
 	t.Parallel()
 	for i, s := range []setup{{fence: true}, {}, {nodes: 2, fence: true}, {nodes: 2}} {

@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
-var loadFor = flag.Duration("load", 15*time.Second, "TestLocalUsersDelayNoLease: how long the users keep the daemons busy")
+var loadFor = flag.Duration("load", 15*time.Second, "TestLocalUsersCannotDelayLeases: how long the users keep the daemons busy")
 
 const (
 	loadEnv     = "HOLDFAST_TEST_LOAD" // makes this program the load generator; holds the duration and the cluster's ports
@@ -37,7 +37,7 @@ const (
 // An unprivileged user on each node keeps the daemons as busy as possible, with refused calls, expensive calls and idle
 // connections. The daemons keep renewing their leases, the group stays, and the record of an earlier change is not
 // pushed out.
-func TestLocalUsersDelayNoLease(t *testing.T) {
+func TestLocalUsersCannotDelayLeases(t *testing.T) {
 	long(t)
 	if os.Getuid() != 0 {
 		t.Skip("left out: only root can become another user")

@@ -12,7 +12,7 @@ import (
 
 // The network configuration, an administrator or the kernel may remove resources from a running group or its node. One
 // lab goes through each case in turn. Each loss is detected, reported once, and repaired.
-func TestResourcesAreTakenAway(t *testing.T) {
+func TestExternallyRemovedResourcesAreRestored(t *testing.T) {
 	t.Parallel()
 	const persistent = "10.77.1.201"
 	w := begin(t, setup{networks: 2, noWatch: true, // one step of the test briefly gives the address to two nodes

@@ -9,7 +9,7 @@ import (
 
 // The name of a mounted disk changes to point to another disk, and then the daemon dies. The application is left alone,
 // every node warns, and the release unmounts the real disk.
-func TestNameOfAMountedDiskMoves(t *testing.T) {
+func TestMountedDiskNamePointsToAnotherDisk(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
 	const home = "node1"

@@ -15,7 +15,7 @@ dependencies:
 `
 
 // During a planned move, neither the group nor a group that waits for it is ever shown as an error.
-func TestAPlannedMoveIsNoAlarm(t *testing.T) {
+func TestPlannedMoveRaisesNoAlarm(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, body: withFollower, share: map[string]string{"db.sh": slowScript}})
 	w.online("web_rg")

@@ -28,7 +28,7 @@ type storedCluster struct {
 
 var storedClusters = []storedCluster{{"three", 3}, {"two", 2}}
 
-func TestTheFirstReleasesDataOpens(t *testing.T) {
+func TestDataFromFirstReleaseOpens(t *testing.T) {
 	for _, s := range storedClusters {
 		t.Run(s.name, func(t *testing.T) {
 			w, dir := bootSample(t, compat.First, s, setup{profile: "fast"})
@@ -39,7 +39,7 @@ func TestTheFirstReleasesDataOpens(t *testing.T) {
 
 // The samples of this release also have backups with their images, a finished update, the members' keys, and encrypted
 // records on the volume.
-func TestTheSecondReleasesDataOpens(t *testing.T) {
+func TestDataFromSecondReleaseOpens(t *testing.T) {
 	for _, s := range storedClusters {
 		t.Run(s.name, func(t *testing.T) {
 			// Each node mounts a file system of its own for the store vault.

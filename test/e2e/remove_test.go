@@ -38,7 +38,7 @@ func (w *world) leftNothing(node string) {
 	}
 }
 
-func TestRemoveTwoNodesAndReuseTheDisk(t *testing.T) {
+func TestRemoveTwoNodesAndReuseDisk(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2})
 	w.whole()

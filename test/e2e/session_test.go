@@ -33,7 +33,7 @@ func init() {
 // With logind, `su - USER -c` in a start script takes the application out of the daemon's cgroup and clears its
 // environment. The application is still tracked, is distinguished from processes that an operator has started in the
 // same way, and is killed if the stop script leaves it running.
-func TestApplicationInALoginSession(t *testing.T) {
+func TestApplicationInLoginSession(t *testing.T) {
 	t.Parallel()
 	m := machines(t, 1)[0]
 	m.must("useradd", "-m", "-s", "/bin/sh", "hfdb")

@@ -165,7 +165,7 @@ func TestSharedConsole(t *testing.T) {
 }
 
 // An administrator follows docs/console.md with the packages and systemd. A login outlives a restart of the console.
-func TestSharedConsoleAsTheGuideHasIt(t *testing.T) {
+func TestSharedConsoleGuide(t *testing.T) {
 	long(t)
 	t.Parallel()
 	_, file := page(t)

@@ -77,7 +77,7 @@ func TestSimulateScenarios(t *testing.T) {
 }
 
 // The documentation shows the command's actual output.
-func TestThePageShowsWhatSimulatePrints(t *testing.T) {
+func TestSimulateDocsMatchOutput(t *testing.T) {
 	page, err := os.ReadFile("../../docs/simulate.md")
 	check(t, err)
 	for _, args := range [][]string{{"test/scenarios/readme.yaml"}, {"test/scenarios/readme.yaml", "-o", "json"}} {

@@ -22,7 +22,7 @@ wait $shell`
 
 // A group that is added through the menus on a real terminal is an ordinary group. clRGinfo shows it, and the recorded
 // script shows how it was added.
-func TestMenusOnATerminal(t *testing.T) {
+func TestMenusOnTerminal(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("script"); err != nil {
 		t.Skip("script, which makes the terminal, is not installed")

@@ -16,7 +16,7 @@ var (
 // An administrator follows each command and configuration line of docs/snmp.md, on a machine with Debian's stock snmpd.
 // Monitoring on another machine then reads the values that the page shows, even after snmpd and the daemon are
 // restarted.
-func TestSNMPAsTheGuideHasIt(t *testing.T) {
+func TestSNMPGuide(t *testing.T) {
 	long(t)
 	t.Parallel()
 	all := machines(t, 1)

@@ -71,7 +71,7 @@ func TestStagedChangesAreActivatedAtOnce(t *testing.T) {
 }
 
 // A setting makes every change wait for a sync, as in PowerHA. Staged changes survive the death of the leader.
-func TestStagingSurvivesTheLeader(t *testing.T) {
+func TestStagedChangesSurviveLeaderDeath(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
 	w.online(group)

@@ -13,7 +13,7 @@ import (
 // Administrators on all nodes change the same thing at once. Each is told either that the change is done or what
 // someone else has changed, and each completed change creates one version. Then the leader's daemon is killed during a
 // sync, and the command reports the true outcome.
-func TestAdministratorsAtOnce(t *testing.T) {
+func TestConcurrentAdministrators(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
 	w.online(group)

@@ -31,7 +31,7 @@ exit 0
 `
 
 // Every node knows of a failure, and it can be repaired without a move. A state that no node can know is UNKNOWN.
-func TestStatesAreTrue(t *testing.T) {
+func TestReportedStatesAreAccurate(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, body: licensed, share: map[string]string{"db.sh": licensedScript}})
 	w.onlineOn("db_rg", "node1")

@@ -194,7 +194,7 @@ func TestTwoNodesCutApart(t *testing.T) {
 
 // The standby hosts the voter, and its switch port goes silent. The default gateway shows which node is cut off, so the
 // application keeps running.
-func TestTwoNodesSilentPortOfTheStandby(t *testing.T) {
+func TestTwoNodesStandbyWithSilentPort(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, profile: "default"})
 	w.ask()
@@ -253,7 +253,7 @@ func TestTwoNodesUnplugged(t *testing.T) {
 
 // The only running node loses its network, and then the other one boots. It reaches no leader that could admit it, so
 // it requests the voter through the volume, and serves.
-func TestTwoNodesBootBesideAnUnpluggedHost(t *testing.T) {
+func TestTwoNodesBootWhileVoterHostIsUnplugged(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{profile: "default", nodes: 2})
@@ -384,7 +384,7 @@ func (w *world) incarnation(node string) uint64 {
 }
 
 // Nothing moves when either or both nodes lose the volume, and the status reports the loss.
-func TestTwoNodesLoseTheVolume(t *testing.T) {
+func TestTwoNodesLoseVolume(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, profile: "fast", noWatch: true}) // it would count the mounts that hide the volume
@@ -432,7 +432,7 @@ func TestTwoNodesLoseTheVolume(t *testing.T) {
 // The voter's process hangs on its host, as it would if its disk never answered. The other node's voter takes over the
 // claim, and the first one discovers that when it resumes, before it sends anything. Nothing moves, and no answer is
 // missed.
-func TestTwoNodesVoterStandsStill(t *testing.T) {
+func TestTwoNodesVoterHangs(t *testing.T) {
 	long(t)
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, profile: "fast"})

@@ -60,7 +60,7 @@ func TestUpdate(t *testing.T) {
 }
 
 // The update breaks the application's start. The last node to run the group is not updated, and gets the group back.
-func TestUpdateSparesTheLastGoodNode(t *testing.T) {
+func TestUpdateSparesLastGoodNode(t *testing.T) {
 	start := "test ! -e /run/broken && exec " + program("cllab") + " app start --data /app/data --listen " + target
 	w := begin(t, setup{nodes: 2, start: []string{"/bin/sh", "/shared/start.sh"}, share: map[string]string{"start.sh": start}})
 	w.online(group)

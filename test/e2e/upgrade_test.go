@@ -23,7 +23,7 @@ const oldClmgr = "/root/old/clmgr"
 
 // The packages of the newest release are upgraded node by node under running groups. In between, old and new daemons
 // hand a group to each other and survive a crash. TestPackages upgrades from the first release.
-func TestUpgradeFromTheNewestRelease(t *testing.T) {
+func TestUpgradeFromNewestRelease(t *testing.T) {
 	long(t)
 	t.Parallel()
 	from := compat.Releases[len(compat.Releases)-1]

@@ -122,7 +122,7 @@ methods:
 }
 
 // A node that does not answer is reported by name, as a separate error.
-func TestVerificationOfASilentNode(t *testing.T) {
+func TestVerificationReportsSilentNode(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{})
 	from := w.other(w.online(group))
@@ -136,7 +136,7 @@ func TestVerificationOfASilentNode(t *testing.T) {
 }
 
 // A change between two checks is reported once, and so is its disappearance. Anything unchanged is not reported.
-func TestDriftIsTold(t *testing.T) {
+func TestDriftIsReported(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{settings: "verification_interval: 10s", more: "\nmethods:\n  - {name: m, file: /ha/m}\n"})
 	for _, n := range w.nodes {

@@ -70,7 +70,7 @@ func TestMutants(t *testing.T) {
 }
 
 // Each listed equivalent mutant still matches a line of the code.
-func TestEquivalentsAreThere(t *testing.T) {
+func TestEquivalentMutantsStillMatchCode(t *testing.T) {
 	t.Chdir("../..")
 	var all []Mutant
 	for _, pkg := range []string{"pkg/scheduler", "pkg/state"} {

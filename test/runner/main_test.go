@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOnlyAStalledTestIsRepeatedAndOnlyOnce(t *testing.T) {
+func TestOnlyStalledTestsAreRetriedOnce(t *testing.T) {
 	for _, c := range []struct {
 		test    string
 		runs    int
@@ -42,7 +42,7 @@ func TestOnlyAStalledTestIsRepeatedAndOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestAMissingPackageFails(t *testing.T) {
+func TestMissingPackageFails(t *testing.T) {
 	if err := run(&strings.Builder{}, filepath.Join(t.TempDir(), "out"), false, []string{"./testdata/missing"}); err == nil {
 		t.Error("the run passed")
 	}

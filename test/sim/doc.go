@@ -16,5 +16,5 @@
 //
 // Assumed, as the product's guarantees do: clocks' rates differ from true time by at most lease.Rho, a watchdog that is not
 // petted fires in time, a fence device that says off is right unless the machine migrates, operators confirm only what is so, and a machine is
-// suspended as a whole only while nothing else goes wrong (TestHiccupsAreBorne).
+// suspended as a whole only while nothing else goes wrong (TestHiccupsAreTolerated).
 package sim

@@ -24,7 +24,7 @@ func (w *world) suspend(m *machine, d time.Duration) {
 }
 
 // One transient fault at a time, no longer than the default settings tolerate, resets no machine and restarts no group.
-func TestHiccupsAreBorne(t *testing.T) {
+func TestHiccupsAreTolerated(t *testing.T) {
 	const tolerance = 5 * time.Second
 	pause := func(w *world, n *node, d time.Duration) { w.suspend(n.m, d) }
 	cut := func(w *world, n *node, d time.Duration) { w.sever([]*node{n}, w.others(n), true, d) }

@@ -12,7 +12,7 @@ import (
 )
 
 // An entry survives a round trip through one line of a list, whatever bytes its name contains.
-func TestEntriesSurviveAList(t *testing.T) {
+func TestEntriesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := func(label string) string { return string(rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, label)) }
 		want := Entry{
@@ -33,7 +33,7 @@ func TestEntriesSurviveAList(t *testing.T) {
 	})
 }
 
-func TestListsOfLaterVersionsAreRefused(t *testing.T) {
+func TestNewerListVersionsAreRefused(t *testing.T) {
 	for _, text := range []string{"# holdfast list 2: fields\nx\n", "file\t0644\n", strings.Replace(Head, "list 1", "lisp 1", 1)} {
 		for _, err := range Entries(strings.NewReader(text)) {
 			if err == nil {
@@ -77,7 +77,7 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-func TestRotatedLogsHaveNotChanged(t *testing.T) {
+func TestRotatedLogsDoNotCountAsChanged(t *testing.T) {
 	list := func(first int) *bytes.Buffer {
 		b := []byte(Head)
 		for i := range 30 {

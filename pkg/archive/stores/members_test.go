@@ -96,7 +96,7 @@ func (r *rig) has(want string) {
 	}
 }
 
-func TestAKeeperIsDown(t *testing.T) {
+func TestStoreWithKeeperDown(t *testing.T) {
 	r := newRig(t)
 	r.take()
 	r.down.Store("n2", true)
@@ -136,7 +136,7 @@ func TestCopies(t *testing.T) {
 }
 
 // Two keepers that were never up together may assign the same number. No command then guesses which image is meant.
-func TestTwoImagesWithOneName(t *testing.T) {
+func TestAmbiguousImageNameIsRefused(t *testing.T) {
 	r := newRig(t)
 	for _, keeper := range []string{"n2", "n3"} {
 		r.Keepers = []string{keeper}
@@ -149,7 +149,7 @@ func TestTwoImagesWithOneName(t *testing.T) {
 	r.has("1 good on n2, 1 good on n3, 8 good on n2")
 }
 
-func TestWhatAKeeperRefuses(t *testing.T) {
+func TestKeeperRefusesBadRequests(t *testing.T) {
 	r := newRig(t)
 	first := r.take()
 	wantError(t, r.copyTo(r.life, "n2", first, nil), "no number is free")
@@ -184,7 +184,7 @@ func TestRescueFiles(t *testing.T) {
 	}
 }
 
-func TestACutStreamHasNoEnd(t *testing.T) {
+func TestTruncatedStreamReturnsError(t *testing.T) {
 	var stream bytes.Buffer
 	must(t, Send(&stream, &archive.Reading{List: strings.NewReader("list"), Packed: strings.NewReader("content")}))
 	for n := range stream.Len() + 1 {

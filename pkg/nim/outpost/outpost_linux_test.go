@@ -78,7 +78,7 @@ func (s *site) join(p Peer) *remote {
 	return &remote{link: l}
 }
 
-func TestATokenWorksOnce(t *testing.T) {
+func TestTokenWorksOnlyOnce(t *testing.T) {
 	s := newSite(t, nil)
 	text := s.invite(Peer{Name: "n1"}, time.Now())
 	wrong, err := parseToken(text)
@@ -106,7 +106,7 @@ func TestATokenWorksOnce(t *testing.T) {
 	}
 }
 
-func TestOnlyThePeersKeyCounts(t *testing.T) {
+func TestOnlyPeerKeyIsAccepted(t *testing.T) {
 	s := newSite(t, nil)
 	n1, n2 := s.join(Peer{Name: "n1"}), s.join(Peer{Name: "n2"})
 	must(t, n1.do(t.Context(), "hello", nil))
@@ -118,7 +118,7 @@ func TestOnlyThePeersKeyCounts(t *testing.T) {
 	refused(t, n1.do(t.Context(), "hello", nil), "does not know")
 }
 
-func TestRequestsAreJudged(t *testing.T) {
+func TestUnauthorisedRequestsAreRefused(t *testing.T) {
 	s := newSite(t, nil)
 	own := s.root + "/export/nim/lpp_source"
 	must(t, os.MkdirAll(own, 0o700))
@@ -166,7 +166,7 @@ func TestRequestsAreJudged(t *testing.T) {
 	}))
 }
 
-func TestWorkGoesOnWithoutThePeer(t *testing.T) {
+func TestWorkContinuesAfterPeerDisconnects(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	goOn, defined := make(chan struct{}), make(chan struct{}, 1)

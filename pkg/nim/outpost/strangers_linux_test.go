@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestIdleConnectionsDoNotKeepAPeerOut(t *testing.T) {
+func TestIdleConnectionsDoNotBlockPeers(t *testing.T) {
 	s := newSite(t, nil)
 	for range maxStrangers + 10 {
 		c, err := net.Dial("tcp", s.address)
@@ -23,7 +23,7 @@ func TestIdleConnectionsDoNotKeepAPeerOut(t *testing.T) {
 	must(t, err)
 }
 
-func TestRefusalsDoNotFillTheLog(t *testing.T) {
+func TestRefusalsDoNotFloodLog(t *testing.T) {
 	var out bytes.Buffer
 	s, log := newStrangers(), slog.New(slog.NewTextHandler(&out, nil))
 	for range 500 {

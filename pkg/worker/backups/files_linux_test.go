@@ -29,7 +29,7 @@ func read(t *testing.T, source archive.Source, dir string) (names []string) {
 }
 
 // GNU tar excludes exactly the files that the matcher for restores and FILES selects.
-func TestExcludeHasOneMeaning(t *testing.T) {
+func TestTarExcludesAgreeWithMatcher(t *testing.T) {
 	s := newSite(t, 1)
 	all := []string{".hidden", "My Music/1", "a1.txt", "a[1].txt", "ann/.cache/x", "ann/cache/junk", "ann/src/cache/code", `b\c`, "café", "x.tmp", "y.tmp/in"}
 	for _, name := range all {
@@ -103,7 +103,7 @@ func TestNotesNameFilesThatCannotBeRestored(t *testing.T) {
 	}
 }
 
-func TestSubvolumesAreReadAndOtherFileSystemsNamed(t *testing.T) {
+func TestSubvolumesAreReadAndOtherFileSystemsReported(t *testing.T) {
 	dir := t.TempDir()
 	t.Cleanup(func() { _ = exec.Command("umount", "-Rl", dir+"/own").Run() })
 	if out, err := exec.Command("sh", "-ec", `cd "$0"; truncate -s 150M disk; mkfs.btrfs -q disk; mkdir own; mount -o loop disk own; cd own

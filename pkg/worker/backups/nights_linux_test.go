@@ -216,7 +216,7 @@ func fourHundredNights(t *testing.T, seed uint64) {
 	t.Log(seen)
 }
 
-func TestVanishedPathFailsTheBackup(t *testing.T) {
+func TestVanishedPathFailsBackup(t *testing.T) {
 	s := newSite(t, 1)
 	s.put("big/a", strings.Repeat("x", 100_000))
 	s.put("small/b", "b")
@@ -244,7 +244,7 @@ func TestVanishedPathFailsTheBackup(t *testing.T) {
 }
 
 // In each case the new images are as large as the old ones, so the totals show nothing.
-func TestTheLastImageOfAPathOutlastsAChangeOfFiles(t *testing.T) {
+func TestLastImageOfPathSurvivesChangeOfFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		files, exclude []string
 		stays          bool

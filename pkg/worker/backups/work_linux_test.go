@@ -93,7 +93,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 }
 
 // Disks of resource groups are left out. Subvolumes of btrfs share a device, but each one is read.
-func TestWholeNodeReadsEachOwnDiskOnce(t *testing.T) {
+func TestWholeNodeReadsEachLocalDiskOnce(t *testing.T) {
 	table := `22 1 8:1 / / rw - ext4 /dev/sda1 rw
 23 22 0:5 / /proc rw - proc proc rw
 24 22 8:2 / /boot rw shared:4 - ext4 /dev/sda2 rw
@@ -147,7 +147,7 @@ func TestBackupExcludesStateAndStore(t *testing.T) {
 }
 
 // A process whose store hangs reports it and exits, although one of its threads cannot be interrupted.
-func TestHangingStoreEndsTheOrder(t *testing.T) {
+func TestHungStoreAbortsOrder(t *testing.T) {
 	dir, answer := t.TempDir(), make(chan struct{})
 	ask, limit := askStore, silenceLimit
 	askStore, silenceLimit = func(string) { <-answer }, 20*time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/notify/notifytest"
 )
 
-func TestMailNeverGreetsWithAShortName(t *testing.T) {
+func TestMailGreetingNeverUsesShortName(t *testing.T) {
 	s := &notifytest.MailServer{}
 	m, _ := mailServer(t, s)
 	if err := send(t.Context(), m, "a@example.com", example(), time.Now()); err != nil {
@@ -19,7 +19,7 @@ func TestMailNeverGreetsWithAShortName(t *testing.T) {
 	}
 }
 
-func TestTheGreetingOfAHostWithAShortName(t *testing.T) {
+func TestGreetingForShortHostName(t *testing.T) {
 	for _, c := range []struct {
 		address string
 		names   []string

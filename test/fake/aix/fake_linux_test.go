@@ -31,7 +31,7 @@ func node(t *testing.T) Config {
 }
 
 // Every emulated command cites its source and its level of certainty, and rejects input that AIX would not understand.
-func TestEveryCommandSaysWhatItRestsOn(t *testing.T) {
+func TestEveryCommandCitesItsSource(t *testing.T) {
 	cfg := node(t)
 	for _, name := range Names() {
 		what := commands[name]
@@ -56,7 +56,7 @@ func TestEveryCommandSaysWhatItRestsOn(t *testing.T) {
 }
 
 // The capture kit covers every open question, so that a capture can settle it.
-func TestEveryQuestionIsAskedOnAIX(t *testing.T) {
+func TestCaptureKitCoversEveryOpenQuestion(t *testing.T) {
 	kit, err := os.ReadFile("../../../deploy/aix/capture.sh")
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestEveryQuestionIsAskedOnAIX(t *testing.T) {
 }
 
 // mount prints message numbers in a language locale, but not in the C locale.
-func TestMessagesOfTheLocale(t *testing.T) {
+func TestMessagesDependOnLocale(t *testing.T) {
 	cfg := node(t)
 	for locale, want := range map[string]string{"C": "umount: error unmounting /dev/hd4: Device busy\n",
 		"en_US": "umount: 0506-349 Cannot unmount /dev/hd4: The requested resource is busy.\n"} {
@@ -86,7 +86,7 @@ func TestMessagesOfTheLocale(t *testing.T) {
 }
 
 // Everything after the first equals sign of a column is its heading, including commas.
-func TestHeadingsOfPs(t *testing.T) {
+func TestPsColumnHeadings(t *testing.T) {
 	cfg := node(t)
 	if out, _, _ := call1(t, cfg, "ps", "-o", "pid=,stat=", "-p", "1"); strings.Contains(out, "A") || !strings.Contains(out, ",stat=\n") {
 		t.Errorf("%q", out)

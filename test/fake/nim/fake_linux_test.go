@@ -12,7 +12,7 @@ import (
 )
 
 // Each command cites the source of its behaviour, and rejects anything that the source does not describe.
-func TestEveryCommandHasASource(t *testing.T) {
+func TestEveryCommandCitesItsSource(t *testing.T) {
 	for name, from := range Sources() {
 		if len(from) < 10 {
 			t.Errorf("%s rests on %q", name, from)
@@ -31,7 +31,7 @@ func TestEveryCommandHasASource(t *testing.T) {
 }
 
 // Each command sees the changes of the previous one, and a fault fires the configured number of times.
-func TestStateIsKept(t *testing.T) {
+func TestStatePersistsBetweenCommands(t *testing.T) {
 	dir := t.TempDir()
 	s := Example()
 	s.Faults = []*Fault{{Command: "nim", Mode: "fail", Exit: 7, Times: 1}}

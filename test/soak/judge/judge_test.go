@@ -27,7 +27,7 @@ func ask(j *Judge, name string, from, to time.Duration, answered bool) {
 	}
 }
 
-func TestTheJudgeImportsOnlyTheStandardLibrary(t *testing.T) {
+func TestJudgeImportsOnlyStandardLibrary(t *testing.T) {
 	p, err := build.ImportDir(".", 0)
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestOverlaps(t *testing.T) {
 	}
 }
 
-func TestAWitnessedOverlapIsAFindingAndTheFirstFindingStays(t *testing.T) {
+func TestWitnessedOverlapIsReportedAndFirstFindingIsKept(t *testing.T) {
 	j := New()
 	j.Witnessed("first")
 	j.Witnessed("second")
@@ -67,7 +67,7 @@ func TestAWitnessedOverlapIsAFindingAndTheFirstFindingStays(t *testing.T) {
 	}
 }
 
-func TestACopyStartedByHandMustBeStoppedInTime(t *testing.T) {
+func TestManuallyStartedCopyMustBeStoppedInTime(t *testing.T) {
 	both := []Holding{{Thing: "web", Node: "node1"}, {Thing: "web", Node: "node2", ByHand: true}}
 	j := New()
 	j.Held(0, both, both, true)
@@ -83,14 +83,14 @@ func TestACopyStartedByHandMustBeStoppedInTime(t *testing.T) {
 	wantRule(t, j, HeldOnce)
 }
 
-func TestACopyStartedByHandExcusesNoOtherOverlap(t *testing.T) {
+func TestManuallyStartedCopyExcusesNoOtherOverlap(t *testing.T) {
 	three := []Holding{{Thing: "web", Node: "node1", ByHand: true}, {Thing: "web", Node: "node2"}, {Thing: "web", Node: "node3"}}
 	j := New()
 	j.Held(0, three, three, true)
 	wantRule(t, j, HeldOnce)
 }
 
-func TestAllIsWellDuringAnOutage(t *testing.T) {
+func TestAllIsWellDuringOutage(t *testing.T) {
 	for name, c := range map[string]struct {
 		said, outage time.Duration
 		want         Rule
@@ -111,7 +111,7 @@ func TestAllIsWellDuringAnOutage(t *testing.T) {
 	}
 }
 
-func TestAllIsWellBindsWhenEveryFaultCouldBeNoticed(t *testing.T) {
+func TestAllIsWellIsEnforcedAfterLongestGracePeriod(t *testing.T) {
 	j := New()
 	j.Disturbed(0, Readiness)
 	j.Disturbed(second, Notice)
@@ -159,7 +159,7 @@ func TestAllServicesMustReturnInTime(t *testing.T) {
 	}
 }
 
-func TestAnAnswerFromALeaseThatIsRunningOutIsNoTakeover(t *testing.T) {
+func TestAnswerUnderExpiringLeaseIsNotTakeover(t *testing.T) {
 	j := New("web")
 	j.Crashed(0, "node2", "node1")
 	ask(j, "web", 0, Lease, true)
@@ -167,7 +167,7 @@ func TestAnAnswerFromALeaseThatIsRunningOutIsNoTakeover(t *testing.T) {
 	wantRule(t, j, AllIsWell)
 }
 
-func TestOnlyWhatThePlanStopsMayGetANewProcess(t *testing.T) {
+func TestOnlyPlannedStopsMayRestartProcesses(t *testing.T) {
 	for name, c := range map[string]struct {
 		output, after string
 		untouchable   []string
