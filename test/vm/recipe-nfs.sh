@@ -11,8 +11,15 @@ address=10.9.0.101 package=nfs-kernel-server
 EXTRA=$VMLAB/pkg/$package.deb
 
 # eventually WHAT COMMAND...: asks seldom, because each question takes processor time from the daemons.
-eventually() { await 400 "$1" or_pause "${@:2}"; }
-or_pause() { "$@" || { sleep 4; false; }; }
+eventually() {
+  local end=$((SECONDS + 400))
+  until "${@:2}" >/dev/null 2>&1; do
+    [ $SECONDS -lt $end ] || give_up "waited in vain: $1"
+    sleep 4
+  done
+  ok "$1"
+}
+await() { eventually "${@:2}"; } # the waits in lib.sh need the same patience
 
 # type_section TITLE: runs the commands under this heading of the page, with the names and addresses of these machines.
 type_section() {
