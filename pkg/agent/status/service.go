@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -55,6 +56,10 @@ func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok b
 			is, reason = api.SpanSilent, node+" stopped answering"
 		case i.Restart != nil:
 			is, reason = api.SpanPlanned, "restart on "+node+", asked by "+i.Restart.By
+		case len(i.FailedApps()) > 0:
+			is, reason = api.SpanOutage, "a change failed on "+node
+		case changeInterrupts(view, def.Name, node):
+			is, reason = api.SpanPlanned, "a change of its resources on "+node
 		}
 		nodes[is], why[is] = append(nodes[is], node), reason
 	}
@@ -69,6 +74,12 @@ func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok b
 		}
 	}
 	return span, false
+}
+
+// changeInterrupts reports whether the node is restarting an application of the group for a change.
+func changeInterrupts(view *state.State, group, node string) bool {
+	untried := slices.ContainsFunc(view.Instance(group, node).Changes, func(c state.Change) bool { return c.Failed == "" })
+	return untried && !view.Group(group).Suspended && rework.Pending(view, group, node).Interrupts()
 }
 
 // failedApplication returns the name of an application that does not work, or "" if all do.
