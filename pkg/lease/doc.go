@@ -11,5 +11,7 @@
 // no side effect. The leader counts from t0, an instant on its own clock that is later than every t_req that any leader
 // can have granted: after its own last grant to that incarnation, and after the first commit of its own term (a quorum
 // that confirms an older leader's term after that commit does not exist, because it would intersect the quorum that
-// accepted the commit). Two clocks whose rates differ by at most Rho measure these two intervals, which gives Expiry.
+// accepted the commit). An earlier instant may replace that commit: the last at which any voter of a majority that is
+// already in the new term can have confirmed an older one (Grantor.T0). Two clocks whose rates differ by at most Rho
+// measure these two intervals, which gives Expiry.
 package lease

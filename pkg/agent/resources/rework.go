@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -38,20 +39,38 @@ func Resolve(plan rework.Plan, group, node string) (Rework, error) {
 }
 
 // Check reports the faults that this node can detect in the resources that the plan starts, while the group still runs.
-// It changes nothing. A plan that stops nothing puts nothing at risk, and is not checked.
+// It changes nothing. Resources are validated only if the plan stops something.
 func (w Rework) Check(ctx context.Context, executors executor.Registry) error {
-	if len(w.Stop) == 0 {
-		return nil
-	}
 	ctx, cancel := stall.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	var errs []error
 	for _, p := range w.Start {
-		if p.Checkable() {
+		errs = append(errs, w.checkHidden(ctx, executors, p))
+		if len(w.Stop) > 0 && p.Checkable() {
 			errs = append(errs, checkOne(ctx, executors, w.Resource[p], p.Fate == rework.Added))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// checkHidden refuses to mount a new file system over files while an application keeps running. The application would
+// write partly to its hidden files and partly to the new disk, which ruins a database.
+func (w Rework) checkHidden(ctx context.Context, executors executor.Registry, p *rework.Part) error {
+	r := w.Resource[p]
+	hider, ok := executors[r.Kind].(executor.Hider)
+	app := slices.IndexFunc(w.Parts, func(o *rework.Part) bool {
+		return w.Resource[o].App != nil && o.Fate == rework.Kept && o.For == nil
+	})
+	if !ok || app < 0 || p.Fate != rework.Added || r.FileSystem == nil {
+		return nil
+	}
+	file := hider.Hides(r)
+	if file == "" || executors[r.Kind].Probe(ctx, r).Status == executor.Running { // the files are then its own
+		return nil
+	}
+	return fmt.Errorf("file system %s would hide files such as %s while %s is running. Stop the group first "+
+		"(clmgr offline resource_group %s), copy the files to the new disk if they are needed, and repeat the change",
+		r.Name, file, w.Parts[app].Name, r.Group)
 }
 
 // checkOne validates new resources, and applications, whose programs may have disappeared while they ran. It skips the

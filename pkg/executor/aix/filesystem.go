@@ -389,3 +389,8 @@ func (x *FileSystems) holders(ctx context.Context, r executor.Resource, point st
 	}
 	return ", but not by a process: check NFS exports and kernel extensions (exportfs, genkex)"
 }
+
+// Hides implements executor.Hider.
+func (x *FileSystems) Hides(r executor.Resource) string {
+	return executor.FileIn(r.FileSystem.MountPoint)
+}

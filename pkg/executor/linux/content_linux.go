@@ -53,3 +53,8 @@ func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d devi
 	}
 	return strings.TrimSpace(out.Output), true
 }
+
+// Hides implements executor.Hider.
+func (x *FileSystems) Hides(r executor.Resource) string {
+	return executor.FileIn(r.FileSystem.MountPoint)
+}
