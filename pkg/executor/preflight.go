@@ -16,6 +16,10 @@ type Preflighter interface {
 type Preflight struct {
 	// Missing says that the node does not have the application.
 	Missing bool
+	// Refused says why no group may have the application. Nothing else is set then.
+	Refused string
+	// Running says that it runs. One of Steps then stops it.
+	Running bool
 	// Instead lists agents that may have been meant, and Why explains the problem with the given one.
 	Instead []string
 	Why     string

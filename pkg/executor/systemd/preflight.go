@@ -27,11 +27,15 @@ func (x *Units) Preflight(ctx context.Context, r executor.Resource) executor.Pre
 	if len(p.Instead) == 1 {
 		u, _ = x.showOne(ctx, p.Instead[0])
 	}
+	if why := essential(u); why != "" && !p.Missing {
+		return executor.Preflight{Refused: why}
+	}
 	p.Instead = asAgents(p.Instead)
 	if u.load != "loaded" {
 		return p
 	}
 	p.Steps, p.User = x.releaseSteps(ctx, u), u.user
+	p.Running = u.active != "inactive" && u.active != "failed"
 	p.Files = append([]string{u.fragment}, u.programs...)
 	if pg := debianPostgreSQL.FindStringSubmatch(u.name); pg != nil { // the unit and its program come from a shared package
 		p.User, p.Files = "postgres", []string{"/usr/lib/postgresql/" + pg[1] + "/bin/postgres"}
@@ -138,7 +142,7 @@ func (x *Units) nearNames(ctx context.Context, name string) []string {
 		}
 	}
 	slices.Sort(near)
-	return slices.DeleteFunc(slices.Compact(near), func(other string) bool { return other == name })
+	return slices.DeleteFunc(slices.Compact(near), func(other string) bool { return other == name || essential(unit{name: other}) != "" })
 }
 
 // releaseSteps returns the steps that stop a unit and prevent anything else from starting it.

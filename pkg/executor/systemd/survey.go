@@ -23,6 +23,9 @@ func (x *Units) Validate(ctx context.Context, r executor.Resource) error {
 }
 
 func (x *Units) validate(r executor.Resource, u unit, related map[string]unit) error {
+	if why := essential(u); why != "" {
+		return fmt.Errorf("application %s: %s", r.Name, why)
+	}
 	if err := x.loaded(r, u); err != nil {
 		return err
 	}
