@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
 // A comparison puts the nodes' reports together, and adds what shows only between them.
@@ -20,6 +18,8 @@ type comparison struct {
 
 	nodes []string // those with a report, in the group's order
 	out   []api.PreflightStep
+	// origin is the node whose data is on the shared disk or will be copied to it, if that is known.
+	origin string
 }
 
 func (c *comparison) steps() []api.PreflightStep {
@@ -30,12 +30,12 @@ func (c *comparison) steps() []api.PreflightStep {
 	for _, node := range c.nodes {
 		c.add(c.reports[node].Steps...)
 	}
-	for _, device := range namesIn(c, func(r report) map[string]disk { return r.Disks }) {
+	for _, device := range c.devices() {
 		c.disk(device)
 	}
 	if len(c.group.FileSystems) > 0 {
-		for _, name := range namesIn(c, func(r report) map[string]string { return r.Users }) {
-			c.user(name)
+		for _, name := range namesIn(c, func(r report) map[string]account { return r.Users }) {
+			c.owner(name)
 		}
 	}
 	c.addresses()
@@ -73,6 +73,15 @@ func (c *comparison) first(f func(report) bool) string {
 	return ""
 }
 
+// all lists the nodes for which f holds.
+func (c *comparison) all(f func(report) bool) []string {
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(node string) bool { return !f(c.reports[node]) })
+}
+
+func (c *comparison) devices() []string {
+	return namesIn(c, func(r report) map[string]disk { return r.Disks })
+}
+
 // software tells a name that no node knows, which may be mistyped, from software that some nodes lack.
 func (c *comparison) software(name string) {
 	source := c.first(func(r report) bool { return r.Software[name].Missing == "" })
@@ -108,10 +117,16 @@ func (c *comparison) disk(device string) {
 	}
 	want := c.reports[source].Disks[device].UUID
 	all := func(f func(disk) bool) bool { return c.first(func(r report) bool { return !f(r.Disks[device]) }) == "" }
-	if len(c.nodes) == len(c.group.Nodes) && (all(func(d disk) bool { return d.Blank }) ||
-		all(func(d disk) bool { return d.Fresh && !d.Mounted && d.UUID == want })) {
+	if len(c.nodes) == len(c.group.Nodes) && all(func(d disk) bool { return d.Blank }) ||
+		all(func(d disk) bool { return d.Fresh && !d.Mounted && d.UUID == want }) {
 		c.fill(device)
 		return
+	}
+	if node := c.first(func(r report) bool { return r.Disks[device].Mounted && r.Running }); node != "" {
+		c.origin = node
+	}
+	if source != "" {
+		c.hiddenData(device)
 	}
 	for _, node := range c.nodes {
 		switch d := c.reports[node].Disks[device]; {
@@ -121,57 +136,6 @@ func (c *comparison) disk(device string) {
 			c.block(node, listDisks(), "%s is another disk than on %s, where it has the file system %s. Attach the shared disk, "+
 				"and name it by its id", device, source, want)
 		}
-	}
-}
-
-// fill adds the steps that make a file system on an empty disk, and copy to it what the mount would hide.
-func (c *comparison) fill(device string) {
-	node := c.nodes[0]
-	d, word := c.reports[node].Disks[device], executor.ShellWord(device)
-	if d.Blank {
-		fsType := "ext4"
-		if d.Type != "" && d.Type != "auto" {
-			fsType = d.Type
-		}
-		c.block(node, executor.ShellWord("mkfs."+fsType)+" "+word, "%s is blank. Make a file system, on one node only", device)
-	}
-	if d.Data != "" { // the test keeps the command from ever overwriting data
-		c.block(node, fmt.Sprintf(`d=$(mktemp -d) && mount %s $d && test -z "$(ls -AI lost+found $d)" && cp -a %s/. $d; umount $d`, word, executor.ShellWord(d.Data)),
-			"the shared disk has no data yet. Copy %s to it, on the node that has the real data", d.Data)
-	}
-	// The data may be on a local file system, which must stay mounted until it is copied.
-	if i := slices.IndexFunc(c.out, func(s api.PreflightStep) bool {
-		return s.Node == node && s.Command == "umount "+executor.ShellWord(d.Data)
-	}); i >= 0 {
-		unmount := c.out[i]
-		c.out = append(slices.Delete(c.out, i, i+1), unmount)
-	}
-}
-
-// user checks that an account has one id on all nodes, because the files on the shared disk belong to that number.
-func (c *comparison) user(name string) {
-	source := c.first(func(r report) bool {
-		return r.Users[name] != "" && slices.ContainsFunc(slices.Collect(maps.Values(r.Disks)), func(d disk) bool { return d.Mounted })
-	})
-	if source == "" {
-		source = c.first(func(r report) bool { return r.Users[name] != "" })
-	}
-	want := c.reports[source].Users[name]
-	for _, node := range c.nodes {
-		r := c.reports[node]
-		have := r.Users[name]
-		if have == "" || have == want {
-			continue
-		}
-		problem := fmt.Sprintf("the user %s has the id %s here and %s on %s, so it could not use its files after a move. "+
-			"The command assumes that the data was written on %[4]s", name, have, want, source)
-		if other := r.Accounts[want]; other != "" {
-			c.block(node, "getent passwd "+executor.ShellWord(name)+" "+want, "%s. Here %s has that id: give %s an id that is free on all nodes (usermod -u), and its files too (chown)",
-				strings.Split(problem, ". ")[0], other, name)
-			continue
-		}
-		c.block(node, fmt.Sprintf("usermod -u %[1]s %[2]s && find /etc /run /var -xdev -user %[3]s -exec chown -h %[1]s {} +",
-			want, executor.ShellWord(name), have), "%s", problem)
 	}
 }
 

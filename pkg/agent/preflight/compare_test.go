@@ -13,31 +13,20 @@ import (
 func TestComparisonOfNodes(t *testing.T) {
 	on := func(d disk) report { return report{Disks: map[string]disk{"/dev/x": d}} }
 	has := func(s software) report { return report{Software: map[string]software{"app": s}} }
-	user := func(id string) report { return report{Users: map[string]string{"db": id}} }
-	mounted, taken := on(disk{UUID: "u", Mounted: true}), user("8")
-	mounted.Users, taken.Accounts = user("8").Users, map[string]string{"7": "mail"}
 	mistyped := has(software{Missing: "no ngnix", Near: []string{"systemd:nginx.service"}})
-	fresh := on(disk{UUID: "u", Fresh: true, Data: "/data"})
-	local := on(disk{Blank: true, Data: "/data"})
-	local.Steps = []api.PreflightStep{{Node: "a", Command: "umount /data", Blocks: true}}
 	for name, c := range map[string]struct {
 		reports []report
 		want    []string // how "node: command" of each step begins
 	}{
 		"all is ready":            {[]report{on(disk{UUID: "u"}), on(disk{UUID: "u"})}, nil},
-		"data on a local disk":    {[]report{local, on(disk{Blank: true})}, []string{"a: mkfs.ext4", "a: d=", "a: umount /data"}},
 		"two disks":               {[]report{on(disk{UUID: "u"}), on(disk{UUID: "v"})}, []string{"b: " + listDisks()}},
 		"blank everywhere":        {[]report{on(disk{Blank: true, Type: "xfs"}), on(disk{Blank: true})}, []string{"a: mkfs.xfs /dev/x"}},
 		"blank on one node":       {[]report{on(disk{Blank: true}), on(disk{UUID: "u"})}, []string{"a: " + listDisks()}},
 		"blank, one node is down": {[]report{on(disk{Blank: true})}, []string{"a: " + listDisks()}},
-		"the data was not copied": {[]report{fresh, fresh}, []string{"a: d=$(mktemp -d) && mount /dev/x $d && test -z"}},
 		"one node lacks the unit": {[]report{has(software{Missing: "no unit"}), has(software{Files: []string{"/f"}})}, []string{"a: get [/f] from b"}},
 		"no node has the unit":    {[]report{mistyped, mistyped}, []string{": AGENT=systemd:nginx"}},
-		"two user ids":            {[]report{user("7"), user("8")}, []string{"b: usermod -u 7 db"}},
-		"the data's id wins":      {[]report{user("7"), mounted}, []string{"a: usermod -u 8 db"}},
 		"a stranger's address":    {[]report{{Answered: map[string]string{"ip": "mac"}}, {}}, []string{": "}},
 		"another node's address":  {[]report{{Answered: map[string]string{"ip": "mac"}}, {Addresses: []string{"ip"}}}, nil},
-		"the user id is not free": {[]report{user("7"), taken}, []string{"b: getent passwd"}},
 	} {
 		x := comparison{group: &cluster.ResourceGroup{Nodes: []string{"a", "b"}, FileSystems: []string{"fs"}}, reports: map[string]report{},
 			install: func(node string, files []string) string { return fmt.Sprintf("get %v from %s", files, node) }}

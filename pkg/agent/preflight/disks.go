@@ -23,12 +23,18 @@ type disk struct {
 	UUID string `json:"uuid,omitempty"`
 	// Blank says that nothing was ever written to its beginning.
 	Blank bool `json:"blank,omitempty"`
-	// Fresh says that its file system has no files, although the mount point belongs to the application's user.
+	// Fresh says that its file system has no files.
 	Fresh   bool `json:"fresh,omitempty"`
 	Mounted bool `json:"mounted,omitempty"`
-	// Type is the configured one. Data is the mount point, if the node has files there or an owner other than root.
-	Type string `json:"type,omitempty"`
-	Data string `json:"data,omitempty"`
+	// Root is the owner of its top directory, if that could be read.
+	Root *account `json:"root,omitempty"`
+	// Type and Point are the configured type and mount point.
+	Type  string `json:"type,omitempty"`
+	Point string `json:"point,omitempty"`
+	// Owner is the user who owns the mount point, unless that is root.
+	Owner              string    `json:"owner,omitempty"`
+	OwnedByApplication bool      `json:"owned_by_application,omitempty"`
+	Local              localData `json:"local,omitzero"`
 }
 
 func (c *nodeCheck) fileSystem(ctx context.Context, r executor.Resource) {
@@ -43,16 +49,16 @@ func (c *nodeCheck) fileSystem(ctx context.Context, r executor.Resource) {
 		return
 	}
 	mounted := c.mounts(ctx, device, f.MountPoint)
-	found := disk{Mounted: mounted, Type: f.Type}
+	found := disk{Mounted: mounted, Type: f.Type, Point: f.MountPoint}
 	point := collect.FileAt(f.MountPoint)
 	if !point.Exists && point.Error == "" {
 		c.advise("the mount point "+f.MountPoint+" does not exist", "mkdir -p "+executor.ShellWord(f.MountPoint))
 	}
-	if point.Kind == "directory" && (!point.Empty || point.UID != 0) {
-		found.Data = f.MountPoint
+	if point.Exists && !mounted && device != "" {
+		found.Local = readLocalData(ctx, f.MountPoint)
 	}
-	if owner, err := user.LookupId(strconv.Itoa(point.UID)); err == nil && point.Exists {
-		found.Fresh = c.Users[owner.Username] != ""
+	if owner, err := user.LookupId(strconv.Itoa(point.UID)); err == nil && point.Exists && point.UID != 0 {
+		found.Owner, found.OwnedByApplication = owner.Username, c.Users[owner.Username].UID != ""
 		c.addUser(owner.Username)
 	}
 	if device != "" && len(c.Definition.Group(c.Group).VolumeGroups) == 0 { // a logical volume appears only with its group
@@ -132,7 +138,8 @@ func (c *nodeCheck) device(ctx context.Context, r executor.Resource, found disk)
 		return
 	}
 	blank, fresh := collect.Emptiness(f.Device)
-	found.UUID, found.Blank, found.Fresh = collect.FileSystemOn(f.Device), blank && runtime.GOOS == "linux", found.Fresh && fresh
+	found.UUID, found.Blank, found.Fresh = collect.FileSystemOn(f.Device), blank && runtime.GOOS == "linux", fresh
+	found.Root = rootOwner(f.Device)
 	if x, ok := c.executors[r.Kind].(executor.ContentChecker); ok {
 		// A member of a RAID may be blank at its beginning, and have its signature at the end.
 		if err := x.CheckContent(ctx, r); err != nil && (!blank || !strings.HasPrefix(err.Error(), "no file system")) {
@@ -162,23 +169,4 @@ func volumeGroupOf(device string) string {
 		return ""
 	}
 	return strings.ReplaceAll(m[1], "--", "-") + m[2]
-}
-
-// addUser notes the id of an account that may own the data.
-func (c *nodeCheck) addUser(name string) {
-	if u, err := user.Lookup(name); err == nil && u.Uid != "0" {
-		c.Users[name] = u.Uid
-	}
-}
-
-// localAccounts maps the ids in /etc/passwd to their names.
-func localAccounts() map[string]string {
-	accounts := map[string]string{}
-	text, _ := os.ReadFile("/etc/passwd") // without it, no id is known to be taken
-	for line := range strings.Lines(string(text)) {
-		if fields := strings.Split(line, ":"); len(fields) > 2 {
-			accounts[fields[2]] = fields[0]
-		}
-	}
-	return accounts
 }

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,5 +51,49 @@ func TestFileSystemWithFilesIsNotFresh(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(files, "data"), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestRootOwnerIsReadWithoutMounting(t *testing.T) {
+	dir := t.TempDir()
+	prototype := filepath.Join(dir, "prototype")
+	if err := os.WriteFile(prototype, []byte("none\n0 0\nd--755 70777 888\n$\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, command := range map[string][]string{
+		"ext2 with small blocks": {"/sbin/mkfs.ext2", "-q", "-b", "1024", "-E", "root_owner=70777:888"},
+		"ext4":                   {"/sbin/mkfs.ext4", "-q", "-b", "4096", "-E", "root_owner=70777:888"},
+		"xfs":                    {"/sbin/mkfs.xfs", "-q", "-p", prototype},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := os.Stat(command[0]); err != nil {
+				t.Skip("needs " + command[0])
+			}
+			image := filepath.Join(t.TempDir(), "image")
+			if err := errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, 300<<20)); err != nil {
+				t.Fatal(err)
+			}
+			if got := rootOwner(image); got != nil {
+				t.Errorf("a blank disk has the owner %+v", got)
+			}
+			if out, err := exec.CommandContext(t.Context(), command[0], append(command[1:], image)...).CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			if got := rootOwner(image); got == nil || *got != (account{UID: "70777", GID: "888"}) {
+				t.Errorf("got %+v", got)
+			}
+		})
+	}
+}
+
+func TestLocalDataNamesTheProcessThatUsesIt(t *testing.T) {
+	dir := t.TempDir()
+	f, err := os.Create(filepath.Join(dir, "table"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if l := readLocalData(t.Context(), dir); l.Files != 1 || l.Process == "" {
+		t.Errorf("got %+v, want one file that is in use", l)
 	}
 }

@@ -21,9 +21,13 @@ type report struct {
 	// Software is by the application's name, Disks by the device's name, Users by the account's name.
 	Software map[string]software `json:"software,omitempty"`
 	Disks    map[string]disk     `json:"disks,omitempty"`
-	Users    map[string]string   `json:"users,omitempty"`
-	// Accounts are the local ones, by their id.
+	Users    map[string]account  `json:"users,omitempty"`
+	// Accounts and Groups are the local ones, by their id.
 	Accounts map[string]string `json:"accounts,omitempty"`
+	Groups   map[string]string `json:"groups,omitempty"`
+	// Running says that an application of the group runs here, Unstoppable that Steps have no command that stops it.
+	Running     bool `json:"running,omitempty"`
+	Unstoppable bool `json:"unstoppable,omitempty"`
 	// Addresses are those of the group that the node has, Answered those for which another machine answers.
 	Addresses []string          `json:"addresses,omitempty"`
 	Answered  map[string]string `json:"answered,omitempty"`
@@ -57,7 +61,7 @@ func keyOf(r executor.Resource) string { return string(r.Kind) + " " + r.Name }
 func checkNode(ctx context.Context, q request, executors executor.Registry, running map[string]bool) report {
 	q.Definition = q.Definition.Clone()
 	c := &nodeCheck{request: q, executors: executors, settled: map[string]bool{},
-		report: report{Software: map[string]software{}, Disks: map[string]disk{}, Users: map[string]string{}, Answered: map[string]string{}}}
+		report: report{Software: map[string]software{}, Disks: map[string]disk{}, Users: map[string]account{}, Answered: map[string]string{}}}
 	list, err := resources.Of(q.Definition, q.Definition.Group(q.Group), q.Node)
 	if err != nil {
 		c.block(err.Error(), "")
@@ -79,7 +83,7 @@ func checkNode(ctx context.Context, q request, executors executor.Registry, runn
 		c.finding(f)
 	}
 	if len(c.Users) > 0 {
-		c.Accounts = localAccounts()
+		c.Accounts, c.Groups = namesByID("/etc/passwd"), namesByID("/etc/group")
 	}
 	return c.report
 }
@@ -116,6 +120,11 @@ func (c *nodeCheck) application(ctx context.Context, r executor.Resource) {
 		return
 	}
 	p := x.Preflight(ctx, r)
+	if p.Refused != "" {
+		c.settled[keyOf(r)] = true
+		c.Steps = append(c.Steps, api.PreflightStep{Problem: p.Refused, Blocks: true})
+		return
+	}
 	c.addUser(p.User)
 	if p.Missing {
 		c.settled[keyOf(r)] = true
@@ -139,7 +148,7 @@ func (c *nodeCheck) application(ctx context.Context, r executor.Resource) {
 		c.block(fmt.Sprintf("application %s has the same unit, so a stop of one would stop both. Use another AGENT or other NODES", other), "")
 		return
 	}
-	c.Steps = append(c.Steps, c.stepsOf(p)...)
+	c.Steps, c.Running = append(c.Steps, c.stepsOf(p)...), c.Running || p.Running
 }
 
 // sameAgent names an application of another group on this node that has the same agent.
@@ -172,11 +181,12 @@ func (c *nodeCheck) agentOrScripts(ctx context.Context, r executor.Resource) {
 	running := x.Probe(ctx, r).Status == executor.Running
 	name, _ := cluster.ParseAgent(r.App.Agent) // the definition is valid
 	var steps []api.PreflightStep
+	unitRuns := false
 	if units, ok := c.executors[executor.KindSystemd].(executor.Preflighter); ok && name.Class == cluster.AgentOCF && packagedUnits[name.Type] != "" {
 		unit := &cluster.ApplicationController{Name: r.Name, Agent: cluster.AgentSystemd + ":" + packagedUnits[name.Type]}
 		if p := units.Preflight(ctx, executor.Resource{Kind: executor.KindSystemd, Name: r.Name, App: unit}); !p.Missing && !c.hasUnit(unit.Agent) {
 			c.addUser(p.User)
-			steps = c.stepsOf(p)
+			steps, unitRuns = c.stepsOf(p), p.Running
 		}
 	}
 	for _, s := range steps {
@@ -185,7 +195,9 @@ func (c *nodeCheck) agentOrScripts(ctx context.Context, r executor.Resource) {
 		}
 		c.Steps = append(c.Steps, s)
 	}
-	if running && len(steps) == 0 {
+	c.Running = c.Running || running
+	if running && !unitRuns {
+		c.Unstoppable = true
 		c.block(r.App.Agent+" finds the application running. Stop it; the cluster will start it on one node", "")
 	}
 }
@@ -259,7 +271,9 @@ func (c *nodeCheck) finding(f readiness.Finding) {
 	problem, command, _ := strings.Cut(strings.TrimPrefix(f.Why, "application "+r.Name+": "), "; fix: ")
 	switch {
 	case c.settled[keyOf(r)]:
-	case f.Kind == readiness.Doubtful, f.Kind == readiness.Unanswered:
+	case f.Kind == readiness.Doubtful:
+		c.advise(strings.TrimSuffix(problem, ".")+". That need not prevent a start; to see the parameters, run: clmgr describe agent "+r.App.Agent, command)
+	case f.Kind == readiness.Unanswered:
 		c.advise(problem, command)
 	case f.Kind != readiness.NotReady: // the unit's own steps have it, or it cannot be known yet
 	case r.Export != nil:

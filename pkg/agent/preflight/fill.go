@@ -1,0 +1,134 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// fill adds the steps that make a file system on an empty disk, and copy to it what the mount would hide. Packages
+// create an empty database on every node, so it prints a copy only where there is evidence of the real data.
+func (c *comparison) fill(device string) {
+	holders := c.all(func(r report) bool { return r.Disks[device].Local.Files > 0 })
+	node := c.dataNode(device, holders)
+	if node == "" {
+		c.askForDataNode(device, holders)
+		return
+	}
+	c.origin = node
+	d, word := c.reports[node].Disks[device], executor.ShellWord(device)
+	unmount := c.takeUnmount(node, d.Point) // a local file system must stay mounted until it is copied
+	if user := c.unstoppedUser(node, d); user != "" {
+		c.block(node, "", "the shared disk has no data yet, and %s uses %s here. Stop it, then repeat the command: it will print the copy", user, d.Point)
+		return
+	}
+	if d.Blank {
+		fsType := "ext4"
+		if d.Type != "" && d.Type != "auto" {
+			fsType = d.Type
+		}
+		c.block(node, executor.ShellWord("mkfs."+fsType)+" "+word, "%s is blank. Make a file system, on this node only", device)
+	}
+	// The test keeps the command from ever overwriting data.
+	command := fmt.Sprintf(`d=$(mktemp -d) && mount %s $d && test -z "$(ls -AI lost+found $d)" && cp -a %s/. $d; umount $d`, word, executor.ShellWord(d.Point))
+	switch {
+	case len(holders) > 1:
+		c.block(node, command, "the shared disk has no data yet. Copy %s from this node, because the application runs here (%s)", d.Point, c.holdings(device, holders))
+	case len(holders) == 1:
+		c.block(node, command, "the shared disk has no data yet. Copy %s from this node, because only it has files there (%s)", d.Point, d.Local)
+	case d.Owner != "" && (d.Blank || d.Root != nil && d.Root.UID == "0" && d.OwnedByApplication):
+		c.block(node, command, "give the empty shared disk the owner and the mode of %s", d.Point)
+	}
+	c.add(unmount...)
+}
+
+// dataNode returns the node that has the real data, or "" if that is unknown. If there is no data, any node will do.
+func (c *comparison) dataNode(device string, holders []string) string {
+	switch {
+	case len(holders) == 0:
+		if owned := c.first(func(r report) bool { return r.Disks[device].Owner != "" }); owned != "" {
+			return owned
+		}
+		return c.nodes[0]
+	case len(c.nodes) < len(c.group.Nodes):
+		return ""
+	case len(holders) == 1:
+		return holders[0]
+	}
+	running := c.all(func(r report) bool { return r.uses(device) })
+	if len(running) != 1 {
+		return ""
+	}
+	// A package starts its empty database when it is installed, perhaps while the real one is stopped.
+	own := c.reports[running[0]].Disks[device].Local
+	if c.first(func(r report) bool { l := r.Disks[device].Local; return l.Files > own.Files || l.Bytes > own.Bytes }) != "" {
+		return ""
+	}
+	return running[0]
+}
+
+// uses reports whether the application runs on the node's own files below the device's mount point.
+func (r report) uses(device string) bool {
+	l := r.Disks[device].Local
+	return l.Files > 0 && (r.Running || l.Process != "")
+}
+
+// askForDataNode shows what each node has, and leaves the choice to the administrator.
+func (c *comparison) askForDataNode(device string, holders []string) {
+	point := c.reports[holders[0]].Disks[device].Point
+	choose := fmt.Sprintf("If this node does NOT have the real data, set its files aside (mv %[1]s %[1]s.old && mkdir %[1]s). "+
+		"When only one node has files, the command prints the copy", executor.ShellWord(point))
+	if len(c.nodes) < len(c.group.Nodes) {
+		choose = "A node was not checked. Start its daemon, or copy the real data to the disk yourself"
+	}
+	for _, node := range holders {
+		c.takeUnmount(node, point) // it would hide the files
+		c.block(node, "", "the shared disk has no data yet, and it is unknown which node has the real data in %s (%s). %s",
+			point, c.holdings(device, holders), choose)
+	}
+}
+
+func (c *comparison) holdings(device string, holders []string) string {
+	var list []string
+	for _, node := range holders {
+		list = append(list, node+": "+c.reports[node].Disks[device].Local.String())
+	}
+	return strings.Join(list, "; ")
+}
+
+// unstoppedUser names what would still use a node's files after the commands printed so far.
+func (c *comparison) unstoppedUser(node string, d disk) string {
+	switch r := c.reports[node]; {
+	case d.Local.Files == 0, r.Running && !r.Unstoppable:
+		return ""
+	case d.Local.Process != "":
+		return d.Local.Process
+	case r.Running:
+		return "the application"
+	}
+	return ""
+}
+
+// takeUnmount removes a node's step that unmounts a directory, and returns it.
+func (c *comparison) takeUnmount(node, point string) (taken []api.PreflightStep) {
+	c.out = slices.DeleteFunc(c.out, func(s api.PreflightStep) bool {
+		found := s.Node == node && s.Command == "umount "+executor.ShellWord(point)
+		if found {
+			taken = append(taken, s)
+		}
+		return found
+	})
+	return taken
+}
+
+// hiddenData warns where the application runs on a node's own files, although the disk has others.
+func (c *comparison) hiddenData(device string) {
+	for _, node := range c.all(func(r report) bool { return r.uses(device) }) {
+		d := c.reports[node].Disks[device]
+		c.add(api.PreflightStep{Node: node, Problem: fmt.Sprintf("%s is in use here (%s), but the group will use the files that %s already has. "+
+			"Check that those are the real data", d.Point, d.Local, device)})
+	}
+}
