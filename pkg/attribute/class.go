@@ -91,6 +91,8 @@ type Attribute struct {
 	Required bool
 	// Unless names the attribute that, when it is set, takes the place of this required one.
 	Unless string
+	// Implied says when this required attribute may be left out, because it follows from the definition.
+	Implied string
 	// ReadOnly attributes can be queried only.
 	ReadOnly bool
 	// Quoted pairs are separated by blanks alone, and quoted as in the shell (SplitCommand).

@@ -11,6 +11,7 @@ import (
 // "service_ips[1].address: ...", which points into a file that the user never wrote. A problem without such a path is
 // left unchanged.
 func Typed(d *cluster.Definition, p cluster.Problem) string {
+	p.Text = withNames(d, p.Text)
 	list, rest, _ := strings.Cut(p.Path, ".")
 	class, name := &Class{}, ""
 	list, index, inList := strings.Cut(list, "[")
@@ -48,6 +49,27 @@ func Typed(d *cluster.Definition, p cluster.Problem) string {
 	}
 	p.Path = where
 	return p.String()
+}
+
+// withNames replaces the paths in a message, such as service_ips[1].address, by the objects' classes and names.
+func withNames(d *cluster.Definition, message string) string {
+	words := strings.Split(message, " ")
+	for k, word := range words {
+		list, rest, _ := strings.Cut(word, "[")
+		index, rest, closed := strings.Cut(rest, "]")
+		i, err := strconv.Atoi(index)
+		if !closed || err != nil || list == "" {
+			continue
+		}
+		if class := classOfList(list); class != nil && i >= 0 && i < len(class.names(d)) {
+			punctuation := rest[len(strings.TrimRight(rest, ",;")):]
+			words[k] = class.Name + " " + cluster.Shortened(class.names(d)[i]) + punctuation
+			if k+1 < len(words) && words[k+1] == "("+class.names(d)[i]+")" {
+				words[k+1] = ""
+			}
+		}
+	}
+	return strings.TrimSpace(strings.Join(words, " "))
 }
 
 func classOf(name string) *Class {

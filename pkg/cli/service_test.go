@@ -168,7 +168,9 @@ func TestShortFormWaitsUntilTheNodesAreReady(t *testing.T) {
 	}{
 		"not ready": {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", false), stop("node2", false)}},
 			says: "On node1 and node2:\n  # it runs\n  systemctl stop nginx\n"},
-		"by force":        {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", false)}}, force: true, added: true, says: "left to do"},
+		"by force": {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", false)}}, force: true, added: true, says: "left to do"},
+		"only a doubt": {found: api.Preflight{Steps: []api.PreflightStep{{Node: "node1", Problem: "odd"}, {Node: "node2", Problem: "odd"}}},
+			added: true, says: "WARNING: node1 and node2: odd\n"},
 		"a disk in use":   {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", true)}}, force: true, says: "-f does not apply"},
 		"a node is down":  {found: api.Preflight{Unchecked: map[string]string{"node3": "it is down"}}, added: true, says: "node3 was not checked"},
 		"an older daemon": {err: api.Errorf(api.CodeNotFound, "unknown call"), added: true, says: "this daemon is older"},
@@ -192,4 +194,41 @@ func TestLongFormPrintsDefaults(t *testing.T) {
 		!strings.Contains(got.errors, "waits for its home node node2") || !strings.Contains(got.errors, "FALLBACK=FBHPN") {
 		t.Errorf("%d %q %q", got.status, got.out, got.errors)
 	}
+}
+
+func TestDeletedGroupCanBeAddedAgain(t *testing.T) {
+	l := newLab(t)
+	add := func(name string) outcome {
+		return l.run("add", "rg", name, "ADDRESS=10.1.1.100", "DEVICE=/dev/sdx", "MOUNT_POINT=/srv/x", "START=/ha/s", "STOP=/ha/t")
+	}
+	// runAdvice runs the commands that an output lists.
+	runAdvice := func(text string, want int) {
+		t.Helper()
+		commands := strings.Split(strings.ReplaceAll(text, ";", ""), " clmgr ")[1:]
+		if len(commands) != want {
+			t.Fatalf("want %d commands: %s", want, text)
+		}
+		for _, command := range commands {
+			if got := l.run(strings.Fields(command)...); got.status != 0 {
+				t.Fatalf("%s: %q", command, got.errors)
+			}
+		}
+	}
+	add("my")
+	if got := add("other"); !strings.Contains(got.errors, "already belongs to service_ip my_ip") || strings.Contains(got.errors, "s[") {
+		t.Errorf("the error does not name the object: %q", got.errors)
+	}
+	l.run("delete", "rg", "my")
+	if got := add("my"); got.status != 0 || !strings.Contains(got.out, "my_ip, my_fs, my_app, my_mon, which no group used") {
+		t.Fatalf("%d %q %q", got.status, got.out, got.errors)
+	}
+	if got := l.run("add", "rg", "my_rg", "ADDRESS=10.1.1.101"); got.status == 0 || l.def().ServiceIP("my_ip").Address != "10.1.1.100" {
+		t.Errorf("the address of another group was replaced: %q", got.errors)
+	}
+	l.run("delete", "rg", "my")
+	runAdvice(add("other").errors, 2)
+	if got := add("other"); got.status != 0 {
+		t.Fatalf("%d %q", got.status, got.errors)
+	}
+	runAdvice(l.run("delete", "rg", "other").errors, 4)
 }

@@ -97,11 +97,16 @@ func DeleteObjects(ctx context.Context, s *session.Session, t *grammar.Target) e
 		return exit.Fail(exit.Missing, "%s needs a name; usage: %s", t.What(), t.Usage())
 	}
 	what := t.What() + " " + strings.Join(t.Names, ",")
+	var left []string
 	reply, patience, err := edit(ctx, s, what, func(d *cluster.Definition) error {
+		before := d.Clone()
 		for _, n := range t.Names {
 			if err := t.Class.Delete(d, n, s.Force); err != nil {
 				return err
 			}
+		}
+		if t.Class.Name == "resource_group" {
+			left = leftovers(before, d)
 		}
 		return nil
 	})
@@ -116,7 +121,13 @@ func DeleteObjects(ctx context.Context, s *session.Session, t *grammar.Target) e
 	if t.Class.Name == "node" { // its disk has the keys of the cluster
 		sentence += ". If others get the machine or its disk, run: clmgr rotate ca"
 	}
-	return s.Changed(ctx, what, reply, sentence)
+	if err := s.Changed(ctx, what, reply, sentence); err != nil {
+		return err
+	}
+	if len(left) > 0 && s.Form != session.FormJSON {
+		fmt.Fprintf(s.Env.Stderr, "The resources are still defined. To delete them too, which touches no data:\n  %s\n", strings.Join(left, "\n  "))
+	}
+	return nil
 }
 
 // setPolicy changes one policy of the groups after -g, to the mode after -m.

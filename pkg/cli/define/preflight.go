@@ -1,6 +1,7 @@
 package define
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -66,14 +67,37 @@ func judge(s *session.Session, what string, steps []api.PreflightStep) error {
 		}
 		return e
 	case !refused:
-		s.Warn("%s: this is left to do", what)
-		writeSteps(s.Env.Stderr, steps)
+		advise(s, what, steps)
 		return nil
 	case unsafe && s.Force:
 		message += ". -f does not apply to a disk that is in use"
 	}
 	writeSteps(s.Env.Stderr, steps)
 	return exit.Fail(exit.Failed, "%s", message)
+}
+
+// advise shows the steps that do not prevent the change. Those without a command are plain warnings.
+func advise(s *session.Session, what string, steps []api.PreflightStep) {
+	var problems []string
+	var todo []api.PreflightStep
+	nodes := map[string][]string{}
+	for _, x := range steps {
+		if x.Command != "" {
+			todo = append(todo, x)
+			continue
+		}
+		if nodes[x.Problem] == nil {
+			problems = append(problems, x.Problem)
+		}
+		nodes[x.Problem] = append(nodes[x.Problem], cmp.Or(x.Node, what))
+	}
+	for _, problem := range problems {
+		s.Warn("%s: %s", console.Join(nodes[problem]), console.Printable(strings.ReplaceAll(problem, "\n", "; ")))
+	}
+	if len(todo) > 0 {
+		s.Warn("%s: this is left to do", what)
+		writeSteps(s.Env.Stderr, todo)
+	}
 }
 
 // writeSteps prints a script for each node. Nodes with the same steps share one.

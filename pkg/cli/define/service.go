@@ -59,6 +59,8 @@ type service struct {
 	base      string
 	words     map[string]string
 	addresses []serviceAddress
+	// replaced are the unused resources whose names the group has taken.
+	replaced []string
 }
 
 // A serviceAddress is an address with its prefix length, if one was given.

@@ -21,11 +21,12 @@ const (
 
 // add defines the group and its resources. set holds the group's own attributes.
 func (v *service) add(d *cluster.Definition, set []attribute.Assignment) error {
+	v.replaced = nil
 	class := grammar.ClassNamed("resource_group")
 	if err := class.Add(d, v.group, withDefaults(d, class, set)); err != nil {
 		return err
 	}
-	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication} {
+	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication, v.refuseLeftovers} {
 		if err := step(d); err != nil {
 			return err
 		}
@@ -60,11 +61,6 @@ func assignments(pairs ...string) []attribute.Assignment {
 	return out
 }
 
-// create defines one object. It replaces the contents of d, so pointers into d do not survive it.
-func create(d *cluster.Definition, class, name string, pairs ...string) error {
-	return grammar.ClassNamed(class).Add(d, name, assignments(pairs...))
-}
-
 // name returns the name of the group's i-th resource of a kind: db_ip, db_ip2, ...
 func (v *service) name(kind string, i int) string {
 	if i == 0 {
@@ -83,7 +79,7 @@ func (v *service) addAddresses(d *cluster.Definition) error {
 			}
 		}
 		name := v.name("ip", i)
-		if err := create(d, "service_ip", name, "ADDRESS", a.addr.String(), "NETWORK", network, "PREFIX", a.prefix); err != nil {
+		if err := v.create(d, "service_ip", name, "ADDRESS", a.addr.String(), "NETWORK", network, "PREFIX", a.prefix); err != nil {
 			return err
 		}
 		g := d.Group(v.group)
@@ -102,11 +98,11 @@ func (v *service) addStorage(d *cluster.Definition) error {
 		if d.VolumeGroup(vg) != nil {
 			continue
 		}
-		if err := create(d, "volume_group", vg); err != nil {
+		if err := v.create(d, "volume_group", vg); err != nil {
 			return err
 		}
 	}
-	err := create(d, "file_system", name, "DEVICE", w["DEVICE"], "MOUNT_POINT", cleanPath(w["MOUNT_POINT"]), "TYPE", w["TYPE"], "OPTIONS", w["OPTIONS"])
+	err := v.create(d, "file_system", name, "DEVICE", w["DEVICE"], "MOUNT_POINT", cleanPath(w["MOUNT_POINT"]), "TYPE", w["TYPE"], "OPTIONS", w["OPTIONS"])
 	if err != nil {
 		return err
 	}
@@ -123,7 +119,7 @@ func cleanPath(p string) string {
 func (v *service) addExports(d *cluster.Definition) error {
 	for i, dir := range cluster.SplitList(v.words["EXPORT"]) {
 		name := v.name("nfs", i)
-		err := create(d, "nfs_export", name, "DIRECTORY", cleanPath(dir), "CLIENTS", v.words["CLIENTS"], "OPTIONS", cmp.Or(v.words["EXPORT_OPTIONS"], "rw"))
+		err := v.create(d, "nfs_export", name, "DIRECTORY", cleanPath(dir), "CLIENTS", v.words["CLIENTS"], "OPTIONS", cmp.Or(v.words["EXPORT_OPTIONS"], "rw"))
 		if err != nil {
 			return err
 		}
@@ -135,7 +131,7 @@ func (v *service) addExports(d *cluster.Definition) error {
 		return nil
 	}
 	name := v.name("nfs_state", 0)
-	if err := create(d, "application_controller", name, "AGENT", nfsStateAgent, "PARAMS", cluster.JoinCommand([]string{"directory:" + dir})); err != nil {
+	if err := v.create(d, "application_controller", name, "AGENT", nfsStateAgent, "PARAMS", cluster.JoinCommand([]string{"directory:" + dir})); err != nil {
 		return err
 	}
 	g := d.Group(v.group)
@@ -153,7 +149,9 @@ func (v *service) addExports(d *cluster.Definition) error {
 // record, so only the first group gets it by default.
 func (v *service) nfsState(d *cluster.Definition) string {
 	w := v.words
-	taken := slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.Agent == nfsStateAgent })
+	taken := slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool {
+		return a.Agent == nfsStateAgent && len(d.Users("application_controller", a.Name)) > 0
+	})
 	switch {
 	case strings.EqualFold(w["NFS_STATE"], "none"):
 		return ""
@@ -170,7 +168,7 @@ func (v *service) addApplication(d *cluster.Definition) error {
 	if w["AGENT"]+w["START"] == "" {
 		return nil
 	}
-	if err := create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"]); err != nil {
+	if err := v.create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"]); err != nil {
 		return err
 	}
 	g := d.Group(v.group)
@@ -182,12 +180,12 @@ func (v *service) addApplication(d *cluster.Definition) error {
 	if strings.HasPrefix(w["MONITOR"], "/") {
 		monitor = []string{"TYPE", "Custom", "MONITORMETHOD", w["MONITOR"]}
 	}
-	err := create(d, "application_monitor", v.name("mon", 0), append(monitor, "APPLICATIONS", name, "FAILUREACTION", "fallover")...)
+	err := v.create(d, "application_monitor", v.name("mon", 0), append(monitor, "APPLICATIONS", name, "FAILUREACTION", "fallover")...)
 	if err != nil || !d.ApplicationController(name).OwnTimes() {
 		return err
 	}
 	// An application with monitors is watched only by those, and MONITOR is meant in addition to the agent.
-	return create(d, "application_monitor", v.name("mon", 1), "TYPE", "Agent", "APPLICATIONS", name, "FAILUREACTION", "fallover",
+	return v.create(d, "application_monitor", v.name("mon", 1), "TYPE", "Agent", "APPLICATIONS", name, "FAILUREACTION", "fallover",
 		"MONITORINTERVAL", cluster.FormatSeconds(cluster.DefaultAgentMonitorInterval))
 }
 
@@ -235,6 +233,9 @@ func (v *service) summary(d *cluster.Definition) string {
 	}
 	if w["MONITOR"] != "" && d.ApplicationController(v.name("app", 0)).OwnTimes() {
 		line("application_monitor", "%s: asks the agent", v.name("mon", 1))
+	}
+	if len(v.replaced) > 0 {
+		line("replaced", "%s, which no group used", strings.Join(v.replaced, ", "))
 	}
 	return out
 }

@@ -250,6 +250,9 @@ func AttributeDoc(a attribute.Attribute) string {
 	if a.Required {
 		d += "; required"
 	}
+	if a.Implied != "" {
+		d += " unless " + a.Implied
+	}
 	if a.Unless != "" {
 		d += " without " + a.Unless
 	}

@@ -242,7 +242,7 @@ func (f *Form) attributes() {
 
 func (f *Form) attributeField(a *attribute.Attribute) Field {
 	x := Field{Name: a.Name, Doc: grammar.AttributeDoc(*a), Value: a.Default, attribute: a.Name, place: atEnd, pairs: a.Kind == attribute.KindPairs, quoted: a.Quoted,
-		Required: a.Required && a.Unless == "",
+		Required: a.Required && a.Unless == "" && a.Implied == "",
 		Many:     a.Kind == attribute.KindNames || a.Kind == attribute.KindList,
 		Choice:   a.Kind == attribute.KindBool || len(a.Values) > 0 || a.Refers != "" && a.Kind != attribute.KindPairs,
 		Number:   a.Kind == attribute.KindInt || a.Kind == attribute.KindSeconds, Path: a.Kind == attribute.KindPath || a.Kind == attribute.KindCommand,
