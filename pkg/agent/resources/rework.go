@@ -84,6 +84,9 @@ func checkOne(ctx context.Context, executors executor.Registry, r executor.Resou
 		return nil
 	}
 	err := x.Validate(ctx, r)
+	if rejected, ok := errors.AsType[*executor.RejectedError](err); ok && rejected.MayStart {
+		err = nil // only a warning, as when the application was added
+	}
 	if c, ok := x.(executor.ContentChecker); ok && err == nil {
 		return c.CheckContent(ctx, r)
 	}
