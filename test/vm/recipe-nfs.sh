@@ -1,6 +1,6 @@
 #!/bin/bash
 # Types docs/recipes/nfs.md on two emulated machines with systemd. A third one writes to the export during a move, a reinstall of the
-# package on each node, kill -9 of the server's threads and of rpc.mountd, and a crash. No acknowledged line may be lost, and clmgr check
+# package on each node, the end of the server's threads, kill -9 of rpc.mountd, and a crash. No acknowledged line may be lost, and clmgr check
 # must tell the truth. Exit status 0: passed. TOLERANCE=SECONDS (60) is how long a busy host may hold up a machine.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
@@ -81,9 +81,9 @@ settled 2
 type_section "Upgrade or reinstall"
 settled 1
 
-say "--- kill -9 of the server's threads"
+say "--- the server's threads end"
 before=$(restarts 1)
-on 1 'kill -9 $(pgrep -x nfsd)'
+on 1 'rpc.nfsd 0' # they are threads of the kernel, and survive kill -9
 eventually "the cluster has restarted the server" restarted 1 "$before"
 settled 1
 
