@@ -136,13 +136,13 @@ func (p *votePlan) demote(m *Member, format string, args ...any) {
 // drops.
 func (p *votePlan) replaceDead() {
 	for p.count(isVoter) > 1 {
-		dead, crossSigned := p.last(deadVoter), p.first(fit)
-		if dead == nil || crossSigned == nil {
+		dead, successor := p.last(deadVoter), p.first(fit)
+		if dead == nil || successor == nil {
 			return
 		}
-		p.promote(crossSigned, "%s takes the vote of %s, which is dead", crossSigned.ID, dead.ID)
+		p.promote(successor, "%s takes the vote of %s, which is dead", successor.ID, dead.ID)
 		if p.count(isVoter) > 3 {
-			p.demote(dead, "%s is dead, so %s votes in its place", dead.ID, crossSigned.ID)
+			p.demote(dead, "%s is dead, so %s votes in its place", dead.ID, successor.ID)
 		}
 	}
 }

@@ -67,8 +67,8 @@ func (t *transport) askToStand(id string) {
 	t.stand = id
 }
 
-// heir reports whether the follower that has just answered should be asked to stand. The caller must hold the lock.
-func (t *transport) crossSigned(id string) bool {
+// successor reports whether the follower that has just answered should be asked to stand. The caller must hold the lock.
+func (t *transport) successor(id string) bool {
 	if t.stand != id {
 		return false
 	}

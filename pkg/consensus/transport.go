@@ -270,9 +270,9 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, req *raft.Appe
 		close(back)
 		delete(t.away, string(id))
 	}
-	crossSigned := t.crossSigned(string(id))
+	successor := t.successor(string(id))
 	t.mu.Unlock()
-	if crossSigned {
+	if successor {
 		t.sendStand(id, to, req.RPCHeader)
 	}
 	return nil

@@ -121,7 +121,7 @@ func (n *Node) handOver(ctx context.Context) {
 	})
 	defer end.Stop()
 	for ctx.Err() == nil {
-		if to := n.crossSigned(); to != "" {
+		if to := n.successor(); to != "" {
 			if err := n.TransferLeadership(ctx, to); err != nil {
 				n.log.Debug("hand the leadership over", "to", to, "error", err)
 			}
@@ -132,8 +132,8 @@ func (n *Node) handOver(ctx context.Context) {
 	}
 }
 
-// heir returns the responsive voter with the longest log, or "" if none responds.
-func (n *Node) crossSigned() string {
+// successor returns the responsive voter with the longest log, or "" if none responds.
+func (n *Node) successor() string {
 	best, longest := "", uint64(0)
 	followers := n.trans.followers()
 	for _, id := range voters(n.Configuration()) {

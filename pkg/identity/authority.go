@@ -53,9 +53,9 @@ type Terms struct {
 	// At is the log index at which these terms were read. Terms from a lower index are ignored, because a replayed log
 	// mentions CAs that are gone.
 	At uint64 `json:"at,omitempty"`
-	// Cards are the sorted digests of member certificates that stay valid even if their signing CA is forgotten.
+	// MemberCerts are the sorted digests of member certificates that stay valid even if their signing CA is forgotten.
 	MemberCerts []string `json:"cards,omitempty"`
-	// Heirs are cross-signed CA certificates (DER), each signed by its predecessor, oldest first.
+	// CrossSignedChain are cross-signed CA certificates (DER), each signed by its predecessor, oldest first.
 	CrossSignedChain [][]byte `json:"heirs,omitempty"`
 }
 
@@ -120,7 +120,7 @@ func (id *Identity) CACertificates(names ...string) string {
 // SigningCA returns the name of the CA with which this node signs certificates.
 func (id *Identity) SigningCA() string { return id.signer().name }
 
-// CardDigest returns the SHA-256 of this node's member certificate, in hexadecimal.
+// MemberCertDigest returns the SHA-256 of this node's member certificate, in hexadecimal.
 func (id *Identity) MemberCertDigest() string { return nameOfCA(id.cert.Raw) }
 
 // TrustTurn returns a counter that changes with the set of trusted CAs.
@@ -141,7 +141,7 @@ type NewCA struct {
 // Name returns the CA's name.
 func (n *NewCA) Name() string { return nameOfCA(n.CA) }
 
-// NextCA creates a new CA for this cluster, without storing anything. heir is its certificate cross-signed by the
+// NextCA creates a new CA for this cluster, without storing anything. crossSigned is its certificate cross-signed by the
 // current CA (DER), and former is the current CA's name. The cross-signed certificate lets a client that trusts the old
 // CA verify the new one.
 func (id *Identity) NextCA() (next *NewCA, crossSigned []byte, former string, err error) {

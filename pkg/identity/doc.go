@@ -12,7 +12,7 @@
 // the membership knows the lowest that is good for each name.
 //
 // A node renews the certificate that it shows, with a new key, by itself (Renew). What is sealed for it on the repository volume, and
-// what it signs there, stays with the key it joined with (Card): for a new one of that, a node joins anew.
+// what it signs there, stays with the key it joined with (MemberCert): for a new one of that, a node joins anew.
 //
 // Files are written to a new directory which is then renamed, so that an identity is there wholly or not at all.
 package identity

@@ -14,7 +14,7 @@ import (
 	"slices"
 )
 
-// Card returns this node's member certificate, which other members use to seal secrets for it and to verify its
+// MemberCert returns this node's member certificate, which other members use to seal secrets for it and to verify its
 // signatures. The caller must not modify it.
 func (id *Identity) MemberCert() []byte { return id.cert.Raw }
 
@@ -41,7 +41,7 @@ func (id *Identity) Verify(node string, memberCert, message, signature []byte) e
 	return nil
 }
 
-// readCard checks a member certificate against the cluster's CA.
+// readMemberCert checks a member certificate against the cluster's CA.
 func (id *Identity) readMemberCert(memberCert []byte) (*ecdsa.PublicKey, string, error) {
 	cert, err := x509.ParseCertificate(memberCert)
 	if err != nil {

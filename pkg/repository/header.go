@@ -12,7 +12,7 @@ import (
 // An Authority is this node's identity, as far as the volume needs it. A card is a member certificate, which others use
 // to seal for the member and to verify its signatures. An Authority must be safe for concurrent use.
 type Authority interface {
-	// Card returns this node's member certificate.
+	// MemberCert returns this node's member certificate.
 	MemberCert() []byte
 	// Sign signs as this node.
 	Sign(message []byte) ([]byte, error)

@@ -30,7 +30,7 @@ var (
 	root = api.Caller{User: "root", Role: api.RoleAdmin}
 )
 
-// A desk calls a server under any identity.
+// A limitedServer calls a server under any identity.
 type limitedServer struct {
 	t *testing.T
 	s *Server

@@ -25,10 +25,10 @@ type CA struct {
 	Since uint64 `json:"since,omitempty"`
 	// Next is the CA that will replace it, or nil if no rotation is in progress.
 	Next *NextCA `json:"next,omitempty"`
-	// Heirs are the cross-signed CA certificates, each signed by the previous CA, oldest first. They let a client that
+	// CrossSignedChain are the cross-signed CA certificates, each signed by the previous CA, oldest first. They let a client that
 	// trusts an old CA verify the new one.
 	CrossSignedChain [][]byte `json:"heirs,omitempty"`
-	// Cards holds, by node, the digests of the member certificates used on repository volumes. They stay valid after
+	// MemberCerts holds, by node, the digests of the member certificates used on repository volumes. They stay valid after
 	// the CA that signed them is retired.
 	MemberCerts map[string]string `json:"cards,omitempty"`
 	// Left holds the members that were left out of a rotation and must rejoin.
@@ -64,11 +64,11 @@ const (
 type CAStep struct {
 	Step CAStepName `json:"step"`
 	Name string     `json:"name,omitempty"` // the next CA's name; unused by begin and without
-	// Former and Heir are used by offer. They are the current CA's name, and the next CA's certificate as cross-signed
+	// Former and CrossSigned are used by offer. They are the current CA's name, and the next CA's certificate as cross-signed
 	// by it.
 	Former      string `json:"former,omitempty"`
 	CrossSigned []byte `json:"heir,omitempty"`
-	// Node and Card are used by hold. They are the member that has the key, and the digest of its member certificate.
+	// Node and MemberCert are used by hold. They are the member that has the key, and the digest of its member certificate.
 	Node       string `json:"node,omitempty"`
 	MemberCert string `json:"card,omitempty"`
 	// Nodes is used by the without step.

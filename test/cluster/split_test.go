@@ -45,10 +45,10 @@ func (r *rig) arrange(hosts, leads bool) string {
 		holder = r.others(holder)[0]
 	}
 	if host := r.host(); (host == holder) != hosts {
-		crossSigned := r.others(host)[0]
+		successor := r.others(host)[0]
 		voters := r.machines[host].process().voters
-		voters[len(voters)-1].HandOver(crossSigned)
-		r.await(time.Minute, crossSigned+" hosts the vote", func() bool { return r.host() == crossSigned && r.allVote() })
+		voters[len(voters)-1].HandOver(successor)
+		r.await(time.Minute, successor+" hosts the vote", func() bool { return r.host() == successor && r.allVote() })
 	}
 	if r.holder("g1") != holder {
 		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: holder})

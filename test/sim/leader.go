@@ -480,7 +480,7 @@ func (a *agent) shoot(l *leadership, device string, s lease.Subject, done func(p
 	})
 }
 
-// tendVoters makes the right members vote, one change at a time, as the daemon's tendVoters does.
+// reconcileVoters makes the right members vote, one change at a time, as the daemon's reconcileVoters does.
 func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 	if a.changingVoters || v.Definition == nil {
 		return

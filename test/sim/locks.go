@@ -68,7 +68,7 @@ func (k *lockClients) choose(a *agent) *state.Command {
 	return &state.Command{LockAcquire: &state.LockAcquire{Session: id, Node: a.name, Seq: k.seq, Name: name, Mode: mode, Wait: k.r.IntN(3) > 0}}
 }
 
-// lockBook is the checkers' own record of the locks: their holders and their last tokens.
+// lockLedger is the checkers' own record of the locks: their holders and their last tokens.
 type lockLedger struct {
 	token uint64
 }

@@ -82,7 +82,7 @@ func (a *agent) setArmed(arm bool) {
 	}
 }
 
-// tendDeadman takes one step towards the cluster's timings, in the order given by the product's lease.Pacer.
+// reconcileDeadman takes one step towards the cluster's timings, in the order given by the product's lease.Pacer.
 func (a *agent) reconcileDeadman(v *state.State) {
 	if a.dm == nil || a.dmBusy {
 		return

@@ -25,7 +25,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
-// desks holds the Operations of several nodes, connected by function calls that can fail.
+// testNodes holds the Operations of several nodes, connected by function calls that can fail.
 type testNodes struct {
 	t    *testing.T
 	def  *cluster.Definition

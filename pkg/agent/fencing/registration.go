@@ -68,7 +68,7 @@ func (fe *Fencing) registration(view *state.State) string {
 	return fmt.Sprintf("%d %s", fe.Shared.Incarnation, text)
 }
 
-// TendRegistration registers this node with its disks, once in each incarnation, as soon as nothing runs here.
+// ReconcileRegistration registers this node with its disks, once in each incarnation, as soon as nothing runs here.
 func (fe *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
 	u := &fe.registered
 	grant, requested, soft := fe.needs.Watchdog.Lease()

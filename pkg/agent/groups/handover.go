@@ -22,7 +22,7 @@ func (gs *Groups) startedHere(i state.Instance) bool {
 	return i.Held && i.State == state.Online && gs.Shared.Incarnation != 0 && i.Incarnation == gs.Shared.Incarnation
 }
 
-// TendHandovers probes, once, each group that runs here and was resumed since the last pass.
+// ReconcileHandovers probes, once, each group that runs here and was resumed since the last pass.
 func (gs *Groups) ReconcileHandovers(view *state.State) {
 	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
 		g := gs.groups[name]

@@ -81,7 +81,7 @@ func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 	cs.followPersistentIPs(old, fresh)
 }
 
-// Tend applies the additions and removals that the log lists for groups here, and reports the outcome.
+// Reconcile applies the additions and removals that the log lists for groups here, and reports the outcome.
 func (cs *Changes) Reconcile(view *state.State, now lease.Instant) {
 	for _, name := range cs.groups.Names() {
 		g, i := cs.groups.Get(name), view.Instance(name, cs.Name())
@@ -214,7 +214,7 @@ func (cs *Changes) begin(view *state.State, name string, plan rework.Plan, chang
 	})
 }
 
-// book records the outcome of changes. Changes that are not in results get other.
+// record stores the outcome of changes. Changes that are not in results get other.
 func (s *changeState) record(changes []state.Change, results map[string]failure, other failure, now lease.Instant) {
 	if s.results == nil {
 		s.results = map[string]changeResult{}

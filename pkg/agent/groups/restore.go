@@ -26,7 +26,7 @@ import (
 //   - What another node has is left to the node's rule for what runs here and should not (scheduler.Local), which gets to see it.
 //
 // No two nodes have a resource by that. Only what the log gives to this node is put back, under the lease and the generation under which this
-// node holds it, and by work that a release breaks off and waits for, as for an address that changes its interface (tendSwaps).
+// node holds it, and by work that a release breaks off and waits for, as for an address that changes its interface (reconcileSwaps).
 
 const (
 	eventResourceRestored = "resource_restored"
@@ -40,7 +40,7 @@ const (
 	foreignPause   = time.Second // between probes of a group with stray resources here; stops back off
 )
 
-// A lossBook records the remedies tried for the losses of one group at one generation, or of one persistent address.
+// A lossRecord records the remedies tried for the losses of one group at one generation, or of one persistent address.
 type lossRecord struct {
 	generation uint64
 	back       []lease.Instant // when resources were restored
@@ -112,7 +112,7 @@ func (b *ResourceBoard) finish(r restored) {
 	b.done = append(b.done, r)
 }
 
-// bookOf returns the ledger of a group's generation, or of a persistent address.
+// recordOf returns the ledger of a group's generation, or of a persistent address.
 func (b *ResourceBoard) recordOf(name string, generation uint64) *lossRecord {
 	if b.books == nil {
 		b.books, b.told = map[string]*lossRecord{}, map[string]bool{}
@@ -146,7 +146,7 @@ func (b *ResourceBoard) takeDone(now lease.Instant) {
 	}
 }
 
-// Tend acts on the latest findings.
+// Reconcile acts on the latest findings.
 func (l *Losses) Reconcile(view *state.State, now lease.Instant) {
 	b := &l.found
 	b.takeDone(now)
@@ -184,7 +184,7 @@ func (l *Losses) Reconcile(view *state.State, now lease.Instant) {
 	}
 }
 
-// tendLosses handles the lost resources of a group that runs here.
+// reconcileLosses handles the lost resources of a group that runs here.
 func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding, now lease.Instant) {
 	g, i := l.groups.Get(name), view.Instance(name, l.Name())
 	if !i.Held || i.State != state.Online || i.Failed || g.Known.Started == 0 || g.Known.Started != i.Generation || g.Known.Leaving ||

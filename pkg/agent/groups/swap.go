@@ -42,7 +42,7 @@ func (gs *Groups) InterfaceChanged(network, name, failed string, at lease.Instan
 // swapPause is the interval between attempts to move an address.
 const swapPause = time.Second
 
-// TendSwaps moves the addresses of running groups off failed interfaces. This is a local action and needs no
+// ReconcileSwaps moves the addresses of running groups off failed interfaces. This is a local action and needs no
 // permission: only addresses that this node holds are moved, under the same lease and generation. A group has one
 // action at a time: a start or stop in progress goes first, and a stop finds the address wherever it is.
 func (gs *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {

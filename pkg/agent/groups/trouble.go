@@ -57,7 +57,7 @@ func (g *Group) Heard(e monitor.Event) {
 	}
 }
 
-// TendApplications reports the faults of the applications here, and the result of a restart, to the log. It repeats
+// ReconcileApplications reports the faults of the applications here, and the result of a restart, to the log. It repeats
 // each report until the log shows it.
 func (gs *Groups) ReconcileApplications(view *state.State) {
 	if len(view.BehindFormat(9)) > 0 {

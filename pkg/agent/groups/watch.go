@@ -156,8 +156,8 @@ func (w *watch) take(wanted func(key string) bool) []watcher {
 	return out
 }
 
-// TendWatches stops the monitors of groups that the operator has suspended. It restarts them once a group is resumed
-// and the node has probed whatever the operator started meanwhile (TendHandovers).
+// ReconcileWatches stops the monitors of groups that the operator has suspended. It restarts them once a group is resumed
+// and the node has probed whatever the operator started meanwhile (ReconcileHandovers).
 func (gs *Groups) ReconcileWatches(view *state.State) {
 	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
 		g := gs.groups[name]

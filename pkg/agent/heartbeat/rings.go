@@ -71,7 +71,7 @@ func (r *Rings) gotEvent(e gossip.Event) {
 	r.Log().Debug("gossip", "network", e.Network, "node", e.Node, "up", e.Up)
 }
 
-// Tend brings the gossip rings into line with the definition: one for each network on which this node has an address.
+// Reconcile brings the gossip rings into line with the definition: one for each network on which this node has an address.
 // Call it only from the loop goroutine.
 func (r *Rings) Reconcile(d *cluster.Definition) {
 	var rings []gossip.Ring

@@ -48,7 +48,7 @@ const (
 	logsIndex    = "INDEX.json"
 )
 
-// logsDesk holds this node's newest archive.
+// logCollection holds this node's newest archive.
 type logCollection struct {
 	mu    sync.Mutex // held while an archive is built, one at a time
 	id    string

@@ -209,7 +209,7 @@ func (ks *Keys) loadClientUses() {
 	}
 }
 
-// tendClients closes connections with invalid certificates, warns of expiring certificates, and stores the last-use
+// reconcileClients closes connections with invalid certificates, warns of expiring certificates, and stores the last-use
 // times. Call it only from the loop goroutine.
 func (ks *Keys) reconcileClients(view *state.State, now time.Time) {
 	ks.needs.Links.CheckClients()

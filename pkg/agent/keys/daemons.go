@@ -47,7 +47,7 @@ func (d *daemons) understand(now lease.Instant) bool {
 	return d.ready && now.Sub(d.asked) <= askDaemons
 }
 
-// tendDaemons asks the live members for their formats until the log has a key. Call it only from the leader's loop
+// reconcileDaemons asks the live members for their formats until the log has a key. Call it only from the leader's loop
 // goroutine.
 func (ks *Keys) reconcileDaemons(t *member.Term, view *state.State, now lease.Instant) {
 	d, pause := ks.daemons, askDaemons

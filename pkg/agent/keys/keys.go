@@ -72,7 +72,7 @@ type Log interface {
 
 // Rings runs gossip. Its methods are called only from the loop.
 type Rings interface {
-	// Tend starts the rings that the definition needs.
+	// Reconcile starts the rings that the definition needs.
 	Reconcile(*cluster.Definition)
 	// SetKeys puts keys in force. The first one signs.
 	SetKeys(keys [][]byte) error

@@ -166,7 +166,7 @@ type gossipRotation struct {
 	busy  atomic.Bool
 }
 
-// tendGossipRotation takes the next step of a rotation once every live node has the previous one. Call it only from the
+// reconcileGossipRotation takes the next step of a rotation once every live node has the previous one. Call it only from the
 // leader's loop goroutine.
 func (ks *Keys) reconcileGossipRotation(led *member.Term, view *state.State, now lease.Instant) {
 	r := ks.gossipKey

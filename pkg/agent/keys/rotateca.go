@@ -62,7 +62,7 @@ func (ks *Keys) TrustsAhead(view *state.State) bool {
 	return view.Index < ks.id.TrustedAt()
 }
 
-// tendTrust makes this node trust the CAs that the log names, and reports to the log when it holds the next CA. Call it
+// reconcileTrust makes this node trust the CAs that the log names, and reports to the log when it holds the next CA. Call it
 // only from the loop goroutine.
 func (ks *Keys) reconcileTrust(view *state.State, now lease.Instant) {
 	k := &ks.trust
@@ -119,7 +119,7 @@ type caRotation struct {
 	ready lease.Instant   // since when the old CA could be forgotten; 0 if it cannot
 }
 
-// tendCARotation takes the next step in the rotation of the CA. Call it only from the leader's loop goroutine.
+// reconcileCARotation takes the next step in the rotation of the CA. Call it only from the leader's loop goroutine.
 func (ks *Keys) reconcileCARotation(led *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	r := ks.ca
 	next := view.NextCA()

@@ -30,7 +30,7 @@ import (
 // the client as well. Three cases are left in which the client may run on:
 //
 //   - The node is isolated and armed. It lets go of its groups and disarms at L_soft, and is proven dead by time no sooner than at
-//     Expiry, after the last request that was granted. It tells its clients at L_soft (tendLocks).
+//     Expiry, after the last request that was granted. It tells its clients at L_soft (reconcileLocks).
 //   - It is isolated and not armed. The leader proves it dead at once, which says nothing of programs, so Apply keeps the sessions. No
 //     leader grants that incarnation anything after the proof; so the node's newest granted request is older than the proof, and it
 //     tells its clients within L_soft of it. The leader ends the sessions after their TTL and 2 L_soft, counted from when it saw the proof
@@ -140,7 +140,7 @@ func (lk *Locks) keepLocks(ctx context.Context) {
 	}
 }
 
-// tendLocks checks all sessions once. It reports whether there are any.
+// reconcileLocks checks all sessions once. It reports whether there are any.
 func (lk *Locks) reconcileLocks(ctx context.Context) bool {
 	view, now := lk.View(), lk.Now()
 	lk.mu.Lock()
@@ -219,7 +219,7 @@ func (lk *Locks) lose(s *session, why string) {
 	}
 }
 
-// endLockSession ends a session in the log. If that fails, tendLocks retries.
+// endLockSession ends a session in the log. If that fails, reconcileLocks retries.
 func (lk *Locks) endLockSession(ctx context.Context, id string) {
 	_, err := lk.proposeLock(ctx, &state.Command{LockClose: &state.LockClose{Session: id, Node: lk.Name()}})
 	if err != nil {

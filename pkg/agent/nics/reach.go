@@ -100,7 +100,7 @@ type finding struct {
 	confirmed bool
 }
 
-// book records a finding. A network is lost only if another node was better off at both the start and the end of the
+// record stores a finding. A network is lost only if another node was better off at both the start and the end of the
 // patience, and this node had no answer in between. It is back after hitLimit good rounds.
 func (r *reach) record(f finding) {
 	switch {

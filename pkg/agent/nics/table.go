@@ -38,7 +38,7 @@ type nic struct {
 	since  lease.Instant
 }
 
-// book records the result of one probe on each interface; interfaces that were not probed are absent from answered.
+// record stores the result of one probe on each interface; interfaces that were not probed are absent from answered.
 // While no interface gets answers, none falls behind the others, so that when all come back together the first answer
 // proves nothing against the rest.
 func record(nics []*nic, answered map[string]bool) {

@@ -154,7 +154,7 @@ func (rd *Readiness) protected(view *state.State, group string) string {
 	return ""
 }
 
-// tendStrays requests the stop of new strays, and returns concerns about those that remain. The caller holds the lock.
+// reconcileStrays requests the stop of new strays, and returns concerns about those that remain. The caller holds the lock.
 func (rd *Readiness) reconcileStrays(view *state.State) []concern.Concern {
 	maps.DeleteFunc(rd.sightings, func(k key, s sighting) bool {
 		app := view.Definition.ApplicationController(k.name)

@@ -57,7 +57,7 @@ func BeginEpoch(dir string, epoch uint64) error {
 	return saveEpoch(dir, epochRecord{Epoch: epoch})
 }
 
-// tendEpoch stops a daemon whose links use an older epoch than its log because the file was lost, since it would talk
+// reconcileEpoch stops a daemon whose links use an older epoch than its log because the file was lost, since it would talk
 // to nodes that were left behind. The next daemon starts with the right epoch.
 func (rec *Recovery) reconcileEpoch(view *state.State) {
 	if view.Epoch <= rec.epoch || rec.epochTold {

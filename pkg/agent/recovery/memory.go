@@ -294,7 +294,7 @@ func AnswerMemory(from string, body []byte, view *state.State, unapplied func(fu
 	return json.Marshal(r)
 }
 
-// tendMemory commits this start's value to the log, and records when it has arrived.
+// reconcileMemory commits this start's value to the log, and records when it has arrived.
 func (rec *Recovery) reconcileMemory(view *state.State, introduced bool) {
 	n := view.Node(rec.Name())
 	if n == nil || !introduced {

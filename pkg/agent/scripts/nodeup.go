@@ -11,7 +11,7 @@ import (
 // its groups within a fraction of that.
 const settled = time.Second
 
-// tendNodeUp records node_up_complete when this node's cluster services have started and its groups are in place. Call
+// reconcileNodeUp records node_up_complete when this node's cluster services have started and its groups are in place. Call
 // it only from the loop goroutine.
 func (d *Scripts) reconcileNodeUp(view *state.State) {
 	if !d.rising {

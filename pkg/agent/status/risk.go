@@ -76,7 +76,7 @@ type riskTold struct {
 	since     lease.Instant
 }
 
-// TendRisk records a lasting risk, and its end, in the history. Call it only from the leader's loop goroutine.
+// ReconcileRisk records a lasting risk, and its end, in the history. Call it only from the leader's loop goroutine.
 func (bd *Board) ReconcileRisk(led *member.Term, view *state.State, now lease.Instant) {
 	c := api.Cluster{Leader: bd.Name()}
 	zero := 0.0

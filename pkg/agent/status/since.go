@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A timeBook records when things entered their current state. The replicated state has the index of the log entry, and
+// A timeIndex records when things entered their current state. The replicated state has the index of the log entry, and
 // the history has that entry's time. The history is bounded, so the times that are still needed are kept here for as
 // long as the daemon runs.
 type timeIndex struct {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Several callers read the timeBook, and one may have an older view. Times that have left the history must stay known.
+// Several callers read the timeIndex, and one may have an older view. Times that have left the history must stay known.
 func TestOlderViewKeepsKnownTimes(t *testing.T) {
 	at := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	note := func(s *state.State) *state.State {

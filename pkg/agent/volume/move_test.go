@@ -10,13 +10,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// heirs is a fake voter process that records the nodes to which it was handed over.
-type crossSignedChain struct {
+// successors is a fake voter process that records the nodes to which it was handed over.
+type successors struct {
 	voter.Proc
 	names []string
 }
 
-func (h *crossSignedChain) HandOver(node string) { h.names = append(h.names, node) }
+func (h *successors) HandOver(node string) { h.names = append(h.names, node) }
 
 // twoNodes returns a cluster with two networks, in which n2 is dead.
 func twoNodes() *state.State {
@@ -49,7 +49,7 @@ func TestVoterMovesToRequestingNode(t *testing.T) {
 			for _, b := range c.beats {
 				m.sawBeat("n2", b, m.Now().Add(-c.age))
 			}
-			proc := &crossSignedChain{}
+			proc := &successors{}
 			run := &voterRun{proc: proc}
 			run.report.Store(&voter.Report{State: voter.Running})
 			moved := (&mover{Volume: m.Volume, downAt: m.Now().Add(-time.Minute)}).move(run, c.rested)

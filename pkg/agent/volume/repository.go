@@ -142,7 +142,7 @@ func (vo *Volume) keepVoter(ctx context.Context) {
 	}
 }
 
-// tendVoter starts the volume's process if it does not run and its pause is over.
+// reconcileVoter starts the volume's process if it does not run and its pause is over.
 func (vo *Volume) reconcileVoter(ctx context.Context, v cluster.Repository, run *voterRun, pacers map[string]*voterPacer) {
 	p := pacers[v.UUID]
 	if p == nil {
@@ -327,7 +327,7 @@ func (vo *Volume) Alive(server string) bool {
 
 // Formatting is a separate step that never happens automatically. It destroys the data on the device.
 
-// serveCard returns this node's certificate, to which the volume's key is sealed.
+// serveMemberCert returns this node's certificate, to which the volume's key is sealed.
 func (vo *Volume) serveMemberCert(context.Context, string, []byte) ([]byte, error) {
 	return vo.needs.Identity.MemberCert(), nil
 }

@@ -140,13 +140,13 @@ func Run(ctx context.Context, o Options, needs Needs) (err error) {
 
 type voterProcess struct {
 	Options
-	needs       Needs
-	id          *identity.Identity
-	vol         *repository.Volume
-	log         *slog.Logger
-	cancel      context.CancelCauseFunc
-	crossSigned atomic.Pointer[string] // the node that the voter is handed to
-	ends        atomic.Pointer[voterEnds]
+	needs     Needs
+	id        *identity.Identity
+	vol       *repository.Volume
+	log       *slog.Logger
+	cancel    context.CancelCauseFunc
+	successor atomic.Pointer[string] // the node that the voter is handed to
+	ends      atomic.Pointer[voterEnds]
 }
 
 // voterEnds holds the voter's ends of the links, and its identity on them.
@@ -197,7 +197,7 @@ func (p *voterProcess) takeOrders(ctx context.Context) {
 			p.vol.Hurry()
 		}
 		if node, ok := strings.CutPrefix(lines.Text(), "handover "); ok {
-			p.crossSigned.Store(&node)
+			p.successor.Store(&node)
 			p.cancel(errHandedOver)
 			return
 		}
@@ -224,7 +224,7 @@ func (p *voterProcess) run(ctx context.Context) error {
 		}
 		return err
 	}
-	store := &givenStore{Voter: claim, crossSigned: &p.crossSigned}
+	store := &givenStore{Voter: claim, successor: &p.successor}
 	fsm := member.NewMachine(func() {}, func(why string) { p.Exit(why) })
 	links, err := p.openLinks(fsm)
 	if err != nil {
@@ -392,11 +392,11 @@ func voterAddrs(n *config.Node, port string) []string {
 // givenStore hands the claim to the successor node, if there is one.
 type givenStore struct {
 	*repository.Voter
-	crossSigned *atomic.Pointer[string]
+	successor *atomic.Pointer[string]
 }
 
 func (s *givenStore) Close() error {
-	if to := s.crossSigned.Load(); to != nil {
+	if to := s.successor.Load(); to != nil {
 		return s.HandOver(*to)
 	}
 	return s.Voter.Close()

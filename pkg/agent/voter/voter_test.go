@@ -16,7 +16,7 @@ func TestVoterObeysOrdersAndOutlivesDaemon(t *testing.T) {
 		what, orders string
 		why          error
 		after        time.Duration
-		crossSigned  string
+		successor    string
 	}{
 		{"it is handed over", "handover n2\n", errHandedOver, 0, "n2"},
 		{"the daemon has ended", "", errOrphaned, OrphanLimit, ""},
@@ -30,8 +30,8 @@ func TestVoterObeysOrdersAndOutlivesDaemon(t *testing.T) {
 			if why, after := context.Cause(ctx), time.Since(began); !errors.Is(why, c.why) || after != c.after {
 				t.Errorf("%s: the voter ends after %v: %v", c.what, after, why)
 			}
-			if crossSigned := p.crossSigned.Load(); (crossSigned != nil) != (c.crossSigned != "") || crossSigned != nil && *crossSigned != c.crossSigned {
-				t.Errorf("%s: the voter goes to %v, want %q", c.what, crossSigned, c.crossSigned)
+			if successor := p.successor.Load(); (successor != nil) != (c.successor != "") || successor != nil && *successor != c.successor {
+				t.Errorf("%s: the voter goes to %v, want %q", c.what, successor, c.successor)
 			}
 		})
 	}

@@ -28,11 +28,11 @@ type servers struct {
 	now     func() lease.Instant
 	refuses func(change string) error
 
-	mu          sync.Mutex
-	voters      map[string]bool // by server id
-	silent      map[string]bool
-	changes     []string
-	crossSigned string
+	mu        sync.Mutex
+	voters    map[string]bool // by server id
+	silent    map[string]bool
+	changes   []string
+	successor string
 }
 
 func (s *servers) Configuration() []consensus.Server {
@@ -88,7 +88,7 @@ func (s *servers) Remove(_ context.Context, id string) error {
 }
 
 func (s *servers) TransferLeadership(_ context.Context, to string) error {
-	s.crossSigned = to
+	s.successor = to
 	return nil
 }
 
@@ -253,10 +253,10 @@ func TestHandOver(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			_, v, log := leader(t, membertest.Definition("n1", "n2", "n3"), tc.given)
-			log.silent[tc.silent], log.crossSigned = true, "nobody"
+			log.silent[tc.silent], log.successor = true, "nobody"
 			v.HandOver()
-			if log.crossSigned != tc.want {
-				t.Errorf("the lead went to %s, want %s", log.crossSigned, tc.want)
+			if log.successor != tc.want {
+				t.Errorf("the lead went to %s, want %s", log.successor, tc.want)
 			}
 		})
 	}

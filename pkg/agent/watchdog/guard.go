@@ -172,7 +172,7 @@ func (g *guard) end(now lease.Instant) {
 	}
 }
 
-// tendGuard releases the guard if the deadman is gone; otherwise Disarm does that. Call it only from the loop
+// reconcileGuard releases the guard if the deadman is gone; otherwise Disarm does that. Call it only from the loop
 // goroutine.
 func (wd *Watchdog) reconcileGuard() {
 	if wd.dm != nil || !wd.guard.holding() || !wd.needs.Groups.AllStopped(wd.View()) {

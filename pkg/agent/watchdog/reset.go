@@ -130,7 +130,7 @@ func (wd *Watchdog) FormerEnd() (bootID, why string, fired bool) {
 	return wd.notes.former.BootID, wd.notes.former.Why, wd.dm != nil && wd.dm.Info().Fired
 }
 
-// TendNote updates the note about a possible reset, and the guard. Call it only from the loop goroutine.
+// ReconcileNote updates the note about a possible reset, and the guard. Call it only from the loop goroutine.
 func (wd *Watchdog) ReconcileNote(now lease.Instant) {
 	wd.reconcileGuard()
 	why := ""

@@ -51,7 +51,7 @@ func short(s deadman.Settings) deadman.Settings {
 }
 
 // connect gives the deadman its last settings. If its watchdog refuses them, as a different device may, it gets short
-// ones; Tend then finds the device's longest timeout.
+// ones; Reconcile then finds the device's longest timeout.
 func (wd *Watchdog) connect(ctx context.Context) (Deadman, deadman.Settings, error) {
 	with, err := wd.lastSettings()
 	if err != nil {
@@ -75,7 +75,7 @@ func (wd *Watchdog) saveSettings(s deadman.Settings) error {
 	return nil
 }
 
-// Tend picks up changes that the deadman made by itself, and takes one step towards the cluster's timings and mode if
+// Reconcile picks up changes that the deadman made by itself, and takes one step towards the cluster's timings and mode if
 // one is needed. Call it only from the loop goroutine.
 func (wd *Watchdog) Reconcile(view *state.State, now lease.Instant) {
 	if wd.dm == nil || wd.busy {

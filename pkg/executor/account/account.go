@@ -43,7 +43,7 @@ type Group struct {
 	Users []string `json:"users,omitempty"` // listed members; omits users whose primary group it is
 }
 
-// A Book holds the accounts in the node's local files. It excludes users and groups of a directory service.
+// A Database holds the accounts in the node's local files. It excludes users and groups of a directory service.
 type Database struct {
 	Users  []User
 	Groups []Group

@@ -91,7 +91,7 @@ func mac(key string, m []byte) []byte {
 	return h.Sum(nil)
 }
 
-// Card returns a fake member certificate that names the node.
+// MemberCert returns a fake member certificate that names the node.
 func (a Authority) MemberCert() []byte { return []byte("card of " + string(a)) }
 
 // Sign signs as the node.
