@@ -131,7 +131,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/notify", "pkg/cluster pkg/executor pkg/worker"},
 	{"pkg/notify/notifytest", ""},
 	{"pkg/agent/feature", parts + " pkg/config pkg/executor pkg/identity pkg/peer"},
-	{"pkg/agent/ledger", "pkg/agent/member pkg/durable"},
+	{"pkg/agent/ledger", "pkg/agent/member pkg/durable pkg/state/concern"},
 	{"pkg/agent/backup", parts + " pkg/agent/feature pkg/agent/ledger pkg/backup pkg/executor pkg/host pkg/peer pkg/agent/backup/ledger pkg/identity pkg/zone pkg/archive/answer pkg/archive/catalog pkg/archive/seal pkg/archive/wire pkg/worker pkg/worker/orders"},
 	{"pkg/agent/backup/ledger", "pkg/archive/seal pkg/durable"},
 	{"pkg/agent/rebuild", parts + " pkg/agent/feature pkg/executor pkg/identity pkg/peer pkg/rebuild pkg/crowd pkg/agent/rebuild/protocol pkg/archive/catalog pkg/archive/seal pkg/worker pkg/worker/orders"},

@@ -9,20 +9,20 @@ import (
 
 // These limits keep packages and types small enough for a newcomer to learn. Tests and subpackages are not counted.
 const (
-	maxLines   = 5000
+	maxLines   = 4800
 	maxMethods = 60
 )
 
 // larger lists the packages and types (package.Type) that exceed the limits, with their size, lines rounded up. These
 // numbers may only decrease. Remove an entry when its package or type is within the limit.
 var larger = map[string]int{
-	"cmd/cllab":           6100,
-	"pkg/cluster":         5400,
-	"pkg/executor/linux":  6400,
+	"cmd/cllab":           5800,
+	"pkg/cluster":         4900,
+	"pkg/executor/linux":  6000,
 	"pkg/scheduler.model": 145,
-	"pkg/state":           6200,
+	"pkg/state":           5900,
 	"pkg/state.tx":        145,
-	"test/sim":            6300,
+	"test/sim":            6100,
 	"test/sim.agent":      85,
 }
 
@@ -32,7 +32,7 @@ func TestSizes(t *testing.T) {
 		if s.test {
 			continue
 		}
-		lines[s.pkg] += fileSet.File(s.file.Pos()).LineCount()
+		lines[s.pkg] += fileSet.File(s.file.Pos()).LineCount() - commentLines(s.file)
 		for _, d := range s.file.Decls {
 			f, ok := d.(*ast.FuncDecl)
 			if !ok || f.Recv == nil {
@@ -74,4 +74,15 @@ func receiver(e ast.Expr) string {
 		return e.Name
 	}
 	return "?"
+}
+
+// commentLines counts the lines of the doc comments of a file's declarations. They are free, so that no comment is made
+// cryptic to keep a package within its limit.
+func commentLines(file *ast.File) (n int) {
+	for node := range ast.Preorder(file) {
+		if doc, ok := node.(*ast.CommentGroup); ok && fileSet.Position(doc.Pos()).Column == 1 {
+			n += len(doc.List)
+		}
+	}
+	return n
 }
