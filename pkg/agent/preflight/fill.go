@@ -32,8 +32,10 @@ func (c *comparison) fill(device string) {
 		}
 		c.block(node, executor.ShellWord("mkfs."+fsType)+" "+word, "%s is blank. Make a file system, on this node only", device)
 	}
-	// The test keeps the command from ever overwriting data.
-	command := fmt.Sprintf(`d=$(mktemp -d) && mount %s $d && test -z "$(ls -AI lost+found $d)" && cp -a %s/. $d; umount $d`, word, executor.ShellWord(d.Point))
+	// The test keeps the command from ever overwriting data, and the comparison exposes a copy that was interrupted.
+	command := fmt.Sprintf(`d=$(mktemp -d) && mount %[1]s $d && { test -n "$(ls -AI lost+found $d)" || cp -a %[2]s/. $d; } && `+
+		`diff -rq --no-dereference -x lost+found %[2]s $d && echo "The copy is complete." || `+
+		`echo "STOP: the disk has no complete copy. Empty it, and copy again."; umount $d`, word, executor.ShellWord(d.Point))
 	switch {
 	case len(holders) > 1:
 		c.block(node, command, "the shared disk has no data yet. Copy %s from this node, because the application runs here (%s)", d.Point, c.holdings(device, holders))
