@@ -265,7 +265,7 @@ func TestAddAGroup(t *testing.T) {
 	x.press(tcell.KeyDown, tcell.KeyEnter)
 	x.until("Cluster Applications and Resources", "> Resource Groups")
 	x.press(tcell.KeyEnter, tcell.KeyEnter)
-	x.until("Add a Resource Group", "* NAME", "* NODES", "[OHN")
+	x.until("Add a Resource Group", "* NAME", "* NODES", "ADDRESS")
 	x.press(tcell.KeyEnter)
 	x.until("ERROR", "NAME needs a value")
 	x.press(tcell.KeyEnter)
@@ -276,7 +276,10 @@ func TestAddAGroup(t *testing.T) {
 	x.until(" 2 node1", " 1 node2")
 	x.press(tcell.KeyEnter)
 	x.until("[node2,node1")
-	x.press(tcell.KeyDown, tcell.KeyDown, tcell.KeyDown, tcell.KeyDown, tcell.KeyDown) // skip the fields of the short form
+	for range 15 { // skip the fields of the short form
+		x.press(tcell.KeyDown)
+	}
+	x.until("[OHN")
 	x.press(tcell.KeyTab)
 	x.until("[OFAN")
 	x.press(tcell.KeyF1)
