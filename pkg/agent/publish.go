@@ -17,7 +17,7 @@ import (
 // openBoard wires up package status.
 func (m *member) openBoard() (err error) {
 	m.shown, err = status.New(m.Member, status.Needs{ClusterUUID: m.id.ClusterUUID, ClusterName: m.id.ClusterName,
-		Instance: m.opt.instance, Version: m.opt.Version, LogDir: m.opt.Node.LogDir, Events: m.opt.Metrics,
+		Instance: m.opt.instance, Version: m.opt.Version, LogDir: m.opt.Node.LogDir, Metrics: m.opt.Metrics,
 		Log: &m.raft, Links: &m.links, Keys: m.keys, Rings: &m.rings, Watchdog: m.watchdog,
 		Volume: &m.volume, Spares: m.volume.Spares})
 	return err
@@ -25,9 +25,7 @@ func (m *member) openBoard() (err error) {
 
 // sample returns the data for a scrape of the metrics.
 func (m *member) sample() metrics.Sample {
-	s := m.shown.Sample()
-	s.Waiting = m.features.Waiting(m.View().Definition)
-	return s
+	return m.shown.Sample(m.features.Waiting(m.View().Definition))
 }
 
 // publish passes the loop's own state to the status, the metrics and the logs.

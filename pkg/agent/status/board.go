@@ -64,7 +64,7 @@ type Needs struct {
 	Version                  string // of the product
 	LogDir                   string
 
-	Events   EventCounter // may be nil
+	Metrics  EventCounter // may be nil
 	Log      Log
 	Links    Links
 	Keys     Keys
@@ -170,9 +170,9 @@ func (bd *Board) WriteHistory(view *state.State) {
 	if view.LastEvent() < bd.counted { // another cluster's history
 		bd.counted = 0
 	}
-	if bd.needs.Events != nil {
+	if bd.needs.Metrics != nil {
 		for _, e := range view.Events(bd.counted + 1) {
-			bd.needs.Events.Event(e.Name)
+			bd.needs.Metrics.Event(e.Name)
 		}
 	}
 	bd.counted = view.LastEvent()

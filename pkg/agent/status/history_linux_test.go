@@ -14,7 +14,7 @@ import (
 // A FIFO without a reader stands in for a file on a stalled disk.
 func TestLoopDoesNotWaitForHistoryFile(t *testing.T) {
 	dir, counted := t.TempDir(), 0
-	b, err := New(membertest.New(t, "n1").Member("n1"), Needs{LogDir: dir, Events: countFunc(func(string) { counted++ })})
+	b, err := New(membertest.New(t, "n1").Member("n1"), Needs{LogDir: dir, Metrics: countFunc(func(string) { counted++ })})
 	path := filepath.Join(dir, "adm", "cluster.log")
 	if err != nil || syscall.Mkfifo(path, 0o600) != nil {
 		t.Fatal(err)

@@ -73,7 +73,7 @@ func TestHistoryResumesAfterRestart(t *testing.T) {
 	}
 	var counted []string
 	b := &Board{Member: member.New(member.Config{}), history: h, counted: h.last,
-		needs: Needs{Events: countFunc(func(name string) { counted = append(counted, name) })}}
+		needs: Needs{Metrics: countFunc(func(name string) { counted = append(counted, name) })}}
 	b.WriteHistory(view)
 	b.WriteHistory(view)
 	if b.Close(nil); lines() != 2 {
