@@ -71,7 +71,7 @@ type Networks interface {
 	Lost() map[string]string
 }
 
-// A Holder, such as a deadman, is notified that this node holds something.
+// A Holder is notified that this node holds something. The deadman is one.
 type Holder interface {
 	HoldsSomething(bool) error
 }
