@@ -39,9 +39,6 @@ func (c *releaseClone) must(script string) string {
 
 func newReleaseClone(t *testing.T) *releaseClone {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds the packager")
-	}
 	for _, tool := range []string{"git", "gpg", "make"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip(tool + " is not installed")
