@@ -33,6 +33,7 @@ type Definition struct {
 	Stores                 []Store                 `json:"stores,omitempty"`
 	Backups                []Backup                `json:"backups,omitempty"`
 	Settings               Settings                `json:"settings"`
+	Conditions             []Condition             `json:"conditions,omitempty"`
 }
 
 // A Node is a member machine.
@@ -55,6 +56,8 @@ type Node struct {
 	// PlatformRestart says that the platform may start a second copy of this node elsewhere (HA restart of a virtual
 	// machine); a boot proof then counts only after expiry (attack A6).
 	PlatformRestart bool `json:"platform_restart,omitempty"`
+	// Witness marks a node that only votes. It holds no group, runs no program and needs neither root nor a watchdog.
+	Witness bool `json:"witness,omitempty"`
 }
 
 // A Network is a cluster network: heartbeats run over it, and service IPs may live on it.

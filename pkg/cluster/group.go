@@ -98,6 +98,9 @@ type ResourceGroup struct {
 	Priority         int    `json:"priority,omitempty"`
 	OnReleaseFailure string `json:"on_release_failure,omitempty"` // default "error"
 	Weight           int    `json:"weight,omitempty"`
+
+	// Conditions names what must hold on a node for the group to run there.
+	Conditions []string `json:"conditions,omitempty"`
 }
 
 // Concurrent reports whether the group may run on several nodes at once.
@@ -117,7 +120,7 @@ func (g *ResourceGroup) Rank(node string) int {
 }
 
 // A Dependency is one relation between groups. Exactly one of the forms is filled: Parent and Child; Start and After;
-// Stop and After; SameNode; DifferentNodes.
+// Stop and After; SameNode; DifferentNodes; Apart.
 type Dependency struct {
 	Parent         string          `json:"parent,omitempty"`
 	Child          string          `json:"child,omitempty"`
@@ -126,6 +129,8 @@ type Dependency struct {
 	After          string          `json:"after,omitempty"`
 	SameNode       []string        `json:"same_node,omitempty"`
 	DifferentNodes *DifferentNodes `json:"different_nodes,omitempty"`
+	// Apart names two groups, the more important one first. They run on different nodes if there are enough.
+	Apart []string `json:"apart_if_possible,omitempty"`
 }
 
 // DifferentNodes is a set of groups of which no two run on one node; a higher tier may displace a lower one.
@@ -163,6 +168,8 @@ func (x *Dependency) Name() string {
 		return "start/" + x.Start + "/after/" + x.After
 	case x.Stop != "":
 		return "stop/" + x.Stop + "/after/" + x.After
+	case len(x.Apart) > 0:
+		return "apart_if_possible/" + strings.Join(x.Apart, "/")
 	case x.DifferentNodes != nil:
 		return "different_nodes/" + strings.Join(x.DifferentNodes.All(), "/")
 	}
@@ -180,7 +187,7 @@ func (x *Dependency) Groups() []string {
 			out = append(out, g)
 		}
 	}
-	out = append(out, x.SameNode...)
+	out = slices.Concat(out, x.SameNode, x.Apart)
 	if x.DifferentNodes != nil {
 		out = append(out, x.DifferentNodes.All()...)
 	}

@@ -174,6 +174,9 @@ type Node struct {
 	Migration *Migration `json:"migration,omitempty"` // nil if none was announced
 	// ArmedNumber is the number of the arming's newest numbered fact; see Armed.Number.
 	ArmedNumber uint64 `json:"armed_number,omitempty"`
+
+	// Conditions has the current incarnation's reports, by condition. Without one, a condition is unknown here.
+	Conditions map[string]ConditionResult `json:"conditions,omitempty"`
 }
 
 // Up reports whether the node is present and its services are started, so that it may take groups.
