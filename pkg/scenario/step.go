@@ -28,17 +28,19 @@ var verbs = map[string]func(p *parser, args []string) action{
 	"clear": groupVerb(func(g string) state.Command {
 		return state.Command{ClearGroup: &state.ClearGroup{Group: g, Changes: true}}
 	}),
-	"suspend":       groupVerb(func(g string) state.Command { return state.Command{SuspendGroup: &state.SuspendGroup{Group: g}} }),
-	"resume":        groupVerb(func(g string) state.Command { return state.Command{ResumeGroup: &state.ResumeGroup{Group: g}} }),
-	"fail":          pairVerb((*world).fail),
-	"acquire-fails": pairVerb(func(w *world, g, n string) { w.acquireFails[pair{g, n}] = true }),
-	"acquire-works": pairVerb(func(w *world, g, n string) { delete(w.acquireFails, pair{g, n}) }),
-	"release-fails": pairVerb(func(w *world, g, n string) { w.releaseFails[pair{g, n}] = true }),
-	"release-works": pairVerb(func(w *world, g, n string) { delete(w.releaseFails, pair{g, n}) }),
-	"network-down":  networkVerb(false),
-	"network-up":    networkVerb(true),
-	"measure":       (*parser).measure,
-	"wait":          (*parser).wait,
+	"suspend":          groupVerb(func(g string) state.Command { return state.Command{SuspendGroup: &state.SuspendGroup{Group: g}} }),
+	"resume":           groupVerb(func(g string) state.Command { return state.Command{ResumeGroup: &state.ResumeGroup{Group: g}} }),
+	"fail":             pairVerb((*world).fail),
+	"acquire-fails":    pairVerb(func(w *world, g, n string) { w.acquireFails[pair{g, n}] = true }),
+	"acquire-works":    pairVerb(func(w *world, g, n string) { delete(w.acquireFails, pair{g, n}) }),
+	"release-fails":    pairVerb(func(w *world, g, n string) { w.releaseFails[pair{g, n}] = true }),
+	"release-works":    pairVerb(func(w *world, g, n string) { delete(w.releaseFails, pair{g, n}) }),
+	"network-down":     networkVerb(false),
+	"network-up":       networkVerb(true),
+	"condition-fails":  conditionVerb(false),
+	"condition-passes": conditionVerb(true),
+	"measure":          (*parser).measure,
+	"wait":             (*parser).wait,
 }
 
 // pair is a group and a node.

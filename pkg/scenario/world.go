@@ -35,13 +35,18 @@ type machine struct {
 	silent   bool
 	running  map[string]uint64 // group -> generation
 	netsDown map[string]bool
+	failing  map[string]bool // by condition
+}
+
+func newMachine() *machine {
+	return &machine{running: map[string]uint64{}, netsDown: map[string]bool{}, failing: map[string]bool{}}
 }
 
 func newWorld(d *cluster.Definition, start time.Time) *world {
 	w := blank(d, start)
 	w.must(state.Command{Create: &state.Create{ClusterID: "simulation", Definition: d}})
 	for _, n := range nodeNames(d) {
-		w.machines[n] = &machine{running: map[string]uint64{}, netsDown: map[string]bool{}}
+		w.machines[n] = newMachine()
 		w.boot(n)
 	}
 	return w
@@ -58,7 +63,11 @@ func liveWorld(s *state.State, now time.Time) *world {
 	w.s, w.index = s, s.Index
 	for _, name := range s.NodeNames() {
 		n := s.Nodes[name]
-		m := &machine{alive: n.Incarnation > 0 && n.Dead == nil, silent: n.Lost != nil, running: map[string]uint64{}, netsDown: map[string]bool{}}
+		m := newMachine()
+		m.alive, m.silent = n.Incarnation > 0 && n.Dead == nil, n.Lost != nil
+		for c, result := range n.Conditions {
+			m.failing[c] = !result.Passing
+		}
 		for _, net := range n.NetworksDown {
 			m.netsDown[net] = true
 		}
@@ -139,6 +148,7 @@ func (w *world) boot(name string) {
 			w.must(state.Command{NetworkState: &state.NetworkState{Node: name, Incarnation: inc, Network: net}})
 		}
 	}
+	w.reportConditions(name)
 	if def := w.def.Node(name); def.PlatformRestart { // in a simulation the old boot is over
 		for _, f := range w.s.Nodes[name].Former {
 			w.must(state.Command{Proof: &state.Proof{Node: name, Incarnation: f.Incarnation, Kind: state.ProofOperator}})
@@ -151,7 +161,7 @@ func (w *world) dies(name string, kind state.ProofKind, why string) {
 	m, n := w.machines[name], w.s.Nodes[name]
 	m.alive, m.silent, m.running = false, false, map[string]uint64{}
 	p := &state.Proof{Node: name, Incarnation: n.Incarnation, Kind: kind, Sentence: why}
-	if kind == state.ProofTime {
+	if kind == state.ProofTime || w.def.IsWitness(name) { // nobody fences a witness
 		if n.Armed == nil {
 			p.Kind = state.ProofNeverArmed
 		} else {
@@ -190,6 +200,9 @@ func (w *world) join(name string) {
 		w.boot(name)
 	} else if w.s.Nodes[name].Up() {
 		return
+	}
+	if w.def.IsWitness(name) {
+		return // it has no cluster services
 	}
 	w.request(state.Command{NodeServices: &state.NodeServices{Nodes: []string{name}, Start: state.StartAuto}})
 }
