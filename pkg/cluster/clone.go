@@ -45,14 +45,14 @@ func (d *Definition) Clone() *Definition {
 		g.Nodes, g.ServiceIPs = slices.Clone(g.Nodes), slices.Clone(g.ServiceIPs)
 		g.FileSystems, g.Applications = slices.Clone(g.FileSystems), slices.Clone(g.Applications)
 		g.VolumeGroups, g.NFSExports = slices.Clone(g.VolumeGroups), slices.Clone(g.NFSExports)
-		g.RawDisks = slices.Clone(g.RawDisks)
+		g.RawDisks, g.Conditions = slices.Clone(g.RawDisks), slices.Clone(g.Conditions)
 		g.After, g.Serial, g.Parallel = cloneMap(g.After), slices.Clone(g.Serial), slices.Clone(g.Parallel)
 		for k, list := range g.After {
 			g.After[k] = slices.Clone(list)
 		}
 	})
 	c.Dependencies = cloneEach(d.Dependencies, func(p *Dependency) {
-		p.SameNode = slices.Clone(p.SameNode)
+		p.SameNode, p.Apart = slices.Clone(p.SameNode), slices.Clone(p.Apart)
 		if p.DifferentNodes != nil {
 			p.DifferentNodes = &DifferentNodes{High: slices.Clone(p.DifferentNodes.High),
 				Intermediate: slices.Clone(p.DifferentNodes.Intermediate), Low: slices.Clone(p.DifferentNodes.Low)}
@@ -73,6 +73,9 @@ func (d *Definition) Clone() *Definition {
 	})
 	c.Stores = cloneEach(d.Stores, func(s *Store) { s.Nodes = slices.Clone(s.Nodes) })
 	c.Backups = cloneEach(d.Backups, func(j *Backup) { *j = j.Clone() })
+	c.Conditions = cloneEach(d.Conditions, func(x *Condition) {
+		x.Processes, x.Args, x.Ping = slices.Clone(x.Processes), slices.Clone(x.Args), slices.Clone(x.Ping)
+	})
 	c.Settings.Timings = cloneMap(d.Settings.Timings)
 	c.Settings.AcquisitionOrder, c.Settings.ReleaseOrder = slices.Clone(d.Settings.AcquisitionOrder), slices.Clone(d.Settings.ReleaseOrder)
 	return &c

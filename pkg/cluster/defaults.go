@@ -59,6 +59,11 @@ func (d *Definition) Defaults() {
 	for i := range d.FallbackTimers {
 		fill(&d.FallbackTimers[i].Repeats, "daily")
 	}
+	for i := range d.Conditions { // left empty: the methods of a condition supply them
+		c := &d.Conditions[i]
+		drop(&c.Interval, DefaultConditionInterval)
+		drop(&c.Rise, defaultRise)
+	}
 	s := &d.Settings
 	drop(&s.ActionPlan, ActionPlanReboot) // these are left empty: see verification.go
 	drop(&s.RepositoryLossTime, DefaultRepositoryLossTime)

@@ -74,6 +74,11 @@ func (d *Definition) references(visit func(reference)) {
 		all("nfs_export", p+".nfs_exports", owner, g.NFSExports)
 		all("application_controller", p+".applications", owner, g.Applications)
 		one("network", p+".network", owner, &g.Network)
+		all("condition", p+".conditions", owner, g.Conditions)
+	}
+	for i := range d.Conditions {
+		c := &d.Conditions[i]
+		one("resource_group", fmt.Sprintf("conditions[%d].group", i), "condition "+c.Name, &c.Group)
 	}
 	for i := range d.UserEvents {
 		all("node", fmt.Sprintf("user_events[%d].nodes", i), "user_event "+d.UserEvents[i].Name, d.UserEvents[i].Nodes)
@@ -111,6 +116,7 @@ func (d *Definition) references(visit func(reference)) {
 		one("resource_group", p+".stop", owner, &x.Stop)
 		one("resource_group", p+".after", owner, &x.After)
 		all("resource_group", p+".same_node", owner, x.SameNode)
+		all("resource_group", p+".apart_if_possible", owner, x.Apart)
 		if t := x.DifferentNodes; t != nil {
 			all("resource_group", p+".different_nodes.high", owner, t.High)
 			all("resource_group", p+".different_nodes.intermediate", owner, t.Intermediate)
@@ -201,7 +207,7 @@ func (d *Definition) Forget(class, name string) {
 	}
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		compact(&g.Nodes, &g.ServiceIPs, &g.VolumeGroups, &g.FileSystems, &g.RawDisks, &g.NFSExports, &g.Applications)
+		compact(&g.Nodes, &g.ServiceIPs, &g.VolumeGroups, &g.FileSystems, &g.RawDisks, &g.NFSExports, &g.Applications, &g.Conditions)
 	}
 	if class == "node" {
 		d.PersistentIPs = slices.DeleteFunc(d.PersistentIPs, func(p PersistentIP) bool { return p.Node == "" })
@@ -226,7 +232,7 @@ func (d *Definition) Forget(class, name string) {
 		compact(&d.Settings.AcquisitionOrder, &d.Settings.ReleaseOrder)
 		for i := range d.Dependencies {
 			x := &d.Dependencies[i]
-			compact(&x.SameNode)
+			compact(&x.SameNode, &x.Apart)
 			if t := x.DifferentNodes; t != nil {
 				compact(&t.High, &t.Intermediate, &t.Low)
 			}
@@ -240,8 +246,8 @@ func (x *Dependency) Whole() bool {
 	switch {
 	case x.DifferentNodes != nil:
 		return len(x.DifferentNodes.High)+len(x.DifferentNodes.Intermediate)+len(x.DifferentNodes.Low) > 1
-	case x.SameNode != nil:
-		return len(x.SameNode) > 1
+	case x.SameNode != nil || x.Apart != nil:
+		return len(x.SameNode)+len(x.Apart) > 1
 	case x.Parent != "" || x.Child != "":
 		return x.Parent != "" && x.Child != ""
 	default:

@@ -165,6 +165,7 @@ func (v *validator) sizes() {
 	cut(v, &d.Waivers, "waivers", MaxObjects)
 	cut(v, &d.FileCollections, "file_collections", MaxCollections)
 	cut(v, &d.Stores, "stores", MaxCollections)
+	cut(v, &d.Conditions, "conditions", MaxObjects)
 	cut(v, &d.Backups, "backups", MaxCollections)
 	for i := range d.ResourceGroups {
 		g, p := &d.ResourceGroups[i], fmt.Sprintf("resource_groups[%d].", i)
@@ -174,10 +175,12 @@ func (v *validator) sizes() {
 		cut(v, &g.FileSystems, p+"file_systems", MaxObjects)
 		cut(v, &g.RawDisks, p+"raw_disks", MaxObjects)
 		cut(v, &g.NFSExports, p+"nfs_exports", MaxObjects)
+		cut(v, &g.Conditions, p+"conditions", MaxObjects)
 		cut(v, &g.Applications, p+"applications", MaxObjects)
 	}
 	for i := range d.Dependencies {
 		x, p := &d.Dependencies[i], fmt.Sprintf("dependencies[%d].", i)
+		cut(v, &x.Apart, p+"apart_if_possible", MaxObjects)
 		cut(v, &x.SameNode, p+"same_node", MaxObjects)
 		if t := x.DifferentNodes; t != nil {
 			cut(v, &t.High, p+"different_nodes.high", MaxObjects)
@@ -267,6 +270,7 @@ func (v *validator) index() {
 		"waiver":                 indexOf(d.Waivers, func(w *Waiver) string { return w.Name }),
 		"file_collection":        indexOf(d.FileCollections, func(f *FileCollection) string { return f.Name }),
 		"store":                  indexOf(d.Stores, func(s *Store) string { return s.Name }),
+		"condition":              indexOf(d.Conditions, func(c *Condition) string { return c.Name }),
 		"backup":                 indexOf(d.Backups, func(j *Backup) string { return j.Name }),
 	}
 	v.usedBy = map[string]map[string]int{}
@@ -309,6 +313,7 @@ func (v *validator) names() {
 	namesOf(v, "waiver", "waivers", d.Waivers, func(w *Waiver) string { return w.Name })
 	namesOf(v, "file_collection", "file_collections", d.FileCollections, func(f *FileCollection) string { return f.Name })
 	namesOf(v, "store", "stores", d.Stores, func(s *Store) string { return s.Name })
+	namesOf(v, "condition", "conditions", d.Conditions, func(c *Condition) string { return c.Name })
 	namesOf(v, "backup", "backups", d.Backups, func(j *Backup) string { return j.Name })
 	for i, g := range d.ResourceGroups {
 		if n, ok := v.known["node"][g.Name]; ok && g.Name != "" {

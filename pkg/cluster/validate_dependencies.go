@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// maxParentLevels is how many groups a chain of parents and children may have.
-const maxParentLevels = 3
-
 // dependencies checks that each relation between groups is complete, that none contradicts another, and that there are
 // no cycles.
 func (v dependencyRules) dependencies() {
@@ -34,15 +31,16 @@ func (v dependencyRules) dependencies() {
 	v.differentNodesSets()
 }
 
-// form checks that exactly one of the five forms is given, and that it is complete.
+// form checks that exactly one of the forms is given, and that it is complete.
 func (v dependencyRules) form(p string, x *Dependency) bool {
-	const want = "{parent: a, child: b}, {start: a, after: b}, {stop: a, after: b}, {same_node: [a, b]} or {different_nodes: {high: [a], low: [b]}}"
+	const want = "{parent: a, child: b}, {start: a, after: b}, {stop: a, after: b}, {same_node: [a, b]}, " +
+		"{different_nodes: {high: [a], low: [b]}} or {apart_if_possible: [a, b]}"
 	var forms []string
 	for _, f := range []struct {
 		name  string
 		given bool
 	}{{"parent/child", x.Parent != "" || x.Child != ""}, {"start/after", x.Start != ""}, {"stop/after", x.Stop != ""},
-		{"same_node", x.SameNode != nil}, {"different_nodes", x.DifferentNodes != nil}} {
+		{"same_node", x.SameNode != nil}, {"different_nodes", x.DifferentNodes != nil}, {"apart_if_possible", x.Apart != nil}} {
 		if f.given {
 			forms = append(forms, f.name)
 		}
@@ -116,38 +114,32 @@ type edge struct {
 	by int
 }
 
-// orders checks that no start and no stop waits for itself, and that chains of parents stay within maxParentLevels.
+// orders checks that no start and no stop waits for itself.
 func (v dependencyRules) orders() {
-	parents, start, stop := map[string][]edge{}, map[string][]edge{}, map[string][]edge{}
+	start, stop := map[string][]edge{}, map[string][]edge{}
 	wait := func(m map[string][]edge, who, forWhom string, by int) {
 		if who != "" && forWhom != "" && who != forWhom {
 			m[who] = append(m[who], edge{forWhom, by})
 		}
 	}
 	for i, x := range v.d.Dependencies {
-		wait(parents, x.Child, x.Parent, i)
 		wait(start, x.Child, x.Parent, i)
 		wait(start, x.Start, x.After, i)
 		wait(stop, x.Parent, x.Child, i) // A parent stops only when its children have.
 		wait(stop, x.Stop, x.After, i)
 	}
-	startCycle := v.cycle(start, "starts")
+	v.cycle(start, "starts")
 	v.cycle(stop, "stops")
-	if startCycle {
-		return
-	}
-	v.depth(parents)
 }
 
-// cycle reports each cycle of a graph at the dependency that closes it, and returns whether it found any.
-func (v dependencyRules) cycle(graph map[string][]edge, verb string) bool {
+// cycle reports each cycle of a graph at the dependency that closes it.
+func (v dependencyRules) cycle(graph map[string][]edge, verb string) {
 	const (
 		unseen = iota
 		open
 		done
 	)
 	state := map[string]int{}
-	found := false
 	for _, root := range slices.Sorted(maps.Keys(graph)) {
 		if state[root] != unseen {
 			continue
@@ -167,7 +159,6 @@ func (v dependencyRules) cycle(graph map[string][]edge, verb string) bool {
 			next[len(next)-1]++
 			switch state[e.to] {
 			case open:
-				found = true
 				circle := append(slices.Clone(path[slices.Index(path, e.to):]), e.to)
 				v.add(fmt.Sprintf("dependencies[%d]", e.by), "remove one of these dependencies", "the dependencies form a circle: %s", sayCircle(circle, verb))
 			case unseen:
@@ -176,7 +167,6 @@ func (v dependencyRules) cycle(graph map[string][]edge, verb string) bool {
 			}
 		}
 	}
-	return found
 }
 
 // sayCircle describes a cycle as "a starts after b, b starts after a", truncating a long one.
@@ -190,34 +180,6 @@ func sayCircle(circle []string, verb string) string {
 		parts = append(parts, fmt.Sprintf("%s %s after %s", circle[i], verb, circle[i+1]))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// depth checks the length of parent chains. The graph must have no cycle.
-func (v dependencyRules) depth(parents map[string][]edge) {
-	level := map[string]int{}
-	// Levels converge in as many rounds as the longest chain has groups. Finding one level more than allowed is enough.
-	for range maxParentLevels {
-		for child, up := range parents {
-			for _, e := range up {
-				if l := levelOf(level, e.to) + 1; l > levelOf(level, child) && l <= maxParentLevels+1 {
-					level[child] = l
-				}
-			}
-		}
-	}
-	for i, x := range v.d.Dependencies {
-		if x.Parent != "" && levelOf(level, x.Child) > maxParentLevels && levelOf(level, x.Parent) == maxParentLevels {
-			v.add(fmt.Sprintf("dependencies[%d]", i), fmt.Sprintf("at most %d levels", maxParentLevels),
-				"%s would be %d levels below its topmost parent", x.Child, maxParentLevels+1)
-		}
-	}
-}
-
-func levelOf(level map[string]int, group string) int {
-	if l, ok := level[group]; ok {
-		return l
-	}
-	return 1
 }
 
 // oneRelation reports a parent and child that also have a start-after dependency. That is redundant in one direction

@@ -31,6 +31,7 @@ var notZero = map[string]string{
 	"stabilization":   "the default", "restart_interval": "a computed one", "failure_window": "the default",
 	"max_event_time": "the default", "max_group_time": "the default", "node_priority_timeout": "the default",
 	"instance_count": "the default", "hung_signal": "the default", "watchdog_timeout": "the default",
+	"fall": "the default", "rise": "the default",
 }
 
 var (

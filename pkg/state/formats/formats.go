@@ -13,6 +13,15 @@ func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
 	}
+	if len(d.Conditions) > 0 || slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool { return len(x.Apart) > 0 }) {
+		return 10 // an older leader would place groups without regard to them
+	}
+	if slices.ContainsFunc(d.Nodes, func(n cluster.Node) bool { return n.Witness }) {
+		return 10 // an older leader would declare a witness dead, because it has no deadman
+	}
+	if hasGreatGrandchild(d) {
+		return 10 // an older daemon would call the definition invalid, and refuse every change
+	}
 	for i := range d.ApplicationControllers {
 		if d.ApplicationControllers[i].MonitorTimeout != 0 {
 			return 10 // an older daemon would restart an application whose monitor is slow
@@ -136,4 +145,16 @@ func OfDefinition(d *cluster.Definition) int {
 		}
 	}
 	return 1
+}
+
+// hasGreatGrandchild reports whether a chain of parents and children has more than three groups. The middle link of
+// such a chain has a parent that is also a child, and a child that is also a parent.
+func hasGreatGrandchild(d *cluster.Definition) bool {
+	isParent, isChild := map[string]bool{}, map[string]bool{}
+	for _, x := range d.Dependencies {
+		if x.Parent != "" {
+			isParent[x.Parent], isChild[x.Child] = true, true
+		}
+	}
+	return slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool { return isChild[x.Parent] && isParent[x.Child] })
 }
