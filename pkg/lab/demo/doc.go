@@ -1,0 +1,2 @@
+// Package demo is the small application that labs run as their service: `cllab app`.
+package demo
