@@ -26,16 +26,22 @@ type daemon struct {
 	Program string   `json:"program"`
 	Args    []string `json:"args"`
 	Linux   bool     `json:"linux,omitempty"` // sees Linux's kernel even if the node emulates AIX
+	User    int      `json:"user,omitempty"`  // the ID of its user and group
 }
 
-// daemons lists the daemons that each node runs, in start order.
-func daemons(cfg *lab.Config) []daemon {
+// daemons lists the daemons that node n (counted from 1) runs, in start order.
+func daemons(cfg *lab.Config, n int) []daemon {
+	agent := daemon{Name: "agent", Program: "clstrmgrd", Args: []string{"--config", "/etc/holdfast/node.yaml"}}
+	if cfg.IsWitness(n) {
+		agent.User = witnessUser(cfg)
+		return []daemon{agent}
+	}
 	run := initConfig{AIX: onAIX(cfg)}.place("run")
 	return []daemon{
 		{Name: "deadman", Program: "cldeadman", Args: []string{"--backend", "lab", "--device", run + "/watchdog.sock",
 			"--socket", run + "/deadman.sock", "--holder-socket", run + "/holder.sock"},
 			Linux: true}, // with this backend it is the lab's hardware, not part of the AIX system
-		{Name: "agent", Program: "clstrmgrd", Args: []string{"--config", "/etc/holdfast/node.yaml"}},
+		agent,
 	}
 }
 
@@ -50,9 +56,11 @@ func nodeFile(cfg *lab.Config, n int) string {
 	for k := 1; k <= cfg.Networks; k++ {
 		listen = append(listen, fmt.Sprintf("%q", cfg.Address(n, k)))
 	}
-	system := ""
-	if cfg.System != "" {
-		system = fmt.Sprintf("system: %q\n", cfg.System)
+	role := "deadman:\n  backend: lab\n  socket: /run/holdfast/deadman.sock\n  device: /run/holdfast/watchdog.sock\n"
+	if cfg.IsWitness(n) {
+		role = "witness: true\n"
+	} else if cfg.System != "" {
+		role += fmt.Sprintf("system: %q\n", cfg.System)
 	}
 	return fmt.Sprintf(`# Written by cllab at each boot of the node.
 name: %s
@@ -65,11 +73,7 @@ log_level: info
 metrics: ":6193"
 listen: [%s]
 boot_id_file: /run/holdfast/boot_id
-deadman:
-  backend: lab
-  socket: /run/holdfast/deadman.sock
-  device: /run/holdfast/watchdog.sock
-%s`, lab.NodeName(n), strings.Join(listen, ", "), system)
+%s`, lab.NodeName(n), strings.Join(listen, ", "), role)
 }
 
 // agentSocket is where the agent answers, in the node's run directory, and agentPatience how long it may take to do so.
@@ -146,7 +150,7 @@ func form(ctx context.Context, c lab.Client, cfg *lab.Config, clusterFile string
 			return fmt.Errorf("let %s join: %w", t.Node, err)
 		}
 	}
-	if cfg.Nodes == 2 && clusterFile == "" || strings.Contains(string(text), "repositories:") {
+	if strings.Contains(string(text), "repositories:") {
 		if err := formatRepository(ctx, c, string(text), progress); err != nil {
 			return err
 		}
@@ -181,7 +185,9 @@ func clusterText(cfg *lab.Config) string {
 			addrs = append(addrs, fmt.Sprintf("net%d: %s/24", k, cfg.Address(n, k)))
 		}
 		fmt.Fprintf(&b, "  - name: %s\n    addresses: {%s}\n", lab.NodeName(n), strings.Join(addrs, ", "))
-		if cfg.Links > 1 {
+		if cfg.IsWitness(n) {
+			b.WriteString("    witness: true\n")
+		} else if cfg.Links > 1 {
 			fmt.Fprintf(&b, "    interfaces: {%s}\n", strings.Join(interfacesOf(cfg), ", "))
 		}
 	}
@@ -192,11 +198,13 @@ func clusterText(cfg *lab.Config) string {
 	if cfg.Fence {
 		var names []string
 		for n := 1; n <= cfg.Nodes; n++ {
-			names = append(names, lab.NodeName(n))
+			if !cfg.IsWitness(n) {
+				names = append(names, lab.NodeName(n))
+			}
 		}
 		fmt.Fprintf(&b, "fence_devices:\n  - {name: power, agent: %s, nodes: [%s], timeout: 5s}\n", binPoint+"/fence_cllab", strings.Join(names, ", "))
 	}
-	if cfg.Nodes == 2 {
+	if cfg.Nodes == 2 && len(cfg.Witnesses) == 0 {
 		fmt.Fprintf(&b, "repositories:\n  - {name: %s, device: %s}\n", labRepository, labVolume)
 	}
 	fmt.Fprintf(&b, "settings:\n  profile: %s\n", cfg.Profile)

@@ -276,8 +276,13 @@ func (n *nodeInit) forkDaemon(d daemon, done func(syscall.WaitStatus)) (int, err
 		path = filepath.Join(n.cfg.BinDir, "cllab")
 		argv = append([]string{path, onLinux}, argv...)
 	}
+	sys := &syscall.SysProcAttr{Setsid: true}
+	if d.User != 0 {
+		path = filepath.Join(binPoint, d.Program) // the directories above BinDir may be closed to this user
+		sys.Credential = &syscall.Credential{Uid: uint32(d.User), Gid: uint32(d.User)}
+	}
 	return n.fork(n.services, path, argv, &syscall.ProcAttr{
-		Dir: "/", Env: n.environment(), Files: []uintptr{null.Fd(), out.Fd(), out.Fd()}, Sys: &syscall.SysProcAttr{Setsid: true},
+		Dir: "/", Env: n.environment(), Files: []uintptr{null.Fd(), out.Fd(), out.Fd()}, Sys: sys,
 	}, done)
 }
 

@@ -78,6 +78,11 @@ func newNode(s *supervisor, index int) (*node, error) {
 			return nil, fmt.Errorf("make the directories of %s: %w", n.name, err)
 		}
 	}
+	if s.cfg.IsWitness(index) {
+		if err := giveToWitness(s.cfg, n.dir); err != nil {
+			return nil, fmt.Errorf("give the directories of %s to its user: %w", n.name, err)
+		}
+	}
 	n.watchdog = newWatchdog(n)
 	return n, nil
 }
@@ -319,7 +324,7 @@ func (n *node) initConfig(cgroup bool) initConfig {
 		c.Gateway = cfg.GatewayAddress()
 	}
 	if cfg.Daemons {
-		c.Daemons = daemons(cfg)
+		c.Daemons = daemons(cfg, n.index)
 	}
 	return c
 }

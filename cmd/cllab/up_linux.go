@@ -25,6 +25,7 @@ type upOptions struct {
 	cfg         lab.Config
 	clusterFile string
 	share       []string
+	witness     bool
 	bare        bool
 	noDaemons   bool
 	noAutoBoot  bool
@@ -45,6 +46,7 @@ are online. The lab stays until "cllab down".`,
 		}}
 	f := cmd.Flags()
 	f.IntVar(&o.cfg.Nodes, "nodes", 3, "number of nodes")
+	f.BoolVar(&o.witness, "witness", false, "add a witness as the last node; a cluster file can also name witnesses")
 	f.IntVar(&o.cfg.Networks, "networks", 1, "number of networks; each node has an address in each")
 	f.IntVar(&o.cfg.Links, "links", 1, "number of interfaces of each node on each network; those beyond the first have no address")
 	f.StringVar(&o.cfg.Subnet, "subnet", "10.77", "first two numbers of the lab's addresses (labs do not see each other's)")
@@ -139,6 +141,9 @@ func prepare(o *upOptions, dir string) (*os.File, error) {
 	if err := o.cfg.Validate(); err != nil {
 		return nil, usageError(err)
 	}
+	if err := chooseWitnesses(o); err != nil {
+		return nil, usageError(err)
+	}
 	if err := missing(o); err != nil {
 		return nil, err
 	}
@@ -188,7 +193,7 @@ func missing(o *upOptions) error {
 
 func programs() []string {
 	var list []string
-	for _, d := range daemons(&lab.Config{}) {
+	for _, d := range daemons(&lab.Config{}, 1) {
 		list = append(list, d.Program)
 	}
 	return list

@@ -20,6 +20,7 @@ type Options struct {
 	BaseDir     string // directory of the labs; empty: BaseDir()
 	Name        string
 	Nodes       int
+	Witness     bool // one more node, the last, is a witness
 	Networks    int
 	Links       int // interfaces of each node on each network; only the first has an address
 	Subnet      string
@@ -82,6 +83,7 @@ func (o *Options) arguments() []string {
 		}
 	}
 	add("nodes", strconv.Itoa(o.Nodes), o.Nodes != 0)
+	add("witness", "true", o.Witness)
 	add("networks", strconv.Itoa(o.Networks), o.Networks != 0)
 	add("links", strconv.Itoa(o.Links), o.Links != 0)
 	add("subnet", o.Subnet, o.Subnet != "")

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -48,6 +49,7 @@ type Config struct {
 	TiePID      int           `json:"tie_pid"`              // the lab ends when this process ends; 0: it stays until `down`
 	NoGateway   bool          `json:"no_gateway,omitempty"` // the nodes have no default route
 	Rootless    bool          `json:"rootless"`
+	Witnesses   []string      `json:"witnesses,omitempty"` // the nodes that only vote; Nodes counts them too
 	// System and CommandDir go into the nodes' own files: whose executors the agents use, and where their commands are.
 	System     string `json:"system,omitempty"`
 	CommandDir string `json:"command_dir,omitempty"`
@@ -93,6 +95,9 @@ func (c *Config) NodeNames() []string {
 	}
 	return names
 }
+
+// IsWitness reports whether node n (counted from 1) is a witness.
+func (c *Config) IsWitness(n int) bool { return slices.Contains(c.Witnesses, NodeName(n)) }
 
 // NodeName is the name of the n-th node, counted from 1.
 func NodeName(n int) string { return "node" + strconv.Itoa(n) }
