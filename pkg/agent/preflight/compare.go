@@ -117,8 +117,12 @@ func (c *comparison) disk(device string) {
 	}
 	want := c.reports[source].Disks[device].UUID
 	all := func(f func(disk) bool) bool { return c.first(func(r report) bool { return !f(r.Disks[device]) }) == "" }
+	if !all(func(d disk) bool { return !d.Unfinished }) {
+		c.block("", "", "a copy to %s was interrupted or has failed, so its top directory has the mode 000. Complete the copy. "+
+			"If the disk does have all the data, mount it and set that mode (chmod)", device)
+	}
 	if len(c.nodes) == len(c.group.Nodes) && all(func(d disk) bool { return d.Blank }) ||
-		all(func(d disk) bool { return d.Fresh && !d.Mounted && d.UUID == want }) {
+		all(func(d disk) bool { return (d.Fresh || d.Unfinished) && !d.Mounted && d.UUID == want }) {
 		c.fill(device)
 		return
 	}

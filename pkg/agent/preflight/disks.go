@@ -26,6 +26,8 @@ type disk struct {
 	// Fresh says that its file system has no files.
 	Fresh   bool `json:"fresh,omitempty"`
 	Mounted bool `json:"mounted,omitempty"`
+	// Unfinished says that a copy to it was interrupted or has failed.
+	Unfinished bool `json:"unfinished,omitempty"`
 	// Root is the owner of its top directory, if that could be read.
 	Root *account `json:"root,omitempty"`
 	// Type and Point are the configured type and mount point.
@@ -139,7 +141,9 @@ func (c *nodeCheck) device(ctx context.Context, r executor.Resource, found disk)
 	}
 	blank, fresh := collect.Emptiness(f.Device)
 	found.UUID, found.Blank, found.Fresh = collect.FileSystemOn(f.Device), blank && runtime.GOOS == "linux", fresh
-	found.Root = rootOwner(f.Device)
+	if top := readTopDirectory(f.Device); top != nil {
+		found.Root, found.Unfinished = &top.owner, top.unfinished()
+	}
 	if x, ok := c.executors[r.Kind].(executor.ContentChecker); ok {
 		// A member of a RAID may be blank at its beginning, and have its signature at the end.
 		if err := x.CheckContent(ctx, r); err != nil && (!blank || !strings.HasPrefix(err.Error(), "no file system")) {

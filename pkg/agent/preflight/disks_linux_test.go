@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -73,17 +74,50 @@ func TestRootOwnerIsReadWithoutMounting(t *testing.T) {
 			if err := errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, 300<<20)); err != nil {
 				t.Fatal(err)
 			}
-			if got := rootOwner(image); got != nil {
+			if got := readTopDirectory(image); got != nil {
 				t.Errorf("a blank disk has the owner %+v", got)
 			}
 			if out, err := exec.CommandContext(t.Context(), command[0], append(command[1:], image)...).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
-			if got := rootOwner(image); got == nil || *got != (account{UID: "70777", GID: "888"}) {
+			if got := readTopDirectory(image); got == nil || got.owner != (account{UID: "70777", GID: "888"}) || got.unfinished() {
 				t.Errorf("got %+v", got)
 			}
 		})
 	}
+}
+
+func TestFailedCopyIsRecognizedAndCanBeCompleted(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root may mount")
+	}
+	image, source := filepath.Join(t.TempDir(), "image"), t.TempDir()
+	large := filepath.Join(source, "large")
+	run := func(script string) string {
+		t.Helper()
+		command := exec.CommandContext(t.Context(), "unshare", "--mount", "sh", "-c", script)
+		command.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), "PATH="+os.Getenv("PATH")+":/sbin")
+		out, err := command.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v: %s", script, err, out)
+		}
+		return string(out)
+	}
+	copyAndWant := func(text string, unfinished bool) {
+		t.Helper()
+		if out := run(copyCommand(image, source)); !strings.Contains(out, text) {
+			t.Fatalf("want %q, got %s", text, out)
+		}
+		if top := readTopDirectory(image); top == nil || top.unfinished() != unfinished {
+			t.Fatalf("after %q the top directory is %+v", text, top)
+		}
+	}
+	run("mkfs.ext4 -q " + image + " 8M && yes | head -c 16M >" + large)
+	copyAndWant("STOP", true)
+	run("echo small >" + large)
+	copyAndWant("The copy is complete.", false)
+	run("echo other >" + large)
+	copyAndWant("STOP", false) // a complete copy is never overwritten
 }
 
 func TestLocalDataNamesTheProcessThatUsesIt(t *testing.T) {

@@ -32,10 +32,7 @@ func (c *comparison) fill(device string) {
 		}
 		c.block(node, executor.ShellWord("mkfs."+fsType)+" "+word, "%s is blank. Make a file system, on this node only", device)
 	}
-	// The test keeps the command from ever overwriting data, and the comparison exposes a copy that was interrupted.
-	command := fmt.Sprintf(`d=$(mktemp -d) && mount %[1]s $d && { test -n "$(ls -AI lost+found $d)" || cp -a %[2]s/. $d; } && `+
-		`diff -rq --no-dereference -x lost+found %[2]s $d && echo "The copy is complete." || `+
-		`echo "STOP: the disk has no complete copy. Empty it, and copy again."; umount $d`, word, executor.ShellWord(d.Point))
+	command := copyCommand(device, d.Point)
 	switch {
 	case len(holders) > 1:
 		c.block(node, command, "the shared disk has no data yet. Copy %s from this node, because the application runs here (%s)", d.Point, c.holdings(device, holders))
@@ -45,6 +42,15 @@ func (c *comparison) fill(device string) {
 		c.block(node, command, "give the empty shared disk the owner and the mode of %s", d.Point)
 	}
 	c.add(unmount...)
+}
+
+// copyCommand returns a shell command that copies a directory to a disk. It never overwrites data, except its own
+// unfinished copy. That has a top directory without permissions, because cp sets the mode last.
+func copyCommand(device, dir string) string {
+	return fmt.Sprintf(`d=$(mktemp -d) && mount %[1]s $d && { test -n "$(ls -AI lost+found $d)" -a $(stat -c %%a $d) != 0 || `+
+		`{ chmod 00000 $d && cp -a %[2]s/. $d || ! chmod 00000 $d; }; } && `+
+		`diff -rq --no-dereference -x lost+found %[2]s $d && echo "The copy is complete." || `+
+		`echo "STOP: the disk has no complete copy. Empty it, and copy again."; umount $d`, executor.ShellWord(device), executor.ShellWord(dir))
 }
 
 // dataNode returns the node that has the real data, or "" if that is unknown. If there is no data, any node will do.

@@ -57,6 +57,9 @@ func TestCopyIsAdvisedOnlyWhereTheDataIs(t *testing.T) {
 	wantSteps(t, "another process", []report{none, many.withDisk(func(d *disk) { d.Local.Process = "db (pid 7)" })}, "b: #")
 	wantSteps(t, "an empty file system", []report{none.withDisk(fresh), few.withDisk(fresh)}, "b: d=")
 	wantSteps(t, "b was not checked", []report{few.withDisk(fresh)}, "a: #")
+	unfinished := func(d *disk) { d.Blank, d.Unfinished, d.UUID = false, true, "u" }
+	wantSteps(t, "an interrupted copy", []report{none.withDisk(unfinished), few.withDisk(unfinished)}, ": #", "b: d=")
+	wantSteps(t, "its source is gone", []report{none.withDisk(unfinished), none.withDisk(unfinished)}, ": #")
 	wantSteps(t, "no data at all", []report{none.withDisk(fresh), none.withDisk(fresh)})
 }
 

@@ -13,9 +13,18 @@ const (
 	modeDirectory = 0x4000
 )
 
-// rootOwner reads the owner of the top directory of an ext or XFS file system, or returns nil. It only reads the
-// device: even a read-only mount replays the journal, which is unsafe while another node has the disk.
-func rootOwner(device string) *account {
+// A topDirectory is the root of a file system.
+type topDirectory struct {
+	owner account
+	mode  uint16
+}
+
+// unfinished reports whether the directory has no permissions, which is how copyCommand marks an incomplete copy.
+func (t *topDirectory) unfinished() bool { return t.mode&^modeType == 0 }
+
+// readTopDirectory reads the top directory of an ext or XFS file system, or returns nil. It only reads the device: even
+// a read-only mount replays the journal, which is unsafe while another node has the disk.
+func readTopDirectory(device string) *topDirectory {
 	f, err := os.Open(device)
 	if err != nil {
 		return nil
@@ -23,9 +32,9 @@ func rootOwner(device string) *account {
 	defer f.Close()
 	switch head := readAt(f, 0, 2048); {
 	case string(head[:4]) == "XFSB":
-		return xfsRootOwner(f, head)
+		return xfsTopDirectory(f, head)
 	case binary.LittleEndian.Uint16(head[1024+0x38:]) == 0xef53:
-		return extRootOwner(f, head[1024:])
+		return extTopDirectory(f, head[1024:])
 	}
 	return nil
 }
@@ -39,8 +48,8 @@ func readAt(r io.ReaderAt, offset int64, size int) []byte {
 	return b
 }
 
-// extRootOwner reads inode 2, the second in the inode table of the first block group.
-func extRootOwner(r io.ReaderAt, super []byte) *account {
+// extTopDirectory reads inode 2, the second in the inode table of the first block group.
+func extTopDirectory(r io.ReaderAt, super []byte) *topDirectory {
 	le := binary.LittleEndian
 	block := int64(1024) << le.Uint32(super[0x18:]) // s_log_block_size
 	descriptor := readAt(r, max(block, 2048), 64)   // in the block after the superblock's
@@ -55,15 +64,16 @@ func extRootOwner(r io.ReaderAt, super []byte) *account {
 	id := func(low, high int) string {
 		return fmt.Sprint(uint32(le.Uint16(inode[high:]))<<16 | uint32(le.Uint16(inode[low:])))
 	}
-	return &account{UID: id(0x2, 0x78), GID: id(0x18, 0x7a)}
+	return &topDirectory{owner: account{UID: id(0x2, 0x78), GID: id(0x18, 0x7a)}, mode: le.Uint16(inode)}
 }
 
-// xfsRootOwner reads the inode sb_rootino. It is in the first allocation group, where its number is its position.
-func xfsRootOwner(r io.ReaderAt, super []byte) *account {
+// xfsTopDirectory reads the inode sb_rootino. It is in the first allocation group, where its number is its position.
+func xfsTopDirectory(r io.ReaderAt, super []byte) *topDirectory {
 	be := binary.BigEndian
 	inode := readAt(r, int64(be.Uint32(super[60:]))*int64(be.Uint16(super[104:])), 16) // the low half, times sb_inodesize
 	if string(inode[:2]) != "IN" || be.Uint16(inode[2:])&modeType != modeDirectory {
 		return nil
 	}
-	return &account{UID: fmt.Sprint(be.Uint32(inode[8:])), GID: fmt.Sprint(be.Uint32(inode[12:]))}
+	owner := account{UID: fmt.Sprint(be.Uint32(inode[8:])), GID: fmt.Sprint(be.Uint32(inode[12:]))}
+	return &topDirectory{owner: owner, mode: be.Uint16(inode[2:])}
 }
