@@ -97,6 +97,8 @@ type Status struct {
 	// Concerns are the failures that the nodes have reported to each other, such as an overdue backup. Problems
 	// includes them.
 	Concerns []Problem `json:"concerns,omitempty"`
+	// Conditions are in the definition's order.
+	Conditions []Condition `json:"conditions,omitempty"`
 }
 
 // Node returns the named node, or nil if there is none.
@@ -107,6 +109,17 @@ func (s *Status) Node(name string) *Node {
 		}
 	}
 	return nil
+}
+
+// ServingNodes returns the nodes that can hold groups, which are all but the witnesses.
+func (s *Status) ServingNodes() []*Node {
+	var out []*Node
+	for i := range s.Nodes {
+		if !s.Nodes[i].Witness {
+			out = append(out, &s.Nodes[i])
+		}
+	}
+	return out
 }
 
 // Group returns the named group, or nil if there is none.
@@ -293,6 +306,8 @@ type Node struct {
 	RenewsTo    uint64 `json:"renews_to,omitempty"`
 	// Values are the latest readings for dynamic node priority: mem (MiB free), cpu (% idle), disk (% busy), script.
 	Values map[string]float64 `json:"values,omitempty"`
+	// Witness means that the node only votes. It has no cluster services and no lease, and is NORMAL while it answers.
+	Witness bool `json:"witness,omitempty"`
 }
 
 // A Lease is the node's right to hold groups, as the leader sees it.
@@ -374,6 +389,10 @@ type Group struct {
 	Recovery *Recovery `json:"recovery,omitempty"`
 	// NoTakeover is set if the group runs, but would not run anywhere after a crash of one node.
 	NoTakeover *NoTakeover `json:"no_takeover,omitempty"`
+	// Conditions names what must hold on a node for the group to run there; see Status.Conditions.
+	Conditions []string `json:"conditions,omitempty"`
+	// ApartFrom names the groups that should run on other nodes than this one, if there are enough.
+	ApartFrom []string `json:"apart_from,omitempty"`
 }
 
 // A Recovery is the cluster's attempt to get a group back after a failure.
