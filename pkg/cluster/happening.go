@@ -126,6 +126,7 @@ var happeningsOfFormat10 = []Happening{
 	{"quorum_interrupted", SeverityWarning, "Check the networks between the nodes. Groups stop if it lasts longer than BEARS in clmgr query cluster."},
 	{"resource_restored", SeverityWarning, "Find out what removed it on NODE, such as a reload of the network settings."},
 	{"address_conflict", SeverityError, "Find the other machine by the hardware address in the reason, and take the address from it."},
+	{"condition_failed", SeverityWarning, "Repair on NODE what the reason names. Until then its groups prefer other nodes."}, {"condition_passed", SeverityInfo, ""},
 }
 
 // NeedsFormat10 reports whether only daemons of that format know the event.

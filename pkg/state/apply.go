@@ -90,6 +90,8 @@ func (t *tx) apply(c *Command) {
 		t.fenceCheck(c.FenceCheck)
 	case c.NetworkState != nil:
 		t.networkState(c.NetworkState)
+	case c.ConditionState != nil:
+		applyCondition(t, c.ConditionState)
 	case c.Measure != nil:
 		t.measure(c.Measure)
 	case c.Acquire != nil:

@@ -233,6 +233,7 @@ func (t *tx) install(d *cluster.Definition) {
 	}
 	t.fitTimers(old, d)
 	fitRebuilds(t)
+	fitConditions(t, old, d)
 	t.fitFenceChecks(old, d)
 	t.s.Concerns = t.s.Concerns.OfNodes(func(node string) bool { return d.Node(node) != nil })
 }

@@ -25,7 +25,8 @@ import (
 //	8  a group that is being released to stay offline is started after that, if the operator wants it by then
 //	9  a group that nobody could take is tried again by itself; a node that has booted frees what its earlier boot held group by group;
 //	   applications that do not run as they should, and their restart where they are; the keys of members
-//	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts
+//	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
+//	   conditions, witnesses, groups that stay apart
 const Format = 10
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -82,6 +83,9 @@ func prune(value json.RawMessage, t reflect.Type, path string, format int) (json
 			if list[i], err = prune(list[i], t.Elem(), path, format); err != nil {
 				return nil, err
 			}
+		}
+		if t.Elem() == reflect.TypeFor[cluster.Dependency]() { // one of a newer kind is empty now, and so invalid
+			list = slices.DeleteFunc(list, func(x json.RawMessage) bool { return string(x) == "{}" })
 		}
 		return json.Marshal(list)
 	case '{':

@@ -148,3 +148,20 @@ func TestDowngradePreservesRemainingData(t *testing.T) {
 		t.Error("a format before the first release was accepted")
 	}
 }
+
+func TestDependencyOfNewerKindIsLeftOut(t *testing.T) {
+	s := state.New()
+	known := cluster.Dependency{Parent: "db", Child: "ascs"}
+	s.Definition = &cluster.Definition{Name: "c", Dependencies: []cluster.Dependency{{Apart: []string{"ascs", "ers"}}, known}}
+	b, err := Encode(s, Oldest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := state.Decode(b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(got.Definition.Dependencies, []cluster.Dependency{known}) {
+		t.Errorf("an old reader gets %+v", got.Definition.Dependencies)
+	}
+}
