@@ -26,7 +26,18 @@ func (linuxSystem) commLength() int { return 15 }
 // scanPause is short because, after startup, the table is read only when a process exits.
 func (linuxSystem) scanPause() time.Duration { return 20 * time.Millisecond }
 
-func (linuxSystem) table() ([]process, error) {
+func (s linuxSystem) table() ([]process, error) {
+	pids, err := s.pids()
+	var out []process
+	for _, pid := range pids {
+		if p, ok := processOf(pid); ok {
+			out = append(out, p)
+		}
+	}
+	return out, err
+}
+
+func (linuxSystem) pids() ([]int, error) {
 	dir, err := os.Open("/proc")
 	if err != nil {
 		return nil, err
@@ -36,12 +47,10 @@ func (linuxSystem) table() ([]process, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out []process
+	out := make([]int, 0, len(names))
 	for _, name := range names {
 		if pid, err := strconv.Atoi(name); err == nil {
-			if p, ok := processOf(pid); ok {
-				out = append(out, p)
-			}
+			out = append(out, pid)
 		}
 	}
 	return out, nil
