@@ -72,7 +72,8 @@ type Needs struct {
 	SteerRoutes   func(names []string, detours []linux.Detour) error
 	KeepSources   func(networks []linux.SourceNetwork) error
 	Gateways      func() map[string][]netip.Addr // the default gateways, by interface
-	Moves         bool                           // addresses can be moved between interfaces here
+	Echo          func(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error)
+	Moves         bool // addresses can be moved between interfaces here
 
 	Listener Listener
 }
@@ -97,7 +98,8 @@ type NICs struct {
 
 	mu      sync.Mutex
 	view    View
-	plugged []netip.Addr // addresses of the interfaces that are up and have a carrier
+	plugged []netip.Addr        // addresses of the interfaces that are up and have a carrier
+	echoes  map[netip.Addr]bool // the targets that have ever answered a ping
 
 	term *member.Term
 	down map[string]bool // networks down on all nodes, as last noted in this term; nil before the first check
@@ -105,7 +107,7 @@ type NICs struct {
 
 // New returns a NICs that answers other nodes' queries about this node's interfaces. It knows of none before Start.
 func New(own *member.Member, needs Needs) *NICs {
-	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1)}
+	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1), echoes: map[netip.Addr]bool{}}
 	m.probes.wake, m.probes.news = make(chan struct{}, 1), make(chan struct{}, 1)
 	member.Serve(own, rpcNetwork, m.serveNetwork)
 	member.Serve(own, rpcTargets, m.serveTargets)
