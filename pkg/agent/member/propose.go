@@ -154,6 +154,8 @@ func subjectOf(c *state.Command) string {
 		return c.Disarmed.Node
 	case c.NetworkState != nil:
 		return c.NetworkState.Node
+	case c.ConditionState != nil:
+		return c.ConditionState.Node
 	case c.Measure != nil:
 		return c.Measure.Node
 	case c.BootRandom != nil:

@@ -1,0 +1,95 @@
+package conditions
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/text"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/monitor"
+)
+
+// A Checker checks a condition once, with the means of the monitors and the probe targets.
+type Checker struct {
+	Node      string
+	Runner    Runner
+	Processes Processes
+	Pinger    Pinger
+}
+
+// A Runner runs scripts. *executor.Runner implements it.
+type Runner interface {
+	Run(context.Context, executor.Command) executor.Outcome
+}
+
+// Processes finds processes. *monitor.Census implements it.
+type Processes interface {
+	Find(monitor.Search) (monitor.Presence, error)
+}
+
+// A Pinger returns nil if one of the addresses answers in time. *nics.NICs implements it.
+type Pinger interface {
+	Ping(ctx context.Context, addresses []string, wait time.Duration) error
+}
+
+// A result is the outcome of one check.
+type result struct {
+	why string // the cause of the failure; empty if the check passed
+	// kind is the same for failures whose causes differ only in a script's output.
+	kind    string
+	unknown bool // the check could not be made, and why says why
+	stuck   bool // the script could not be killed
+	// awaitEnd, if set, returns nil when the check may no longer pass. Until then it need not be repeated.
+	awaitEnd func(context.Context) error
+}
+
+func (r result) passed() bool { return r.why == "" }
+
+func failure(why string) result {
+	why = text.ForLog(why)
+	return result{why: why, kind: why}
+}
+
+// Fails checks a condition once, and returns why it fails here, or "" if it passes or cannot be checked.
+func (ch Checker) Fails(ctx context.Context, c *cluster.Condition) string {
+	if r := ch.check(ctx, c, time.Now(), true); !r.unknown {
+		return r.why
+	}
+	return ""
+}
+
+// check checks a condition once. since and thorough are as in monitor.Search.
+func (ch Checker) check(ctx context.Context, c *cluster.Condition, since time.Time, thorough bool) result {
+	switch {
+	case len(c.Processes) > 0:
+		p, err := ch.Processes.Find(monitor.Search{Names: c.Processes, Owner: c.Owner, Since: since, Thorough: thorough})
+		if err != nil {
+			return result{why: err.Error(), unknown: true}
+		}
+		return result{why: p.Missing, kind: p.Missing, awaitEnd: p.AwaitEnd}
+	case c.Script != "":
+		return ch.runScript(ctx, c)
+	case len(c.Ping) > 0:
+		if err := ch.Pinger.Ping(ctx, c.Ping, c.Every()); err != nil {
+			return failure(err.Error())
+		}
+	}
+	return result{}
+}
+
+func (ch Checker) runScript(ctx context.Context, c *cluster.Condition) result {
+	o := ch.Runner.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "condition", Name: c.Name}, Op: "monitor", Path: c.Script,
+		Args: c.Args, Timeout: c.Every(), Unrecorded: true, Env: []string{"HOLDFAST_NODE=" + ch.Node, "HOLDFAST_CONDITION=" + c.Name}})
+	if o.Err == nil {
+		return result{}
+	}
+	r := failure(o.Err.Error())
+	if o.Exit > 0 {
+		r.kind = strconv.Itoa(o.Exit)
+	}
+	r.stuck = errors.Is(o.Err, executor.ErrStuck)
+	return r
+}
