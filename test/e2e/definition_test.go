@@ -32,7 +32,11 @@ func (w *world) definition(image bool) string {
 		for k := 1; k <= s.networks; k++ {
 			addrs = append(addrs, fmt.Sprintf("net%d: 10.77.%d.%d/24", k, k, i+1))
 		}
-		p("  - {name: %s, addresses: {%s}%s}\n", n, strings.Join(addrs, ", "), w.interfaces())
+		keys := w.interfaces()
+		if i == s.nodes {
+			keys = ", witness: true"
+		}
+		p("  - {name: %s, addresses: {%s}%s}\n", n, strings.Join(addrs, ", "), keys)
 	}
 	p("networks:\n")
 	for k := 1; k <= s.networks; k++ {
@@ -44,14 +48,17 @@ func (w *world) definition(image bool) string {
 		p("%s", s.body)
 	}
 	if s.fence {
-		p("fence_devices:\n  - {name: power, agent: %s, nodes: %s, timeout: 5s}\n", program("fence_cllab"), flow(w.nodes))
+		p("fence_devices:\n  - {name: power, agent: %s, nodes: %s, timeout: 5s}\n", program("fence_cllab"), flow(w.serving()))
 	}
-	if s.nodes == 2 {
+	if len(w.nodes) == 2 {
 		p("repositories:\n  - {name: repo, device: %s}\n", cmp.Or(s.disk, volume))
 	}
 	p("settings: {profile: %s%s}\n%s", s.profile, more(s.settings), s.more)
 	return b.String()
 }
+
+// serving lists the nodes without the witness.
+func (w *world) serving() []string { return w.nodes[:w.setup.nodes] }
 
 // interfaces returns the cluster file's lines for a node's interfaces, if it has several on a network.
 func (w *world) interfaces() string {
@@ -101,7 +108,7 @@ func (w *world) usualGroup(p func(string, ...any), image bool) {
 	p("application_monitors:\n  - {name: app_mon, type: process, pid_file: /run/app.pid%s}\n", more(s.monitor))
 	order := s.nodeOrder
 	if order == nil {
-		order = w.nodes
+		order = w.serving()
 	}
 	policies := "startup: OHN, fallover: FNPN, fallback: NFB"
 	p("resource_groups:\n  - {name: %s, nodes: %s, %s, service_ips: %s, file_systems: [app_fs], applications: [app]%s}\n",

@@ -25,6 +25,7 @@ import (
 var (
 	crashes   = flag.Int("crashes", 30, "TestHundredCrashes: how many crashes in a row")
 	kills     = flag.Int("kills", 50, "TestAgentKilledFiftyTimes: how many")
+	rounds    = flag.Int("rounds", 0, "TestBesideKeepalived: how often each fault is measured; 0 skips the test")
 	flapFor   = flag.Duration("flap", 2*time.Minute, "TestFlappingCut: how long the link goes up and down")
 	labPrefix = flag.String("lab", "e2e", "beginning of the labs' names")
 	binDir    = flag.String("bin", os.Getenv("HOLDFAST_BIN"), "directory of the binaries (default ../../bin)")
@@ -90,6 +91,7 @@ func long(t *testing.T) {
 // A setup describes the cluster that a test needs.
 type setup struct {
 	nodes    int      // default 3
+	witness  bool     // one more node, the last, is a witness
 	networks int      // default 1
 	prefer   string   // the networks' distribution preference
 	links    int      // interfaces of each node on each network; default 1
@@ -130,7 +132,7 @@ type world struct {
 	*lab.Lab
 	t     testing.TB
 	setup setup
-	nodes []string
+	nodes []string // with the witness
 	watch *lab.Watch
 	probe *lab.Probe
 	dumps int
@@ -159,8 +161,11 @@ func begin(t testing.TB, s setup) *world {
 	for n := 1; n <= s.nodes; n++ {
 		w.nodes = append(w.nodes, lab.NodeName(n))
 	}
+	if s.witness {
+		w.nodes = append(w.nodes, lab.NodeName(s.nodes+1))
+	}
 	opt := lab.Options{Binary: filepath.Join(*binDir, "cllab"), Name: fmt.Sprintf("%s-%d-%d", *labPrefix, os.Getpid(), labs.Add(1)),
-		Nodes: s.nodes, Networks: s.networks, Links: s.links, Profile: s.profile, Subnet: s.subnet,
+		Nodes: s.nodes, Witness: s.witness, Networks: s.networks, Links: s.links, Profile: s.profile, Subnet: s.subnet,
 		Fence: s.fence, Bare: s.bare, NoDaemons: s.noDaemons, NoAutoBoot: s.noAutoBoot, RebootDelay: 500 * time.Millisecond,
 		FenceDelay: s.fenceDelay, System: s.system, CommandDir: s.commandDir, Share: slices.Clone(s.files)}
 	if !s.bare && !s.noGroup {

@@ -57,7 +57,7 @@ if [ ! -e $dir/installed ]; then
     for unit in $masked; do
         ln -sf /dev/null $root/etc/systemd/system/$unit
     done
-    for unit in logd mariadb nfs-server nginx postgresql prometheus redis-server; do # installed, but not enabled
+    for unit in haproxy keepalived logd mariadb nfs-server nginx postgresql prometheus redis-server; do # installed, but not enabled
         rm -f $root/etc/systemd/system/multi-user.target.wants/$unit.service
     done
     echo "$name" >$root/etc/hostname
