@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/breakglass"
+	"github.com/holdfast-ha/holdfast/pkg/agent/conditions"
 	"github.com/holdfast-ha/holdfast/pkg/agent/diskspace"
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
@@ -32,6 +33,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/echo"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
@@ -39,6 +41,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/server"
@@ -76,6 +79,9 @@ type Options struct {
 	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
 	SteerRoutes   func(names []string, detours []linux.Detour) error
 	KeepSources   func(networks []linux.SourceNetwork) error
+	// Echo pings a target, and Processes finds processes, for conditions.
+	Echo      func(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error)
+	Processes conditions.Processes
 	// Gateways lists the default gateways by interface. It gets its default only if WatchLinks does.
 	Gateways func() map[string][]netip.Addr
 	// Connections provides the system's operations on TCP connections. It gets its default only if WatchLinks does.
@@ -197,6 +203,12 @@ func New(opt Options) (*Agent, error) {
 	if opt.WatchLinks == nil {
 		opt.WatchLinks, opt.AskNeighbours, opt.SteerRoutes, opt.KeepSources = sys.WatchLinks, sys.AskNeighbours, sys.SteerRoutes, sys.KeepSources
 		opt.Connections, opt.Gateways = sys.Connections, host.Gateways
+	}
+	if opt.Echo == nil {
+		opt.Echo = echo.Ask
+	}
+	if opt.Processes == nil {
+		opt.Processes = &monitor.Census{}
 	}
 	if opt.Inspect == nil {
 		opt.Inspect = collect.Look

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/addresses"
 	"github.com/holdfast-ha/holdfast/pkg/agent/breakglass"
+	"github.com/holdfast-ha/holdfast/pkg/agent/conditions"
 	"github.com/holdfast-ha/holdfast/pkg/agent/connections"
 	"github.com/holdfast-ha/holdfast/pkg/agent/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/agent/decisions"
@@ -98,6 +99,7 @@ type member struct {
 	groups      struct{ *groups.Groups }
 	worker      *resources.Worker
 	readiness   struct{ *readiness.Readiness }
+	conditions  *conditions.Conditions
 	scripts     *scripts.Scripts
 	nics        *nics.NICs
 	networks    *nics.Networks
@@ -179,6 +181,7 @@ func (m *member) openParts() (err error) {
 	m.openWorker()
 	m.openGroups()
 	m.openReadiness()
+	m.openConditions()
 	m.load = load.New(m.Member, m.opt.Runner.Run)
 	m.openKeys()
 	m.openHeartbeats()

@@ -11,7 +11,7 @@ func (m *member) openNICs() {
 	_, moves := m.opt.Executors[executor.KindServiceIP].(executor.Mover)
 	m.nics = nics.New(m.Member, nics.Needs{WatchLinks: m.opt.WatchLinks, AskNeighbours: m.opt.AskNeighbours,
 		SteerRoutes: m.opt.SteerRoutes, KeepSources: m.opt.KeepSources, Gateways: m.opt.Gateways, Moves: moves,
-		Listener: nicListener{m}})
+		Echo: m.opt.Echo, Listener: nicListener{m}})
 }
 
 // nicListener implements nics.Listener.

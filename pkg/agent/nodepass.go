@@ -78,6 +78,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		m.Shared.StatusChanged()
 	}
 	m.networks.Report(view, now)
+	m.conditions.Pass(view)
 	m.groups.Announce(view, now)
 }
 
