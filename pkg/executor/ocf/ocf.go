@@ -156,6 +156,7 @@ type call struct {
 	watching   bool // a recurring monitor, not a probe
 	keep       bool
 	unrecorded bool
+	restarting bool // a stop that a start follows on this node
 }
 
 // act runs one action. An error means that the agent has no such action.
@@ -188,6 +189,9 @@ func (x *Applications) environment(r executor.Resource, a *agent, c call, limit 
 		"OCF_CHECK_LEVEL="+strconv.Itoa(c.depth),
 		"OCF_RESKEY_CRM_meta_name="+c.action, "OCF_RESKEY_CRM_meta_timeout="+ms(limit), "OCF_RESKEY_CRM_meta_interval="+ms(interval),
 		"OCF_RESKEY_CRM_meta_on_node="+x.run.Node())
+	if c.restarting {
+		env = append(env, "HOLDFAST_RESTART=yes")
+	}
 	for _, k := range sortedKeys(r.App.Params) {
 		env = append(env, "OCF_RESKEY_"+k+"="+r.App.Params[k])
 	}
@@ -465,10 +469,10 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 	return x.stop(ctx, r, rec, false)
 }
 
-// stop runs the agent's stop. With anyway, it does so even if the monitor reports nothing running.
-func (x *Applications) stop(ctx context.Context, r executor.Resource, rec executor.AppRecord, anyway bool) executor.Result {
+// stop runs the agent's stop. Before a restart, it does so even if the monitor reports nothing running.
+func (x *Applications) stop(ctx context.Context, r executor.Resource, rec executor.AppRecord, restarting bool) executor.Result {
 	look := call{action: "monitor", unrecorded: true}
-	if rec.State == "" && !anyway {
+	if rec.State == "" && !restarting {
 		if res := x.ask(ctx, r, rec, look); res.Status == executor.Stopped {
 			return res
 		}
@@ -477,7 +481,7 @@ func (x *Applications) stop(ctx context.Context, r executor.Resource, rec execut
 	if err != nil {
 		return unknown(fmt.Errorf("stop application %s: %w", r.Name, err))
 	}
-	o, err := x.act(ctx, r, a, call{action: "stop"})
+	o, err := x.act(ctx, r, a, call{action: "stop", restarting: restarting})
 	if err != nil {
 		return unknown(err)
 	}

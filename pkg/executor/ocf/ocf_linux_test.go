@@ -42,7 +42,7 @@ END
 esac
 pid=$OCF_RESKEY_dir/$OCF_RESOURCE_INSTANCE.pid
 lives() { [ -f $pid ] && kill -0 $(cat $pid) 2>/dev/null; }
-echo "$1 level=$OCF_CHECK_LEVEL interval=$OCF_RESKEY_CRM_meta_interval timeout=$OCF_RESKEY_CRM_meta_timeout $OCF_RESOURCE_TYPE $OCF_RESOURCE_PROVIDER $OCF_ROOT" >>$OCF_RESKEY_dir/calls
+echo "$1 level=$OCF_CHECK_LEVEL interval=$OCF_RESKEY_CRM_meta_interval timeout=$OCF_RESKEY_CRM_meta_timeout $OCF_RESOURCE_TYPE $OCF_RESOURCE_PROVIDER $OCF_ROOT${HOLDFAST_RESTART:+ restart=$HOLDFAST_RESTART}" >>$OCF_RESKEY_dir/calls
 `
 
 const daemon = head + `
@@ -358,6 +358,26 @@ func TestHangingMonitorIsUnknown(t *testing.T) {
 	res := w.x.Probe(ctx, r)
 	if res.Status != executor.Unknown || res.Err == nil {
 		t.Error(res)
+	}
+}
+
+func TestStopKnowsWhetherStartFollows(t *testing.T) {
+	w := newWorld(t, "")
+	r := w.app(t, "app")
+	restarts := func() int {
+		calls, err := os.ReadFile(filepath.Join(w.root, "calls"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Count(string(calls), "restart=yes")
+	}
+	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+	if n := restarts(); n != 0 {
+		t.Errorf("%d actions of a start and a stop were announced as a restart", n)
+	}
+	if err := w.x.Cleanup(t.Context(), r, ""); err != nil || restarts() != 1 {
+		t.Errorf("%d actions of a cleanup were announced as a restart: %v", restarts(), err)
 	}
 }
 
