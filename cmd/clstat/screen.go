@@ -128,6 +128,11 @@ func (p *page) node(st *api.Status, n *api.Node) {
 		p.add("           Interface: %-24sAddress: %s", fmt.Sprintf("%s (%d)", a.Label, networkID(st, a.Network)), a.Address)
 		p.put(up != api.Up, "           %-35sState:   %s", "", up)
 	}
+	for i := range st.Conditions {
+		if r := st.Conditions[i].On(n.Name); r != nil && r.State == api.ConditionFails {
+			p.mark("           Condition: %-24sState:   FAILED%s", st.Conditions[i].Name, inBrackets(r.Reason))
+		}
+	}
 	for i := range st.Groups {
 		g := &st.Groups[i]
 		if in := g.On(n.Name); in != nil && in.State != api.GroupOffline {
@@ -177,17 +182,23 @@ func nodeState(n *api.Node) string {
 
 // detail returns the information that UP and DOWN alone leave out.
 func detail(n *api.Node) string {
+	var parts []string
+	if n.Witness {
+		parts = append(parts, "witness")
+	}
 	switch n.State {
-	case api.NodeNormal, api.NodeJoining, api.NodeLeaving:
-		return ""
-	case "":
+	case api.NodeNormal, api.NodeJoining, api.NodeLeaving, "":
+	default:
+		parts = append(parts, strings.TrimSuffix(strings.ToLower(n.State)+": "+n.Reason, ": "))
+	}
+	return inBrackets(strings.Join(parts, ", "))
+}
+
+func inBrackets(text string) string {
+	if text == "" {
 		return ""
 	}
-	s := strings.ToLower(n.State)
-	if n.Reason != "" {
-		s += ": " + n.Reason
-	}
-	return " (" + s + ")"
+	return " (" + text + ")"
 }
 
 func groupState(i *api.Instance) string {

@@ -30,6 +30,8 @@ type ConditionResult struct {
 	State  string     `json:"state"`            // passes, fails or unknown
 	Since  *time.Time `json:"since,omitempty"`  // of the state
 	Reason string     `json:"reason,omitempty"` // why it fails, or is unknown
+	// Awaited means that the state is unknown only because the node's first report is still on its way.
+	Awaited bool `json:"awaited,omitempty"`
 }
 
 // The values of ConditionResult.State.

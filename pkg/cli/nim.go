@@ -533,7 +533,7 @@ func holdsNothing(ctx context.Context, s *session.Session, t *grammar.Target, m 
 	if len(held) > 0 {
 		return nil, exit.Fail(exit.Dependency, "%s: the node %s holds resource groups: %s. Move them away first: clmgr stop node %s MANAGE=move", t.What(), n.Name, strings.Join(held, ", "), n.Name)
 	}
-	if stopped && n.State != api.NodeOffline && n.State != api.NodeDead {
+	if stopped && !n.Witness && n.State != api.NodeOffline && n.State != api.NodeDead {
 		return nil, exit.Fail(exit.Dependency, "%s: the node %s is %s, and could get a resource group meanwhile. Stop its cluster services first: clmgr stop node %s MANAGE=move", t.What(), n.Name, n.State, n.Name)
 	}
 	return n, nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -48,7 +49,7 @@ func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target) ([
 	if err != nil {
 		return nil, nil, err
 	}
-	return nodes, st, t.ClusterName(st)
+	return nodes, st, cmp.Or(t.ClusterName(st), goal.RefuseWitness(st, t.What(), nodes))
 }
 
 func startServices(ctx context.Context, s *session.Session, t *grammar.Target) error {

@@ -7,8 +7,8 @@ import "sort"
 func Names() []string {
 	m := New("")
 	m.SetSource(func() Sample {
-		return Sample{Nodes: []Node{{}}, Groups: []Group{{}}, Lease: &Lease{}, Deadman: &Deadman{Connected: true, Armed: true}, Raft: &Raft{Volume: &Volume{}}, Gossip: []Ring{{}},
-			Refused: &Refused{}, Waiting: []Waiting{{}}, Fences: []FenceDevice{{}}, Cluster: &Cluster{Problems: []Problem{{}}, Groups: []Wanted{{}}}}
+		return Sample{Nodes: []Node{{Witness: true}}, Groups: []Group{{}}, Lease: &Lease{}, Deadman: &Deadman{Connected: true, Armed: true}, Raft: &Raft{Volume: &Volume{}}, Gossip: []Ring{{}},
+			Conditions: []Condition{{}}, Refused: &Refused{}, Waiting: []Waiting{{}}, Fences: []FenceDevice{{}}, Cluster: &Cluster{Problems: []Problem{{}}, Groups: []Wanted{{}}}}
 	})
 	m.ExecutorRun("")
 	m.ExecutorFailed("")

@@ -18,6 +18,14 @@ type Sample struct {
 	Waiting []Waiting
 	Fences  []FenceDevice
 	Cluster *Cluster
+
+	Conditions []Condition
+}
+
+// A Condition is the known state of a condition on one node.
+type Condition struct {
+	Name, Node string
+	Passes     bool
 }
 
 // A Cluster holds the cluster's name and assessed state.
@@ -62,9 +70,10 @@ type Refused struct {
 // A Node is a member as this node sees it.
 type Node struct {
 	Name string
-	Up   bool // a member, not lost, its cluster services started
+	Up   bool // a member, not lost, its cluster services started; a witness needs no services
 	// Silence is the time since its last sign of life on any path. It is negative if unknown.
 	Silence time.Duration
+	Witness bool
 }
 
 // A Group is an instance of a resource group.
@@ -132,6 +141,9 @@ var (
 	deadmanArmed = gaugeDesc("deadman_armed", "Whether the deadman is armed (1) or not (0).")
 	deadmanLeft  = gaugeDesc("deadman_margin_seconds", "Time until the armed deadman resets this node unless its lease is renewed.")
 
+	nodeWitness     = gaugeDesc("node_witness", "1 for each node that is a witness; other nodes have no series.", "node")
+	conditionPasses = gaugeDesc("condition_passes", "Whether a condition passes on a node (1) or fails (0). It is absent while that is unknown.", "condition", "node")
+
 	raftTerm      = gaugeDesc("raft_term", "Current term of the replicated log.")
 	raftLast      = gaugeDesc("raft_last_index", "Last log entry on this node.")
 	raftCommit    = gaugeDesc("raft_commit_index", "Last log entry that this node knows to be committed.")
@@ -180,6 +192,9 @@ func (s sampler) Collect(out chan<- prometheus.Metric) {
 	c := collection{out}
 	for _, n := range now.Nodes {
 		c.flag(nodeUp, n.Up, n.Name)
+		if n.Witness {
+			c.gauge(nodeWitness, 1, n.Name)
+		}
 		if n.Silence >= 0 {
 			c.gauge(nodeSilence, n.Silence.Seconds(), n.Name)
 		}
@@ -188,6 +203,9 @@ func (s sampler) Collect(out chan<- prometheus.Metric) {
 		for _, state := range States {
 			c.flag(groupState, g.State == state, g.Name, g.Node, state)
 		}
+	}
+	for _, x := range now.Conditions {
+		c.flag(conditionPasses, x.Passes, x.Name, x.Node)
 	}
 	c.cluster(now.Cluster)
 	for _, f := range now.Fences {

@@ -68,9 +68,9 @@ func Causes(st *api.Status, problems []api.Problem) []Cause {
 // explains reports whether one problem follows from another.
 func explains(st *api.Status, cause, effect *api.Problem) bool {
 	switch cause.Code {
-	case "node_down":
+	case "node_down", "witness_down":
 		return followsFromNode(st, cause.Object, effect)
-	case "node_quarantined", "node_stopped", "network_down":
+	case "node_quarantined", "node_stopped", "network_down", "condition_failed", "condition_unmet", "condition_unknown":
 		return lacksNode(st, effect) && mentions(effect.Why, cause.Object)
 	case "group_error", "group_unknown", "group_recovering", "group_nowhere": // a child waits for its parent
 		return effect.Code == "group_nowhere" && effect.Object != cause.Object && mentions(effect.Why, cause.Object)
@@ -98,7 +98,7 @@ func lacksNode(st *api.Status, p *api.Problem) bool {
 	if g := st.Group(p.Group); p.Code == "group_recovering" {
 		return g != nil && g.Recovery != nil && !g.Recovery.Again
 	}
-	return p.Code == "group_nowhere" || p.Code == "no_takeover"
+	return p.Code == "group_nowhere" || p.Code == "no_takeover" || p.Code == "groups_together"
 }
 
 // alike reports whether two problems say the same about different objects, or about one network on different nodes.
@@ -130,6 +130,9 @@ func mentions(sentence, name string) bool {
 func GroupsOf(st *api.Status, p *api.Problem) []string {
 	if p.Group != "" {
 		return []string{p.Group}
+	}
+	if c := st.Condition(p.Object); c != nil && p.Class == aCondition {
+		return c.Groups
 	}
 	var out []string
 	for i := range st.Groups {

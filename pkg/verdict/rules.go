@@ -25,12 +25,15 @@ const (
 	aVolume  = "repository"
 	aNetwork = "network"
 	aApp     = "application_controller"
+
+	aCondition = "condition"
 )
 
 // rules are applied in this order. A rule may skip objects that an earlier one has reported.
 var rules = []rule{
 	{"not_configured", api.SeverityUnknown, aCluster, notConfigured},
 	{"cut_off", api.SeverityUnknown, aCluster, cutOff},
+	{"no_quorum", api.SeverityUnknown, aCluster, witnessAlone},
 	{"no_quorum", api.SeverityUnknown, aCluster, noQuorum},
 	{"stale", api.SeverityUnknown, aCluster, stale},
 	{"no_leader", api.SeverityWarning, aCluster, noLeader},
@@ -41,14 +44,17 @@ var rules = []rule{
 	{"group_recovering", api.SeverityWarning, aGroup, groupRecovering},
 	{"group_moving", api.SeverityInfo, aGroup, groupMoving},
 	{"group_offline", api.SeverityInfo, aGroup, groupOffline},
+	{"group_nowhere", api.SeverityError, aGroup, groupBarred},
 	{"group_nowhere", api.SeverityError, aGroup, groupNowhere},
 	{"application_failed", api.SeverityError, aApp, applicationFailed},
+	{"condition_unmet", api.SeverityError, aCondition, conditionUnmet},
 	{"not_monitored", api.SeverityWarning, aApp, notMonitored},
 	{"resource_lost", api.SeverityWarning, aGroup, resourceLost},
 	{"change_waiting", api.SeverityInfo, aGroup, changeWaiting},
 	{"group_suspended", api.SeverityWarning, aGroup, groupSuspended},
 	{"group_unmanaged", api.SeverityWarning, aGroup, groupUnmanaged},
 	{"node_quarantined", api.SeverityWarning, aNode, nodeQuarantined},
+	{"witness_down", api.SeverityWarning, aNode, witnessDown},
 	{"node_down", api.SeverityWarning, aNode, nodeDown},
 	{"node_stopped", api.SeverityInfo, aNode, nodeStopped},
 	{"concern", api.SeverityWarning, aCluster, concerns},
@@ -56,6 +62,9 @@ var rules = []rule{
 	{"fence_down", api.SeverityWarning, aFence, fenceDown},
 	{"backup_unusable", api.SeverityWarning, aVolume, backupUnusable},
 	{"network_down", api.SeverityWarning, aNetwork, networkDown},
+	{"condition_failed", api.SeverityWarning, aCondition, conditionFailed},
+	{"condition_unknown", api.SeverityWarning, aCondition, conditionUnknown},
+	{"groups_together", api.SeverityWarning, aGroup, groupsTogether},
 	{"warning", api.SeverityWarning, aCluster, otherWarnings},
 	{"no_takeover", api.SeverityWarning, aGroup, noTakeover},
 	{"no_standby", api.SeverityInfo, aGroup, noStandby},
@@ -142,27 +151,23 @@ func noLeader(j *judge) {
 
 func clusterStopped(j *judge) {
 	st := j.st
-	for i := range st.Nodes {
-		if s := st.Nodes[i].State; s != api.NodeOffline && s != api.NodeDead {
-			return
-		}
-	}
-	if len(st.Nodes) == 0 {
+	nodes := st.ServingNodes()
+	if len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *api.Node) bool { return n.State != api.NodeOffline && n.State != api.NodeDead }) {
 		return
 	}
 	for i := range st.Groups {
 		j.seen[aGroup+" "+st.Groups[i].Name] = true
 	}
-	for i := range st.Nodes {
-		if st.Nodes[i].State == api.NodeOffline {
-			j.seen[aNode+" "+st.Nodes[i].Name] = true
+	for _, n := range nodes {
+		if n.State == api.NodeOffline {
+			j.seen[aNode+" "+n.Name] = true
 		}
 	}
 	p := api.Problem{Object: st.Cluster.Name, What: "cluster services are stopped on all nodes, so no group runs",
 		Advice: "Start cluster services", Command: "clmgr online cluster"}
 	var dead, off []string
-	for i := range st.Nodes {
-		if n := &st.Nodes[i]; n.State == api.NodeDead {
+	for _, n := range nodes {
+		if n.State == api.NodeDead {
 			dead = append(dead, n.Name)
 		} else {
 			off = append(off, n.Name)

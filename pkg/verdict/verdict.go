@@ -123,7 +123,7 @@ func calm(v *Verdict, st *api.Status) string {
 		}
 		return nil
 	}
-	if p := first("group_moving", "change_waiting"); p != nil {
+	if p := first("group_moving", "change_waiting", "condition_awaited"); p != nil {
 		return "In progress: " + p.What + "; " + numbers(st)
 	}
 	if st.Cluster.State == api.ClusterUnstable {
@@ -145,13 +145,13 @@ func Counts(st *api.Status) string {
 
 func numbers(st *api.Status) string {
 	n := Count(st)
-	return fmt.Sprintf("%d of %d groups online, %d of %d nodes up", n.Online, n.Groups, n.Up, n.Nodes)
+	return fmt.Sprintf("%d of %d groups online, %d of %d nodes up", n.Online, n.Groups, n.Up, n.Nodes) + witnesses(st)
 }
 
 // Numbers holds the counts that monitoring systems graph.
 type Numbers struct{ Groups, Online, Nodes, Up int }
 
-// Count counts groups and nodes; groups that the operator wants offline are left out.
+// Count counts groups and nodes; groups that the operator wants offline, and witnesses, are left out.
 func Count(st *api.Status) Numbers {
 	var n Numbers
 	for i := range st.Groups {
@@ -164,9 +164,9 @@ func Count(st *api.Status) Numbers {
 			n.Online++
 		}
 	}
-	for i := range st.Nodes {
+	for _, node := range st.ServingNodes() {
 		n.Nodes++
-		if s := st.Nodes[i].State; s == api.NodeNormal || s == api.NodeUnmanaged {
+		if s := node.State; s == api.NodeNormal || s == api.NodeUnmanaged {
 			n.Up++
 		}
 	}

@@ -121,7 +121,7 @@ func (o *one) groupOrders(g *api.Group) []*order {
 	}
 	on := g.OnlineOn()
 	for _, n := range g.Nodes {
-		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal {
+		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal && len(o.status.Failing(g, n)) == 0 {
 			out = append(out, orderOf(o.status, url.Values{"op": {"move"}, "n": {g.Name}, "to": {n}}))
 		}
 	}
@@ -142,6 +142,9 @@ func (o *one) groupOrders(g *api.Group) []*order {
 
 // nodeOrders lists the orders that apply to a node in its current state.
 func (o *one) nodeOrders(n *api.Node) []*order {
+	if n.Witness {
+		return nil
+	}
 	var names []string
 	switch n.State {
 	case api.NodeNormal:
@@ -176,8 +179,9 @@ func (o *one) remedy(command string) *order {
 
 // An offer holds the operations available on a page, or the reason why there are none.
 type offer struct {
-	Not  string
-	List []*order
+	Not    string
+	Barred []string // why a move to a node is not offered
+	List   []*order
 }
 
 func (o *one) orders(all []*order) offer {

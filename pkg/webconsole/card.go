@@ -39,6 +39,8 @@ func effectOn(p *api.Problem) string {
 		return "Running on no node"
 	case p.Code == "no_takeover":
 		return "No node could take over"
+	case p.Code == "groups_together":
+		return "On one node with a group that should run apart"
 	}
 	return "Affected"
 }
@@ -72,7 +74,7 @@ func (o *one) card(cause *verdict.Cause) card {
 	if by := o.remedy(urgent.Command); by != nil && o.may(by.op.Role()) {
 		c.Do = by
 	}
-	technical := urgent.Code == "node_down" || urgent.Code == "group_unknown" && urgent.Severity != api.SeverityError
+	technical := urgent.Code == "node_down" || urgent.Code == "witness_down" || urgent.Code == "group_unknown" && urgent.Severity != api.SeverityError
 	if !technical && !strings.Contains(urgent.What, urgent.Why) { // heartbeats and proofs go into the details
 		c.Why = capital(urgent.Why)
 	}

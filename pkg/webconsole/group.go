@@ -30,10 +30,12 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 		resources.Note = "The settings are not known: " + whyUnknown(err) + "."
 	}
 	policy := table{Heading: "Policies", Rows: policies(g), Details: attributesOf(settings, "resource_group", name)}
+	orders := o.orders(o.groupOrders(g))
+	orders.Barred = o.barredMoves(g)
 	day := c.chart(r, o, periodOf("day"), []string{name})
 	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(),
-		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", o.orders(o.groupOrders(g)),
-		"tables", []table{resources, {Heading: "Nodes", Rows: nodes}, policy}, "why", why, "day", day,
+		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", orders,
+		"tables", []table{resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes}, policy}, "why", why, "day", day,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 
@@ -162,6 +164,9 @@ func policies(g *api.Group) []row {
 		if p[1] != "" {
 			rows = append(rows, row{Name: p[0], State: cmp.Or(policyWords[p[1]], p[1])})
 		}
+	}
+	if len(g.ApartFrom) > 0 {
+		rows = append(rows, row{Name: "Runs apart", State: "from " + strings.Join(g.ApartFrom, ", ") + ", if there are enough nodes"})
 	}
 	return rows
 }

@@ -167,6 +167,11 @@ func (o *one) groupRow(g *api.Group) row {
 	if slices.ContainsFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }) {
 		r.State += ", application failed"
 	}
+	if on := on[api.GroupOnline]; len(on) == 1 {
+		for _, c := range o.status.Failing(g, on[0]) {
+			r.State += ", condition " + c.Name + " fails"
+		}
+	}
 	if worst := verdict.Worst(o.verdict.About("resource_group", g.Name)); r.Sign == well && worst != api.SeverityOK {
 		r.Sign = signOf(worst)
 	}
@@ -215,7 +220,31 @@ func (o *one) nodeRow(n *api.Node) row {
 			r.Note = "before: " + before.text
 		}
 	}
+	if n.Witness {
+		r.Sign, r.State = witnessState(n)
+	}
+	for i := range o.status.Conditions {
+		c := &o.status.Conditions[i]
+		if result := c.On(n.Name); r.Sign == well && result != nil && result.State == api.ConditionFails {
+			r.Sign, r.State = warning, r.State+", condition "+c.Name+" fails"
+		}
+	}
 	return o.aged(r)
+}
+
+// witnessState describes a witness by its vote. Its loss is only a warning, because it holds no group.
+func witnessState(n *api.Node) (sign, string) {
+	switch {
+	case n.State == api.Unknown:
+		return unknown, "witness, not known"
+	case n.State == api.NodeNormal && n.Voter:
+		return well, "witness, votes"
+	case n.State == api.NodeNormal:
+		return off, "witness, has no vote now"
+	case n.Incarnation == 0:
+		return warning, "witness, has not joined yet"
+	}
+	return warning, "witness, does not answer"
 }
 
 // may reports whether an operation is offered: it is not if the state is old, or if the user's role is known not to allow it.

@@ -21,7 +21,11 @@ func (c *console) node(r *http.Request, o *one) (*page, error) {
 	if n.Reason != "" && len(problems) == 0 { // a problem says it already
 		why = []string{n.Reason}
 	}
-	tables := []table{{Heading: "Groups", Rows: o.groupsOn(name)}, {Heading: "Addresses", Rows: o.addressRows(n)}, o.nodeProtection(n)}
+	tables := []table{{Heading: "Groups", Rows: o.groupsOn(name)}, {Heading: "Conditions", Rows: o.conditionsOn(name)},
+		{Heading: "Addresses", Rows: o.addressRows(n)}, o.nodeProtection(n)}
+	if n.Witness {
+		tables[0].Note = "None: a witness only votes."
+	}
 	return o.page(name).addAll("subject", o.nodeRow(n), "seen", o.seenBy(), "problems", o.allCards(problems), "why", why,
 		"orders", o.orders(o.nodeOrders(n)), "tables", tables,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Node == name }))

@@ -79,6 +79,9 @@ func (o *one) votesRow() row {
 
 // voterRow differs from nodeRow, because a node votes also while its cluster services are stopped.
 func (o *one) voterRow(n *api.Node) row {
+	if n.Witness {
+		return o.nodeRow(n)
+	}
 	switch n.State {
 	case api.NodeDead, api.NodeSilent, api.NodeIsolated, api.Unknown:
 		return o.nodeRow(n)

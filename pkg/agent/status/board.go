@@ -133,6 +133,7 @@ type Board struct {
 	needs   Needs
 	history *historyLog
 	gaps    gapCache
+	missing missingReports
 
 	recorder recorder
 

@@ -64,6 +64,9 @@ func (bd *Board) wayOut(view *state.State) string {
 		return fmt.Sprintf("%s refused the certificate of %s, which was removed from the cluster or restored from an older copy. To let it join again, run on another node: "+
 			"clmgr add token %s", strings.Join(by, " and "), bd.Name(), bd.Name())
 	}
+	if d := view.Definition; d != nil && d.IsWitness(bd.Name()) {
+		return "A witness cannot continue alone. Check its network, and run the command on another node"
+	}
 	missing, command := bd.unheard(), "clmgr confirm quorum_lost"
 	if len(missing) > 0 {
 		command += " DEAD=" + strings.Join(missing, ",")

@@ -71,6 +71,11 @@ func (bd *Board) forget(s *api.Status) {
 			}
 		}
 	}
+	for k := range s.Conditions {
+		for x, r := range s.Conditions[k].Nodes { // even its own reports may not have reached the log
+			s.Conditions[k].Nodes[x] = api.ConditionResult{Node: r.Node, State: api.ConditionUnknown, Reason: "its state was \"" + r.State + "\" " + when}
+		}
+	}
 	for k := range s.Groups {
 		g := &s.Groups[k]
 		bd.forgetGroup(g, here[g.Name], when)

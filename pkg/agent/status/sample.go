@@ -38,8 +38,10 @@ func (bd *Board) Sample(waiting []metrics.Waiting) metrics.Sample {
 		}
 	}
 	now := bd.Now()
+	isWitness := func(name string) bool { return view.Definition != nil && view.Definition.IsWitness(name) }
 	for _, name := range view.NodeNames() {
-		node := metrics.Node{Name: name, Up: view.Node(name).Up() && (!cl.Stale() || name == bd.Name()), Silence: -1}
+		n, witness := view.Node(name), isWitness(name)
+		node := metrics.Node{Name: name, Up: (n.Up() || witness && n.Alive()) && (!cl.Stale() || name == bd.Name()), Silence: -1, Witness: witness}
 		if silent, ok := bd.silence(name, now); ok && name != bd.Name() {
 			node.Silence = silent
 		}
@@ -51,10 +53,20 @@ func (bd *Board) Sample(waiting []metrics.Waiting) metrics.Sample {
 			out.Groups = append(out.Groups, metrics.Group{Name: g.Name, Node: in.Node, State: in.State})
 		}
 	}
+	for i := range shown.Conditions {
+		for _, r := range shown.Conditions[i].Nodes {
+			if r.State != api.ConditionUnknown {
+				out.Conditions = append(out.Conditions, metrics.Condition{Name: shown.Conditions[i].Name, Node: r.Node, Passes: r.State == api.ConditionPasses})
+			}
+		}
+	}
 	out.Gossip = bd.ringSamples()
 	out.Cluster = judgement(&shown)
 	refused := bd.needs.Links.Refused()
 	out.Refused = &metrics.Refused{Void: refused.Void, Stranger: refused.Stranger, Client: refused.Client, Unknown: refused.Unknown}
+	if isWitness(bd.Name()) { // it has no deadman and no lease
+		return out
+	}
 	out.Deadman = &metrics.Deadman{Connected: loc.Backend != "", Armed: loc.Armed}
 	if !loc.LeaseAt.IsZero() {
 		age := wall.Sub(loc.LeaseAt)

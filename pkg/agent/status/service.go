@@ -31,7 +31,7 @@ func services(view *state.State, now time.Time) map[string]api.Span {
 		if !ok {
 			span = interrupted(view, def, func() bool {
 				_, waits := queued()[def.Name]
-				return waits || view.Group(def.Name).SettleUntil.After(now)
+				return waits || len(unreported(view, def)) > 0 || view.Group(def.Name).SettleUntil.After(now)
 			})
 		}
 		out[def.Name] = span
@@ -45,7 +45,7 @@ func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok b
 	for _, node := range def.Nodes {
 		i := view.Instance(def.Name, node)
 		is, reason := api.SpanOnline, ""
-		switch failed := failedApplication(&i); {
+		switch failed, unmet := failedApplication(&i), failedCondition(view, def, node, ofService); {
 		case i.State == state.Unmanaged:
 			is = api.SpanUnmanaged
 		case i.State != state.Online:
@@ -54,6 +54,8 @@ func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok b
 			is, reason = api.SpanOutage, failed+" failed on "+node
 		case view.Shown(def.Name, node).State == state.Unknown:
 			is, reason = api.SpanSilent, node+" stopped answering"
+		case unmet != "":
+			is, reason = api.SpanOutage, unmet
 		case i.Restart != nil:
 			is, reason = api.SpanPlanned, "restart on "+node+", asked by "+i.Restart.By
 		case len(i.FailedApps()) > 0:
@@ -108,12 +110,13 @@ func interrupted(view *state.State, def *cluster.ResourceGroup, startsSoon func(
 	if g.Intent != nil {
 		cause = g.Intent.Cause
 	}
-	busy := false
+	busy, acquiring := false, false
 	for _, node := range def.Nodes {
 		switch shown := view.Shown(def.Name, node); shown.State {
 		case state.Offline:
 		case state.Acquiring, state.Releasing:
 			busy, cause = true, cmp.Or(view.Instance(def.Name, node).Cause, cause)
+			acquiring = acquiring || shown.State == state.Acquiring
 		default:
 			return api.Span{State: api.SpanOutage, Why: shown.Sentence}
 		}
@@ -122,7 +125,13 @@ func interrupted(view *state.State, def *cluster.ResourceGroup, startsSoon func(
 	case !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Node(node).Up() }) && !busy:
 		return api.Span{State: spanNoNode, Why: cmp.Or(g.Freed, "cluster services ran on none of its nodes")}
 	case !busy && !startsSoon():
-		return api.Span{State: api.SpanOutage, Why: cmp.Or(g.Freed, "no node could run it")}
+		var unmet string
+		for _, node := range def.Nodes {
+			unmet = cmp.Or(unmet, failedCondition(view, def, node, isRequired))
+		}
+		return api.Span{State: api.SpanOutage, Why: cmp.Or(unmet, g.Freed, "no node could run it")}
+	case cause == "" && (g.Generation == 0 || g.Generation == 1 && acquiring):
+		return api.Span{State: spanFirstStart, Why: g.LastReason}
 	case cause == "":
 		return api.Span{State: spanStarting, Why: cmp.Or(g.Freed, g.LastReason)}
 	case slices.Contains(plannedCauses, cause):

@@ -12,8 +12,9 @@ type spans []api.Span
 
 // The meaning of these states depends on the preceding span. They are never stored.
 const (
-	spanStarting api.SpanState = "starting"
-	spanNoNode   api.SpanState = "no node" // an outage, unless nodes are switched off after the group was stopped
+	spanStarting   api.SpanState = "starting"
+	spanFirstStart api.SpanState = "first start" // it has never run, so nothing is interrupted
+	spanNoNode     api.SpanState = "no node"     // an outage, unless nodes are switched off after the group was stopped
 )
 
 // add appends a span. One interruption becomes one span, however many steps the cluster has taken in it.
@@ -23,6 +24,11 @@ func (list spans) add(next api.Span) spans {
 	if next.State == spanNoNode {
 		if next.State = api.SpanOutage; follows && list[n-1].State == api.SpanStopped {
 			next.State = api.SpanStopped
+		}
+	}
+	if next.State == spanFirstStart {
+		if next.State = spanStarting; !follows {
+			next.State, next.Why = api.SpanStopped, ""
 		}
 	}
 	if !follows {

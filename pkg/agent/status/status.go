@@ -41,6 +41,7 @@ func (bd *Board) Status() api.Status {
 	for _, n := range d.Networks {
 		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
 	}
+	s.Conditions = conditions(view, bd.missing.of(view, now), now)
 	s.Fences = fencing.Status(view)
 	s.Pending = bd.pending(view)
 	bd.observed(&s, view)
@@ -52,9 +53,10 @@ func (bd *Board) Status() api.Status {
 	}
 	s.Concerns = append(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns...)
 	s.Cluster.State = clusterState(&s)
+	awaited := awaitReports(&s)
 	if s.Cluster.State == api.ClusterStable || s.Cluster.State == api.ClusterError {
 		// The cluster is not stable while work is planned but not yet started.
-		if len(scheduler.Plan(view, now).Decisions) > 0 {
+		if awaited || len(scheduler.Plan(view, now).Decisions) > 0 {
 			s.Cluster.State = api.ClusterUnstable
 		}
 	}
@@ -137,7 +139,7 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 
 func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Local, now time.Time) api.Node {
 	n := view.Node(def.Name)
-	out := api.Node{Name: def.Name, ID: id, Site: def.Site, State: api.Unknown, RawState: api.RawInit}
+	out := api.Node{Name: def.Name, ID: id, Site: def.Site, State: api.Unknown, RawState: api.RawInit, Witness: def.Witness}
 	for _, s := range bd.Servers() {
 		if member.NodeOf(s.ID) == def.Name {
 			out.Voter = s.Voter
@@ -166,7 +168,7 @@ func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *L
 			out.Lease.AgeSeconds, out.Lease.MarginSeconds = &age, &margin
 		}
 	}
-	if def.Name == bd.Name() {
+	if def.Name == bd.Name() && !def.Witness {
 		if out.Lease == nil {
 			out.Lease = &api.Lease{Mode: string(watchdog.ModeOf(view))}
 		}
@@ -203,6 +205,8 @@ func nodeState(view *state.State, n *state.Node) (string, string, string) {
 		return api.NodeSilent, api.Unknown, n.Lost.Sentence
 	case n.Incarnation == 0:
 		return api.NodeOffline, api.RawInit, "not seen yet"
+	case view.Definition.IsWitness(n.Name):
+		return api.NodeNormal, api.RawStable, ""
 	case n.Quarantined != "":
 		return api.NodeQuarantined, api.RawInit, n.Quarantined
 	case n.Services == state.ServicesOn, n.Services == state.ServicesManual:
@@ -275,7 +279,7 @@ func networkState(view *state.State, network string) string {
 	out := api.Unknown
 	for _, n := range view.Nodes {
 		switch {
-		case !n.Alive():
+		case !n.Alive(), view.Definition.IsWitness(n.Name):
 		case !n.NetworkDown(network):
 			return api.Up
 		default:
@@ -287,7 +291,7 @@ func networkState(view *state.State, network string) string {
 
 func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id int, loc *Local) api.Group {
 	out := api.Group{Name: def.Name, ID: id, Nodes: def.Nodes, Startup: string(def.Startup), Fallover: string(def.Fallover),
-		Fallback: string(def.Fallback)}
+		Fallback: string(def.Fallback), Conditions: def.Conditions, ApartFrom: apartFrom(view.Definition, def.Name)}
 	g := view.Group(def.Name)
 	if g != nil {
 		out.Generation, out.Suspended, out.Sentence, out.Wanted = g.Generation, g.Suspended, g.LastReason, wanted(view, def, g)
@@ -441,7 +445,7 @@ func clusterState(s *api.Status) string {
 		return api.Unknown
 	}
 	up, silent := false, false
-	for _, n := range s.Nodes {
+	for _, n := range s.ServingNodes() {
 		up = up || n.State == api.NodeNormal || n.State == api.NodeUnmanaged || n.State == api.NodeLeaving
 		silent = silent || n.State == api.NodeSilent || n.State == api.NodeIsolated
 	}

@@ -55,6 +55,7 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 			if seen == nil || view.Index != seen.Index {
 				seen, at = view, bd.Wall()
 				groups = services(view, at)
+				bd.missing.of(view, at) // so that the first caller of Status does not start the wait
 			}
 			changed, since := bd.sample(at, groups)
 			if changed && !unsaved {

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ const (
 const checkPatience = 9 * time.Second
 
 // checkedClasses are the classes whose objects can be checked.
-var checkedClasses = []string{"cluster", "resource_group", "node", "application_controller", "network", "fence_device", "repository"}
+var checkedClasses = []string{"cluster", "resource_group", "node", "application_controller", "network", "fence_device", "repository", "condition"}
 
 // Action returns the clmgr check action.
 func Action() grammar.Action {
@@ -193,7 +194,7 @@ func checkedObject(st *api.Status, words []string) (class, name string, err erro
 			could = []string{c}
 			break
 		}
-		if strings.HasPrefix(c, w) {
+		if strings.HasPrefix(c, w) && (c != "condition" || w != "c") { // c has always meant cluster
 			could = append(could, c)
 		}
 	}
@@ -224,6 +225,10 @@ func checkedNames(st *api.Status, class string) []string {
 	case "network":
 		for _, n := range st.Networks {
 			out = append(out, n.Name)
+		}
+	case "condition":
+		for i := range st.Conditions {
+			out = append(out, st.Conditions[i].Name)
 		}
 	case "fence_device":
 		for _, f := range st.Fences {
@@ -290,7 +295,10 @@ func standing(st *api.Status, class, name string) string {
 		return name + " is " + grammar.GroupState(g)
 	}
 	if n := st.Node(name); n != nil && class == "node" {
-		return name + " is " + n.State
+		return name + " is " + n.State + console.Hint(n.Witness, " (a witness)")
+	}
+	if c := st.Condition(name); c != nil && class == "condition" {
+		return name + ": " + cmp.Or(grammar.ConditionStates(c), "no group has it")
 	}
 	return "no problems with " + name
 }

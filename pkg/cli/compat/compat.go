@@ -349,6 +349,10 @@ func (t *ToolCall) lsDisks() {
 		t.line("")
 		t.line("Node %s", node)
 		t.line("Node UUID = %s", api.Unknown)
+		if t.st.Nodes[i].Witness {
+			t.line("Number of disks discovered = 0")
+			continue
+		}
 		t.line("Number of disks discovered = %d", len(disks))
 		for _, d := range disks {
 			state := d.state

@@ -18,7 +18,7 @@ func StartGoal(nodes []string, before *api.Status, r api.Request) Goal {
 		Calm: true,
 		Missing: func(st *api.Status) []string {
 			var out []string
-			for _, n := range Chosen(st, nodes) {
+			for _, n := range serving(st, nodes) {
 				if n.State != api.NodeNormal {
 					out = append(out, servicesComing(st, n))
 				}
@@ -36,10 +36,10 @@ func StartGoal(nodes []string, before *api.Status, r api.Request) Goal {
 		},
 		Done: func(st *api.Status) string {
 			var out []string
-			for _, n := range Chosen(st, nodes) {
+			for _, n := range serving(st, nodes) {
 				out = append(out, n.Name)
 			}
-			return "cluster services run on " + console.Join(out) + "; " + WhereGroupsAre(st)
+			return "cluster services run on " + console.Join(out) + "; " + WhereGroupsAre(st) + missingWitnesses(st)
 		},
 	}
 }
@@ -84,7 +84,7 @@ func StopGoal(nodes []string, manage string) Goal {
 		Calm: len(nodes) > 0,
 		Missing: func(st *api.Status) []string {
 			var out []string
-			for _, n := range Chosen(st, nodes) {
+			for _, n := range serving(st, nodes) {
 				// A node that ran nothing has nothing to unmanage, and a dead one is proven to run nothing.
 				if n.State != wanted && n.State != api.NodeOffline && n.State != api.NodeDead {
 					out = append(out, servicesGoing(st, n))
@@ -106,7 +106,7 @@ func StopGoal(nodes []string, manage string) Goal {
 		},
 		Done: func(st *api.Status) string {
 			var out []string
-			for _, n := range Chosen(st, nodes) {
+			for _, n := range serving(st, nodes) {
 				out = append(out, n.Name+" is "+n.State)
 			}
 			if len(nodes) == 0 && manage != api.ManageUnmanage {
@@ -143,7 +143,7 @@ func OnlineGoal(groups []string, node string) Goal {
 		Done: func(st *api.Status) string {
 			var out []string
 			for _, name := range groups {
-				out = append(out, name+" is ONLINE on "+console.Join(st.Group(name).OnlineOn()))
+				out = append(out, isOnline(st, st.Group(name)))
 			}
 			return strings.Join(out, "; ")
 		},

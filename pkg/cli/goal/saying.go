@@ -79,6 +79,9 @@ func coming(st *api.Status, g *api.Group, node string) string {
 		if target := g.On(node); target != nil && target.Failure != "" {
 			return g.Name + " runs on " + i.Node + ", because it failed on " + node + ": " + target.Failure
 		}
+		if why := barred(st, g, node); why != "" {
+			return g.Name + " could not be moved" + to + ", because " + why
+		}
 		return "moving " + g.Name + to + ": it still runs on " + i.Node
 	}
 	if i := find(api.GroupError, false); i != nil {
@@ -88,6 +91,9 @@ func coming(st *api.Status, g *api.Group, node string) string {
 		if i := find(state, false); i != nil {
 			return "waiting for " + GroupIs(st, g.Name, i.Node)
 		}
+	}
+	if why := barred(st, g, node); why != "" && g.Queued == nil {
+		return g.Name + " could not be started, because " + why + ". It starts by itself when the condition passes"
 	}
 	where, why := "", whyOffline(g)
 	if node != "" {
@@ -147,14 +153,17 @@ func Unsettled(st *api.Status) []string {
 			out = append(out, strings.Replace(p.Op, "services", "cluster services", 1)+" on "+p.Node+InBrackets(p.Reason))
 		}
 	}
+	if len(out) == 0 {
+		out = FirstChecks(st)
+	}
 	for i := range st.Groups {
 		g := &st.Groups[i]
 		if nowhere := !slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State != api.GroupOffline }); len(out) == 0 && nowhere && g.Wanted == api.GroupOnline {
 			out = append(out, coming(st, g, ""))
 		}
 	}
-	for i := range st.Nodes {
-		if n := &st.Nodes[i]; len(out) == 0 && (n.State == api.NodeSilent || n.State == api.NodeIsolated) {
+	for _, n := range st.ServingNodes() {
+		if len(out) == 0 && (n.State == api.NodeSilent || n.State == api.NodeIsolated) {
 			out = append(out, "waiting for proof that "+n.Name+" is down"+InBrackets(n.Reason))
 		}
 	}

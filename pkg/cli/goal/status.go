@@ -93,8 +93,8 @@ func WhereGroupsAre(st *api.Status) string {
 	var out []string
 	for i := range st.Groups {
 		g := &st.Groups[i]
-		if on := g.OnlineOn(); len(on) > 0 {
-			out = append(out, g.Name+" is ONLINE on "+console.Join(on))
+		if len(g.OnlineOn()) > 0 {
+			out = append(out, isOnline(st, g))
 		} else {
 			out = append(out, GroupIs(st, g.Name, ""))
 		}
@@ -179,6 +179,9 @@ func GroupIs(st *api.Status, group, node string) string {
 		if i := &g.Instances[k]; i.State != api.GroupOffline {
 			parts = append(parts, i.Text()+" on "+i.Node+InBrackets(reasonFor(g, i)))
 		}
+	}
+	if why := barred(st, g, ""); len(parts) == 0 && why != "" && g.Wanted != api.GroupOffline {
+		return group + " is OFFLINE everywhere, because " + why
 	}
 	if len(parts) == 0 {
 		return group + " is OFFLINE everywhere" + InBrackets(whyOffline(g))

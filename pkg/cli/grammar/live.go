@@ -54,6 +54,12 @@ var LiveAttributes = map[string][]liveAttribute{
 		{"BEARS", "the troubles that cost no group", ofPatience(func(p *api.Patience) string { return p.Bears })},
 		{"TAKEOVER", "when the groups of a failed node start on another", ofPatience(func(p *api.Patience) string { return p.Takeover })},
 	},
+	"condition": {
+		{"STATE", "passes or fails if it does so on all nodes that report; mixed; unknown; unused if no group has it", ofCondition(conditionState)},
+		{"NODE_STATES", "passes, fails or unknown on each node of its groups", ofCondition(ConditionStates)},
+		{"REASON", "why it fails or is unknown on a node, and since when", ofCondition(conditionReasons)},
+		{"USED_BY", "the groups that have it", ofCondition(func(c *api.Condition) string { return strings.Join(c.Groups, ",") })},
+	},
 	"fence_device": {
 		{"STATE", "answers, down, or unknown if it was not asked yet", ofFence(func(f *api.FenceDevice) string { return f.State })},
 		{"STATE_SINCE", "when this state began", ofFence(func(f *api.FenceDevice) string {
@@ -137,6 +143,9 @@ func ofNode(f func(*api.Node) string) func(*api.Status, string) string {
 
 func ofLease(f func(*api.Lease) string) func(*api.Status, string) string {
 	return ofNode(func(n *api.Node) string {
+		if n.Witness { // it has no lease, which is not the same as an unknown one
+			return ""
+		}
 		if n.Lease == nil {
 			return api.Unknown
 		}
@@ -151,6 +160,53 @@ func ofGroup(f func(*api.Group) string) func(*api.Status, string) string {
 		}
 		return api.Unknown
 	}
+}
+
+func ofCondition(f func(*api.Condition) string) func(*api.Status, string) string {
+	return func(st *api.Status, name string) string {
+		if c := st.Condition(name); c != nil {
+			return f(c)
+		}
+		return api.ConditionUnknown
+	}
+}
+
+func conditionState(c *api.Condition) string {
+	switch passes, fails := len(c.Where(api.ConditionPasses)) > 0, len(c.Where(api.ConditionFails)) > 0; {
+	case len(c.Nodes) == 0:
+		return "unused"
+	case passes && fails:
+		return "mixed"
+	case passes:
+		return api.ConditionPasses
+	case fails:
+		return api.ConditionFails
+	}
+	return api.ConditionUnknown
+}
+
+// ConditionStates lists a condition's state on each node: "node1:passes,node2:fails".
+func ConditionStates(c *api.Condition) string {
+	var out []string
+	for _, r := range c.Nodes {
+		out = append(out, r.Node+":"+r.State)
+	}
+	return strings.Join(out, ",")
+}
+
+func conditionReasons(c *api.Condition) string {
+	var out []string
+	for _, r := range c.Nodes {
+		if r.State == api.ConditionPasses {
+			continue
+		}
+		text := r.State + " on " + r.Node
+		if r.Since != nil {
+			text += " since " + r.Since.UTC().Format(time.RFC3339)
+		}
+		out = append(out, text+goal.InBrackets(r.Reason))
+	}
+	return strings.Join(out, "; ")
 }
 
 // optional formats a number of seconds that may be unknown.

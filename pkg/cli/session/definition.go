@@ -228,7 +228,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 				out = append(out, fmt.Sprintf("waiting for this node to receive the new definition: it has version %d of %d", st.Cluster.DefinitionVersion, version))
 			}
 			if !reply.Already {
-				out = append(out, goal.Unsettled(st)...)
+				out = slices.Concat(out, goal.Unsettled(st), goal.FirstChecks(st))
 			}
 			for i := range st.Groups {
 				if g := &st.Groups[i]; !inError[g.Name] && !reply.Already {
@@ -250,9 +250,15 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 					out += "; still to be done, when the node can be reached or manages the group again: " + strings.Join(later, "; ")
 				}
 			}
+			if failures := goal.NewFailures(s.Before, st); len(failures) > 0 && !reply.Already {
+				out += "; but " + strings.Join(failures, "; ")
+			}
 			return out
 		},
 		Failed: func(st *api.Status) string {
+			if len(goal.FirstChecks(st)) > 0 {
+				return "" // that wait ends by itself
+			}
 			var out []string
 			for i := range st.Groups {
 				g := &st.Groups[i]

@@ -1,0 +1,66 @@
+package webconsole
+
+import (
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+)
+
+// conditionsOf lists each condition of a group on each of its nodes.
+func (o *one) conditionsOf(g *api.Group) []row {
+	var rows []row
+	for _, name := range g.Conditions {
+		for _, node := range g.Nodes {
+			if c := o.status.Condition(name); c != nil && c.On(node) != nil {
+				rows = append(rows, o.conditionRow(c, c.On(node), " on "+node))
+			}
+		}
+	}
+	return rows
+}
+
+// conditionsOn lists the conditions that a node checks.
+func (o *one) conditionsOn(node string) []row {
+	var rows []row
+	for i := range o.status.Conditions {
+		if c := &o.status.Conditions[i]; c.On(node) != nil {
+			rows = append(rows, o.conditionRow(c, c.On(node), " here"))
+		}
+	}
+	return rows
+}
+
+func (o *one) conditionRow(c *api.Condition, r *api.ConditionResult, where string) row {
+	f := row{Sign: unknown, Name: c.Name, State: "not known" + where, Note: c.Kind + " " + strings.Join(c.Checks, ", ")}
+	switch r.State {
+	case api.ConditionPasses:
+		f.Sign, f.State = well, "passes"+where
+	case api.ConditionFails:
+		f.Sign, f.State = warning, "fails"+where
+	}
+	if r.Since != nil && r.State != api.ConditionPasses {
+		f.State += " since " + o.since(r.Since)
+	}
+	if c.Required {
+		f.Note += ", required"
+	}
+	if r.Reason != "" {
+		f.Note += ": " + r.Reason
+	}
+	return o.aged(f)
+}
+
+// barredMoves says to which nodes a condition keeps a running group from moving.
+func (o *one) barredMoves(g *api.Group) []string {
+	on := g.OnlineOn()
+	if len(on) != 1 || o.old {
+		return nil
+	}
+	var out []string
+	for _, node := range g.Nodes {
+		if failing := o.status.Failing(g, node); node != on[0] && len(failing) > 0 {
+			out = append(out, "It cannot move to "+node+", because condition "+failing[0].Failure(node)+".")
+		}
+	}
+	return out
+}
