@@ -20,12 +20,20 @@ groups:
           description: Applications keep running while its lease lasts. Look at the daemon's log, or at the machine.
 
       - alert: HoldfastNodeDown
-        expr: max by (node) (holdfast_node_up) == 0
+        expr: max by (node) (holdfast_node_up) == 0 unless on (node) holdfast_node_witness
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: Node {{ $labels.node }} is down
           description: No node of the cluster sees it as a running member.
+
+      - alert: HoldfastWitnessDown
+        expr: max by (node) (holdfast_node_up) == 0 and on (node) holdfast_node_witness
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The witness {{ $labels.node }} does not answer
+          description: No group is affected, but its vote is missing when a node fails. Check its machine, its network and its daemon.
 
       - alert: HoldfastNoLeader
         expr: sum(holdfast_leading) == 0
@@ -127,6 +135,15 @@ groups:
           summary: Application {{ $labels.object }} has failed, and the cluster does not start it again
           description: "Repair it, then: {{ $labels.command }}"
 
+      # Like clmgr check, this leaves out stopped groups and nodes. A failure where the group runs fires HoldfastProblem.
+      - alert: HoldfastConditionFails
+        expr: max by (object, command) (holdfast_problem{code="condition_failed"}) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Condition {{ $labels.object }} fails on a standby
+          description: "Its groups cannot move there. To see where and why: {{ $labels.command }}"
+
       - alert: HoldfastGroupSuspended
         expr: max by (object, command) (holdfast_problem{code="group_suspended"}) == 1
         for: 1h
@@ -153,7 +170,7 @@ groups:
           description: "clmgr check -v shows the cause. Next: {{ $labels.command }}"
 
       - alert: HoldfastWarning
-        expr: max by (code, object, command) (holdfast_problem{severity="WARNING", code!~"no_takeover|group_error|group_suspended|group_unmanaged|node_down|quorum_risk|fence_down|backup_unusable|backup_overdue"}) == 1
+        expr: max by (code, object, command) (holdfast_problem{severity="WARNING", code!~"no_takeover|group_error|group_suspended|group_unmanaged|node_down|witness_down|condition_failed|quorum_risk|fence_down|backup_unusable|backup_overdue"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:

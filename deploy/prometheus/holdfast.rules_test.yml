@@ -503,3 +503,36 @@ tests:
               description: "It has no news from a leader. Run clmgr check -v there and on another node."
       - eval_time: 6m
         alertname: HoldfastGroupUnknown
+
+  # Two nodes and a witness. The witness goes away after 5 minutes, and a condition fails on the standby.
+  - interval: 15s
+    input_series:
+      - {series: 'holdfast_node_up{instance="node1:6193",node="node1"}', values: '1x60'}
+      - {series: 'holdfast_node_up{instance="node1:6193",node="node2"}', values: '1x60'}
+      - {series: 'holdfast_node_up{instance="node1:6193",node="wit"}', values: '1x19 0x40'}
+      - {series: 'holdfast_node_witness{instance="node1:6193",node="wit"}', values: '1x60'}
+      - {series: 'holdfast_problem{instance="node1:6193",severity="WARNING",code="witness_down",object="wit",command="clmgr query node wit"}', values: '_x20 1x40'}
+      - {series: 'holdfast_problem{instance="node1:6193",severity="WARNING",code="condition_failed",object="proxy",command="clmgr query condition proxy"}', values: '_x20 1x40'}
+    alert_rule_test:
+      - eval_time: 5m30s
+        alertname: HoldfastWitnessDown
+      - eval_time: 7m
+        alertname: HoldfastWitnessDown
+        exp_alerts:
+          - exp_labels: {severity: "warning", node: "wit"}
+            exp_annotations:
+              summary: "The witness wit does not answer"
+              description: "No group is affected, but its vote is missing when a node fails. Check its machine, its network and its daemon."
+      - eval_time: 14m
+        alertname: HoldfastNodeDown
+      - eval_time: 14m
+        alertname: HoldfastWarning
+      - eval_time: 6m
+        alertname: HoldfastConditionFails
+      - eval_time: 8m
+        alertname: HoldfastConditionFails
+        exp_alerts:
+          - exp_labels: {severity: "warning", object: "proxy", command: "clmgr query condition proxy"}
+            exp_annotations:
+              summary: "Condition proxy fails on a standby"
+              description: "Its groups cannot move there. To see where and why: clmgr query condition proxy"

@@ -320,7 +320,7 @@ zabbix_export:
               key: 'holdfast.node.up[{#NODE}]'
               delay: '0'
               history: 7d
-              description: 'Whether cluster services run on the node, as this host sees it.'
+              description: 'Whether cluster services run on the node, or a witness answers, as this host sees it.'
               valuemap:
                 name: 'Yes or no'
               preprocessing:

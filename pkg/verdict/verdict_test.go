@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -193,7 +194,7 @@ func moves(st *api.Status, ago time.Duration) {
 
 func TestScenarios(t *testing.T) {
 	met := map[string]bool{}
-	for _, s := range scenarios {
+	for _, s := range slices.Concat(scenarios, conditionScenarios) {
 		t.Run(s.name, func(t *testing.T) {
 			st := well()
 			s.happens(st)
