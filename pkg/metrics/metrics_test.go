@@ -13,7 +13,7 @@ import (
 
 func everything() Sample {
 	return Sample{
-		Nodes:   []Node{{"node1", true, 0}, {"node2", false, 3 * time.Second}, {"node3", false, -1}},
+		Nodes:   []Node{{Name: "node1", Up: true, Silence: 0}, {Name: "node2", Up: false, Silence: 3 * time.Second}, {Name: "node3", Up: false, Silence: -1}},
 		Groups:  []Group{{"rg1", "node1", "ONLINE"}, {"rg1", "node2", "UNKNOWN"}},
 		Lease:   &Lease{Age: 200 * time.Millisecond, Margin: 3400 * time.Millisecond},
 		Deadman: &Deadman{Connected: true, Armed: true, Margin: 4400 * time.Millisecond},
@@ -89,7 +89,7 @@ func TestUnknownValuesAreOmitted(t *testing.T) {
 	m := New("x")
 	got := scrape(t, m)
 	m.SetSource(func() Sample {
-		return Sample{Nodes: []Node{{"node1", true, -1}}, Deadman: &Deadman{Connected: false, Armed: true, Margin: time.Second}}
+		return Sample{Nodes: []Node{{Name: "node1", Up: true, Silence: -1}}, Deadman: &Deadman{Connected: false, Armed: true, Margin: time.Second}}
 	})
 	got += scrape(t, m)
 	for _, absent := range []string{"holdfast_lease_age", "holdfast_node_silence", "holdfast_deadman_armed", "holdfast_deadman_margin", "holdfast_raft_", "holdfast_group_state"} {

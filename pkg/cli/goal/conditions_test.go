@@ -23,7 +23,7 @@ func TestClusterStartsAndStopsWithoutWaitingForWitness(t *testing.T) {
 	st := withWitness(api.ConditionPasses, api.ConditionPasses)
 	st.Nodes[2].State = api.NodeDead
 	start := StartGoal(nil, st, api.Request{})
-	if missing, done := start.Missing(st), start.Done(st); len(missing) > 0 || !strings.HasPrefix(done, "cluster services run on node1, node2;") ||
+	if missing, done := start.Missing(st), start.Done(st); len(missing) > 0 || !strings.HasPrefix(done, "cluster services run on node1 and node2;") ||
 		!strings.Contains(done, "the witness wit does not answer") {
 		t.Errorf("start lacks %q, and says %q", missing, done)
 	}
