@@ -17,6 +17,11 @@ type Scenario struct {
 	Cluster *cluster.Definition `json:"cluster"`
 	Start   time.Time           `json:"start"` // the virtual clock at the first step, UTC; default 2026-01-05T09:00:00Z
 	Steps   []Step              `json:"steps"`
+	// AssumeMajority lets the cluster decide however few nodes are left, for scenarios about placement alone.
+	AssumeMajority bool `json:"assume_majority"`
+
+	// ClusterFile means that the file was a plain cluster file, so it has no steps.
+	ClusterFile bool `json:"-"`
 
 	report *report
 }
@@ -35,9 +40,9 @@ var ScenarioStart = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 // states lists the words that an expected state may start with, as clRGinfo shows them.
 var states = []string{"ONLINE", "OFFLINE", "ACQUIRING", "RELEASING", "ERROR", "TEMP_ERROR", "UNMANAGED", "UNKNOWN"}
 
-// DecodeScenario parses a scenario file; name identifies the file in faults. The cluster has passed cluster.Validate
-// and has its defaults filled in, and all groups and nodes named in expectations exist. The simulation parses the steps
-// themselves, and reports its own faults through Fault. Errors are of type Faults.
+// DecodeScenario parses a scenario file or a plain cluster file; name identifies the file in faults. The cluster has
+// passed cluster.Validate and has its defaults filled in, and all groups and nodes named in expectations exist. The
+// simulation parses the steps themselves, and reports its own faults through Fault. Errors are of type Faults.
 func DecodeScenario(name string, data []byte) (*Scenario, error) {
 	r := newReport(name)
 	s := &Scenario{report: r}
@@ -49,9 +54,17 @@ func DecodeScenario(name string, data []byte) (*Scenario, error) {
 		r.add(place{1, 1}, "", "the file is empty; a scenario has cluster: and steps:")
 		return nil, r.err()
 	}
+	if text := root.value("yaml"); text != nil && text.kind == scalarNode && root.value("version") != nil { // clmgr export -o json
+		return DecodeScenario(name, []byte(text.text))
+	}
 	r.places[""] = place{1, 1}
-	r.fill(root, reflect.ValueOf(s).Elem(), "")
-	if whole && !r.spoiled[""] {
+	if s.ClusterFile = isClusterFile(root); s.ClusterFile {
+		s.Cluster = &cluster.Definition{}
+		if r.fill(root, reflect.ValueOf(s.Cluster).Elem(), ""); whole && !r.spoiled[""] {
+			r.problems("", s.Cluster.Validate())
+		}
+		s.Name = s.Cluster.Name
+	} else if r.fill(root, reflect.ValueOf(s).Elem(), ""); whole && !r.spoiled[""] {
 		s.check()
 	}
 	if err := r.err(); err != nil {
@@ -62,6 +75,21 @@ func DecodeScenario(name string, data []byte) (*Scenario, error) {
 		s.Start = ScenarioStart
 	}
 	return s, nil
+}
+
+// isClusterFile tells a cluster file from a scenario, even if a key is mistyped.
+func isClusterFile(root *node) bool {
+	return root.value("cluster") == nil && (root.value("nodes") != nil || root.value("resource_groups") != nil || root.value("networks") != nil)
+}
+
+// value returns the value of a mapping's key, or nil.
+func (n *node) value(key string) *node {
+	for _, f := range n.fields {
+		if f.key == key {
+			return f.value
+		}
+	}
+	return nil
 }
 
 func (s *Scenario) check() {
