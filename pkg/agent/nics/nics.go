@@ -24,7 +24,7 @@ const (
 	askSeldom   = 2 * time.Second        // between probes of a network as a whole, while all is well
 	askWait     = 200 * time.Millisecond // timeout for one probe
 	askAgain    = 3                      // extra probes after another node reports getting answers
-	witnessWait = 700 * time.Millisecond // timeout for other nodes' answers
+	othersWait  = 700 * time.Millisecond // timeout for other nodes' answers
 	steerWait   = 100 * time.Millisecond // between attempts to steer routes around a failed interface
 	sourceEvery = 2 * time.Second        // polls the routes of networks with a chosen source: their changes are not notified
 )
@@ -418,9 +418,13 @@ func (ni *NICs) Get() View {
 }
 
 // hears reports whether any other node was recently heard on the network's ring.
-func (ni *NICs) hears(d *cluster.Definition, network string, now lease.Instant) (yes bool) {
+func (ni *NICs) hears(v View, network string, now lease.Instant) (yes bool) {
+	d := v.definition
 	ni.Detector(func(det *detector.Detector) {
 		for i := range d.Nodes {
+			if v.routedWitness(&d.Nodes[i], network).IsValid() {
+				continue
+			}
 			for _, h := range det.Heard(d.Nodes[i].Name, now) {
 				yes = yes || h.Path == detector.GossipOn(network) && h.Ago < askSeldom
 			}
@@ -467,7 +471,7 @@ func (ni *NICs) Lead(t *member.Term, view *state.State) {
 		alive, lost := 0, 0
 		for i := range view.Definition.Nodes {
 			d := &view.Definition.Nodes[i]
-			if n := view.Node(d.Name); n.Alive() && d.Addresses[w.Name] != "" {
+			if n := view.Node(d.Name); n.Alive() && !d.Witness && d.Addresses[w.Name] != "" {
 				alive++
 				if n.NetworkDown(w.Name) {
 					lost++

@@ -88,8 +88,7 @@ func (ni *NICs) neighbourAnswers(ctx context.Context, targets []netip.Addr, wait
 	for name, from := range senders {
 		var near []netip.Addr
 		for _, t := range targets {
-			onLink := slices.ContainsFunc(from, func(p netip.Prefix) bool { return p.Contains(t) })
-			if onLink || t.Zone() == name {
+			if onLink(from, t) || t.Zone() == name {
 				near = append(near, t.WithZone(""))
 			}
 		}

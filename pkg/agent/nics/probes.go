@@ -161,7 +161,7 @@ func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r 
 	}
 	patience := max(state.Tolerance(view, ni.Name()), minPatience)
 	f.lack = ni.findLack(ctx, v, w, r)
-	if now := ni.Now(); r.needsWitness(f.lack, now, patience) {
+	if now := ni.Now(); r.needsOthers(f.lack, now, patience) {
 		method := rpcNetwork
 		if f.lack == lacksTargets {
 			method = rpcTargets
@@ -183,11 +183,11 @@ func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r 
 	r.record(f)
 }
 
-// othersLive reports whether any other node may be running.
+// othersLive reports whether any other node that could take groups may be running.
 func othersLive(view *state.State, self string) bool {
 	return slices.ContainsFunc(view.NodeNames(), func(name string) bool {
 		n := view.Node(name)
-		return name != self && n != nil && n.Incarnation != 0 && n.Dead == nil
+		return name != self && n != nil && n.Incarnation != 0 && n.Dead == nil && !view.Definition.IsWitness(name)
 	})
 }
 
@@ -208,7 +208,7 @@ func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *rea
 		r.answered, r.misses = 0, 0
 	}
 	// With a single network, no other node could be asked about a silence.
-	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(d, w.Name, ni.Now())) {
+	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(v, w.Name, ni.Now())) {
 		if all := ni.neighbours(v, w, ""); len(all) > 0 && !ni.answers(ctx, v, w.Name, all) {
 			return lacksAnybody
 		}
@@ -266,22 +266,39 @@ func (p *probes) changed() {
 
 // neighbours returns the addresses that may answer on a network: its targets, and all other members except without.
 func (ni *NICs) neighbours(v View, w *cluster.Network, without string) []netip.Addr {
-	all := targetsOf(v.definition, w.Name, ni.Name(), without)
+	all := slices.DeleteFunc(targetsOf(v.definition, w.Name, ni.Name(), without), func(a netip.Addr) bool {
+		return slices.ContainsFunc(v.definition.Nodes, func(n cluster.Node) bool { return v.routedWitness(&n, w.Name) == a })
+	})
 	if len(w.ProbeTargets) == 0 {
 		all = append(all, ni.targets(v, w, false)...)
 	}
 	return all
 }
 
-// worksElsewhere asks the other nodes, over whatever network reaches them, and reports whether one says yes.
+// routedWitness returns a node's address on the network if the node is a witness outside this node's subnets, and
+// otherwise the zero Addr. Such a witness answers no probe, and its heartbeats may come over any interface.
+func (v View) routedWitness(n *cluster.Node, network string) netip.Addr {
+	a, err := netip.ParseAddr(member.PlainAddress(n.Addresses[network]))
+	if err != nil || !n.Witness || slices.ContainsFunc(v.nics[network], func(name string) bool { return onLink(v.senders[name], a) }) {
+		return netip.Addr{}
+	}
+	return a
+}
+
+func onLink(own []netip.Prefix, a netip.Addr) bool {
+	return slices.ContainsFunc(own, func(p netip.Prefix) bool { return p.Contains(a) })
+}
+
+// worksElsewhere asks the other nodes, over whatever network reaches them, and reports whether one says yes. Witnesses
+// are not asked: they send no probes, and no group would be better off there.
 func (ni *NICs) worksElsewhere(ctx context.Context, d *cluster.Definition, network, method string) bool {
-	ctx, cancel := context.WithTimeout(ctx, witnessWait)
+	ctx, cancel := context.WithTimeout(ctx, othersWait)
 	defer cancel()
 	answers := make(chan bool, len(d.Nodes))
 	asked := 0
 	for i := range d.Nodes {
 		name := d.Nodes[i].Name
-		if name == ni.Name() || d.Nodes[i].Addresses[network] == "" {
+		if name == ni.Name() || d.Nodes[i].Witness || d.Nodes[i].Addresses[network] == "" {
 			continue
 		}
 		asked++

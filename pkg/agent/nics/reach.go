@@ -74,9 +74,9 @@ func (r *reach) since(cut, now lease.Instant) Reach {
 	return Asking
 }
 
-// needsWitness reports whether the other nodes must be asked about a lack. They are asked only when it starts and when
+// needsOthers reports whether the other nodes must be asked about a lack. They are asked only when it starts and when
 // the patience runs out, because their probes would use up the answers of a rate-limiting router.
-func (r *reach) needsWitness(l lack, now lease.Instant, patience time.Duration) bool {
+func (r *reach) needsOthers(l lack, now lease.Instant, patience time.Duration) bool {
 	switch {
 	case l == lacksNothing:
 		return false
