@@ -53,14 +53,6 @@ func failure(why string) result {
 	return result{why: why, kind: why}
 }
 
-// Fails checks a condition once, and returns why it fails here, or "" if it passes or cannot be checked.
-func (ch Checker) Fails(ctx context.Context, c *cluster.Condition) string {
-	if r := ch.check(ctx, c, time.Now(), true); !r.unknown {
-		return r.why
-	}
-	return ""
-}
-
 // check checks a condition once. since and thorough are as in monitor.Search.
 func (ch Checker) check(ctx context.Context, c *cluster.Condition, since time.Time, thorough bool) result {
 	switch {

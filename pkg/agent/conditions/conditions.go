@@ -42,9 +42,11 @@ const (
 	retellPause = 5 * time.Second
 )
 
-// New returns Conditions that check nothing before the first Pass.
+// New returns Conditions that answer Try, and watch nothing before the first Pass.
 func New(own *member.Member, checker Checker) *Conditions {
-	return &Conditions{Member: own, checker: checker, origin: time.Now(), watches: map[string]*watch{}}
+	cs := &Conditions{Member: own, checker: checker, origin: time.Now(), watches: map[string]*watch{}}
+	member.Serve(own, rpcTry, cs.serveTry)
+	return cs
 }
 
 // Of lists the conditions that a node checks: those of the groups that may run there.

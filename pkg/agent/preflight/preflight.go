@@ -66,6 +66,7 @@ func (p *Preflight) Run(ctx context.Context, d *cluster.Definition, group string
 	var asked []string
 	for _, node := range g.Nodes {
 		switch n := view.Node(node); {
+		case d.IsWitness(node):
 		case n == nil, n.Incarnation == 0:
 			unchecked[node] = "it has not joined the cluster yet"
 		case !n.Alive() && node != p.m.Name():
@@ -76,7 +77,13 @@ func (p *Preflight) Run(ctx context.Context, d *cluster.Definition, group string
 	}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
+	failing := make([][]api.PreflightStep, len(asked))
 	for i, node := range asked {
+		wg.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, askLimit)
+			defer cancel()
+			failing[i] = p.tryConditions(ctx, d, g, node)
+		})
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, askLimit)
 			defer cancel()
@@ -105,7 +112,7 @@ func (p *Preflight) Run(ctx context.Context, d *cluster.Definition, group string
 		startsNow := !staged && slices.ContainsFunc(g.Nodes, func(node string) bool { return view.Node(node).Up() })
 		relax(steps, len(reports), startsNow)
 	}
-	return api.Preflight{Steps: steps, Unchecked: unchecked}, ctx.Err()
+	return api.Preflight{Steps: append(steps, slices.Concat(failing...)...), Unchecked: unchecked}, ctx.Err()
 }
 
 func onlyScriptsAndAddresses(d *cluster.Definition, g *cluster.ResourceGroup) bool {
