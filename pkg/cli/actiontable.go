@@ -99,9 +99,9 @@ func actions() []grammar.Action {
 		{Name: "verify", Aliases: []string{"ve"}, Doc: "verify the definition"},
 		{Name: "test", Doc: "test failovers, deadmen and notifications"},
 		drill.QualifyAction(),
-		{Name: "simulate", Doc: "show what the cluster would decide", Bare: &grammar.Operation{Usage: "FILE | --live 'STEP'...", Names: grammar.NamesAll, Run: simulate,
-			Doc: "show what the cluster would decide, without doing it. The steps come from a scenario file. With --live, they are applied to the " +
-				"current state of this cluster"}},
+		{Name: "simulate", Doc: "show what the cluster would decide", Bare: &grammar.Operation{Usage: "FILE ['STEP'...] | --live 'STEP'...", Names: grammar.NamesAll, Run: simulate,
+			Doc: "show what the cluster would decide, without doing it. FILE is a scenario, or a cluster file with steps after it, such as " +
+				"'online cluster' 'crash node1'. It needs no daemon. With --live, the steps are applied to the current state of this cluster"}},
 
 		// Members, the repository and keys.
 		{Name: "join", Doc: "join a cluster"},

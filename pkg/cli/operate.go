@@ -376,14 +376,19 @@ func simulate(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		return exit.Fail(exit.Failed, "this clmgr was built without simulate")
 	}
 	sim := session.Simulation{File: t.Name(), JSON: s.Form == session.FormJSON, Client: s.Client, Stdin: s.Env.Stdin, Stdout: s.Out, Stderr: s.Env.Stderr}
+	if t.Name() == "" {
+		return exit.Fail(exit.Missing, "%s needs a file, or --live with steps; usage: %s", t.What(), t.Usage())
+	}
 	if _, live := s.Options["live"]; live {
 		sim.File, sim.Live = "", t.Names
+	} else {
+		sim.Steps = t.Names[1:]
 	}
-	switch {
-	case t.Name() == "":
-		return exit.Fail(exit.Missing, "%s needs a file, or --live with steps; usage: %s", t.What(), t.Usage())
-	case sim.Live == nil && len(t.Names) > 1:
-		return exit.Fail(exit.Incorrect, "%s takes one file, but %q follows it; usage: %s", t.What(), t.Names[1], t.Usage())
+	for _, step := range sim.Steps {
+		if len(strings.Fields(step)) < 2 {
+			return exit.Fail(exit.Incorrect, "%s takes one file, and then steps in quotes, such as 'crash node1', but %q is not a step; usage: %s",
+				t.What(), step, t.Usage())
+		}
 	}
 	if status := s.Env.Simulate(ctx, sim); status != exit.OK {
 		return exit.Silently(status)

@@ -167,7 +167,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/client", "pkg/api pkg/durable"},
 
 	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},
-	{"pkg/scenario", "pkg/cluster pkg/config pkg/lease pkg/scheduler pkg/state pkg/detector"},
+	{"pkg/scenario", "pkg/api pkg/cluster pkg/config pkg/consensus pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api"},
 	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
 	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs

@@ -1,4 +1,5 @@
 name: a cascade ends on the last node
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3, node4]

@@ -1,4 +1,5 @@
 name: FNPN skips nodes that are down
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

@@ -1,4 +1,5 @@
 name: with no node up the group is OFFLINE, not in ERROR
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

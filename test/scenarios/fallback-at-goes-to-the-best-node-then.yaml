@@ -1,4 +1,5 @@
 name: the timer takes the group to the best node that is up then
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

@@ -1,4 +1,5 @@
 name: FBHPN goes to a better node even if it is not the home
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

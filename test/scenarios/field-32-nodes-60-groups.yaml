@@ -1,4 +1,5 @@
 name: a field of 32 nodes and 60 groups through a rolling restart, a cascade and back
+assume_majority: true
 cluster:
   name: field
   nodes:

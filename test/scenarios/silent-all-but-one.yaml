@@ -1,4 +1,5 @@
 name: two silent nodes are proven one after the other
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

@@ -1,4 +1,5 @@
 name: a silent node takes nothing over
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

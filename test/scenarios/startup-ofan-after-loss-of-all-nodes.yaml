@@ -1,4 +1,5 @@
 name: after a loss of all nodes OFAN starts on the first node that joins
+assume_majority: true
 cluster:
   name: demo
   nodes: [node1, node2, node3]

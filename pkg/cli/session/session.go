@@ -62,7 +62,8 @@ type Env struct {
 
 // A Simulation holds the arguments of `clmgr simulate`.
 type Simulation struct {
-	File   string // "-" is standard input
+	File   string   // "-" is standard input
+	Steps  []string // the steps after the file
 	JSON   bool
 	Live   []string // with --live: the steps, as "crash node1"; File is empty then
 	Client *client.Client
