@@ -140,3 +140,22 @@ func TestConcurrentUse(t *testing.T) {
 		t.Error("observations were lost")
 	}
 }
+
+func TestConditionsAndWitnessesAreExported(t *testing.T) {
+	m := New("")
+	m.SetSource(func() Sample {
+		return Sample{Nodes: []Node{{Name: "node1"}, {Name: "wit", Witness: true}}, Conditions: []Condition{{"proxy", "node1", true}, {"proxy", "node2", false}}}
+	})
+	want := `
+# HELP holdfast_condition_passes Whether a condition passes on a node (1) or fails (0). It is absent while that is unknown.
+# TYPE holdfast_condition_passes gauge
+holdfast_condition_passes{condition="proxy",node="node1"} 1
+holdfast_condition_passes{condition="proxy",node="node2"} 0
+# HELP holdfast_node_witness 1 for each node that is a witness; other nodes have no series.
+# TYPE holdfast_node_witness gauge
+holdfast_node_witness{node="wit"} 1
+`
+	if err := testutil.GatherAndCompare(m.registry, strings.NewReader(want), "holdfast_condition_passes", "holdfast_node_witness"); err != nil {
+		t.Error(err)
+	}
+}
