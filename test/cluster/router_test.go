@@ -21,6 +21,8 @@ type router struct {
 	gap      time.Duration   // minimum time between answers
 	answered time.Time
 	asked    int
+
+	equip func(machine string, o *agent.Options) // if set, adds to a machine's options
 }
 
 // ignore replaces the list of the machines that get no answer.
@@ -83,6 +85,9 @@ func (g *router) connect(m *machine, o agent.Options) agent.Options {
 		case <-time.After(wait):
 		}
 		return false, nil
+	}
+	if g.equip != nil {
+		g.equip(m.name, &o)
 	}
 	return o
 }
