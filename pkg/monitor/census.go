@@ -15,7 +15,7 @@ import (
 // Reading every process is too costly to repeat for as long as one is missing. So a census reads the new processes, and
 // only some of the others, in case they have taken another name. That is most likely soon after their start.
 const (
-	rereadsPerSecond = 50
+	rereadsPerSecond = 20
 	settledAfter     = 2 * time.Minute
 )
 
@@ -25,6 +25,7 @@ type Census struct {
 	mu       sync.Mutex
 	readAt   time.Time // when the last read began
 	wholeAt  time.Time // when the last read of all processes began
+	sureAt   time.Time // when the last read of all processes began that a second read has confirmed
 	entries  map[int]*entry
 	byName   map[string]map[int]*entry
 	accounts map[string]account // the owners that were looked up since the last read
@@ -73,13 +74,21 @@ func (c *Census) Find(s Search) (Presence, error) {
 		}
 	}
 	p := c.search(s)
-	if p.Missing != "" && s.Thorough && c.wholeAt.Before(s.Since) {
+	if p.Missing == "" || !s.Thorough || !c.sureAt.Before(s.Since) {
+		return p, nil
+	}
+	if c.wholeAt.Before(s.Since) {
 		if err := c.read(true); err != nil {
 			return Presence{}, err
 		}
-		p = c.search(s)
 	}
-	return p, nil
+	// One read misses a process that forks and exits while the table is being read, as a daemon does at its start.
+	began := c.wholeAt
+	if err := c.read(false); err != nil {
+		return Presence{}, err
+	}
+	c.sureAt = began
+	return c.search(s), nil
 }
 
 func (c *Census) search(s Search) Presence {
@@ -149,7 +158,7 @@ func (c *Census) read(whole bool) error {
 	}
 	budget := int(min(now.Sub(c.readAt), time.Hour).Seconds()*rereadsPerSecond) + 1
 	c.readAt, c.accounts = now, map[string]account{}
-	if whole {
+	if whole || budget >= len(pids) {
 		c.wholeAt = now
 	}
 	for _, p := range table {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -58,7 +57,7 @@ func (linuxSystem) pids() ([]int, error) {
 
 func (linuxSystem) one(pid int) (process, bool) {
 	dir := "/proc/" + strconv.Itoa(pid)
-	stat, err := os.ReadFile(dir + "/stat")
+	stat, err := readProc(dir + "/stat")
 	if err != nil {
 		return process{}, false
 	}
@@ -72,16 +71,36 @@ func (linuxSystem) one(pid int) (process, bool) {
 	}
 	p := process{pid: pid, comm: string(stat[open+1 : end]), uid: -1}
 	p.started, _ = strconv.ParseUint(f[19], 10, 64)
-	if cmdline, err := os.ReadFile(dir + "/cmdline"); err == nil {
+	if cmdline, err := readProc(dir + "/cmdline"); err == nil {
 		args := strings.SplitN(strings.TrimSuffix(string(cmdline), "\x00"), "\x00", keptArgs+2)
 		p.argv0, p.args = args[0], args[1:min(len(args), keptArgs+1)]
 	}
-	if info, err := os.Stat(dir); err == nil {
-		if st, ok := info.Sys().(*syscall.Stat_t); ok {
-			p.uid = int(st.Uid)
-		}
+	var st unix.Stat_t
+	if unix.Stat(dir, &st) == nil {
+		p.uid = int(st.Uid)
 	}
 	return p, true
+}
+
+// readProc reads a file of a process with a third of the system calls of os.ReadFile, because thousands are read
+// between the end of a process and the reaction to it. These files fill the buffer unless they end.
+func readProc(path string) ([]byte, error) {
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(fd)
+	var text []byte
+	var buf [1024]byte
+	for {
+		n, err := unix.Read(fd, buf[:])
+		if err != nil {
+			return nil, err
+		}
+		if text = append(text, buf[:n]...); n < len(buf) {
+			return text, nil
+		}
+	}
 }
 
 // ofThisBoot reports whether the file is on a memory file system, such as /run.
