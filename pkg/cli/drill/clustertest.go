@@ -234,7 +234,7 @@ func unfitForTests(st *api.Status) []string {
 	if st.Cluster.Stale() {
 		return []string{goal.Staleness(&st.Cluster)}
 	}
-	if len(st.Nodes) < 2 {
+	if len(st.ServingNodes()) < 2 {
 		out = append(out, "the cluster has only one node, so groups cannot move")
 	}
 	if st.Cluster.State != api.ClusterStable {
@@ -475,6 +475,7 @@ func (r *testRun) guard(ctx context.Context, after time.Duration) error {
 		return err
 	}
 	var bad []string
+	op.Nodes = servingResults(r.before, &op)
 	for i := range op.Nodes {
 		// A node that was reset since has forgotten it.
 		if x := &op.Nodes[i]; x.State != api.RemoteDone && (after > 0 || x.State != api.RemoteUnreachable) {

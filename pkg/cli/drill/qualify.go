@@ -158,7 +158,7 @@ func switchesOff(st *api.Status) bool {
 // others are the nodes that can be reset from here.
 func (q *qualification) others() []string {
 	st := q.test.before
-	return slices.DeleteFunc(goal.NodeNames(st), func(n string) bool { return n == st.Cluster.LocalNode && !q.s.Client.OverNetwork() })
+	return slices.DeleteFunc(servingNames(st), func(n string) bool { return n == st.Cluster.LocalNode && !q.s.Client.OverNetwork() })
 }
 
 // intent describes the planned steps, for the confirmation prompt.

@@ -98,8 +98,7 @@ func (q *qualification) watchdogs(ctx context.Context) {
 		r.add(Point{Area: "watchdog", Result: testFailed, Saw: "could not ask the nodes: " + err.Error(), Advice: "clmgr test deadman"})
 		return
 	}
-	for i := range op.Nodes {
-		x := &op.Nodes[i]
+	for _, x := range servingResults(q.test.before, &op) {
 		var d api.DeadmanReport
 		p := Point{Area: "watchdog", Object: x.Node, Result: testFailed, Saw: x.Detail, Advice: "clmgr test deadman"}
 		if x.State == api.RemoteDone && json.Unmarshal(x.Output, &d) == nil {
@@ -151,8 +150,7 @@ func (q *qualification) measureAll(ctx context.Context) {
 			q.report.add(Point{Area: "measurement", Result: testFailed, Saw: err.Error(), Advice: "clmgr check"})
 			break
 		}
-		for i := range op.Nodes {
-			x := &op.Nodes[i]
+		for _, x := range servingResults(q.test.before, &op) {
 			var m api.NodeMeasures
 			if x.State != api.RemoteDone || json.Unmarshal(x.Output, &m) != nil {
 				silent[x.Node] = Point{Area: "measurement", Object: x.Node, Result: testFailed, Saw: string(x.State) + ": " + x.Detail,

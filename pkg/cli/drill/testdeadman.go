@@ -31,6 +31,11 @@ func TestDeadman(ctx context.Context, s *session.Session, t *grammar.Target) err
 	if err != nil {
 		return err
 	}
+	for _, n := range t.Names {
+		if isWitness(st, n) {
+			return exit.Fail(exit.Incorrect, "%s: %w", t.What(), notOnWitness(n))
+		}
+	}
 	if really {
 		return fireDeadmen(ctx, s, t, st)
 	}
@@ -39,8 +44,7 @@ func TestDeadman(ctx context.Context, s *session.Session, t *grammar.Target) err
 		return err
 	}
 	list, well := []api.DeadmanReport{}, true
-	for i := range op.Nodes {
-		x := &op.Nodes[i]
+	for _, x := range servingResults(st, &op) {
 		r := api.DeadmanReport{Node: x.Node, Backend: api.Unknown, Against: []string{"not known: " + x.Detail}}
 		if x.State == api.RemoteDone {
 			r = api.DeadmanReport{}
@@ -157,6 +161,9 @@ func (r *testRun) reset(ctx context.Context, node string, withGroups bool) (time
 	}
 	if node == st.Cluster.LocalNode && !r.s.Client.OverNetwork() {
 		return 0, exit.Fail(exit.Failed, "this test resets %s, the node you are on; run it from another node", node)
+	}
+	if err := mayTakeAway(&st, node); err != nil {
+		return 0, err
 	}
 	before := st.Node(node)
 	if _, err := r.ask(ctx, []string{node}, &api.NodeTest{Action: api.TestReset, WithGroups: withGroups}); err != nil {

@@ -131,12 +131,15 @@ func checkParam(p *plannedTest, i int, param string, d *cluster.Definition) erro
 		if c := grammar.ClassNamed(class); !c.Has(d, v) {
 			return fmt.Errorf("there is no %s %q%s", what, v, cluster.DidYouMean(v, c.Names(d)))
 		}
+		if what == "node" && d.IsWitness(v) {
+			return notOnWitness(v)
+		}
 	}
 	return nil
 }
 
 // defaultPlan is made from the definition: the groups that depend on no other are moved and stopped, applications and daemons are killed,
-// and each node goes and comes back.
+// and each node but a witness goes and comes back.
 func defaultPlan(d *cluster.Definition) string {
 	var b strings.Builder
 	p := func(words ...string) { b.WriteString(strings.Join(words, ",") + "\n") }
@@ -153,12 +156,12 @@ func defaultPlan(d *cluster.Definition) string {
 			}
 		}
 	}
-	for i := range d.Nodes {
-		p("CLSTRMGR_KILL", d.Nodes[i].Name, "no group is affected")
+	for _, n := range d.ServingNodes() {
+		p("CLSTRMGR_KILL", n, "no group is affected")
 	}
-	for i := range d.Nodes {
-		p("NODE_DOWN_TAKEOVER", d.Nodes[i].Name, "its groups go to other nodes")
-		p("NODE_UP", d.Nodes[i].Name, "and it comes back")
+	for _, n := range d.ServingNodes() {
+		p("NODE_DOWN_TAKEOVER", n, "its groups go to other nodes")
+		p("NODE_UP", n, "and it comes back")
 	}
 	return b.String()
 }

@@ -21,7 +21,7 @@ import (
 func (r *testRun) nodeUp(ctx context.Context, args []string) (string, error) {
 	nodes := args
 	if args[0] == allWord {
-		nodes = goal.NodeNames(r.before)
+		nodes = servingNames(r.before)
 	}
 	// A node that was reset may not be back yet.
 	_, err := r.await(ctx, "start "+console.Join(nodes), api.Reply{}, goal.Goal{Missing: func(st *api.Status) []string {
@@ -71,6 +71,10 @@ func (r *testRun) nodeDown(ctx context.Context, node, manage string) (string, er
 		return "", err
 	}
 	switch manage {
+	case api.ManageMove:
+		if err := mayTakeAway(&st, node); err != nil {
+			return "", err
+		}
 	case api.ManageUnmanage:
 		r.forced[node] = true
 	case api.ManageOffline:
@@ -115,12 +119,11 @@ func (r *testRun) where(ctx context.Context, group, word string) (string, error)
 	case word != anyWord:
 		return word, nil
 	}
-	for _, n := range g.Nodes {
-		if x := st.Node(n); x != nil && x.State == api.NodeNormal && !slices.Contains(g.OnlineOn(), n) {
-			return n, nil
-		}
+	node, failures := standbyOf(&st, g)
+	if node == "" {
+		return "", exit.Fail(exit.Failed, "there is no other node for %s", strings.Join(append([]string{group}, failures...), "; "))
 	}
-	return "", exit.Fail(exit.Failed, "there is no other node for %s", group)
+	return node, nil
 }
 
 func (r *testRun) moveGroup(ctx context.Context, a []string) (string, error) {
