@@ -7,11 +7,9 @@ import (
 	"os"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -33,7 +31,7 @@ func simulate(ctx context.Context, s session.Simulation) int {
 	} else {
 		name = "standard input"
 	}
-	return scenario.Command(name, in, s.JSON, s.Stdout, s.Stderr)
+	return scenario.Command(name, in, s.JSON, s.Stdout, s.Stderr, s.Steps...)
 }
 
 func simulateLive(ctx context.Context, s session.Simulation) int {
@@ -67,20 +65,12 @@ func simulateLive(ctx context.Context, s session.Simulation) int {
 }
 
 // votesOf counts the votes as the node that was asked does.
-func votesOf(ctx context.Context, c *client.Client) (*scheduler.Votes, error) {
+func votesOf(ctx context.Context, c *client.Client) (*scenario.Votes, error) {
 	st, err := c.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	q := st.Cluster.Quorum
-	v := &scheduler.Votes{Have: q.Have, Total: q.Voters, Alive: q.Alive, Remedy: q.Risk}
-	for i := range st.Nodes {
-		n := &st.Nodes[i]
-		if away := n.State == api.NodeDead || n.State == api.NodeSilent || n.State == api.Unknown; n.Voter && !away {
-			v.Nodes = append(v.Nodes, n.Name)
-		}
-	}
-	return v, nil
+	return scenario.VotesOf(&st), nil
 }
 
 func liveState(ctx context.Context, c *client.Client) (*state.State, error) {
@@ -101,5 +91,9 @@ func drill(ctx context.Context, c *client.Client) ([]scenario.Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scenario.Drill(st, time.Now().UTC())
+	votes, err := votesOf(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return scenario.Drill(st, time.Now().UTC(), votes)
 }

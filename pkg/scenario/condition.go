@@ -23,6 +23,7 @@ func conditionVerb(passing bool) func(*parser, []string) action {
 			}
 		}
 		return func(w *world) {
+			w.step.holdsOff = true
 			for _, n := range nodes {
 				w.setCondition(name, n, passing)
 			}

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,13 +21,15 @@ type Loss struct {
 	To []string
 	// Why explains why it would go there, or nowhere.
 	Why string
+	// Failing has a sentence for each of the group's conditions that fails where it would go.
+	Failing []string
 	// Stopped says that an operator wants the group offline.
 	Stopped bool
 }
 
 // Drill simulates the death of each living node of a running cluster in turn, and reports the outcome for each affected
 // group: those on the node, and those that end up elsewhere. It does not change the cluster.
-func Drill(st *state.State, now time.Time) ([]Loss, error) {
+func Drill(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be tried")
 	}
@@ -47,7 +50,7 @@ func Drill(st *state.State, now time.Time) ([]Loss, error) {
 		if n := st.Node(node); n == nil || !n.Alive() {
 			continue
 		}
-		lost, err := lossOf(st, now, node, on)
+		lost, err := lossOf(st, now, votes, node, on)
 		if err != nil {
 			return nil, err
 		}
@@ -57,8 +60,9 @@ func Drill(st *state.State, now time.Time) ([]Loss, error) {
 }
 
 // lossOf simulates the death of one node.
-func lossOf(st *state.State, now time.Time, node string, on map[string][]string) ([]Loss, error) {
+func lossOf(st *state.State, now time.Time, votes *Votes, node string, on map[string][]string) ([]Loss, error) {
 	w := liveWorld(st, now)
+	w.countVotes(votes)
 	s := &StepReport{Step: 1, Do: "crash " + node}
 	w.play(s, func(w *world) { w.crash(node) })
 	if len(s.Failed) > 0 {
@@ -68,6 +72,9 @@ func lossOf(st *state.State, now time.Time, node string, on map[string][]string)
 	for i := range st.Definition.ResourceGroups {
 		g := st.Definition.ResourceGroups[i].Name
 		to := whereIs(w.s, g, true)
+		if s.NoMajority != "" && !slices.Contains(on[g], node) && len(whereIs(w.s, g, false)) > 0 {
+			continue // it is unmanaged, or on a silent node
+		}
 		if len(on[g]) == 0 || strings.Join(to, " ") == strings.Join(on[g], " ") {
 			continue
 		}
@@ -77,12 +84,29 @@ func lossOf(st *state.State, now time.Time, node string, on map[string][]string)
 				l.Why = d.Reason
 			}
 		}
-		if len(to) == 0 {
+		switch {
+		case s.NoMajority != "":
+			l.Why = w.lack() + ", so the cluster would stop"
+		case len(to) == 0:
 			l.Why = explained(w.s, g, node, now)
+		}
+		for _, n := range to {
+			l.Failing = append(l.Failing, failing(w.s, g, n)...)
 		}
 		out = append(out, l)
 	}
 	return out, nil
+}
+
+// failing describes the group's conditions that fail on the node.
+func failing(st *state.State, group, node string) []string {
+	var out []string
+	for _, name := range st.Definition.Group(group).Conditions {
+		if r, known := st.ConditionOn(st.Definition.Condition(name), node); known && !r.Passing {
+			out = append(out, strings.TrimSuffix("condition "+name+" fails on "+node+": "+r.Sentence, ": "))
+		}
+	}
+	return out
 }
 
 // whereIs lists the nodes that have a group, or with online those where it serves.

@@ -31,7 +31,7 @@ func TestDrill(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	losses, err := Drill(w.s, now)
+	losses, err := Drill(w.s, now, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestDrill(t *testing.T) {
 	if after, err := w.s.Encode(); err != nil || string(after) != string(before) {
 		t.Error("the drill has changed the state that it was given")
 	}
-	if _, err := Drill(state.New(), now); err == nil {
+	if _, err := Drill(state.New(), now, nil); err == nil {
 		t.Error("no cluster, and no error")
 	}
 }

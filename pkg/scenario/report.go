@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -28,6 +31,11 @@ type StepReport struct {
 	// Groups shows each group's state on each node of its list.
 	Groups map[string]map[string]string `json:"groups"`
 	Failed []string                     `json:"failed"` // the checks that failed
+	// NoMajority says why the cluster cannot decide anything after this step. It is empty if it can.
+	NoMajority string `json:"no_majority,omitempty"`
+
+	holdsOff bool          // the planner may act on this step only after a while
+	due      time.Duration // when that is; 0 if nothing is due
 
 	other []string // decisions that neither start nor stop anything, for the text
 	order []groupRow
@@ -135,10 +143,17 @@ func (r *Report) Text(out io.Writer) error {
 			n++
 			fmt.Fprintf(&b, "%s%s %s on %s (%s)\n", head, d.Op, d.Group, d.Node, d.Reason)
 		}
-		if s.Refused != "" {
+		switch {
+		case s.Refused != "":
 			fmt.Fprintf(&b, "%srefused: %s\n", head, s.Refused)
-		} else if len(s.other) == 0 {
+		case s.due > 0:
+			fmt.Fprintf(&b, "%sthe cluster decides again in %s; to see that, add the step 'wait %s'\n", head, seconds(s.due),
+				(s.due + time.Second - 1).Truncate(time.Second))
+		case len(s.other) == 0 && s.NoMajority == "":
 			fmt.Fprintf(&b, "%snothing has to be done\n", head)
+		}
+		if s.NoMajority != "" && !slices.Contains(s.Failed, s.NoMajority) {
+			fmt.Fprintf(&b, "%s%s\n", head, s.NoMajority)
 		}
 		s.table(&b)
 		for _, f := range s.Failed {
@@ -153,6 +168,8 @@ func (r *Report) Text(out io.Writer) error {
 	_, err := out.Write(b.Bytes())
 	return err
 }
+
+func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " s" }
 
 func (s *StepReport) table(b *bytes.Buffer) {
 	width := 14

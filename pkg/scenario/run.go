@@ -2,13 +2,11 @@ package scenario
 
 import (
 	"fmt"
-	"io"
 	"sort"
-	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -19,9 +17,15 @@ const (
 	ExitUnusable = 2 // the file could not be used
 )
 
-// Run runs a scenario. If any step cannot be parsed, it runs nothing and the error lists every such step
-// (config.Faults).
-func Run(doc *config.Scenario) (*Report, error) {
+// Run runs a scenario, and then more steps, which are judged as those of Live are. If any step cannot be parsed, it
+// runs nothing, and the error lists every such step.
+//
+// A cluster file with two nodes and no third vote is refused, as a real cluster refuses it. A scenario is a sketch that
+// may leave out everything but its groups, so there the two nodes get a repository volume.
+func Run(doc *config.Scenario, more ...string) (*Report, error) {
+	if doc.ClusterFile && doc.Cluster.Undecided() {
+		return nil, config.Faults{doc.Fault("nodes", "%s", cluster.TwoNodeSentence)}
+	}
 	actions := make([]action, len(doc.Steps))
 	var faults config.Faults
 	p := &parser{def: doc.Cluster}
@@ -35,7 +39,15 @@ func Run(doc *config.Scenario) (*Report, error) {
 	if len(faults) > 0 {
 		return nil, faults
 	}
+	questions, err := p.parseAll(more, len(doc.Steps))
+	if err != nil {
+		return nil, err
+	}
 	w := newWorld(doc.Cluster, doc.Start)
+	if !doc.AssumeMajority {
+		w.countVotes(foundingVotes(doc.Cluster))
+		w.chooseVoters()
+	}
 	r := &Report{Name: doc.Name, OK: true}
 	for i, step := range doc.Steps {
 		s := &StepReport{Step: i + 1, Do: step.Do, Failed: w.step.Failed}
@@ -43,33 +55,36 @@ func Run(doc *config.Scenario) (*Report, error) {
 		s.expect(step)
 		r.add(s)
 	}
+	r.ask(w, more, questions)
 	return r, nil
 }
 
-// Live runs steps against the state of a running cluster, without changing it. Without votes it assumes that there is a
-// majority.
-func Live(st *state.State, now time.Time, steps []string, votes *scheduler.Votes) (*Report, error) {
+// Live runs steps against the state of a running cluster, without changing it.
+func Live(st *state.State, now time.Time, steps []string, votes *Votes) (*Report, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be simulated")
 	}
-	p := &parser{def: st.Definition}
-	actions := make([]action, len(steps))
-	for i, do := range steps {
-		a, err := p.parse(do)
-		if err != nil {
-			return nil, fmt.Errorf("step %d, %s: %w", i+1, clip(do), err)
-		}
-		actions[i] = a
+	actions, err := (&parser{def: st.Definition}).parseAll(steps, 0)
+	if err != nil {
+		return nil, err
 	}
 	w := liveWorld(st, now)
-	w.votes = votes
+	w.countVotes(votes)
 	r := &Report{Name: st.Definition.Name, OK: true}
+	r.ask(w, steps, actions)
+	return r, nil
+}
+
+// ask plays steps that expect nothing, except that the cluster keeps its majority.
+func (r *Report) ask(w *world, steps []string, actions []action) {
 	for i, do := range steps {
-		s := &StepReport{Step: i + 1, Do: do}
+		s := &StepReport{Step: len(r.Steps) + 1, Do: do, Failed: w.step.Failed}
 		w.play(s, actions[i])
+		if s.NoMajority != "" {
+			s.Failed = append(s.Failed, s.NoMajority)
+		}
 		r.add(s)
 	}
-	return r, nil
 }
 
 func (r *Report) add(s *StepReport) {
@@ -86,29 +101,16 @@ func (w *world) play(s *StepReport, do action) {
 		return
 	}
 	do(w)
-	w.settle()
+	if next := w.settle(); s.holdsOff && !next.IsZero() && next.Sub(w.now) <= time.Hour {
+		s.due = next.Sub(w.now)
+	}
 	if lack := w.lack(); lack != "" {
-		s.ends(w, lack)
+		s.NoMajority = w.noMajority(lack)
 	} else {
 		s.Failed = append(s.Failed, w.check.settled(w)...)
-		s.look(w)
 	}
-	w.step = &StepReport{}
-}
-
-// ends records the outcome of a step that leaves no majority: no group is taken over, and the leases of the remaining
-// nodes expire.
-func (s *StepReport) ends(w *world, lack string) {
-	why := lack + ", so the cluster could not decide anything. No group would be taken over, and the remaining nodes would stop their groups"
-	if w.votes.Remedy != "" {
-		why += ". Now: " + w.votes.Remedy
-	}
-	s.Failed = append(s.Failed, why)
 	s.look(w)
-	for i := range s.order {
-		s.order[i].state = string(state.Offline)
-		s.Groups[s.order[i].group][s.order[i].node] = string(state.Offline)
-	}
+	w.step = &StepReport{}
 }
 
 // expect compares the result with the file's expectations.
@@ -139,46 +141,4 @@ func sorted[V any](m map[string]V) []string {
 	}
 	sort.Strings(out)
 	return out
-}
-
-// maxFile is the maximum size of a scenario file.
-const maxFile = 8 << 20
-
-// Command is `clmgr simulate FILE`: it reads the file from in, writes the report to out and messages to errs, and returns the
-// exit status.
-func Command(name string, in io.Reader, asJSON bool, out, errs io.Writer) int {
-	data, err := io.ReadAll(io.LimitReader(in, maxFile+1))
-	if err == nil && len(data) > maxFile {
-		err = fmt.Errorf("the file is larger than %d MiB", maxFile>>20)
-	}
-	if err != nil {
-		fmt.Fprintf(errs, "%s: cannot read the scenario: %v\n", name, err)
-		return ExitUnusable
-	}
-	doc, err := config.DecodeScenario(name, data)
-	var r *Report
-	if err == nil {
-		r, err = Run(doc)
-	}
-	if err != nil {
-		fmt.Fprintln(errs, strings.TrimRight(err.Error(), "\n"))
-		return ExitUnusable
-	}
-	return r.write(asJSON, out, errs)
-}
-
-// write prints the report and returns the exit status.
-func (r *Report) write(asJSON bool, out, errs io.Writer) int {
-	write := r.Text
-	if asJSON {
-		write = r.JSON
-	}
-	if err := write(out); err != nil {
-		fmt.Fprintf(errs, "cannot write the report: %v\n", err)
-		return ExitBroken
-	}
-	if !r.OK {
-		return ExitBroken
-	}
-	return ExitHeld
 }

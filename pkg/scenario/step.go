@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -48,8 +50,9 @@ type pair struct{ group, node string }
 
 // parser reads steps against a definition. The first fault of a step is kept in err.
 type parser struct {
-	def *cluster.Definition
-	err error
+	def  *cluster.Definition
+	verb string // of the current step
+	err  error
 }
 
 // parse reads one step.
@@ -61,13 +64,38 @@ func (p *parser) parse(do string) (action, error) {
 	}
 	read, ok := verbs[words[0]]
 	if !ok {
-		return nil, fmt.Errorf("unknown step %q%s; use one of %s", clip(words[0]), cluster.DidYouMean(words[0], verbNames()), strings.Join(verbNames(), ", "))
+		return nil, fmt.Errorf("unknown step %q%s; use one of %s", clip(words[0]), nearestVerb(words[0]), strings.Join(verbNames(), ", "))
 	}
+	p.verb = words[0]
 	a := read(p, words[1:])
 	if p.err != nil {
 		return nil, p.err
 	}
 	return a, nil
+}
+
+// parseAll reads steps from the command line, which follow that many others. The error has a line for each bad one.
+func (p *parser) parseAll(steps []string, before int) ([]action, error) {
+	actions, faults := make([]action, len(steps)), make([]error, len(steps))
+	for i, do := range steps {
+		if actions[i], faults[i] = p.parse(do); faults[i] != nil {
+			faults[i] = fmt.Errorf("step %d, %s: %w", before+i+1, clip(do), faults[i])
+		}
+	}
+	return actions, errors.Join(faults...)
+}
+
+// otherWords maps words that people try to the steps that they mean.
+var otherWords = map[string]string{"start": "online", "stop": "offline", "kill": "crash", "reboot": "crash", "fence": "crash", "boot": "join",
+	"cut": "lose", "isolate": "lose", "sleep": "wait", "condition": "condition-fails", "pass": "condition-passes"}
+
+// nearestVerb suggests a step for a word that is none.
+func nearestVerb(word string) string {
+	word = strings.ToLower(word)
+	if verb := cmp.Or(otherWords[word], word); verbs[verb] != nil {
+		return fmt.Sprintf(" (did you mean %q?)", verb)
+	}
+	return cluster.DidYouMean(word, verbNames())
 }
 
 func verbNames() []string {
@@ -91,7 +119,7 @@ func (p *parser) fail(format string, args ...any) action {
 // count checks the number of arguments.
 func (p *parser) count(args []string, least, most int, usage string) bool {
 	if len(args) < least || len(args) > most {
-		p.fail("usage: %s", usage)
+		p.fail("usage: %s", strings.Replace(usage, "VERB", p.verb, 1))
 		return false
 	}
 	return true
@@ -169,7 +197,11 @@ func networkVerb(up bool) func(*parser, []string) action {
 			return nil
 		}
 		if p.def.Network(args[0]) == nil {
-			return p.fail("no network %q is defined", clip(args[0]))
+			var names []string
+			for i := range p.def.Networks {
+				names = append(names, p.def.Networks[i].Name)
+			}
+			return p.fail("no network %q is defined%s; the networks are %s", clip(args[0]), cluster.DidYouMean(args[0], names), orNone(names))
 		}
 		if !p.node(args[1]) {
 			return nil

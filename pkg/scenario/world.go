@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -22,8 +23,8 @@ type world struct {
 	releaseFails map[pair]bool
 
 	check *checker
-	step  *StepReport      // the current step
-	votes *scheduler.Votes // of a running cluster; if nil, there is always a majority
+	step  *StepReport // the current step
+	votes *Votes      // if nil, there is always a majority
 	// stuck is set if planning did not terminate. Nothing more is done then.
 	stuck bool
 }
@@ -109,6 +110,11 @@ func (w *world) request(c state.Command) {
 		w.step.Refused = "the cluster has no majority of its votes, because " + lack
 		return
 	}
+	w.admit(c)
+}
+
+// admit commits a command, unless the leader would refuse it.
+func (w *world) admit(c state.Command) {
 	a := scheduler.Admit(w.s, &c, w.now)
 	switch {
 	case a.Refused != "":
@@ -119,20 +125,6 @@ func (w *world) request(c state.Command) {
 			w.step.Refused = r.Refused
 		}
 	}
-}
-
-// lack describes the votes that remain after the simulated deaths and silences, if they are too few for a decision.
-func (w *world) lack() string {
-	if w.votes == nil {
-		return ""
-	}
-	var away []string
-	for _, n := range w.votes.Nodes {
-		if m := w.machines[n]; m != nil && (!m.alive || m.silent) {
-			away = append(away, n)
-		}
-	}
-	return w.votes.Without(away...)
 }
 
 // boot starts a machine's daemon: the log numbers the boot, and the first probe finds everything stopped.
@@ -195,16 +187,19 @@ func (w *world) prove(name string) {
 	}
 }
 
+// join starts a node and its cluster services. Without a majority, they start as soon as there is one.
 func (w *world) join(name string) {
-	if m := w.machines[name]; !m.alive || m.silent {
+	if !w.answers(name) {
+		if w.votes != nil {
+			w.votes.Unheard = slices.DeleteFunc(w.votes.Unheard, func(n string) bool { return n == name })
+		}
 		w.boot(name)
 	} else if w.s.Nodes[name].Up() {
 		return
 	}
-	if w.def.IsWitness(name) {
-		return // it has no cluster services
+	if !w.def.IsWitness(name) { // it has no cluster services
+		w.admit(state.Command{NodeServices: &state.NodeServices{Nodes: []string{name}, Start: state.StartAuto}})
 	}
-	w.request(state.Command{NodeServices: &state.NodeServices{Nodes: []string{name}, Start: state.StartAuto}})
 }
 
 func (w *world) fail(group, node string) {
@@ -256,12 +251,17 @@ func (w *world) wait(d time.Duration) {
 // settle runs the leader and the nodes until nothing more is planned, and returns the time at which a timer will change
 // that.
 func (w *world) settle() time.Time {
-	if w.lack() != "" {
-		return time.Time{} // no decisions are made
-	}
 	limit := 100 + 10*len(w.def.ResourceGroups)*(1+len(w.def.Nodes)) // far beyond what any chain needs
 	for range limit {
+		if w.lack() != "" {
+			w.expireLeases()
+			return time.Time{} // no decisions are made
+		}
+		w.chooseVoters()
 		acted := w.nodesAct()
+		if w.lack() != "" { // a node has reset itself
+			continue
+		}
 		plan := scheduler.Plan(w.s, w.now)
 		if !acted && len(plan.Decisions) == 0 {
 			return plan.Next
@@ -318,9 +318,7 @@ func (w *world) act(node string, m *machine, g *cluster.ResourceGroup) bool {
 	if !i.Held || i.Incarnation != w.s.Nodes[node].Incarnation {
 		return false
 	}
-	report := func(o state.Outcome, why string) {
-		w.must(state.Command{Report: &state.Report{Node: node, Incarnation: i.Incarnation, Group: g.Name, Generation: i.Generation, Outcome: o, Sentence: why, Applied: w.s.Index}})
-	}
+	report := func(o state.Outcome, why string) { w.report(g.Name, node, o, why) }
 	switch i.State {
 	case state.Acquiring:
 		w.arm(node)
@@ -350,6 +348,13 @@ func (w *world) act(node string, m *machine, g *cluster.ResourceGroup) bool {
 		w.broken("%s", why)
 	}
 	return true
+}
+
+// report commits a node's report on its instance of a group.
+func (w *world) report(group, node string, o state.Outcome, why string) {
+	i := w.s.Instance(group, node)
+	w.must(state.Command{Report: &state.Report{Node: node, Incarnation: i.Incarnation, Group: group, Generation: i.Generation, Outcome: o,
+		Sentence: why, Applied: w.s.Index}})
 }
 
 // arm commits the node's Armed fact before its first start.

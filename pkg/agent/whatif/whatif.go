@@ -35,7 +35,7 @@ func (s *Simulator) Run(ctx context.Context, view *state.State) (api.WhatIf, err
 	if s.view == view && time.Since(s.made) < keptFor {
 		return s.answer, nil
 	}
-	losses, err := scenario.Drill(view, time.Now().UTC())
+	losses, err := scenario.Drill(view, time.Now().UTC(), nil)
 	if err != nil {
 		return api.WhatIf{}, err
 	}

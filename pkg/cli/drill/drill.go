@@ -34,7 +34,7 @@ type DrillCase struct {
 	// Survives means that the group would run, and no obstacle is known.
 	Survives bool   `json:"survives"`
 	Why      string `json:"why,omitempty"`
-	// Against holds the verification's findings on the nodes where the group would go.
+	// Against holds the failing conditions and the verification's findings on the nodes where the group would go.
 	Against []string `json:"against"`
 	// Stopped says that an operator wants the group offline: there is nothing to survive.
 	Stopped bool `json:"stopped,omitempty"`
@@ -84,11 +84,12 @@ func drill(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return err
 }
 
-// judgeLosses adds the votes and the nodes' findings, which the simulation does not know about.
+// judgeLosses adds the nodes' findings, which the simulation does not know about.
 func judgeLosses(st *api.Status, d *cluster.Definition, losses []scenario.Loss, found *api.VerifyReport) *DrillReport {
 	r := &DrillReport{Cluster: st.Cluster.Name, OK: true, Cases: []DrillCase{}}
-	for _, l := range withoutVotes(st, losses) {
-		c := DrillCase{Group: l.Group, On: some(l.On), Node: l.Node, To: some(l.To), Why: l.Why, Stopped: l.Stopped, Survives: len(l.To) > 0, Against: []string{}}
+	for _, l := range losses {
+		c := DrillCase{Group: l.Group, On: some(l.On), Node: l.Node, To: some(l.To), Why: l.Why, Stopped: l.Stopped, Survives: len(l.To) > 0 && len(l.Failing) == 0,
+			Against: some(l.Failing)}
 		for _, n := range l.To {
 			if slices.Contains(l.On, n) {
 				continue // it runs there already
@@ -124,37 +125,6 @@ func judgeLosses(st *api.Status, d *cluster.Definition, losses []scenario.Loss, 
 }
 
 func some(list []string) []string { return append([]string{}, list...) }
-
-// withoutVotes accounts for quorum, which a simulation with one log ignores: when a node's death costs the majority, no
-// more decisions are made, and the remaining nodes release their groups.
-func withoutVotes(st *api.Status, losses []scenario.Loss) []scenario.Loss {
-	q := st.Cluster.Quorum
-	var out []scenario.Loss
-	fatal := map[string]bool{}
-	for i := range st.Nodes {
-		n := &st.Nodes[i]
-		fatal[n.Name] = n.Voter && !goal.Away(n) && q.Alive-1 < q.Needed
-	}
-	for _, l := range losses {
-		if !fatal[l.Node] {
-			out = append(out, l)
-		}
-	}
-	for i := range st.Nodes {
-		node := st.Nodes[i].Name
-		if !fatal[node] {
-			continue
-		}
-		for k := range st.Groups {
-			g := &st.Groups[k]
-			if on := g.OnlineOn(); len(on) > 0 {
-				out = append(out, scenario.Loss{Group: g.Name, On: on, Node: node,
-					Why: fmt.Sprintf("%d of %d votes would be left, but %d are needed, so the cluster would stop", q.Alive-1, q.Voters, q.Needed)})
-			}
-		}
-	}
-	return out
-}
 
 // objections returns the findings on a node that count against starting a group there: errors of the node itself, and
 // errors and warnings of the group's resources.

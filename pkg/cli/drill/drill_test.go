@@ -76,16 +76,44 @@ func TestDrillListsOfflineGroup(t *testing.T) {
 	}
 }
 
-// If a node's death costs the majority, no group survives it, wherever it runs.
-func TestDrillAccountsForQuorum(t *testing.T) {
+// A group that would go to a node where its check fails would not serve there.
+func TestDrillCountsFailingConditions(t *testing.T) {
 	st, d := drillCluster()
-	st.Cluster.Quorum.Alive, st.Nodes[2].State = 2, api.NodeDead
-	r := judgeLosses(st, d, []scenario.Loss{{Group: "g", On: []string{"a"}, Node: "a", To: []string{"b"}}}, &api.VerifyReport{})
-	if r.OK || len(r.Cases) != 4 || slices.ContainsFunc(r.Cases, func(c DrillCase) bool { return c.Survives || len(c.To) > 0 || c.Node == "c" }) {
-		t.Errorf("%+v", r)
+	r := judgeLosses(st, d, []scenario.Loss{
+		{Group: "g", On: []string{"a"}, Node: "a", To: []string{"b"}, Failing: []string{"condition proxy fails on b"}},
+		{Group: "h", On: []string{"b"}, Node: "b", To: []string{"a"}}}, &api.VerifyReport{})
+	if text := r.text(console.Wrap); r.OK || r.Cases[0].Survives || !r.Cases[1].Survives || !strings.Contains(text, "condition proxy fails on b") {
+		t.Errorf("%+v\n%s", r, text)
 	}
-	if text := r.text(console.Wrap); !strings.Contains(text, "NOWHERE") || !strings.Contains(text, "1 of 3 votes would be left") {
+}
+
+func TestPlansLeaveTheWitnessAlone(t *testing.T) {
+	_, d := drillCluster()
+	d.Nodes[2].Witness = true
+	if text := defaultPlan(d); strings.Contains(text, ",c,") || !strings.Contains(text, "NODE_DOWN_TAKEOVER,b,") {
 		t.Error(text)
+	}
+	for _, line := range []string{"NODE_CRASH,c", "RG_MOVE,g,c", "NODE_DOWN_TAKEOVER,c", "NETWORK_DOWN_LOCAL,c,net1"} {
+		if _, faults := parsePlan(line, d); len(faults) != 1 || !strings.Contains(faults[0].Message, "c is a witness") {
+			t.Errorf("%s: %v", line, faults)
+		}
+	}
+}
+
+func TestPlansAvoidNodesWhereAConditionFails(t *testing.T) {
+	st, _ := drillCluster()
+	g := st.Group("g")
+	g.Nodes, g.Conditions = []string{"a", "b", "c"}, []string{"proxy"}
+	st.Conditions = []api.Condition{{Name: "proxy", Nodes: []api.ConditionResult{{Node: "b", State: api.ConditionFails}}}}
+	if node, _ := standbyOf(st, g); node != "c" || mayTakeAway(st, "a") != nil {
+		t.Errorf("the standby is %q: %v", node, mayTakeAway(st, "a"))
+	}
+	g.Nodes = g.Nodes[:2]
+	if err := mayTakeAway(st, "a"); err == nil || !strings.Contains(err.Error(), "condition proxy fails on b") {
+		t.Errorf("the only node that can serve is taken away: %v", err)
+	}
+	if err := mayTakeAway(st, "b"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -1,0 +1,166 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// Votes says who votes in a cluster. A nil *Votes means that there is always a majority.
+type Votes struct {
+	Nodes []string // the nodes and witnesses with a vote, whether they answer or not
+	// Unheard lists the nodes that do not answer, although the log may not say so yet.
+	Unheard []string
+
+	RepositoryVotes, RepositoryAnswers bool
+
+	Remedy string // what is missing already and how to fix it; empty if nothing is known
+}
+
+// VotesOf counts the votes of a running cluster as the node that made the status does.
+func VotesOf(st *api.Status) *Votes {
+	q := &st.Cluster.Quorum
+	if q.Voters == 0 {
+		return nil
+	}
+	v := &Votes{Remedy: q.Risk}
+	if !q.Have { // then nobody writes into the log who is silent
+		v.Unheard = q.Unheard
+	}
+	for i := range st.Nodes {
+		if st.Nodes[i].Voter {
+			v.Nodes = append(v.Nodes, st.Nodes[i].Name)
+		}
+	}
+	v.RepositoryVotes = q.Voters > len(v.Nodes)
+	v.RepositoryAnswers = st.Cluster.Repository != nil && st.Cluster.Repository.Alive
+	return v
+}
+
+// foundingVotes returns the votes of a cluster whose first node has just founded it. A repository volume counts before
+// it is formatted, because a file cannot know the volume's id. Two nodes without one get one; see Run.
+func foundingVotes(d *cluster.Definition) *Votes {
+	usable := slices.ContainsFunc(d.Repositories, func(r cluster.Repository) bool { return !r.Lost })
+	return &Votes{Nodes: d.ServingNodes()[:1], RepositoryAnswers: usable || d.Undecided()}
+}
+
+// countVotes makes the world count votes from now on. It does not change v.
+func (w *world) countVotes(v *Votes) {
+	if v != nil {
+		own := *v
+		own.Nodes, own.Unheard = slices.Clone(v.Nodes), slices.Clone(v.Unheard)
+		w.votes = &own
+	}
+}
+
+// answers reports whether the node's vote would reach the others.
+func (w *world) answers(node string) bool {
+	m := w.machines[node]
+	return m != nil && m.alive && !m.silent && (w.votes == nil || !slices.Contains(w.votes.Unheard, node))
+}
+
+// lack describes the votes that remain after the simulated deaths and silences, if they are too few for a decision.
+func (w *world) lack() string {
+	if w.votes == nil {
+		return ""
+	}
+	count := scheduler.Votes{Total: len(w.votes.Nodes)}
+	for _, n := range w.votes.Nodes {
+		if w.answers(n) {
+			count.Alive++
+		}
+	}
+	if w.votes.RepositoryVotes {
+		count.Total++
+		if w.votes.RepositoryAnswers && slices.ContainsFunc(w.def.ServingNodes(), w.answers) { // a node runs its voter
+			count.Alive++
+		}
+	}
+	return count.Without()
+}
+
+// chooseVoters moves votes by the leader's own rule. That takes a majority.
+func (w *world) chooseVoters() {
+	v := w.votes
+	if v == nil {
+		return
+	}
+	for range w.def.Nodes { // each round makes all changes that are due, so this is only a bound
+		changes := consensus.PlanVoters(w.members(), len(w.def.Nodes))
+		if len(changes) == 0 {
+			return
+		}
+		for _, c := range changes {
+			switch {
+			case c.ID == cluster.RepositoryVoter:
+				v.RepositoryVotes = c.Op == consensus.Promote
+			case c.Op == consensus.Promote:
+				v.Nodes = append(v.Nodes, c.ID)
+			default:
+				v.Nodes = slices.DeleteFunc(v.Nodes, func(n string) bool { return n == c.ID })
+			}
+		}
+	}
+}
+
+// members describes the servers of the log. The first voter that can lead does.
+func (w *world) members() []consensus.Member {
+	var out []consensus.Member
+	v, led := w.votes, false
+	for rank := range w.def.Nodes {
+		n := &w.def.Nodes[rank]
+		up, votes := w.answers(n.Name), slices.Contains(v.Nodes, n.Name)
+		leads := !led && up && votes && !n.Witness
+		led = led || leads
+		out = append(out, consensus.Member{ID: n.Name, Rank: rank, Voter: votes, Leader: leads, Alive: up, CaughtUp: up,
+			Dead: w.s.Nodes[n.Name].Dead != nil})
+	}
+	if v.RepositoryVotes || v.RepositoryAnswers {
+		out = append(out, consensus.Member{ID: cluster.RepositoryVoter, Repository: true, Voter: v.RepositoryVotes,
+			Alive: v.RepositoryAnswers, CaughtUp: v.RepositoryAnswers})
+	}
+	return out
+}
+
+// expireLeases does what nodes do without a majority. Each stops its groups, except unmanaged ones, and is reset by its
+// deadman if one does not stop. The log gets their reports at once, although a real one gets them with its next
+// majority. That makes no difference, because nothing is planned until then.
+func (w *world) expireLeases() {
+	for _, node := range w.def.ServingNodes() {
+		m, stuck := w.machines[node], ""
+		if !m.alive || m.silent {
+			continue
+		}
+		why := fmt.Sprintf("its lease runs out after %s without a majority", seconds(state.Timings(w.s, node).Soft))
+		for _, g := range slices.Backward(w.s.GroupNames()) {
+			switch i := w.s.Instance(g, node); {
+			case !i.Held || i.State == state.Unmanaged || i.Incarnation != w.s.Nodes[node].Incarnation:
+			case w.releaseFails[pair{g, node}] || i.State == state.Error:
+				stuck = g
+			default:
+				w.step.record(scheduler.Decision{Op: scheduler.OpRelease, Group: g, Node: node, Reason: why})
+				delete(m.running, g)
+				w.report(g, node, state.OutcomeReleased, "the lease was not renewed in time")
+			}
+		}
+		if stuck != "" && w.def.Settings.DeadmanMode != string(lease.ModeEvent) {
+			w.step.record(scheduler.Decision{Op: scheduler.OpReset, Node: node, Reason: why + ", and " + stuck + " does not stop"})
+			w.dies(node, state.ProofTime, "its lease ran out")
+		}
+	}
+}
+
+// noMajority explains what a lack of votes means.
+func (w *world) noMajority(lack string) string {
+	why := lack + ", so the cluster could not decide anything. No group would be taken over, and the remaining nodes would stop their groups"
+	if w.votes.Remedy != "" {
+		why += ". Now: " + w.votes.Remedy
+	}
+	return why
+}
