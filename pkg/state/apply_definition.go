@@ -143,7 +143,9 @@ func (t *tx) replaceVolume(c *ReplaceVolume) {
 // unsafeDefinition describes what a new definition would hide or duplicate, or returns "" if it is safe.
 func (s *State) unsafeDefinition(d *cluster.Definition, keep bool) string {
 	for _, name := range s.NodeNames() {
-		if n := s.Nodes[name]; d.Node(name) == nil && n != nil {
+		if n := s.Nodes[name]; d.IsWitness(name) && n != nil && (n.takesPart() || s.holdsAnything(name)) {
+			return "node " + name + " cannot become a witness: stop its cluster services first"
+		} else if d.Node(name) == nil && n != nil {
 			switch {
 			case n.Alive() && n.Services != ServicesOff:
 				return "node " + name + " cannot be removed: its cluster services are " + string(n.Services) + "; stop them first"

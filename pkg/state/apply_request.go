@@ -36,6 +36,9 @@ func (t *tx) moveGroup(group, node string, anew bool) {
 	t.event(EventExternalStateChange, node, group, "group %s is to run on node %s: asked by %s", group, node, t.by())
 	w := t.group(group)
 	w.Override = &Override{Node: node, By: t.e.Command.By, At: t.at()}
+	if def := t.s.Definition; len(def.Conditions) > 0 || slices.ContainsFunc(def.Dependencies, func(x cluster.Dependency) bool { return len(x.Apart) > 0 }) {
+		w.Override.Index = t.e.Index
+	}
 	w.Offline, w.Dynamic, w.Retry = false, 0, nil
 	t.unmark(group, node)
 	t.supersede(group, node)

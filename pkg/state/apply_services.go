@@ -56,6 +56,8 @@ func (s *State) servicesRefused(name string, c *NodeServices) string {
 	switch {
 	case n == nil:
 		return cannot + "there is no such node in the definition"
+	case s.Definition.IsWitness(name):
+		return cannot + "it is a witness, which only votes"
 	case n.Incarnation == 0:
 		return cannot + "its daemon has not been seen yet"
 	case n.Dead != nil:

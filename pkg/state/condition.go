@@ -24,6 +24,9 @@ type ConditionState struct {
 	// Version is the State.DefinitionVersion that the node had when it reported. If it is set and no longer the newest,
 	// the report is refused, because it may be about a check that has been edited since.
 	Version uint64 `json:"version,omitempty"`
+	// Applied, if it is set, is the index up to which the node knew the log. A report that a newer one has overtaken is
+	// refused.
+	Applied uint64 `json:"applied,omitempty"`
 }
 
 // A ConditionResult is the last report of one condition on one node.
@@ -51,6 +54,9 @@ func applyCondition(t *tx, c *ConditionState) {
 		return
 	case c.Version != 0 && c.Version != t.s.DefinitionVersion:
 		t.refuse("the state of condition %s is about version %d of the definition, the newest is %d", c.Condition, c.Version, t.s.DefinitionVersion)
+		return
+	case c.Applied != 0 && c.Applied < old.Index:
+		t.refuse("the state of condition %s on node %s was overtaken by a newer one", c.Condition, c.Node)
 		return
 	case known && old.Passing == c.Passing: // at most the cause has changed
 		next.Index, next.Since = old.Index, old.Since

@@ -64,6 +64,7 @@ func TestStaleReportOfConditionIsRefused(t *testing.T) {
 		l.refused(Command{ConditionState: &c})
 	}
 	l.ok(proxyOn("a", true, ""))
+	l.refused(Command{ConditionState: &ConditionState{Node: "a", Incarnation: 1, Condition: "proxy", Applied: l.index - 1}})
 	l.ok(Command{Proof: &Proof{Node: "a", Incarnation: 1, Kind: ProofOperator}})
 	l.refused(proxyOn("a", false, "late"))
 	if _, known := l.condition("proxy", "a"); known {

@@ -82,6 +82,9 @@ func (s *State) needs() int {
 		least = max(least, 8)
 	}
 	for _, g := range s.Groups {
+		if g.Override != nil && g.Override.Index != 0 {
+			least = max(least, 10)
+		}
 		if g.Retry != nil {
 			least = max(least, 9)
 		}

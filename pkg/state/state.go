@@ -391,6 +391,8 @@ const (
 	CauseDependency Cause = "dependency"  // stops so that another can stop or move
 	CauseReload     Cause = "reconfigure" // the definition no longer wants it there
 	CauseAnew       Cause = "anew"        // it was going offline, but the operator now wants it online
+	CauseCondition  Cause = "condition"   // a condition fails on the node
+	CauseApart      Cause = "apart"       // it shares the node with a more important group from which it stays apart
 )
 
 // An Override is the operator's placement.
@@ -398,6 +400,9 @@ type Override struct {
 	Node string    `json:"node"`
 	By   string    `json:"by,omitempty"`
 	At   time.Time `json:"at"`
+	// Index tells which failures and arrivals the operator could know of. It is set only where that matters: with
+	// conditions, or groups that stay apart.
+	Index uint64 `json:"index,omitempty"`
 }
 
 // A Mark says that a group has failed on a node.

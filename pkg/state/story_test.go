@@ -334,6 +334,11 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{Concerns: &concern.Report{Node: "n2", Incarnation: 2, Source: "readiness"}}),
 			do(Command{Concerns: &concern.Report{Node: "n2", Incarnation: 1, Source: "readiness"}}),
 		),
+		"conditions": {
+			do(Command{Create: &Create{ClusterID: "11111111-2222-3333-4444-555555555555", Definition: withConditions(nil)}}),
+			boot("a", "a-1", 0, true), do(proxyOn("a", true, "")), do(proxyOn("a", false, "process haproxy is not running")),
+			do(proxyOn("b", true, "")), do(proxyOn("a", true, "")), do(Command{MoveGroup: &MoveGroup{Group: "web", Node: "a"}}),
+		},
 		"fences": with(
 			do(Command{FenceCheck: &FenceCheck{Device: "none"}}),
 			do(Command{SetDefinition: &SetDefinition{Base: 1, Definition: withFences(d, false)}}),
