@@ -134,7 +134,11 @@ func (m *model) admitMove(name, to string, move bool) Admission {
 		if a := m.admitDependencies(g, move); a.Refused != "" {
 			return a
 		}
-		return m.admitPlace(g, k)
+		a := m.admitPlace(g, k)
+		if found := m.checks.findings(m.units[g.unit].groups, k); a.Refused != "" && len(found) > 0 {
+			a.Refused += ". To see where the condition passes: clmgr query condition " + found[0].condition.Name
+		}
+		return a
 	})
 }
 
@@ -178,6 +182,9 @@ func (m *model) admitPlace(g *group, k int) Admission {
 		kept[x], m.groups[i].st = m.groups[i].st, &st
 	}
 	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
+	if o.bar == barNone {
+		o, of = m.checks.objection(members, k, m.v.Index)
+	}
 	for x, i := range members {
 		g := &m.groups[i]
 		if g.st = kept[x]; booked(g) {
@@ -381,13 +388,16 @@ func (m *model) servesElsewhere(g *group, node string) bool {
 func (m *model) admitServices(c *state.NodeServices) Admission {
 	nodes := c.Nodes
 	if len(nodes) == 0 {
-		nodes = m.v.NodeNames()
+		nodes = m.def.ServingNodes()
 	}
 	already := true
 	for _, name := range nodes {
 		k, ok := m.nodeIdx[name]
 		if !ok {
 			return refused("no node ", name, " is defined")
+		}
+		if m.nodes[k].def.Witness {
+			return refused("node ", name, " is a witness, which has no cluster services: it votes whenever its daemon runs")
 		}
 		st := m.nodes[k].st
 		on := st.Services == state.ServicesOn || st.Services == state.ServicesManual

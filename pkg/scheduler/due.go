@@ -35,7 +35,7 @@ func OfflineDueTo(v *state.State, now time.Time) Dues {
 			continue
 		}
 		switch {
-		case g.st.Offline, g.st.Phase == state.PhaseParked, g.st.Phase == state.PhaseError, g.target >= 0:
+		case g.st.Offline, g.st.Phase == state.PhaseParked, g.st.Phase == state.PhaseError, g.target >= 0, g.awaits:
 			out[g.def.Name] = ""
 		case g.blocked && m.parentMissing(g):
 			out[g.def.Name] = state.DueToParentOffline

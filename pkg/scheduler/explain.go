@@ -90,7 +90,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 			say(n.Sentence)
 		}
 	}
-	for _, s := range m.conditions(g) {
+	for _, s := range slices.Concat(m.conditions(g), m.pairs.describe(g)) {
 		say(s)
 	}
 	for r := range g.list {
@@ -239,7 +239,10 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 		v.Reason = "only if no other node can take it, because its application failed there before"
 	case n.manual:
 		v.Reason = "only in a failover, because cluster services were started manually there"
+	case m.pairs.on(members, k) != nil:
+		v.Reason = "only if no other node can take it, because it stays apart from " + m.pairs.on(members, k).def.Name
 	}
+	m.checks.judge(g, k, &v)
 	return v
 }
 

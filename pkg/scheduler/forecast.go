@@ -109,6 +109,7 @@ func (o *Outlook) after(n *state.Node, group string) (to, why string) {
 			Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}})
 		if end.refused = res.Refused; end.refused == "" {
 			end.plan = newModel(next, o.now)
+			end.plan.checks.hasty = true
 			end.plan.decide()
 		}
 		o.ends[n.Name] = end

@@ -43,6 +43,7 @@ func (m *model) mustLeave() {
 			}
 		}
 	}
+	m.checks.stopRequired()
 }
 
 // evacuations finds the nodes that will give up their lease because a release failed there. It ignores a group that no
@@ -186,7 +187,7 @@ func (m *model) gather(p parts, at int) {
 
 // moves reports whether a release for this cause should be followed by a start.
 func moves(c state.Cause) bool {
-	return c == state.CauseStopMove || c == state.CauseFailure || c == state.CauseEvacuate || c == state.CauseDisplaced
+	return c == state.CauseStopMove || c == state.CauseFailure || c == state.CauseEvacuate || c == state.CauseDisplaced || c == state.CauseCondition
 }
 
 // placeLeaving finds a node for members that must leave, and takes the rest of a set with them.
@@ -206,7 +207,7 @@ func (m *model) placeLeaving(u *unit, p parts, at int) []int {
 		all = append(append(append([]int(nil), going...), p.staying...), p.wanted...)
 	}
 	in := intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true}
-	if in.fallover == cluster.FalloverBringOffline && first.leave.cause != state.CauseFailure {
+	if in.fallover == cluster.FalloverBringOffline && first.leave.cause != state.CauseFailure && first.leave.cause != state.CauseCondition {
 		in.fallover = cluster.FalloverToNextPriority
 	}
 	c := m.choose(all, in, at)
@@ -336,8 +337,8 @@ func (m *model) goesOn(u *unit, p parts, at int) ([]int, bool) {
 	return nil, false
 }
 
-// mayLeave looks for a better node for a unit that could stay, because of the operator's placement, a network or a
-// fallback.
+// mayLeave looks for a better node for a unit that could stay, because of the operator's placement, a network, a
+// condition, a partner or a fallback.
 func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int) {
 	for _, i := range p.staying {
 		if g := &m.groups[i]; g.status != online || g.leave.cause != "" {
@@ -353,7 +354,8 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 		all = append(append([]int(nil), p.staying...), p.wanted...)
 	}
 	cause, c, why, timer := m.better(all, lead, at)
-	if cause == state.CauseFallback || cause == state.CauseNetwork { // do it now, before others are placed in the room that it frees
+	voluntary := cause != "" && cause != state.CauseMove
+	if voluntary { // do it now, before others are placed in the room that it frees
 		for _, i := range p.staying {
 			if cause != "" && m.tooDear(&m.groups[i]) {
 				cause = ""
@@ -368,7 +370,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	}
 	for _, i := range p.staying {
 		g := &m.groups[i]
-		g.leave = leaving{cause: cause, to: c.node, why: why, voluntary: cause == state.CauseFallback || cause == state.CauseNetwork, timer: timer}
+		g.leave = leaving{cause: cause, to: c.node, why: why, voluntary: voluntary, timer: timer}
 		m.reserve(g, c.node)
 	}
 	for _, i := range p.wanted {
@@ -388,6 +390,9 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 			o, of = obstacle{bar: barMarked}, m.markedMember(members, k)
 		}
 		if o.bar == barNone {
+			o, of = objection(m, members, override)
+		}
+		if o.bar == barNone {
 			return state.CauseMove, choice{node: k, members: members}, "the operator has placed it on " + override.Node, ""
 		}
 		m.note(lead, "it cannot move to "+override.Node+", where the operator has placed it: "+m.sentence(of, &m.nodes[k], o))
@@ -399,6 +404,14 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 		}
 		m.note(g, "it stays on "+here+" although that node has lost network "+net+", because "+c.why)
 		return "", c, "", ""
+	}
+	if c, why, failing := m.checks.escape(members, lead, at); why != "" {
+		return state.CauseCondition, c, why, ""
+	} else if failing {
+		return "", c, "", ""
+	}
+	if c, why = m.pairs.separate(members, lead, at); why != "" {
+		return state.CauseApart, c, why, ""
 	}
 	if override != nil {
 		return "", c, "", ""
@@ -441,10 +454,13 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 		if k == at {
 			break
 		}
-		if lead.st.Dynamic != 0 && m.nodes[k].st.AbleSince <= lead.st.Dynamic {
+		if lead.st.Dynamic != 0 && m.nodes[k].st.AbleSince <= lead.st.Dynamic && !m.checks.passedSince(members, k, lead.st.Dynamic) {
 			continue // it was already available when dynamic node priority chose another
 		}
-		o, _ := m.obstacle(members, k, situation{leaving: -1, fallback: true})
+		o, of := m.obstacle(members, k, situation{leaving: -1, fallback: true})
+		if o.bar == barApart || o.bar == barPartnerMoves {
+			m.note(lead, "it does not fall back to "+m.nodes[k].name+", because "+m.sentence(of, &m.nodes[k], o))
+		}
 		if o.bar != barNone || m.anyMark(members, k) {
 			continue
 		}
@@ -476,6 +492,7 @@ func (m *model) together() {
 		changed = false
 		for i := range m.groups {
 			g := &m.groups[i]
+			changed = g.leaves != nil && m.checks.dragFollowers(g) || changed
 			if g.leave.cause == "" && (g.leaves == nil || !m.isStopping(g)) {
 				continue
 			}
@@ -497,7 +514,7 @@ func (m *model) tooDear(g *group) bool {
 			return true
 		}
 	}
-	for _, c := range g.children {
+	for _, c := range descendants(m, g) {
 		if ch := &m.groups[c]; ch.st.Suspended && m.isActive(ch) {
 			m.note(g, "it stays on "+m.nodes[g.holder].name+", because its child "+ch.def.Name+" is suspended")
 			return true

@@ -29,6 +29,9 @@ type model struct {
 	dueNow  map[string]bool
 	old     bool   // some node's daemon does not support retries
 	votes   *Votes // for explanations only; nil if not counted
+
+	checks checks
+	pairs  pairs
 }
 
 // node is a member with the load that the plan has put on it.
@@ -75,6 +78,10 @@ type group struct {
 	member                   []membership
 	priority, depth          int // priority raised to that of dependants; longest chain of parents and targets above
 
+	conditions []*cluster.Condition
+	followers  []int     // groups with a condition that names this one
+	partners   []partner // groups from which it stays apart if possible
+
 	target  int    // the planned node, or -1
 	why     string // why there
 	dynamic bool   // chosen there by dynamic node priority
@@ -83,6 +90,7 @@ type group struct {
 	leaves  []leaving // for concurrent groups, by position in the list
 	retries bool      // no node could take it, and it is retried automatically
 	blocked bool      // waits for a parent or a start-after target that nobody brings online
+	awaits  bool      // waits to learn whether its conditions pass
 }
 
 type membership struct{ set, tier int }
@@ -118,6 +126,9 @@ func newModel(v *state.State, now time.Time) *model {
 	m.indexDependencies()
 	m.rank()
 	m.sortUnits()
+	m.checks.m, m.pairs.m = m, m
+	m.checks.index()
+	m.pairs.index()
 	m.dueTimers()
 	return m
 }

@@ -30,6 +30,9 @@ const (
 	barHome
 	barSpread
 	barHere
+	barCondition
+	barApart
+	barPartnerMoves
 )
 
 // nodeBar returns why the node can take no group at all.
@@ -53,8 +56,9 @@ func nodeBar(n *state.Node) bar {
 
 // obstacle is a bar with the details for its sentence.
 type obstacle struct {
-	bar   bar
-	other string // a network, or a group
+	bar       bar
+	other     string // a network, a group, or what is wrong with a condition
+	condition *cluster.Condition
 }
 
 // sentence says why the group cannot go to the node.
@@ -95,6 +99,12 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 		return n.name + " already runs a group with the startup policy OUDP"
 	case barHere:
 		return "it runs on " + n.name
+	case barCondition:
+		return o.other
+	case barApart:
+		return n.name + " runs " + o.other + ", and the two stay apart if possible"
+	case barPartnerMoves:
+		return o.other + " is not online yet, and the two should not be down together"
 	}
 	return n.name + " can take it"
 }
@@ -127,11 +137,13 @@ func causeOn(g *group, node string) string {
 // situation is the purpose of a placement, which decides which bars apply.
 type situation struct {
 	startup  bool // automatic starts only
-	fallback bool // never use marked nodes or displace a group
+	fallback bool // an optional move: never use marked nodes, displace a group or join a partner; implies picky
 	request  bool // the operator requested it, so marks count less
 	retry    bool // no node could take it before: likewise
 	displace bool // lower tiers may be displaced
 	leaving  int  // a node that it must leave, or -1
+	picky    bool // conditions that are not required bar a node too, if they count for more than bears
+	bears    int
 }
 
 // obstacle says why the unit's wanted members cannot go to the node under the current plan. It ignores marks; see
@@ -179,7 +191,12 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 	if s.startup && first.def.Startup == cluster.OnlineUsingDistribution && n.spread > 0 {
 		return obstacle{bar: barSpread}, first
 	}
-	return obstacle{}, nil
+	if s.fallback {
+		if o := m.pairs.obstacle(members, k); o.bar != barNone {
+			return o, first
+		}
+	}
+	return m.checks.obstacle(members, k, s) // last, so that barCondition means that nothing else is in the way
 }
 
 func inList(g *group, k int) bool {
@@ -197,7 +214,7 @@ func (m *model) excludedBy(g *group, n *node, displace bool) int {
 		if other := &m.groups[o]; other.status == free && g.status == free && m.standsOn(other, g) {
 			continue // only planned, and waiting for g, so it must not block g
 		}
-		if displace && m.rankIn(&m.groups[o], mb.set, 0) < mb.tier && m.canEvict(&m.groups[o], g) {
+		if displace && m.rankIn(&m.groups[o], mb.set) < mb.tier && m.canEvict(&m.groups[o], g) {
 			continue
 		}
 		return o
@@ -218,28 +235,7 @@ func (m *model) canEvict(low, high *group) bool {
 
 // standsOn reports whether g needs other online before it starts, directly or through others.
 func (m *model) standsOn(g, other *group) bool {
-	if len(g.parents)+len(g.targets) == 0 {
-		return false
-	}
-	seen := map[int]bool{}
-	var walk func(*group) bool
-	walk = func(x *group) bool {
-		for _, list := range [2][]int{x.parents, x.targets} {
-			for _, i := range list {
-				if &m.groups[i] == other {
-					return true
-				}
-				if !seen[i] {
-					seen[i] = true
-					if walk(&m.groups[i]) {
-						return true
-					}
-				}
-			}
-		}
-		return false
-	}
-	return walk(g)
+	return slices.Contains(reachable(m, g, func(x *group) [2][]int { return [2][]int{x.parents, x.targets} }), other.index)
 }
 
 // ready reports whether everything that the group needs before it starts is online and stays so.
@@ -256,21 +252,15 @@ func (m *model) ready(g *group) bool {
 
 // rankIn returns the tier that must be exceeded to displace a group: its own, or that of a child that would stop with
 // it.
-func (m *model) rankIn(g *group, set, depth int) int {
+func (m *model) rankIn(g *group, set int) int {
 	tier := m.tierIn(g, set)
-	if depth > maxDepth {
-		return tier
-	}
-	for _, c := range g.children {
-		if ch := &m.groups[c]; ch.status != free || notWanted(ch) == "" {
-			tier = max(tier, m.rankIn(ch, set, depth+1))
+	for _, c := range descendants(m, g) {
+		if ch := &m.groups[c]; inUse(ch) {
+			tier = max(tier, m.tierIn(ch, set))
 		}
 	}
 	return tier
 }
-
-// maxDepth bounds how far chains of parents are followed. Validation allows three levels.
-const maxDepth = 8
 
 func (m *model) tierIn(g *group, set int) int {
 	for _, mb := range g.member {

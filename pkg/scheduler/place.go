@@ -171,9 +171,10 @@ func (m *model) placeFree(wanted []int) []int {
 		lead.wait = wait
 		return nil
 	}
-	c := m.choose(wanted, m.purpose(wanted, lead), -1)
+	in := m.purpose(wanted, lead)
+	c := m.choose(wanted, in, -1)
 	if c.node < 0 && len(wanted) > 1 && m.tried(wanted) { // no node can take all, so the most important decides
-		in := m.purpose(wanted[:1], lead)
+		in = m.purpose(wanted[:1], lead)
 		in.alone = true
 		c = m.choose(wanted[:1], in, -1)
 		if c.node >= 0 {
@@ -186,6 +187,12 @@ func (m *model) placeFree(wanted []int) []int {
 	if c.node < 0 {
 		for _, i := range wanted {
 			m.groups[i].wait = c.why
+		}
+		return nil
+	}
+	if wait := m.checks.awaited(wanted, in, c.node); wait != "" {
+		for _, i := range wanted {
+			m.groups[i].awaits, m.groups[i].wait = true, wait
 		}
 		return nil
 	}
@@ -323,7 +330,9 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 		}
 	}
 	if o := m.override(&m.units[lead.unit]); o != nil {
-		in.override = o.Node
+		if against, _ := objection(m, wanted, o); against.bar == barNone {
+			in.override = o.Node
+		}
 	}
 	for _, i := range wanted {
 		g := &m.groups[i]
@@ -342,11 +351,21 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 	if in.fallover == cluster.FalloverBringOffline && lead.st.Intent != nil {
 		switch lead.st.Intent.Cause {
 		case state.CauseStopMove, state.CauseMove, state.CauseEvacuate, state.CauseDisplaced, state.CauseParent, state.CauseSameNode,
-			state.CauseDependency, state.CauseFallback:
+			state.CauseDependency, state.CauseFallback, state.CauseApart:
 			in.fallover = cluster.FalloverToNextPriority // it was released cleanly in order to move
+		case state.CauseCondition: // it does not move, but starts again where it was
+			in.to, in.from = lead.st.Intent.From, lead.st.Intent.From
 		}
 	}
 	return in
+}
+
+// objection returns why the operator's placement does not count at present, although its node may be able.
+func objection(m *model, members []int, o *state.Override) (obstacle, *group) {
+	if first := m.pairs.overrules(members, o); first != nil {
+		return obstacle{bar: barApart, other: first.def.Name}, &m.groups[members[0]]
+	}
+	return m.checks.objection(members, m.nodeIdx[o.Node], o.Index)
 }
 
 // intent is the question that choose answers.
@@ -361,6 +380,7 @@ type intent struct {
 	retry    bool // no node could take it before; marks count less, and no group is disturbed
 	alone    bool // only the most important member, because no node can take all
 	calm     bool // only unmarked nodes where it disturbs no other group
+	picky    bool // only nodes that pass all conditions
 }
 
 // byMeasure reports whether dynamic node priority chooses the node.
@@ -376,7 +396,7 @@ func (in *intent) wasDynamic() bool {
 		return false
 	}
 	switch to.Cause {
-	case state.CauseFallback, state.CauseMove:
+	case state.CauseFallback, state.CauseMove, state.CauseApart:
 		return false
 	case state.CauseParent, state.CauseDependency:
 		return in.lead.st.Dynamic != 0
@@ -386,7 +406,21 @@ func (in *intent) wasDynamic() bool {
 
 // choose finds one node for all the members. leaving is a node that they must not use, or -1.
 func (m *model) choose(members []int, in intent, leaving int) choice {
-	s := situation{leaving: leaving, displace: in.displace, retry: in.retry}
+	s := situation{leaving: leaving, displace: in.displace, retry: in.retry, picky: in.picky}
+	if !in.picky {
+		for _, bears := range m.checks.levels(members, in.lead.list) {
+			s := s
+			s.picky, s.bears = true, bears
+			if c := chooseIn(m, members, in, s); c.node >= 0 {
+				return c
+			}
+		}
+	}
+	return chooseIn(m, members, in, s)
+}
+
+// chooseIn is choose with one standard for conditions.
+func chooseIn(m *model, members []int, in intent, s situation) choice {
 	for _, first := range [2]string{in.override, in.to} {
 		k, ok := m.nodeIdx[first]
 		if first == "" || !ok {
@@ -395,32 +429,45 @@ func (m *model) choose(members []int, in intent, leaving int) choice {
 		if m.marked(members, k, in.alone) != unmarked {
 			continue
 		}
-		if o, _ := m.obstacle(members, k, s); o.bar == barNone {
+		there := s
+		there.picky = s.picky && first != in.override // see objection
+		if o, _ := m.obstacle(members, k, there); o.bar == barNone {
 			why := "the operator has placed it on " + first
-			if first != in.override {
+			switch {
+			case first == in.override:
+			case first == in.from && in.lead.st.Intent != nil && in.lead.st.Intent.Cause == state.CauseCondition:
+				why = first + " passes its required conditions again"
+			default:
 				why = "it has left " + in.from + " for this"
 			}
 			return choice{node: k, why: why, members: members, dynamic: first != in.override && in.wasDynamic()}
 		}
 	}
-	candidates, none := m.candidates(&in, &s)
+	candidates, none := m.candidates(members, &in, &s)
 	if none != "" {
 		return choice{node: -1, why: none}
 	}
 	if in.retry {
 		candidates = m.oldestFirst(members, candidates)
 	}
-	return m.pick(members, candidates, in, s)
+	c := m.pick(members, m.pairs.sharedLast(members, candidates), in, s)
+	if c.node >= 0 {
+		c.why += m.pairs.words(members, c.node) + m.checks.words(members, in.lead, c.node)
+	}
+	return c
 }
 
 // candidates lists the nodes that the policy allows, the best first; or says why there are none.
-func (m *model) candidates(in *intent, s *situation) (list []int, none string) {
+func (m *model) candidates(members []int, in *intent, s *situation) (list []int, none string) {
 	g := in.lead
 	switch in.phase {
 	case state.PhaseStart:
 		s.startup = true
 		if in.startup == cluster.OnlineOnHomeNode && len(g.list) > 0 {
-			return g.list[:1], ""
+			if !leavesHome(m, members, in) {
+				return g.list[:1], ""
+			}
+			in.startup = cluster.OnlineOnFirstAvailable
 		}
 	case state.PhaseRequest:
 		s.request = true
@@ -433,6 +480,18 @@ func (m *model) candidates(in *intent, s *situation) (list []int, none string) {
 		}
 	}
 	return g.list, ""
+}
+
+// leavesHome reports whether the members could start on their home node, but would have to leave it at once because of
+// a condition or a partner. They may then start elsewhere, even with the startup policy OHN.
+func leavesHome(m *model, members []int, in *intent) bool {
+	home := in.lead.list[0]
+	failing := slices.ContainsFunc(m.checks.findings(members, home), func(f finding) bool { return f.outcome == fails })
+	if in.fallover == cluster.FalloverBringOffline || !failing && m.pairs.firstOn(members, home) == nil {
+		return false
+	}
+	o, _ := m.obstacle(members, home, situation{leaving: -1, startup: true, displace: in.displace})
+	return o.bar == barNone || o.bar == barCondition
 }
 
 // pick prefers the first candidate where no group is displaced, then the one where the lowest tier is displaced. It
@@ -632,7 +691,7 @@ func (m *model) displace(c choice) []int {
 		for _, mb := range g.member {
 			for _, o := range m.setOf[mb.set] {
 				low := &m.groups[o]
-				if o == i || m.rankIn(low, mb.set, 0) >= mb.tier || !m.plannedOn(low, c.node) {
+				if o == i || m.rankIn(low, mb.set) >= mb.tier || !m.plannedOn(low, c.node) {
 					continue
 				}
 				m.evict(low, c.node, g)

@@ -26,6 +26,9 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 			waits[n.Group] = n.Sentence
 		}
 	}
+	if len(v.Definition.Conditions) > 0 {
+		plan = hastyPlan(v, now)
+	}
 	out, r := map[string]Start{}, rehearsal{s: v, now: now}
 	// In the longest chain each group stops after the one before it, and then starts after it.
 	for range 2*len(v.Definition.ResourceGroups) + 2 {
@@ -42,9 +45,17 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 		if r.finish(); r.s == before {
 			break
 		}
-		plan = Plan(r.s, now)
+		plan = hastyPlan(r.s, now)
 	}
 	return out
+}
+
+// hastyPlan is like Plan, but no start waits for the report of a condition.
+func hastyPlan(v *state.State, now time.Time) Result {
+	m := newModel(v, now)
+	m.checks.hasty = true
+	m.decide()
+	return m.res
 }
 
 // A rehearsal applies commands to a state without logging them.

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -50,7 +51,7 @@ func (m *model) releasesConcurrent(g *group) {
 				continue
 			}
 		}
-		if first := m.lastInTurn(g, g.list[r]); first != "" {
+		if first := cmp.Or(m.checks.leavesFirst(g, g.list[r]), m.lastInTurn(g, g.list[r])); first != "" {
 			m.note(g, "it stops after "+first)
 			continue
 		}
@@ -300,7 +301,7 @@ func (m *model) giveUps() {
 			m.giveUpInstance(g, r)
 		}
 		if g.def.Concurrent() || g.status != free || g.target >= 0 || len(g.st.Tried) == 0 || g.st.Phase != state.PhaseRecover ||
-			g.st.Offline || g.st.Suspended || g.blocked || m.unitMoves(g) || len(m.units[g.unit].groups) > 1 && m.unitPlanned(g) {
+			g.st.Offline || g.st.Suspended || g.blocked || g.awaits || m.unitMoves(g) || len(m.units[g.unit].groups) > 1 && m.unitPlanned(g) {
 			continue
 		}
 		last := g.st.Tried[len(g.st.Tried)-1]

@@ -17,6 +17,8 @@ type Gap struct {
 	ByDesign bool
 	// Advice and Command say how to close the gap. They are empty if no single command does.
 	Advice, Command string
+	// Condition names a condition that keeps the group from another node, or is empty.
+	Condition string
 }
 
 // Unfit returns why a node could not start a group although the log shows no obstacle, or "" if no reason is known.
@@ -64,6 +66,12 @@ func (f *gapFinder) crash(k int) {
 	r := rehearsal{s: f.before.v, now: f.before.now}
 	r.apply(state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "rehearsal"}})
 	after := newModel(r.s, r.now)
+	// A node is no standby if it fails a condition that the crashed node passed, even though it would take the group.
+	after.checks.hasty, after.checks.insist = true, map[string]bool{}
+	for i := range after.def.Conditions {
+		result, _ := f.before.v.ConditionOn(&after.def.Conditions[i], n.Name)
+		after.checks.insist[after.def.Conditions[i].Name] = result.Passing
+	}
 	for i := range after.groups {
 		f.excludeUnfit(after, &after.groups[i])
 	}
@@ -140,15 +148,20 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 		if k == crashed {
 			continue
 		}
-		b, why := f.obstacle(m, g, k)
+		o, why := f.obstacle(m, g, k)
+		b := o.bar
 		if b == barNone {
 			return f.waits(m, g, gap.Node), f.atRest
 		}
 		reasons = append(reasons, why)
-		gap.ByDesign = gap.ByDesign && (b == barList || b == barExclusion)
+		// A required condition may pass on one node at a time, such as "this database is the leader".
+		gap.ByDesign = gap.ByDesign && (b == barList || b == barExclusion || b == barCondition && o.condition.Required)
+		if b == barCondition && gap.Condition == "" {
+			gap.Condition = o.condition.Name
+		}
 		lasts = lasts && (f.atRest || b != barCapacity && b != barExclusion)
 		if gap.Command == "" {
-			gap.Advice, gap.Command = remedy(b, g.def.Name, m.nodes[k].name)
+			gap.Advice, gap.Command = remedy(o, g.def.Name, m.nodes[k].name)
 		}
 	}
 	if gap.Why = strings.Join(reasons, "; "); gap.Why == "" {
@@ -161,35 +174,37 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 // parent.
 func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
 	gap := Gap{Node: crashed, Why: g.wait}
-	for _, i := range slices.Concat(g.parents, g.targets) {
-		if up := &m.groups[i]; g.blocked && up.status == free && up.target < 0 && !up.def.Concurrent() {
-			if cause, _ := f.explain(m, up, m.nodeIdx[crashed]); f.before.groups[i].status == online {
-				gap.Why, gap.ByDesign = "it needs "+up.def.Name+", which would run nowhere", cause.ByDesign
-			}
+	for _, i := range slices.Backward(slices.Concat(g.parents, g.targets)) {
+		if up := &m.groups[i]; g.blocked && up.status == free && up.target < 0 && !up.def.Concurrent() && f.before.groups[i].status == online {
+			cause, _ := f.explain(m, up, m.nodeIdx[crashed])
+			gap.Why, gap.ByDesign = "it needs "+up.def.Name+", which would run nowhere", cause.ByDesign
+			break // one chain is enough; there may be far more chains than groups
 		}
 	}
 	return gap
 }
 
 // obstacle says why a node would not take the group. barTried stands for a node that is unfit.
-func (f *gapFinder) obstacle(m *model, g *group, k int) (bar, string) {
+func (f *gapFinder) obstacle(m *model, g *group, k int) (obstacle, string) {
 	n, members := &m.nodes[k], []int{g.index}
 	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
 	if why := f.unfit.doomed(g, n.name); why != "" && o.bar == barTried {
 		if f.unfit(g.def.Name, n.name) == "" {
-			return barMarked, why
+			return obstacle{bar: barMarked}, why
 		}
-		return barTried, why
+		return o, why
 	}
 	if o.bar == barNone && m.marked(members, k, true) == marked {
 		o, of = obstacle{bar: barMarked}, g
 	}
-	return o.bar, m.sentence(of, n, o)
+	return o, m.sentence(of, n, o)
 }
 
 // remedy returns the command that removes an obstacle, or "" if there is none.
-func remedy(b bar, group, node string) (advice, command string) {
-	switch b {
+func remedy(o obstacle, group, node string) (advice, command string) {
+	switch o.bar {
+	case barCondition:
+		return "Repair the cause on " + node + ". To see where the condition passes", "clmgr query condition " + o.condition.Name
 	case barServices:
 		return "Start cluster services when the maintenance is over", "clmgr online node " + node
 	case barQuarantined:
