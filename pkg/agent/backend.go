@@ -44,7 +44,8 @@ func (a *Agent) Answers() []api.Answer {
 			if err != nil {
 				return api.WhatIf{}, err
 			}
-			return simulator.Run(ctx, m.View())
+			st := board(m).Status()
+			return simulator.Run(ctx, m.View(), &st)
 		}),
 		api.CallHealth.By(func(_ context.Context, who api.Caller, _ api.Nothing) (api.Health, error) {
 			h := a.Health()

@@ -3,6 +3,8 @@ package whatif
 
 import (
 	"context"
+	"reflect"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -19,6 +21,7 @@ const keptFor = 10 * time.Second
 type Simulator struct {
 	turn   *semaphore.Weighted // guards the rest
 	view   *state.State
+	votes  *scenario.Votes
 	made   time.Time
 	answer api.WhatIf
 }
@@ -27,24 +30,26 @@ type Simulator struct {
 func New() *Simulator { return &Simulator{turn: semaphore.NewWeighted(1)} }
 
 // Run answers api.CallWhatIf. The caller must not change the answer.
-func (s *Simulator) Run(ctx context.Context, view *state.State) (api.WhatIf, error) {
+func (s *Simulator) Run(ctx context.Context, view *state.State, status *api.Status) (api.WhatIf, error) {
 	if err := s.turn.Acquire(ctx, 1); err != nil {
 		return api.WhatIf{}, api.Errorf(api.CodeBusy, "another simulation still runs on this node; try again later")
 	}
 	defer s.turn.Release(1)
-	if s.view == view && time.Since(s.made) < keptFor {
+	votes := scenario.VotesOf(status)
+	if s.view == view && reflect.DeepEqual(s.votes, votes) && time.Since(s.made) < keptFor {
 		return s.answer, nil
 	}
-	losses, err := scenario.Drill(view, time.Now().UTC(), nil)
+	losses, err := scenario.Drill(view, time.Now().UTC(), votes)
 	if err != nil {
 		return api.WhatIf{}, err
 	}
 	out := api.WhatIf{Losses: []api.Loss{}}
 	for _, l := range losses {
 		if l.Node != "" { // the others are about groups that run nowhere now
-			out.Losses = append(out.Losses, api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: l.Why})
+			why := strings.TrimPrefix(strings.Join(append([]string{l.Why}, l.Failing...), "; "), "; ")
+			out.Losses = append(out.Losses, api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: why})
 		}
 	}
-	s.view, s.made, s.answer = view, time.Now(), out
+	s.view, s.votes, s.made, s.answer = view, votes, time.Now(), out
 	return out, nil
 }
