@@ -47,6 +47,10 @@ type Config struct {
 	// Costly reports whether each answer from the server costs a read of the repository volume; by default none does. A
 	// term is confirmed without such a voter if the others suffice.
 	Costly func(serverID string) bool
+	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
+	Witness bool
+	// IsWitness reports whether a server is known to be a witness; by default none is.
+	IsWitness func(serverID string) bool
 
 	Params lease.Params
 	FSM    FSM
@@ -137,6 +141,9 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Costly == nil {
 		c.Costly = func(string) bool { return false }
 	}
+	if c.IsWitness == nil {
+		c.IsWitness = func(string) bool { return false }
+	}
 	setDefault(&c.CommitTimeout, time.Second)
 	setDefault(&c.Progress, time.Second)
 	setDefault(&c.SnapshotThreshold, 2048)
@@ -156,6 +163,9 @@ func exitProcess(reason string) {
 	fmt.Fprintln(os.Stderr, "holdfast: "+reason)
 	os.Exit(ExitStatus)
 }
+
+// mayLead reports whether the leadership is of any use on the server. The others only pass it on.
+func (c Config) mayLead(serverID string) bool { return !c.Costly(serverID) && !c.IsWitness(serverID) }
 
 // place describes the location of the stores for the operator.
 func (c Config) place() string {

@@ -58,6 +58,10 @@ func (n *Node) watchLeadership() {
 				n.spawn(func() { defer stop(nil); n.handOver(ctx) })
 				continue
 			}
+			if n.cfg.Witness {
+				n.spawn(func() { defer stop(nil); n.passLeadOn(ctx) })
+				continue
+			}
 			n.setTimeouts(4) // see beat
 			n.spawn(func() { n.lead(ctx, stop) })
 			n.spawn(func() { n.beat(ctx) })

@@ -82,6 +82,10 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if volume == nil {
 		n.trans.instead = n.answerForRaft
 	}
+	if cfg.Witness {
+		b := &bystander{node: n, began: time.Now()}
+		n.trans.mayStand, n.trans.asked = b.mayStand, b.asked
+	}
 	n.stalls = n.newWatch()
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.guard.running.Store(true) // raft's goroutines start before NewRaft returns

@@ -15,9 +15,10 @@ type Member struct {
 	CaughtUp bool // has the log up to the leader's commit, or nearly
 	Leader   bool // never demoted
 	Rank     int  // lower ranks vote first; ties by id
-	// Repository marks the repository voter; there is at most one. It counts as alive if it answers, and never counts
-	// as dead.
+	// Repository marks the repository voter; there is at most one. It counts as alive if it answers, and as dead if it
+	// has not for a long time. Even then it loses its vote only to a witness.
 	Repository bool
+	Witness    bool // votes, but can neither lead nor hold groups
 }
 
 // VoterOp is what is to be done to one member's vote.
@@ -38,8 +39,8 @@ type VoterChange struct {
 }
 
 // PlanVoters returns the changes needed to the set of voters. members are the servers in the configuration, voting or
-// not; no others can get a vote. nodes is the number of nodes in the cluster definition, because a rejoining node is
-// briefly absent from the configuration without making the cluster smaller.
+// not; no others can get a vote. nodes is the number of nodes in the cluster definition, without the witnesses,
+// because a rejoining node is briefly absent from the configuration without making the cluster smaller.
 //
 // A single node votes alone; three or four nodes have three voters; five or more have five. The number is odd so that
 // every vote is useful. A voter proven dead passes its vote to a live member that has caught up. Without such a member
@@ -51,31 +52,55 @@ type VoterChange struct {
 // only two nodes of a larger cluster are left. It gives up its vote when a third node votes again. Being unreachable
 // changes nothing, because losing the volume must not cost a vote that the next failure needs. Without it, two nodes
 // have one vote.
+//
+// A witness takes the same part where there is no repository, or while that is dead. With four or more nodes, one witness
+// also counts as the last of them. Witnesses and the repository together never have a majority, because neither could lead:
+// so a single node votes alone, and a dead node of a pair keeps its vote.
 func PlanVoters(members []Member, nodes int) []VoterChange {
-	p := &votePlan{nodes: nodes}
-	for _, m := range members {
-		if m.Repository {
-			p.repo = &m
-		} else {
+	p := &votePlan{}
+	var repo, witnesses []Member
+	for _, m := range slices.SortedFunc(slices.Values(members), func(a, b Member) int { return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.ID, b.ID)) }) {
+		switch {
+		case m.Repository:
+			repo = append(repo, m)
+		case m.Witness:
+			witnesses = append(witnesses, m)
+		default:
 			p.members = append(p.members, m)
 		}
 	}
-	slices.SortFunc(p.members, func(a, b Member) int { return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.ID, b.ID)) })
-	p.nodes = max(p.nodes, len(p.members))
+	p.nodes = max(nodes, len(p.members))
+	if p.nodes >= 4 && !slices.ContainsFunc(repo, func(m Member) bool { return m.Voter }) {
+		p.countAsNode(witnesses)
+		witnesses = nil
+	}
 	p.replaceDead()
 	p.shrink()
 	p.grow()
-	if p.repo != nil {
-		p.repository()
+	if third := p.thirdVote(append(repo, witnesses...)); third != nil {
+		p.breakTie(third)
 	}
 	return p.changes
 }
 
 type votePlan struct {
-	members []Member // the nodes
+	members []Member // the nodes, then the witnesses that count as nodes
 	nodes   int      // expected number of nodes
-	repo    *Member  // the repository voter, if there is one
 	changes []VoterChange
+}
+
+// countAsNode adds the witnesses that vote to the nodes or, if all of those are dead, also the first that could.
+func (p *votePlan) countAsNode(witnesses []Member) {
+	if len(witnesses) > 0 {
+		p.nodes++
+	}
+	votes := slices.ContainsFunc(witnesses, func(m Member) bool { return livingVoter(&m) })
+	for _, m := range witnesses {
+		if m.Voter || !votes && fit(&m) {
+			p.members = append(p.members, m)
+			votes = votes || !m.Voter
+		}
+	}
 }
 
 // target returns the desired number of voters for that many members.
@@ -99,9 +124,11 @@ func (p *votePlan) count(f func(*Member) bool) int {
 	return n
 }
 
-func isVoter(m *Member) bool   { return m.Voter }
-func deadVoter(m *Member) bool { return m.Voter && m.Dead }
-func fit(m *Member) bool       { return !m.Voter && m.Alive && !m.Dead && m.CaughtUp }
+func isVoter(m *Member) bool     { return m.Voter }
+func livingVoter(m *Member) bool { return m.Voter && !m.Dead }
+func fitNode(m *Member) bool     { return fit(m) && !m.Witness }
+func deadVoter(m *Member) bool   { return m.Voter && m.Dead }
+func fit(m *Member) bool         { return !m.Voter && m.Alive && !m.Dead && m.CaughtUp }
 
 // first returns the best member that matches f; last returns the worst.
 func (p *votePlan) first(f func(*Member) bool) *Member {
@@ -194,28 +221,56 @@ func (p *votePlan) grow() {
 	}
 }
 
-// repository promotes or demotes the repository voter, depending on how many live nodes vote.
-func (p *votePlan) repository() {
-	r := p.repo
-	living := p.count(func(m *Member) bool { return m.Voter && !m.Dead })
-	switch {
-	case living >= 3 && r.Voter:
-		p.demote(r, "three nodes vote")
-	case living == 1 && p.nodes == 1 && r.Voter:
-		p.demote(r, "only one node is left in the cluster, so it votes alone")
-	case living == 1 && p.count(deadVoter) == 0 && (r.Voter || fit(r)) && p.first(fit) != nil:
-		m := p.first(fit)
-		p.promote(m, "%s and the repository voter have caught up; two nodes and the repository vote", m.ID)
-		if !r.Voter {
-			p.promote(r, "two nodes and the repository vote")
-		}
-	case living == 2 && !r.Voter && fit(r):
-		p.promote(r, "two living nodes and the repository vote")
+// thirdVote picks the candidate that breaks the tie between two nodes, and takes the vote from the others. It returns
+// nil if none can.
+//
+// The repository comes first, because it also works when all networks fail. A vote moves only while both nodes are
+// alive, because the four voters in between need three of them.
+func (p *votePlan) thirdVote(candidates []Member) *Member {
+	all := &votePlan{members: candidates}
+	holder, next := cmp.Or(all.first(livingVoter), all.first(isVoter)), all.first(fit)
+	if holder == nil {
+		return next
 	}
-	// A dead node's vote is useless once the repository votes.
-	living = p.count(func(m *Member) bool { return m.Voter && !m.Dead })
-	for r.Voter && living == 2 && p.count(isVoter) > 2 {
+	pair := p.count(isVoter) == 2 && p.count(func(m *Member) bool { return livingVoter(m) && m.Alive }) == 2
+	if pair && next != nil && (holder.Dead || next.Repository) {
+		p.promote(next, "%s takes the third vote from %s", next.ID, holder.ID)
+		holder = next
+	}
+	for i := range candidates {
+		if m := &candidates[i]; m.Voter && m != holder {
+			p.demote(m, "%s has the third vote", holder.ID)
+		}
+	}
+	return holder
+}
+
+// breakTie promotes or demotes the repository voter or a witness, depending on how many live nodes vote.
+func (p *votePlan) breakTie(third *Member) {
+	name := "the repository"
+	if third.Witness {
+		name = "witness " + third.ID
+	}
+	living := p.count(livingVoter)
+	witnessVotes := p.count(func(m *Member) bool { return livingVoter(m) && m.Witness }) > 0
+	switch {
+	case living >= 3 && third.Voter:
+		p.demote(third, "three nodes vote")
+	case witnessVotes: // it counts as a node, and has the third vote already
+	case living == 1 && p.nodes == 1 && third.Voter:
+		p.demote(third, "only one node is left in the cluster, so it votes alone")
+	case living == 1 && p.count(deadVoter) == 0 && p.first(fitNode) != nil:
+		m := p.first(fitNode)
+		p.promote(m, "%s has caught up; two nodes and %s vote", m.ID, name)
+		if !third.Voter {
+			p.promote(third, "two nodes and %s vote", name)
+		}
+	case living == 2 && !third.Voter:
+		p.promote(third, "two living nodes and %s vote", name)
+	}
+	// A dead node's vote is useless once there is a third.
+	for third.Voter && p.count(livingVoter) == 2 && p.count(isVoter) > 2 {
 		m := p.last(deadVoter)
-		p.demote(m, "%s is dead, so the repository votes in its place", m.ID)
+		p.demote(m, "%s is dead, so %s votes in its place", m.ID, name)
 	}
 }

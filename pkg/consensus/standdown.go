@@ -95,7 +95,7 @@ func (l *Lead) successor(writers []string) string {
 	}
 	best, index := "", uint64(0)
 	for _, id := range fresh {
-		if f := followers[id]; !n.cfg.Costly(id) && (best == "" || f.LastIndex > index) { // the repository voter must not become leader
+		if f := followers[id]; n.cfg.mayLead(id) && (best == "" || f.LastIndex > index) {
 			best, index = id, f.LastIndex
 		}
 	}

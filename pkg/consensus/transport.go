@@ -136,6 +136,10 @@ type transport struct {
 	// instead, if not nil, may answer a message that raft has not accepted within offerTime, and reports whether it
 	// did.
 	instead func(raft.RPC) bool
+	// mayStand holds back the elections that raft's timers start, and asked sees each message before raft does. Both
+	// are nil except on a witness.
+	mayStand func() bool
+	asked    func(raft.RPC)
 
 	mu    sync.Mutex
 	peers map[string]Follower
@@ -182,6 +186,9 @@ func (t *transport) forward() {
 			if _, stand := rpc.Command.(*raft.TimeoutNowRequest); stand && !t.voter() {
 				rpc.Respond(&raft.TimeoutNowResponse{}, errors.New("this server does not vote"))
 				continue
+			}
+			if t.asked != nil {
+				t.asked(rpc)
 			}
 			t.offer(rpc)
 		case <-t.done:

@@ -121,7 +121,7 @@ func (n *Node) handOver(ctx context.Context) {
 	})
 	defer end.Stop()
 	for ctx.Err() == nil {
-		if to := n.successor(); to != "" {
+		if to, _ := n.successor(); to != "" {
 			if err := n.TransferLeadership(ctx, to); err != nil {
 				n.log.Debug("hand the leadership over", "to", to, "error", err)
 			}
@@ -132,16 +132,20 @@ func (n *Node) handOver(ctx context.Context) {
 	}
 }
 
-// successor returns the responsive voter with the longest log, or "" if none responds.
-func (n *Node) successor() string {
-	best, longest := "", uint64(0)
+// successor returns the responsive voter with the longest log among those that may lead, or "" if none responds. able
+// is the number of such voters.
+func (n *Node) successor() (best string, able int) {
+	var longest uint64
 	followers := n.trans.followers()
 	for _, id := range voters(n.Configuration()) {
 		f, ok := followers[id]
 		fresh := ok && f.Contact != lease.Instant(0) && n.now().Sub(f.Contact) < n.cfg.Params.RaftHeartbeat
-		if fresh && (best == "" || f.LastIndex > longest) {
+		if !fresh || !n.cfg.mayLead(id) {
+			continue
+		}
+		if able++; best == "" || f.LastIndex > longest {
 			best, longest = id, f.LastIndex
 		}
 	}
-	return best
+	return best, able
 }

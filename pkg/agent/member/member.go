@@ -200,18 +200,24 @@ func (m *Member) Await(ctx context.Context, index uint64) {
 	}
 }
 
-// Leader returns the leader as far as this node knows, or "" if there is none. A repository voter never counts as the
-// leader, because it is only handing over.
+// Leader returns the leader as far as this node knows, or "" if there is none. A repository voter or a witness never
+// counts as the leader, because it is only handing over.
 func (m *Member) Leader() string {
 	o := m.open.Load()
 	if o == nil {
 		return ""
 	}
 	server, _ := o.log.Leader()
-	if IsRepository(server) {
+	if IsRepository(server) || m.IsWitness(server) {
 		return ""
 	}
 	return NodeOf(server)
+}
+
+// IsWitness reports whether a server of the log belongs to a witness, as far as this node has applied the log.
+func (m *Member) IsWitness(server string) bool {
+	d := m.View().Definition
+	return d != nil && d.IsWitness(NodeOf(server))
 }
 
 // LastContact returns how long ago this node's log heard from the leader. ok is false if it never has, or if this node

@@ -4,6 +4,7 @@ package voters
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -79,8 +80,8 @@ func (v *Voters) Pass(led *member.Term, view *state.State) {
 	if v.followRepository(led, d, servers) || v.removeDeletedNode(led, d, servers) {
 		return
 	}
-	if len(v.plan(view)) > 0 {
-		v.change(led, "change the voters", stepsLimit, v.giveVotes)
+	if len(v.plan(led, view)) > 0 {
+		v.change(led, "change the voters", stepsLimit, func(ctx context.Context) error { return v.giveVotes(ctx, led) })
 	}
 }
 
@@ -149,9 +150,9 @@ func (v *Voters) AddNonvoter(ctx context.Context, server string) error {
 
 // giveVotes carries out the plan. It plans again for each step, because a node may have been admitted, died or come
 // back meanwhile.
-func (v *Voters) giveVotes(ctx context.Context) error {
+func (v *Voters) giveVotes(ctx context.Context, led *member.Term) error {
 	for range maxSteps {
-		changes := v.plan(v.View())
+		changes := v.plan(led, v.View())
 		if len(changes) == 0 {
 			return nil
 		}
@@ -169,7 +170,7 @@ func (v *Voters) giveVotes(ctx context.Context) error {
 }
 
 // plan returns the votes to change, based on the log's current servers.
-func (v *Voters) plan(view *state.State) []consensus.VoterChange {
+func (v *Voters) plan(led *member.Term, view *state.State) []consensus.VoterChange {
 	var members []consensus.Member
 	for _, s := range v.needs.Log.Configuration() {
 		if !member.IsRepository(s.ID) {
@@ -178,11 +179,17 @@ func (v *Voters) plan(view *state.State) []consensus.VoterChange {
 		}
 		if inUse := member.RepositoryServer(view.Definition); s.ID == inUse || inUse == "" {
 			alive := inUse != "" && v.needs.Volume.Alive(s.ID)
-			members = append(members, consensus.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && v.caughtUp(s.ID)})
+			silent := v.Now().Sub(max(led.Began, v.needs.Log.Followers()[s.ID].Contact))
+			members = append(members, consensus.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && v.caughtUp(s.ID),
+				Dead: inUse == "" || silent >= repositoryPatience})
 		}
 	}
-	return consensus.PlanVoters(members, len(view.Definition.Nodes))
+	return consensus.PlanVoters(members, len(view.Definition.ServingNodes()))
 }
+
+// repositoryPatience is how long the repository voter may be silent before a witness takes its vote. It moves to another
+// host in much less.
+const repositoryPatience = 10 * time.Second
 
 // node describes a node's server as input for the plan.
 func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
@@ -196,7 +203,7 @@ func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
 	// A newcomer that has not introduced itself yet is alive if it is receiving the log.
 	n, self, answers := view.Node(name), s.ID == v.needs.RaftID, v.answers(s.ID)
 	return consensus.Member{ID: s.ID, Voter: s.Voter, Leader: self, Rank: rank, Dead: n != nil && n.Dead != nil && !answers,
-		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID)}
+		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID), Witness: view.Definition.IsWitness(name)}
 }
 
 // freshness is the maximum age of a server's last answer for it to count as receiving the log.
@@ -220,13 +227,13 @@ func (v *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, serv
 		if d.Node(member.NodeOf(s.ID)) != nil || s.ID == v.needs.RaftID || member.IsRepository(s.ID) {
 			continue
 		}
-		if repo := member.RepositoryServer(d); s.Voter && len(d.Nodes) == 2 && repo != "" && !member.Votes(servers, repo) {
-			// Two votes alone tolerate no loss, so add the repository's vote first, and keep the old one until that is
-			// possible.
-			if !v.caughtUp(repo) {
+		if spares := thirdVotes(d, servers); s.Voter && len(spares) > 0 {
+			// Two votes alone tolerate no loss, so add the third first, and keep the old one until that is possible.
+			at := slices.IndexFunc(spares, v.caughtUp)
+			if at < 0 {
 				continue
 			}
-			v.changeServer(led, "give the repository voter its vote", func(ctx context.Context) error { return v.needs.Log.AddVoter(ctx, repo) })
+			v.changeServer(led, "give the third vote to "+spares[at], func(ctx context.Context) error { return v.needs.Log.AddVoter(ctx, spares[at]) })
 			return true
 		}
 		v.changeServer(led, "remove server "+s.ID+" of a deleted node", func(ctx context.Context) error { return v.needs.Log.Remove(ctx, s.ID) })
@@ -235,19 +242,43 @@ func (v *Voters) removeDeletedNode(led *member.Term, d *cluster.Definition, serv
 	return false
 }
 
+// thirdVotes lists the servers that could give a pair of nodes the third vote that it lacks, the best first.
+func thirdVotes(d *cluster.Definition, servers []consensus.Server) []string {
+	var out []string
+	if repo := member.RepositoryServer(d); repo != "" {
+		out = append(out, repo)
+	}
+	for _, s := range servers {
+		if d.IsWitness(member.NodeOf(s.ID)) {
+			out = append(out, s.ID)
+		}
+	}
+	if len(d.ServingNodes()) != 2 || slices.ContainsFunc(out, func(id string) bool { return member.Votes(servers, id) }) {
+		return nil
+	}
+	return out
+}
+
 // HandOver transfers leadership before this daemon stops, if another node can take it.
 func (v *Voters) HandOver() {
 	servers := v.needs.Log.Configuration()
 	if v.Term() == nil || len(member.VotersOf(servers)) < 2 {
 		return
 	}
-	to := ""
+	to, witness := "", false
 	var newest uint64
 	followers := v.needs.Log.Followers()
 	for _, s := range servers {
-		if f := followers[s.ID]; s.Voter && !member.IsRepository(s.ID) && f.LastIndex > newest && v.answers(s.ID) {
+		switch f := followers[s.ID]; {
+		case !s.Voter || member.IsRepository(s.ID):
+		case v.IsWitness(s.ID):
+			witness = true
+		case f.LastIndex > newest && v.answers(s.ID):
 			to, newest = s.ID, f.LastIndex
 		}
+	}
+	if to == "" && witness {
+		return // the log would choose the witness, which could only give it back
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), v.Params().RaftElection*2)
 	defer cancel()
