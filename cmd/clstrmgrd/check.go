@@ -19,8 +19,11 @@ func runCheck(node *config.Node, volume string, out io.Writer) int {
 	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
 	defer cancel()
 	missing := 0
-	program := checkWorker(ctx) // before a disk that hangs uses up the time
-	for _, f := range append(machine.CheckSystem(ctx, machine.SystemCheck{Node: node, Volume: volume}), program) {
+	var program []machine.Finding
+	if !node.Witness {
+		program = append(program, checkWorker(ctx)) // before a disk that hangs uses up the time
+	}
+	for _, f := range append(machine.CheckSystem(ctx, machine.SystemCheck{Node: node, Volume: volume}), program...) {
 		word := "ok"
 		switch f.Grade {
 		case machine.Missing:

@@ -58,7 +58,8 @@ func run(args []string, stderr io.Writer) int {
 	}
 	fs := flag.NewFlagSet("clstrmgrd", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	file := fs.String("config", "/etc/holdfast/node.yaml", "the node file")
+	file := fs.String("config", config.NodeFile, "the node file")
+	instance := fs.String("witness", "", "run as a witness, with the directories and the node file of the instance `NAME`, which is usually the cluster's name")
 	show := fs.Bool("version", false, "print the version and exit")
 	check := fs.Bool("check", false, "check this machine for everything that the daemon needs, report problems, and exit; the daemon may be running")
 	volume := fs.String("repository", "", "with --check: check this disk, which is to become the repository volume")
@@ -76,10 +77,7 @@ func run(args []string, stderr io.Writer) int {
 		fmt.Println("clstrmgrd", version)
 		return exitOK
 	}
-	node, err := config.LoadNode(*file)
-	if err == nil {
-		err = config.CheckNodeFile(*file)
-	}
+	node, err := loadNode(fs, file, *instance)
 	if err != nil {
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
 		return exitUsage
@@ -97,12 +95,34 @@ func run(args []string, stderr io.Writer) int {
 	return serve(*file, node, log)
 }
 
+// loadNode reads the node file that the flags name, and sets file to its path.
+func loadNode(fs *flag.FlagSet, file *string, instance string) (node *config.Node, err error) {
+	given := map[string]bool{}
+	fs.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	if given["witness"] {
+		if !given["config"] {
+			*file = config.WitnessFile(instance)
+		}
+		node, err = config.LoadWitness(instance, *file)
+	} else {
+		node, err = config.LoadNode(*file)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return node, config.CheckNodeFile(*file)
+}
+
 func serve(file string, node *config.Node, log *logs) int {
 	stderr := log.stderr
-	// The live heap is only a few MiB, so more frequent collections would cost more than they save.
-	debug.SetGCPercent(200)
-	stayResident(log.Logger)
-	stall.Watch(stall.New(stall.NodeLimit, func() { stall.TouchNode(node.StateDir, node.LogDir) }))
+	if node.Witness {
+		restrictWitness(log.Logger)
+	} else {
+		// The live heap is only a few MiB, so more frequent collections would cost more than they save.
+		debug.SetGCPercent(200)
+		stayResident(log.Logger)
+		stall.Watch(stall.New(stall.NodeLimit, func() { stall.TouchNode(node.StateDir, node.LogDir) }))
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	release, err := agent.HoldMachine(node)

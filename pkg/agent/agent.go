@@ -162,8 +162,12 @@ func New(opt Options) (*Agent, error) {
 		}
 	}
 	if opt.Runner == nil {
+		cgroups := ""
+		if opt.Node.Witness {
+			cgroups = "none"
+		}
 		r, err := executor.NewRunner(executor.RunnerOptions{Dir: filepath.Join(opt.Node.StateDir, "runner"), OutputDir: diskspace.OutputDir(opt.Node),
-			Node: opt.Node.Name, BootID: opt.BootID, Logger: opt.Logger, TooLong: func(c executor.Command, elapsed time.Duration) {
+			CgroupRoot: cgroups, Node: opt.Node.Name, BootID: opt.BootID, Logger: opt.Logger, TooLong: func(c executor.Command, elapsed time.Duration) {
 				if w, ok := a.worker(); ok {
 					w.TooLong(c, elapsed)
 				}
@@ -176,7 +180,12 @@ func New(opt Options) (*Agent, error) {
 			opt.KeepOutputs = diskspace.OutputKeeper(r)
 		}
 	}
-	sys := system.Of(opt.Node, opt.Runner, func() (system.Worker, bool) { return a.worker() }, opt.Logger)
+	var sys system.System
+	if opt.Node.Witness {
+		withoutSystem(&opt)
+	} else {
+		sys = system.Of(opt.Node, opt.Runner, func() (system.Worker, bool) { return a.worker() }, opt.Logger)
+	}
 	if opt.Executors == nil {
 		opt.Executors = sys.Executors
 	}
@@ -311,8 +320,9 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// NeedsAdministrator reports whether the daemon would fail with err again on every restart: either its store is not the
-// one that made this server's promises, or groups that were started outside the cluster have not been released.
+// NeedsAdministrator reports whether the daemon would fail with err again on every restart: its store is not the one
+// that made this server's promises, groups that were started outside the cluster have not been released, or it was
+// started as another kind of member than it is.
 func NeedsAdministrator(err error) bool {
-	return errors.Is(err, consensus.ErrAmnesia) || errors.Is(err, breakglass.ErrHeld)
+	return errors.Is(err, consensus.ErrAmnesia) || errors.Is(err, breakglass.ErrHeld) || errors.Is(err, joining.ErrOtherKind)
 }

@@ -24,7 +24,7 @@ type boots struct{ m *member }
 
 func (b boots) FormerEnd() (introduction.FormerEnd, bool) {
 	m := b.m
-	if m.watchdog.Deadman() == nil && m.Now().Sub(m.loop.node.started) < deadmanPatience {
+	if !m.opt.Node.Witness && m.watchdog.Deadman() == nil && m.Now().Sub(m.loop.node.started) < deadmanPatience {
 		return introduction.FormerEnd{}, false
 	}
 	bootID, why, fired := m.watchdog.FormerEnd()
@@ -38,6 +38,9 @@ func (b boots) FormerEnd() (introduction.FormerEnd, bool) {
 func (b boots) StopAll() func(context.Context, *introduction.Cluster) bool {
 	busy := b.m.groups.Working()
 	return func(ctx context.Context, c *introduction.Cluster) bool {
+		if b.m.opt.Node.Witness { // it has probed nothing, so it must not vouch for a node that may have held groups
+			return c.Definition.IsWitness(b.m.Name())
+		}
 		boot := &groups.Boot{Definition: c.Definition, Generations: c.Generations, Outside: c.Outside}
 		return b.m.groups.StopEverything(ctx, boot, busy)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/addresses"
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/joining"
+	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/agent/volume"
@@ -39,6 +40,16 @@ func (l lifecycle) Definition(ctx context.Context, node string, c api.CreateClus
 	}
 	p, err := timings.Of(d)
 	return d, p, err
+}
+
+func (l lifecycle) MayJoin() error {
+	a := l.a
+	if !a.opt.Node.Witness || a.opt.Network != nil || !machine.PortTaken(a.opt.Node) {
+		return nil
+	}
+	return api.Errorf(api.CodeRefused, "another process on this machine, perhaps the daemon of another cluster, uses port %d. The token was not used. "+
+		"Give each daemon its own address (listen: [ADDRESS] in its node file, here %s) and restart it, or set port and gossip_port on all "+
+		"members of this cluster", a.opt.Node.Port, a.opt.NodeFile)
 }
 
 func (l lifecycle) Prepare(b joining.Beginning) error {

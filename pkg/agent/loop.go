@@ -93,10 +93,14 @@ func (m *member) runLoop(ctx context.Context) {
 		} else {
 			m.heartbeats.Follow(now)
 		}
-		m.nodePass(view, now)
+		if m.opt.Node.Witness {
+			m.witnessPass(view, now)
+		} else {
+			m.nodePass(view, now)
+			m.lastKnown.Pass(view, now)
+		}
 		m.Concerns.Send(view, now)
 		m.publish(view, now)
-		m.lastKnown.Pass(view, now)
 		if took := m.Now().Sub(now); took > slowPass {
 			m.Log().Warn("a pass of the loop was slow", "took", took)
 		}
@@ -127,6 +131,9 @@ func (m *member) nextLook(view *state.State, now lease.Instant) time.Duration {
 
 // urgent reports whether timed work may be due in this pass: an announcement, the end of a lease, or a proof.
 func (m *member) urgent(view *state.State, now lease.Instant) bool {
+	if m.opt.Node.Witness {
+		return m.Shared.Incarnation == 0
+	}
 	if m.groups.Announces() || m.watchdog.LeaseEnds(now, 2*m.pace()) {
 		return true
 	}
@@ -197,15 +204,19 @@ func (m *member) putIntoEffect(view *state.State) {
 	m.links.CheckMembers()
 	m.addresses.Follow(view.Definition)
 	m.links.SetRelays(m.addresses.Members())
+	old := m.loop.definition
+	if old != nil {
+		version := view.DefinitionVersion - 1
+		m.Go(func(context.Context) { m.definitions.KeepOld(old, version) })
+	}
+	m.loop.definition = view.Definition
+	if m.opt.Node.Witness {
+		return
+	}
 	m.Save("volume", func() { m.volume.Remember(view) })
 	if s := &view.Definition.Settings; m.opt.Runner != nil {
 		m.opt.Runner.SetWarnAfter(s.MaxEventTime + s.MaxGroupTime)
 	}
-	if old := m.loop.definition; old != nil {
-		version := view.DefinitionVersion - 1
-		m.Go(func(context.Context) { m.definitions.KeepOld(old, version) })
-	}
-	m.groups.Changes.Follow(view, m.loop.definition)
-	m.loop.definition = view.Definition
+	m.groups.Changes.Follow(view, old)
 	m.nics.Defined()
 }

@@ -246,7 +246,7 @@ func (m *member) openLog(again bool) error {
 			return m.links.Dial(ctx, base.NodeOf(server), peer.ProtoRaft)
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
-		Exit: m.opt.Exit,
+		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness,
 	}
 	if m.opt.TuneLog != nil {
 		m.opt.TuneLog(&cfg)
@@ -261,26 +261,35 @@ func (m *member) start(ctx context.Context) {
 	m.opt.Metrics.SetSource(m.sample)
 	context.AfterFunc(ctx, func() { m.Member.Stop(context.Cause(ctx)) })
 	m.progress.passed(m.Now()) // requests are carried before the loop's first pass
-	m.watchdog.Start()
-	m.Go(m.watchLeadership)
-	m.nics.Start()
-	m.connections.Start()
-	m.volume.Start(ctx)
+	if m.opt.Node.Witness {
+		m.startPulse()
+	} else {
+		m.startServing(ctx)
+	}
 	m.Go(m.space.Keep)
-	m.load.Start()
 	m.Go(m.inspection.KeepVerifying)
-	m.Go(m.cspoc.KeepCollections)
 	m.features.Start(m.links.Peer)
-	m.groups.Start()
-	m.Go(m.worker.WatchNames)
-	m.readiness.Start()
-	m.scripts.Start()
-	m.fencing.Start()
 	m.locks.Start(ctx)
 	go func() {
 		defer close(m.loopDone)
 		m.runLoop(ctx)
 	}()
+}
+
+// startServing starts the parts that lead the cluster and run groups, which a witness does not need.
+func (m *member) startServing(ctx context.Context) {
+	m.watchdog.Start()
+	m.Go(m.watchLeadership)
+	m.nics.Start()
+	m.connections.Start()
+	m.volume.Start(ctx)
+	m.load.Start()
+	m.Go(m.cspoc.KeepCollections)
+	m.groups.Start()
+	m.Go(m.worker.WatchNames)
+	m.readiness.Start()
+	m.scripts.Start()
+	m.fencing.Start()
 }
 
 // close shuts the member down without stopping any group. The groups keep running, guarded by the deadman.

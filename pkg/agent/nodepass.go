@@ -23,6 +23,10 @@ type ownState struct {
 // beginNode terminates the actions that an earlier agent left running, before anything is probed or reported (attack
 // A8). It blocks the loop's first pass, but lease requests do not wait for it.
 func (m *member) beginNode(ctx context.Context) {
+	if m.opt.Node.Witness {
+		m.loop.node.recovered = true
+		return
+	}
 	m.Go(func(context.Context) {
 		orphans, err := m.opt.Runner.Recover(ctx)
 		if len(orphans) > 0 {
@@ -51,12 +55,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	if n.renewing {
 		return // nothing runs here, and nothing may start under the life that is ending
 	}
-	if inc := m.Incarnation(view); inc != 0 {
-		m.Shared.Incarnation = inc
-		m.introduction.TellVersion()
-	} else if (m.Shared.Incarnation == 0 || n.unknown) && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
-		m.introduction.Begin()
-	}
+	m.introduce(view, now)
 	m.scripts.Take(m.Context(), view, m.Shared.Incarnation != 0)
 	if m.introduction.UnderWay() {
 		return // the introduction probes and stops by itself; one action per group at a time
@@ -80,6 +79,17 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	m.networks.Report(view, now)
 	m.conditions.Pass(view)
 	m.groups.Announce(view, now)
+}
+
+// introduce makes this boot and this daemon's version known to the log.
+func (m *member) introduce(view *state.State, now lease.Instant) {
+	n := &m.loop.node
+	if inc := m.Incarnation(view); inc != 0 {
+		m.Shared.Incarnation = inc
+		m.introduction.TellVersion()
+	} else if (m.Shared.Incarnation == 0 || n.unknown) && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
+		m.introduction.Begin()
+	}
 }
 
 func (m *member) localView(view *state.State, now lease.Instant) scheduler.LocalView {

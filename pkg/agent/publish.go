@@ -65,7 +65,7 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 	}
 	if connected {
 		loc.Class, loc.Backend = string(info.Class), m.opt.Node.Deadman.Backend
-	} else {
+	} else if !m.opt.Node.Witness {
 		loc.Warnings = append(loc.Warnings, "this node cannot run groups, because the daemon cannot reach the deadman. Check that it runs and that the machine has a watchdog: "+machine.DeadmanHint())
 		troubles = append(troubles, unfit(m.Name(), "deadman_gone", "its daemon cannot reach the deadman"))
 	}

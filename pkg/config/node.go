@@ -60,6 +60,8 @@ type Node struct {
 	// standard locations on AIX. If System differs from the machine's own, the directory holds an emulator of the
 	// commands.
 	CommandDir string `json:"command_dir"`
+	// Witness makes the daemon a witness, which only votes. Deadman is ignored then, and Metrics defaults to off.
+	Witness bool `json:"witness"`
 }
 
 // An Access lists who besides root may use this node's socket. An entry is a user name, or %group as in sudoers; view
@@ -123,9 +125,17 @@ func placesOf(aix bool) places {
 // LoadNode reads a node file. A missing file at the default path yields the defaults; at any other path it is an error.
 // Errors in the content are of type Faults.
 func LoadNode(path string) (*Node, error) {
+	data, err := readNode(path, path == NodeFile)
+	if err != nil {
+		return nil, err
+	}
+	return DecodeNode(path, data)
+}
+
+func readNode(path string, optional bool) ([]byte, error) {
 	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) && path == NodeFile {
-		return DecodeNode(path, nil)
+	if errors.Is(err, fs.ErrNotExist) && optional {
+		return nil, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open the node file: %w", err)
@@ -135,7 +145,7 @@ func LoadNode(path string) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the node file: %w", err)
 	}
-	return DecodeNode(path, data)
+	return data, nil
 }
 
 // CheckNodeFile refuses a node file that anyone but root or the current user can change, because the file defines who
@@ -160,7 +170,10 @@ func CheckNodeFile(path string) error {
 
 // DecodeNode parses a node file from memory; name identifies the file in faults. An empty file yields the defaults.
 // Errors are of type Faults.
-func DecodeNode(name string, data []byte) (*Node, error) {
+func DecodeNode(name string, data []byte) (*Node, error) { return decodeNode(name, data, "") }
+
+// decodeNode is DecodeNode for the witness instance of that name, if it is not empty.
+func decodeNode(name string, data []byte, instance string) (*Node, error) {
 	r := newReport(name)
 	n := &Node{}
 	root, whole := read(r, data)
@@ -170,7 +183,7 @@ func DecodeNode(name string, data []byte) (*Node, error) {
 	}
 	if whole && !r.spoiled[""] {
 		n.keepEmptyLists(r)
-		n.defaults()
+		n.defaults(instance)
 		r.problems("", n.validate())
 	}
 	if err := r.err(); err != nil {
@@ -197,13 +210,22 @@ func (n *Node) keepEmptyLists(r *report) {
 // because allowing no programs would prevent the node from fencing, and from monitoring and stopping its applications.
 func (n *Node) EmptyPrograms() bool { return n.Programs != nil && len(n.Programs) == 0 }
 
-func (n *Node) defaults() {
+func (n *Node) defaults(instance string) {
 	def := func(p *string, v string) {
 		if *p == "" {
 			*p = v
 		}
 	}
 	places := placesOf(n.OnAIX())
+	if instance != "" {
+		n.Witness = true
+		def(&n.StateDir, filepath.Join("/var/lib", witnessDir, instance))
+		def(&n.RunDir, filepath.Join(filepath.Dir(places.run), witnessDir, instance))
+		def(&n.LogDir, filepath.Join("/var/log", witnessDir, instance))
+	}
+	if n.Witness { // several may share a machine, and one port
+		def(&n.Metrics, "off")
+	}
 	def(&n.StateDir, "/var/lib/holdfast")
 	def(&n.RunDir, places.run)
 	def(&n.LogDir, places.log)
@@ -258,7 +280,7 @@ func (n *Node) validate() []cluster.Problem {
 	}
 	// A unix socket address is limited to 108 bytes on Linux and 1023 on AIX. Using one limit for both keeps node files
 	// portable.
-	if len(n.Deadman.Socket) > 100 {
+	if len(n.Deadman.Socket) > 100 && !n.Witness {
 		bad("deadman.socket", "at most 100 characters", "the path has %d characters", len(n.Deadman.Socket))
 	}
 	if len(n.RunDir) > 80 {

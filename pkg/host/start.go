@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,7 +16,22 @@ import (
 // The command's standard streams must be files or nil. In its SysProcAttr, only Setsid, Setpgid and the cgroup may be
 // set. The context of exec.CommandContext is ignored. If ctx is done while the program is still loading, Start returns
 // nil: the process exists, and the caller must kill it as it would kill the program.
-func Start(ctx context.Context, cmd *exec.Cmd) error { return start(ctx, cmd) }
+func Start(ctx context.Context, cmd *exec.Cmd) error {
+	if why := forbidden.Load(); why != nil {
+		return *why
+	}
+	return start(ctx, cmd)
+}
+
+// forbidden is why this process starts no programs, or nil if it may.
+var forbidden atomic.Pointer[error]
+
+// ForbidPrograms makes Start fail with why, for the rest of this process's life. On Linux the kernel then refuses every
+// other way to run a program too. An error means only that the kernel does not help.
+func ForbidPrograms(why error) error {
+	forbidden.Store(&why)
+	return denyExec()
+}
 
 // StartPiped is like Start, but also returns pipes to the program's standard input and from its standard output.
 // cmd.Wait closes them.

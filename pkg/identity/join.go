@@ -123,6 +123,8 @@ type JoinRequest struct {
 	Secret []byte `json:"secret"`
 	Node   string `json:"node"`
 	CSR    []byte `json:"csr"` // DER
+	// Witness means that the newcomer's daemon runs as a witness.
+	Witness bool `json:"witness,omitempty"`
 }
 
 // Key returns the digest of the newcomer's key, for the log to list.
@@ -145,6 +147,7 @@ type JoinReply struct {
 	Epoch       uint64              `json:"epoch,omitempty"`      // the cluster's epoch, which the new node's links must use; 0 means the first
 	TrustedAt   uint64              `json:"trusted_at,omitempty"` // the entry that admitted it; earlier CA entries are obsolete
 	Keys        *Keyring            `json:"keys,omitempty"`       // the members' keys, until the newcomer has the log
+	Witness     bool                `json:"witness,omitempty"`    // it was admitted as a witness
 }
 
 // DecodeJoinRequest parses a request from the wire. The caller must limit its size.

@@ -89,7 +89,7 @@ func (c *Checks) Doubt(device cluster.FenceDevice) {
 // whoAsks decides which node probes the device for which nodes. It returns nil if no node can.
 func whoAsks(view *state.State, f *cluster.FenceDevice, self string) *Check {
 	var aboutSelf *Check
-	names := view.NodeNames()
+	names := view.Definition.ServingNodes()
 	if at := slices.IndexFunc(names, func(n string) bool { return n != self && view.Node(n).Alive() }); at >= 0 && slices.Contains(f.Nodes, self) {
 		aboutSelf = &Check{Device: *f, Nodes: []string{self}, By: names[at]}
 	}
@@ -109,8 +109,8 @@ func Lies(failed string) bool { return strings.Contains(failed, NodeAnswers) }
 
 // anySilent reports whether any node is silent but not proven dead, and so may be fenced at any moment.
 func anySilent(view *state.State) bool {
-	for _, n := range view.Nodes {
-		if n.Lost != nil && n.Dead == nil {
+	for name, n := range view.Nodes {
+		if n.Lost != nil && n.Dead == nil && !view.Definition.IsWitness(name) {
 			return true
 		}
 	}

@@ -68,7 +68,7 @@ func (d *Duties) mayUseSwitches(l Look, s lease.Subject, n *state.Node) bool {
 func (d *Duties) askOrShoot(l Look, s lease.Subject, n *state.Node, borne bool) []Shot {
 	f, levels := d.attempts.at(s), l.View.Definition.FenceLevelsOf(s.Node)
 	switch {
-	case !d.mayUseSwitches(l, s, n):
+	case l.View.Definition.IsWitness(s.Node), !d.mayUseSwitches(l, s, n):
 		return nil
 	case !borne && !f.running:
 		f.saidOff = 0

@@ -52,8 +52,7 @@ func VolumeLost(view *state.State, quiet time.Duration, answers map[string]Volum
 		return nil, fmt.Sprintf("a backup repository replaces it when no node has been able to use it for %v", patience)
 	}
 	var asked []string
-	for i := range d.Nodes {
-		name := d.Nodes[i].Name
+	for _, name := range d.ServingNodes() {
 		n := view.Node(name)
 		if n == nil || n.RaftID == "" || n.Dead != nil {
 			continue

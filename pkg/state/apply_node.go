@@ -27,7 +27,7 @@ func (t *tx) nodeBoot(c *NodeBoot) {
 		t.refuse("the boot id of node %s is that of an older boot: this message is late, or the machine is a copy", c.Node)
 	case c.Replaces != n.Incarnation:
 		t.refuse("node %s says that it follows incarnation %d, but the newest is %d", c.Node, c.Replaces, n.Incarnation)
-	case n.Incarnation > 0 && c.BootID == n.BootID && !endedUnarmed(n) && !(endedByTime(n) && c.AllStopped):
+	case n.Incarnation > 0 && c.BootID == n.BootID && !t.s.Definition.IsWitness(c.Node) && !endedUnarmed(n) && !(endedByTime(n) && c.AllStopped):
 		t.refuse("node %s must boot: incarnation %d of this boot may still hold what it has started", c.Node, n.Incarnation)
 	default:
 		t.newIncarnation(c)
@@ -106,7 +106,7 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 	w.BootID, w.Life, w.Format, w.Version = c.BootID, c.Life, c.Format, c.Version
 	w.Dead, w.Lost, w.Armed, w.Arming, w.Forced, w.Resetting, w.Fencing = nil, nil, nil, "", false, "", nil
 	w.OldArmings, w.ArmedNumber = nil, 0
-	w.NetworksDown, w.Measures = nil, Measures{}
+	w.NetworksDown, w.Measures, w.Conditions = nil, Measures{}, nil
 	w.Services, w.StopMode, w.UpSince, w.AbleSince = ServicesOff, "", 0, 0
 	t.each(c.Node, func(d *cluster.ResourceGroup, g *Group) {
 		if i := g.Instances[c.Node]; i != nil && !i.Held && (len(i.Changes) > 0 || i.GrownAt != 0) { // it found everything stopped, including these things

@@ -103,8 +103,8 @@ func (ad *Addresses) ofVoter() ([]string, bool) {
 	var out []string
 	if d := ad.View().Definition; d != nil {
 		for _, port := range ad.voters {
-			for i := range d.Nodes {
-				out = append(out, member.DialAddresses(d, &d.Nodes[i], port)...)
+			for _, name := range d.ServingNodes() {
+				out = append(out, member.DialAddresses(d, d.Node(name), port)...)
 			}
 		}
 		return out, len(d.Repositories) > 0

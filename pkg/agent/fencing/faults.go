@@ -74,8 +74,9 @@ func (fe *Fencing) Fits(ctx context.Context, d *cluster.Definition, file string)
 	}
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
-	answers, _ := member.AskAll[[]fence.Fault](ctx, fe.Member, view.NodeNames(), rpcFenceFit, q)
-	return refusal(d, file, view.NodeNames(), answers)
+	nodes := slices.DeleteFunc(view.NodeNames(), view.Definition.IsWitness) // a witness never fences
+	answers, _ := member.AskAll[[]fence.Fault](ctx, fe.Member, nodes, rpcFenceFit, q)
+	return refusal(d, file, nodes, answers)
 }
 
 // FitsAlone is like Fits, for a node that founds a cluster.

@@ -1,6 +1,7 @@
 package heartbeat
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -17,7 +18,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	if leader != "" && leader != h.Name() {
 		h.lastLeader.Store(&leader)
 	}
-	if !ok || leader == "" || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) {
+	if !ok || leader == "" || h.needs.Witness || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) {
 		h.suspectLeader, h.hurried, h.leaderGone = 0, false, false
 		return
 	}
@@ -29,7 +30,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 		h.askJudges(leader) // while waiting for our turn, so that asking adds no delay
 	}
 	// Staggered by rank, so that two followers do not split the vote.
-	if h.hurried || !h.leaderGone || now.Sub(h.suspectLeader) < stagger(h.Servers(), member.NodeOf(leader), h.Name()) {
+	if h.hurried || !h.leaderGone || now.Sub(h.suspectLeader) < stagger(h.candidates(), member.NodeOf(leader), h.Name()) {
 		return
 	}
 	var silent time.Duration
@@ -43,6 +44,11 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	if err := h.needs.Log.Hurry(); err != nil {
 		h.Log().Debug("hurry the election", "error", err)
 	}
+}
+
+// candidates returns the servers that may start an early election. A witness stands only after they have failed.
+func (h *Heartbeats) candidates() []consensus.Server {
+	return slices.DeleteFunc(slices.Clone(h.Servers()), func(s consensus.Server) bool { return h.IsWitness(s.ID) })
 }
 
 // previousLeader returns the previous leader, as far as this node knows.

@@ -4,6 +4,7 @@ package heartbeat
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -38,6 +39,7 @@ type Heartbeats struct {
 type Needs struct {
 	Metrics *metrics.Metrics
 	Log     Log
+	Witness bool // this node is one
 }
 
 // Log is the replicated log.
@@ -65,7 +67,14 @@ func New(own *member.Member, needs Needs) *Heartbeats {
 
 // Lead starts judging the other nodes. since is when this node became the leader.
 func (h *Heartbeats) Lead(since lease.Instant) {
-	h.Detector(func(d *detector.Detector) { d.Lead(h.previousLeader(), since) })
+	previous := h.previousLeader()
+	if d := h.View().Definition; d != nil {
+		// Of a pair of nodes one leads, so the log always hears the other, whatever witnesses there are.
+		if others := slices.DeleteFunc(d.ServingNodes(), func(n string) bool { return n == h.Name() }); len(others) == 1 {
+			previous = others[0]
+		}
+	}
+	h.Detector(func(d *detector.Detector) { d.Lead(previous, since) })
 }
 
 // LeaderSilent returns how long the previous leader has been silent.

@@ -202,6 +202,7 @@ func (adm *Admission) admitNode(ctx context.Context, body []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
+	reply.Witness = req.Witness
 	reply.Epoch, reply.TrustedAt, reply.Keys = adm.needs.Recovery.Epoch(), listed, adm.needs.Identity.Keyring()
 	if reply.Timings, err = json.Marshal(adm.Params()); err != nil {
 		return nil, err
@@ -217,6 +218,9 @@ func (adm *Admission) useToken(ctx context.Context, req *identity.JoinRequest) (
 	use := &state.TokenUse{Hash: hex.EncodeToString(hash[:]), Node: req.Node}
 	if why := adm.View().RefusesToken(use, adm.Wall()); why != "" {
 		return 0, errors.New(why) // write no entry, or anyone could cause one
+	}
+	if err := sameKind(adm.View().Definition, req); err != nil {
+		return 0, err
 	}
 	return adm.commit(ctx, &state.Command{By: req.Node, TokenUse: use})
 }

@@ -24,12 +24,23 @@ func (m *Membership) CreateCluster(ctx context.Context, who api.Caller, c api.Cr
 		return api.CreateClusterReply{}, err
 	}
 	defer m.end()
+	if m.needs.Node.Witness {
+		return api.CreateClusterReply{}, api.Errorf(api.CodeRefused, "this daemon runs as a witness, which cannot create a cluster. Run the command on a node "+
+			"that will run groups, and then here: clmgr join cluster")
+	}
 	name, err := m.nameOf(c.Node)
 	if err != nil {
 		return api.CreateClusterReply{}, err
 	}
 	d, timings, err := m.needs.Daemon.Definition(ctx, name, c)
 	if err != nil {
+		return api.CreateClusterReply{}, err
+	}
+	if d.IsWitness(name) {
+		return api.CreateClusterReply{}, api.Errorf(api.CodeRefused, "node %s is a witness, which cannot create a cluster. Run the command on node %s",
+			name, strings.Join(d.ServingNodes(), " or "))
+	}
+	if err := m.storeKind(); err != nil {
 		return api.CreateClusterReply{}, err
 	}
 	id, err := identity.NewCluster(m.IdentityDir(), d.Name, name)
@@ -54,7 +65,7 @@ func (m *Membership) CreateCluster(ctx context.Context, who api.Caller, c api.Cr
 	}
 	view := now.View()
 	reply.Index, reply.DefinitionVersion = view.Index, view.DefinitionVersion
-	if len(d.Nodes) == 2 && d.Repository() == nil {
+	if len(d.Nodes) == 2 && len(d.ServingNodes()) == 2 && d.Repository() == nil {
 		reply.Warnings = append(reply.Warnings, fmt.Sprintf("when the other node has joined, format the repository volume: clmgr format repository %s. "+
 			"Until then node %s votes alone, and its loss stops the cluster", d.Repositories[0].Name, name))
 	}

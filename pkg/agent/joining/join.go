@@ -29,11 +29,16 @@ func (m *Membership) Join(ctx context.Context, _ api.Caller, j api.Join) (api.Re
 			return api.Reply{}, api.Errorf(api.CodeInvalid, "the token is for node %s, but this node is %s", t.Node, name)
 		}
 	}
+	if err := m.needs.Daemon.MayJoin(); err != nil {
+		return api.Reply{}, err
+	}
 	joining, err := identity.Join(m.IdentityDir(), t)
 	if err != nil {
 		return api.Reply{}, err
 	}
-	body, err := json.Marshal(joining.Request())
+	request := joining.Request()
+	request.Witness = m.needs.Node.Witness
+	body, err := json.Marshal(request)
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -44,6 +49,10 @@ func (m *Membership) Join(ctx context.Context, _ api.Caller, j api.Join) (api.Re
 	var r identity.JoinReply
 	if err := json.Unmarshal(answer, &r); err != nil {
 		return api.Reply{}, fmt.Errorf("join cluster %s: cannot read the answer", t.ClusterName)
+	}
+	if r.Witness != request.Witness { // an older daemon does not compare the kinds
+		return api.Reply{}, api.Errorf(api.CodeRefused, "this daemon runs as a witness, but cluster %s has an older version that knows none: upgrade it first. "+
+			"Node %s needs a new token: clmgr add token %[2]s", t.ClusterName, t.Node)
 	}
 	if err := m.takePart(ctx, joining, &r); err != nil {
 		m.withdraw()
@@ -60,6 +69,9 @@ func (m *Membership) Join(ctx context.Context, _ api.Caller, j api.Join) (api.Re
 // without it.
 func (m *Membership) takePart(ctx context.Context, joining *identity.Joining, r *identity.JoinReply) error {
 	if err := m.needs.Daemon.Prepare(Beginning{Members: r.Members, Timings: r.Timings, Epoch: r.Epoch}); err != nil {
+		return err
+	}
+	if err := m.storeKind(); err != nil {
 		return err
 	}
 	id, err := joining.Finish(r)

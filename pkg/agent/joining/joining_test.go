@@ -439,8 +439,10 @@ func (fakeDaemon) Definition(_ context.Context, node string, c api.CreateCluster
 	return membertest.Definition(node, "n3", "n4"), p, err
 }
 
-func (d fakeDaemon) Prepare(b Beginning) error  { d.m.beginning = b; return nil }
-func (d fakeDaemon) Stop()                      { d.m.now = nil }
+func (d fakeDaemon) Prepare(b Beginning) error { d.m.beginning = b; return nil }
+func (d fakeDaemon) Stop()                     { d.m.now = nil }
+func (fakeDaemon) MayJoin() error              { return nil }
+
 func (d fakeDaemon) SetLogAside() (bool, error) { return d.m.aside, nil }
 
 func (d fakeDaemon) Begin(_ context.Context, id *identity.Identity, log Log) error {

@@ -177,12 +177,12 @@ func (adm *Admission) stepsToStop(view *state.State) []string {
 	if running {
 		steps = append(steps, stopCluster)
 	}
-	// Nodes that are down could not be stopped. With the repository's vote they might start the groups when they return.
+	// Nodes that are down could not be stopped. With the third vote they might start the groups when they return.
 	servers, votes, theirs := adm.Servers(), 0, 0
 	for _, s := range servers {
 		if member.Votes(servers, s.ID) {
 			votes++
-			if member.IsRepository(s.ID) || slices.Contains(down, member.NodeOf(s.ID)) {
+			if member.IsRepository(s.ID) || adm.IsWitness(s.ID) || slices.Contains(down, member.NodeOf(s.ID)) {
 				theirs++
 			}
 		}

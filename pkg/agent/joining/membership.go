@@ -34,6 +34,8 @@ type Needs struct {
 type Daemon interface {
 	// Definition returns the checked definition with which a node founds a cluster, and its timings.
 	Definition(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error)
+	// MayJoin returns why this daemon could not take part once it is admitted, if that is known before.
+	MayJoin() error
 	// Prepare stores the information that a member needs before its log is open.
 	Prepare(Beginning) error
 	// Begin makes this node take part in the cluster of an identity. It may return ErrLeftBehind.
@@ -101,6 +103,9 @@ func (m *Membership) Start(ctx context.Context) error {
 	if id.Node != m.needs.Node.Name && m.needs.Node.Name != "" {
 		return fmt.Errorf("the identity in %s belongs to node %s, but the node file names %s. Correct the node file, or remove the identity and join again",
 			m.IdentityDir(), id.Node, m.needs.Node.Name)
+	}
+	if err := m.checkKind(id); err != nil {
+		return err
 	}
 	if gone, err := m.setOutdatedAside(id); gone || err != nil {
 		return err
@@ -189,7 +194,7 @@ func (m *Membership) withdraw() {
 // forget removes everything that ties this node to a cluster.
 func (m *Membership) forget() {
 	for _, name := range []string{"identity", "raft", "members.json", "life.json", "deadman.json", "timings.json", "reset.json", "tombstones", "repository",
-		"volume.json", "last-known.json", "epoch.json", "outdated.json", "clients.json", "timeline.json"} {
+		"volume.json", "last-known.json", "epoch.json", "outdated.json", "clients.json", "timeline.json", witnessFile} {
 		if err := os.RemoveAll(filepath.Join(m.needs.Node.StateDir, name)); err != nil {
 			m.log.Error("cannot remove a file of the former cluster; remove it by hand", "file", filepath.Join(m.needs.Node.StateDir, name), "error", err)
 		}

@@ -69,6 +69,13 @@ func CheckSystem(ctx context.Context, o SystemCheck) []Finding {
 		c.callers()
 		c.ports()
 	}
+	if o.Node.Witness {
+		release()
+		if o.Volume != "" {
+			c.add("repository", Missing, "a witness does not use the repository volume. Check the disk on a node that runs groups")
+		}
+		return c.found
+	}
 	c.watchdog(ctx, free)
 	release() // before reading a disk, which may hang: a starting daemon cannot wait, because its lease runs out
 	c.commands()
@@ -98,11 +105,14 @@ func (c *systemCheck) tried(point string, err error, well string, args ...any) b
 }
 
 func (c *systemCheck) user() {
-	if uid := os.Geteuid(); uid != 0 {
+	switch uid := os.Geteuid(); {
+	case c.Node.Witness:
+		c.add("user", Well, "user %d; a witness needs neither root nor a watchdog", uid)
+	case uid != 0:
 		c.add("user", Missing, "the daemon must run as root, because it mounts file systems, sets addresses and ends processes. This is user %d", uid)
-		return
+	default:
+		c.add("user", Well, "root")
 	}
-	c.add("user", Well, "root")
 }
 
 // directories checks the directories as the daemon does, and removes those that it had to create.
@@ -232,6 +242,9 @@ func (c *systemCheck) ports() {
 		port      int
 		datagrams bool
 	}{{"port", n.Port, false}, {"gossip_port", n.GossipPort, true}, {"voter_port", n.VoterPort, false}, {"voter_port", n.VoterPort + 1, false}} {
+		if n.Witness && p.key == "voter_port" {
+			continue
+		}
 		for _, a := range addresses {
 			at := net.JoinHostPort(a, strconv.Itoa(p.port))
 			err := tryPort(at)
@@ -251,9 +264,21 @@ func (c *systemCheck) ports() {
 			c.add("ports", Notable, "%v", metricsTrouble(n.Metrics, err))
 		}
 	}
-	if len(c.found) == before {
+	switch {
+	case len(c.found) > before:
+	case n.Witness:
+		c.add("ports", Well, "%d and %d are free", n.Port, n.GossipPort)
+	default:
 		c.add("ports", Well, "%d, %d, %d and %d are free", n.Port, n.GossipPort, n.VoterPort, n.VoterPort+1)
 	}
+}
+
+// PortTaken reports whether another process listens where this node must listen for the other nodes.
+func PortTaken(n *config.Node) bool {
+	taken := func(address string) bool {
+		return errors.Is(tryPort(net.JoinHostPort(address, strconv.Itoa(n.Port))), syscall.EADDRINUSE)
+	}
+	return len(n.Listen) == 0 && taken("") || slices.ContainsFunc(n.Listen, taken)
 }
 
 func tryPort(at string) error {

@@ -28,7 +28,7 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 				return "group " + name + " stays on " + holder + ", because " + why + anyway
 			}
 		}
-	case r.Op == api.OpStop && r.Manage == api.ManageMove && len(r.Nodes) < len(view.Nodes) &&
+	case r.Op == api.OpStop && r.Manage == api.ManageMove && len(r.Nodes) < len(view.Definition.ServingNodes()) &&
 		slices.ContainsFunc(concerns, func(c concern.Raised) bool { return c.Blocks }):
 		gaps := scheduler.Gaps(view, now, concerns.Unready())
 		known := scheduler.Gaps(view, now, func(string, string) string { return "" }) // gaps that the operator has arranged

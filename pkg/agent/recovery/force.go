@@ -135,6 +135,10 @@ func (f *Forcing) checkNames(context.Context) error {
 	if d == nil {
 		return refuse("this node's log has no cluster definition, so this node cannot continue the cluster")
 	}
+	if d.IsWitness(f.m.Name()) {
+		return refuse("node %s is a witness, which cannot continue the cluster alone. Run the command on a node that runs groups: %s", f.m.Name(),
+			strings.Join(d.ServingNodes(), ", "))
+	}
 	if len(f.dead)+len(f.lost) == 0 {
 		return api.Errorf(api.CodeMissing, "name at least one dead node (DEAD=) or lost volume (LOST=)")
 	}
@@ -326,6 +330,7 @@ func (f *Forcing) judge(node string, s *Standing, err error, own Standing, began
 		disk = d.OnDisk(node, now)
 	})
 	heard := known && silent < now.Sub(began)
+	ahead := s != nil && (s.Term > own.Term || s.Term == own.Term && s.Index > own.Index)
 	switch {
 	case named && disk:
 		return refuse("node %s is not dead: it still writes its heartbeat to the repository volume", node)
@@ -341,7 +346,10 @@ func (f *Forcing) judge(node string, s *Standing, err error, own Standing, began
 		return nil
 	case s.Leader != "":
 		return refuse("node %s knows a leader, node %s: the cluster has its majority, and this node is cut off from it", node, s.Leader)
-	case s.Term > own.Term || s.Term == own.Term && s.Index > own.Index:
+	case ahead && f.view.Definition.IsWitness(node):
+		return refuse("witness %s lives and has more of the log than this node (entry %d of term %d, here entry %d of term %d), but cannot continue the "+
+			"cluster. Bring back a node that has them. To give them up, stop the witness and name it in DEAD too", node, s.Index, s.Term, own.Index, own.Term)
+	case ahead:
 		return refuse("node %s lives and has more of the log than this node (entry %d of term %d, here entry %d of term %d): force the configuration there",
 			node, s.Index, s.Term, own.Index, own.Term)
 	}

@@ -23,7 +23,7 @@ func Describe(view *state.State) *api.Patience {
 	shot := max(tolerance, usual.Silence) // when a power switch is used against a node that hangs
 	pause, blackout, changing := usual.Bears(), usual.BearsBlackout(), false
 	var switched, unswitched byTime
-	for _, name := range view.NodeNames() {
+	for _, name := range view.Definition.ServingNodes() {
 		p, armed := usual, (*lease.Armed)(nil)
 		if n := view.Node(name); n.Alive() && n.Armed != nil && n.Migration == nil {
 			p, armed = state.InForce(view, name), n.Armed

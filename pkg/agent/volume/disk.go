@@ -539,7 +539,7 @@ func (vo *Volume) attention(t repository.Timings) diskPace {
 	view := vo.View()
 	for _, name := range view.NodeNames() {
 		n := view.Node(name)
-		if name == vo.Name() || n == nil || n.Incarnation == 0 || n.Dead != nil {
+		if name == vo.Name() || n == nil || n.Incarnation == 0 || n.Dead != nil || view.Definition.IsWitness(name) {
 			continue
 		}
 		var silent time.Duration

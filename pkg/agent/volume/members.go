@@ -108,8 +108,7 @@ func (m *Members) reconcileMembersOf(led *Lead, view *state.State, repo cluster.
 	ids, alive := map[string]string{}, map[string]bool{}
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s %s %v", repo.UUID, repo.Device, order.Conceal)
-	for i := range view.Definition.Nodes {
-		name := view.Definition.Nodes[i].Name
+	for _, name := range view.Definition.ServingNodes() {
 		n := view.Node(name)
 		if n == nil || n.RaftID == "" {
 			continue // it has not joined, so any former certificate is invalid

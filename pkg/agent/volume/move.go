@@ -57,8 +57,7 @@ func (m *mover) move(run *voterRun, rested time.Duration) (moved bool) {
 	if down == 0 || view.Definition == nil {
 		return false
 	}
-	for i := range view.Definition.Nodes {
-		name := view.Definition.Nodes[i].Name
+	for _, name := range view.Definition.ServingNodes() {
 		if name == m.Name() {
 			continue
 		}

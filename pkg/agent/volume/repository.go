@@ -194,6 +194,8 @@ func (vo *Volume) Used() *cluster.Repository {
 	view, known := vo.View(), vo.repo.known.Load()
 	d := view.Definition
 	switch {
+	case vo.needs.Node.Witness:
+		return nil
 	case known != nil && (d == nil || view.DefinitionVersion < known.Version):
 		return known.Volume
 	case d == nil || d.Node(vo.Name()) == nil:
@@ -378,9 +380,9 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 			"repository, clmgr format repository, clmgr replace repository"}, nil
 	}
 	members := []repository.Member{}
-	for i := range d.Nodes {
+	for _, name := range d.ServingNodes() {
 		memberCert := vo.needs.Identity.MemberCert()
-		if name := d.Nodes[i].Name; name != vo.Name() {
+		if name != vo.Name() {
 			var err error
 			if memberCert, err = member.Ask[[]byte](ctx, vo.Member, name, rpcMemberCert, nil); err != nil {
 				joined := "Start its daemon, or repair the network"
@@ -390,9 +392,9 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 				return api.Reply{Refused: fmt.Sprintf("node %s must be reachable when a repository is formatted. %s (%v)", name, joined, err)}, nil
 			}
 		}
-		members = append(members, repository.Member{Name: d.Nodes[i].Name, MemberCert: memberCert})
+		members = append(members, repository.Member{Name: name, MemberCert: memberCert})
 		// On AIX only the node that has imported a volume group knows that the disk belongs to it.
-		if name := d.Nodes[i].Name; name != vo.Name() {
+		if name != vo.Name() {
 			why, err := member.Ask[string](ctx, vo.Member, name, rpcDiskFits, repo.Device)
 			if err != nil && !errors.Is(err, peer.ErrUnknownMethod) { // an older daemon cannot tell
 				why = fmt.Sprintf("it did not say whether it uses the disk, so nothing was changed. Repeat the command (%v)", err)
@@ -510,8 +512,7 @@ func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (a
 // cannot.
 func (vo *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.Repository) string {
 	look := volumeLook{Device: v.Device, UUID: v.UUID}
-	for i := range view.Definition.Nodes {
-		name := view.Definition.Nodes[i].Name
+	for _, name := range view.Definition.ServingNodes() {
 		if !view.Node(name).Alive() {
 			continue
 		}

@@ -268,8 +268,7 @@ func (k *spareKeeping) silence(now lease.Instant) time.Duration {
 // askVolumes concurrently asks every node that the log does not show as dead or silent.
 func (sp *Spares) askVolumes(ctx context.Context, view *state.State, used string) map[string]leader.VolumeAnswer {
 	var nodes []string
-	for i := range view.Definition.Nodes {
-		name := view.Definition.Nodes[i].Name
+	for _, name := range view.Definition.ServingNodes() {
 		if n := view.Node(name); n != nil && n.RaftID != "" && n.Dead == nil && n.Lost == nil {
 			nodes = append(nodes, name)
 		}
