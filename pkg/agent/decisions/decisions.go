@@ -45,6 +45,7 @@ type Lead struct {
 	proposing bool                         // a batch of proposals is in flight
 	noted     map[string]bool              // messages already logged in this term
 	timing    map[lease.Subject]*phaseTime // for the breakdown of a failover
+	alarm     *time.Timer                  // wakes the loop when time will change the plan
 }
 
 // phaseTime notes when the phases of a failover began, for metrics.
@@ -108,6 +109,13 @@ func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []lea
 	res, ok := led.Duties.Plan(view, now, ds.Wall())
 	if !ok {
 		return nil
+	}
+	// An idle loop plans only every few ticks, which is too coarse for the hold-off of a condition.
+	if led.alarm != nil {
+		led.alarm.Stop()
+	}
+	if !res.Next.IsZero() {
+		led.alarm = time.AfterFunc(res.Next.Sub(ds.Wall())+time.Millisecond, func() { ds.OnLoop(func() {}) })
 	}
 	for _, n := range res.Notes {
 		if text := n.Sentence; !led.noted[text] {

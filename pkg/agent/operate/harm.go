@@ -29,11 +29,11 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 			}
 		}
 	case r.Op == api.OpStop && r.Manage == api.ManageMove && len(r.Nodes) < len(view.Definition.ServingNodes()) &&
-		slices.ContainsFunc(concerns, func(c concern.Raised) bool { return c.Blocks }):
+		(len(view.Definition.Conditions) > 0 || slices.ContainsFunc(concerns, func(c concern.Raised) bool { return c.Blocks })):
 		gaps := scheduler.Gaps(view, now, concerns.Unready())
 		known := scheduler.Gaps(view, now, func(string, string) string { return "" }) // gaps that the operator has arranged
 		for _, name := range slices.Sorted(maps.Keys(gaps)) {
-			if _, arranged := known[name]; !arranged && slices.Contains(r.Nodes, gaps[name].Node) {
+			if _, arranged := known[name]; (!arranged || gaps[name].Condition != "" && !gaps[name].ByDesign) && slices.Contains(r.Nodes, gaps[name].Node) {
 				return "cluster services of " + gaps[name].Node + " keep running, because group " + name + " could not move: " + gaps[name].Why + anyway
 			}
 		}
