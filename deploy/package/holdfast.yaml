@@ -30,6 +30,7 @@ contents:
   - {src: deploy/systemd/holdfast-shutdown.service, dst: /usr/lib/systemd/system/holdfast-shutdown.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-softdog.service, dst: /usr/lib/systemd/system/holdfast-softdog.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-snmp.service, dst: /usr/lib/systemd/system/holdfast-snmp.service, file_info: {mode: 0644}}
+  - {src: deploy/systemd/holdfast-witness@.service, dst: /usr/lib/systemd/system/holdfast-witness@.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/session.conf, dst: /usr/lib/systemd/system/session-.scope.d/50-holdfast.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-services, dst: /usr/lib/holdfast/holdfast-services, file_info: {mode: 0755}}
   - {src: deploy/package/holdfast.default, dst: /etc/default/holdfast, type: "config|noreplace", file_info: {mode: 0644}}

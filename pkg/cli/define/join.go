@@ -63,7 +63,7 @@ func AddCluster(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	}
 	fmt.Fprintf(s.Out, "cluster %s was created (%s); this node is its first member\n", c.Name, reply.UUID)
 	for _, tok := range reply.Tokens {
-		printToken(s, tok)
+		printToken(ctx, s, tok)
 	}
 	for _, w := range reply.Warnings {
 		s.Warn("%s", w)
@@ -179,8 +179,9 @@ func AddNode(ctx context.Context, s *session.Session, t *grammar.Target) error {
 			return exit.Fail(exit.Missing, "%s: ADDRESS is missing, and the name resolves to this machine. Set ADDRESS=%s:address/prefix", what, network)
 		}
 		if d.Undecided() {
-			return exit.Fail(exit.Failed, "%s: two nodes need a repository volume for the third vote. This is a disk or a file that both nodes can "+
-				"reach. Add it first: clmgr add repository /dev/disk/by-id/...", what)
+			return exit.Fail(exit.Failed, "%s: two nodes need a repository volume for the third vote. This is a disk, or a file on an NFS "+
+				"server, that both nodes can reach. Add it first: clmgr add repository /dev/disk/by-id/... To use a witness on a third machine "+
+				"instead, delete this cluster and run clmgr add cluster NAME NODES=node1,node2 WITNESS=node3", what)
 		}
 		return nil
 	})
@@ -272,22 +273,26 @@ func newToken(ctx context.Context, s *session.Session, node string, ttl time.Dur
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, tok)
 	}
-	printToken(s, tok)
+	printToken(ctx, s, tok)
 	return nil
 }
 
 // printToken prints the command and the token on separate lines on a terminal, because every user of the machine can
 // see arguments in the process list. A script gets the first release's single line, which it can run as is.
-func printToken(s *session.Session, tok api.JoinToken) {
-	life := ""
+func printToken(ctx context.Context, s *session.Session, tok api.JoinToken) {
+	life, first := "", ""
+	if d, _, err := s.Definition(ctx); err == nil && d.IsWitness(tok.Node) { // if this fails, join gives the advice
+		first = "  " + startWitness(d.Name) + "\n"
+	}
 	if tok.Expires > 0 {
 		life = " (within " + console.Seconds(tok.Expires) + ", once)"
 	}
 	if s.Env.Columns == 0 {
-		fmt.Fprintf(s.Out, "on %s, as root%s:\n  clmgr join cluster TOKEN=%s\n", console.Printable(tok.Node), life, console.Printable(tok.Token))
+		fmt.Fprintf(s.Out, "on %s, as root%s:\n%s  clmgr join cluster TOKEN=%s\n", console.Printable(tok.Node), life, first, console.Printable(tok.Token))
 		return
 	}
-	fmt.Fprintf(s.Out, "run on %s, as root%s:\n  clmgr join cluster\nand enter this token:\n  TOKEN=%s\n", console.Printable(tok.Node), life, console.Printable(tok.Token))
+	fmt.Fprintf(s.Out, "run on %s, as root%s:\n%s  clmgr join cluster\nand enter this token:\n  TOKEN=%s\n", console.Printable(tok.Node), life,
+		first, console.Printable(tok.Token))
 }
 
 // JoinCluster implements clmgr join cluster.
@@ -303,9 +308,10 @@ func JoinCluster(ctx context.Context, s *session.Session, t *grammar.Target) err
 	j.Node, _ = s.Take("NODE")
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
+	withoutWitness := chooseDaemon(s, token)
 	reply, err := s.Client.Join(ctx, j)
 	if err != nil {
-		return err
+		return adviseWitness(err, withoutWitness)
 	}
 	return s.Finish(ctx, t.What(), reply, goal.Goal{
 		Missing: func(st *api.Status) []string {
@@ -319,7 +325,11 @@ func JoinCluster(ctx context.Context, s *session.Session, t *grammar.Target) err
 		},
 		Failed: goal.NeverHopeless,
 		Done: func(st *api.Status) string {
-			return fmt.Sprintf("%s is now a member of cluster %s; the leader is %s", st.Cluster.LocalNode, st.Cluster.Name, st.Cluster.Leader)
+			role := "a member"
+			if n := st.Node(st.Cluster.LocalNode); n != nil && n.Witness {
+				role = "a witness"
+			}
+			return fmt.Sprintf("%s is now %s of cluster %s; the leader is %s", st.Cluster.LocalNode, role, st.Cluster.Name, st.Cluster.Leader)
 		},
 	})
 }

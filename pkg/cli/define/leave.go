@@ -60,7 +60,7 @@ func stoppedMembers(st *api.Status) []string {
 	var others []string
 	for i := range st.Nodes {
 		n := &st.Nodes[i]
-		if n.State != api.NodeOffline {
+		if n.State != api.NodeOffline && !n.Witness {
 			return nil
 		}
 		if n.Name != st.Cluster.LocalNode {
