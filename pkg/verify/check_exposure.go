@@ -11,16 +11,22 @@ import (
 // sharedTypes are the file systems that several machines mount at the same time.
 var sharedTypes = []string{"nfs", "nfs4", "cifs", "smb3", "gfs2", "ocfs2", "gpfs", "ceph", "lustre", "beegfs", "afs", "fuse.glusterfs", "fuse.sshfs", "fuse.ceph"}
 
-// SharedType returns the type of the path's file system if other machines can mount it at the same time, and ""
-// otherwise. The path must have no symbolic links, and mounts must be in the system's order.
-func SharedType(path string, mounts []Mount) string {
+// MountOf returns the mount that a path is on. The path must have no symbolic links, and mounts must be in the system's
+// order.
+func MountOf(path string, mounts []Mount) Mount {
 	var on Mount
 	for _, m := range mounts {
 		if len(m.Point) >= len(on.Point) && (path == m.Point || strings.HasPrefix(path, strings.TrimSuffix(m.Point, "/")+"/")) {
 			on = m
 		}
 	}
-	if slices.Contains(sharedTypes, on.Type) {
+	return on
+}
+
+// SharedType returns the type of the path's file system if other machines can mount it at the same time, and ""
+// otherwise.
+func SharedType(path string, mounts []Mount) string {
+	if on := MountOf(path, mounts); slices.Contains(sharedTypes, on.Type) {
 		return on.Type
 	}
 	return ""

@@ -16,19 +16,19 @@ var securityChecks = []Check{
 		Why: "the process monitor finds no process of a user that does not exist", Fix: "create the user on the node"},
 	{ID: "V2102", Severity: api.SeverityWarning, Title: "users have the same number on all nodes", run: checkUserNumbers, Needs: []string{"users"},
 		Why: "files on shared file systems belong to another user after a failover", Fix: "give the user the same number on all nodes"},
-	{ID: "V2601", Severity: api.SeverityWarning, Title: "clocks agree", run: checkSkew,
+	{ID: "V2601", Severity: api.SeverityWarning, Title: "clocks agree", run: checkSkew, witnesses: true,
 		Why: "logs cannot be read together, certificates may be refused, and applications see time jump at a failover. No safety decision of the cluster uses wall clocks", Fix: "synchronise the clocks (chrony, ntpd)"},
-	{ID: "V2602", Severity: api.SeverityWarning, Title: "clocks are synchronised", run: checkSynchronised,
+	{ID: "V2602", Severity: api.SeverityWarning, Title: "clocks are synchronised", run: checkSynchronised, witnesses: true,
 		Why: "clocks that nobody sets drift apart", Fix: "start chrony or ntpd"},
-	{ID: "V2603", Severity: api.SeverityError, Title: "certificates are valid", run: checkCertificates, Needs: []string{"certificates"},
+	{ID: "V2603", Severity: api.SeverityError, Title: "certificates are valid", run: checkCertificates, Needs: []string{"certificates"}, witnesses: true,
 		Why: "the other nodes refuse a node whose certificate has expired", Fix: "run clmgr add token NODE on another node, then let this node join again"},
-	{ID: "V2604", Severity: api.SeverityError, Title: "keys are private", run: checkKeyFiles,
+	{ID: "V2604", Severity: api.SeverityError, Title: "keys are private", run: checkKeyFiles, witnesses: true,
 		Why: "anyone who can read the key can pretend to be this node", Fix: "chmod 0600 for files, 0700 for directories (FIX=yes does it); if other users could read it, let the node join again"},
 	{ID: "V2605", Severity: api.SeverityInfo, Title: "one time zone", run: checkTimeZone,
 		Why: "logs of the nodes are hard to read together; timers of the definition are in UTC, unless they have a TIME_ZONE", Fix: "set the same time zone"},
-	{ID: "V2606", Severity: api.SeverityError, Title: "all nodes have the cluster's CA", run: checkCA, Needs: []string{"certificates"},
+	{ID: "V2606", Severity: api.SeverityError, Title: "all nodes have the cluster's CA", run: checkCA, Needs: []string{"certificates"}, witnesses: true,
 		Why: "the other nodes refuse a node with another CA at the next connection", Fix: "let the node join again"},
-	{ID: "V2607", Severity: api.SeverityWarning, Title: "the time service on AIX does not set the clock back in one step", run: checkClockSteps,
+	{ID: "V2607", Severity: api.SeverityWarning, Title: "the time service on AIX does not set the clock back in one step", run: checkClockSteps, witnesses: true,
 		Why: "on AIX the daemon's timers follow the clock. If the clock is set back by a minute, the node sends no heartbeat for a minute and the others take it for dead",
 		Fix: "run the time service with -x, which slows the clock instead: chssys -s xntpd -a -x; stopsrc -s xntpd; startsrc -s xntpd"},
 	{ID: "V2608", Severity: api.SeverityWarning, Title: "the cluster knows the key of every member", run: checkMemberKeys,
@@ -41,13 +41,13 @@ var securityChecks = []Check{
 }
 
 var capacityChecks = []Check{
-	{ID: "V2801", Severity: api.SeverityError, Title: "the daemon's directories have enough free space", run: checkSpace, Needs: []string{"space"},
+	{ID: "V2801", Severity: api.SeverityError, Title: "the daemon's directories have enough free space", run: checkSpace, Needs: []string{"space"}, witnesses: true,
 		Why: "the daemon stops when it cannot write its log", Fix: "free space, or give the directory a file system of its own"},
-	{ID: "V2802", Severity: api.SeverityWarning, Title: "there are free inodes", run: checkInodes, Needs: []string{"space"},
+	{ID: "V2802", Severity: api.SeverityWarning, Title: "there are free inodes", run: checkInodes, Needs: []string{"space"}, witnesses: true,
 		Why: "no new file can be created although there is free space", Fix: "delete directories with many small files"},
-	{ID: "V2803", Severity: api.SeverityError, Title: "the daemon's directories can be written", run: checkReadOnly, Needs: []string{"space"},
+	{ID: "V2803", Severity: api.SeverityError, Title: "the daemon's directories can be written", run: checkReadOnly, Needs: []string{"space"}, witnesses: true,
 		Why: "the daemon cannot take part in the cluster when it cannot write its state", Fix: "look for disk errors in the kernel's log and repair the disk"},
-	{ID: "V2804", Severity: api.SeverityError, Title: "the daemon's state survives a boot", run: checkStateDir, Needs: []string{"space"},
+	{ID: "V2804", Severity: api.SeverityError, Title: "the daemon's state survives a boot", run: checkStateDir, Needs: []string{"space"}, witnesses: true,
 		Why: "a node that forgets its votes at a boot is refused by the others, or can damage the cluster", Fix: "set state_dir in node.yaml to a directory on a local disk"},
 	{ID: "V2805", Severity: api.SeverityWarning, Title: "the other nodes can take the groups of any node that fails", run: checkCapacity,
 		Why: "groups for which no node has enough capacity stay offline (LACK OF NODE)", Fix: "raise CAPACITY, add a node, or lower WEIGHT"},
@@ -90,15 +90,20 @@ var stateChecks = []Check{
 
 func checkUsers(in *Input, h *hits) {
 	in.each([]string{"users"}, func(n *cluster.Node, f *Facts) {
-		in.eachOwner(n.Name, func(m *cluster.ApplicationMonitor) {
-			if id, asked := f.Users[m.Owner]; asked && id == "" {
-				h.add(n.Name, "application_monitor "+m.Name, "the user %s does not exist", m.Owner)
+		in.eachOwner(n.Name, func(object, owner string) {
+			if id, asked := f.Users[owner]; asked && id == "" {
+				h.add(n.Name, object, "the user %s does not exist", owner)
 			}
 		})
 	})
 }
 
-func (in *Input) eachOwner(node string, f func(m *cluster.ApplicationMonitor)) {
+func (in *Input) eachOwner(node string, f func(object, owner string)) {
+	eachCondition(in.Definition, func(g *cluster.ResourceGroup, c *cluster.Condition) {
+		if g.Has(node) && c.Owner != "" {
+			f("condition "+c.Name, c.Owner)
+		}
+	})
 	in.eachGroup(func(g *cluster.ResourceGroup) {
 		if !g.Has(node) {
 			return
@@ -107,7 +112,7 @@ func (in *Input) eachOwner(node string, f func(m *cluster.ApplicationMonitor)) {
 			if a := in.Definition.ApplicationController(name); a != nil {
 				for _, mn := range a.Monitors {
 					if m := in.Definition.ApplicationMonitor(mn); m != nil && m.Owner != "" {
-						f(m)
+						f("application_monitor "+m.Name, m.Owner)
 					}
 				}
 			}
@@ -120,6 +125,11 @@ func Owners(d *cluster.Definition) []string {
 	var out []string
 	for i := range d.ApplicationMonitors {
 		if o := d.ApplicationMonitors[i].Owner; o != "" && !slices.Contains(out, o) {
+			out = append(out, o)
+		}
+	}
+	for i := range d.Conditions {
+		if o := d.Conditions[i].Owner; o != "" && !slices.Contains(out, o) {
 			out = append(out, o)
 		}
 	}
@@ -309,22 +319,18 @@ func checkCapacity(in *Input, h *hits) {
 		return
 	}
 	d := in.Definition
-	for i := range d.Nodes {
-		if d.Nodes[i].Capacity == 0 {
+	total := 0
+	for _, name := range d.ServingNodes() {
+		if d.Node(name).Capacity == 0 {
 			return // a node without a limit takes everything
 		}
+		total += d.Node(name).Capacity
 	}
 	need := 0
 	in.eachGroup(func(g *cluster.ResourceGroup) { need += g.Weight })
-	for lost := range d.Nodes {
-		room := 0
-		for i := range d.Nodes {
-			if i != lost {
-				room += d.Nodes[i].Capacity
-			}
-		}
-		if room < need {
-			h.add(d.Nodes[lost].Name, "node "+d.Nodes[lost].Name, "without it the other nodes have a capacity of %d, but all groups together weigh %d", room, need)
+	for _, lost := range d.ServingNodes() {
+		if room := total - d.Node(lost).Capacity; room < need {
+			h.add(lost, "node "+lost, "without it the other nodes have a capacity of %d, but all groups together weigh %d", room, need)
 		}
 	}
 }
@@ -488,7 +494,7 @@ func checkServices(in *Input, h *hits) {
 		return // all are stopped: the cluster is still being set up
 	}
 	for i := range in.Status.Nodes {
-		if n := &in.Status.Nodes[i]; n.State == api.NodeOffline || n.State == api.NodeUnmanaged {
+		if n := &in.Status.Nodes[i]; !n.Witness && (n.State == api.NodeOffline || n.State == api.NodeUnmanaged) {
 			h.add(n.Name, "node "+n.Name, "its cluster services are %s", n.State).fixed("clmgr online node " + n.Name)
 		}
 	}

@@ -13,11 +13,11 @@ import (
 )
 
 var serviceChecks = []Check{
-	{ID: "V1601", Severity: api.SeverityWarning, Title: "Holdfast's services start at boot", run: checkUnits, Needs: []string{"units"},
+	{ID: "V1601", Severity: api.SeverityWarning, Title: "Holdfast's services start at boot", run: checkUnits, Needs: []string{"units"}, witnesses: true,
 		Why: "the node does not join the cluster again after a boot", Fix: "systemctl enable holdfast-deadman holdfast"},
-	{ID: "V1602", Severity: api.SeverityWarning, Title: "metrics cannot be read from other machines", run: checkMetrics,
+	{ID: "V1602", Severity: api.SeverityWarning, Title: "metrics cannot be read from other machines", run: checkMetrics, witnesses: true,
 		Why: "the listener has no access control, so anyone who can reach it can read the names and states of the groups", Fix: "set metrics: 127.0.0.1:6193 in node.yaml, or protect the port with a firewall"},
-	{ID: "V1603", Severity: api.SeverityError, Title: "all nodes use the same ports", run: checkPorts,
+	{ID: "V1603", Severity: api.SeverityError, Title: "all nodes use the same ports", run: checkPorts, witnesses: true,
 		Why: "each node expects the others at the port that it uses itself", Fix: "set the same port and gossip_port in node.yaml of all nodes"},
 	{ID: "V1604", Severity: api.SeverityInfo, Title: "the cluster's port is open only in the cluster's networks", run: checkListen, Needs: []string{"interfaces"},
 		Why: "the port refuses connections without a certificate or a token, but other networks need not reach it at all", Fix: "set listen: in node.yaml to the node's own addresses in the cluster's networks, or protect the port with a firewall"},
@@ -81,7 +81,10 @@ func checkUnits(in *Input, h *hits) {
 		}
 		for _, name := range sortedNames(f.Units) {
 			if u := f.Units[name]; u.Exists && !u.Enabled {
-				h.add(n.Name, "node "+n.Name, "the systemd unit %s is not enabled", name)
+				hit := h.add(n.Name, "node "+n.Name, "the systemd unit %s is not enabled", name)
+				if n.Witness {
+					hit.fixed("systemctl enable " + name)
+				}
 			}
 		}
 	})
@@ -150,19 +153,19 @@ func checkNodeOnOneNetwork(in *Input, h *hits) {
 		return
 	}
 	for i := range in.Definition.Nodes {
-		if n := &in.Definition.Nodes[i]; len(n.Addresses) == 1 {
+		if n := &in.Definition.Nodes[i]; len(n.Addresses) == 1 && !n.Witness {
 			h.add(n.Name, "node "+n.Name, "it has an address on %s only", strings.Join(sortedNames(n.Addresses), ""))
 		}
 	}
 }
 
 func checkVoters(in *Input, h *hits) {
-	if in.Definition != nil && len(in.Definition.Nodes) == 4 {
+	if in.Definition != nil && len(in.Definition.Nodes) == 4 && len(in.Definition.ServingNodes()) == 4 {
 		h.add("", "cluster "+in.Definition.Name, "it has four nodes, of which three vote")
 	}
 }
 
-func (in *Input) alone() bool { return in.Definition == nil || len(in.Definition.Nodes) < 2 }
+func (in *Input) alone() bool { return in.Definition == nil || len(in.Definition.ServingNodes()) < 2 }
 
 func checkProvable(in *Input, h *hits) {
 	if in.alone() {
@@ -245,8 +248,8 @@ func checkFenceDevice(in *Input, h *hits) {
 	if in.alone() {
 		return
 	}
-	for i := range in.Definition.Nodes {
-		if n := in.Definition.Nodes[i].Name; len(in.Definition.FenceDevicesOf(n)) == 0 {
+	for _, n := range in.Definition.ServingNodes() {
+		if len(in.Definition.FenceDevicesOf(n)) == 0 {
 			h.add(n, "node "+n, "no fence device can switch it off")
 		}
 	}
@@ -312,12 +315,12 @@ func checkStorageFences(in *Input, h *hits) {
 		return
 	}
 	var without []string
-	for i := range in.Definition.Nodes {
-		if n := in.Definition.Nodes[i].Name; len(in.Definition.StorageFencesOf(n)) == 0 {
+	for _, n := range in.Definition.ServingNodes() {
+		if len(in.Definition.StorageFencesOf(n)) == 0 {
 			without = append(without, n)
 		}
 	}
-	if len(without) == len(in.Definition.Nodes) {
+	if len(without) == len(in.Definition.ServingNodes()) {
 		return
 	}
 	for _, n := range without {

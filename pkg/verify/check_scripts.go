@@ -104,10 +104,10 @@ func uses(d *cluster.Definition) []use {
 			}
 		}
 	}
-	var all []string
-	for i := range d.Nodes {
-		all = append(all, d.Nodes[i].Name)
-	}
+	eachCondition(d, func(g *cluster.ResourceGroup, c *cluster.Condition) {
+		add(c.Script, "condition "+c.Name, nil, g.Nodes) // it also runs where the group's file systems are not mounted
+	})
+	all := d.ServingNodes()
 	for i := range d.FenceDevices {
 		add(d.FenceDevices[i].Agent, "fence_device "+d.FenceDevices[i].Name, nil, all)
 	}
@@ -234,7 +234,10 @@ func checkScriptSame(in *Input, h *hits) {
 		if v, ok := first[key]; !ok {
 			first[key] = version{n.Name, f.Digest}
 		} else if v.digest != f.Digest {
-			h.add(n.Name, u.object, "%s differs from the file on node %s (SHA-256 %.12s here, %.12s there)", u.path, v.node, f.Digest, v.digest)
+			hit := h.add(n.Name, u.object, "%s differs from the file on node %s (SHA-256 %.12s here, %.12s there)", u.path, v.node, f.Digest, v.digest)
+			if strings.HasPrefix(u.object, "condition ") {
+				hit.Why = "the nodes would be judged by different rules"
+			}
 		}
 	})
 }
@@ -298,6 +301,7 @@ func checkUnused(in *Input, h *hits) {
 			}
 		}
 	}
+	addUnusedConditions(d, h)
 }
 
 func (in *Input) eachGroup(f func(g *cluster.ResourceGroup)) {
@@ -324,8 +328,8 @@ func checkDistribution(in *Input, h *hits) {
 			n++
 		}
 	})
-	if in.Definition != nil && n > len(in.Definition.Nodes) {
-		h.add("", "cluster "+in.Definition.Name, "%d groups have STARTUP=OUDP, but there are only %d nodes", n, len(in.Definition.Nodes))
+	if in.Definition != nil && n > len(in.Definition.ServingNodes()) {
+		h.add("", "cluster "+in.Definition.Name, "%d groups have STARTUP=OUDP, but there are only %d nodes", n, len(in.Definition.ServingNodes()))
 	}
 }
 

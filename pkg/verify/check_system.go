@@ -10,9 +10,9 @@ import (
 )
 
 var systemChecks = []Check{
-	{ID: "V0501", Severity: api.SeverityWarning, Title: "all nodes run the same version", run: checkVersions,
+	{ID: "V0501", Severity: api.SeverityWarning, Title: "all nodes run the same version", run: checkVersions, witnesses: true,
 		Why: "two versions may run together only during an upgrade", Fix: "upgrade the nodes with the older version"},
-	{ID: "V0502", Severity: api.SeverityWarning, Title: "all nodes understand the newest format", run: checkFormats,
+	{ID: "V0502", Severity: api.SeverityWarning, Title: "all nodes understand the newest format", run: checkFormats, witnesses: true,
 		Why: "new features are refused until all nodes understand the newest format", Fix: "upgrade the nodes with the older version"},
 	{ID: "V0503", Severity: api.SeverityWarning, Title: "all nodes run the same operating system", run: checkSystems,
 		Why: "applications may behave differently after a failover", Fix: "install the same level of the operating system on all nodes"},

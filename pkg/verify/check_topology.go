@@ -14,7 +14,7 @@ import (
 
 // checkTable lists all checks in numerical order. A number is never reused, even after its check is removed.
 var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, systemChecks, addressChecks, scriptChecks, agentChecks, policyChecks,
-	serviceChecks, safetyChecks, securityChecks, capacityChecks, stateChecks)
+	serviceChecks, thirdVoteChecks, safetyChecks, securityChecks, capacityChecks, stateChecks, conditionChecks)
 
 var definitionChecks = []Check{
 	{ID: "V0101", Severity: api.SeverityError, Title: "the configuration is valid", run: checkValid,
@@ -28,19 +28,19 @@ var definitionChecks = []Check{
 var topologyChecks = []Check{
 	{ID: "V0201", Severity: api.SeverityError, Title: "every node answers", run: checkSilent,
 		Why: "a node that does not answer cannot take any group over, and could not be verified", Fix: "start the node's daemon, or check its networks"},
-	{ID: "V0202", Severity: api.SeverityError, Title: "every node has its own addresses", run: checkOwnAddresses, Needs: []string{"interfaces"},
+	{ID: "V0202", Severity: api.SeverityError, Title: "every node has its own addresses", run: checkOwnAddresses, Needs: []string{"interfaces"}, witnesses: true,
 		Why: "the other nodes expect this node at its address, and service IPs use the interface that has it", Fix: "configure the address on the node, or correct it with clmgr modify node NODE ADDRESSES=..."},
 	{ID: "V0203", Severity: api.SeverityError, Title: "interfaces of cluster networks are up", run: checkLinks, Needs: []string{"interfaces"},
 		Why: "if the node has no other interface there, it has lost the network and cannot run groups with addresses on it. If it has one, the next failure takes the network away", Fix: "check the cable, the switch port and the configuration of the interface"},
 	{ID: "V0204", Severity: api.SeverityInfo, Title: "each network has a second interface on the node", run: checkSingleInterface, Needs: []string{"interfaces"},
 		Why: "if the only interface fails, the groups must move to another node", Fix: "bond two interfaces, or add a second interface to the network"},
-	{ID: "V0205", Severity: api.SeverityError, Title: "nodes reach each other on every network", run: checkReach, Needs: []string{"reachability"},
+	{ID: "V0205", Severity: api.SeverityError, Title: "nodes reach each other on every network", run: checkReach, Needs: []string{"reachability"}, witnesses: true,
 		Why: "this path cannot carry heartbeats when the other one fails", Fix: "check routes, switches and firewalls between the two nodes (TCP and UDP, ports in node.yaml)"},
 	{ID: "V0206", Severity: api.SeverityWarning, Title: "a node's interfaces have the configured prefix lengths", run: checkPrefixes, Needs: []string{"interfaces"},
 		Why: "the nodes disagree about which addresses they reach directly", Fix: "correct the interface, or ADDRESSES= of the node"},
 	{ID: "V0207", Severity: api.SeverityWarning, Title: "each of two nodes has a probe target that answers", run: checkTargets,
 		Why: "when a switch port fails and its link stays up, two nodes cannot tell which of them is cut off. The groups may end up on that node, until the port is repaired", Fix: "name a router or another machine that is always on the clients' network: clmgr modify network NETWORK PROBE_TARGETS=ADDRESS. On AIX, which sends no probes, use an EtherChannel with an address to ping, or a third node"},
-	{ID: "V0301", Severity: api.SeverityError, Title: "all nodes have the same configuration", run: checkSameDefinition,
+	{ID: "V0301", Severity: api.SeverityError, Title: "all nodes have the same configuration", run: checkSameDefinition, witnesses: true,
 		Why: "this node works with an older configuration until it has received the newest one", Fix: "wait a moment and verify again; if the finding stays, look at that node's log"},
 	{ID: "V0302", Severity: api.SeverityError, Title: "no service IP is on two nodes", run: checkDoubleAddress, Needs: []string{"interfaces"},
 		Why: "clients reach sometimes one node, sometimes the other", Fix: "remove the address on the node that does not run the group, and find out who configured it there"},
@@ -98,7 +98,10 @@ func checkCase(in *Input, h *hits) {
 
 func checkSilent(in *Input, h *hits) {
 	for _, n := range slices.Sorted(maps.Keys(in.Silent)) {
-		h.add(n, "node "+n, "it did not answer: %s", in.Silent[n])
+		hit := h.add(n, "node "+n, "it did not answer: %s", in.Silent[n])
+		if in.isWitness(n) {
+			hit.as(api.SeverityWarning).Why = "without the witness's vote, the next failure may cost the majority"
+		}
 	}
 }
 

@@ -43,6 +43,9 @@ type Facts struct {
 	// if it can. Neither its contents nor its digest leave the node.
 	Secrets map[string]string `json:"secrets,omitempty"`
 
+	// Servers has the addresses of the NFS servers from which repository files are mounted, by repository.
+	Servers map[string]string `json:"servers,omitempty"`
+
 	// Missed lists, by subject, the facts that could not be collected. Checks that need them report that instead of
 	// passing.
 	Missed map[string]string `json:"missed,omitempty"`
@@ -86,6 +89,7 @@ type Interface struct {
 type Reach struct {
 	Node, Network, Address string
 	Error                  string // empty: it answered
+	Via                    string // the next router, if there is one and it is known
 	Took                   time.Duration
 }
 
@@ -131,6 +135,7 @@ type Mount struct {
 	Source, Point, Type string
 	Auto                bool // an entry that the system mounts at boot
 	Line                int
+	Server              string // the address of a mounted file system's server
 }
 
 // Space is the free space on the file system that holds a path.

@@ -30,6 +30,10 @@ type Input struct {
 	// announced migration.
 	Silences  map[string]time.Duration
 	Migrating map[string]bool
+	// Boots has the boot IDs of the members that are up.
+	Boots map[string]string
+	// Failing says, by condition and node, why a condition fails on a node whose cluster services run.
+	Failing map[string]map[string]string
 	// Only selects checks by number. If it is nil, all checks run.
 	Only func(id string) bool
 }
@@ -43,7 +47,9 @@ type Check struct {
 	Fix      string // what to do about it; %s stands for the object's own advice
 	// Needs names the facts without which the check skips a node (the keys of Facts.Missed).
 	Needs []string
-	run   func(in *Input, h *hits)
+	// witnesses means that the check sees the facts of witnesses too.
+	witnesses bool
+	run       func(in *Input, h *hits)
 }
 
 // Subjects are the groups of checks, by the first two digits.
@@ -134,20 +140,24 @@ func judge(in *Input) (api.VerifyReport, []hit) {
 	r := api.VerifyReport{Time: in.Now, Silent: in.Silent, Findings: []api.Finding{}}
 	r.Nodes = in.nodeNames()
 	var all []hit
+	serving := in.withoutWitnesses()
 	for i := range checkTable {
 		c := &checkTable[i]
 		if in.Only != nil && !in.Only(c.ID) {
 			continue
 		}
-		h := &hits{check: c}
-		c.run(in, h)
+		h, seen := &hits{check: c}, serving
+		if c.witnesses {
+			seen = in
+		}
+		c.run(seen, h)
 		sort.SliceStable(h.list, func(i, j int) bool { return h.list[i].sortKey() < h.list[j].sortKey() })
 		r.Checks++
 		if len(h.list) == 0 {
 			r.Passed++
 		}
 		all = append(all, h.list...)
-		r.NotChecked = append(r.NotChecked, in.missed(c)...)
+		r.NotChecked = append(r.NotChecked, seen.missed(c)...)
 	}
 	waive(in, all)
 	if in.Only == nil || in.Only("V3006") {

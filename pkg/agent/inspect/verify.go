@@ -141,6 +141,7 @@ func (ins *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject,
 	st := ins.needs.Board.Status()
 	in.Status, in.Active = &st, r.YAML == "" && !sub.staged
 	addTimings(in, view)
+	addReports(in, view)
 	return in, sub, nil
 }
 
@@ -234,21 +235,13 @@ func (ins *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 // inspect inspects this node.
 func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Facts {
 	d := ins.lookedAt(ask)
-	node := ins.host.Node
-	id := ins.host.IdentityDir
+	if active := ins.View().Definition; active != nil && active.IsWitness(ins.Name()) {
+		return ins.inspectWitness(ctx, d)
+	}
 	began := time.Now()
 	addAgents := ins.inspectAgents(ctx, ask, d)
-	f := ins.needs.Look(ctx, collect.Options{Node: ins.Name(), Definition: d,
-		Places: []collect.Place{{Path: node.StateDir, Purpose: "the daemon's state", NeedMiB: 64}, {Path: node.LogDir, Purpose: "the logs", NeedMiB: 32},
-			{Path: node.RunDir, Purpose: "the run directory", NeedMiB: 1}},
-		Keys:  []string{id, filepath.Join(id, "ca-key.pem"), filepath.Join(id, "node-key.pem"), filepath.Join(id, "gossip.key")},
-		Units: []string{"holdfast.service", "holdfast-deadman.service"}})
-	view := ins.View()
-	f.Node, f.Version, f.Format, f.Definition = ins.Name(), ins.host.Version, state.Format, view.DefinitionVersion
-	f.Daemon.Port, f.Daemon.GossipPort, f.Daemon.Metrics = node.Port, node.GossipPort, node.Metrics
-	f.Daemon.ListensAnywhere = len(node.Listen) == 0
+	f := ins.inspectMember(ctx, d, []string{"holdfast.service", "holdfast-deadman.service"})
 	ins.inspectDeadman(f)
-	ins.inspectIdentity(f)
 	inspectSecrets(d, f)
 	ins.inspectReach(ctx, d, f)
 	ins.inspectResources(ctx, d, f)
@@ -267,6 +260,21 @@ func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.
 		}
 	}
 	f.Took = time.Since(began)
+	return f
+}
+
+// inspectMember collects the facts that witnesses have too.
+func (ins *Inspection) inspectMember(ctx context.Context, d *cluster.Definition, units []string) *verify.Facts {
+	node, id := ins.host.Node, ins.host.IdentityDir
+	f := ins.needs.Look(ctx, collect.Options{Node: ins.Name(), Definition: d,
+		Places: []collect.Place{{Path: node.StateDir, Purpose: "the daemon's state", NeedMiB: 64}, {Path: node.LogDir, Purpose: "the logs", NeedMiB: 32},
+			{Path: node.RunDir, Purpose: "the run directory", NeedMiB: 1}},
+		Keys:  []string{id, filepath.Join(id, "ca-key.pem"), filepath.Join(id, "node-key.pem"), filepath.Join(id, "gossip.key")},
+		Units: units})
+	f.Node, f.Version, f.Format, f.Definition = ins.Name(), ins.host.Version, state.Format, ins.View().DefinitionVersion
+	f.Daemon.Port, f.Daemon.GossipPort, f.Daemon.Metrics = node.Port, node.GossipPort, node.Metrics
+	f.Daemon.ListensAnywhere = len(node.Listen) == 0
+	ins.inspectIdentity(f)
 	return f
 }
 
@@ -408,7 +416,7 @@ func (ins *Inspection) inspectReach(ctx context.Context, d *cluster.Definition, 
 }
 
 func (ins *Inspection) reach(ctx context.Context, node, network, address string) verify.Reach {
-	r := verify.Reach{Node: node, Network: network, Address: address}
+	r := verify.Reach{Node: node, Network: network, Address: address, Via: collect.Gateway(address)}
 	ctx, cancel := context.WithTimeout(ctx, reachLimit)
 	defer cancel()
 	began := time.Now()
@@ -444,11 +452,9 @@ func (ins *Inspection) inspectPower(ctx context.Context, d *cluster.Definition, 
 	if !ok || len(d.FenceDevices) == 0 {
 		return
 	}
-	next := ""
-	for i := range d.Nodes {
-		if d.Nodes[i].Name == ins.Name() {
-			next = d.Nodes[(i+1)%len(d.Nodes)].Name
-		}
+	next, nodes := "", d.ServingNodes()
+	if i := slices.Index(nodes, ins.Name()); i >= 0 {
+		next = nodes[(i+1)%len(nodes)]
 	}
 	ctx, end := ins.needs.Fencing.Look(ctx)
 	defer end()

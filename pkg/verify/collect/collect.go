@@ -137,6 +137,7 @@ var subjects = []struct {
 	{"settings", lookSettings},
 	{"units", lookUnits},
 	{"keys", lookKeys},
+	{"servers", lookServers},
 }
 
 func lookSystem(ctx context.Context, l *looker) error {

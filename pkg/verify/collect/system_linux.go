@@ -93,7 +93,7 @@ func mounts() ([]verify.Mount, error) {
 	all, err := mtab.Read("self")
 	var out []verify.Mount
 	for _, m := range all {
-		out = append(out, verify.Mount{Source: m.Source, Point: m.Point, Type: m.Type})
+		out = append(out, verify.Mount{Source: m.Source, Point: m.Point, Type: m.Type, Server: serverIn(m.SuperOptions)})
 	}
 	return out, err
 }
@@ -290,9 +290,12 @@ func lookUnits(_ context.Context, l *looker) error {
 	}
 	m := map[string]verify.Unit{}
 	for _, name := range l.o.Units {
-		u := verify.Unit{}
+		u, file := verify.Unit{}, name
+		if template, _, instance := strings.Cut(name, "@"); instance {
+			file = template + "@.service"
+		}
 		for _, dir := range []string{"/etc/systemd/system", "/run/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"} {
-			if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			if _, err := os.Stat(filepath.Join(dir, file)); err == nil {
 				u.Exists = true
 			}
 		}
