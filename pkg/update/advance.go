@@ -14,6 +14,7 @@ type Node struct {
 	State  string // in one word
 	Groups int    // number of groups that it holds
 	Stays  string // why one of its groups cannot run on another node
+	Unfit  string // which condition of a group does not pass on it
 	Stale  string // why its newest backup is not good enough
 	Bare   bool   // no backup covers it
 }
@@ -195,6 +196,11 @@ func (s *Seen) Whole(nodes []Part, but string) string {
 		g := &s.Groups[i]
 		if x := cmp.Or(g.Failure, g.Restarting); x.Node != "" && !g.Exempt {
 			return "group " + g.Name + " is not healthy on node " + x.Node + ": " + x.Why
+		}
+	}
+	for i := range nodes {
+		if name := nodes[i].Node; name != but && s.Nodes[name].Unfit != "" {
+			return s.Nodes[name].Unfit
 		}
 	}
 	switch {

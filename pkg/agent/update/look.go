@@ -34,6 +34,7 @@ func (u *Updates) look() rules.Seen {
 				n.Stays = u.stays(&st.Groups[i], name)
 			}
 		}
+		n.Unfit = unfit(u.View(), name)
 		covered, why := u.needs.Image(name)
 		n.Bare, n.Stale = !covered, why
 		s.Nodes[name] = n
@@ -45,7 +46,8 @@ func (u *Updates) look() rules.Seen {
 func (u *Updates) standing(st *api.Status) rules.Seen {
 	view := u.View()
 	s := rules.Seen{Groups: groupsOf(view), Event: view.LastEvent(),
-		Leader: u.Name(), Nodes: map[string]rules.Node{}, Risk: st.Cluster.Quorum.Risk, Busy: st.Cluster.State == api.ClusterUnstable}
+		Leader: u.Name(), Nodes: map[string]rules.Node{}, Risk: st.Cluster.Quorum.Risk, Busy: st.Cluster.State == api.ClusterUnstable,
+		Trouble: absentWitness(view)}
 	if st.Cluster.Stale() {
 		s.Trouble = "this node does not hear the cluster"
 	}

@@ -25,7 +25,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 	case term == nil || !u.prepared(ctx, term):
 		return api.Reply{}, errNotPrepared()
 	}
-	r := rules.New(member.PartID(q.ID, "update"), q.Update.Command, who.String(), time.Duration(q.Update.Soak*float64(time.Second)), view.NodeNames(), u.Wall())
+	r := rules.New(member.PartID(q.ID, "update"), q.Update.Command, who.String(), time.Duration(q.Update.Soak*float64(time.Second)), view.Definition.ServingNodes(), u.Wall())
 	r.Source = q.Update.LPPSource
 	u.mu.Lock()
 	before, busy := u.progress.Run, u.starting
@@ -52,7 +52,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 	if why := u.refuses(ctx, r, &seen); why != "" {
 		return api.Reply{Refused: why}, nil
 	}
-	reply := api.Reply{Index: view.Index, Run: r.ID, Warnings: bare(&seen, view.NodeNames())}
+	reply := api.Reply{Index: view.Index, Run: r.ID, Warnings: append(bare(&seen, view.Definition.ServingNodes()), byHand(view.Definition)...)}
 	if r.Source != "" {
 		warnings, why := u.plan(ctx, r)
 		if why != "" {
@@ -156,7 +156,7 @@ func (u *Updates) Resume(ctx context.Context, who api.Caller, _ api.Request) (ap
 		case rules.Goes:
 			return api.Reply{Already: true, Run: r.ID, Sentence: "the update runs already"}, false
 		}
-		r.Resume(u.View().NodeNames(), u.View().LastEvent(), u.Wall())
+		r.Resume(u.View().Definition.ServingNodes(), u.View().LastEvent(), u.Wall())
 		return api.Reply{Run: r.ID}, true
 	})
 }

@@ -26,7 +26,7 @@ func (u *Updates) plan(ctx context.Context, r *rules.Run) (warnings []string, re
 	ctx, cancel := context.WithTimeout(ctx, api.UpdatePlanLimit)
 	defer cancel()
 	view := u.View()
-	nodes := view.NodeNames()
+	nodes := view.Definition.ServingNodes()
 	surveys, silent := member.AskAll[orders.Findings](ctx, u.Member, nodes, rpcSurvey, r.Source)
 	all := map[string][]rules.Disk{}
 	for _, n := range nodes {

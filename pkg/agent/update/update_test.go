@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
@@ -40,13 +41,16 @@ type rig struct {
 	inspect func(executor.Command) executor.Outcome // simulates clworker's surveys
 }
 
-func newRig(t *testing.T, names ...string) *rig {
+func newRig(t *testing.T, names ...string) *rig { return newRigOf(t, membertest.Definition(names...)) }
+
+func newRigOf(t *testing.T, d *cluster.Definition) *rig {
+	names := d.NodeNames()
 	r := &rig{t: t, names: names, nodes: map[string]*Updates{}, dirs: map[string]string{}, state: map[string]string{}, boots: map[string]int{}}
 	for _, name := range names {
 		r.dirs[name], r.state[name] = t.TempDir(), api.NodeNormal
 	}
 	r.Cluster = membertest.New(t, names...)
-	r.Found(membertest.Definition(names...))
+	r.Found(d)
 	for _, name := range names {
 		r.start(name)
 	}
