@@ -237,7 +237,7 @@ func subjects(d *cluster.Definition, j *cluster.Backup) []string {
 	case len(j.Nodes) > 0:
 		return j.Nodes
 	}
-	return d.NodeNames()
+	return d.ServingNodes()
 }
 
 func jobNames(d *cluster.Definition) []string {

@@ -12,7 +12,7 @@ import (
 func hostHomes(view *state.State, j *cluster.Backup, nodes map[string]rules.NodeState) map[string]string {
 	from, home := j.Nodes, map[string]string{}
 	if len(from) == 0 {
-		from = view.NodeNames()
+		from = view.Definition.ServingNodes()
 	}
 	if up := slices.DeleteFunc(slices.Clone(from), func(n string) bool { return nodes[n] != rules.Up }); len(up) > 0 {
 		from = up

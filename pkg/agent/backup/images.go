@@ -84,6 +84,9 @@ func (svc *imageService) Restore(ctx context.Context, _ api.Caller, q api.Restor
 	if d == nil || d.Node(q.Node) == nil {
 		return api.ImageRestored{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(b.View().NodeNames(), "none"))
 	}
+	if err := member.RefuseWitness(d, "restores no files", q.Node); err != nil {
+		return api.ImageRestored{}, err
+	}
 	if _, err := catalog.ParseRef(q.Image); err != nil {
 		return api.ImageRestored{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}

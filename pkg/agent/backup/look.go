@@ -101,7 +101,7 @@ func (b *Backups) Fits(ctx context.Context, d *cluster.Definition, file string) 
 	answers, asked := make(chan reply), 0
 	for _, node := range view.NodeNames() {
 		q := newFor(node, view.Definition, d)
-		if len(q.Stores)+len(q.Programs) == 0 || !view.Node(node).Alive() {
+		if len(q.Stores)+len(q.Programs) == 0 || !view.Node(node).Alive() || view.Definition.IsWitness(node) {
 			continue
 		}
 		asked++

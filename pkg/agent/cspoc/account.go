@@ -81,7 +81,7 @@ type accountAsk struct {
 
 // planAccount returns the operation's description, its nodes and the function that runs it.
 func (ops *Operations) planAccount(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
-	nodes := among(namesOf(def), r.Nodes)
+	nodes := among(def.ServingNodes(), r.Nodes)
 	return r.Account.String(), nodes, func(ctx context.Context, op *remoteOp) {
 		looks := ops.lookAccounts(ctx, op, nodes, accountLookAsk{Who: who, Change: r.Account})
 		if r.Account.Op == api.AccountQuery {
@@ -174,7 +174,7 @@ func (ops *Operations) agreeOnAccount(ctx context.Context, op *remoteOp, nodes [
 	}
 	if q.Wanted.Op == api.AccountAdd {
 		def, _ := ops.definition()
-		rest := slices.DeleteFunc(namesOf(def), func(n string) bool { return slices.Contains(nodes, n) })
+		rest := slices.DeleteFunc(def.ServingNodes(), func(n string) bool { return slices.Contains(nodes, n) })
 		for n, l := range ops.lookAccounts(ctx, op, rest, accountLookAsk{Who: q.Who, Change: q.Wanted}) {
 			if l.Users != nil { // the node would accept the change
 				looks[n], a.others = l, append(a.others, n)

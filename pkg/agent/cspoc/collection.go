@@ -63,7 +63,7 @@ func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, 
 	}
 	want := r.Collection
 	if want.Source != "" && def.Node(want.Source) == nil {
-		return nothing(api.CodeNotFound, "no node %q; there are: %s", want.Source, text.ListOr(namesOf(def), "none"))
+		return nothing(api.CodeNotFound, "no node %q; there are: %s", want.Source, text.ListOr(def.ServingNodes(), "none"))
 	}
 	var list []*cluster.FileCollection
 	concerned := map[string]bool{}
@@ -86,7 +86,7 @@ func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, 
 		concerned[source] = true
 		list = append(list, c)
 	}
-	nodes := slices.DeleteFunc(namesOf(def), func(n string) bool { return !concerned[n] })
+	nodes := slices.DeleteFunc(def.ServingNodes(), func(n string) bool { return !concerned[n] })
 	word := "sync"
 	if want.CompareOnly {
 		word = "compare"

@@ -152,8 +152,7 @@ func (st *storage) unusedDisks(ctx context.Context, def *cluster.Definition, g *
 	var mu sync.Mutex
 	var errs []error
 	var asked sync.WaitGroup
-	for i := range def.Nodes {
-		name := def.Nodes[i].Name
+	for _, name := range def.ServingNodes() {
 		if n := view.Node(name); n != nil && n.Dead != nil {
 			continue
 		}

@@ -12,11 +12,11 @@ import (
 // planDisks asks the nodes which disks they see (clmgr query physical_volume). It changes nothing.
 func (ops *Operations) planDisks(def *cluster.Definition, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	for _, n := range r.Nodes {
-		if !slices.Contains(namesOf(def), n) {
+		if !slices.Contains(def.ServingNodes(), n) {
 			return "", nil, nil, api.Errorf(api.CodeNotFound, "there is no node %s", api.Printable(n))
 		}
 	}
-	nodes := among(namesOf(def), r.Nodes)
+	nodes := among(def.ServingNodes(), r.Nodes)
 	return "query physical_volume", nodes, func(ctx context.Context, op *remoteOp) {
 		ops.onEach(op, nodes, func(node string) {
 			limit := disksLimit

@@ -373,8 +373,11 @@ func (ops *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQ
 func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	for _, n := range r.Nodes {
 		if def.Node(n) == nil {
-			return "", nil, nil, api.Errorf(api.CodeNotFound, "no node %q; there are: %s; nothing was done", n, text.ListOr(namesOf(def), "none"))
+			return "", nil, nil, api.Errorf(api.CodeNotFound, "no node %q; there are: %s; nothing was done", n, text.ListOr(def.ServingNodes(), "none"))
 		}
+	}
+	if err := member.RefuseWitness(def, "runs no commands, and has none of the cluster's files, users and disks", r.Nodes...); err != nil {
+		return "", nil, nil, err
 	}
 	if r.Timeout == 0 {
 		r.Timeout = api.DefaultRemoteTimeout
@@ -383,7 +386,7 @@ func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.Remot
 		if why := freeCommandsOff(def, who); why != "" {
 			return "", nil, nil, api.Errorf(api.CodeRefused, "%s", why)
 		}
-		nodes := among(namesOf(def), r.Nodes)
+		nodes := among(def.ServingNodes(), r.Nodes)
 		return "free command " + r.Command.String(), nodes, func(ctx context.Context, op *remoteOp) {
 			ops.onEach(op, nodes, func(node string) { ops.commandOn(ctx, op, node, who, r) })
 		}, nil
@@ -403,7 +406,7 @@ func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.Remot
 		if !quietTest(r.Test) && len(r.Nodes) != 1 {
 			return "", nil, nil, api.Errorf(api.CodeMissing, "%s is done on one node at a time: name it; nothing was done", testWords(r.Test))
 		}
-		nodes := among(namesOf(def), r.Nodes)
+		nodes := among(def.ServingNodes(), r.Nodes)
 		return testWords(r.Test), nodes, func(ctx context.Context, op *remoteOp) {
 			ops.onEach(op, nodes, func(node string) { ops.testOn(ctx, op, node, who, r.Test) })
 		}, nil
@@ -427,14 +430,6 @@ func (ops *Operations) onEach(op *remoteOp, nodes []string, do func(node string)
 		})
 	}
 	wg.Wait()
-}
-
-func namesOf(def *cluster.Definition) []string {
-	var out []string
-	for i := range def.Nodes {
-		out = append(out, def.Nodes[i].Name)
-	}
-	return out
 }
 
 // among returns the wanted items of a list, or all of them if wanted is empty.

@@ -25,6 +25,9 @@ func (r *Rebuilds) ISO(ctx context.Context, _ api.Caller, q api.NewRescueISO) (a
 	if d == nil || d.Node(q.Node) == nil {
 		return api.RescueISO{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(r.View().NodeNames(), "none"))
 	}
+	if err := member.RefuseWitness(d, noImage, q.Node); err != nil {
+		return api.RescueISO{}, err
+	}
 	out, err := member.AskLong[isoAnswer](ctx, r.Member, q.Node, methodISO, q)
 	if err != nil {
 		return api.RescueISO{}, api.Errorf(api.CodeUnavailable, "%s", member.PlainCause(err))
@@ -100,7 +103,7 @@ func (r *Rebuilds) isoOrder(d *cluster.Definition) orders.ISO {
 		Record: rules.Record{Version: rules.RecordVersion, Node: r.Name(), Made: r.Wall(), Left: []string{r.needs.StateDir},
 			Cluster: rules.Cluster{Name: id.ClusterName, ID: id.ClusterUUID, CA: id.CAFingerprint().String()}}}
 	for i := range d.Nodes {
-		if n := &d.Nodes[i]; n.Name != r.Name() {
+		if n := &d.Nodes[i]; n.Name != r.Name() && !n.Witness { // a witness cannot read images
 			o.Record.Cluster.Members = append(o.Record.Cluster.Members, member.DialAddresses(d, n, r.needs.Port)...)
 		}
 	}

@@ -27,6 +27,9 @@ func (r *Rebuilds) NetworkBoot(ctx context.Context, _ api.Caller, q api.NetworkB
 	if d == nil || d.Node(q.Node) == nil {
 		return api.Reply{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(view.NodeNames(), "none"))
 	}
+	if err := member.RefuseWitness(d, noImage, q.Node); err != nil {
+		return api.Reply{}, err
+	}
 	if why := view.RefusesRebuild(q.Node); why != "" {
 		return api.Reply{}, api.Errorf(api.CodeRefused, "%s", why)
 	}

@@ -67,6 +67,9 @@ const (
 	leastFiles   = 1000 // even a minimal Linux installation has several times as many
 )
 
+// noImage is why a witness cannot be rebuilt.
+const noImage = "has no image to be rebuilt from (to replace it, let a new one join with clmgr add token)"
+
 // New starts serving the other members' calls.
 func New(own *member.Member, needs Needs) *Rebuilds {
 	r := &Rebuilds{Member: own, needs: needs, waiting: newWaitingRoom()}
@@ -122,7 +125,7 @@ func (r *Rebuilds) answer(ctx context.Context, q question) answer {
 	}
 	a := answer{Step: now.Step, Image: now.Image, Disk: now.Disk, Sentence: now.Sentence, CA: r.needs.Identity.CAFingerprint().String()}
 	for i := range view.Definition.Nodes {
-		if n := &view.Definition.Nodes[i]; n.Name != q.Node && view.Node(n.Name).Alive() {
+		if n := &view.Definition.Nodes[i]; n.Name != q.Node && !n.Witness && view.Node(n.Name).Alive() {
 			a.Members = append(a.Members, member.DialAddresses(view.Definition, n, r.needs.Port)...)
 		}
 	}
@@ -195,6 +198,9 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	view, node := r.View(), q.Ask.Node
 	if view.Definition == nil || view.Definition.Node(node) == nil {
 		return none, 0, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", node, text.ListOr(view.NodeNames(), "none"))
+	}
+	if err := member.RefuseWitness(view.Definition, noImage, node); err != nil {
+		return none, 0, err
 	}
 	code := protocol.ParseCode(q.Ask.Code)
 	if now := current(view, node, r.Wall()); now != nil && code != "" && protocol.Code(now.Key) == code { // a repeated request, or a leader died before answering

@@ -36,8 +36,8 @@ func ForeignDisks(ctx context.Context, s *session.Session, what, node string) ([
 		return nil, err
 	}
 	var ids, others []string
-	for i := range def.Nodes {
-		if name := def.Nodes[i].Name; name != node {
+	for _, name := range def.ServingNodes() {
+		if name != node {
 			others = append(others, name)
 		}
 	}
