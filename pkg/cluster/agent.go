@@ -194,5 +194,5 @@ func (d *Definition) MayRun(node, application string) bool {
 			return g.Has(node)
 		}
 	}
-	return true
+	return !d.IsWitness(node)
 }

@@ -25,7 +25,7 @@ func (f *FileCollection) On(d *Definition) []string {
 	if len(f.Nodes) > 0 {
 		return slices.Clone(f.Nodes)
 	}
-	return d.NodeNames()
+	return d.ServingNodes()
 }
 
 // ComparesEvery returns how often automatically synchronised collections are compared.

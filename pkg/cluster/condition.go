@@ -1,78 +1,79 @@
 package cluster
 
-import "time"
+import (
+	"fmt"
+	"maps"
+	"slices"
 
-// A Condition is watched on all nodes of the groups that name it, and bars a node only while it fails there. Exactly
-// one of Processes, Script, Ping and Group is set.
-type Condition struct {
-	Name string `json:"name"`
-	// Processes must all run. They are named as for a process monitor, and Owner is their user's name.
-	Processes []string `json:"processes,omitempty"`
-	Owner     string   `json:"owner,omitempty"`
-	// Script is an absolute path, and must exit with 0 when it is called with Args.
-	Script string   `json:"script,omitempty"`
-	Args   []string `json:"args,omitempty"`
-	// Ping lists addresses, of which one must answer.
-	Ping []string `json:"ping,omitempty"`
-	// Group is a group that runs on all nodes. It must be online and well on the node.
-	Group string `json:"group,omitempty"`
-
-	// Interval is the time between two checks, and the time limit of each. 0 means the default; see Every.
-	Interval time.Duration `json:"interval,omitempty"`
-	// Fall failures in a row, or Rise successes, change the state. 0 means the default; see FallAfter and RiseAfter.
-	Fall int `json:"fall,omitempty"`
-	Rise int `json:"rise,omitempty"`
-	// Required takes a group offline while the condition fails on all of its nodes. Otherwise the group then runs as if
-	// it did not have the condition.
-	Required bool `json:"required,omitempty"`
-}
-
-// The defaults of a condition.
-const (
-	DefaultConditionInterval = 2 * time.Second
-	defaultFall              = 2
-	defaultRise              = 2
+	"github.com/holdfast-ha/holdfast/pkg/cluster/condition"
 )
 
-// Every returns the time between two checks.
-func (c *Condition) Every() time.Duration {
-	if c.Interval == 0 {
-		return DefaultConditionInterval
-	}
-	return c.Interval
-}
+// A Condition bars a node from a group while it fails there.
+type Condition = condition.Condition
 
-// FallAfter returns how many checks in a row must fail. The end of a process is certain, so one is enough by default.
-// A ping measures silence, so its default covers the cluster's tolerance for silence.
-func (c *Condition) FallAfter(tolerance time.Duration) int {
-	switch {
-	case c.Fall != 0:
-		return c.Fall
-	case len(c.Processes) > 0:
-		return 1
-	case len(c.Ping) > 0:
-		return max(defaultFall, int((tolerance+c.Every()-1)/c.Every())+1)
-	}
-	return defaultFall
-}
-
-// RiseAfter returns how many checks in a row must succeed.
-func (c *Condition) RiseAfter() int {
-	if c.Rise == 0 {
-		return defaultRise
-	}
-	return c.Rise
-}
-
-// Reported reports whether nodes check the condition and report it. The log knows the state of a group anyway.
-func (c *Condition) Reported() bool { return c.Group == "" }
+// DefaultConditionInterval is the default time between two checks.
+const DefaultConditionInterval = condition.DefaultInterval
 
 // Condition returns the condition of that name, or nil.
 func (d *Definition) Condition(name string) *Condition {
-	for i := range d.Conditions {
-		if d.Conditions[i].Name == name {
-			return &d.Conditions[i]
-		}
+	return find(d.Conditions, name, func(c *Condition) string { return c.Name })
+}
+
+func (v *validator) condition(name string) *Condition {
+	if i, ok := v.known["condition"][name]; ok {
+		return &v.d.Conditions[i]
 	}
 	return nil
+}
+
+func (v resourceRules) conditions() {
+	for i := range v.d.Conditions {
+		c, p := &v.d.Conditions[i], fmt.Sprintf("conditions[%d]", i)
+		c.Check(func(key, want, format string, args ...any) { v.add(joinPath(p, key), want, format, args...) })
+		v.script(p+".script", c.Script, false)
+		v.distinct(p+".processes", c.Processes)
+		v.distinct(p+".ping", c.Ping)
+		if g := v.group(c.Group); g != nil && !g.Concurrent() {
+			v.add(p+".group", "a group with startup OAAN, or a same-node dependency",
+				"group %s runs on one node only, so the condition would fail on all others", g.Name)
+		}
+		// A witness may be a target: it can run on the router.
+		for _, n := range v.d.Nodes {
+			if !n.Witness && slices.ContainsFunc(slices.Collect(maps.Values(n.Addresses)), c.Pings) {
+				v.add(p+".ping", "a router or another machine", "an address belongs to node %s, where it always answers", n.Name)
+			}
+		}
+		for _, own := range v.d.PersistentIPs {
+			if c.Pings(own.Address) {
+				v.add(p+".ping", "a router or another machine", "%s belongs to node %s, where it always answers", own.Address, own.Node)
+			}
+		}
+	}
+}
+
+// conditions checks that each condition of a group can pass on all of its nodes, wherever the group runs.
+func (v groupRules) conditions(p string, g *ResourceGroup) {
+	v.distinct(p+"conditions", g.Conditions)
+	if g.Concurrent() && len(g.Conditions) > 0 {
+		v.add(p+"conditions", "leave them out, and use an application monitor",
+			"a group that runs on all nodes (OAAN) cannot have conditions")
+		return
+	}
+	for i, name := range g.Conditions {
+		c, at := v.condition(name), fmt.Sprintf("%sconditions[%d]", p, i)
+		if c == nil {
+			continue
+		}
+		for _, label := range g.ServiceIPs {
+			if k, ok := v.known["service_ip"][label]; ok && c.Pings(v.d.ServiceIPs[k].Address) {
+				v.add(at, "a router or another machine as the target", "condition %s pings %s, the group's own address", name, label)
+			}
+		}
+		for _, node := range g.Nodes {
+			if needed := v.group(c.Group); needed != nil && needed.Concurrent() && !needed.Has(node) {
+				v.add(at, fmt.Sprintf("name %s in both groups, or in neither", node),
+					"condition %s can never pass on %s, which is not a node of group %s", name, node, needed.Name)
+			}
+		}
+	}
 }

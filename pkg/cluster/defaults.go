@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/condition"
+)
 
 // Values of Settings.Changes, and of Method.Type.
 const (
@@ -62,7 +66,7 @@ func (d *Definition) Defaults() {
 	for i := range d.Conditions { // left empty: the methods of a condition supply them
 		c := &d.Conditions[i]
 		drop(&c.Interval, DefaultConditionInterval)
-		drop(&c.Rise, defaultRise)
+		drop(&c.Rise, condition.DefaultRise)
 	}
 	s := &d.Settings
 	drop(&s.ActionPlan, ActionPlanReboot) // these are left empty: see verification.go

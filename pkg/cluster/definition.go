@@ -379,6 +379,3 @@ type Repository struct {
 // that of a repository voter's server id (repository- followed by the volume's id), which the voter uses towards the
 // nodes.
 const RepositoryVoter = "repository-voter"
-
-// Undecided reports whether this is a cluster of two nodes without a repository volume.
-func (d *Definition) Undecided() bool { return len(d.Nodes) == 2 && len(d.Repositories) == 0 }

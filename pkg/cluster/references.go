@@ -8,33 +8,34 @@ import (
 
 // A reference is one place in a definition that names another object.
 type reference struct {
-	class string  // the class of the referenced object
-	path  string  // its location: resource_groups[2].nodes[0]
-	owner string  // the referring object, for display: resource_group app_rg
-	name  *string // the name itself; a copy for map keys, so writes have no effect
+	class string    // the class of the referenced object
+	path  string    // its location: resource_groups[2].nodes[0]
+	owner string    // the referring object, for display: resource_group app_rg
+	name  *string   // the name itself; a copy for map keys, so writes have no effect
+	list  *[]string // the list that holds the name; nil for a single value or a map key
 }
 
 // references calls visit for every reference, in the order of the definition. Keys of maps come in alphabetical order.
 func (d *Definition) references(visit func(reference)) {
 	one := func(class, path, owner string, name *string) {
 		if *name != "" {
-			visit(reference{class, path, owner, name})
+			visit(reference{class, path, owner, name, nil})
 		}
 	}
-	all := func(class, path, owner string, names []string) {
-		for i := range names {
-			visit(reference{class, fmt.Sprintf("%s[%d]", path, i), owner, &names[i]})
+	all := func(class, path, owner string, names *[]string) {
+		for i := range *names {
+			visit(reference{class, fmt.Sprintf("%s[%d]", path, i), owner, &(*names)[i], names})
 		}
 	}
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		for _, k := range slices.Sorted(maps.Keys(n.Addresses)) {
 			key := k
-			visit(reference{"network", fmt.Sprintf("nodes[%d].addresses.%s", i, k), "node " + n.Name, &key})
+			visit(reference{"network", fmt.Sprintf("nodes[%d].addresses.%s", i, k), "node " + n.Name, &key, nil})
 		}
 		for _, k := range slices.Sorted(maps.Keys(n.Interfaces)) {
 			key := k
-			visit(reference{"network", fmt.Sprintf("nodes[%d].interfaces.%s", i, k), "node " + n.Name, &key})
+			visit(reference{"network", fmt.Sprintf("nodes[%d].interfaces.%s", i, k), "node " + n.Name, &key, nil})
 		}
 	}
 	for i := range d.Networks {
@@ -52,61 +53,61 @@ func (d *Definition) references(visit func(reference)) {
 	}
 	for i := range d.ApplicationControllers {
 		a := &d.ApplicationControllers[i]
-		all("application_monitor", fmt.Sprintf("application_controllers[%d].monitors", i), "application_controller "+a.Name, a.Monitors)
+		all("application_monitor", fmt.Sprintf("application_controllers[%d].monitors", i), "application_controller "+a.Name, &a.Monitors)
 	}
 	for i := range d.FenceDevices {
 		f := &d.FenceDevices[i]
 		owner := "fence_device " + f.Name
-		all("node", fmt.Sprintf("fence_devices[%d].nodes", i), owner, f.Nodes)
+		all("node", fmt.Sprintf("fence_devices[%d].nodes", i), owner, &f.Nodes)
 		for _, k := range slices.Sorted(maps.Keys(f.Plugs)) {
 			key := k
-			visit(reference{"node", fmt.Sprintf("fence_devices[%d].plugs.%s", i, k), owner, &key})
+			visit(reference{"node", fmt.Sprintf("fence_devices[%d].plugs.%s", i, k), owner, &key, nil})
 		}
 	}
 	for i := range d.ResourceGroups {
 		g, p, owner := &d.ResourceGroups[i], fmt.Sprintf("resource_groups[%d]", i), "resource_group "+d.ResourceGroups[i].Name
-		all("node", p+".nodes", owner, g.Nodes)
+		all("node", p+".nodes", owner, &g.Nodes)
 		one("fallback_timer", p+".fallback_at", owner, &g.FallbackAt)
-		all("service_ip", p+".service_ips", owner, g.ServiceIPs)
-		all("volume_group", p+".volume_groups", owner, g.VolumeGroups)
-		all("file_system", p+".file_systems", owner, g.FileSystems)
-		all("raw_disk", p+".raw_disks", owner, g.RawDisks)
-		all("nfs_export", p+".nfs_exports", owner, g.NFSExports)
-		all("application_controller", p+".applications", owner, g.Applications)
+		all("service_ip", p+".service_ips", owner, &g.ServiceIPs)
+		all("volume_group", p+".volume_groups", owner, &g.VolumeGroups)
+		all("file_system", p+".file_systems", owner, &g.FileSystems)
+		all("raw_disk", p+".raw_disks", owner, &g.RawDisks)
+		all("nfs_export", p+".nfs_exports", owner, &g.NFSExports)
+		all("application_controller", p+".applications", owner, &g.Applications)
 		one("network", p+".network", owner, &g.Network)
-		all("condition", p+".conditions", owner, g.Conditions)
+		all("condition", p+".conditions", owner, &g.Conditions)
 	}
 	for i := range d.Conditions {
 		c := &d.Conditions[i]
 		one("resource_group", fmt.Sprintf("conditions[%d].group", i), "condition "+c.Name, &c.Group)
 	}
 	for i := range d.UserEvents {
-		all("node", fmt.Sprintf("user_events[%d].nodes", i), "user_event "+d.UserEvents[i].Name, d.UserEvents[i].Nodes)
+		all("node", fmt.Sprintf("user_events[%d].nodes", i), "user_event "+d.UserEvents[i].Name, &d.UserEvents[i].Nodes)
 	}
 	for i := range d.Methods {
-		all("node", fmt.Sprintf("methods[%d].nodes", i), "method "+d.Methods[i].Name, d.Methods[i].Nodes)
-		all("resource_group", fmt.Sprintf("methods[%d].groups", i), "method "+d.Methods[i].Name, d.Methods[i].Groups)
+		all("node", fmt.Sprintf("methods[%d].nodes", i), "method "+d.Methods[i].Name, &d.Methods[i].Nodes)
+		all("resource_group", fmt.Sprintf("methods[%d].groups", i), "method "+d.Methods[i].Name, &d.Methods[i].Groups)
 	}
 	for i := range d.FileCollections {
 		f, p := &d.FileCollections[i], fmt.Sprintf("file_collections[%d]", i)
-		all("node", p+".nodes", "file_collection "+f.Name, f.Nodes)
+		all("node", p+".nodes", "file_collection "+f.Name, &f.Nodes)
 		one("node", p+".source", "file_collection "+f.Name, &f.Source)
 	}
 	for i := range d.Stores {
-		all("node", fmt.Sprintf("stores[%d].nodes", i), "store "+d.Stores[i].Name, d.Stores[i].Nodes)
+		all("node", fmt.Sprintf("stores[%d].nodes", i), "store "+d.Stores[i].Name, &d.Stores[i].Nodes)
 	}
 	for i := range d.Backups {
 		j, p := &d.Backups[i], fmt.Sprintf("backups[%d]", i)
 		one("store", p+".store", "backup "+j.Name, &j.Store)
 		one("resource_group", p+".resource_group", "backup "+j.Name, &j.ResourceGroup)
-		all("node", p+".nodes", "backup "+j.Name, j.Nodes)
-		all("volume_group", p+".volume_groups", "backup "+j.Name, j.VolumeGroups)
+		all("node", p+".nodes", "backup "+j.Name, &j.Nodes)
+		all("volume_group", p+".volume_groups", "backup "+j.Name, &j.VolumeGroups)
 	}
 	for i := range d.Waivers {
 		one("node", fmt.Sprintf("waivers[%d].node", i), "waiver "+d.Waivers[i].Name, &d.Waivers[i].Node)
 	}
-	all("resource_group", "settings.acquisition_order", "SERIAL_ACQUISITION_ORDER of the cluster", d.Settings.AcquisitionOrder)
-	all("resource_group", "settings.release_order", "SERIAL_RELEASE_ORDER of the cluster", d.Settings.ReleaseOrder)
+	all("resource_group", "settings.acquisition_order", "SERIAL_ACQUISITION_ORDER of the cluster", &d.Settings.AcquisitionOrder)
+	all("resource_group", "settings.release_order", "SERIAL_RELEASE_ORDER of the cluster", &d.Settings.ReleaseOrder)
 	for i := range d.Dependencies {
 		x, p := &d.Dependencies[i], fmt.Sprintf("dependencies[%d]", i)
 		owner := "dependency " + x.Name()
@@ -115,12 +116,12 @@ func (d *Definition) references(visit func(reference)) {
 		one("resource_group", p+".start", owner, &x.Start)
 		one("resource_group", p+".stop", owner, &x.Stop)
 		one("resource_group", p+".after", owner, &x.After)
-		all("resource_group", p+".same_node", owner, x.SameNode)
-		all("resource_group", p+".apart_if_possible", owner, x.Apart)
+		all("resource_group", p+".same_node", owner, &x.SameNode)
+		all("resource_group", p+".apart_if_possible", owner, &x.Apart)
 		if t := x.DifferentNodes; t != nil {
-			all("resource_group", p+".different_nodes.high", owner, t.High)
-			all("resource_group", p+".different_nodes.intermediate", owner, t.Intermediate)
-			all("resource_group", p+".different_nodes.low", owner, t.Low)
+			all("resource_group", p+".different_nodes.high", owner, &t.High)
+			all("resource_group", p+".different_nodes.intermediate", owner, &t.Intermediate)
+			all("resource_group", p+".different_nodes.low", owner, &t.Low)
 		}
 	}
 }
@@ -164,8 +165,8 @@ func rekey[V any](m map[string]V, from, to string) {
 	}
 }
 
-// Forget removes every reference to an object. Lists lose the entry, single values become empty, and a dependency that
-// is left meaningless is deleted.
+// Forget removes every reference to an object. Lists lose the entry, single values become empty, and a dependency or
+// condition that is left meaningless is deleted.
 func (d *Definition) Forget(class, name string) {
 	if class == "node" {
 		// Without its node, a waiver would apply to all nodes and a method would run on all of them.
@@ -177,66 +178,39 @@ func (d *Definition) Forget(class, name string) {
 	d.forgetInOrder(class, name)
 	if class == "resource_group" { // without its group it would notify about everything
 		d.Methods = slices.DeleteFunc(d.Methods, func(m Method) bool { return len(m.Groups) == 1 && m.Groups[0] == name })
+		for _, c := range slices.Clone(d.Conditions) {
+			if c.Group == name {
+				d.Forget("condition", c.Name)
+			}
+		}
+		d.Conditions = slices.DeleteFunc(d.Conditions, func(c Condition) bool { return c.Group == name })
 	}
 	d.Backups = slices.DeleteFunc(d.Backups, func(j Backup) bool { return j.Only(class, name) })
+	var lists []*[]string
 	d.references(func(r reference) {
 		if r.class == class && *r.name == name {
 			*r.name = ""
+			lists = append(lists, r.list)
 		}
 	})
-	empty := func(s string) bool { return s == "" }
-	compact := func(lists ...*[]string) {
-		for _, l := range lists {
-			*l = slices.DeleteFunc(*l, empty)
+	for _, l := range lists {
+		if l != nil {
+			*l = slices.DeleteFunc(*l, func(s string) bool { return s == "" })
 		}
 	}
-	for i := range d.Nodes {
-		if class == "network" {
+	switch class {
+	case "network":
+		for i := range d.Nodes {
 			delete(d.Nodes[i].Addresses, name)
 			delete(d.Nodes[i].Interfaces, name)
 		}
-	}
-	for i := range d.ApplicationControllers {
-		compact(&d.ApplicationControllers[i].Monitors)
-	}
-	for i := range d.FenceDevices {
-		compact(&d.FenceDevices[i].Nodes)
-		if class == "node" {
+	case "node":
+		for i := range d.FenceDevices {
 			delete(d.FenceDevices[i].Plugs, name)
 		}
-	}
-	for i := range d.ResourceGroups {
-		g := &d.ResourceGroups[i]
-		compact(&g.Nodes, &g.ServiceIPs, &g.VolumeGroups, &g.FileSystems, &g.RawDisks, &g.NFSExports, &g.Applications, &g.Conditions)
-	}
-	if class == "node" {
 		d.PersistentIPs = slices.DeleteFunc(d.PersistentIPs, func(p PersistentIP) bool { return p.Node == "" })
 		d.FenceDevices = slices.DeleteFunc(d.FenceDevices, func(f FenceDevice) bool { return len(f.Nodes) == 0 })
-	}
-	for i := range d.UserEvents {
-		compact(&d.UserEvents[i].Nodes)
-	}
-	for i := range d.Methods {
-		compact(&d.Methods[i].Nodes, &d.Methods[i].Groups)
-	}
-	for i := range d.FileCollections {
-		compact(&d.FileCollections[i].Nodes)
-	}
-	for i := range d.Stores {
-		compact(&d.Stores[i].Nodes)
-	}
-	for i := range d.Backups {
-		compact(&d.Backups[i].Nodes, &d.Backups[i].VolumeGroups)
-	}
-	if class == "resource_group" {
-		compact(&d.Settings.AcquisitionOrder, &d.Settings.ReleaseOrder)
-		for i := range d.Dependencies {
-			x := &d.Dependencies[i]
-			compact(&x.SameNode, &x.Apart)
-			if t := x.DifferentNodes; t != nil {
-				compact(&t.High, &t.Intermediate, &t.Low)
-			}
-		}
+	case "resource_group":
 		d.Dependencies = slices.DeleteFunc(d.Dependencies, func(x Dependency) bool { return !x.Whole() })
 	}
 }

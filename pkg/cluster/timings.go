@@ -17,11 +17,11 @@ func (s *Settings) ToleranceOrDefault() time.Duration {
 	return s.Tolerance
 }
 
-// AllSwitched reports whether every node has a power switch that works on a machine that hangs. Disk reservations do
+// AllSwitched reports whether every node that can hold groups has a power switch that works on a machine that hangs. Disk reservations do
 // not count: they wait for the lease.
 func AllSwitched(d *Definition) bool {
 	return len(d.Nodes) > 0 && !slices.ContainsFunc(d.Nodes, func(n Node) bool {
-		return !slices.ContainsFunc(d.fences(n.Name, false), (*FenceDevice).Switches)
+		return !n.Witness && !slices.ContainsFunc(d.fences(n.Name, false), (*FenceDevice).Switches)
 	})
 }
 

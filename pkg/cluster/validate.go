@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
@@ -23,11 +25,6 @@ const (
 	maxProblems     = 500
 	maxRepositories = 8
 )
-
-// TwoNodeSentence is the message for a two-node cluster that has no repository volume.
-const TwoNodeSentence = "a cluster of two nodes needs a repository volume, which has the third vote. Without it neither node can tell whether the " +
-	"other one has failed or only cannot be reached. Name a disk or a file that both nodes can use (clmgr add cluster ... REPOSITORIES=path, or repositories in a " +
-	"cluster file), or use three or more nodes, or a single node to try Holdfast"
 
 // A Problem is one thing that is wrong with a definition.
 type Problem struct {
@@ -78,16 +75,16 @@ func (p Problem) Sentence() string {
 // policies, addresses and times. It returns nil if the definition is usable. An unset value counts as its default. The
 // definition is not changed.
 func (d *Definition) Validate() []Problem {
-	v := validator{d: d.Clone()}
+	v := validator{d: d.Clone(), known: map[string]map[string]int{}, usedBy: map[string]map[string]int{}}
 	v.sizes()
 	v.texts()
 	v.d.Defaults()
-	v.index()
 
 	v.names()
 	v.knownReferences()
 	topology, resources, groups, methods := topologyRules{&v}, resourceRules{&v}, groupRules{&v}, methodRules{&v}
 	topology.nodes()
+	topology.witnesses()
 	topology.networks()
 	topology.addresses()
 	topology.interfaces()
@@ -97,6 +94,7 @@ func (d *Definition) Validate() []Problem {
 	resources.nfsExports()
 	resources.controllers()
 	resources.monitors()
+	resources.conditions()
 	resources.backups()
 	topology.fenceDevices()
 	topology.repositories()
@@ -144,56 +142,42 @@ func (v *validator) add(path, want, format string, args ...any) {
 // sizes reports lists that are too long, and cuts them so that the other checks stay quick.
 func (v *validator) sizes() {
 	d := v.d
-	cut(v, &d.Nodes, "nodes", MaxNodes)
-	cut(v, &d.Networks, "networks", MaxObjects)
-	cut(v, &d.ServiceIPs, "service_ips", MaxObjects)
-	cut(v, &d.PersistentIPs, "persistent_ips", MaxObjects)
-	cut(v, &d.VolumeGroups, "volume_groups", MaxObjects)
-	cut(v, &d.FileSystems, "file_systems", MaxObjects)
-	cut(v, &d.RawDisks, "raw_disks", MaxObjects)
-	cut(v, &d.NFSExports, "nfs_exports", MaxObjects)
-	cut(v, &d.ApplicationControllers, "application_controllers", MaxObjects)
-	cut(v, &d.ApplicationMonitors, "application_monitors", MaxObjects)
-	cut(v, &d.FenceDevices, "fence_devices", MaxObjects)
-	cut(v, &d.Repositories, "repositories", maxRepositories)
-	cut(v, &d.ResourceGroups, "resource_groups", MaxObjects)
-	cut(v, &d.Dependencies, "dependencies", MaxObjects)
-	cut(v, &d.FallbackTimers, "fallback_timers", MaxObjects)
-	cut(v, &d.Methods, "methods", MaxObjects)
-	cut(v, &d.UserEvents, "user_events", MaxObjects)
-	cut(v, &d.Events, "events", MaxObjects)
-	cut(v, &d.Waivers, "waivers", MaxObjects)
-	cut(v, &d.FileCollections, "file_collections", MaxCollections)
-	cut(v, &d.Stores, "stores", MaxCollections)
-	cut(v, &d.Conditions, "conditions", MaxObjects)
-	cut(v, &d.Backups, "backups", MaxCollections)
-	for i := range d.ResourceGroups {
-		g, p := &d.ResourceGroups[i], fmt.Sprintf("resource_groups[%d].", i)
-		cut(v, &g.Nodes, p+"nodes", MaxNodes)
-		cut(v, &g.ServiceIPs, p+"service_ips", MaxObjects)
-		cut(v, &g.VolumeGroups, p+"volume_groups", MaxObjects)
-		cut(v, &g.FileSystems, p+"file_systems", MaxObjects)
-		cut(v, &g.RawDisks, p+"raw_disks", MaxObjects)
-		cut(v, &g.NFSExports, p+"nfs_exports", MaxObjects)
-		cut(v, &g.Conditions, p+"conditions", MaxObjects)
-		cut(v, &g.Applications, p+"applications", MaxObjects)
+	limits := map[string]int{"nodes": MaxNodes, "repositories": maxRepositories, "file_collections": MaxCollections,
+		"stores": MaxCollections, "backups": MaxCollections}
+	for key, objects := range listsIn(d) {
+		v.cut(objects, key, cmp.Or(limits[key], MaxObjects))
 	}
-	for i := range d.Dependencies {
-		x, p := &d.Dependencies[i], fmt.Sprintf("dependencies[%d].", i)
-		cut(v, &x.Apart, p+"apart_if_possible", MaxObjects)
-		cut(v, &x.SameNode, p+"same_node", MaxObjects)
-		if t := x.DifferentNodes; t != nil {
-			cut(v, &t.High, p+"different_nodes.high", MaxObjects)
-			cut(v, &t.Intermediate, p+"different_nodes.intermediate", MaxObjects)
-			cut(v, &t.Low, p+"different_nodes.low", MaxObjects)
+	for i := range d.ResourceGroups {
+		for key, names := range listsIn(&d.ResourceGroups[i]) {
+			v.cut(names, fmt.Sprintf("resource_groups[%d].%s", i, key), cmp.Or(limits[key], MaxObjects))
+		}
+	}
+	for i, x := range d.Dependencies {
+		for key, names := range listsIn(&d.Dependencies[i]) {
+			v.cut(names, fmt.Sprintf("dependencies[%d].%s", i, key), MaxObjects)
+		}
+		for key, names := range listsIn(cmp.Or(x.DifferentNodes, &DifferentNodes{})) {
+			v.cut(names, fmt.Sprintf("dependencies[%d].different_nodes.%s", i, key), MaxObjects)
 		}
 	}
 }
 
-func cut[T any](v *validator, list *[]T, path string, most int) {
-	if len(*list) > most {
-		v.add(path, fmt.Sprintf("at most %d", most), "there are %d entries", len(*list))
-		*list = (*list)[:most]
+func (v *validator) cut(list reflect.Value, path string, most int) {
+	if list.Len() > most {
+		v.add(path, fmt.Sprintf("at most %d", most), "there are %d entries", list.Len())
+		list.SetLen(most)
+	}
+}
+
+// listsIn yields the lists of a struct, with their keys in a cluster file.
+func listsIn[T any](object *T) iter.Seq2[string, reflect.Value] {
+	return func(yield func(string, reflect.Value) bool) {
+		for field, value := range reflect.ValueOf(object).Elem().Fields() {
+			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if value.Kind() == reflect.Slice && !yield(key, value) {
+				return
+			}
+		}
 	}
 }
 
@@ -240,81 +224,25 @@ func (v *validator) text(path, s string) {
 }
 
 func joinPath(path, key string) string {
-	if path == "" {
-		return key
+	if path == "" || key == "" {
+		return path + key
 	}
 	return path + "." + key
 }
 
-// index builds the map from names to positions, once.
-func (v *validator) index() {
-	d := v.d
-	v.known = map[string]map[string]int{
-		"node":                   indexOf(d.Nodes, func(n *Node) string { return n.Name }),
-		"network":                indexOf(d.Networks, func(n *Network) string { return n.Name }),
-		"service_ip":             indexOf(d.ServiceIPs, func(s *ServiceIP) string { return s.Name }),
-		"persistent_ip":          indexOf(d.PersistentIPs, func(p *PersistentIP) string { return p.Name }),
-		"volume_group":           indexOf(d.VolumeGroups, func(g *VolumeGroup) string { return g.Name }),
-		"raw_disk":               indexOf(d.RawDisks, func(r *RawDisk) string { return r.Name }),
-		"nfs_export":             indexOf(d.NFSExports, func(e *NFSExport) string { return e.Name }),
-		"file_system":            indexOf(d.FileSystems, func(f *FileSystem) string { return f.Name }),
-		"application_controller": indexOf(d.ApplicationControllers, func(a *ApplicationController) string { return a.Name }),
-		"application_monitor":    indexOf(d.ApplicationMonitors, func(m *ApplicationMonitor) string { return m.Name }),
-		"repository":             indexOf(d.Repositories, func(r *Repository) string { return r.Name }),
-		"fence_device":           indexOf(d.FenceDevices, func(f *FenceDevice) string { return f.Name }),
-		"resource_group":         indexOf(d.ResourceGroups, func(g *ResourceGroup) string { return g.Name }),
-		"fallback_timer":         indexOf(d.FallbackTimers, func(t *FallbackTimer) string { return t.Name }),
-		"user_event":             indexOf(d.UserEvents, func(e *UserEvent) string { return e.Name }),
-		"method":                 indexOf(d.Methods, func(m *Method) string { return m.Name }),
-		"event_command":          indexOf(d.Events, func(e *EventCommands) string { return e.Name }),
-		"waiver":                 indexOf(d.Waivers, func(w *Waiver) string { return w.Name }),
-		"file_collection":        indexOf(d.FileCollections, func(f *FileCollection) string { return f.Name }),
-		"store":                  indexOf(d.Stores, func(s *Store) string { return s.Name }),
-		"condition":              indexOf(d.Conditions, func(c *Condition) string { return c.Name }),
-		"backup":                 indexOf(d.Backups, func(j *Backup) string { return j.Name }),
-	}
-	v.usedBy = map[string]map[string]int{}
-}
-
-func indexOf[T any](list []T, name func(*T) string) map[string]int {
-	m := make(map[string]int, len(list))
-	for i := range list {
-		if _, twice := m[name(&list[i])]; !twice {
-			m[name(&list[i])] = i
-		}
-	}
-	return m
-}
-
 // names checks that every object's name is well formed and unique in its class, and that no group has the name of a
-// node (clRGinfo and clmgr would have to guess which is meant).
+// node (clRGinfo and clmgr would have to guess which is meant). It also fills v.known, which the other checks use.
 func (v *validator) names() {
 	d := v.d
 	if err := CheckName(d.Name); err != nil {
 		v.add("name", "", "the cluster cannot be named %q: %v", d.Name, err)
 	}
-	namesOf(v, "node", "nodes", d.Nodes, func(n *Node) string { return n.Name })
-	namesOf(v, "network", "networks", d.Networks, func(n *Network) string { return n.Name })
-	namesOf(v, "service_ip", "service_ips", d.ServiceIPs, func(s *ServiceIP) string { return s.Name })
-	namesOf(v, "persistent_ip", "persistent_ips", d.PersistentIPs, func(p *PersistentIP) string { return p.Name })
-	namesOf(v, "volume_group", "volume_groups", d.VolumeGroups, func(g *VolumeGroup) string { return g.Name })
-	namesOf(v, "raw_disk", "raw_disks", d.RawDisks, func(r *RawDisk) string { return r.Name })
-	namesOf(v, "nfs_export", "nfs_exports", d.NFSExports, func(e *NFSExport) string { return e.Name })
-	namesOf(v, "file_system", "file_systems", d.FileSystems, func(f *FileSystem) string { return f.Name })
-	namesOf(v, "application_controller", "application_controllers", d.ApplicationControllers, func(a *ApplicationController) string { return a.Name })
-	namesOf(v, "application_monitor", "application_monitors", d.ApplicationMonitors, func(m *ApplicationMonitor) string { return m.Name })
-	namesOf(v, "repository", "repositories", d.Repositories, func(r *Repository) string { return r.Name })
-	namesOf(v, "fence_device", "fence_devices", d.FenceDevices, func(f *FenceDevice) string { return f.Name })
-	namesOf(v, "resource_group", "resource_groups", d.ResourceGroups, func(g *ResourceGroup) string { return g.Name })
-	namesOf(v, "fallback_timer", "fallback_timers", d.FallbackTimers, func(t *FallbackTimer) string { return t.Name })
-	namesOf(v, "user_event", "user_events", d.UserEvents, func(e *UserEvent) string { return e.Name })
-	namesOf(v, "method", "methods", d.Methods, func(m *Method) string { return m.Name })
-	namesOf(v, "event_command", "events", d.Events, func(e *EventCommands) string { return e.Name })
-	namesOf(v, "waiver", "waivers", d.Waivers, func(w *Waiver) string { return w.Name })
-	namesOf(v, "file_collection", "file_collections", d.FileCollections, func(f *FileCollection) string { return f.Name })
-	namesOf(v, "store", "stores", d.Stores, func(s *Store) string { return s.Name })
-	namesOf(v, "condition", "conditions", d.Conditions, func(c *Condition) string { return c.Name })
-	namesOf(v, "backup", "backups", d.Backups, func(j *Backup) string { return j.Name })
+	irregular := map[string]string{"repositories": "repository", "events": "event_command"}
+	for key, objects := range listsIn(d) {
+		if key != "dependencies" { // their names follow from their groups
+			v.namesOf(cmp.Or(irregular[key], strings.TrimSuffix(key, "s")), key, objects)
+		}
+	}
 	for i, g := range d.ResourceGroups {
 		if n, ok := v.known["node"][g.Name]; ok && g.Name != "" {
 			v.add(fmt.Sprintf("resource_groups[%d].name", i), "another name", "the name %s already belongs to nodes[%d], and a group must not be named like a node", g.Name, n)
@@ -322,15 +250,19 @@ func (v *validator) names() {
 	}
 }
 
-func namesOf[T any](v *validator, class, list string, objects []T, name func(*T) string) {
-	for i := range objects {
-		n, path := name(&objects[i]), fmt.Sprintf("%s[%d].name", list, i)
+func (v *validator) namesOf(class, key string, objects reflect.Value) {
+	known := make(map[string]int, objects.Len())
+	v.known[class] = known
+	for i := range objects.Len() {
+		n, path := objects.Index(i).FieldByName("Name").String(), fmt.Sprintf("%s[%d].name", key, i)
+		first, twice := known[n]
+		if !twice {
+			known[n] = i
+		}
 		if err := CheckName(n); err != nil {
 			v.add(path, "", "the name %q is not allowed: %v", n, err)
-			continue
-		}
-		if first := v.known[class][n]; first != i {
-			v.add(path, "another name", "a %s %s already exists, at %s[%d]", class, n, list, first)
+		} else if twice {
+			v.add(path, "another name", "a %s %s already exists, at %s[%d]", class, n, key, first)
 		}
 	}
 }

@@ -2,9 +2,10 @@ package cluster
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/order"
 )
 
 // dependencies checks that each relation between groups is complete, that none contradicts another, and that there are
@@ -23,6 +24,10 @@ func (v dependencyRules) dependencies() {
 		seen[x.Name()] = i
 		if len(x.SameNode) > 0 || x.DifferentNodes != nil {
 			v.set(p, x)
+		}
+		if len(x.Apart) > 0 {
+			v.set(p, x)
+			v.apart(p, x)
 		}
 	}
 	v.orders()
@@ -66,7 +71,7 @@ func (v dependencyRules) form(p string, x *Dependency) bool {
 	return true
 }
 
-// set checks one same-node or different-nodes set by itself.
+// set checks one same-node set, different-nodes set or pair that stays apart by itself.
 func (v dependencyRules) set(p string, x *Dependency) {
 	members := x.Groups()
 	for i, name := range members {
@@ -108,78 +113,54 @@ func (v *validator) group(name string) *ResourceGroup {
 	return nil
 }
 
-// An edge says that one group waits for another, and which dependency says so.
-type edge struct {
-	to string
-	by int
-}
-
-// orders checks that no start and no stop waits for itself.
+// orders checks that no start and no stop waits for itself, and that no group is more important than itself.
 func (v dependencyRules) orders() {
-	start, stop := map[string][]edge{}, map[string][]edge{}
-	wait := func(m map[string][]edge, who, forWhom string, by int) {
-		if who != "" && forWhom != "" && who != forWhom {
-			m[who] = append(m[who], edge{forWhom, by})
-		}
-	}
+	start, stop, yields := order.Waits{}, order.Waits{}, order.Waits{}
 	for i, x := range v.d.Dependencies {
-		wait(start, x.Child, x.Parent, i)
-		wait(start, x.Start, x.After, i)
-		wait(stop, x.Parent, x.Child, i) // A parent stops only when its children have.
-		wait(stop, x.Stop, x.After, i)
-	}
-	v.cycle(start, "starts")
-	v.cycle(stop, "stops")
-}
-
-// cycle reports each cycle of a graph at the dependency that closes it.
-func (v dependencyRules) cycle(graph map[string][]edge, verb string) {
-	const (
-		unseen = iota
-		open
-		done
-	)
-	state := map[string]int{}
-	for _, root := range slices.Sorted(maps.Keys(graph)) {
-		if state[root] != unseen {
-			continue
+		p := fmt.Sprintf("dependencies[%d]", i)
+		start.Add(x.Child, x.Parent, p)
+		start.Add(x.Start, x.After, p)
+		stop.Add(x.Parent, x.Child, p) // A parent stops only when its children have.
+		stop.Add(x.Stop, x.After, p)
+		if len(x.Apart) == 2 {
+			yields.Add(x.Apart[1], x.Apart[0], p)
 		}
-		// Depth first with an explicit stack, because a chain may be as long as the definition.
-		path := []string{root}
-		next := []int{0}
-		state[root] = open
-		for len(path) > 0 {
-			at := path[len(path)-1]
-			if next[len(next)-1] == len(graph[at]) {
-				state[at] = done
-				path, next = path[:len(path)-1], next[:len(next)-1]
-				continue
-			}
-			e := graph[at][next[len(next)-1]]
-			next[len(next)-1]++
-			switch state[e.to] {
-			case open:
-				circle := append(slices.Clone(path[slices.Index(path, e.to):]), e.to)
-				v.add(fmt.Sprintf("dependencies[%d]", e.by), "remove one of these dependencies", "the dependencies form a circle: %s", sayCircle(circle, verb))
-			case unseen:
-				state[e.to] = open
-				path, next = append(path, e.to), append(next, 0)
+	}
+	for i, g := range v.d.ResourceGroups {
+		for k, name := range g.Conditions {
+			if c := v.condition(name); c != nil {
+				p := fmt.Sprintf("resource_groups[%d].conditions[%d]", i, k)
+				start.Add(g.Name, c.Group, p)
+				stop.Add(c.Group, g.Name, p)
 			}
 		}
 	}
+	for _, c := range slices.Concat(start.Circles("starts after"), stop.Circles("stops after"), yields.Circles("gives way to")) {
+		v.add(c.ClosedBy, "remove one of these dependencies", "the dependencies form a circle: %s", c.Text)
+	}
 }
 
-// sayCircle describes a cycle as "a starts after b, b starts after a", truncating a long one.
-func sayCircle(circle []string, verb string) string {
-	var parts []string
-	for i := 0; i+1 < len(circle); i++ {
-		if i == 8 {
-			parts = append(parts, "...")
-			break
-		}
-		parts = append(parts, fmt.Sprintf("%s %s after %s", circle[i], verb, circle[i+1]))
+// apart checks a pair of groups that stay apart if possible against the other dependencies.
+func (v dependencyRules) apart(p string, x *Dependency) {
+	if len(x.Apart) != 2 {
+		v.add(p, "two groups, the more important one first", "apart_if_possible has %d groups", len(x.Apart))
+		return
 	}
-	return strings.Join(parts, ", ")
+	first, second := x.Apart[0], x.Apart[1]
+	parents := order.Waits{}
+	for i, o := range v.d.Dependencies {
+		parents.Add(o.Child, o.Parent, "")
+		switch groups := o.Groups(); {
+		case !slices.Contains(groups, first) || !slices.Contains(groups, second):
+		case o.SameNode != nil:
+			v.add(p, "one of the two", "%s and %s must run on one node because of dependencies[%d], so they cannot stay apart", first, second, i)
+		case o.DifferentNodes != nil:
+			v.add(p, "one of the two", "%s and %s may never share a node because of dependencies[%d], but this allows it", first, second, i)
+		}
+	}
+	if parents.Reaches(first, second) {
+		v.add(p, "name the parent first", "%s needs its parent %s, so it would stop whenever %s moves away from it", first, second, second)
+	}
 }
 
 // oneRelation reports a parent and child that also have a start-after dependency. That is redundant in one direction

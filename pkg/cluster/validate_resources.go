@@ -206,7 +206,8 @@ func (v *validator) script(path, value string, needed bool) {
 		v.add(path, "an absolute path", "the script is missing")
 	case value == "":
 	case strings.ContainsAny(value, " \t") && strings.HasPrefix(value, "/"):
-		v.add(path, "only the path; arguments have a list of their own (start_args, stop_args)", "the path %q has blanks", value)
+		v.add(path, "only the path; arguments need a list of their own (start_args, stop_args, args) or a wrapper script",
+			"the path %q has blanks", value)
 	default:
 		v.absolute(path, value)
 	}
@@ -301,6 +302,7 @@ func (v groupRules) groups() {
 		v.priorityPolicy(p, g)
 		v.concurrent(p, g)
 		v.reachable(p, g)
+		v.conditions(p, g)
 		if g.RecoveryMethod != "" {
 			v.oneOf(p+"recovery_method", g.RecoveryMethod, RecoverInParallel, RecoverSequentially)
 		}

@@ -224,9 +224,6 @@ func TestValidate(t *testing.T) {
 		{"circle of stops", func(d *Definition) {
 			d.Dependencies = append(d.Dependencies, Dependency{Stop: "web_rg", After: "db_rg"})
 		}, "dependencies", "stops after"},
-		{"four levels", func(d *Definition) {
-			d.Dependencies = append(d.Dependencies, Dependency{Parent: "web_rg", Child: "low_rg"}, Dependency{Parent: "low_rg", Child: "mon_rg"})
-		}, "dependencies[6]", "at most 3 levels"},
 		{"parent and start-after", func(d *Definition) {
 			d.Dependencies = append(d.Dependencies, Dependency{Start: "web_rg", After: "db_rg"})
 		}, "dependencies[5]", "web_rg and db_rg are already parent and child in dependencies[0]"},

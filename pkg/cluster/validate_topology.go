@@ -70,7 +70,7 @@ func (v topologyRules) probeTargets(path string, n *Network) {
 		if a.IsLoopback() || a.IsLinkLocalUnicast() {
 			v.add(at, "the address of a router or another machine on the network", "the probe target %s is not on a network of the cluster", a)
 		} else if v.unicast(at, a) {
-			v.inSubnet(at, a.Unmap(), 0, n.Name, v.d.NodeNames())
+			v.inSubnet(at, a.Unmap(), 0, n.Name, v.d.ServingNodes())
 		}
 	}
 }
@@ -199,7 +199,7 @@ func (v *validator) hostsOf(service string) []string {
 			return v.d.ResourceGroups[i].Nodes
 		}
 	}
-	return v.d.NodeNames()
+	return v.d.ServingNodes()
 }
 
 func (v topologyRules) nodeAddress(path, s string) (netip.Addr, bool) {

@@ -1,5 +1,6 @@
 // Package order computes the order in which the resources of one group are acquired. It knows a resource only by class
-// and name; package cluster supplies the dependencies and the group's rules.
+// and name; package cluster supplies the dependencies and the group's rules. It also finds circles among
+// groups that wait for each other.
 package order
 
 import (

@@ -1,0 +1,70 @@
+// Package condition defines the conditions of groups, and the rules that one condition must follow by itself. Package
+// cluster checks it against the rest of the definition.
+package condition
+
+import "time"
+
+// A Condition is watched on all nodes of the groups that name it, and bars a node only while it fails there. Exactly
+// one of Processes, Script, Ping and Group is set.
+type Condition struct {
+	Name string `json:"name"`
+	// Processes must all run. They are named as for a process monitor, and Owner is their user's name.
+	Processes []string `json:"processes,omitempty"`
+	Owner     string   `json:"owner,omitempty"`
+	// Script is an absolute path, and must exit with 0 when it is called with Args.
+	Script string   `json:"script,omitempty"`
+	Args   []string `json:"args,omitempty"`
+	// Ping lists addresses, of which one must answer.
+	Ping []string `json:"ping,omitempty"`
+	// Group is a group that runs on all nodes. It must be online and well on the node.
+	Group string `json:"group,omitempty"`
+
+	// Interval is the time between two checks, and the time limit of each. 0 means the default; see Every.
+	Interval time.Duration `json:"interval,omitempty"`
+	// Fall failures in a row, or Rise successes, change the state. 0 means the default; see FallAfter and RiseAfter.
+	Fall int `json:"fall,omitempty"`
+	Rise int `json:"rise,omitempty"`
+	// Required takes a group offline while the condition fails on all of its nodes. Otherwise the group then runs as if
+	// it did not have the condition.
+	Required bool `json:"required,omitempty"`
+}
+
+// The defaults of a condition.
+const (
+	DefaultInterval = 2 * time.Second
+	defaultFall     = 2
+	DefaultRise     = 2
+)
+
+// Every returns the time between two checks.
+func (c *Condition) Every() time.Duration {
+	if c.Interval == 0 {
+		return DefaultInterval
+	}
+	return c.Interval
+}
+
+// FallAfter returns how many checks in a row must fail. The end of a process is certain, so one is enough by default.
+// A ping measures silence, so its default covers the cluster's tolerance for silence.
+func (c *Condition) FallAfter(tolerance time.Duration) int {
+	switch {
+	case c.Fall != 0:
+		return c.Fall
+	case len(c.Processes) > 0:
+		return 1
+	case len(c.Ping) > 0:
+		return max(defaultFall, int((tolerance+c.Every()-1)/c.Every())+1)
+	}
+	return defaultFall
+}
+
+// RiseAfter returns how many checks in a row must succeed.
+func (c *Condition) RiseAfter() int {
+	if c.Rise == 0 {
+		return DefaultRise
+	}
+	return c.Rise
+}
+
+// Reported reports whether nodes check the condition and report it. The log knows the state of a group anyway.
+func (c *Condition) Reported() bool { return c.Group == "" }
