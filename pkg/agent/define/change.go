@@ -3,8 +3,6 @@ package define
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -80,25 +78,8 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // a definition that already has it still loads
 		return api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
 	}
-	if d.Undecided() {
-		return api.Errorf(api.CodeRefused, "%s", cluster.TwoNodeSentence)
-	}
-	if view.Definition != nil && len(d.Nodes) == 2 && view.Definition.Repository() != nil && d.Repository() == nil {
-		return api.Errorf(api.CodeRefused, "a cluster of two nodes cannot be without its repository volume %s: add and format another one first, "+
-			"which takes its place", view.Definition.Repository().Name)
-	}
-	if view.Definition != nil && len(view.Definition.Nodes) > 2 && len(d.Nodes) == 2 && d.Repository() == nil {
-		return api.Errorf(api.CodeRefused, "two nodes need a repository volume that is in use before the third goes: format it first (clmgr format repository)")
-	}
-	if len(d.Nodes) == 2 {
-		for _, s := range defs.Servers() {
-			kept := slices.ContainsFunc(d.Repositories, func(r cluster.Repository) bool { return member.RepositoryPrefix+r.UUID == s.ID })
-			if member.IsRepository(s.ID) && s.Voter && !kept {
-				// Its voter needs its device for as long as it votes.
-				return api.Errorf(api.CodeRefused, "the repository volume %s votes: put another one in its place first (clmgr replace repository)",
-					strings.TrimPrefix(s.ID, member.RepositoryPrefix))
-			}
-		}
+	if err := keepsVotes(view.Definition, d, defs.Servers()); err != nil {
+		return err
 	}
 	if view.Definition != nil && view.Definition.Name != d.Name {
 		return api.Errorf(api.CodeRefused, "a cluster's name cannot be changed: it is %s, the definition says %s", view.Definition.Name, d.Name)

@@ -117,7 +117,7 @@ func Check(_ context.Context, text api.DefinitionText) (api.CheckReport, error) 
 func warningsOf(d *cluster.Definition) []string {
 	var out []string
 	for i := range d.Nodes {
-		if len(d.FenceDevicesOf(d.Nodes[i].Name)) == 0 {
+		if !d.Nodes[i].Witness && len(d.FenceDevicesOf(d.Nodes[i].Name)) == 0 {
 			out = append(out, fmt.Sprintf("node %s has no fence device, so its groups wait for its lease to run out after a crash", d.Nodes[i].Name))
 		}
 	}

@@ -37,6 +37,9 @@ func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d
 	if d.Undecided() {
 		return nil, api.Errorf(api.CodeRefused, "%s", cluster.TwoNodeSentence)
 	}
+	if len(d.Nodes) == 2 && len(d.ServingNodes()) == 1 {
+		return nil, api.Errorf(api.CodeRefused, "a witness is of no use to a single node. Name two nodes beside it, or leave it out")
+	}
 	if d.Settings.LastStanding {
 		return nil, api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
 	}

@@ -189,7 +189,7 @@ func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition
 	wg.Wait()
 	for node, found := range lacks {
 		for name, text := range found {
-			if !slices.ContainsFunc(view.NodeNames(), func(other string) bool { return lacks[other][name] == "" }) {
+			if !slices.ContainsFunc(view.NodeNames(), func(other string) bool { return !d.IsWitness(other) && lacks[other][name] == "" }) {
 				add(node, map[string]string{name: text})
 			}
 		}
