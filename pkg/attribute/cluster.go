@@ -23,6 +23,7 @@ var classTable = []Class{
 	nfsExportClass(),
 	controllerClass(),
 	monitorClass(),
+	conditionClass(),
 	groupClass(),
 	dependencyClass(),
 	timerClass(),

@@ -19,7 +19,7 @@ func dependencyClass() Class {
 		return nil
 	}
 	c := Class{Name: "dependency", Aliases: []string{"de"}, Derived: true,
-		Doc: "a relation between groups: PARENT= CHILD=; START= AFTER=; STOP= AFTER=; SAME=NODE GROUPS=; SEPARATE=NODE HIGH= INTERMEDIATE= LOW="}
+		Doc: "a relation between groups: PARENT= CHILD=; START= AFTER=; STOP= AFTER=; SAME=NODE GROUPS=; SEPARATE=NODE HIGH= INTERMEDIATE= LOW=; APART="}
 	c.names = func(d *cluster.Definition) []string {
 		var out []string
 		for i := range d.Dependencies {
@@ -56,6 +56,9 @@ func dependencyClass() Class {
 		names(Attribute{Name: "HIGH", Refers: "resource_group", Doc: "these groups may displace those of INTERMEDIATE and LOW"}, tier(func(t *cluster.DifferentNodes) *[]string { return &t.High })),
 		names(Attribute{Name: "INTERMEDIATE", Refers: "resource_group", Doc: "these groups may displace those of LOW"}, tier(func(t *cluster.DifferentNodes) *[]string { return &t.Intermediate })),
 		names(Attribute{Name: "LOW", Refers: "resource_group", Doc: "does not displace other groups"}, tier(func(t *cluster.DifferentNodes) *[]string { return &t.Low })),
+		names(Attribute{Name: "APART", Aliases: []string{"APART_IF_POSSIBLE"}, Refers: "resource_group",
+			Doc: "two groups, the more important one first, that run on different nodes if there are enough"},
+			func(x *cluster.Dependency) *[]string { return &x.Apart }),
 	} {
 		a := bind(f, find)
 		if a.Name == "SAME" || a.Name == "SEPARATE" {
@@ -88,7 +91,7 @@ func addDependencies(class *Class, d *cluster.Definition, set []Assignment) erro
 	groups := func(key string) []string { return cluster.SplitList(v[key]) }
 	var made []cluster.Dependency
 	form := ""
-	for _, f := range []struct{ key, needs string }{{"PARENT", "CHILD"}, {"START", "AFTER"}, {"STOP", "AFTER"}, {"SAME", "GROUPS"}, {"SEPARATE", "HIGH"}} {
+	for _, f := range []struct{ key, needs string }{{"PARENT", "CHILD"}, {"START", "AFTER"}, {"STOP", "AFTER"}, {"SAME", "GROUPS"}, {"SEPARATE", "HIGH"}, {"APART", ""}} {
 		if _, ok := v[f.key]; !ok {
 			continue
 		}
@@ -96,13 +99,13 @@ func addDependencies(class *Class, d *cluster.Definition, set []Assignment) erro
 			return because(ErrIncorrect, "add dependency: %s and %s cannot be used together", form, f.key)
 		}
 		form = f.key
-		if len(groups(f.needs)) == 0 && f.key != "SEPARATE" {
+		if len(groups(f.needs)) == 0 && f.key != "SEPARATE" && f.key != "APART" {
 			return because(ErrMissing, "add dependency: %s= needs %s=", f.key, f.needs)
 		}
 	}
 	switch form {
 	case "":
-		return because(ErrMissing, "add dependency: use one of PARENT=, START=, STOP=, SAME= or SEPARATE=")
+		return because(ErrMissing, "add dependency: use one of PARENT=, START=, STOP=, SAME=, SEPARATE= or APART=")
 	case "PARENT":
 		for _, child := range groups("CHILD") {
 			made = append(made, cluster.Dependency{Parent: v["PARENT"], Child: child})
@@ -117,6 +120,11 @@ func addDependencies(class *Class, d *cluster.Definition, set []Assignment) erro
 		}
 	case "SAME":
 		made = append(made, cluster.Dependency{SameNode: groups("GROUPS")})
+	case "APART":
+		if len(v) > 1 || len(groups("APART")) != 2 {
+			return because(ErrIncorrect, "add dependency: use only APART=GROUP,GROUP, with the more important group first")
+		}
+		made = append(made, cluster.Dependency{Apart: groups("APART")})
 	case "SEPARATE":
 		made = append(made, cluster.Dependency{DifferentNodes: &cluster.DifferentNodes{High: groups("HIGH"), Intermediate: groups("INTERMEDIATE"), Low: groups("LOW")}})
 	}

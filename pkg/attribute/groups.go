@@ -79,6 +79,8 @@ func groupClass() Class {
 		integer(Attribute{Name: "WEIGHT", Default: "0", Doc: "how much of a node's CAPACITY the group needs"}, 0, 1_000_000, func(g *G) *int { return &g.Weight }),
 		enum(Attribute{Name: "ON_RELEASE_FAILURE", Values: []string{"error", "reset"}, Default: "error",
 			Doc: "what happens when the group cannot be stopped: it goes into ERROR and waits for you (error), or the node is reset (reset)"}, func(g *G) *string { return &g.OnReleaseFailure }, nil),
+		names(Attribute{Name: "CONDITIONS", Aliases: []string{"CONDITION"}, Refers: "condition", Doc: "what must hold on a node for the group to run there"},
+			func(g *G) *[]string { return &g.Conditions }),
 	)
 }
 

@@ -29,7 +29,7 @@ const (
 	noCSPOC    = "clmgr add file_system NAME VOLUME_GROUP=... PHYSICAL_VOLUMES=... creates a volume group with its first file system and the system's defaults; here you only name an existing one"
 	byDefaults = "a new file system gets the system's defaults; for other values create it with the system's own commands, and name its DEVICE"
 	byMetrics  = "read the processor use from /metrics"
-	byProof    = "the majority decides, and with two nodes the repository volume has the third vote. Groups of the other side start only when it is certain that they have stopped there"
+	byProof    = "the majority decides, and with two nodes a witness or the repository volume has the third vote. Groups of the other side start only when it is certain that they have stopped there"
 	noNotice   = "the majority decides at a split, and an operator can confirm a failed node with clmgr confirm node_down"
 	noNFS      = "use a file on a hard NFS mount as a repository volume (clmgr add repository)"
 	noCloud    = "use a third node or a repository volume instead of a tie-breaker in a cloud"

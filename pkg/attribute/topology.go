@@ -79,6 +79,8 @@ func nodeClass() Class {
 		boolean(Attribute{Name: "PLATFORM_RESTART", Default: "false",
 			Doc: "the platform can start a second copy of the node, for example the HA restart of a virtual machine"},
 			func(n *cluster.Node) bool { return n.PlatformRestart }, func(n *cluster.Node, v bool) { n.PlatformRestart = v }),
+		boolean(Attribute{Name: "WITNESS", Default: "false", Doc: "the node only votes, and holds no group; it gives two nodes their third vote"},
+			func(n *cluster.Node) bool { return n.Witness }, func(n *cluster.Node, v bool) { n.Witness = v }),
 	)
 }
 

@@ -19,7 +19,7 @@ var nodeList = grammar.Argument{"NODES", "node[,node]", "only these nodes"}
 func clusterCommands() commands {
 	return commands{
 		"add": {
-			{Class: "cluster", Usage: "[NAME] [NODES=...] [REPOSITORIES=path,...] [ADDRESSES=...] | FILE=cluster.yaml", Names: grammar.NamesOptional, Run: define.AddCluster,
+			{Class: "cluster", Usage: "[NAME] [NODES=...] [WITNESS=node] [REPOSITORIES=path,...] [ADDRESSES=...] | FILE=cluster.yaml", Names: grammar.NamesOptional, Run: define.AddCluster,
 				Doc: "create a cluster with this node as its first member, and print a join token for each other node",
 				Attrs: []grammar.Argument{
 					{"NODES", "node[,node]", "the nodes of the cluster, including this one (default: only this node, by its host name)"},
@@ -30,6 +30,7 @@ func clusterCommands() commands {
 						"node: network:address/prefix"},
 					{"FILE", "path", "read everything from this cluster file (YAML) instead"},
 					{"TTL", "SECONDS", "how long the join tokens are valid"},
+					{"WITNESS", "node", "a further machine that only votes, and gives two nodes a third vote without a shared disk"},
 				}},
 			{Class: "node", Usage: "NAME ADDRESS=network:address/prefix ...", Names: grammar.NamesOne, Run: define.AddNode, Sets: true,
 				Doc: "add a node to the definition and print a one-time token for it. Then run clmgr join cluster on the new node"},

@@ -167,7 +167,8 @@ func added(c *attribute.Class, d *cluster.Definition, name string) []Change {
 
 // derived reports whether an attribute only repeats other attributes.
 func derived(class, attribute string) bool {
-	return class == "node" && attribute == "COMMPATH" || class == "application_monitor" && attribute == "APPLICATIONS" || class == "cluster" && attribute == "NODES"
+	return class == "node" && attribute == "COMMPATH" || class == "application_monitor" && attribute == "APPLICATIONS" ||
+		class == "cluster" && attribute == "NODES" || class == "condition" && attribute == "ARGS"
 }
 
 func reordered(c *attribute.Class, before, after []string) []Change {

@@ -57,6 +57,11 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if len(s.Set) == 0 {
 		return exit.Fail(exit.Missing, "%s needs ATTR=VALUE; usage: %s", t.What(), t.Usage())
 	}
+	if t.Class.Name == "resource_group" {
+		if check, ok := s.Take("CHECK"); ok {
+			return modifyCheck(ctx, s, t, check)
+		}
+	}
 	if err := t.KnownAttributes(s.Set); err != nil {
 		return err
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-// This file creates a cluster from the command line: nodes, their addresses, and the volumes that provide the third
-// vote.
+// This file creates a cluster from the command line: nodes, their addresses, and the witness or volumes that provide
+// the third vote.
 
 // clusterFromNodes builds the first definition. It reports errors here, in the terms of the command line.
 func clusterFromNodes(ctx context.Context, s *session.Session, c *api.CreateCluster) error {
@@ -42,6 +42,14 @@ func clusterFromNodes(ctx context.Context, s *session.Session, c *api.CreateClus
 	if c.Name == "" { // as PowerHA's clmgr calls it
 		c.Name = self + "_cluster"
 	}
+	serving := strings.Join(names, ",")
+	witness, err := firstWitness(s, self)
+	if err != nil {
+		return err
+	}
+	if witness != "" && !slices.Contains(names, witness) {
+		names = append(names, witness)
+	}
 	volumes, err := firstVolumes(ctx, s)
 	if err != nil {
 		return err
@@ -60,14 +68,17 @@ func clusterFromNodes(ctx context.Context, s *session.Session, c *api.CreateClus
 		c.Nodes = append(c.Nodes, api.Seed{Name: n, Addresses: addresses[n]})
 	}
 	d := firstDefinition(c, volumes)
+	if witness != "" {
+		d.Node(witness).Witness = true
+	}
 	if d.Undecided() {
-		return exit.Fail(exit.Failed, "add cluster %s: two nodes need a repository volume for the third vote. This is a disk or a file that "+
-			"both nodes can reach. Run: clmgr add cluster %s NODES=%s REPOSITORIES=/dev/disk/by-id/... (or use three or more nodes)", c.Name, c.Name, strings.Join(names, ","))
+		again := "clmgr add cluster " + c.Name + " NODES=" + serving
+		return exit.Fail(exit.Failed, "add cluster %s: %s", c.Name, cluster.ThirdVotes(again+" WITNESS=HOST", again+" REPOSITORIES="))
 	}
 	if err := session.Problems(d); err != nil {
 		return err
 	}
-	if len(volumes) == 0 {
+	if len(volumes) == 0 && witness == "" {
 		return nil
 	}
 	text, err := session.Encode(d)
@@ -76,6 +87,20 @@ func clusterFromNodes(ctx context.Context, s *session.Session, c *api.CreateClus
 	}
 	c.YAML, c.Nodes = string(text), nil
 	return nil
+}
+
+// firstWitness returns the witness given with the cluster, or "" if there is none.
+func firstWitness(s *session.Session, self string) (string, error) {
+	name, given := s.Take("WITNESS")
+	_, notBool := cluster.ParseBool(name)
+	switch {
+	case !given:
+	case cluster.CheckName(name) != nil || notBool == nil:
+		return "", exit.Fail(exit.Incorrect, "WITNESS=%s: use the name of one machine, for example WITNESS=node3", console.Printable(name))
+	case name == self:
+		return "", exit.Fail(exit.Incorrect, "WITNESS=%s: a witness cannot create the cluster. Run the command on one of the other nodes", name)
+	}
+	return name, nil
 }
 
 func firstDefinition(c *api.CreateCluster, volumes []cluster.Repository) *cluster.Definition {

@@ -22,7 +22,7 @@ func GroupAddition() grammar.Operation {
 	return grammar.Operation{Class: "resource_group", Names: grammar.NamesOne, Run: addGroup, Sets: true, Attrs: serviceAttrs,
 		Usage: "NAME ADDRESS=address DEVICE=disk MOUNT_POINT=path AGENT=agent | NAME NODES=node,... ATTR=VALUE ...",
 		Doc: "define a group. The short form also creates its resources: the address NAME_ip, the file system NAME_fs, the " +
-			"application NAME_app, the monitor NAME_mon and the export NAME_nfs (without an _rg at the end of NAME). It checks " +
+			"application NAME_app, the monitor NAME_mon, the export NAME_nfs and the condition NAME_check (without an _rg at the end of NAME). It checks " +
 			"all nodes first. Its defaults are all nodes, STARTUP=OFAN and FALLBACK=NFB. The long form uses existing objects"}
 }
 
@@ -43,6 +43,8 @@ var serviceAttrs = []grammar.Argument{
 	{"EXPORT_OPTIONS", "options", "short form: options for exportfs -o (default: rw)"},
 	{"NFS_STATE", "path|none", "short form: where the NFS server records its clients, so that NFSv4 locks survive a move " +
 		"(default on Linux: MOUNT_POINT/" + nfsStateDir + ")"},
+	{"CHECK", "name,...|command", "short form: processes that must run on a node, or a program that must exit with 0 there, for the group " +
+		"to run there. It is for something that runs on all nodes by itself, such as haproxy"},
 }
 
 // serviceNeeds lists for each word the words that it cannot do without.
@@ -63,6 +65,10 @@ type service struct {
 	replaced []string
 }
 
+func newService(group string) *service {
+	return &service{group: group, base: strings.TrimSuffix(group, "_rg")}
+}
+
 // A serviceAddress is an address with its prefix length, if one was given.
 type serviceAddress struct {
 	addr   netip.Addr
@@ -71,7 +77,7 @@ type serviceAddress struct {
 
 func addGroup(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	what := t.What() + " " + t.Name()
-	v := service{group: t.Name(), base: strings.TrimSuffix(t.Name(), "_rg")}
+	v := newService(t.Name())
 	if err := v.takeWords(s, what); err != nil {
 		return err
 	}
@@ -91,6 +97,9 @@ func addGroup(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		v.words["NETWORK"], _ = s.Take("NETWORK")
 	}
 	v.lookForScripts(s)
+	if v.words["CHECK"] != "" && v.words["AGENT"]+v.words["START"] != "" {
+		s.Notice("CHECK must also pass on the nodes where %s does not run. To watch the group's own application, use MONITOR", v.group)
+	}
 	if err := v.preflight(ctx, s, what); err != nil {
 		return err
 	}
@@ -140,7 +149,7 @@ func (v *service) checkWords(what string) error {
 		}
 	}
 	if w["MONITOR"] != "" && w["AGENT"]+w["START"]+w["STOP"] == "" {
-		missing = append(missing, "MONITOR needs an application: AGENT, or START and STOP")
+		missing = append(missing, "MONITOR needs an application: AGENT, or START and STOP. For a program that runs on all nodes by itself, use CHECK")
 	}
 	if !slices.ContainsFunc(serviceParts, func(n string) bool { return w[n] != "" }) && len(missing) == 0 {
 		missing = append(missing, "the short form needs one of "+strings.Join(serviceParts, ", "))
@@ -166,7 +175,7 @@ func (v *service) checkWords(what string) error {
 }
 
 // serviceParts are the words that create a resource.
-var serviceParts = []string{"ADDRESS", "DEVICE", "AGENT", "START", "STOP", "EXPORT"}
+var serviceParts = []string{"ADDRESS", "DEVICE", "AGENT", "START", "STOP", "EXPORT", "CHECK"}
 
 // resolve reads the addresses, and looks up those that are host names.
 func (v *service) resolve(ctx context.Context, s *session.Session) error {

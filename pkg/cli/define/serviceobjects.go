@@ -26,7 +26,7 @@ func (v *service) add(d *cluster.Definition, set []attribute.Assignment) error {
 	if err := class.Add(d, v.group, withDefaults(d, class, set)); err != nil {
 		return err
 	}
-	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication, v.refuseLeftovers} {
+	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication, v.addCheck, v.refuseLeftovers} {
 		if err := step(d); err != nil {
 			return err
 		}
@@ -36,7 +36,7 @@ func (v *service) add(d *cluster.Definition, set []attribute.Assignment) error {
 
 // withDefaults adds what people expect of a service: it starts on any node that is up, and never falls back.
 func withDefaults(d *cluster.Definition, class *attribute.Class, set []attribute.Assignment) []attribute.Assignment {
-	nodes := strings.Join(grammar.ClassNamed("node").Names(d), ",")
+	nodes := strings.Join(d.ServingNodes(), ",")
 	out := slices.Clone(set)
 	for _, a := range assignments("NODES", nodes, "STARTUP", string(cluster.OnlineOnFirstAvailable), "FALLBACK", string(cluster.NeverFallback)) {
 		if !isSet(class, set, a.Attribute) {
@@ -233,6 +233,9 @@ func (v *service) summary(d *cluster.Definition) string {
 	}
 	if w["MONITOR"] != "" && d.ApplicationController(v.name("app", 0)).OwnTimes() {
 		line("application_monitor", "%s: asks the agent", v.name("mon", 1))
+	}
+	if c := d.Condition(v.name("check", 0)); w["CHECK"] != "" {
+		line("condition", "%s: %s", c.Name, describeCheck(c))
 	}
 	if len(v.replaced) > 0 {
 		line("replaced", "%s, which no group used", strings.Join(v.replaced, ", "))

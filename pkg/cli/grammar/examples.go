@@ -18,6 +18,7 @@ var Examples = []string{
 	"add application_monitor db_watch TYPE=process PROCESSES=postgres OWNER=postgres FAILUREACTION=fallover",
 	`add application_controller db START_SCRIPT="/opt/db/start payments" STOP_SCRIPT=/opt/db/stop MONITORS=db_watch`,
 	"add fallback_timer weekend REPEATS=weekly DAY_OF_WEEK=0 HOUR=2",
+	"add condition router PING=10.1.1.254",
 	"add resource_group db_rg NODES=node1,node2 FALLBACK=NFB SERVICE_LABEL=db_svc FILESYSTEM=db_data APPLICATIONS=db",
 	"add resource_group web_rg NODES=node2,node1 FALLBACK=NFB",
 	"add dependency PARENT=db_rg CHILD=web_rg",
