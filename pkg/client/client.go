@@ -506,7 +506,7 @@ func (c *Client) explain(ctx context.Context, err error) error {
 	case c.remote && refusedCertificate(err):
 		hint = "the cluster refuses this certificate because the client was deleted or has expired; an administrator can check with: clmgr query client"
 	case errors.Is(err, fs.ErrNotExist):
-		hint = "the socket does not exist; is clstrmgrd running? ($" + api.SocketEnv + " can name another socket)"
+		hint = "the socket does not exist; is clstrmgrd running? ($" + api.SocketEnv + " can name another socket)" + witnessHint()
 	case errors.Is(err, syscall.ECONNREFUSED):
 		hint = "clstrmgrd is not running"
 	case errors.Is(err, fs.ErrPermission):
