@@ -179,9 +179,8 @@ func AddNode(ctx context.Context, s *session.Session, t *grammar.Target) error {
 			return exit.Fail(exit.Missing, "%s: ADDRESS is missing, and the name resolves to this machine. Set ADDRESS=%s:address/prefix", what, network)
 		}
 		if d.Undecided() {
-			return exit.Fail(exit.Failed, "%s: two nodes need a repository volume for the third vote. This is a disk, or a file on an NFS "+
-				"server, that both nodes can reach. Add it first: clmgr add repository /dev/disk/by-id/... To use a witness on a third machine "+
-				"instead, delete this cluster and run clmgr add cluster NAME NODES=node1,node2 WITNESS=node3", what)
+			return exit.Fail(exit.Failed, "%s: %s. Add the third vote first", what,
+				cluster.ThirdVotes("clmgr add node HOST WITNESS=true", "clmgr add repository"))
 		}
 		return nil
 	})
