@@ -82,7 +82,7 @@ func (cs *Conditions) Pass(view *state.State) {
 	for name, w := range cs.watches {
 		if logged, ok := self.Conditions[name]; w.due(logged, ok) {
 			cs.Once("condition/"+name, &state.Command{ConditionState: &state.ConditionState{Node: cs.Name(), Incarnation: inc,
-				Condition: name, Passing: w.verdict.passing, Sentence: w.verdict.why, Version: view.DefinitionVersion}})
+				Condition: name, Passing: w.verdict.passing, Sentence: w.verdict.why, Version: view.DefinitionVersion, Applied: view.Index}})
 		}
 	}
 }

@@ -29,7 +29,7 @@ func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, er
 	if o == nil {
 		return state.Result{}, consensus.ErrNotLeader
 	}
-	if c.At.IsZero() {
+	if c.At.IsZero() || c.ConditionState != nil { // the wait before a move is measured on the leader's clock
 		c.At = m.Wall()
 	}
 	if p := c.Proof; p != nil && p.Kind == state.ProofOperator && p.Incarnation == 0 {
