@@ -37,7 +37,7 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 // lookWithTargets collects this node's facts for a verification, and adds whether its probe targets answer.
 func (m *member) lookWithTargets(ctx context.Context, o collect.Options) *verify.Facts {
 	f := m.opt.Inspect(ctx, o)
-	if d := m.View().Definition; d != nil && len(d.Nodes) == 2 {
+	if d := m.View().Definition; d != nil && len(d.ServingNodes()) == 2 && !m.opt.Node.Witness {
 		f.Targets = m.nics.CheckTargets(ctx)
 	}
 	return f

@@ -12,7 +12,7 @@ var conditionChecks = []Check{
 	{ID: "V3012", Severity: api.SeverityWarning, Title: "conditions pass on all nodes of their groups", run: checkConditionsPass,
 		Why: "the group does not move to this node while the condition passes on another",
 		Fix: "repair what the condition checks; clmgr query condition NAME shows its state on each node"},
-	{ID: "V3013", Severity: api.SeverityError, Title: "each condition passes somewhere", run: checkConditionsPassSomewhere,
+	{ID: "V3013", Severity: api.SeverityWarning, Title: "each condition passes somewhere", run: checkConditionsPassSomewhere,
 		Why: "the group runs without what it needs, or stays offline if the condition is required",
 		Fix: "repair what the condition checks, or correct it with clmgr modify condition NAME"},
 }

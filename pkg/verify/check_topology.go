@@ -248,16 +248,19 @@ func checkPrefixes(in *Input, h *hits) {
 	})
 }
 
-// checkTargets checks the networks with service IPs. If there are none yet, a target on any network will do.
+// checkTargets checks the networks with service IPs. If there are none yet, a target on any network will do. A
+// witness is as good as a target on its networks.
 func checkTargets(in *Input, h *hits) {
-	if in.Definition == nil || len(in.Definition.Nodes) != 2 {
+	if in.Definition == nil || len(in.Definition.ServingNodes()) != 2 {
 		return
 	}
+	witnessed := map[string]string{}
+	in.eachWitness(func(w *cluster.Node) { maps.Copy(witnessed, w.Addresses) })
 	in.each(nil, func(n *cluster.Node, f *Facts) {
-		anywhere := slices.Contains(slices.Collect(maps.Values(f.Targets)), "")
+		anywhere := len(witnessed) > 0 || slices.Contains(slices.Collect(maps.Values(f.Targets)), "")
 		for _, network := range sortedNames(f.Targets) {
 			serves := slices.ContainsFunc(in.Definition.ServiceIPs, func(s cluster.ServiceIP) bool { return s.Network == network })
-			if why := f.Targets[network]; why != "" && (serves || !anywhere && len(in.Definition.ServiceIPs) == 0) {
+			if why := f.Targets[network]; why != "" && witnessed[network] == "" && (serves || !anywhere && len(in.Definition.ServiceIPs) == 0) {
 				h.add(n.Name, "network "+network, "%s", why)
 			}
 		}

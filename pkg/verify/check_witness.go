@@ -18,7 +18,7 @@ var thirdVoteChecks = []Check{
 		Why: "when the node in between fails, the other one loses the witness too, and may not take the groups over",
 		Fix: "give the witness an address in a network of all nodes, with a route that passes through none of them"},
 	{ID: "V1806", Severity: api.SeverityWarning, Title: "a witness adds safety", run: checkWitnessUseful,
-		Why: "the cluster survives no more failures with it, and one more machine has the cluster's keys",
+		Why: "the cluster survives no more failures at once with it, and one more machine has the cluster's keys",
 		Fix: "remove it with clmgr delete node NAME"},
 	{ID: "V1807", Severity: api.SeverityError, Title: "no node serves the repository file", run: checkRepositoryServer, Needs: []string{"servers"},
 		Why: "when that node fails, the third vote is lost with it, and the other node may not take its groups over",
@@ -104,23 +104,23 @@ func (in *Input) routerBetween(a, b, network string) string {
 	return ""
 }
 
-// survived returns how many of its members a cluster may lose. It has one, three or five votes.
-func survived(members int) int { return (min(members, 5) - 1) / 2 }
-
+// checkWitnessUseful relies on a cluster having one, three or five votes, which nodes get before witnesses.
 func checkWitnessUseful(in *Input, h *hits) {
 	in.eachWitness(func(w *cluster.Node) {
-		switch members := len(in.Definition.Nodes); {
-		case in.alone():
+		switch nodes := len(in.Definition.ServingNodes()); nodes {
+		case 2, 4:
+		case 0, 1:
 			h.add(w.Name, "node "+w.Name, "only one node can run groups, so nothing can fail over")
-		case survived(members) == survived(members-1):
-			h.add(w.Name, "node "+w.Name, "the cluster has as many votes with %d members as with %d", members-1, members)
+		default:
+			h.add(w.Name, "node "+w.Name, "%d nodes need no further vote, so it only stands by for that of a dead node", nodes).
+				as(api.SeverityInfo)
 		}
 	})
 }
 
 // checkRepositoryServer looks at the server's address in each node's mount table.
 func checkRepositoryServer(in *Input, h *hits) {
-	if in.Definition == nil || len(in.Definition.Nodes) != 2 { // more members have their own third vote
+	if in.Definition == nil || len(in.Definition.ServingNodes()) != 2 { // more nodes have their own third vote
 		return
 	}
 	in.each(nil, func(n *cluster.Node, f *Facts) {

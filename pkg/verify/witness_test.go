@@ -88,16 +88,20 @@ func TestFindingsWithWitnessAndConditions(t *testing.T) {
 		"witness's unit": {func(in *verify.Input) {
 			in.Nodes["n3"].Units = map[string]verify.Unit{"holdfast-witness@prod.service": {Exists: true}}
 		}, "warning V1601 n3"},
-		"no common network": {func(in *verify.Input) { delete(in.Definition.Nodes[1].Addresses, "net1") }, "info V1604 n2, warning V1802 n2, warning V1805 n3"},
-		"script missing":    {script(func(f *verify.File) { *f = verify.File{} }), "error V1201 n2"},
-		"script unsafe":     {script(func(f *verify.File) { f.Unsafe = "others can change it" }), "error V1203 n2"},
-		"script differs":    {script(func(f *verify.File) { f.Digest = "cd" }), "warning V1204 n2"},
-		"owner missing":     {func(in *verify.Input) { in.Nodes["n2"].Users["haproxy"] = "" }, "error V2101 n2"},
-		"unused":            {func(in *verify.Input) { in.Definition.ResourceGroups[0].Conditions = []string{"proxy"} }, "warning V0901"},
-		"fails on one":      {func(in *verify.Input) { failsOn(in, "n2") }, "warning V3012 n2"},
-		"fails on both":     {func(in *verify.Input) { failsOn(in, "n1", "n2") }, "error V3013"},
-		"required, on one":  {func(in *verify.Input) { failsOn(in, "n2"); in.Definition.Conditions[0].Required = true }, "info V3012 n2"},
-		"not active yet":    {func(in *verify.Input) { failsOn(in, "n2"); in.Active = false }, ""},
+		"no common network":            {func(in *verify.Input) { delete(in.Definition.Nodes[1].Addresses, "net1") }, "info V1604 n2, warning V1802 n2, warning V1805 n3"},
+		"no target beside the witness": {func(in *verify.Input) { in.Nodes["n2"].Targets = map[string]string{"net1": "none answers"} }, ""},
+		"no target on another network": {func(in *verify.Input) {
+			in.Definition.ServiceIPs[0].Network, in.Nodes["n2"].Targets = "net2", map[string]string{"net2": "none answers"}
+		}, "warning V0207 n2"},
+		"script missing":   {script(func(f *verify.File) { *f = verify.File{} }), "error V1201 n2"},
+		"script unsafe":    {script(func(f *verify.File) { f.Unsafe = "others can change it" }), "error V1203 n2"},
+		"script differs":   {script(func(f *verify.File) { f.Digest = "cd" }), "warning V1204 n2"},
+		"owner missing":    {func(in *verify.Input) { in.Nodes["n2"].Users["haproxy"] = "" }, "error V2101 n2"},
+		"unused":           {func(in *verify.Input) { in.Definition.ResourceGroups[0].Conditions = []string{"proxy"} }, "warning V0901"},
+		"fails on one":     {func(in *verify.Input) { failsOn(in, "n2") }, "warning V3012 n2"},
+		"fails on both":    {func(in *verify.Input) { failsOn(in, "n1", "n2") }, "warning V3013"},
+		"required, on one": {func(in *verify.Input) { failsOn(in, "n2"); in.Definition.Conditions[0].Required = true }, "info V3012 n2"},
+		"not active yet":   {func(in *verify.Input) { failsOn(in, "n2"); in.Active = false }, ""},
 	} {
 		in := healthy()
 		witnessed(in)

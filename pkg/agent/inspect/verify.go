@@ -235,7 +235,7 @@ func (ins *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 // inspect inspects this node.
 func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.Facts {
 	d := ins.lookedAt(ask)
-	if active := ins.View().Definition; active != nil && active.IsWitness(ins.Name()) {
+	if ins.host.Node.Witness {
 		return ins.inspectWitness(ctx, d)
 	}
 	began := time.Now()
