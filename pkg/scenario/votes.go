@@ -92,7 +92,7 @@ func (w *world) chooseVoters() {
 		return
 	}
 	for range w.def.Nodes { // each round makes all changes that are due, so this is only a bound
-		changes := consensus.PlanVoters(w.members(), len(w.def.Nodes))
+		changes := consensus.PlanVoters(w.members(), len(w.def.ServingNodes()))
 		if len(changes) == 0 {
 			return
 		}
@@ -119,11 +119,11 @@ func (w *world) members() []consensus.Member {
 		leads := !led && up && votes && !n.Witness
 		led = led || leads
 		out = append(out, consensus.Member{ID: n.Name, Rank: rank, Voter: votes, Leader: leads, Alive: up, CaughtUp: up,
-			Dead: w.s.Nodes[n.Name].Dead != nil})
+			Witness: n.Witness, Dead: w.s.Nodes[n.Name].Dead != nil})
 	}
 	if v.RepositoryVotes || v.RepositoryAnswers {
 		out = append(out, consensus.Member{ID: cluster.RepositoryVoter, Repository: true, Voter: v.RepositoryVotes,
-			Alive: v.RepositoryAnswers, CaughtUp: v.RepositoryAnswers})
+			Alive: v.RepositoryAnswers, CaughtUp: v.RepositoryAnswers, Dead: !v.RepositoryAnswers})
 	}
 	return out
 }

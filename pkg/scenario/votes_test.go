@@ -52,6 +52,8 @@ func TestVotesDecideWhetherAGroupIsTakenOver(t *testing.T) {
 		{"the witness alone", clusterFile(2, withWitness), "crash wit", "n1"},
 		{"the witness and a node", clusterFile(2, withWitness), "crash wit, crash n2", ""},
 		{"the witness returns", clusterFile(2, withWitness), "crash wit, crash n1, join wit", "n2"},
+		{"a witness votes for a dead node", clusterFile(3, withWitness), "crash n1, crash n2", "n3"},
+		{"one node needs no witness", clusterFile(1, withWitness), "crash wit", "n1"},
 		{"votes move to other nodes", clusterFile(7, bare), "crash n1, crash n2, crash n3, crash n4, crash n5", "n6"},
 		{"silent nodes keep their votes", clusterFile(7, bare), "lose n3, lose n4, lose n5", ""},
 		{"a single node", clusterFile(1, bare), "crash n1, join n1", "n1"},
@@ -152,6 +154,13 @@ func TestMistakesInStepsAreExplained(t *testing.T) {
 	}
 	if _, _, errs := simulateText(watched, false, "crash n1"); !strings.Contains(errs, "Begin with the step 'online cluster'") {
 		t.Errorf("no warning that nothing ran: %q", errs)
+	}
+}
+
+func TestOutputNamesTheWaitThatShowsAMove(t *testing.T) {
+	_, out, _ := simulateText(watched, false, "online cluster", "condition-fails gateway n1", "wait 3s")
+	if !strings.Contains(out, "add the step 'wait 3s'") || !strings.Contains(out, "wait 3s: acquire web on n2") {
+		t.Error(out)
 	}
 }
 
