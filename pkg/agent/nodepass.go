@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -41,7 +41,7 @@ func (m *member) beginNode(ctx context.Context) {
 	})
 }
 
-// nodePass is one pass of this node's local work: it passes the node's state to scheduler.Local, and carries out the
+// nodePass is one pass of this node's local work: it passes the node's state to nodeplan.Local, and carries out the
 // resulting actions.
 func (m *member) nodePass(view *state.State, now lease.Instant) {
 	n := &m.loop.node
@@ -66,8 +66,8 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	m.groups.Prepare(view)
 	m.fencing.ReconcileRegistration(view, now)
 	grant, _, _ := m.watchdog.Lease()
-	m.Shared.CaughtUp = m.Shared.CaughtUp || scheduler.CaughtUp(view, grant)
-	for _, a := range scheduler.Local(view, m.Name(), grant, m.localView(view, now)) {
+	m.Shared.CaughtUp = m.Shared.CaughtUp || nodeplan.CaughtUp(view, grant)
+	for _, a := range nodeplan.Local(view, m.Name(), grant, m.localView(view, now)) {
 		m.doLocal(view, a)
 	}
 	m.groups.Changes.Reconcile(view, now)
@@ -92,21 +92,21 @@ func (m *member) introduce(view *state.State, now lease.Instant) {
 	}
 }
 
-func (m *member) localView(view *state.State, now lease.Instant) scheduler.LocalView {
-	v := scheduler.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp, Now: now}
+func (m *member) localView(view *state.State, now lease.Instant) nodeplan.LocalView {
+	v := nodeplan.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp, Now: now}
 	m.watchdog.Show(&v)
 	v.Groups = m.groups.Local(view)
 	return v
 }
 
 // doLocal carries out one action, outside the loop.
-func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
+func (m *member) doLocal(view *state.State, a nodeplan.LocalAction) {
 	switch a.Kind {
-	case scheduler.DoProbe:
+	case nodeplan.DoProbe:
 		if seen := m.groups.Get(a.Group).SeenAt; seen == 0 || m.Now().Sub(seen) >= probePause {
 			m.groups.BeginJob(view, a.Group, 0, resources.JobProbe)
 		}
-	case scheduler.DoStart:
+	case nodeplan.DoStart:
 		switch ready, why := m.fencing.MayWrite(view); {
 		case ready:
 			m.groups.BeginJob(view, a.Group, a.Generation, resources.JobStart)
@@ -114,32 +114,32 @@ func (m *member) doLocal(view *state.State, a scheduler.LocalAction) {
 			g := m.groups.Get(a.Group)
 			g.Known.StartFailed, g.Known.StartWhy = a.Generation, "node "+m.Name()+" is not registered with its disks: "+why
 		}
-	case scheduler.DoAdopt:
+	case nodeplan.DoAdopt:
 		m.groups.Adopt(view, a.Group, a.Generation)
-	case scheduler.DoStop:
+	case nodeplan.DoStop:
 		m.groups.StopLocal(view, a)
-	case scheduler.DoUnmanage:
+	case nodeplan.DoUnmanage:
 		m.groups.LetRun(a.Group)
-	case scheduler.DoRestart:
+	case nodeplan.DoRestart:
 		m.groups.BeginRestart(view, a.Group)
-	case scheduler.DoTombstone:
+	case nodeplan.DoTombstone:
 		m.groups.Forbid(a.Group, a.Generation)
-	case scheduler.DoReport:
+	case nodeplan.DoReport:
 		m.Once("report/"+a.Group+"/"+string(a.Outcome), &state.Command{Report: &state.Report{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: a.Group, Generation: a.Generation,
 			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !m.Shared.CaughtUp, Former: a.Former}})
-	case scheduler.DoArm:
+	case nodeplan.DoArm:
 		m.watchdog.SetArmed(true)
-	case scheduler.DoDisarm:
+	case nodeplan.DoDisarm:
 		m.watchdog.SetArmed(false)
-	case scheduler.DoProposeArmed:
+	case nodeplan.DoProposeArmed:
 		m.watchdog.CommitArmed(view)
-	case scheduler.DoTellDisarmed:
+	case nodeplan.DoTellDisarmed:
 		m.Once("disarmed/"+a.Arming, &state.Command{Disarmed: &state.Disarmed{Node: m.Name(), Incarnation: m.Shared.Incarnation, Arming: a.Arming}})
-	case scheduler.DoRequestGrant:
+	case nodeplan.DoRequestGrant:
 		m.watchdog.AskForGrant()
-	case scheduler.DoNewLife:
+	case nodeplan.DoNewLife:
 		m.beginNewLife(a.Reason)
-	case scheduler.DoReset:
+	case nodeplan.DoReset:
 		m.watchdog.Reset(a.Reason)
 	}
 }

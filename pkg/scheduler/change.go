@@ -50,6 +50,13 @@ func ChangeWaits(v *state.State, name string) bool {
 	})
 }
 
+// StopWaits reports whether a node must delay the stop of a group, because a group that must stop first is running.
+func StopWaits(v *state.State, name string) bool {
+	m := newModel(v, time.Time{})
+	g := &m.groups[m.grpIdx[name]]
+	return (!g.def.Concurrent() || !m.isOnline(g)) && m.stopsBefore(g) != ""
+}
+
 // Releases lists all releases that the planner intends, also those that wait for others and so are not in a plan yet.
 func Releases(v *state.State, now time.Time) []Decision {
 	m := newModel(v, now)

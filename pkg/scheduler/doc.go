@@ -8,5 +8,5 @@
 // state.Apply refuses a start whose proof is not in the log. It does no I/O, reads no clock, and gives the same answer
 // for the same input, in the same order.
 //
-// Local is the same kind of function for one node: it says what the node must do about its own instances.
+// Package nodeplan has the same kind of function for one node.
 package scheduler

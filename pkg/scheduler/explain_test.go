@@ -12,7 +12,7 @@ func TestExplainReportsUnknowns(t *testing.T) {
 	if e := Explain(nil, "a", start); len(e.Sentences) != 1 || !strings.Contains(e.Sentences[0], "no cluster") {
 		t.Fatalf("%+v", e)
 	}
-	w := newLocalWorld(t)
+	w := twoGroups(t)
 	if e := Explain(w.s, "zz", start); len(e.Sentences) != 1 || !strings.Contains(e.Sentences[0], "no resource group zz") {
 		t.Fatalf("%+v", e)
 	}
@@ -35,7 +35,7 @@ func TestPlanOfEmptyState(t *testing.T) {
 
 // Next, until which the leader sleeps, is when the plan for an unchanged state changes.
 func TestNextIsWhenTimerChangesPlan(t *testing.T) {
-	w := newLocalWorld(t)
+	w := twoGroups(t)
 	d := *w.s.Definition
 	d.Settings.SettlingTime = 30 * time.Second
 	w.do(state.Command{NodeServices: &state.NodeServices{Stop: state.StopOffline}})

@@ -5,17 +5,28 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-func (w *localWorld) lost(node string) {
+// acquiringOnN1 returns a world in which n1 is assigned group a and has armed its deadman.
+func acquiringOnN1(t *testing.T) *planWorld {
+	t.Helper()
+	w := twoGroups(t)
+	w.acquiring("a", "n1")
+	w.do(state.Command{Armed: &state.Armed{Arming: "x", Fact: lease.Armed{Node: "n1", Incarnation: 1, Class: lease.Independent, Mode: lease.ModeReset,
+		Watchdog: time.Second, MaxAge: time.Second}}})
+	return w
+}
+
+func (w *planWorld) lost(node string) {
 	w.do(state.Command{NodeLost: &state.NodeLost{Node: node, Incarnation: 1, Sentence: "no sign of life"}})
 }
 
 // During an outage, the forecast says where and when the group will start.
 func TestForecast(t *testing.T) {
-	w, gen := withGroup(t)
-	w.report(gen, state.OutcomeOnline)
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeOnline)
 	want := func(at time.Duration, want string) {
 		t.Helper()
 		if got := Forecast(w.s, "a", start.Add(at)); got != want {
@@ -41,8 +52,8 @@ func TestForecast(t *testing.T) {
 
 // Time proves nothing about a group that runs outside any lease.
 func TestForecastWithoutALease(t *testing.T) {
-	w, gen := withGroup(t)
-	w.report(gen, state.OutcomeOnline)
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeOnline)
 	w.do(state.Command{UnmanageGroup: &state.UnmanageGroup{Group: "a"}})
 	w.lost("n1")
 	if got := Forecast(w.s, "a", start); !strings.Contains(got, "clmgr confirm node_down n1") {
@@ -51,8 +62,8 @@ func TestForecastWithoutALease(t *testing.T) {
 }
 
 func TestForecastReportsFailingFencing(t *testing.T) {
-	w, gen := withGroup(t)
-	w.report(gen, state.OutcomeOnline)
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeOnline)
 	w.lost("n1")
 	n := w.s.Node("n1")
 	n.Armed = nil // so that time proves nothing
@@ -64,8 +75,8 @@ func TestForecastReportsFailingFencing(t *testing.T) {
 
 // A failover that needs more votes than are left is not promised.
 func TestExplainCountsVotes(t *testing.T) {
-	w, gen := withGroup(t)
-	w.report(gen, state.OutcomeOnline)
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeOnline)
 	say := func(v *Votes) string {
 		e := ExplainWith(w.s, "a", start, v)
 		return strings.Join(e.Sentences, "\n") + "\n" + e.Nodes[1].Reason
@@ -85,13 +96,13 @@ func TestExplainCountsVotes(t *testing.T) {
 
 // A failure is no longer mentioned once the group runs on that node again.
 func TestExplainOmitsResolvedFailures(t *testing.T) {
-	w, gen := withGroup(t)
-	w.report(gen, state.OutcomeAcquireFailed)
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeAcquireFailed)
 	if got := strings.Join(Explain(w.s, "a", start).Sentences, "\n"); !strings.Contains(got, "could not be acquired on n1") {
 		t.Fatal(got)
 	}
 	w.do(state.Command{OnlineGroup: &state.OnlineGroup{Group: "a"}})
-	w.report(w.acquire("n1"), state.OutcomeOnline)
+	w.online("a", "n1")
 	if got := strings.Join(Explain(w.s, "a", start).Sentences, "\n"); strings.Contains(got, "could not be acquired") {
 		t.Error(got)
 	}
@@ -99,9 +110,9 @@ func TestExplainOmitsResolvedFailures(t *testing.T) {
 
 // Explain mentions a dead application although its group is ONLINE.
 func TestExplainNamesDeadApplications(t *testing.T) {
-	w, gen := withGroup(t)
-	w.report(gen, state.OutcomeOnline)
-	w.do(state.Command{AppReport: &state.AppReport{Node: "n1", Incarnation: 1, Group: "a", Generation: gen, Application: "app", Trouble: state.TroubleFailed, Sentence: "licence expired"}})
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeOnline)
+	w.do(state.Command{AppReport: &state.AppReport{Node: "n1", Incarnation: 1, Group: "a", Generation: w.s.Groups["a"].Generation, Application: "app", Trouble: state.TroubleFailed, Sentence: "licence expired"}})
 	if got := strings.Join(Explain(w.s, "a", start).Sentences, "\n"); !strings.Contains(got, "its application app has not been running on n1") ||
 		!strings.Contains(got, "(licence expired). Repair it, then: clmgr clear resource_group a") {
 		t.Error(got)

@@ -43,6 +43,13 @@ func newPlanWorld(t *testing.T, d *cluster.Definition) *planWorld {
 	return w
 }
 
+// twoGroups has two nodes. Group a prefers n1 and has an application, and group b prefers n2.
+func twoGroups(t *testing.T) *planWorld {
+	t.Helper()
+	return newPlanWorld(t, &cluster.Definition{Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}}, ResourceGroups: []cluster.ResourceGroup{
+		{Name: "a", Nodes: []string{"n1", "n2"}, Applications: []string{"app"}}, {Name: "b", Nodes: []string{"n2", "n1"}}}})
+}
+
 func concurrent(name string) cluster.ResourceGroup {
 	return cluster.ResourceGroup{Name: name, Startup: cluster.OnlineOnAllAvailable, Fallover: cluster.FalloverBringOffline, Fallback: cluster.NeverFallback}
 }
@@ -675,5 +682,13 @@ func TestDependencyOnMissingGroupIsIgnored(t *testing.T) {
 		if len(g.parents)+len(g.children)+len(g.targets)+len(g.sources)+len(g.stopTargets)+len(g.stopSources) > 0 {
 			t.Errorf("%s depends on something", g.def.Name)
 		}
+	}
+}
+
+func TestStartReasonOmitsEarlierServicesStop(t *testing.T) {
+	v := twoGroups(t).s
+	v.Groups["a"] = &state.Group{Name: "a", Phase: state.PhaseRecover, Freed: servicesStop("n1") + ", and its groups move"}
+	if d := Plan(v, start).Decisions[0]; d.Op != OpAcquire || d.Group != "a" || d.Reason != "n1 is the next available node" {
+		t.Errorf("the decision: %+v", d)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-func (w *localWorld) queued(want string) {
+func (w *planWorld) queued(want string) {
 	w.t.Helper()
 	var got []string
 	all := Queued(w.s, start)
@@ -26,13 +26,13 @@ func (w *localWorld) queued(want string) {
 
 // Between the stop on one node and the decision to start it on the next, a group runs nowhere and nothing is under way.
 func TestGroupIsQueuedMidMove(t *testing.T) {
-	w, gen := withGroup(t)
+	w := acquiringOnN1(t)
 	w.do(state.Command{OfflineGroup: &state.OfflineGroup{Group: "b"}})
-	w.report(gen, state.OutcomeOnline)
+	w.report("a", "n1", state.OutcomeOnline)
 	w.queued("")
 	w.do(state.Command{MoveGroup: &state.MoveGroup{Group: "a", Node: "n2"}})
 	w.do(Plan(w.s, start).Decisions[0].Command())
-	w.report(gen, state.OutcomeReleased)
+	w.report("a", "n1", state.OutcomeReleased)
 	before := w.s.Index
 	w.queued("a n2")
 	if w.s.Index != before || w.s.Instance("a", "n2").Held {
@@ -41,14 +41,14 @@ func TestGroupIsQueuedMidMove(t *testing.T) {
 }
 
 func TestChildIsQueuedWhileParentIsStarting(t *testing.T) {
-	w, gen := withGroup(t)
+	w := acquiringOnN1(t)
 	w.s.Definition.Dependencies = []cluster.Dependency{{Parent: "a", Child: "b"}}
 	w.queued("b n2")
 	if got := Queued(w.s, start)["b"].Reason; got != "it starts after its parent a is online" {
 		t.Errorf("the reason: %q", got)
 	}
 	w.do(state.Command{MoveGroup: &state.MoveGroup{Group: "a", Node: "n2"}})
-	w.release(gen)
+	w.releasing("a", "n1")
 	w.queued("b n2")
 
 	// No start is promised if it needs an operator or an unresponsive node.

@@ -9,7 +9,7 @@ import (
 
 // A restart that makes no sense is refused with the reason, and with the command that does what was probably meant.
 func TestAdmitRestart(t *testing.T) {
-	w := newLocalWorld(t)
+	w := twoGroups(t)
 	ask := func(group, app, want string) {
 		t.Helper()
 		a := Admit(w.s, &state.Command{RestartGroup: &state.RestartGroup{Group: group, Application: app}}, start)
@@ -20,9 +20,9 @@ func TestAdmitRestart(t *testing.T) {
 	ask("a", "", "clmgr online resource_group a")
 	ask("b", "", "no application")
 	ask("c", "", "no resource group c")
-	gen := w.acquire("n1")
+	w.acquiring("a", "n1")
 	ask("a", "", "ACQUIRING on n1")
-	w.report(gen, state.OutcomeOnline)
+	w.report("a", "n1", state.OutcomeOnline)
 	ask("a", "", "")
 	ask("a", "app", "")
 	ask("a", "mail", "no application mail")
@@ -32,6 +32,6 @@ func TestAdmitRestart(t *testing.T) {
 	w.do(state.Command{NodeLost: &state.NodeLost{Node: "n1", Incarnation: 1, Sentence: "test"}})
 	ask("a", "", "does not answer")
 	w.do(state.Command{NodeFound: &state.NodeFound{Node: "n1", Incarnation: 1}})
-	w.release(gen)
+	w.releasing("a", "n1")
 	ask("a", "", "RELEASING on n1")
 }

@@ -9,14 +9,14 @@ import (
 )
 
 // inErrorOn returns a world in which no node could take group a, and a leader of the given format gave it up.
-func inErrorOn(t *testing.T, format int) *localWorld {
+func inErrorOn(t *testing.T, format int) *planWorld {
 	t.Helper()
-	w := newLocalWorld(t)
+	w := twoGroups(t)
 	boot := func(node, id string) {
 		w.do(state.Command{NodeBoot: &state.NodeBoot{Node: node, BootID: id, AllStopped: true, Format: format}})
 	}
-	boot("n1", "boot1")
-	boot("n2", "other")
+	boot("n1", "n1-boot")
+	boot("n2", "n2-boot")
 	for range 2 {
 		for _, d := range Plan(w.s, start).Decisions {
 			c := d.Command()
@@ -51,11 +51,11 @@ func TestRetriesWaitForAllDaemons(t *testing.T) {
 			t.Errorf("after %v: %+v", later, p)
 		}
 	}
-	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n1", BootID: "boot1", Format: 9}})
+	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n1", BootID: "n1-boot", Format: 9}})
 	if p := Plan(w.s, start); len(p.Decisions) != 0 {
 		t.Errorf("with one new daemon: %+v", p)
 	}
-	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "other", Format: 9}})
+	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "n2-boot", Format: 9}})
 	if p := Plan(w.s, start); len(p.Decisions) != 1 || p.Decisions[0].Op != OpAcquire {
 		t.Errorf("with all new: %+v", p)
 	}

@@ -55,6 +55,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/... pkg/zone"},
 	{"pkg/state/ring", ""},
 	{"pkg/state/envelope", ""},
+	{"pkg/scheduler/nodeplan", "pkg/cluster pkg/lease pkg/state pkg/scheduler"},
 	{"pkg/scheduler/rework", "pkg/cluster pkg/state"},
 	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/rework"},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
@@ -250,7 +251,7 @@ var importers = map[string][]string{
 // core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
-	"pkg/scheduler/rework", "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +

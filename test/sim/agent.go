@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -84,13 +84,13 @@ type agent struct {
 
 // groupState models the Group of pkg/agent/groups.
 type groupState struct {
-	job        scheduler.Busy
+	job        nodeplan.Busy
 	generation uint64
 	cancel     func()
 	unwanted   bool // the start was cancelled before its first step
-	seen       scheduler.Seen
+	seen       nodeplan.Seen
 	seenAt     lease.Instant
-	known      scheduler.LocalGroup
+	known      nodeplan.LocalGroup
 	stopSince  uint64
 	appFailed  uint64
 }
@@ -386,7 +386,7 @@ func (a *agent) putIntoEffect(v *state.State) {
 	a.det.Watch(v.NodeNames(), a.now())
 }
 
-// nodePass passes the node's knowledge to scheduler.Local, and carries out its actions.
+// nodePass passes the node's knowledge to nodeplan.Local, and carries out its actions.
 func (a *agent) nodePass(v *state.State, now lease.Instant) {
 	if !a.recovered {
 		return
@@ -399,13 +399,13 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 	} else if a.incarnation == 0 || a.unknown {
 		a.beginIntroduction()
 	}
-	a.caughtUp = a.caughtUp || scheduler.CaughtUp(v, a.grant)
+	a.caughtUp = a.caughtUp || nodeplan.CaughtUp(v, a.grant)
 	local := a.localView(now)
 	grant := a.grant
 	if b := a.w.bug; b != nil && b.Local != nil {
 		v, grant, local = b.Local(a, v, grant, local)
 	}
-	for _, x := range scheduler.Local(v, a.name, grant, local) {
+	for _, x := range nodeplan.Local(v, a.name, grant, local) {
 		a.w.stats.Local[string(x.Kind)]++
 		a.w.checkActions(a, string(x.Kind))
 		a.doLocal(v, x)
@@ -413,10 +413,10 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 	a.reportNetworks(v)
 }
 
-func (a *agent) localView(now lease.Instant) scheduler.LocalView {
-	v := scheduler.LocalView{BootID: a.m.bootID, Incarnation: a.incarnation, Armed: a.armed, Soft: a.softExpired(now), CaughtUp: a.caughtUp,
+func (a *agent) localView(now lease.Instant) nodeplan.LocalView {
+	v := nodeplan.LocalView{BootID: a.m.bootID, Incarnation: a.incarnation, Armed: a.armed, Soft: a.softExpired(now), CaughtUp: a.caughtUp,
 		ToldDead: a.toldDead != 0 && a.toldDead == a.incarnation, Now: now,
-		Groups: make(map[string]scheduler.LocalGroup, len(a.groups))}
+		Groups: make(map[string]nodeplan.LocalGroup, len(a.groups))}
 	if a.armed {
 		v.Arming = a.arming
 		if a.grant != nil && a.listAt > a.armedAt {
@@ -424,13 +424,13 @@ func (a *agent) localView(now lease.Instant) scheduler.LocalView {
 		}
 	}
 	for name, gen := range a.n.disk.tombstones {
-		v.Groups[name] = scheduler.LocalGroup{Tombstone: gen}
+		v.Groups[name] = nodeplan.LocalGroup{Tombstone: gen}
 	}
 	for name, g := range a.groups {
 		l := g.known
 		l.Seen, l.Busy, l.Tombstone = g.seen, g.job, v.Groups[name].Tombstone
 		if g.seenAt == 0 || g.job != "" {
-			l.Seen = scheduler.NotProbed
+			l.Seen = nodeplan.NotProbed
 		}
 		l.AppFailed, l.AppWhy = g.appFailed, "the application died"
 		v.Groups[name] = l
@@ -439,46 +439,46 @@ func (a *agent) localView(now lease.Instant) scheduler.LocalView {
 }
 
 // doLocal carries out one action, outside the loop.
-func (a *agent) doLocal(v *state.State, x scheduler.LocalAction) {
+func (a *agent) doLocal(v *state.State, x nodeplan.LocalAction) {
 	switch x.Kind {
-	case scheduler.DoProbe:
-		a.beginJob(v, x.Group, 0, scheduler.Probing)
-	case scheduler.DoStart:
-		a.beginJob(v, x.Group, x.Generation, scheduler.Starting)
-	case scheduler.DoAdopt:
+	case nodeplan.DoProbe:
+		a.beginJob(v, x.Group, 0, nodeplan.Probing)
+	case nodeplan.DoStart:
+		a.beginJob(v, x.Group, x.Generation, nodeplan.Starting)
+	case nodeplan.DoAdopt:
 		a.adopt(x.Group, x.Generation)
-	case scheduler.DoStop:
+	case nodeplan.DoStop:
 		a.stopLocal(v, x)
-	case scheduler.DoUnmanage:
+	case nodeplan.DoUnmanage:
 		g := a.group(x.Group)
 		g.known.Started, g.seenAt = 0, 0
-	case scheduler.DoTombstone:
+	case nodeplan.DoTombstone:
 		a.writeTombstone(x.Group, x.Generation)
-	case scheduler.DoReport:
+	case nodeplan.DoReport:
 		a.once("report/"+x.Group+"/"+string(x.Outcome), &state.Command{Report: &state.Report{Node: a.name, Incarnation: a.incarnation,
 			Group: x.Group, Generation: x.Generation, Outcome: x.Outcome, Sentence: x.Reason, Applied: v.Index, Former: x.Former}})
-	case scheduler.DoArm:
+	case nodeplan.DoArm:
 		a.setArmed(true)
-	case scheduler.DoDisarm:
+	case nodeplan.DoDisarm:
 		a.setArmed(false)
-	case scheduler.DoProposeArmed:
+	case nodeplan.DoProposeArmed:
 		if a.dm != nil {
 			a.proposeArmed(v, a.pacer.Fact(a.pacerLook(v)), 0)
 		}
-	case scheduler.DoTellDisarmed:
+	case nodeplan.DoTellDisarmed:
 		a.once("disarmed/"+x.Arming, &state.Command{Disarmed: &state.Disarmed{Node: a.name, Incarnation: a.incarnation, Arming: x.Arming}})
-	case scheduler.DoRequestGrant:
+	case nodeplan.DoRequestGrant:
 		if now := a.now(); a.dm != nil && now.Sub(a.renewedAt) > renewPause {
 			a.renewedAt, a.urgent = now, true
 			a.dm.renew()
 		}
-	case scheduler.DoNewLife:
+	case nodeplan.DoNewLife:
 		a.newLife()
 		a.incarnation, a.unknown, a.grant = 0, false, nil
 		for _, g := range a.groups {
-			g.known = scheduler.LocalGroup{}
+			g.known = nodeplan.LocalGroup{}
 		}
-	case scheduler.DoReset:
+	case nodeplan.DoReset:
 		a.resetNode(x.Reason)
 	}
 }
@@ -486,7 +486,7 @@ func (a *agent) doLocal(v *state.State, x scheduler.LocalAction) {
 func (a *agent) group(name string) *groupState {
 	g := a.groups[name]
 	if g == nil {
-		g = &groupState{seen: scheduler.SeenUnclear}
+		g = &groupState{seen: nodeplan.SeenUnclear}
 		a.groups[name] = g
 	}
 	return g

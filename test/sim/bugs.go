@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
@@ -23,7 +23,7 @@ type Bug struct {
 	// promise.
 	Quiet []string
 	// Local changes the input to the node's own rule.
-	Local func(*agent, *state.State, *lease.Grant, scheduler.LocalView) (*state.State, *lease.Grant, scheduler.LocalView)
+	Local func(*agent, *state.State, *lease.Grant, nodeplan.LocalView) (*state.State, *lease.Grant, nodeplan.LocalView)
 	// Entry changes the command that is applied.
 	Entry func(*world, *state.State, *state.Command) *state.Command
 	// Class is the class of all deadmans. If it is empty, the seed decides.
@@ -153,7 +153,7 @@ func anyBoot(w *world, s *state.State, c *state.Command) *state.Command {
 
 // trustLocal acts if there is a lease and the node's own state says that a group is ours. It ignores the grant's list,
 // and any entries that the node's state has not seen yet.
-func trustLocal(a *agent, v *state.State, g *lease.Grant, l scheduler.LocalView) (*state.State, *lease.Grant, scheduler.LocalView) {
+func trustLocal(a *agent, v *state.State, g *lease.Grant, l nodeplan.LocalView) (*state.State, *lease.Grant, nodeplan.LocalView) {
 	n := v.Node(a.name)
 	if n == nil || n.Incarnation == 0 || g == nil || n.Dead != nil {
 		return v, g, l
@@ -176,7 +176,7 @@ func trustLocal(a *agent, v *state.State, g *lease.Grant, l scheduler.LocalView)
 }
 
 // pretendArmed starts under any grant, and arms only when it starts.
-func pretendArmed(a *agent, v *state.State, g *lease.Grant, l scheduler.LocalView) (*state.State, *lease.Grant, scheduler.LocalView) {
+func pretendArmed(a *agent, v *state.State, g *lease.Grant, l nodeplan.LocalView) (*state.State, *lease.Grant, nodeplan.LocalView) {
 	n := v.Node(a.name)
 	starts := false
 	for _, name := range v.GroupNames() {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -121,30 +121,30 @@ func (a *agent) begin(group string, gen uint64) *unit {
 
 // workDone is the result of a job (pkg/agent/resources work.go).
 type workDone struct {
-	job      scheduler.Busy
+	job      nodeplan.Busy
 	start    bool // the job was a start
 	outcome  state.Outcome
-	seen     scheduler.Seen
+	seen     nodeplan.Seen
 	sentence string
 }
 
 // beginJob starts a piece of work on a group, unless one is under way (pkg/agent/groups act.go).
-func (a *agent) beginJob(v *state.State, group string, gen uint64, j scheduler.Busy) {
+func (a *agent) beginJob(v *state.State, group string, gen uint64, j nodeplan.Busy) {
 	g := a.group(group)
 	if g.job != "" || v.Definition.Group(group) == nil {
 		return
 	}
 	g.job, g.unwanted = j, false
 	g.cancel = func() { g.unwanted = true }
-	if j != scheduler.Probing {
+	if j != nodeplan.Probing {
 		g.generation = gen
 	}
 	finish := func(d workDone) { a.mail(func() { a.finishWork(group, gen, d) }) }
 	a.w.post(a.p, a.w.soon(), "job", func() {
 		switch j {
-		case scheduler.Starting:
+		case nodeplan.Starting:
 			a.startHeld(group, gen, finish)
-		case scheduler.Stopping:
+		case nodeplan.Stopping:
 			a.stopGroup(group, gen, finish)
 		default:
 			a.probeGroup(group, finish)
@@ -208,7 +208,7 @@ func (a *agent) startGroup(group string, gen uint64, done func(workDone)) {
 			failed(err)
 			return
 		}
-		done(workDone{start: true, outcome: state.OutcomeOnline, seen: scheduler.SeenRunning})
+		done(workDone{start: true, outcome: state.OutcomeOnline, seen: nodeplan.SeenRunning})
 	})
 }
 
@@ -217,7 +217,7 @@ func (a *agent) startGroup(group string, gen uint64, done func(workDone)) {
 func (a *agent) stopGroup(group string, gen uint64, done func(workDone)) {
 	u := a.m.unit(group)
 	failed := func(err string) {
-		done(workDone{outcome: state.OutcomeReleaseFailed, seen: scheduler.SeenUnclear, sentence: err})
+		done(workDone{outcome: state.OutcomeReleaseFailed, seen: nodeplan.SeenUnclear, sentence: err})
 	}
 	if u.action != nil {
 		failed("an action still runs")
@@ -237,7 +237,7 @@ func (a *agent) stopGroup(group string, gen uint64, done func(workDone)) {
 			return
 		}
 		a.probeGroup(group, func(p workDone) {
-			if p.seen != scheduler.SeenStopped {
+			if p.seen != nodeplan.SeenStopped {
 				p.outcome, p.sentence = state.OutcomeReleaseFailed, "after the release it is not seen stopped"
 				done(p)
 				return
@@ -283,16 +283,16 @@ func (a *agent) writeTombstone(group string, gen uint64) {
 func (a *agent) probeGroup(group string, done func(workDone)) {
 	a.w.post(a.p, a.w.between(200*time.Microsecond, 4*time.Millisecond), "probe", func() {
 		u := a.m.unit(group)
-		d := workDone{job: scheduler.Probing}
+		d := workDone{job: nodeplan.Probing}
 		switch {
 		case u.action != nil || a.w.chance(a.n.exec.unclear):
-			d.seen = scheduler.SeenUnclear
+			d.seen = nodeplan.SeenUnclear
 		case u.state == stopped:
-			d.seen = scheduler.SeenStopped
+			d.seen = nodeplan.SeenStopped
 		case u.state == running:
-			d.seen = scheduler.SeenRunning
+			d.seen = nodeplan.SeenRunning
 		default:
-			d.seen = scheduler.SeenPartly
+			d.seen = nodeplan.SeenPartly
 		}
 		done(d)
 	})
@@ -305,7 +305,7 @@ func (a *agent) finishWork(group string, gen uint64, d workDone) {
 	g.seen, g.seenAt = d.seen, a.now()
 	a.wake()
 	switch {
-	case j == scheduler.Probing:
+	case j == nodeplan.Probing:
 		return
 	case d.start && d.outcome == state.OutcomeOnline:
 		g.known.Started, g.known.StopFailed, g.known.Leaving = gen, false, false
@@ -313,7 +313,7 @@ func (a *agent) finishWork(group string, gen uint64, d workDone) {
 	case d.start:
 		g.known.StartFailed, g.known.StartWhy, g.known.Started = gen, d.sentence, 0
 	case d.outcome == state.OutcomeReleased:
-		g.known = scheduler.LocalGroup{StartFailed: g.known.StartFailed, StartWhy: g.known.StartWhy}
+		g.known = nodeplan.LocalGroup{StartFailed: g.known.StartFailed, StartWhy: g.known.StartWhy}
 	default:
 		g.known.StopFailed, g.known.StopFailedSince, g.known.StopWhy, g.known.Started = true, g.stopSince, d.sentence, 0
 		g.known.Releases = g.known.Releases.Failed(a.now())
@@ -322,10 +322,10 @@ func (a *agent) finishWork(group string, gen uint64, d workDone) {
 }
 
 // stopLocal stops a group, or first cancels its start (pkg/agent/groups group.go).
-func (a *agent) stopLocal(v *state.State, x scheduler.LocalAction) {
+func (a *agent) stopLocal(v *state.State, x nodeplan.LocalAction) {
 	g := a.group(x.Group)
 	switch g.job {
-	case scheduler.Starting:
+	case nodeplan.Starting:
 		if g.cancel != nil {
 			g.cancel()
 		}
@@ -341,7 +341,7 @@ func (a *agent) stopLocal(v *state.State, x scheduler.LocalAction) {
 	if x.Since == 0 {
 		g.known.Leaving = true
 	}
-	a.beginJob(v, x.Group, x.Generation, scheduler.Stopping)
+	a.beginJob(v, x.Group, x.Generation, nodeplan.Stopping)
 }
 
 func (a *agent) submit(c *state.Command) { a.report(c, 3*time.Second, func(state.Result, bool) {}) }
@@ -408,7 +408,7 @@ func (a *agent) stopEverything(d *cluster.Definition, gens map[string]uint64, do
 			return
 		}
 		a.probeGroup(names[i], func(p workDone) {
-			if p.seen == scheduler.SeenStopped {
+			if p.seen == nodeplan.SeenStopped {
 				next(i + 1)
 				return
 			}

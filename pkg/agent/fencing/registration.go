@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -86,7 +86,7 @@ func (fe *Fencing) ReconcileRegistration(view *state.State, now lease.Instant) {
 	}
 	self := view.Node(fe.Name())
 	if u.busy || u.done == about || now < u.retryAt || !self.Alive() || self.Incarnation != fe.Shared.Incarnation ||
-		!scheduler.CaughtUp(view, grant) {
+		!nodeplan.CaughtUp(view, grant) {
 		return
 	}
 	idle, known := fe.needs.Groups.NothingRuns(view)

@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// act.go carries out the actions of the node's own rule (scheduler.Local) outside the loop, and collects the results.
+// act.go carries out the actions of the node's own rule (nodeplan.Local) outside the loop, and collects the results.
 // An action may be requested again on every pass; one that is in progress is not started twice.
 
 // Finished is the result of a job, on its way to the loop.
@@ -197,7 +197,7 @@ func (gs *Groups) finishWork(d Finished) {
 
 func (gs *Groups) finishStart(g *Group, d resources.Done) {
 	if d.Outcome == state.OutcomeOnline {
-		g.Known.Started, g.Known.StopFailed, g.Known.Leaving, g.Known.Releases = d.Generation, false, false, scheduler.ReleaseTries{}
+		g.Known.Started, g.Known.StopFailed, g.Known.Leaving, g.Known.Releases = d.Generation, false, false, nodeplan.ReleaseTries{}
 		g.Apps, g.restarted, g.memories, g.change = nil, nil, nil, changeState{}
 		gs.AnnounceSoon()
 		gs.beginWatch(gs.View(), d.Group, d.Generation, false)
@@ -212,7 +212,7 @@ func (gs *Groups) finishStart(g *Group, d resources.Done) {
 
 func (gs *Groups) finishStop(g *Group, d resources.Done) {
 	if d.Outcome == state.OutcomeReleased {
-		g.Known = scheduler.LocalGroup{StartFailed: g.Known.StartFailed, StartWhy: g.Known.StartWhy, Foreign: g.Known.Foreign}
+		g.Known = nodeplan.LocalGroup{StartFailed: g.Known.StartFailed, StartWhy: g.Known.StartWhy, Foreign: g.Known.Foreign}
 		return
 	}
 	if g.Known.Releases = g.Known.Releases.Failed(gs.Now()); g.Known.Releases.Count == 1 {

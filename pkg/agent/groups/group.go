@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -23,10 +23,10 @@ type Group struct {
 	Status     executor.Status // as last seen
 	SeenAt     lease.Instant
 	sentence   string
-	Known      scheduler.LocalGroup // what this process has done with it; Seen, Busy and Tombstone are filled in for each pass
-	stopSince  uint64               // of the stop in progress
-	Watch      *watch               // monitors, while it is online here
-	Events     *scripts.Work        // of the job in progress
+	Known      nodeplan.LocalGroup // what this process has done with it; Seen, Busy and Tombstone are filled in for each pass
+	stopSince  uint64              // of the stop in progress
+	Watch      *watch              // monitors, while it is online here
+	Events     *scripts.Work       // of the job in progress
 	jobBegan   lease.Instant
 	Apps       map[string]*appTrouble // applications that are not running properly
 	restarted  *restartEnd            // the last requested restart of applications, until the log has its result
@@ -71,36 +71,36 @@ func (gs *Groups) Working() []string {
 	return out
 }
 
-func busyOf(j resources.Job) scheduler.Busy {
+func busyOf(j resources.Job) nodeplan.Busy {
 	switch j {
 	case resources.JobProbe:
-		return scheduler.Probing
+		return nodeplan.Probing
 	case resources.JobStart, resources.JobChange: // a stop cancels both
-		return scheduler.Starting
+		return nodeplan.Starting
 	case resources.JobStop:
-		return scheduler.Stopping
+		return nodeplan.Stopping
 	}
-	return scheduler.Idle
+	return nodeplan.Idle
 }
 
 // Seen returns the group's last observed state, for the node's own rule.
-func (g *Group) Seen() scheduler.Seen {
+func (g *Group) Seen() nodeplan.Seen {
 	if g.SeenAt == 0 || g.Job != "" {
-		return scheduler.NotProbed
+		return nodeplan.NotProbed
 	}
 	switch g.Status {
 	case executor.Running:
-		return scheduler.SeenRunning
+		return nodeplan.SeenRunning
 	case executor.Stopped:
-		return scheduler.SeenStopped
+		return nodeplan.SeenStopped
 	case executor.Degraded:
-		return scheduler.SeenPartly
+		return nodeplan.SeenPartly
 	}
-	return scheduler.SeenUnclear
+	return nodeplan.SeenUnclear
 }
 
 // StopLocal stops a group, or first cancels its start.
-func (gs *Groups) StopLocal(view *state.State, a scheduler.LocalAction) {
+func (gs *Groups) StopLocal(view *state.State, a nodeplan.LocalAction) {
 	g := gs.Get(a.Group)
 	switch g.Job {
 	case resources.JobStart, resources.JobChange:

@@ -1,4 +1,4 @@
-// Package groups holds this node's state of its resource groups, and applies the node's own rule (scheduler.Local) to
+// Package groups holds this node's state of its resource groups, and applies the node's own rule (nodeplan.Local) to
 // them: it starts, stops and adopts them, watches the running ones, restores lost resources, and follows changes of the
 // definition. Jobs run outside the loop, one at a time for each group.
 package groups
@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -91,10 +91,10 @@ func (gs *Groups) Known(name string) *Group { return gs.groups[name] }
 func (gs *Groups) Names() []string { return slices.Sorted(maps.Keys(gs.groups)) }
 
 // Local returns the state of the groups here, as input for the node's own rule.
-func (gs *Groups) Local(view *state.State) map[string]scheduler.LocalGroup {
-	out := map[string]scheduler.LocalGroup{}
+func (gs *Groups) Local(view *state.State) map[string]nodeplan.LocalGroup {
+	out := map[string]nodeplan.LocalGroup{}
 	for name, generation := range gs.needs.Tombstones.Highest() {
-		out[name] = scheduler.LocalGroup{Tombstone: generation}
+		out[name] = nodeplan.LocalGroup{Tombstone: generation}
 	}
 	for name, g := range gs.groups {
 		l := g.Known
@@ -127,7 +127,7 @@ func (gs *Groups) Forbid(group string, generation uint64) {
 // NewLife forgets what this process has done with the groups, because the boot rejoins as a new incarnation.
 func (gs *Groups) NewLife() {
 	for _, g := range gs.groups {
-		g.Known = scheduler.LocalGroup{}
+		g.Known = nodeplan.LocalGroup{}
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -45,7 +45,7 @@ func (gs *Groups) MayRun(view *state.State) bool {
 	runs := len(names) == 0 // this process knows nothing yet
 	for _, name := range names {
 		g := gs.groups[name]
-		runs = runs || g == nil || g.Known.Started != 0 || g.Seen() != scheduler.SeenStopped
+		runs = runs || g == nil || g.Known.Started != 0 || g.Seen() != nodeplan.SeenStopped
 	}
 	return runs
 }
@@ -64,7 +64,7 @@ func (gs *Groups) Held() []Held {
 		seen := g.Seen()
 		switch {
 		case g.Job == resources.JobStart || g.Job == resources.JobStop || g.Known.Started != 0:
-		case g.Job != "" || seen == scheduler.NotProbed || seen == scheduler.SeenStopped:
+		case g.Job != "" || seen == nodeplan.NotProbed || seen == nodeplan.SeenStopped:
 			continue
 		}
 		out = append(out, Held{Group: name, Generation: max(g.Known.Started, g.Generation)})

@@ -6,14 +6,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 )
 
 // A group counts as held if it runs, is starting or stopping, or is not known to be stopped.
 func TestHeld(t *testing.T) {
 	m := newNode(t, oneGroup(), nil)
 	for name, g := range map[string]Group{
-		"a-running":  {Known: scheduler.LocalGroup{Started: 4}, Status: executor.Running, SeenAt: 1},
+		"a-running":  {Known: nodeplan.LocalGroup{Started: 4}, Status: executor.Running, SeenAt: 1},
 		"b-starting": {Job: resources.JobStart, Generation: 5},
 		"c-stopping": {Job: resources.JobStop, Generation: 6},
 		"d-unclear":  {Status: executor.Unknown, SeenAt: 1, Generation: 7},
@@ -38,7 +38,7 @@ func TestNothingRunsRequiresAllGroupsSeenStopped(t *testing.T) {
 		{"nothing is known", nil, true, false, false, false},
 		{"it was seen stopped", &Group{SeenAt: 1, Status: executor.Stopped}, false, true, true, true},
 		{"it was not seen clearly", &Group{SeenAt: 1, Status: executor.Unknown}, true, false, false, true},
-		{"it runs", &Group{SeenAt: 1, Status: executor.Running, Known: scheduler.LocalGroup{Started: 3}}, true, false, false, true},
+		{"it runs", &Group{SeenAt: 1, Status: executor.Running, Known: nodeplan.LocalGroup{Started: 3}}, true, false, false, true},
 		{"it is being started", &Group{Job: resources.JobStart}, true, false, false, true},
 		{"it is being looked at", &Group{SeenAt: 1, Status: executor.Stopped, Job: resources.JobProbe}, true, false, false, false},
 	} {

@@ -15,7 +15,7 @@ import (
 )
 
 // The operator may restart a group's applications in place, without touching its addresses and disks. The request is
-// stored in the log with the instance (state.Restart). scheduler.Local lets this node carry it out whenever it could
+// stored in the log with the instance (state.Restart). nodeplan.Local lets this node carry it out whenever it could
 // start the group here. The rest of the agent treats it as a change of a running group: a release, an unrenewed lease
 // or an order to stop cancels it and waits for it to finish, as with any start.
 

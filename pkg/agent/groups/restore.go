@@ -23,7 +23,7 @@ import (
 //     after: an application goes on with files that it had open, and makes new ones in the empty directory below. Mounted under a running
 //     database that would split its data. When it is gone once more on this node the group moves.
 //   - A file system that cannot be written any more moves the group: its next node may reach the disk on another way, or mount it anew.
-//   - What another node has is left to the node's rule for what runs here and should not (scheduler.Local), which gets to see it.
+//   - What another node has is left to the node's rule for what runs here and should not (nodeplan.Local), which gets to see it.
 //
 // No two nodes have a resource by that. Only what the log gives to this node is put back, under the lease and the generation under which this
 // node holds it, and by work that a release breaks off and waits for, as for an address that changes its interface (reconcileSwaps).

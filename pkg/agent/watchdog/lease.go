@@ -67,7 +67,7 @@ func (wd *Watchdog) LeaseEnds(now lease.Instant, in time.Duration) bool {
 }
 
 // CalledDead records that the leader has declared this incarnation dead. If something runs here, the node resets at
-// once (scheduler.Local); otherwise the log, which is on its way here, determines what follows. Call it only from the
+// once (nodeplan.Local); otherwise the log, which is on its way here, determines what follows. Call it only from the
 // loop goroutine.
 func (wd *Watchdog) CalledDead(incarnation uint64, sentence string) {
 	if incarnation == wd.Shared.Incarnation && wd.toldDead != incarnation {

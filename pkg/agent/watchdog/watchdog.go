@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -156,7 +156,7 @@ func (wd *Watchdog) Seen() (i deadman.Info, s deadman.Status, warnings []string,
 }
 
 // Show fills in the lease information that the node's own plan needs. Call it only from the loop goroutine.
-func (wd *Watchdog) Show(v *scheduler.LocalView) {
+func (wd *Watchdog) Show(v *nodeplan.LocalView) {
 	v.Armed, v.Soft, v.Isolated = wd.armed, wd.LeaseEnds(v.Now, 0), wd.CutOff()
 	v.ToldDead = wd.toldDead != 0 && wd.toldDead == v.Incarnation
 	if wd.armed {

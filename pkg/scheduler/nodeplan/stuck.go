@@ -1,9 +1,10 @@
-package scheduler
+package nodeplan
 
 import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -38,7 +39,5 @@ func releasesAgain(v *state.State, name string, tries ReleaseTries, local *Local
 	if tries.Count == 0 || local.Now < tries.Next || !local.CaughtUp || v.Groups[name].Suspended {
 		return false
 	}
-	m := newModel(v, time.Time{})
-	g := &m.groups[m.grpIdx[name]]
-	return g.def.Concurrent() && m.isOnline(g) || m.stopsBefore(g) == ""
+	return !scheduler.StopWaits(v, name)
 }

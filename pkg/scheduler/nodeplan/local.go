@@ -1,6 +1,7 @@
-package scheduler
+package nodeplan
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -150,7 +151,7 @@ func Local(v *state.State, node string, grant *lease.Grant, local LocalView) []L
 	if l.n == nil || v.Definition == nil {
 		return nil
 	}
-	l.oldBoot = contains(l.n.OldBoots, local.BootID)
+	l.oldBoot = slices.Contains(l.n.OldBoots, local.BootID)
 	l.newBoot = l.n.BootID != local.BootID && !l.oldBoot
 	if l.ends() {
 		return l.out
@@ -281,7 +282,7 @@ func (l *localPlan) untouched() bool {
 // that a boot can outlive (CleanStop, NeverArmed, Time) did not free it: no other node may start it, and the next life takes it over running.
 // A reset would end what the operator had left running on purpose.
 func (l *localPlan) outside(name string, g LocalGroup) bool {
-	return g.Started == 0 && g.Busy != Starting && g.Busy != Stopping && contains(l.v.RunsOutside(l.name, l.view.Incarnation), name)
+	return g.Started == 0 && g.Busy != Starting && g.Busy != Stopping && slices.Contains(l.v.RunsOutside(l.name, l.view.Incarnation), name)
 }
 
 // granted reports whether the node's own state has caught up with the grant, and whether the grant lists the group.

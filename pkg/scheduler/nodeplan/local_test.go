@@ -1,14 +1,18 @@
-package scheduler
+package nodeplan
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
+
+var start = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
 // localWorld is a log and one node's view of it.
 type localWorld struct {
@@ -73,7 +77,7 @@ func (w *localWorld) release(generation uint64) {
 
 func (w *localWorld) armed() {
 	w.view.Armed, w.view.Arming = true, "x"
-	for contains(w.s.Nodes["n1"].OldArmings, w.view.Arming) { // nonces are never reused
+	for slices.Contains(w.s.Nodes["n1"].OldArmings, w.view.Arming) { // nonces are never reused
 		w.view.Arming += "x"
 	}
 	w.do(state.Command{Armed: &state.Armed{Arming: w.view.Arming, Fact: lease.Armed{Node: "n1", Incarnation: 1, Class: lease.Independent, Mode: lease.ModeReset,
@@ -554,8 +558,8 @@ func TestFailedReleaseIsReportedOnceAndRetriedOnClear(t *testing.T) {
 	w.want("probe a")
 	w.do(state.Command{ClearGroup: &state.ClearGroup{Group: "a"}})
 	w.want("probe a")
-	p := Plan(w.s, start)
-	if len(p.Decisions) == 0 || p.Decisions[0].Op != OpRelease || p.Decisions[0].Group != "a" {
+	p := scheduler.Plan(w.s, start)
+	if len(p.Decisions) == 0 || p.Decisions[0].Op != scheduler.OpRelease || p.Decisions[0].Group != "a" {
 		t.Fatalf("the planner decides %+v", p.Decisions)
 	}
 	w.do(p.Decisions[0].Command())

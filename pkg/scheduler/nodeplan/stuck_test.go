@@ -1,4 +1,4 @@
-package scheduler
+package nodeplan
 
 import (
 	"testing"
@@ -65,18 +65,4 @@ func TestReleaseRetriesBackOff(t *testing.T) {
 			t.Fatalf("after failure %d: %v", i+1, tries.Next)
 		}
 	}
-}
-
-func TestStartReasonOmitsEarlierServicesStop(t *testing.T) {
-	v := stuckOnN1()
-	v.Groups["db"] = &state.Group{Name: "db", Phase: state.PhaseRecover, Freed: servicesStop("n1") + ", and its groups move"}
-	for _, d := range Plan(v, time.Time{}).Decisions {
-		if d.Op == OpAcquire && d.Group == "db" {
-			if d.Reason != "n1 is the next available node" {
-				t.Errorf("the reason: %s", d.Reason)
-			}
-			return
-		}
-	}
-	t.Error("db does not start")
 }
