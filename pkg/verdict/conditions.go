@@ -95,11 +95,21 @@ func conditionFailed(j *judge) {
 	j.eachCondition(func(c *api.Condition, groups []*api.Group) {
 		groups = slices.DeleteFunc(groups, func(g *api.Group) bool { bar, _ := Bars(j.st, g); return bar == c && !serves(g) })
 		if nodes, names := j.among(groups, c.Where(api.ConditionFails)); len(nodes) > 0 {
-			j.addCondition(api.Problem{Object: c.Name, Why: reasons(c, nodes), Since: latest(c, nodes),
+			p := api.Problem{Object: c.Name, Why: reasons(c, nodes), Since: latest(c, nodes),
 				What:   fmt.Sprintf("condition %s fails on %s, so %s cannot move there", c.Name, join(nodes), some(names)),
-				Advice: repair(c, join(nodes)) + "; the cluster notices that by itself. To see the condition", Command: query(c)}, names, nodes)
+				Advice: repair(c, join(nodes)) + "; the cluster notices that by itself. To see the condition", Command: query(c)}
+			if Selects(c) {
+				p.Code, p.Severity, p.Advice = "condition_selects", api.SeverityInfo, "That is normal if the script picks one node, such as a database's leader. To see the condition"
+			}
+			j.addCondition(p, names, nodes)
 		}
 	})
+}
+
+// Selects reports whether a condition may be meant to fail on standbys. That is so for a required script which passes
+// somewhere, such as one that asks whether the node has a database's leader.
+func Selects(c *api.Condition) bool {
+	return c.Required && c.Kind == api.ConditionScript && len(c.Where(api.ConditionPasses)) > 0
 }
 
 // conditionUnknown reports the checks that running nodes do not report. A group that is starting has its own notice.

@@ -44,6 +44,10 @@ var conditionScenarios = []scenario{
 	}, api.SeverityWarning, "cluster_stopped", "cluster services are stopped on all nodes", "clmgr online cluster"},
 	{"condition fails on the standby", func(st *api.Status) { fails(proxied(st), time.Minute, "node2") }, api.SeverityWarning, "condition_failed",
 		"condition proxy fails on node2, so app_rg cannot move there", queryProxy},
+	{"leader check fails on the standby", func(st *api.Status) {
+		c := fails(proxied(st), time.Minute, "node2")
+		c.Kind, c.Required = api.ConditionScript, true
+	}, api.SeverityOK, "condition_selects", "2 of 2 groups online", queryProxy},
 	{"condition has just failed on the holder", func(st *api.Status) { fails(proxied(st), time.Second, "node1") }, api.SeverityWarning, "condition_unmet",
 		"where app_rg runs; a move follows", queryProxy},
 	{"group does not leave a failed condition", func(st *api.Status) { fails(proxied(st), time.Minute, "node1") }, api.SeverityError, "condition_unmet",

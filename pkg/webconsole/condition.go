@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // conditionsOf lists each condition of a group on each of its nodes.
@@ -37,6 +38,9 @@ func (o *one) conditionRow(c *api.Condition, r *api.ConditionResult, where strin
 		f.Sign, f.State = well, "passes"+where
 	case api.ConditionFails:
 		f.Sign, f.State = warning, "fails"+where
+		if verdict.Selects(c) {
+			f.Sign = off
+		}
 	}
 	if r.Since != nil && r.State != api.ConditionPasses {
 		f.State += " since " + o.since(r.Since)

@@ -225,7 +225,7 @@ func (o *one) nodeRow(n *api.Node) row {
 	}
 	for i := range o.status.Conditions {
 		c := &o.status.Conditions[i]
-		if result := c.On(n.Name); r.Sign == well && result != nil && result.State == api.ConditionFails {
+		if result := c.On(n.Name); r.Sign == well && result != nil && result.State == api.ConditionFails && !verdict.Selects(c) {
 			r.Sign, r.State = warning, r.State+", condition "+c.Name+" fails"
 		}
 	}

@@ -59,6 +59,8 @@ func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
 		return &api.Recovery{Why: "it failed on " + strings.Join(g.Tried, ", ")}
 	case g.Unreleased != "", g.Intent != nil && g.Intent.Cause == state.CauseFailure:
 		return &api.Recovery{Why: cmp.Or(g.Freed, g.LastReason)}
+	case g.Intent != nil && g.Intent.Cause == state.CauseCondition:
+		return &api.Recovery{Why: g.LastReason}
 	}
 	return nil
 }

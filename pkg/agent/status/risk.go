@@ -31,7 +31,7 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command st
 			return fmt.Sprintf("node %s has not joined the cluster: its token comes from clmgr add token %s", d.Nodes[i].Name, d.Nodes[i].Name), "clmgr add token " + d.Nodes[i].Name
 		}
 	}
-	if len(d.Nodes) != 2 {
+	if len(d.Nodes) != 2 || len(d.ServingNodes()) != 2 {
 		return "", ""
 	}
 	repo, server := d.Repository(), member.RepositoryServer(d)

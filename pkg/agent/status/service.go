@@ -16,7 +16,7 @@ import (
 
 // plannedCauses are the reasons for a release that are not a failure.
 var plannedCauses = []state.Cause{state.CauseOffline, state.CauseMove, state.CauseStop, state.CauseStopMove,
-	state.CauseFallback, state.CauseSameNode, state.CauseDependency, state.CauseReload, state.CauseAnew}
+	state.CauseFallback, state.CauseSameNode, state.CauseDependency, state.CauseReload, state.CauseAnew, state.CauseApart}
 
 // services returns, for each group in a view, whether it serves its clients. The spans have no times yet.
 func services(view *state.State, now time.Time) map[string]api.Span {

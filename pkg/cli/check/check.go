@@ -190,7 +190,7 @@ func checkedObject(st *api.Status, words []string) (class, name string, err erro
 	w := strings.ToLower(words[0])
 	var could []string
 	for _, c := range checkedClasses {
-		if class := grammar.ClassNamed(c); c == w || class != nil && slices.Contains(class.Aliases, w) {
+		if c == w || slices.Contains(grammar.ClassNamed(c).Aliases, w) {
 			could = []string{c}
 			break
 		}
