@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"runtime"
 	"runtime/debug"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/witness"
 	"github.com/holdfast-ha/holdfast/pkg/host"
@@ -18,4 +19,12 @@ func restrictWitness(log *slog.Logger) {
 	if err := host.ForbidPrograms(witness.ErrNoPrograms); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		log.Info("the kernel does not enforce that this witness runs no programs", "error", err)
 	}
+	go func() {
+		for host.ShedProgram() == nil {
+			time.Sleep(shedEvery)
+		}
+	}()
 }
+
+// shedEvery is how often a witness lets go of the parts of the program that it has stopped using.
+const shedEvery = time.Minute

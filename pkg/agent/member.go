@@ -263,6 +263,7 @@ func (m *member) start(ctx context.Context) {
 	m.progress.passed(m.Now()) // requests are carried before the loop's first pass
 	if m.opt.Node.Witness {
 		m.startPulse()
+		m.Go(m.volume.FollowLeader)
 	} else {
 		m.startServing(ctx)
 	}

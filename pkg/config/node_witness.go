@@ -16,6 +16,14 @@ func WitnessFile(instance string) string {
 	return filepath.Join(filepath.Dir(NodeFile), "witness", instance+".yaml")
 }
 
+// Instance returns the name of the witness instance whose run directory the node has, or "" if it has another.
+func (n *Node) Instance() string {
+	if filepath.Base(filepath.Dir(n.RunDir)) != witnessDir {
+		return ""
+	}
+	return filepath.Base(n.RunDir)
+}
+
 // LoadWitness returns the settings of one of this machine's witnesses. Its directories are named after the instance,
 // unless its node file says otherwise. If path is empty, WitnessFile is read, which need not exist.
 func LoadWitness(instance, path string) (*Node, error) {

@@ -74,6 +74,8 @@ type machine struct {
 	name string
 	host *fake.Host
 	dir  string
+	// witness makes its agent one. The machine has a watchdog and hands like the others, which the agent must not use.
+	witness bool
 
 	mu     sync.Mutex
 	on     bool
@@ -186,7 +188,7 @@ func (p *process) options() agent.Options {
 	}
 	return agent.Options{
 		Node: &config.Node{Name: m.name, StateDir: dir("state"), RunDir: dir("run"), LogDir: dir("log"), Port: peerPort,
-			GossipPort: gossipPort, VoterPort: voterPort, Deadman: config.Deadman{Backend: config.BackendLab}},
+			GossipPort: gossipPort, VoterPort: voterPort, Deadman: config.Deadman{Backend: config.BackendLab}, Witness: m.witness},
 		Version: "test", Logger: log, Clock: m.clock, BootID: m.bootID, ConnectDeadman: p.connectDeadman, Executors: p.hands(),
 		Runner: runner, Network: &peer.Config{Dial: p.dial, Listen: p.listen},
 		Gossip:     gossip.Config{Dial: p.dial, Listen: p.listen, ListenPacket: p.listenPacket},
@@ -275,6 +277,9 @@ func (p *process) connectDeadman(ctx context.Context, s deadman.Settings) (agent
 	p.m.mu.Lock()
 	d := p.m.dead
 	p.m.mu.Unlock()
+	if p.m.witness {
+		p.m.r.t.Errorf("witness %s connects to a deadman", p.m.name)
+	}
 	if p.ended.Load() || d == nil {
 		return nil, errEnded
 	}

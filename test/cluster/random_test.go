@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -29,24 +30,45 @@ func TestRandomFaults(t *testing.T) {
 			o.groups = []string{"g1 n1 n2 n3", "g2 n2 n3 n1", "g3 n4 n5 n3", "g4 n5 n1"}
 		}
 		t.Run(fmt.Sprintf("seed %d", s), func(t *testing.T) {
-			inBubble(t, o, func(r *rig) {
-				began, faults, longest := time.Now(), 0, time.Duration(0)
-				for faults < n {
-					for range 1 + r.random(4) {
-						r.fault()
-						faults++
-						time.Sleep(time.Duration(r.random(4000)) * time.Millisecond)
-						if r.random(2) == 0 {
-							r.reconcile()
-						}
-					}
-					healed := time.Now()
-					r.recover(90 * time.Second)
-					longest = max(longest, time.Since(healed))
-				}
-				t.Logf("seed %d: %d faults, %d resources taken, %v of fake time, longest recovery %v", s, faults, r.ledger.takings,
-					time.Since(began).Round(time.Second), longest)
-			})
+			inBubble(t, o, func(r *rig) { r.sufferRandomFaults(n) })
+		})
+	}
+}
+
+// sufferRandomFaults injects n faults, a few at a time, and lets the cluster recover in between.
+func (r *rig) sufferRandomFaults(n int) {
+	began, faults, longest := time.Now(), 0, time.Duration(0)
+	for faults < n {
+		for range 1 + r.random(4) {
+			r.fault()
+			faults++
+			time.Sleep(time.Duration(r.random(4000)) * time.Millisecond)
+			if r.random(2) == 0 {
+				r.reconcile()
+			}
+		}
+		healed := time.Now()
+		r.recover(90 * time.Second)
+		longest = max(longest, time.Since(healed))
+	}
+	r.t.Logf("seed %d: %d faults, %d resources taken, %v of fake time, longest recovery %v", r.options.seed, faults, r.ledger.takings,
+		time.Since(began).Round(time.Second), longest)
+}
+
+func TestRandomFaultsWithWitness(t *testing.T) {
+	shapes := []options{{nodes: 2}, {nodes: 2, fence: true, snapshots: true}, {nodes: 2, profile: "fast"}, {nodes: 2, volume: true}, {nodes: 3}, {nodes: 4}}
+	seeds := []uint64{60, 61, 62, 63, 64, 65}
+	if testing.Short() {
+		seeds = seeds[:2]
+	}
+	if *seed != 0 {
+		seeds = []uint64{*seed}
+	}
+	for _, s := range seeds {
+		o := shapes[s%uint64(len(shapes))]
+		o.seed, o.witnesses = s, 1
+		t.Run(fmt.Sprintf("seed %d", s), func(t *testing.T) {
+			inBubble(t, o, func(r *rig) { r.sufferRandomFaults(cmp.Or(*rounds, 14)) })
 		})
 	}
 }

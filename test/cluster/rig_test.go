@@ -86,15 +86,16 @@ type rig struct {
 }
 
 type options struct {
-	nodes    int
-	groups   []string // each "name home ..." ; default g1 on n1, g2 on n2, g3 on n3
-	order    string   // extra keys for each group
-	profile  string
-	fence    bool
-	settings string // extra lines for the definition's settings
-	more     string // extra lines for the definition
-	seed     uint64
-	volume   bool // use a repository volume even with more than two nodes
+	nodes     int // without the witnesses, whose numbers follow theirs
+	witnesses int
+	groups    []string // each "name home ..." ; default g1 on n1, g2 on n2, g3 on n3
+	order     string   // extra keys for each group
+	profile   string
+	fence     bool
+	settings  string // extra lines for the definition's settings
+	more      string // extra lines for the definition
+	seed      uint64
+	volume    bool // use a repository volume even with more than two nodes
 	// snapshots makes nodes take a snapshot after a few entries instead of 2048, so that a restarted daemon begins with
 	// a somewhat old state instead of none.
 	snapshots bool
@@ -149,21 +150,19 @@ func newRig(t testing.TB, o options) *rig {
 		r.log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
 	dir := scratch(t)
-	for i := range o.nodes {
+	for i := range o.nodes + o.witnesses {
 		name := fmt.Sprintf("n%d", i+1)
 		r.names = append(r.names, name)
-		r.machines[name] = &machine{r: r, name: name, host: r.lan.Host(name), dir: filepath.Join(dir, name)}
+		r.machines[name] = &machine{r: r, name: name, host: r.lan.Host(name), dir: filepath.Join(dir, name), witness: i >= o.nodes}
 		r.machines[name].host.PowerOff()
 	}
-	if o.nodes == 2 || o.volume {
+	if o.nodes == 2 && o.witnesses == 0 || o.volume {
 		r.disk = repositorytest.NewDisk(repository.MinLabSize)
 		r.options.more += "repositories:\n  - {name: repo, device: /dev/repo}\n"
-		if o.groups == nil && o.nodes == 2 {
-			o.groups = []string{"g1 n1 n2", "g2 n2 n1"}
-			r.options.groups = o.groups
-		}
 	}
-	if o.groups == nil {
+	if o.groups == nil && o.nodes == 2 {
+		r.options.groups = []string{"g1 n1 n2", "g2 n2 n1"}
+	} else if o.groups == nil {
 		r.options.groups = []string{"g1 n1 n2 n3", "g2 n2 n3 n1", "g3 n3 n1 n2"}
 	}
 	for _, g := range r.options.groups {
@@ -212,7 +211,11 @@ func (r *rig) definition() string {
 	p := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	p("name: test\nnodes:")
 	for i, n := range r.names {
-		p("  - {name: %s, addresses: {net1: 10.1.0.%d/24}}", n, i+1)
+		kind := ""
+		if r.machines[n].witness {
+			kind = ", witness: true"
+		}
+		p("  - {name: %s, addresses: {net1: 10.1.0.%d/24}%s}", n, i+1, kind)
 	}
 	p("networks:\n  - {name: net1}\nservice_ips:")
 	for i, g := range r.options.groups {
@@ -234,7 +237,7 @@ func (r *rig) definition() string {
 			f[0], strings.Join(f[1:], ", "), f[0], f[0], f[0], strings.ReplaceAll(r.options.order, "GROUP", f[0]))
 	}
 	if r.options.fence {
-		p("fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [%s], timeout: 5s}", strings.Join(r.names, ", "))
+		p("fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [%s], timeout: 5s}", strings.Join(r.names[:r.options.nodes], ", "))
 	}
 	p("%s", r.options.more)
 	p("settings:\n  profile: %s\n%s", r.options.profile, r.options.settings)
@@ -263,7 +266,7 @@ func (r *rig) form() {
 	r.await(30*time.Second, "all nodes are known", func() bool {
 		s := r.status()
 		for _, n := range s.Nodes {
-			if n.Incarnation == 0 || !n.Voter && len(r.names) <= 5 && len(r.names)%2 == 1 {
+			if n.Incarnation == 0 || !n.Voter && len(r.names) <= 5 && len(r.names)%2 == 1 && r.options.witnesses < 2 {
 				return false
 			}
 		}
@@ -402,6 +405,9 @@ func (r *rig) connected(name string) bool {
 		if o != name && r.machines[o].isOn() && r.lan.Open(name, o) {
 			n++
 		}
+	}
+	if r.options.witnesses > 0 && len(r.names) > 3 {
+		return n > 1 // the votes move, and never to fewer than three
 	}
 	return n > len(r.names)/2
 }

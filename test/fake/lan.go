@@ -37,6 +37,7 @@ type LAN struct {
 	streams  map[*half]struct{}
 	loss     float64
 	delay    time.Duration
+	far      map[string]time.Duration // host -> what the way to and from it adds to delay
 	rng      *rand.Rand
 	sent     int
 	lost     int
@@ -270,6 +271,23 @@ func (l *LAN) SetDelay(d time.Duration) {
 	l.delay = d
 }
 
+// SetDistance adds a delay to everything that one host sends to, and receives from, the others.
+func (l *LAN) SetDistance(name string, d time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.far == nil {
+		l.far = map[string]time.Duration{}
+	}
+	l.far[name] = d
+}
+
+func (l *LAN) delayOn(p path) time.Duration {
+	if p.from == p.to {
+		return l.delay
+	}
+	return l.delay + l.far[p.from] + l.far[p.to]
+}
+
 // Packets returns how many packets were sent, and how many of them were lost to cuts, random loss or a full queue.
 func (l *LAN) Packets() (sent, lost int) {
 	l.mu.Lock()
@@ -400,7 +418,7 @@ func (h *Host) dialOnce(address string) (net.Conn, error) {
 	b := to.addr(address)
 	there, back := l.newHalf(h.name, to.name, network), l.newHalf(to.name, h.name, network)
 	there.back, back.back = back, there
-	delay := l.delay
+	delay := l.delayOn(there.path)
 	l.mu.Unlock()
 	time.Sleep(2 * delay)
 	select {
@@ -481,7 +499,7 @@ func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	n, _ := strconv.Atoi(local)
 	from := &net.UDPAddr{IP: net.ParseIP(p.host.ips[network]), Port: n}
 	select {
-	case q.in <- packet{append([]byte(nil), b...), from, time.Now().Add(l.delay)}:
+	case q.in <- packet{append([]byte(nil), b...), from, time.Now().Add(l.delayOn(path{p.host.name, dest.name, network}))}:
 	default:
 		l.lost++
 	}

@@ -393,9 +393,11 @@ func (g *command) noneAnswers(ctx context.Context) error {
 		for _, a := range addresses {
 			err := g.o.Dial(ctx, a)
 			switch {
+			case err == nil && d.IsWitness(name):
+				return refused("witness %s answers at %s, so another node may have a majority with it, and so may this one: start the daemon instead", name, a)
 			case err == nil:
 				return refused("node %s is alive: its daemon answers at %s", name, a)
-			case errors.Is(err, syscall.ECONNREFUSED):
+			case errors.Is(err, syscall.ECONNREFUSED) && !d.IsWitness(name):
 				machine = a
 			}
 		}

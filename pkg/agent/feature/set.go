@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
@@ -26,7 +27,7 @@ func Open(features []Feature, env Env) *Set {
 	env.set = s
 	for _, f := range features {
 		h := &Handle{Description: f.Describe(), feature: f, core: env.Member, stateDir: env.Node.StateDir,
-			restart: restartCommand(env.Node.OnAIX())}
+			restart: restartCommand(env.Node)}
 		h.open(env)
 		s.handles = append(s.handles, h)
 	}
@@ -34,9 +35,12 @@ func Open(features []Feature, env Env) *Set {
 }
 
 // restartCommand restarts the daemon quickly enough for it to keep its lease.
-func restartCommand(aix bool) string {
-	if aix {
+func restartCommand(n *config.Node) string {
+	switch {
+	case n.OnAIX():
 		return "stopsrc -s clstrmgrES; until startsrc -s clstrmgrES; do sleep 1; done"
+	case n.Instance() != "":
+		return "systemctl restart holdfast-witness@" + n.Instance()
 	}
 	return "systemctl restart holdfast"
 }

@@ -319,6 +319,9 @@ func (vo *Volume) EndVoter() {
 
 // Alive reports whether the voter answers, as far as this node knows.
 func (vo *Volume) Alive(server string) bool {
+	if r := vo.heardOf(strings.TrimPrefix(server, member.RepositoryPrefix)); r != nil {
+		return r.Alive
+	}
 	if vo.Term() != nil {
 		f := vo.needs.Log.Followers()[server]
 		return f.Contact != 0 && vo.Now().Sub(f.Contact) < time.Second

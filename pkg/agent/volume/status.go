@@ -15,6 +15,9 @@ func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 		return nil
 	}
 	def, server := view.Definition.Repository(), member.RepositoryServer(view.Definition)
+	if r := vo.heardOf(def.UUID); r != nil {
+		return r
+	}
 	r := &api.Repository{Name: def.Name, Device: def.Device, UUID: def.UUID, Alive: vo.Alive(server)}
 	for _, s := range vo.Servers() {
 		r.Voter = r.Voter || s.ID == server && s.Voter
@@ -32,6 +35,9 @@ func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 		}
 	}()
 	switch {
+	case vo.needs.Node.Witness:
+		r.Sentence = "a witness does not use the volume, and no leader has said how it is"
+		return r
 	case rep == nil && words != "":
 		r.Sentence = "this node cannot reach the volume, because its voter ended: " + words
 	case rep == nil:

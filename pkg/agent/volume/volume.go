@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
@@ -34,6 +35,8 @@ const (
 // Volume manages this node's use of the repository volumes.
 type Volume struct {
 	*member.Member
+	hearsay atomic.Pointer[api.Repository] // on a witness: the leader's status of the volume
+
 	needs Needs
 
 	repo    repoState
@@ -137,6 +140,7 @@ func New(own *member.Member, needs Needs) *Volume {
 	member.Serve(own, rpcIntroduce, m.Members.serveIntroduce)
 	member.Serve(own, rpcKeepMembers, m.Members.serveKeepMembers)
 	member.Serve(own, rpcDiskFits, serveDiskFits)
+	member.Serve(own, rpcStatus, m.serveStatus)
 	member.Serve(own, rpcLook, m.serveLook)
 	member.Serve(own, rpcVolumes, m.Spares.serveVolumes)
 	return m

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package host
+
+import "errors"
+
+// ShedProgram does nothing on this system.
+func ShedProgram() error { return errors.ErrUnsupported }
